@@ -11,8 +11,10 @@ import { SeededRandom } from './random.ts'
 import { RequesterGroup } from './requester-group.ts'
 
 export interface MeshInit {
-  /** Number of volunteers. Each group of 20 also gets a requester. */
+  /** Number of volunteers. */
   readonly nodes: number
+  /** Number of projects, among which the volunteers are divided evenly. Default: one for every 20 volunteers. */
+  readonly requesters?: number
   /** The number of faulty volunteers, and their kinds of fault. */
   readonly faulty: number
   readonly faults: readonly FaultKind[]
@@ -29,7 +31,7 @@ export interface MeshInit {
   readonly longTasks?: LongTasksInit
 }
 
-/** Number of volunteers per requester. */
+/** Default number of volunteers per requester. */
 const GROUP_SIZE = 20
 /** One in this many requesters keeps a journal and is killed at random. */
 const KILLED_ONE_IN = 8
@@ -66,10 +68,13 @@ export function createVirtualMesh(init: MeshInit): VirtualMesh {
   const tasksEach = longTasks ? 1 : Math.min(MAX_TASKS_EACH, Math.ceil(faultsEnd / PERIOD_PER_TASK))
   const massRevocationAt = faultsEnd * (0.4 + 0.2 * random.unit())
   const settings = { f, assurance, refereeShare, tasksEach, faultsEnd, massRevocationAt, longTasks }
-  const groups = Array.from({ length: Math.ceil(nodes / GROUP_SIZE) }, (_, i) => {
+  const { requesters = Math.ceil(nodes / GROUP_SIZE) } = init
+  const startOf = (i: number): number =>
+    init.requesters === undefined ? i * GROUP_SIZE : Math.floor((i * nodes) / requesters)
+  const groups = Array.from({ length: requesters }, (_, i) => {
     const group = {
-      first: i * (GROUP_SIZE + 1),
-      faults: nodeFaults.slice(i * GROUP_SIZE, (i + 1) * GROUP_SIZE),
+      first: startOf(i) + i,
+      faults: nodeFaults.slice(startOf(i), startOf(i + 1)),
       seed: random.below(SEEDS),
       hasJournal: i % KILLED_ONE_IN === 0,
     }

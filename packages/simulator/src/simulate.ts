@@ -16,6 +16,9 @@ const KNOWN_WITHIN: Milliseconds = 30_000
 const SLICE: Milliseconds = 60_000
 
 export interface MeshReport {
+  /** Number of projects, and the number of volunteers of the largest one. */
+  readonly requesters: number
+  readonly volunteersPerRequester: number
   readonly events: number
   /** SHA-256 over all events: the same for the same seed and options. */
   readonly eventLogHash: string
@@ -111,6 +114,8 @@ function reportOf({ checker, log, groups }: VirtualMesh): MeshReport {
   const { tasks, accepted, wrongAccepted, replicas, lost, late, revocations } = counters
   const honest = volunteers.filter(({ fault, id }) => fault === null && accusedNodes.has(id))
   return {
+    requesters: groups.length,
+    volunteersPerRequester: groups.reduce((max, group) => Math.max(max, group.volunteers.length), 0),
     events: log.count,
     eventLogHash: log.digest(),
     tasks,

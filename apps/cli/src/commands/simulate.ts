@@ -51,6 +51,7 @@ interface SimulateOptions extends LimitOptions, RefereeOptions, JsonOption {
   nodes?: number
   faulty: FaultyNodesOption
   virtual?: boolean
+  requesters?: number
   hours?: number
   taskHours?: number
   f?: number
@@ -103,6 +104,11 @@ export function createSimulateCommand(): Command {
       'many nodes without agents: the same decisions on a virtual clock and network, with churn and many faults',
     )
     .option(
+      '--requesters <count>',
+      'with --virtual: number of projects among which the nodes are divided (default: one for every 20 nodes)',
+      createIntegerParser(1, MAX_NODES),
+    )
+    .option(
       '--hours <number>',
       `with --virtual: duration in virtual hours (default: ${DEFAULT_HOURS})`,
       createDecimalParser(0.01, MAX_HOURS),
@@ -143,6 +149,7 @@ async function run(given: SimulateOptions, command: Command): Promise<void> {
   if (given.scenario === 'day') return runDay(given)
   if (given.scenario === 'impostor') return runImpostors(given)
   if (given.virtual === true) return runVirtual(given, command)
+  if (given.requesters !== undefined) throw usageError('--requesters needs --virtual')
   if (given.hours !== undefined) throw usageError('--hours needs --virtual')
   if (given.taskHours !== undefined) throw usageError('--task-hours needs --virtual')
   const interrupted = new AbortController()

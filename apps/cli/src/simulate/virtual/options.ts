@@ -11,6 +11,7 @@ import { type FaultyNodesOption, resolveFaultyNodeCount } from '../options.ts'
  */
 export function parseVirtualMeshOptions(given: {
   nodes: number
+  requesters?: number
   faulty: FaultyNodesOption
   f?: number
   faults?: readonly FaultKind[]
@@ -21,9 +22,13 @@ export function parseVirtualMeshOptions(given: {
   referee?: boolean
   refereeBudget?: number
 }): MeshInit {
-  const { nodes, hours, seed, assurance, refereeBudget } = given
+  const { nodes, requesters, hours, seed, assurance, refereeBudget } = given
   const { f = 1, faults = DEFAULT_FAULTS, referee = true } = given
   if (2 * f + 1 > nodes) throw usageError(`f = ${f} needs at least ${2 * f + 1} nodes; --nodes is ${nodes}`)
+  if (requesters !== undefined && requesters * (2 * f + 1) > nodes)
+    throw usageError(
+      `${requesters} requesters with f = ${f} need at least ${requesters * (2 * f + 1)} nodes; --nodes is ${nodes}`,
+    )
   if (faults.includes('returner'))
     throw usageError(
       'the fault returner needs real agents; with --virtual, the members of a coalition return under new names',
@@ -32,6 +37,7 @@ export function parseVirtualMeshOptions(given: {
   const longTasks = given.taskHours && ({ cpuTime: given.taskHours * HOUR, checkpoints: 'on' } as const)
   return {
     nodes,
+    ...(requesters !== undefined && { requesters }),
     faulty,
     faults,
     f,

@@ -27,6 +27,7 @@ export function formatVirtualReport(report: VirtualReport): string {
     formatTable([{ title: '', align: 'left' }, ...columns], [['✓', ...Object.values(cells).map(String)]]),
     '',
     `${formatCount(nodes, 'virtual node')}, ${faulty} faulty, f = ${f}, ${assurance}${report.referee === false ? ' without a referee' : ''}, seed ${seed}, ${hours} h`,
+    projectsLine(report),
     `${formatCount(report.revocations, 'consent')} revoked; the requester knew after ${known.p50} ms in the median, 99 % after ${known.p99} ms`,
     `a revocation is known to every node after ${spread.p50} ms in the median, ${spread.p99} ms at the 99th percentile`,
     formatTrafficLine(report.traffic),
@@ -42,6 +43,13 @@ export function formatVirtualReport(report: VirtualReport): string {
     '',
     conclusion(report),
   ].join('\n')
+}
+
+function projectsLine({ nodes, requesters, volunteersPerRequester }: VirtualReport): string {
+  const size = `${requesters * volunteersPerRequester > nodes ? 'up to ' : ''}${formatCount(volunteersPerRequester, 'volunteer')}`
+  return requesters === 1
+    ? `1 project: one requester with ${size}`
+    : `${requesters} separate projects, each one requester with ${size} (--requesters)`
 }
 
 function refereeLine({ confidence, tasks, replicasPerTask }: VirtualReport): string {

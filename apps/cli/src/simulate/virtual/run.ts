@@ -4,7 +4,7 @@ import { supportsAnsi } from '../../terminal/output.ts'
 /** Interval between progress updates. */
 const PROGRESS_MS = 2_000
 
-export interface VirtualReport extends MeshReport, Omit<MeshInit, 'span'> {
+export interface VirtualReport extends MeshReport, Omit<MeshInit, 'span' | keyof MeshReport> {
   readonly hours: number
   /** Events per second of CPU time. */
   readonly eventsPerSecond: number
