@@ -51,7 +51,6 @@ function node(): Libp2pMesh {
     {
       network: 'local',
       listen: ['/ip4/127.0.0.1/tcp/0'],
-      allowInbound: ['/ip4/127.0.0.1'],
       mdns: 'off',
       topics: new Map(),
       minimumPeers: 0,

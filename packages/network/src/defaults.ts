@@ -12,14 +12,24 @@ export const BULK_REQUEST_PROTOCOL = '/askee/request-bulk/1'
 /** Askee's own mDNS service name, so that other libp2p programs on the local network are not dialled. */
 export const MDNS_SERVICE = '_askee._udp.local'
 
-/** Maximum connections. Each costs about 0.2 MB, and a home router handles 60 to 100. */
-export const MAX_CONNECTIONS = 80
+/** Machine memory per connection. A connection uses a small part of it, so that a full node leaves most memory to others. */
+export const MEMORY_PER_CONNECTION_BYTES = 1.5 * MIB
+/** File descriptors that connections may not use: those of handshakes, the journal, blocks and tasks. */
+export const RESERVED_FILE_DESCRIPTORS = 1024
+/** Ceiling of the default connection limit. Beyond it, one thread and Node's default heap are the limit, not the machine. */
+export const MAX_DEFAULT_CONNECTIONS = 20_000
+/** Streams that a connection may carry in each direction besides relayed connections. This is yamux's default limit. */
+export const MAX_PROTOCOL_STREAMS = 1000
 /** Maximum concurrent dials. More would flood a home router's connection table. */
 export const MAX_PARALLEL_DIALS = 20
-/** Maximum concurrent inbound handshakes. Each costs about 2 ms of CPU. */
-export const MAX_INBOUND_HANDSHAKES = 32
-/** Maximum new connections per second from one address. Allow-listed addresses are exempt. */
-export const INBOUND_CONNECTIONS_PER_SECOND = 5
+/** Maximum concurrent inbound handshakes. With more, the last would not finish before its dialer gives up. */
+export const MAX_INBOUND_HANDSHAKES = 256
+/** Maximum concurrent handshakes from one address: enough for a classroom, and never enough to keep others out. */
+export const MAX_INBOUND_HANDSHAKES_PER_ADDRESS = MAX_INBOUND_HANDSHAKES / 2
+/** Rate limit for new connections from one address. The burst admits a classroom of 100 behind one router twice over. */
+export const INBOUND_RATE_PER_ADDRESS = { burst: 200, ratePerSecond: 10 }
+/** Rate limit for new connections through one relay, which carries a whole project and limits each address itself. */
+export const INBOUND_RATE_PER_RELAY = { burst: 1000, ratePerSecond: 100 }
 /** The node keeps dialling while it has fewer peers than this: gossipsub's mesh degree (D = 6) plus two spares. */
 export const MIN_CONNECTED_PEERS = 8
 /** How long peers and their addresses are retained, enough to outlast a vacation. libp2p's defaults are 6 h and 1 h. */
@@ -172,18 +182,6 @@ export const BLOCK_BURST_BYTES = 256 * MIB
 /** Extra bytes that each chunk request counts against the byte rate limit, for the cost of opening a file and replying. */
 export const BLOCK_REQUEST_COST_BYTES = 4 * KIB
 
-/** Number of relays on which a node behind NAT holds a reservation, so that it stays reachable while one restarts. */
-export const RELAY_RESERVATION_COUNT = 2
-/** If a relayed request has no response after this time, the peer is pinged. Most peers respond sooner. */
-export const RELAY_PROBE_DELAY_MS = SECOND
-/** If a pinged peer sends nothing over its relay for this long, another relay is tried. Pending requests keep waiting. */
-export const RELAY_PROBE_TIMEOUT_MS = 2 * SECOND
-/** Maximum reservations on a relay. Each costs about 0.2 MB. */
-export const MAX_RELAY_RESERVATIONS = 64
-/** Data limit of a relayed connection, in both directions together. The peers reconnect when it is reached. */
-export const RELAY_DATA_LIMIT_BYTES = 1024 * MIB
-/** Duration limit of a relayed connection. One must be set, or libp2p would treat the connection as a direct one. */
-export const RELAY_DURATION_LIMIT_MS = 12 * HOUR
 /** Rate limit for STUN responses, across all clients. A connection attempt needs a few. */
 export const STUN_RATE_LIMIT = { perSecond: 200, burst: 1000 }
 /**

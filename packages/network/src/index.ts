@@ -13,6 +13,7 @@ export type {
 } from './init.ts'
 export type { ListenFailure } from './listen-failures.ts'
 export { createLibp2pMesh } from './mesh.ts'
+export type { RelayStats } from './reach/relay-stats.ts'
 export type { MeshStorage, MeshStorageCipher } from './sealed-file.ts'
 export { hasPublicAddress, isPrivateHost, isPublicWssAddress, mayBePrivate } from './special-addresses.ts'
 export { connectTls } from './transports/connect.ts'

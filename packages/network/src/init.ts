@@ -14,6 +14,7 @@ import type {
 import type { Identity } from '@askee/keys'
 import type { BootstrapPeerStatus } from './dial-failures.ts'
 import type { ListenFailure } from './listen-failures.ts'
+import type { RelayStats } from './reach/relay-stats.ts'
 import type { MeshStorage } from './sealed-file.ts'
 import type { ProxySettings } from './transports/proxy-settings.ts'
 
@@ -83,6 +84,8 @@ export interface Libp2pMeshInit {
   readonly relayClient?: OnOffSetting
   /** Whether this node acts as a circuit relay for other peers. Default: off. */
   readonly relayServer?: OnOffSetting
+  /** Maximum number of peers that can be reached through this relay. */
+  readonly maxRelayReservations?: number | undefined
   /**
    * Selects at most `count` relays. The default prefers relays already in use, then takes the others in order.
    * @param taken relays that were already selected. Further relays should be in different IP networks from these
@@ -98,10 +101,10 @@ export interface Libp2pMeshInit {
   readonly autonat?: OnOffSetting
   /** DHT mode. Default: `server` in local networks, `automatic` (server once publicly reachable) in public ones. */
   readonly dht?: 'automatic' | 'server' | 'client'
-  /** Multiaddr ranges exempt from the inbound connection rate limit, such as `/ip4/127.0.0.1` when many nodes share a host. */
+  /** @deprecated Ignored. No address is exempt from the limits, which suit many nodes on one host. */
   readonly allowInbound?: readonly string[]
-  /** Maximum number of connections. Default: 80. */
-  readonly maxConnections?: number
+  /** Maximum number of connections. Default: as many as the machine's memory and file descriptors allow. */
+  readonly maxConnections?: number | undefined
   /** The node dials more peers while it is connected to fewer than this many. Default: 8. */
   readonly minimumPeers?: number
   /** Interval at which lost peers are redialled. Default: 5 s. */
@@ -118,6 +121,8 @@ export interface Libp2pMesh extends Mesh {
   directBytes(): number
   /** Reselects relays immediately. Call it when `chooseRelays` would return a different result. */
   reroute(): void
+  /** Returns the usage of this node's relay service, or undefined if the node is not a running relay. */
+  relayStats(): RelayStats | undefined
   /** Returns the totals of this node's requests since it started. */
   exchanged(): RequestStats
   /**

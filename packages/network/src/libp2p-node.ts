@@ -1,18 +1,10 @@
 import { type Clock, concat, type TopicName, type TopicRules } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import { autoNAT } from '@libp2p/autonat'
-import { circuitRelayServer, circuitRelayTransport } from '@libp2p/circuit-relay-v2'
 import { privateKeyFromRaw } from '@libp2p/crypto/keys'
 import type { GossipSub } from '@libp2p/gossipsub'
 import { identify, identifyPush } from '@libp2p/identify'
-import type {
-  ConnectionGater,
-  Libp2p,
-  Listener,
-  PeerInfo,
-  PrivateKey,
-  TopologyFilter,
-} from '@libp2p/interface'
+import type { ConnectionGater, Libp2p, Listener, PeerInfo, PrivateKey } from '@libp2p/interface'
 import { type KadDHT, kadDHT, passthroughMapper, removePrivateAddressesMapper } from '@libp2p/kad-dht'
 import { mdns } from '@libp2p/mdns'
 import { type Ping, ping } from '@libp2p/ping'
@@ -20,6 +12,9 @@ import { yamux } from '@libp2p/yamux'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Datastore } from 'interface-datastore'
 import { createLibp2p, type Libp2pOptions } from 'libp2p'
+import { createInboundGate } from './connections/inbound-gate.ts'
+import { overrideConnectionManager } from './connections/libp2p-overrides.ts'
+import { resolveConnectionLimit } from './connections/limit.ts'
 import {
   DEFAULT_LISTEN_ADDRESSES,
   DHT_MESSAGE_TIMEOUT_MS,
@@ -27,28 +22,19 @@ import {
   DHT_REPLICATION_FACTOR,
   DHT_SELF_QUERY_INTERVAL_MS,
   DIAL_TIMEOUT_MS,
-  INBOUND_CONNECTIONS_PER_SECOND,
-  MAX_CONNECTIONS,
-  MAX_INBOUND_HANDSHAKES,
   MAX_PARALLEL_DIALS,
-  MAX_RELAY_RESERVATIONS,
+  MAX_PROTOCOL_STREAMS,
   MDNS_SERVICE,
   MUXER_PING_INTERVAL_MS,
   PEER_RETENTION_MS,
-  RELAY_DATA_LIMIT_BYTES,
-  RELAY_DURATION_LIMIT_MS,
 } from './defaults.ts'
 import { fastNoiseEncrypter } from './fast-noise.ts'
 import { createGossipService } from './gossip-service.ts'
 import type { Libp2pMeshInit, OnOffSetting } from './init.ts'
 import { quietLogger } from './quiet-logger.ts'
 import { createDialComparator, isRelayed, lacksRelayHost } from './reach/addresses.ts'
-import {
-  withDirectConnectionsFirst,
-  withNewConnectionPerProbe,
-  withoutDhtPings,
-  withoutHostlessAddresses,
-} from './reach/libp2p-workarounds.ts'
+import { withNewConnectionPerProbe, withoutDhtPings } from './reach/libp2p-workarounds.ts'
+import { createRelayServer, createRelayTransport } from './reach/relay-services.ts'
 import { createRecordValidators } from './records/validator.ts'
 import { isPublicWssAddress, mayBePrivate } from './special-addresses.ts'
 import type { DialOptionsResolver } from './transports/dial-options.ts'
@@ -89,12 +75,6 @@ export interface Libp2pNodeComponents {
   readonly onListenError?: (address: Multiaddr, error: unknown) => void
 }
 
-/**
- * A filter that disables libp2p's relay discovery, because `createRelayRefresher` selects relays. If both tried to reserve, they
- * would race and could leave a reservation pending forever.
- */
-const NO_DISCOVERY: TopologyFilter = { has: () => true, add() {}, remove() {} }
-
 type TransportFactory = NonNullable<Libp2pOptions['transports']>[number]
 
 /** Whether the node dials and listens through relays. */
@@ -116,11 +96,8 @@ export async function buildLibp2pOptions(
   const dht = init.dht ?? (open ? 'automatic' : 'server')
   const { identity, direct, onListenError } = components
   const { dialPolicy = () => ({ proxy: undefined, allowPrivate: false }) } = components
-  const reservations = {
-    maxReservations: MAX_RELAY_RESERVATIONS,
-    defaultDataLimit: BigInt(RELAY_DATA_LIMIT_BYTES),
-    defaultDurationLimit: RELAY_DURATION_LIMIT_MS,
-  }
+  const { limit: maxConnections } = resolveConnectionLimit(init.maxConnections)
+  const maxStreams = maxConnections + MAX_PROTOCOL_STREAMS
   const announce = init.announce ?? []
   // A certificate names a host, so a TLS listener is announced by that name if there is one.
   const isReplaced = (address: Multiaddr): boolean =>
@@ -144,23 +121,27 @@ export async function buildLibp2pOptions(
     transports: [
       reportingBindErrors(tcpTransport(dialPolicy), onListenError),
       reportingBindErrors(webSocketTransport(dialPolicy, init.tls), onListenError),
-      ...(usesRelays(init) || isRelay ? [relayTransport()] : []),
+      ...(usesRelays(init) || isRelay ? [createRelayTransport({ maxConnections })] : []),
       ...(direct === undefined ? [] : [direct]),
     ],
     connectionEncrypters: [fastNoiseEncrypter],
     // yamux needs one ping of its own to size its window. After that, `monitorConnections` sends the pings.
-    streamMuxers: [yamux({ keepAliveInterval: MUXER_PING_INTERVAL_MS })],
+    // Each relayed connection is a stream of the connection to the relay.
+    streamMuxers: [
+      yamux({
+        keepAliveInterval: MUXER_PING_INTERVAL_MS,
+        maxInboundStreams: maxStreams,
+        maxOutboundStreams: maxStreams,
+      }),
+    ],
     peerDiscovery: on(init.mdns, true) ? [multicast(components.onMulticast, init.mdnsPort)] : [],
     peerStore: { maxAddressAge: PEER_RETENTION_MS, maxPeerAge: PEER_RETENTION_MS },
     // connection-monitor.ts does this more cheaply.
     connectionMonitor: { enabled: false },
     connectionManager: {
-      maxConnections: init.maxConnections ?? MAX_CONNECTIONS,
+      maxConnections,
       maxParallelDials: MAX_PARALLEL_DIALS,
-      maxIncomingPendingConnections: MAX_INBOUND_HANDSHAKES,
-      inboundConnectionThreshold: INBOUND_CONNECTIONS_PER_SECOND,
       dialTimeout: DIAL_TIMEOUT_MS,
-      allow: [...(init.allowInbound ?? [])],
       addressSorter: createDialComparator(init.chooseRelays),
       // A relay often has two addresses. If it stalls both dials, there is still time to try the other relay.
       addressDialTimeout: Math.floor(DIAL_TIMEOUT_MS / 3),
@@ -169,6 +150,7 @@ export async function buildLibp2pOptions(
     },
     transportManager: { faultTolerance: 1 },
     services: {
+      admission: overrideConnectionManager(createInboundGate(components.clock), maxConnections),
       identify: identify({ runOnLimitedConnection: true }),
       identifyPush: identifyPush({ runOnLimitedConnection: true }),
       ping: ping(),
@@ -200,7 +182,7 @@ export async function buildLibp2pOptions(
       ),
       ...(on(init.autonat, open) ? { autonat: withNewConnectionPerProbe(autoNAT()) } : {}),
       ...(upnp === undefined ? {} : { upnp }),
-      ...(isRelay ? { relay: withDirectConnectionsFirst(circuitRelayServer({ reservations })) } : {}),
+      ...(isRelay ? { relay: createRelayServer({ ...init, maxConnections }) } : {}),
     } as NonNullable<Libp2pOptions<AskeeLibp2pServices>['services']>,
   }
 }
@@ -211,11 +193,6 @@ export async function createLibp2pNode(
   init: Libp2pMeshInit,
 ): Promise<AskeeLibp2pNode> {
   return createLibp2p({ ...(await buildLibp2pOptions(components, init)), start: false })
-}
-
-function relayTransport(): TransportFactory {
-  const transport = circuitRelayTransport({ discoveryFilter: NO_DISCOVERY })
-  return withDirectConnectionsFirst(withoutHostlessAddresses(transport))
 }
 
 /** Wraps a transport to report failed binds, which libp2p discards when it is configured to tolerate them. */

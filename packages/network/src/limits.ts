@@ -42,12 +42,16 @@ interface Usage {
  * returns a function to call when the request ends, or undefined if the peer is over a limit.
  */
 export function createRequestLimiter(
-  { concurrency, burst, ratePerSecond: perSecond }: ProtocolLimits,
+  {
+    concurrency,
+    burst,
+    ratePerSecond: perSecond,
+  }: Pick<ProtocolLimits, 'concurrency' | 'burst' | 'ratePerSecond'>,
   clock: Clock,
-): (peer: NodeId) => (() => void) | undefined {
+): (peer: string) => (() => void) | undefined {
   // Not a `BoundedMap`: evicting a peer with running requests would reset its count.
-  const usages = new Map<NodeId, Usage>()
-  const add = (peer: NodeId): Usage => {
+  const usages = new Map<string, Usage>()
+  const add = (peer: string): Usage => {
     const idle = usages.size >= MAX_TRACKED_PEERS && usages.entries().find(([, one]) => one.running === 0)
     if (idle) usages.delete(idle[0])
     const usage = { take: createTokenBucket(clock, { burst, perSecond }), running: 0 }

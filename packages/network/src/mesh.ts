@@ -64,6 +64,7 @@ export function createLibp2pMesh(components: Libp2pMeshComponents, init: Libp2pM
     putBlock: async (bytes) => started().blocks.put(bytes),
     getBlock: async (digest, options) => started().blocks.get(digest, options),
     directBytes: () => running?.traffic.bytes() ?? 0,
+    relayStats: () => running?.relayStats(),
     reroute: () => running?.reroute(),
     exchanged: () => running?.requests.exchanged ?? { messages: 0, bytes: 0 },
     scoreOf: (peer) => gossip.score(peer),

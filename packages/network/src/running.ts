@@ -50,6 +50,8 @@ import { DirectConnectionUpgrader } from './reach/direct.ts'
 import { WebRTCTrafficCounter } from './reach/direct-traffic.ts'
 import { RelayFailover } from './reach/relay-failover.ts'
 import { createRelayRefresher } from './reach/relay-reservations.ts'
+import { relayStatsOf } from './reach/relay-services.ts'
+import type { RelayStats } from './reach/relay-stats.ts'
 import { startStunServer } from './reach/stun.ts'
 import { webRTCTransport } from './reach/webrtc.ts'
 import { ValidatingDhtDatastore } from './records/guarded-datastore.ts'
@@ -82,6 +84,7 @@ export interface RunningMesh
   readonly listenFailures: readonly ListenFailure[]
   readonly firstPeers: BootstrapPeerTracker
   reroute(): void
+  relayStats(): RelayStats | undefined
   /** Announces this node's addresses by gossip. */
   announceAddresses(): Promise<void>
 }
@@ -273,6 +276,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
         void refreshRelays()
         void failover.reroute()
       },
+      relayStats: () => relayStatsOf(node),
       announceAddresses: announcer.announce,
       dial: (address, limit) => dialAddress({ ...parts, trusted, firstPeers, peerManager }, address, limit),
       stop,

@@ -64,7 +64,6 @@ async function startRawNode(self = createIdentity(systemRandom)) {
       listen: ['/ip4/127.0.0.1/tcp/0'],
       mdns: 'off',
       topics: new Map(),
-      allowInbound: ['/ip4/127.0.0.1'],
     },
   )
   limitAdvertisedPeers(node.services.dht)

@@ -16,6 +16,7 @@ import { type Libp2pMesh, type Libp2pMeshInit, mayBePrivate, proxyFromEnvironmen
 import { multiaddr } from '@multiformats/multiaddr'
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { WebSocket } from 'ws'
+import { INBOUND_RATE_PER_ADDRESS } from '../src/defaults.ts'
 import { connectTcp } from '../src/transports/connect.ts'
 import { usesProxy } from '../src/transports/proxy-settings.ts'
 import { WEBSOCKET_HANDSHAKE_TIMEOUT_MS } from '../src/transports/websocket.ts'
@@ -131,7 +132,7 @@ describe('WebSockets', () => {
   })
 
   it('NET-5 rate-limits the clients of a local reverse proxy by their forwarded addresses', async () => {
-    const server = await started({ ...WEBSOCKET, allowInbound: [] })
+    const server = await started(WEBSOCKET)
     const isAccepted = async (client: string): Promise<boolean> => {
       const headers = { 'x-forwarded-for': `10.0.0.1, ${client}` }
       const websocket = new WebSocket(`ws://127.0.0.1:${portOf(server)}`, { headers }).on('error', () => {})
@@ -142,10 +143,10 @@ describe('WebSockets', () => {
       websocket.terminate()
       return answer === 'message'
     }
-    const eight = (client: (i: number) => string) =>
-      Promise.all(Array.from({ length: 8 }, (_, i) => isAccepted(client(i))))
-    expect(await eight((i) => `192.0.2.${i}`)).not.toContain(false)
-    expect(await eight(() => '192.0.2.99')).toContain(false)
+    let accepted = 0
+    while (await isAccepted('192.0.2.99')) accepted++
+    expect(accepted).toBeGreaterThanOrEqual(INBOUND_RATE_PER_ADDRESS.burst)
+    expect(await isAccepted('192.0.2.1')).toBe(true)
   })
 
   it('NET-5 treats a DNS address as possibly private unless it is a secure WebSocket with a public domain name', () => {

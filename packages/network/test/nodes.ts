@@ -45,7 +45,6 @@ export function createLoopbackNode(
   return createLibp2pMesh(systemMeshComponents(components), {
     network: 'local',
     listen: ['/ip4/127.0.0.1/tcp/0'],
-    allowInbound: ['/ip4/127.0.0.1'],
     mdns: 'off',
     topics: new Map<TopicName, TopicRules>(),
     ...init,

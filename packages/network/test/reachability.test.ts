@@ -118,11 +118,6 @@ describe('enabled libp2p services', () => {
     expect(names).not.toContain('relay')
     expect(options.transports).toHaveLength(3)
     expect(options.peerDiscovery).toHaveLength(1)
-    expect(options.connectionManager).toMatchObject({
-      maxConnections: 80,
-      inboundConnectionThreshold: 5,
-      allow: [],
-    })
   })
 
   it('NET-1 disables UPnP, AutoNAT and relays in a local network', async () => {

@@ -14,7 +14,6 @@ import { randomNodeId } from './nodes.ts'
 const RELAY = {
   relayServer: 'on',
   listen: ['/ip4/127.0.0.1/tcp/0'],
-  allowInbound: ['/ip4/127.0.0.1'],
 } as const
 
 /** Starts a libp2p node with the mesh's options, but without the mesh's connection management. */

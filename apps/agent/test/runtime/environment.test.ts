@@ -27,6 +27,7 @@ describe('an agent in a simulated environment', () => {
             scoreOf: () => 0,
             isBlocked: () => false,
             directBytes: () => 0,
+            relayStats: () => undefined,
             reroute: () => {},
             exchanged: () => ({ messages: 0, bytes: 0 }),
           },

@@ -39,6 +39,8 @@ export interface AgentCommandOptions extends DeviceKeyOptions, NetworkOptions, J
   network: 'local' | 'public'
   mdns: boolean
   relay?: boolean
+  relayReservations?: number
+  maxConnections?: number
   unattended?: boolean
   slots?: number
   storageGb: number
@@ -75,6 +77,16 @@ export function createAgentCommand(): Command {
     )
     .option('--no-mdns', 'do not look for peers on the local network')
     .option('--relay', 'help nodes behind routers reach each other: for machines with a public address')
+    .option(
+      '--relay-reservations <count>',
+      'with --relay: how many nodes can be reached through this one (default: follows --max-connections)',
+      createIntegerParser(1, 1_000_000),
+    )
+    .option(
+      '--max-connections <count>',
+      "peers connected at once (default: as many as this machine's memory and file descriptors allow)",
+      createIntegerParser(1, 1_000_000),
+    )
     .option(
       '--unattended',
       'nobody uses this machine: do not check whether a person or other programs need it (also: ASKEE_UNATTENDED=1)',
@@ -164,6 +176,8 @@ async function runAgent(options: AgentCommandOptions): Promise<void> {
     network: options.network,
     localDiscovery: options.mdns ? 'mdns' : 'off',
     relay: options.relay === true ? 'on' : 'off',
+    maxRelayReservations: options.relayReservations,
+    maxConnections: options.maxConnections,
     slots: options.slots ?? 'by-rules',
     signals: isUnattended(options, process.env.ASKEE_UNATTENDED) ? 'none' : 'watch',
     storageBytes: Math.round(options.storageGb * 1e9),

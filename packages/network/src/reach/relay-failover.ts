@@ -2,10 +2,11 @@ import { errorText, type NodeId } from '@askee/core'
 import type { Connection, PeerId, Stream } from '@libp2p/interface'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import { withDeadline } from '../deadline.ts'
-import { DIAL_TIMEOUT_MS, RELAY_PROBE_DELAY_MS, RELAY_PROBE_TIMEOUT_MS } from '../defaults.ts'
+import { DIAL_TIMEOUT_MS } from '../defaults.ts'
 import type { RelayCandidate } from '../init.ts'
 import type { MeshParts } from '../parts.ts'
 import { isDirect, type RelaySelector, toRelayCandidate } from './addresses.ts'
+import { RELAY_PROBE_DELAY_MS, RELAY_PROBE_TIMEOUT_MS } from './defaults.ts'
 
 /** Maximum interval between checks of a connection with a pending request, in multiples of `RELAY_PROBE_DELAY_MS`. */
 const MAX_PROBE_BACKOFF = 8

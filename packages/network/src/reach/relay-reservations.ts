@@ -2,10 +2,10 @@ import { errorText, type NodeId } from '@askee/core'
 import type { Connection, Listener } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
-import { RELAY_RESERVATION_COUNT } from '../defaults.ts'
 import type { MeshParts } from '../parts.ts'
 import { mayBePrivate } from '../special-addresses.ts'
 import { getNetworkPrefix, getRelayPeerId, isDirect, isRelayed, type RelaySelector } from './addresses.ts'
+import { RELAY_RESERVATION_COUNT } from './defaults.ts'
 
 /** The circuit relay v2 protocol that relays serve. */
 const HOP_PROTOCOL = '/libp2p/circuit/relay/0.2.0/hop'

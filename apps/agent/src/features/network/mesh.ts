@@ -63,6 +63,8 @@ export function createAgentMesh(
       network: init.network,
       mdns: init.localDiscovery === 'mdns' ? 'on' : 'off',
       relayServer: init.relay,
+      maxConnections: init.maxConnections,
+      maxRelayReservations: init.maxRelayReservations,
       memory: { directory: paths.peers, sealing: createFileCipher(random, sealing.key, 'peers') },
       topics: new Map([
         ...createCampaignTopicRules(clock),
@@ -74,7 +76,6 @@ export function createAgentMesh(
       mayFetch: blockAccess.mayFetch,
       paceServing: blockAccess.paceServing,
       chooseRelays: (known, count, taken) => routes.relays(known, count, taken),
-      ...(init.network === 'local' ? { allowInbound: ['/ip4/127.0.0.1'] } : {}),
     },
   )
 }

@@ -1,0 +1,4 @@
+/** The usage of a relay. */
+export interface RelayStats {
+  readonly reservations: number
+}
