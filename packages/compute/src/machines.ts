@@ -18,6 +18,7 @@ export {
   stopMonitoring,
 } from './coordinator/liveness.ts'
 export { applyCoordinatorEvent as stepCoordinator } from './coordinator/machine.ts'
+export { CoordinatorPacer } from './coordinator/pacing.ts'
 export { restoreState, type StateRecord, serializeStateRecords } from './coordinator/records.ts'
 export { DEFAULT_REFEREE_SHARE } from './coordinator/referee.ts'
 export {

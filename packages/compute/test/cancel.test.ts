@@ -76,8 +76,9 @@ describe('campaign cancellation', () => {
     driver.assign()
     driver.commit(second!, 'right')
     driver.sweep(4_000_000)
-    expect({ ...driver.state, nodes: {}, poolChangedAt: 0 }).toEqual({
+    expect({ ...driver.state, leases: new Map(driver.state.leases), nodes: {}, poolChangedAt: 0 }).toEqual({
       ...after,
+      present: new Set(['a', 'b']),
       nodes: {},
       poolChangedAt: 0,
     })
@@ -146,7 +147,7 @@ describe('campaign cancellation', () => {
         expect(chaos.state.cancelled).toBe(decided ? undefined : WHY)
         if (!decided) {
           expect(chaos.state).toMatchObject({ phase: 'cancelled', open: 0 })
-          expect([chaos.state.leases.size, chaos.state.retry]).toEqual([0, []])
+          expect([chaos.state.leases.size, chaos.state.retry.size]).toEqual([0, 0])
           expect(chaos.run(300)).toBe(0)
           expect([chaos.accepted, chaos.accused]).toEqual([accepted, accused])
         }

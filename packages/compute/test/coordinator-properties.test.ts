@@ -131,7 +131,7 @@ describe('the coordinator with unreliable messages, faulty nodes and crashes', (
         // Their order does not matter, and tasks that need no more replicas are skipped.
         const wanting = (index: number): boolean =>
           countMissingReplicas(chaos.state, chaos.state.tasks[index]!) > 0
-        expect(kept).toEqual(retry.filter(wanting).sort((a, b) => a - b))
+        expect([...kept]).toEqual([...retry].filter(wanting).sort((a, b) => a - b))
       }),
       { numRuns: chooseCaseCount(60, 100) },
     )

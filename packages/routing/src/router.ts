@@ -89,7 +89,7 @@ const WORK_STRATEGIES = [
   'capability-match',
 ] as const
 /** Maximum number of tracked nodes. The oldest entry is evicted first. */
-const MAX_NODES = 20_000
+const MAX_NODES = 100_000
 /** Leases that a node loses within this window count as one failure. */
 const FAILURE_WINDOW: Milliseconds = 1000
 /** A relay in use is replaced only by a relay that scores this many times higher, because a change makes peers reconnect. */

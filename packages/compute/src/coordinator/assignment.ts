@@ -26,7 +26,10 @@ const SAMPLE_SIZE = 64
 /** One in this many replicas is assigned without regard to past performance, so that new nodes can prove themselves. */
 const EXPLORE_ONE_IN = 8
 
-/** While this many tasks wait for a node, no accepted task is reopened for recomputation. This keeps each step short. */
+/**
+ * While this many tasks wait for a node, or one for each node of a larger pool, no accepted task is reopened for
+ * recomputation. This keeps each step short.
+ */
 const MAX_WAITING_TASKS = 256
 
 type Assign = EventOf<'assign'>
@@ -57,8 +60,8 @@ export function assignLeases(ctx: StepContext, event: Assign): void {
   if (state.config.referee !== undefined) {
     // Another campaign may have caught a node that also worked for this one.
     for (const node of event.stopped ?? []) markNodeExcluded(ctx, node)
-    for (const index of reopenSuspectResults(ctx, MAX_WAITING_TASKS - state.retry.length))
-      evaluateTask(ctx, index)
+    const limit = Math.max(MAX_WAITING_TASKS, state.present.size) - state.retry.size
+    for (const index of reopenSuspectResults(ctx, limit)) evaluateTask(ctx, index)
   }
   const trusted = trustedNodes(state, event)
   if (state.config.adaptive !== undefined) {
@@ -94,7 +97,7 @@ export function assignLeases(ctx: StepContext, event: Assign): void {
         assignReplicas(ctx, pool, index, task, countMissingReplicas(state, task))
       }
       state.active[index] = true
-      if (countMissingReplicas(state, task) > 0) state.retry.push(index)
+      if (countMissingReplicas(state, task) > 0) state.retry.add(index)
     }
     state.nextFresh++
     ctx.changes.add('campaign')
@@ -127,13 +130,13 @@ function trustedNodes(state: CoordinatorState, { trusted = new Set() }: Assign):
 }
 
 function poolOf({ state, now }: StepContext, event: Assign, trusted: ReadonlySet<NodeId>): Pool {
-  const { entropy: seed, familiar, stopped, route } = event
+  const { entropy: seed, familiar, stopped, route, reconnecting } = event
   const { adaptive, check, engines, f } = state.config
   const entropy = new SeededIdGenerator(seed)
   const withCapacity: { readonly node: NodeRecord; readonly tie: number }[] = []
   const available: NodeRecord[] = []
   for (const node of Object.values(state.nodes)) {
-    if (!isNodeAvailable(state, node, now) || stopped?.has(node.id)) continue
+    if (!isNodeAvailable(state, node, now) || stopped?.has(node.id) || reconnecting?.has(node.id)) continue
     available.push(node)
     if (node.inFlight < node.window) withCapacity.push({ node, tie: entropy.word() })
   }
@@ -186,18 +189,15 @@ function mayStartUnreplicated({ config }: CoordinatorState, { singles }: Pool): 
 
 function assignRetries(ctx: StepContext, pool: Pool): void {
   const { state } = ctx
-  const left: number[] = []
   for (const index of state.retry) {
-    const task = state.tasks[index]
-    if (task === undefined || task.outcome !== null) continue
-    const missing = countMissingReplicas(state, task)
+    const task = state.tasks[index] as TaskRecord
+    const missing = task.outcome === null ? countMissingReplicas(state, task) : 0
     if (missing > 0 && ctx.now >= task.pausedUntil) {
       if (isDrawnAtRandom(state, pool, task)) assignAuditors(ctx, pool, index, task, missing)
       else if (pool.withCapacity.length > 0) assignReplicas(ctx, pool, index, task, missing)
     }
-    if (countMissingReplicas(state, task) > 0) left.push(index)
+    if (missing <= 0 || countMissingReplicas(state, task) <= 0) state.retry.delete(index)
   }
-  state.retry = left
 }
 
 /** Whether the task's next replica goes to a random node: for an audit, or because only newcomers have answered. */

@@ -62,11 +62,9 @@ export function shouldDeferLastReplica(config: CoordinatorConfig, available: rea
 
 /** Returns the newcomers that have too many unconfirmed results to be given new tasks. */
 export function findOverloadedNewcomers({ leases }: CoordinatorState, newcomers: NodeRecord[]): Set<NodeId> {
-  if (newcomers.length === 0) return new Set()
-  const answers = new Map<NodeId, number>()
-  for (const { node, stage } of leases.values()) {
-    if (stage !== 'live') answers.set(node, (answers.get(node) ?? 0) + 1)
-  }
-  const overloaded = newcomers.filter(({ id, slots }) => (answers.get(id) ?? 0) > slots + MAX_UNCONFIRMED)
+  const overloaded = newcomers.filter(
+    ({ id, slots }) =>
+      leases.ofNode(id).filter(({ stage }) => stage !== 'live').length > slots + MAX_UNCONFIRMED,
+  )
   return new Set(overloaded.map(({ id }) => id))
 }

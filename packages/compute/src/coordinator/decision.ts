@@ -16,7 +16,6 @@ import {
   REQUIRED_CONFIRMATIONS,
   recordConfirmation,
   requireQuorum,
-  unreplicatedLeases,
 } from './provisional.ts'
 import { plannedReplicaCount } from './referee.ts'
 import { nextRefereedTaskAction } from './refereed-decision.ts'
@@ -136,7 +135,7 @@ function close(ctx: StepContext, index: number, task: TaskRecord, outcome: TaskO
   task.outcome = outcome
   ctx.state.open--
   delete ctx.state.active[index]
-  ctx.state.retry = ctx.state.retry.filter((other) => other !== index)
+  ctx.state.retry.delete(index)
   ctx.changes.add(`task/${index}`)
   if (ctx.state.config.referee !== undefined && ctx.state.referee.running?.task === index) {
     delete ctx.state.referee.running
@@ -260,8 +259,9 @@ function confirmEarlierResults(ctx: StepContext, right: LeaseRecord): void {
   if (ctx.state.config.adaptive === undefined || ctx.state.nodes[right.node]?.accused) return
   recordConfirmation(ctx, right)
   const isConfirmed = (lease: LeaseRecord): boolean =>
-    lease.node === right.node && hasLaterConfirmations(ctx.state, lease, REQUIRED_CONFIRMATIONS)
-  acceptUnreplicatedResults(ctx, unreplicatedLeases(ctx.state).filter(isConfirmed))
+    ctx.state.tasks[lease.task]?.single === lease.id &&
+    hasLaterConfirmations(ctx.state, lease, REQUIRED_CONFIRMATIONS)
+  acceptUnreplicatedResults(ctx, ctx.state.leases.ofNode(right.node).filter(isConfirmed))
 }
 
 export function acceptUnreplicatedResults(ctx: StepContext, leases: readonly LeaseRecord[]): void {
@@ -336,8 +336,8 @@ export function replicateTask(ctx: StepContext, index: number): void {
 /** Reassigns the uncommitted leases of a node that left or was excluded. Those of a disconnected node become away leases. */
 export function dropUncommittedLeases(ctx: StepContext, node: LeaseRecord['node'], reason: string): void {
   const touched = new Set<number>()
-  for (const lease of [...ctx.state.leases.values()]) {
-    if (lease.node !== node || lease.stage !== 'live') continue
+  for (const lease of ctx.state.leases.ofNode(node)) {
+    if (lease.stage !== 'live') continue
     touched.add(lease.task)
     handleLostLease(ctx, lease, reason, reason === 'disconnected' ? 'away' : 'none')
   }

@@ -33,7 +33,7 @@ export function endDispute(ctx: StepContext, event: EventOf<'disputed'>): void {
     settleLease(ctx, lease, 'rejected')
     node.isProven = true
     ctx.changes.add(`node/${node.id}`)
-    for (const other of ctx.state.leases.values()) if (other.node === node.id) touched.add(other.task)
+    for (const other of ctx.state.leases.ofNode(node.id)) touched.add(other.task)
   }
   for (const index of touched) evaluateTask(ctx, index)
 }
@@ -45,9 +45,9 @@ function endDisputesOf(ctx: StepContext, id: LeaseRecord['node']): number[] {
     node.features = node.features.filter((feature) => feature !== 'disputes')
     ctx.changes.add(`node/${id}`)
   }
-  return [...ctx.state.leases.values()].flatMap((lease) => {
+  return ctx.state.leases.ofNode(id).flatMap((lease) => {
     const task = ctx.state.tasks[lease.task]
-    if (lease.node !== id || typeof task?.dispute !== 'object') return []
+    if (typeof task?.dispute !== 'object') return []
     delete task.dispute
     ctx.changes.add(`task/${lease.task}`)
     return [lease.task]

@@ -19,8 +19,9 @@ export function meetsEnginePolicy(
   { engines }: Pick<CoordinatorConfig, 'engines'>,
   all: readonly HasEngine[],
 ): boolean {
-  const known = new Set(all.map(({ engine }) => engine).filter((engine) => engine !== null))
-  return engines !== 'diverse' || known.size > 1
+  if (engines !== 'diverse') return true
+  const first = all.find(({ engine }) => engine !== null)?.engine
+  return all.some(({ engine }) => engine !== null && engine !== first)
 }
 
 /**

@@ -79,11 +79,14 @@ export type CoordinatorEvent = { readonly now: Timestamp } & Readonly<
       route?: Pick<NodeRankingPolicy, 'worthOf'>
       /** Nodes that get no new work, regardless of their record in this campaign. */
       stopped?: ReadonlySet<NodeId>
+      /** Nodes that have not reconnected since the requester restarted. They get no work yet. */
+      reconnecting?: NodeFilter
     }
-  /** A periodic tick, at which deadlines and timeouts are checked. */
-  | { type: 'sweep' }
+  /** A periodic tick, at which deadlines and timeouts are checked. The reveals of `reconnecting` nodes do not time out. */
+  | { type: 'sweep'; reconnecting?: NodeFilter }
 >
 
+type NodeFilter = Pick<ReadonlySet<NodeId>, 'has'>
 type List<T> = readonly Readonly<T>[]
 
 export type EventOf<Type extends CoordinatorEvent['type']> = CoordinatorEvent & { readonly type: Type }

@@ -1,6 +1,12 @@
 import type { Milliseconds, NodeId } from '@askee/core'
 import type { StepContext } from './context.ts'
-import { DEFAULT_COORDINATOR_POLICY, type FailureRecord, type LeaseRecord, type TaskRecord } from './state.ts'
+import {
+  DEFAULT_COORDINATOR_POLICY,
+  type FailureRecord,
+  type LeaseRecord,
+  type NodeRecord,
+  type TaskRecord,
+} from './state.ts'
 
 /**
  * Why a task failed. `time` and `memory` mean that it exceeded the campaign's limit; `volunteer-time` and
@@ -84,10 +90,10 @@ export function shouldGiveUpTask({ state, now }: StepContext, task: TaskRecord):
   const policy = { ...DEFAULT_COORDINATOR_POLICY, ...state.config.policy }
   const waited = now - task.stuckSince
   if (waited < policy.failureGrace) return false
-  const mayReturn = Object.values(state.nodes).some(
-    ({ id, present, accused, consentExpires }) =>
-      !present && !accused && consentExpires > now && !isExhausted(id) && task.misfits?.[id] === undefined,
-  )
+  const mayReturn = state.absent.values().some((id) => {
+    const { accused, consentExpires } = state.nodes[id] as NodeRecord
+    return !accused && consentExpires > now && !isExhausted(id) && task.misfits?.[id] === undefined
+  })
   if (mayReturn || leases.some(({ away }) => away)) return waited >= policy.absenceGrace
   if (exhausted.length > 0 && leases.length === 0) return true
   if (waited < policy.misfitGrace) return false

@@ -2,7 +2,7 @@ import type { LeaseId, Milliseconds, NodeId } from '@askee/core'
 import { classifyLeaseLoss, isBlamelessLoss, type LeaseLossCategory } from './blame.ts'
 import type { StepContext } from './context.ts'
 import { isVolunteerLimitCode, recordFailure } from './failures.ts'
-import { backOffAfterFailure, backOffBusyNode, penalizeNode } from './pool.ts'
+import { backOffAfterFailure, backOffBusyNode, penalizeNode, setPresence } from './pool.ts'
 import type { LeaseRecord, SettlementRecord, TaskRecord } from './state.ts'
 
 /** How long a task waits at most for an unreachable or frozen node before the task is also assigned to another node. */
@@ -71,7 +71,7 @@ export function handleLostLease(
     else if (blame !== 'none') penalizeNode(ctx, node)
     // A node without consent gets no more requests. It offers again once it has a new consent.
     if (reason.startsWith('consent/') && blame === 'none') {
-      node.present = false
+      setPresence(ctx.state, node, false)
       if (reason === 'consent/suspended') node.paused = true
       ctx.changes.add(`node/${node.id}`)
     }

@@ -10,7 +10,7 @@ import { endDispute } from './dispute-outcome.ts'
 import type { CoordinatorEffect, CoordinatorEvent, EventOf } from './events.ts'
 import { VOLUNTEER_MEMORY_LIMIT_CODE, VOLUNTEER_TIME_LIMIT_CODE } from './failures.ts'
 import { clearAwayState, findLeaseHeldBy, handleLostLease, releaseLeaseSlot, restoreLease } from './leases.ts'
-import { adjustLeaseWindow, legacyTermsForNode, registerOffer } from './pool.ts'
+import { adjustLeaseWindow, legacyTermsForNode, registerOffer, setPresence } from './pool.ts'
 import { cancelSurplusReplicas, recordCheckpoint, recordProgress, restartStallTimeout } from './progress.ts'
 import { recordRefereeRun } from './referee.ts'
 import { requestReveal } from './reveals.ts'
@@ -151,12 +151,20 @@ function refereed(ctx: StepContext, event: EventOf<'refereed'>): void {
   restartStallTimeout(ctx)
   evaluateTask(ctx, event.task)
   // Other tasks may be waiting for the referee, or have votes of the nodes that it has just exposed.
-  for (const index of Object.keys(ctx.state.active)) evaluateTask(ctx, Number(index))
+  const { leases, nodes, tasks, config } = ctx.state
+  const voted = new Set<number>()
+  const affected = new Set<number>()
+  for (const { task, node, stage } of leases.values()) {
+    if (stage !== 'revealed' || tasks[task]?.outcome !== null) continue
+    if (voted.has(task) || config.f === 0 || nodes[node]?.accused) affected.add(task)
+    voted.add(task)
+  }
+  for (const index of [...affected].sort((a, b) => a - b)) evaluateTask(ctx, index)
 }
 
 function progressed(ctx: StepContext, event: EventOf<'progressed'>): void {
-  for (const lease of ctx.state.leases.values()) {
-    if (lease.node !== event.node || lease.stage !== 'asked') continue
+  for (const lease of ctx.state.leases.ofNode(event.node)) {
+    if (lease.stage !== 'asked') continue
     lease.askedAt = ctx.now
     ctx.changes.add(`lease/${lease.id}`)
   }
@@ -179,7 +187,7 @@ function lost(ctx: StepContext, event: EventOf<'lost'>): void {
 function departed(ctx: StepContext, event: EventOf<'departed'>): void {
   const node = ctx.state.nodes[event.node]
   if (node === undefined) return
-  node.present = false
+  setPresence(ctx.state, node, false)
   delete node.paused
   ctx.changes.add(`node/${event.node}`)
   dropUncommittedLeases(ctx, event.node, event.reason)
@@ -199,7 +207,7 @@ function returned(ctx: StepContext, event: EventOf<'returned'>): void {
     const lease = findLeaseHeldBy(ctx, id, event.node)
     if (lease?.away === undefined || node === undefined) continue
     restoreLease(ctx, lease)
-    node.present = true
+    setPresence(ctx.state, node, true)
     delete node.paused
     ctx.changes.add(`node/${event.node}`)
     const task = ctx.state.tasks[lease.task]
@@ -236,7 +244,7 @@ function finish(ctx: StepContext): void {
   const { state } = ctx
   if (state.phase !== 'running' || state.open > 0) return
   if (state.config.referee !== undefined && state.referee.reviewFrom !== undefined) return
-  for (const lease of [...state.leases.values()]) if (lease.stage === 'live') cancelStraggler(ctx, lease)
+  for (const lease of state.leases.values()) if (lease.stage === 'live') cancelStraggler(ctx, lease)
   if (state.leases.size > 0) return
   // A campaign whose tasks were all decided in time is finished, even if the last reveal came after the deadline.
   const isExpired = state.tasks.some(

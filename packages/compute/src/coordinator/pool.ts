@@ -51,7 +51,7 @@ export function registerOffer(ctx: StepContext, event: EventOf<'offered'>): void
     backoffUntil: known?.backoffUntil ?? backoffEnd,
     ...(known?.cramped === true && known.consent === event.consent ? { cramped: true as const } : {}),
   }
-  // Nodes repeat their offer at every announcement, so an unchanged record is not journaled again.
+  // Nodes repeat their offers, so an unchanged record is not journaled again.
   if (known?.present && JSON.stringify(known) === JSON.stringify(node)) return
   if (!known?.present) {
     state.poolChangedAt = now
@@ -59,7 +59,20 @@ export function registerOffer(ctx: StepContext, event: EventOf<'offered'>): void
     ctx.effects.push({ type: 'registered', node: event.node })
   }
   state.nodes[event.node] = node
+  setPresence(state, node, true)
   ctx.changes.add(`node/${event.node}`)
+}
+
+export function setPresence(state: CoordinatorState, node: NodeRecord, isPresent: boolean): void {
+  node.present = isPresent
+  const [from, to] = isPresent ? [state.absent, state.present] : [state.present, state.absent]
+  from.delete(node.id)
+  to.add(node.id)
+}
+
+/** The number of registered nodes. */
+export function countNodes({ present, absent }: CoordinatorState): number {
+  return present.size + absent.size
 }
 
 /** Whether the node's record may be evicted: the node has left, holds no uncommitted lease and was not accused of cheating. */
@@ -71,6 +84,7 @@ function evictNode({ state, changes }: StepContext, id: NodeId): void {
   const node = Object.hasOwn(state.nodes, id) ? state.nodes[id] : undefined
   if (node === undefined || !canEvictNode(node)) return
   delete state.nodes[id]
+  state.absent.delete(id)
   changes.add(`node/${id}`)
 }
 
@@ -96,9 +110,10 @@ export function isNodeAvailable(state: CoordinatorState, node: NodeRecord, now: 
   return isEligibleForCampaign(state, node, now) && now >= node.backoffUntil && !node.isBehind
 }
 
+/** Whether a node that is present passes the filter. */
 export function someNodeMatches(ctx: StepContext, fits: NodeFilter): boolean {
-  for (const id in ctx.state.nodes) {
-    const node = ctx.state.nodes[id as NodeId]
+  for (const id of ctx.state.present) {
+    const node = ctx.state.nodes[id]
     if (node !== undefined && fits(node)) return true
   }
   return false

@@ -149,8 +149,8 @@ function isSpotChecked(secret: string, { id, commitment }: LeaseRecord, oneIn: n
 function answersSinceCheck({ leases, tasks, confirmed }: CoordinatorState, lease: LeaseRecord): number {
   const alone: LeaseRecord[] = []
   let checked: ResultSortKey | undefined = confirmed[lease.node]?.at(-1)
-  for (const other of leases.values()) {
-    if (other.node !== lease.node || other.stage === 'live' || other === lease) continue
+  for (const other of leases.ofNode(lease.node)) {
+    if (other.stage === 'live' || other === lease) continue
     if (tasks[other.task]?.single === other.id) alone.push(other)
     else if (checked === undefined || isEarlierResult(checked, other)) checked = other
   }

@@ -1,4 +1,5 @@
 import type { LeaseId } from '@askee/core'
+import { setPresence } from './pool.ts'
 import { type CoordinatorConfig, type CoordinatorState, initialCoordinatorState } from './state.ts'
 import type { StateRecordKey } from './types.ts'
 import { countMissingReplicas } from './votes.ts'
@@ -36,11 +37,12 @@ export function* restoreState(
     }
     yield
   }
+  for (const node of Object.values(state.nodes)) setPresence(state, node, node.present)
   for (const [index, task] of state.tasks.entries()) {
     if (task.outcome !== null) state.open--
     else if (index < state.nextFresh) {
       state.active[index] = true
-      if (countMissingReplicas(state, task) > 0) state.retry.push(index)
+      if (countMissingReplicas(state, task) > 0) state.retry.add(index)
     }
   }
   return state

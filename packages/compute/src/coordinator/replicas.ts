@@ -16,7 +16,7 @@ export function requestReplicas(ctx: StepContext, index: number, task: TaskRecor
     task.wanted = wanted
     changes.add(`task/${index}`)
   }
-  if (countMissingReplicas(state, task) > 0 && !state.retry.includes(index)) state.retry.push(index)
+  if (countMissingReplicas(state, task) > 0) state.retry.add(index)
 }
 
 /** The number of replicas that a task needs for f+1 equal votes. */

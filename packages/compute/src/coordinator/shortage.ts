@@ -1,6 +1,6 @@
 import type { StepContext } from './context.ts'
 import { describeMissingEngine, excludedEngine, isEngineAllowed, meetsEnginePolicy } from './engines.ts'
-import { isEligibleForCampaign, isEligibleForTask, someNodeMatches } from './pool.ts'
+import { countNodes, isEligibleForCampaign, isEligibleForTask, someNodeMatches } from './pool.ts'
 import type { CoordinatorState, NodeRecord, TaskRecord } from './state.ts'
 import { countVolunteers, describeVolunteerCounts, engineSharedByVolunteers } from './volunteers.ts'
 import { countMissingReplicas, leasesByStage } from './votes.ts'
@@ -32,7 +32,7 @@ export function trackStuckTask(ctx: StepContext, index: number, task: TaskRecord
 /** Sets `state.stuckSince` to the time since which no node can take the unassigned tasks, or to null if nothing is stuck. */
 export function trackUnassignedTasks(ctx: StepContext): void {
   const { state, now } = ctx
-  const isWaiting = state.nextFresh < state.config.count && Object.keys(state.nodes).length > 0
+  const isWaiting = state.nextFresh < state.config.count && countNodes(state) > 0
   const potential = isWaiting
     ? Object.values(state.nodes).filter((node) => isEligibleForCampaign(state, node, now))
     : []

@@ -2,6 +2,7 @@ import type { CampaignId, Digest, LeaseId, Milliseconds, NodeId, Timestamp } fro
 import type { EnginePolicy } from '../protocol/engine-policy.ts'
 import type { ProtocolFeature } from '../protocol/features.ts'
 import type { LegacyCheckpointRef } from '../protocol/messages.ts'
+import { LeaseTable } from './lease-table.ts'
 import type {
   AdaptivePolicy,
   CheckerVerdict,
@@ -23,13 +24,16 @@ export interface CoordinatorState {
   /** The requester's reason for cancelling; absent unless cancelled. */
   cancelled?: string
   readonly tasks: TaskRecord[]
-  /** Unsettled leases. A `Map` is used for speed, because each step iterates over thousands of them. */
-  readonly leases: Map<LeaseId, LeaseRecord>
+  /** Unsettled leases. */
+  readonly leases: LeaseTable<LeaseRecord>
   readonly nodes: Record<NodeId, NodeRecord>
+  /** The ids of `nodes`, divided by `NodeRecord.present`. These indexes are not journaled. */
+  readonly present: Set<NodeId>
+  readonly absent: Set<NodeId>
   /** Tasks below this index have been assigned at least once. */
   nextFresh: number
   /** Assigned tasks that need more replicas, oldest first. */
-  retry: number[]
+  readonly retry: Set<number>
   /** Indices of the tasks that are assigned but undecided, so that the periodic timeout check need not visit all tasks. */
   readonly active: Record<string, true>
   /** Number of undecided tasks. */
@@ -370,10 +374,12 @@ export function initialCoordinatorState(config: CoordinatorConfig): CoordinatorS
       stuckSince: null,
       outcome: null,
     })),
-    leases: new Map(),
+    leases: new LeaseTable(),
     nodes: {},
+    present: new Set(),
+    absent: new Set(),
     nextFresh: 0,
-    retry: [],
+    retry: new Set(),
     active: {},
     open: config.count,
     poolChangedAt: 0,

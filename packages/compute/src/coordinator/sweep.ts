@@ -1,5 +1,6 @@
 import type { StepContext } from './context.ts'
 import { evaluateTask, markUndecidable } from './decision.ts'
+import type { EventOf } from './events.ts'
 import { describeFailure, shouldGiveUpTask, summarizeTaskFailure } from './failures.ts'
 import { handleLostLease } from './leases.ts'
 import { someNodeCanTake } from './pool.ts'
@@ -13,14 +14,14 @@ import { countMissingReplicas, leasesByStage } from './votes.ts'
 const SLOW_FACTOR = 4
 
 /** Handles everything that depends on time: the deadline, overdue reveals, slow replicas and tasks without an eligible node. */
-export function applyTimeouts(ctx: StepContext): void {
+export function applyTimeouts(ctx: StepContext, event: EventOf<'sweep'>): void {
   const { state } = ctx
   if (state.advancedAt === undefined) restartStallTimeout(ctx)
   if (state.phase === 'running' && isCampaignExpired(ctx)) {
     expireCampaign(ctx)
     return
   }
-  loseWithheld(ctx)
+  loseWithheld(ctx, event)
   stopAwaiting(ctx)
   for (const key of Object.keys(state.active)) {
     const index = Number(key)
@@ -63,10 +64,11 @@ function stopAwaiting({ state, now, changes }: StepContext): void {
   }
 }
 
-function loseWithheld(ctx: StepContext): void {
+function loseWithheld(ctx: StepContext, { reconnecting }: EventOf<'sweep'>): void {
   const { state, now } = ctx
-  for (const lease of [...state.leases.values()]) {
+  for (const lease of state.leases.values()) {
     if (lease.stage !== 'asked' || now - lease.askedAt < state.config.policy.revealTimeout) continue
+    if (reconnecting?.has(lease.node)) continue
     handleLostLease(ctx, lease, 'withheld')
     evaluateTask(ctx, lease.task)
   }

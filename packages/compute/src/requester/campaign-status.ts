@@ -7,6 +7,7 @@ import { handleForRegistered, type RequesterContext } from './context.ts'
 
 /** How long a campaign's status is cached, because computing it reads every task. */
 const MAX_AGE: Milliseconds = 2000
+const MAX_AGE_PER_TASK: Milliseconds = 0.1
 
 /** Reports a campaign's progress to the volunteers that work for it, until the returned function is called. */
 export function registerCampaignStatusHandler(ctx: RequesterContext): () => void {
@@ -16,8 +17,9 @@ export function registerCampaignStatusHandler(ctx: RequesterContext): () => void
     const campaign = find(request.campaign)
     if (campaign === undefined || !isActiveWorker(campaign, from, clock.now()))
       throw new AskeeError('compute/not-registered', 'the node does not work for this campaign')
+    const maxAge = Math.max(MAX_AGE, campaign.state.tasks.length * MAX_AGE_PER_TASK)
     let cached = cache.get(campaign)
-    if (cached === undefined || clock.monotonic() - cached.at > MAX_AGE) {
+    if (cached === undefined || clock.monotonic() - cached.at > maxAge) {
       cached = { at: clock.monotonic(), status: statusOf(campaign.state.tasks) }
       cache.set(campaign, cached)
     }

@@ -3,6 +3,7 @@ import type { CampaignRouter } from '@askee/routing'
 import type { ExecutionRequest } from '@askee/sandbox'
 import type { CoordinatorEvent } from '../coordinator/events.ts'
 import { initialLivenessState, type LivenessState } from '../coordinator/liveness.ts'
+import { CoordinatorPacer } from '../coordinator/pacing.ts'
 import type { CoordinatorState } from '../coordinator/state.ts'
 import type { OfferRefusal } from '../coordinator/volunteers.ts'
 import type { SignedManifest } from '../protocol/manifest.ts'
@@ -32,6 +33,7 @@ export interface Campaign {
   /** Nodes whose offers were refused. Not journaled: they offer again after a restart. */
   readonly turnedAway: Map<NodeId, OfferRefusal>
   readonly routes: CampaignRouter
+  readonly pacer: CoordinatorPacer
   /** Set while the campaign runs. */
   announcer?: Announcer
   pending: PendingEvent[]
@@ -50,6 +52,7 @@ export function createCampaign(
     chunks: [],
     liveness: initialLivenessState(silence),
     turnedAway: new Map(),
+    pacer: new CoordinatorPacer(),
     pending: [],
     abort: new AbortController(),
     unpin: [],

@@ -10,7 +10,8 @@ import {
   type NodeId,
 } from '@askee/core'
 import { recordContact, recordFrozenLeases, recordHeartbeat } from '../coordinator/liveness.ts'
-import { canEvictNode } from '../coordinator/pool.ts'
+import { canEvictNode, countNodes } from '../coordinator/pool.ts'
+import type { NodeRecord } from '../coordinator/state.ts'
 import type { OfferRefusal } from '../coordinator/volunteers.ts'
 import { CHALLENGE_BYTES, verifySoftwareClaims } from '../protocol/claims.ts'
 import { type PubliclyVerifiableCommitment, verifyCommitment } from '../protocol/documents.ts'
@@ -170,10 +171,9 @@ async function assertSoftware(
 
 /** The node to evict so that another can register, or null below the node limit. Throws if no node can be evicted. */
 function nodeToEvict({ state }: Campaign, maxNodes: number): NodeId | null {
-  const nodes = Object.values(state.nodes)
-  if (nodes.length < maxNodes) return null
-  const gone = nodes.find(canEvictNode)
-  if (gone !== undefined) return gone.id
+  if (countNodes(state) < maxNodes) return null
+  const gone = state.absent.values().find((id) => canEvictNode(state.nodes[id] as NodeRecord))
+  if (gone !== undefined) return gone
   throw new AskeeError('compute/enough-nodes', `${maxNodes} nodes work for this campaign already`)
 }
 

@@ -25,7 +25,7 @@ export interface RequesterInit {
   /** Minimum and maximum interval between announcements of a campaign. Defaults 1,000 and 60,000. */
   readonly announceFirst?: Milliseconds
   readonly announceLongest?: Milliseconds
-  /** Maximum number of registered nodes per campaign. Default 10,000. */
+  /** Maximum number of registered nodes per campaign. Default 100,000. */
   readonly maxNodes?: number
   /** Maximum total size of stored checkpoints. At the limit, tasks keep their older checkpoints. Default 512 MiB. */
   readonly checkpointBytes?: number
@@ -45,7 +45,7 @@ export function resolveRequesterInit(init: RequesterInit): Readonly<ResolvedRequ
     retryDelay: 300,
     announceFirst: 1000,
     announceLongest: 60_000,
-    maxNodes: 10_000,
+    maxNodes: 100_000,
     checkpointBytes: 512 * 1024 ** 2,
     ...init,
     policy: { ...DEFAULT_COORDINATOR_POLICY, ...init.policy },

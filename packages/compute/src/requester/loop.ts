@@ -178,7 +178,11 @@ export class CoordinatorLoop {
       apply(next.event, next.attachments)
     }
     campaign.pending = campaign.pending.slice(pending.length)
-    if (campaign.state.phase === 'running') {
+    const { state, pacer } = campaign
+    if (
+      state.phase === 'running' &&
+      pacer.shouldAssign(state, pending.length, this.#components.clock.now())
+    ) {
       const entropy = toHex(this.#components.random.bytes(16))
       const { clock, trusted = new Set<never>(), familiar, stopped } = this.#components
       const route = campaign.routes.next()

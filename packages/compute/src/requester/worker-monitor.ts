@@ -51,6 +51,9 @@ export class WorkerMonitor {
       if (wasSuspended) this.#discountSuspension(campaign, monotonic - before)
       const losses = findLostLeases(campaign.liveness, clock.monotonic())
       if (losses.length > 0) loop.post(campaign, { type: 'lost', now, losses })
+      // An assignment round may have been postponed.
+      loop.touch(campaign)
+      if (!campaign.pacer.shouldSweep(campaign.state, now)) continue
       loop.post(campaign, { type: 'sweep', now })
       // Eligible nodes offer only in response to an announcement, so a stuck campaign must announce soon.
       campaign.announcer?.setNeedsVolunteers(hasTaskWithoutVolunteers(campaign.state))
@@ -71,10 +74,15 @@ export class WorkerMonitor {
     const { clock, loop } = this.#ctx
     const isRevoked = (consent: string, node: NodeId): boolean =>
       tokens.some(({ id, subject }) => id === consent && subject === node)
+    const subjects = [...new Set(tokens.map(({ subject }) => subject))]
     const now = clock.now()
     for (const campaign of this.#running()) {
-      const nodes = Object.values(campaign.state.nodes).filter(({ consent, id }) => isRevoked(consent, id))
-      const losses = [...campaign.state.leases.values()]
+      const { state } = campaign
+      const nodes = subjects
+        .flatMap((id) => state.nodes[id] ?? [])
+        .filter(({ consent, id }) => isRevoked(consent, id))
+      const losses = subjects
+        .flatMap((id) => state.leases.ofNode(id))
         .filter(({ consent, node }) => isRevoked(consent, node))
         .map(({ id, node }) => ({ lease: id, node, reason: REVOKED }))
       for (const { id } of nodes) loop.post(campaign, { type: 'departed', now, node: id, reason: REVOKED })

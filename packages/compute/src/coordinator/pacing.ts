@@ -1,0 +1,49 @@
+import type { Milliseconds, Timestamp } from '@askee/core'
+import { countNodes } from './pool.ts'
+import type { CoordinatorState } from './state.ts'
+
+/** A pool below this size gets an assignment round after every batch of events. */
+const MIN_PACED_NODES = 128
+/** An assignment round is due after one event for this many nodes, or after `ROUND_DELAY_PER_NODE` for each node. */
+const NODES_PER_EVENT = 32
+const ROUND_DELAY_PER_NODE: Milliseconds = 0.1
+const SWEEP_DELAY_PER_RECORD: Milliseconds = 0.2
+const MAX_SWEEP_DELAY: Milliseconds = 10_000
+
+/**
+ * Decides when a campaign gets its `assign` and `sweep` events. Both visit all nodes or leases, so the larger the campaign, the
+ * rarer they are. Their cost per event and their share of the CPU then stay constant. The caller must ask periodically, even
+ * when no event arrives.
+ */
+export class CoordinatorPacer {
+  #events = 0
+  #assignedAt = Number.NEGATIVE_INFINITY
+  #sweptAt = Number.NEGATIVE_INFINITY
+
+  /**
+   * Whether to run an assignment round now.
+   * @param events the number of events that were applied since the last call
+   */
+  shouldAssign(state: CoordinatorState, events: number, now: Timestamp): boolean {
+    const nodes = countNodes(state)
+    this.#events += events
+    const isDue =
+      nodes < MIN_PACED_NODES ||
+      this.#events * NODES_PER_EVENT >= nodes ||
+      // The clock may have been set back.
+      Math.abs(now - this.#assignedAt) >= nodes * ROUND_DELAY_PER_NODE
+    if (!isDue) return false
+    this.#events = 0
+    this.#assignedAt = now
+    return true
+  }
+
+  /** Whether to check the campaign's timeouts now. */
+  shouldSweep(state: CoordinatorState, now: Timestamp): boolean {
+    const records = countNodes(state) + state.leases.size + state.retry.size
+    const delay = Math.min(MAX_SWEEP_DELAY, records * SWEEP_DELAY_PER_RECORD)
+    if (Math.abs(now - this.#sweptAt) < delay && now < state.config.deadline) return false
+    this.#sweptAt = now
+    return true
+  }
+}
