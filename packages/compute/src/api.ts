@@ -236,6 +236,33 @@ export interface CampaignSummary
   readonly progress?: TaskProgress
 }
 
+/** A volunteer's offer and current load in one campaign. */
+export interface VolunteerLoad {
+  readonly campaign: CampaignId
+  readonly node: NodeId
+  /** How many tasks the volunteer offered to run at once. */
+  readonly slots: number
+  /** Number of its running or queued tasks. Frozen tasks and those of an unreachable volunteer do not count. */
+  readonly tasks: number
+  /** The id of the consent token in its last offer. */
+  readonly consent: string
+  readonly consentExpires: Timestamp
+}
+
+/** What a volunteer does in one campaign. `backoff` follows a lost task; `VolunteerCounts` explains the other reasons. */
+export type VolunteerActivity =
+  | 'working'
+  | 'frozen'
+  | 'ready'
+  | 'backoff'
+  | 'paused'
+  | 'ending'
+  | 'cramped'
+  | 'disreputable'
+  | 'unattested'
+  | 'excluded'
+  | 'gone'
+
 /** The requester's side: publishes campaigns and decides their results. */
 export interface Requester extends Startable {
   /**
@@ -285,6 +312,10 @@ export interface Requester extends Startable {
   /** Resolves with the report once the campaign has ended. */
   wait(id: CampaignId, signal?: AbortSignal): Promise<CampaignReport>
   onEvent(listener: (event: CampaignEvent) => void): () => void
+  /** Calls the listener whenever a volunteer's offer or number of tasks may have changed, and for each one at a restart. */
+  onVolunteerLoad(listener: (load: VolunteerLoad) => void): () => void
+  /** What the volunteers do now, with one entry for each volunteer of each running campaign. */
+  volunteerActivities(): Iterable<readonly [NodeId, VolunteerActivity]>
   /** The data that a backup must include besides the journal: blocks of running campaigns, and result files. */
   needs(): { readonly blocks: readonly Digest[]; readonly results: readonly Digest[] }
   /**

@@ -18,7 +18,11 @@ export interface CoordinatorLoopComponents extends Pick<RequesterComponents, Loo
   readonly log: DeferredSync
 }
 
-type EffectRunner = (campaign: Campaign, effects: readonly CoordinatorEffect[]) => void
+type EffectRunner = (
+  campaign: Campaign,
+  effects: readonly CoordinatorEffect[],
+  changes: ReadonlySet<StateRecordKey>,
+) => void
 
 /** Diagnostics channel for coordinator steps. It has no subscribers in production. */
 const steps = channel('askee:campaign')
@@ -139,9 +143,9 @@ export class CoordinatorLoop {
 
   #acknowledge(stepped: readonly Stepped[]): void {
     this.#scheduleNext()
-    for (const { campaign, effects, pending } of stepped) {
+    for (const { campaign, effects, changes, pending } of stepped) {
       for (const { done } of pending) done.resolve()
-      this.#carryOut(campaign, effects)
+      this.#carryOut(campaign, effects, changes)
     }
   }
 
@@ -192,7 +196,7 @@ export class CoordinatorLoop {
     reportLeasesToRouter(campaign.routes, effects, this.#components.clock.now())
     // A record that several events changed is written once.
     const records = serializeStateRecords(campaign.state, changes)
-    return { campaign, effects, entry: { campaign: campaign.signed.id, records, ...entry }, pending }
+    return { campaign, effects, changes, entry: { campaign: campaign.signed.id, records, ...entry }, pending }
   }
 
   /** After a failed write, reloads the state from the journal and rejects the batch without running its effects. */
@@ -209,6 +213,7 @@ export class CoordinatorLoop {
 interface Stepped {
   readonly campaign: Campaign
   readonly effects: readonly CoordinatorEffect[]
+  readonly changes: ReadonlySet<StateRecordKey>
   readonly entry: JournalEntry
   readonly pending: readonly PendingEvent[]
 }

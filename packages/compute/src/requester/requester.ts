@@ -9,10 +9,13 @@ import type {
   CampaignSummary,
   Requester,
   TaskOverview,
+  VolunteerActivity,
+  VolunteerLoad,
 } from '../api.ts'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
 import { monitorLease } from '../coordinator/liveness.ts'
 import { initialCoordinatorState } from '../coordinator/state.ts'
+import type { StateRecordKey } from '../coordinator/types.ts'
 import { verifyManifest } from '../protocol/manifest.ts'
 import { sharedImageOf } from '../protocol/shared-image.ts'
 import { Semaphore } from '../semaphore.ts'
@@ -48,6 +51,7 @@ import {
 } from './report.ts'
 import { createJournalReputationSource } from './reputation.ts'
 import { pinImage } from './shared-image.ts'
+import { changedLoads, listActivities } from './volunteer-activity.ts'
 import { WorkerMonitor } from './worker-monitor.ts'
 
 export function createRequester(components: RequesterComponents, init: RequesterInit): Requester {
@@ -59,6 +63,9 @@ class JournalingRequester implements Requester {
   readonly #init: ResolvedRequesterInit
   readonly #listeners = new ListenerSet<[CampaignEvent]>((error) =>
     this.#components.logger.warn({ error: errorText(error) }, 'a listener of campaign events failed'),
+  )
+  readonly #loadListeners = new ListenerSet<[VolunteerLoad]>((error) =>
+    this.#components.logger.warn({ error: errorText(error) }, 'a listener of volunteer loads failed'),
   )
   /** Lets only one module be validated at a time, because validation may take a thread and much memory. */
   readonly #admissions = new Semaphore(1)
@@ -243,6 +250,14 @@ class JournalingRequester implements Requester {
     return this.#listeners.add(listener)
   }
 
+  onVolunteerLoad(listener: (load: VolunteerLoad) => void): () => void {
+    return this.#loadListeners.add(listener)
+  }
+
+  volunteerActivities(): Iterable<readonly [NodeId, VolunteerActivity]> {
+    return listActivities(this.#campaigns.currents(), this.#components.clock.now())
+  }
+
   needs(): { readonly blocks: readonly Digest[]; readonly results: readonly Digest[] } {
     return { blocks: this.#campaignBlocks.digests(), results: [...this.#started().journal.files()] }
   }
@@ -290,6 +305,8 @@ class JournalingRequester implements Requester {
       campaign.chunks = pinned?.chunks ?? []
       await agreedCheckpoints.restore(campaign)
       this.#open(campaign)
+      const nodeKeys = Object.values(state.nodes).map(({ id }) => `node/${id}` as const)
+      for (const load of changedLoads(campaign, nodeKeys)) this.#loadListeners.emit(load)
       const now = clock.monotonic()
       for (const lease of state.leases.values()) {
         if (lease.stage !== 'live' && !lease.away) continue
@@ -309,13 +326,18 @@ class JournalingRequester implements Requester {
     this.#started().monitor.begin()
   }
 
-  #carryOut(campaign: Campaign, effects: readonly CoordinatorEffect[]): void {
+  #carryOut(
+    campaign: Campaign,
+    effects: readonly CoordinatorEffect[],
+    changes: Iterable<StateRecordKey>,
+  ): void {
     const services = this.#services
     if (services === null) return
     const { delivery, agreedCheckpoints, checking, disputing, referee, journal } = services
     const { id } = campaign.signed
     for (const service of [delivery, agreedCheckpoints, checking, disputing, referee])
       service.carryOut(campaign, effects)
+    for (const load of changedLoads(campaign, changes)) this.#loadListeners.emit(load)
     for (const effect of effects) {
       if (effect.type === 'finished') this.#finish(campaign)
       if (effect.type === 'registered') this.#registered.add(effect.node)
