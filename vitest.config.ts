@@ -8,7 +8,7 @@ const TASKS = [
 /** Test files that use `vi.mock`, and so cannot share loaded modules with other test files. */
 const MOCKING = [
   'apps/agent/test/features/{recovery/accept-restored,updates/service}.test.ts',
-  'apps/cli/test/{input-files,paths,python,run-inputs,run-jobs,run-limits,run-results,run-table}.test.ts',
+  'apps/cli/test/{paths,python,run-jobs,run-limits,run-results}.test.ts',
   'packages/simulator/test/mistakes.test.ts',
 ]
 /**

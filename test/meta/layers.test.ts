@@ -17,6 +17,7 @@ const LAYERS: Readonly<Record<string, number>> = {
   audit: 3,
   discovery: 3,
   updates: 3,
+  toolchain: 3,
   proofs: 4,
   consent: 4,
   fragments: 4,
@@ -30,6 +31,7 @@ const LAYERS: Readonly<Record<string, number>> = {
   workloads: 1,
   'data-directory': 9,
   scenarios: 9,
+  jobs: 9,
   personality: 10,
   recovery: 10,
   authority: 10,
@@ -91,8 +93,8 @@ describe('the architecture layers', () => {
 
   it('CLI-1 let the command line load only a few small packages before it knows which command to run', () => {
     const light =
-      /^@askee\/(core|core\/units|client|agent\/version|consent\/terms|governor\/rules|simulator\/faults)$/
-    const found = new Set(['apps/cli/src/main.ts', 'apps/cli/src/program.ts'])
+      /^@askee\/(core|core\/(text|units)|client|agent\/version|consent\/terms|governor\/rules|jobs|toolchain\/(cache|wheel)|simulator\/faults)$/
+    const found = new Set(['apps/cli/src/main.ts', 'apps/cli/src/program.ts', 'packages/jobs/src/index.ts'])
     const heavy: string[] = []
     for (const file of found) {
       const imports = readFileSync(file, 'utf8').matchAll(/^(?:import|export|\}) (?!type)[^'\n]*'([^']+)'$/gm)

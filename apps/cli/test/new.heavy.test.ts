@@ -3,17 +3,13 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { TEMPLATE_BUILD_COMMANDS } from '@askee/jobs'
 import { prepareTask } from '@askee/wasi'
 import { instrument } from '@askee/wasm'
 import { runInV8 } from '@askee/wasm/testing'
 import { describe, expect, it } from 'vitest'
 import { findWasiRustc } from '../../../packages/wasi/test/programs/compile.ts'
-import {
-  adaptBuildCommand,
-  createNewTaskCommand,
-  formatNextSteps,
-  TEMPLATE_BUILD_COMMANDS,
-} from '../src/commands/new.ts'
+import { adaptBuildCommand, createNewTaskCommand, formatNextSteps } from '../src/commands/new.ts'
 
 const BINARIES = fileURLToPath(new URL('../../../node_modules/.bin', import.meta.url))
 const MEMORY = { memoryBytes: 64 * 1_048_576 }

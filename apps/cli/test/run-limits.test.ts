@@ -1,7 +1,7 @@
+import { formatDuration, parseDuration } from '@askee/core/text'
 import { loadModule } from '@askee/workloads'
 import { describe, expect, it, vi } from 'vitest'
 import { createSubmitCommand } from '../src/commands/submit.ts'
-import { formatDuration, parseDuration } from '../src/terminal/duration.ts'
 import { createResearcherFixture, programWithoutMemoryMaximum } from './run-command.ts'
 
 vi.mock('../src/terminal/output.ts', async (original) => ({

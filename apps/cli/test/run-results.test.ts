@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto'
 import { appendFileSync, renameSync, rmSync, statSync, symlinkSync, utimesSync } from 'node:fs'
 import { concat, digestOf, utf8 } from '@askee/core'
+import { RunRecord } from '@askee/jobs'
 import { encodeProgramInput } from '@askee/wasi'
 import { describe, expect, it, vi } from 'vitest'
-import { RunRecord } from '../src/commands/run/record.ts'
 import { encodeOutputRecord, encodeProgramOutput } from './mock-agent.ts'
 import { ARGUMENT_PRINTER_PROGRAM, createResearcherFixture } from './run-command.ts'
 

@@ -1,6 +1,6 @@
 import type { CampaignSummaryView } from '@askee/client'
+import { formatUndecidedReasons } from '@askee/jobs'
 import { describe, expect, it } from 'vitest'
-import { formatUndecidedReasons } from '../src/commands/results.ts'
 import { createProgressFormatter, describeMissingVolunteers } from '../src/commands/waiting.ts'
 import { formatCount } from '../src/terminal/count.ts'
 

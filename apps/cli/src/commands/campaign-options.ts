@@ -1,9 +1,7 @@
-import type { AssuranceMode, EnginePolicy } from '@askee/compute'
 import { TASK_KINDS } from '@askee/consent/terms'
+import { DEFAULT_RUN_OPTIONS } from '@askee/jobs'
 import { type Command, Option } from 'commander'
-import type { CampaignTermsOptions } from './campaign-terms.ts'
-import type { ClientOptions } from './client.ts'
-import { createLimitOptions, type LimitOptions } from './limits.ts'
+import { createLimitOptions } from './limits.ts'
 import {
   addRefereeOptions,
   createAssuranceOption,
@@ -11,24 +9,9 @@ import {
   createEnginesOption,
   createFaultToleranceOption,
   createIntegerParser,
-  type RefereeOptions,
 } from './options.ts'
 
 const MAX_DEADLINE_MINUTES = 90 * 24 * 60
-
-/** The options that describe a campaign and select the agent that sends it. */
-export interface CampaignOptions extends LimitOptions, CampaignTermsOptions, RefereeOptions, ClientOptions {
-  readonly f: number
-  readonly engines: EnginePolicy
-  readonly assurance: AssuranceMode
-  readonly provisional: number
-  readonly minReputation: number
-  /** If undefined, the campaign lasts as long as it makes progress. */
-  readonly deadlineMinutes?: number | undefined
-  readonly check?: string
-  readonly prove?: 'factors'
-  readonly attested?: boolean
-}
 
 /** Adds the options of every command that sends a campaign. For `defaults`, see {@link createLimitOptions}. */
 export function addCampaignOptions(command: Command, defaults: 'fixed' | 'invitation'): Command {
@@ -43,9 +26,9 @@ export function addCampaignOptions(command: Command, defaults: 'fixed' | 'invita
       'without an invitation: the purpose, exactly as in the consents of your volunteers',
     )
     .addOption(new Option('--kind <kind>', 'kind of work').choices(TASK_KINDS))
-    .addOption(createFaultToleranceOption().default(1))
+    .addOption(createFaultToleranceOption().default(DEFAULT_RUN_OPTIONS.f))
     .addOption(createEnginesOption())
-    .addOption(createAssuranceOption(defaults === 'fixed' ? 'strict' : 'audited'))
+    .addOption(createAssuranceOption(defaults === 'fixed' ? 'strict' : DEFAULT_RUN_OPTIONS.assurance))
   addRefereeOptions(command)
     .option(
       '--check <module>',
@@ -63,13 +46,13 @@ export function addCampaignOptions(command: Command, defaults: 'fixed' | 'invita
       '--provisional <count>',
       "with --assurance adaptive: how many results at a time may rest on a single volunteer's answer",
       createIntegerParser(0, 100_000),
-      1000,
+      DEFAULT_RUN_OPTIONS.provisional,
     )
     .option(
       '--min-reputation <number>',
       'send work only to computers with at least this reputation, 0 to 1; above 0 newcomers get none (docs/researchers/trust.md)',
       createDecimalParser(0, 1),
-      0,
+      DEFAULT_RUN_OPTIONS.minReputation,
     )
     .option(
       '--attested',
@@ -80,9 +63,4 @@ export function addCampaignOptions(command: Command, defaults: 'fixed' | 'invita
     .option('--control <socket>', 'control socket of the agent')
   for (const option of createLimitOptions(defaults)) command.addOption(option)
   return command
-}
-
-/** Returns the assurance level that the options select, or `checked` if a checker or a proof replaces voting. */
-export function selectAssuranceLevel(options: CampaignOptions): AssuranceMode | 'checked' {
-  return options.check === undefined && options.prove === undefined ? options.assurance : 'checked'
 }

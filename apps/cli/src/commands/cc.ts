@@ -1,4 +1,5 @@
 import { Command } from 'commander'
+import { printNote, writeStderr, writeStdout } from '../terminal/output.ts'
 
 const COMPILERS = { cc: 'C', 'c++': 'C++' } as const
 
@@ -20,7 +21,8 @@ export function createCompilerCommands(): Command[] {
 export async function runCompiler([name = '', ...args]: readonly string[]): Promise<boolean> {
   const wantsHelp = args.length === 0 || (args.length === 1 && ['--help', '-h'].includes(args[0] as string))
   if (!Object.hasOwn(COMPILERS, name) || wantsHelp) return false
-  const { runCompilerCommand } = await import('../toolchain/compile.ts')
-  process.exitCode = await runCompilerCommand(args, name === 'c++')
+  const { runCompilerCommand } = await import('@askee/toolchain')
+  const output = { note: printNote, stdout: writeStdout, stderr: writeStderr }
+  process.exitCode = await runCompilerCommand(args, name === 'c++', output)
   return true
 }

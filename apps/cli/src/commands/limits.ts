@@ -1,41 +1,16 @@
-import type { Fuel, Milliseconds } from '@askee/core'
-import { MIB } from '@askee/core/units'
-import type { ExecutionLimits } from '@askee/sandbox'
+import type { Milliseconds } from '@askee/core'
+import { parseDuration } from '@askee/core/text'
+import {
+  DEFAULT_LIMIT_OPTIONS,
+  DEFAULT_OUTPUT_KB,
+  MAX_MEMORY_MB,
+  MAX_OUTPUT_KB,
+  MAX_TASK_TIME,
+} from '@askee/jobs'
 import { InvalidArgumentError, Option } from 'commander'
-import { parseDuration } from '../terminal/duration.ts'
 import { createIntegerParser } from './options.ts'
 
-export const MAX_MEMORY_MB = 4096
-export const MAX_OUTPUT_KB = 1_048_576
-/** The default limit on a task's output. Volunteers that run earlier versions of Askee accept no higher limit. */
-const DEFAULT_OUTPUT_KB = 16_384
-export const MAX_TASK_TIME: Milliseconds = 172_800_000
-/** Default fuel per millisecond of the time limit. A fast machine uses a twentieth of it, so the time limit is hit first. */
-const FUEL_PER_MS = 1_000_000_000n
-
-/** The default task limits of `askee submit` and `askee simulate`. */
-export const DEFAULT_LIMIT_OPTIONS = {
-  fuel: 10_000_000_000,
-  memoryMb: 256,
-  outputKb: 1024,
-  wallSeconds: 600,
-} as const
-
-/** The limits of one task as the command line gives them. */
-export interface LimitOptions {
-  readonly fuel?: number | undefined
-  readonly memoryMb?: number | undefined
-  readonly outputKb?: number | undefined
-  readonly time?: Milliseconds | undefined
-  readonly wallSeconds?: number | undefined
-  readonly deepStack?: boolean
-}
-
-/** Memory and CPU time of one task. */
-export interface MemoryAndTimeLimits {
-  readonly memoryBytes: number
-  readonly timeMs: Milliseconds
-}
+export { type LimitOptions, toExecutionLimits } from '@askee/jobs'
 
 /**
  * Creates the command-line options for a task's limits.
@@ -102,30 +77,4 @@ function fuelAmount(text: string): number {
   const fuel = /^\d+(\.\d+)?(e\+?\d+)?$/i.test(text) ? Number(text) : Number.NaN
   if (Number.isInteger(fuel) && fuel >= 1 && fuel <= 9e18) return fuel
   throw new InvalidArgumentError('expected a whole number from 1 to 9e18, such as 5000000 or 1e13')
-}
-
-/** Returns the memory and time limits that the options set explicitly. Omitted ones are undefined. */
-export function readExplicitLimits({ memoryMb, time, wallSeconds }: LimitOptions): {
-  readonly [Name in keyof MemoryAndTimeLimits]: number | undefined
-} {
-  return { memoryBytes: memoryMb && memoryMb * MIB, timeMs: time ?? (wallSeconds && wallSeconds * 1000) }
-}
-
-export const DEFAULT_MEMORY_AND_TIME: MemoryAndTimeLimits = {
-  memoryBytes: DEFAULT_LIMIT_OPTIONS.memoryMb * MIB,
-  timeMs: DEFAULT_LIMIT_OPTIONS.wallSeconds * 1000,
-}
-
-/** Builds a task's limits from the options, with `defaults` for the memory and time that they do not set. */
-export function toExecutionLimits(
-  options: LimitOptions,
-  defaults = DEFAULT_MEMORY_AND_TIME,
-): ExecutionLimits {
-  const { memoryBytes = defaults.memoryBytes, timeMs = defaults.timeMs } = readExplicitLimits(options)
-  return {
-    fuel: BigInt(options.fuel ?? BigInt(timeMs) * FUEL_PER_MS) as Fuel,
-    memoryBytes,
-    outputBytes: (options.outputKb ?? DEFAULT_OUTPUT_KB) * 1024,
-    wallTime: timeMs,
-  }
 }

@@ -2,6 +2,7 @@ import { copyFile, mkdir, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { shellQuote } from '@askee/core'
+import { TEMPLATE_BUILD_COMMANDS } from '@askee/jobs'
 import { Argument, Command } from 'commander'
 import { usageError } from '../exit.ts'
 import { withNpxPrefix } from '../terminal/hints.ts'
@@ -9,15 +10,6 @@ import { printToStdout } from '../terminal/output.ts'
 
 const TEMPLATES = fileURLToPath(new URL('../../templates/', import.meta.url))
 const INPUT = 'numbers.txt'
-
-/** The command that compiles each template to task.wasm. */
-export const TEMPLATE_BUILD_COMMANDS = {
-  c: 'askee cc -O2 -o task.wasm task.c',
-  cpp: 'askee c++ -O2 -o task.wasm task.cpp',
-  rust: 'rustc -O --target wasm32-wasip1 -o task.wasm task.rs',
-  go: 'GOOS=wasip1 GOARCH=wasm go build -o task.wasm task.go',
-  assemblyscript: 'npx --yes --package assemblyscript asc task.ts -O3 --use abort= -o task.wasm',
-} as const
 
 type Language = keyof typeof TEMPLATE_BUILD_COMMANDS
 

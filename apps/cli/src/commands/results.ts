@@ -1,5 +1,12 @@
 import type { CampaignOverviewView, ControlClient } from '@askee/client'
 import type { Fuel } from '@askee/core'
+import {
+  collectCampaignResults,
+  explainTraps,
+  type FailureAdviceContext,
+  formatTaskList,
+  formatUndecidedReasons,
+} from '@askee/jobs'
 import { Command } from 'commander'
 import { EXIT_CODES } from '../exit.ts'
 import { formatCount } from '../terminal/count.ts'
@@ -12,11 +19,9 @@ import {
 } from '../terminal/output.ts'
 import { formatOutputCell } from '../terminal/output-cell.ts'
 import { alignRight, formatTable } from '../terminal/table.ts'
-import { explainTraps, type FailureAdviceContext, formatFailureAdvice } from '../terminal/traps.ts'
 import { type ClientOptions, createClient } from './client.ts'
-import { collectCampaignResults } from './collect-campaign.ts'
 import { OutputFolder } from './output-folder.ts'
-import { type AwaitedCampaigns, waitWithProgress } from './waiting.ts'
+import { type AwaitedCampaigns, reportWhileWaiting } from './waiting.ts'
 
 /** How many leading bytes of a large output are read for its preview in the results table. */
 const HEAD_BYTES = 4096
@@ -47,7 +52,8 @@ export async function showResults(
   folder?: OutputFolder,
 ): Promise<void> {
   const [id = ''] = campaign.ids
-  const cells = await waitWithProgress(client, campaign, () => takeResults(client, id, folder))
+  const stopReporting = reportWhileWaiting(client, campaign)
+  const cells = await takeResults(client, id, folder).finally(stopReporting)
   const view = await client.overview(id)
   for (const { index, withdrawn } of view.tasks) {
     if (!withdrawn) continue
@@ -100,16 +106,8 @@ export function formatTrappedTasks(
   const traps = trapped.map(({ result }) => result?.trap ?? null)
   return [
     ...explainTraps(traps, { ...context, limits, cpuTimeMs: starved?.cpuTimeMs }),
-    `The program failed in ${all}${formatCount(trapped.length, 'task')} (${firstOf(trapped)}): the result is its output up to the failure, which --output-dir stores as NUMBER.failed.`,
+    `The program failed in ${all}${formatCount(trapped.length, 'task')} (${formatTaskList(trapped)}): the result is its output up to the failure, which --output-dir stores as NUMBER.failed.`,
   ]
-}
-
-function firstOf(
-  tasks: readonly { readonly index: number }[],
-  nameOf: (index: number) => string = String,
-): string {
-  const names = tasks.slice(0, 8).map(({ index }) => nameOf(index))
-  return names.join(', ') + (tasks.length > 8 ? ' …' : '')
 }
 
 /** Writes each result to the folder once it is accepted. Returns a preview of each output for the table, by task index. */
@@ -197,21 +195,4 @@ function printTable(view: CampaignOverviewView, cells: Map<number, string>, fold
   }
   if (folder !== undefined) printNote(`results are in ${escapeTerminalText(folder.path)}`)
   for (const { node, offence, task } of view.accused) printToStdout(`accused: ${node} (${offence}, ${task})`)
-}
-
-/** Formats the reasons why tasks are undecided, with one line and a remedy for each distinct reason. */
-export function formatUndecidedReasons(
-  tasks: readonly Pick<CampaignOverviewView['tasks'][number], 'index' | 'reason' | 'failure'>[],
-  context?: FailureAdviceContext,
-  nameOf?: (index: number) => string,
-): string[] {
-  const byReason = Map.groupBy(
-    tasks.filter(({ reason }) => reason !== null),
-    ({ reason }) => reason as string,
-  )
-  return [...byReason].map(([reason, stopped]) => {
-    const failure = stopped.find((task) => task.failure !== undefined)?.failure
-    const advice = failure === undefined ? '' : `. ${formatFailureAdvice(failure, context)}`
-    return `\n${formatCount(stopped.length, 'task')} undecided (${firstOf(stopped, nameOf)}): ${escapeTerminalText(reason)}${advice}`
-  })
 }

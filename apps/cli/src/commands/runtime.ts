@@ -1,14 +1,21 @@
 import { MIB } from '@askee/core/units'
+import {
+  CommonFiles,
+  findRuntime,
+  type InterpreterRuntime,
+  type JobContext,
+  listRuntimeContents,
+  MAX_MEMORY_MB,
+  readAndPrepareModule,
+  sendModule,
+  uploadSharedImage,
+} from '@askee/jobs'
 import { Command, Option } from 'commander'
-import { findRuntime, type InterpreterRuntime, listRuntimeContents } from '../python/runtime.ts'
 import { printJson, printNote, printToStdout } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
 import { type ClientOptions, createClient } from './client.ts'
-import { MAX_MEMORY_MB } from './limits.ts'
+import { createTerminalContext } from './job-events.ts'
 import { createIntegerParser } from './options.ts'
-import { CommonFiles } from './run/common-files.ts'
-import { sendModule, uploadSharedImage } from './send-campaign.ts'
-import { readAndPrepareModule } from './task-module.ts'
 
 interface RuntimeOptions extends ClientOptions {
   readonly runtime?: string
@@ -40,28 +47,35 @@ export function createRuntimeCommand(): Command {
 }
 
 async function show(options: RuntimeOptions): Promise<void> {
-  const runtime = await findRuntime(options.runtime)
+  const context = createTerminalContext()
+  const runtime = await findRuntime(options.runtime, context)
   const contents = await listRuntimeContents(runtime)
   if (options.json === true) {
-    const stored = options.store === true && (await store(runtime, options))
+    const stored = options.store === true && (await store(runtime, options, context))
     return printJson({ path: runtime.module, args: runtime.args, env: runtime.env, ...contents, ...stored })
   }
   printToStdout(formatTable(['package', 'version'], Object.entries(contents.packages)))
   printNote(`These come with the standard library of ${runtime.module}`)
 }
 
-async function store(runtime: InterpreterRuntime, options: RuntimeOptions): Promise<object> {
+async function store(
+  runtime: InterpreterRuntime,
+  options: RuntimeOptions,
+  context: JobContext,
+): Promise<object> {
   const client = createClient(options)
-  const common = await CommonFiles.find({
-    names: options.files ?? [],
-    library: runtime.library,
-    inlineBytes: 0,
-  })
+  const { emit } = context
+  const files = { names: options.files ?? [], library: runtime.library, inlineBytes: 0 }
+  const common = await CommonFiles.find(files, context)
   const image = await common.image()
   const form = { input: 'described', stack: 'deep', shared: image !== undefined } as const
-  const task = await readAndPrepareModule(runtime.module, { ...form, memoryBytes: options.memoryMb * MIB })
+  const task = await readAndPrepareModule(
+    runtime.module,
+    { ...form, memoryBytes: options.memoryMb * MIB },
+    emit,
+  )
   return {
-    module: await sendModule(client, task.module),
-    shared: image && (await uploadSharedImage(client, image)),
+    module: await sendModule(client, task.module, emit),
+    shared: image && (await uploadSharedImage(client, image, emit)),
   }
 }

@@ -1,28 +1,33 @@
+import type { CampaignOptions, Emit } from '@askee/jobs'
+import {
+  assertWithinInvitationLimits,
+  expandInputs,
+  inputFromBytes,
+  limitToDeclaredMemory,
+  MAX_CAMPAIGN_TASKS,
+  readAndPrepareModule,
+  readCheckerModule,
+  readInputs,
+  resolveCampaignTerms,
+  sendCampaign,
+  type TaskInput,
+  toAwaitedCampaigns,
+  toExecutionLimits,
+  warnAboutOtherCampaigns,
+} from '@askee/jobs'
 import { Command } from 'commander'
 import { usageError } from '../exit.ts'
 import { formatCount } from '../terminal/count.ts'
 import { extractAgentOptions, printNpxHint } from '../terminal/hints.ts'
 import { printNote, printResult } from '../terminal/output.ts'
-import { addCampaignOptions, type CampaignOptions } from './campaign-options.ts'
-import { assertWithinInvitationLimits, resolveCampaignTerms } from './campaign-terms.ts'
-import { createClient } from './client.ts'
-import { expandInputs } from './input-files.ts'
-import { inputFromBytes, readInputs, type TaskInput } from './inputs.ts'
-import { toExecutionLimits } from './limits.ts'
+import { addCampaignOptions } from './campaign-options.ts'
+import { type ClientOptions, createClient } from './client.ts'
+import { createTerminalContext } from './job-events.ts'
 import { OutputFolder } from './output-folder.ts'
 import { showResults } from './results.ts'
-import {
-  limitToDeclaredMemory,
-  MAX_CAMPAIGN_TASKS,
-  readCheckerModule,
-  sendCampaign,
-  toAwaitedCampaigns,
-  warnAboutOtherCampaigns,
-} from './send-campaign.ts'
-import { readAndPrepareModule } from './task-module.ts'
 import { shortId } from './waiting.ts'
 
-interface SubmitOptions extends CampaignOptions {
+interface SubmitOptions extends CampaignOptions, ClientOptions {
   input?: string[]
   outputDir?: string
   wait?: boolean
@@ -51,21 +56,31 @@ export function createSubmitCommand(): Command {
 
 async function submit(file: string, options: SubmitOptions): Promise<void> {
   if (options.outputDir !== undefined && options.wait !== true) throw usageError('--output-dir needs --wait')
+  const { emit } = createTerminalContext()
   const client = createClient(options)
   const work = await resolveCampaignTerms(client, options)
   const given = toExecutionLimits(options)
   const stack = options.deepStack === true ? 'deep' : 'usual'
-  const task = await readAndPrepareModule(file, { memoryBytes: given.memoryBytes, stack })
+  const task = await readAndPrepareModule(file, { memoryBytes: given.memoryBytes, stack }, emit)
   const limits = limitToDeclaredMemory(task.admission, given)
   assertWithinInvitationLimits(work, limits)
   const inputs =
-    options.input === undefined ? [inputFromBytes(new Uint8Array())] : await readNamedInputs(options.input)
+    options.input === undefined
+      ? [inputFromBytes(new Uint8Array())]
+      : await readNamedInputs(options.input, emit)
   const folder = options.outputDir === undefined ? undefined : await OutputFolder.open(options.outputDir)
-  const plan = { task, checker: await readCheckerModule(options), work, limits, areCeilings: false, options }
+  const plan = {
+    task,
+    checker: await readCheckerModule(options, emit),
+    work,
+    limits,
+    areCeilings: false,
+    options,
+  }
 
-  const id = await sendCampaign(client, plan, inputs)
+  const id = await sendCampaign(client, plan, inputs, emit)
   await folder?.belongTo(id)
-  await warnAboutOtherCampaigns(client, new Set([id]))
+  await warnAboutOtherCampaigns(client, emit, new Set([id]))
   if (options.wait !== true) {
     printResult(options, { campaign: id }, id)
     // Standard output stays the id alone, for scripts.
@@ -78,12 +93,12 @@ async function submit(file: string, options: SubmitOptions): Promise<void> {
   await showResults(client, toAwaitedCampaigns([id], plan), options, folder)
 }
 
-async function readNamedInputs(names: readonly string[]): Promise<TaskInput[]> {
-  const paths = await expandInputs(names)
+async function readNamedInputs(names: readonly string[], emit: Emit): Promise<TaskInput[]> {
+  const paths = await expandInputs(names, emit)
   if (paths.length > MAX_CAMPAIGN_TASKS) {
     throw usageError(
       `there are ${paths.length} inputs, but a campaign has at most ${MAX_CAMPAIGN_TASKS} tasks. askee run takes any number.`,
     )
   }
-  return readInputs(paths)
+  return readInputs(paths, emit)
 }

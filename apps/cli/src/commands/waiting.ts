@@ -1,29 +1,19 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { CampaignSummaryView, ControlClient, VolunteerCountsView } from '@askee/client'
-import type { CampaignOverview } from '@askee/compute'
 import { shellQuote } from '@askee/core'
+import { formatDuration } from '@askee/core/text'
+import { formatTaskFailure, type AwaitedCampaigns as SubmittedCampaigns } from '@askee/jobs'
 import { formatCount } from '../terminal/count.ts'
-import { formatDuration } from '../terminal/duration.ts'
 import { extractAgentOptions, printNpxHint } from '../terminal/hints.ts'
 import { escapeTerminalText } from '../terminal/output.ts'
-import { type ProgressLine, withProgress } from '../terminal/progress-line.ts'
+import { ProgressLine } from '../terminal/progress-line.ts'
 import { formatTimeLeft } from '../terminal/time.ts'
-import { type FailureAdviceContext, formatTaskFailure } from '../terminal/traps.ts'
 
 /** The waiting times after which a note says which volunteers are still needed. An unchanged note is not repeated. */
 const REPORT_AFTER_MS = [3_000, 10_000, 25_000, 60_000, 300_000]
 const POLL_MS = 1_000
 
-/** The campaigns that a command waits for. They share all settings, and differ only in their inputs. */
-export interface AwaitedCampaigns {
-  readonly ids: readonly string[]
-  readonly purpose: string
-  readonly f: number
-  readonly engines: CampaignOverview['engines']
-  readonly assurance: CampaignOverview['assurance']
-  /** Whether results come with zero-knowledge proofs; undefined if unknown. */
-  readonly isProven?: boolean
-  readonly context?: FailureAdviceContext
+export interface AwaitedCampaigns extends SubmittedCampaigns {
   /** How to get the results later, as text appended to "Ctrl-C leaves the campaign running". Default: ": askee results ID". */
   readonly again?: string
 }
@@ -33,22 +23,16 @@ export function shortId(id: string): string {
   return id.slice(0, 12)
 }
 
-/** Reports progress, failures and missing volunteers on standard error until `wait` resolves. */
-export function waitWithProgress<T>(
-  client: ControlClient,
-  awaited: AwaitedCampaigns,
-  wait: () => Promise<T>,
-): Promise<T> {
-  return withProgress(async (progress) => {
-    const done = new AbortController()
-    // `wait` meets the same errors, and reports them.
-    void report(client, awaited, progress, done.signal).catch(() => undefined)
-    try {
-      return await wait()
-    } finally {
-      done.abort()
-    }
-  })
+/** Reports progress, failures and missing volunteers on standard error until the returned function is called. */
+export function reportWhileWaiting(client: ControlClient, awaited: AwaitedCampaigns): () => void {
+  const progress = new ProgressLine()
+  const done = new AbortController()
+  // The code that waits for the results meets the same errors, and reports them.
+  void report(client, awaited, progress, done.signal).catch(() => undefined)
+  return () => {
+    done.abort()
+    progress.clear()
+  }
 }
 
 async function report(

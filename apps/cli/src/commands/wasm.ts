@@ -1,11 +1,11 @@
 import { writeFile } from 'node:fs/promises'
+import { readAndPrepareModule, readModule } from '@askee/jobs'
 import type { PreparedTask } from '@askee/wasi'
 import { Command } from 'commander'
 import { formatCount } from '../terminal/count.ts'
 import { type JsonOption, printJson, printNote, printToStdout } from '../terminal/output.ts'
-import { readModule } from './files.ts'
+import { createTerminalContext } from './job-events.ts'
 import { createIntegerParser } from './options.ts'
-import { readAndPrepareModule } from './task-module.ts'
 
 type WasmOptions = JsonOption & { readonly abi: boolean; readonly memoryMb: number }
 
@@ -22,7 +22,8 @@ async function prepareAndCheck(
   file: string,
   { abi, memoryMb }: WasmOptions,
 ): Promise<Pick<PreparedTask, 'module' | 'admission'>> {
-  if (abi) return readAndPrepareModule(file, { memoryBytes: memoryMb * 1_048_576 })
+  if (abi)
+    return readAndPrepareModule(file, { memoryBytes: memoryMb * 1_048_576 }, createTerminalContext().emit)
   const { checkAdmissible } = await import('@askee/wasm')
   const module = await readModule(file)
   return { module, admission: checkAdmissible(module, { abi: 'none' }) }

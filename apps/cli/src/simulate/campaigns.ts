@@ -1,10 +1,10 @@
 import type { CampaignView, ControlClient } from '@askee/client'
 import type { TaskKind } from '@askee/consent'
 import type { Fuel } from '@askee/core'
+import { inputFromBytes, sendCampaign } from '@askee/jobs'
 import type { ExecutionLimits, TaskResult } from '@askee/sandbox'
 import { isTrapCode } from '@askee/wasm'
-import { inputFromBytes } from '../commands/inputs.ts'
-import { sendCampaign } from '../commands/send-campaign.ts'
+import { createTerminalContext } from '../commands/job-events.ts'
 import type { SimulationOptions } from './options.ts'
 import type { ExpectedResultSource } from './reference.ts'
 import type { EndedTask, TaskWithExpectedResult } from './verdict.ts'
@@ -66,7 +66,12 @@ export async function runRound(
     areCeilings: false,
     options: { ...options, provisional: DEFAULT_PROVISIONAL, minReputation: 0, deadlineMinutes },
   }
-  const id = await sendCampaign(client, draft, Array(rounds).fill(inputs.map(inputFromBytes)).flat())
+  const id = await sendCampaign(
+    client,
+    draft,
+    Array(rounds).fill(inputs.map(inputFromBytes)).flat(),
+    createTerminalContext().emit,
+  )
   onSubmitted(id)
   const references = reference.run(inputs)
   // A failure is reported by `pairWithExpectedResults`.

@@ -1,7 +1,7 @@
+import { explainTraps } from '@askee/jobs'
 import { formatCount } from '../terminal/count.ts'
 import { formatOutputCell } from '../terminal/output-cell.ts'
 import { formatTable, type TableColumn } from '../terminal/table.ts'
-import { explainTraps } from '../terminal/traps.ts'
 import { formatTrafficLine } from './traffic.ts'
 import {
   isSimulationCorrect,

@@ -2,12 +2,12 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { digestOfConsentText, TASK_KINDS } from '@askee/consent'
 import { AskeeError, errorText, type Fuel, silentLogger, systemClock, systemTimers } from '@askee/core'
 import { HOUR } from '@askee/core/units'
+import { expandInputs, readAndPrepareModule } from '@askee/jobs'
 import { chooseExecutor, type ExecutionLimits, type Executor } from '@askee/sandbox'
 import { computeAverageTraffic } from '@askee/simulator/traffic'
 import { loadModule, runWorkloadPlan, WORKLOADS } from '@askee/workloads'
 import { readFileArgument } from '../commands/files.ts'
-import { expandInputs } from '../commands/input-files.ts'
-import { readAndPrepareModule } from '../commands/task-module.ts'
+import { createTerminalContext } from '../commands/job-events.ts'
 import { formatCount } from '../terminal/count.ts'
 import {
   type Job,
@@ -140,8 +140,9 @@ async function prepareJobs({ modules, workloads }: SimulationOptions, executor: 
   if (modules !== undefined) {
     const { limits, stack } = modules
     for (const file of modules.files) {
-      const { module } = await readAndPrepareModule(file, { memoryBytes: limits.memoryBytes, stack })
-      const inputs = await Array.fromAsync(await expandInputs(modules.inputs), (path) =>
+      const { emit } = createTerminalContext()
+      const { module } = await readAndPrepareModule(file, { memoryBytes: limits.memoryBytes, stack }, emit)
+      const inputs = await Array.fromAsync(await expandInputs(modules.inputs, emit), (path) =>
         readFileArgument(path),
       )
       const reference = references.of(module, limits)

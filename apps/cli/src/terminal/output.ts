@@ -2,6 +2,8 @@ import { writeSync } from 'node:fs'
 import { fileErrorReason } from '@askee/core'
 import { EXIT_CODES } from '../exit.ts'
 
+export { escapeTerminalText } from '@askee/core/text'
+
 const stdoutFailure = new AbortController()
 let isStdoutOptional = false
 
@@ -88,9 +90,4 @@ function writeAll(fd: number, text: string | Uint8Array): NodeJS.ErrnoException 
 /** Whether colors and redrawing may be used on `stream` (https://no-color.org). */
 export function supportsAnsi(stream: NodeJS.WriteStream): boolean {
   return stream.isTTY === true && process.env.NO_COLOR === undefined && process.env.TERM !== 'dumb'
-}
-
-/** Escapes control and invisible characters, so that untrusted text is safe to print. */
-export function escapeTerminalText(text: string): string {
-  return text.replace(/[\p{Cc}\p{Cf}\p{Co}\p{Cn}]/gu, (c) => `\\u{${c.codePointAt(0)?.toString(16)}}`)
 }

@@ -34,13 +34,3 @@ export class ProgressLine {
     this.#shown = ''
   }
 }
-
-/** Runs `work` with a progress line, and removes the line afterwards. */
-export async function withProgress<T>(work: (progress: ProgressLine) => Promise<T>): Promise<T> {
-  const progress = new ProgressLine()
-  try {
-    return await work(progress)
-  } finally {
-    progress.clear()
-  }
-}

@@ -10,13 +10,13 @@ import {
   shellQuote,
   toFileError,
 } from '@askee/core'
+import { tryStat } from '@askee/jobs'
 import { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { printNpxHint } from '../../terminal/hints.ts'
 import { escapeTerminalText, printJson, printNote, printToStdout } from '../../terminal/output.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import { readFileArgument } from '../files.ts'
-import { tryStat } from '../input-files.ts'
 import { createIntegerParser, JSON_OPTION } from '../options.ts'
 
 const position = createIntegerParser(0, Number.MAX_SAFE_INTEGER)

@@ -1,5 +1,6 @@
 import { realpath } from 'node:fs/promises'
 import { AskeeError, errorCode, shellQuote, systemRandom, toFileError } from '@askee/core'
+import { tryStat } from '@askee/jobs'
 import { Command, Option } from 'commander'
 import { printNpxHint } from '../../terminal/hints.ts'
 import { type JsonOption, printJson, printNote, printToStdout } from '../../terminal/output.ts'
@@ -11,7 +12,6 @@ import {
   toDeviceKeyChoice,
 } from '../device-key.ts'
 import { createUnreadableFileError, readFileArgument } from '../files.ts'
-import { tryStat } from '../input-files.ts'
 import { defaultDataDirectory, JSON_OPTION } from '../options.ts'
 import { writeNewPrivateFile } from './shares.ts'
 

@@ -1,0 +1,143 @@
+import { relative } from 'node:path'
+import { shellQuote } from '@askee/core'
+import { escapeTerminalText, formatCount } from '@askee/core/text'
+import { MIB } from '@askee/core/units'
+import {
+  DEFAULT_RUN_OPTIONS,
+  type ParameterSweep,
+  type PlannedJob,
+  parseSweep,
+  planJob,
+  type RunOptions,
+  runJobLocally,
+  runJobOnMesh,
+} from '@askee/jobs'
+import { Command, InvalidArgumentError, Option } from 'commander'
+import { EXIT_CODES, usageError } from '../exit.ts'
+import { printNote, printToStdout } from '../terminal/output.ts'
+import { addCampaignOptions } from './campaign-options.ts'
+import { type ClientOptions, createClient } from './client.ts'
+import { createTerminalContext } from './job-events.ts'
+import { collectOptionValues, createExecutorOption } from './options.ts'
+import { reportWhileWaiting } from './waiting.ts'
+
+interface RunCommandOptions extends RunOptions, ClientOptions {
+  readonly dryRun?: boolean
+  readonly local?: boolean
+}
+
+export function runProgramCommand(): Command {
+  const running = new Command('run')
+    .description('run a program or a Python script on the machines of volunteers, once for each input')
+    .argument(
+      '<program>',
+      'a program compiled for WASI preview 1, for example by clang, rustc or go; or a .py script',
+    )
+    .argument(
+      '[arguments...]',
+      'arguments for the program, after --; {} stands for the input file, {NAME} for a parameter, and {.} {/} {//} {/.} {#} are as in GNU parallel; without {} the input is standard input',
+    )
+    .option(
+      '--each <file...>',
+      'one task per file, or per folder; quoted patterns like "data/*.csv" work too',
+    )
+    .option(
+      '--input-dir <directory>',
+      'one task for each file in it, except hidden ones; can be repeated',
+      collectOptionValues,
+    )
+    .option('--params <file>', 'a CSV table: one task per row; a cell that names a file brings it along')
+    .option(
+      '--sweep <list>',
+      'NAME=VALUES: one task per value, as in seed=1..1000 or rate=0.1,0.2; can be repeated',
+      parseSweepOption,
+    )
+    .option('--decimal-comma', 'pass a cell such as 0,5 as 0.5')
+    .option('--no-decimal-comma', 'pass such a cell as it is')
+    .option('--env <setting>', 'NAME=VALUE: an environment variable; can be repeated', parseEnvOption)
+    .option('--files <file...>', 'files and folders that every task can read; sent to each volunteer once')
+    .option(
+      '--output-dir <directory>',
+      'writes NAME.out for each input as its result is accepted, and results.csv if there are parameters',
+    )
+    .option(
+      '--placeholder <text>',
+      'the text in the arguments that stands for the input file',
+      DEFAULT_RUN_OPTIONS.placeholder,
+    )
+    .option(
+      '--runtime <path>',
+      'the interpreter for a script, built for WASI: its module or its folder. Default for .py: Python with NumPy',
+    )
+    .option('--ok-exit <list>', 'exit codes besides 0 that count as success, such as 10,20', exitCodes)
+    .option('--local', 'run the first input here, in the same sandbox, and send nothing')
+    .addOption(new Option('--all', 'with --local: run every input'))
+    .option('--dry-run', 'list the commands of the tasks, and run none')
+    .addOption(createExecutorOption())
+    .action(run)
+  return addCampaignOptions(running, 'invitation')
+}
+
+function exitCodes(list: string, earlier: readonly number[] = []): number[] {
+  const codes = list.split(',').map((code) => code.trim())
+  if (!codes.every((code) => /^-?\d{1,10}$/.test(code)))
+    throw new InvalidArgumentError('Expected exit codes separated by commas, such as 10,20.')
+  return [...earlier, ...codes.map(Number)]
+}
+
+/** Parses one `--env NAME=VALUE`. A name alone takes its value from this process, as in GNU parallel. */
+function parseEnvOption(text: string, earlier: Record<string, string> = {}): Record<string, string> {
+  const [, name, value = process.env[name ?? '']] = /^([A-Za-z_][\w.]*)(?:=(.*))?$/s.exec(text) ?? []
+  if (name === undefined) throw new InvalidArgumentError('Expected NAME=VALUE, such as OMP_NUM_THREADS=1.')
+  if (value === undefined) throw new InvalidArgumentError(`${name} is not set here. Write ${name}=VALUE.`)
+  return { ...earlier, [name]: value }
+}
+
+function parseSweepOption(text: string, earlier?: readonly ParameterSweep[]): ParameterSweep[] {
+  try {
+    return parseSweep(text, earlier)
+  } catch (error) {
+    throw new InvalidArgumentError((error as Error).message)
+  }
+}
+
+async function run(program: string, args: readonly string[], options: RunCommandOptions): Promise<void> {
+  if (options.all === true && options.local !== true) throw usageError('--all needs --local')
+  const again =
+    options.outputDir === undefined
+      ? ', but only this command receives its results: --output-dir would keep them'
+      : ', and the same command resumes it'
+  const context = createTerminalContext((awaited) =>
+    reportWhileWaiting(createClient(options), { ...awaited, again }),
+  )
+  const job = await planJob(program, args, options, context)
+  if (options.dryRun === true) printTaskCommands(job)
+  else if (options.local === true) process.exitCode ||= await runJobLocally(job)
+  else if (!(await runJobOnMesh(job, createClient(options)))) process.exitCode = EXIT_CODES.failure
+}
+
+/** `askee run --dry-run`: prints each task's command in shell syntax, with the files that would be sent with it. */
+function printTaskCommands({ invocation, definitions }: PlannedJob): void {
+  const quoted = (word: string): string => escapeTerminalText(shellQuote(word))
+  for (const job of definitions) {
+    const { args, env, isPiped, inputPaths, attached } = invocation.commandOf(job)
+    const source = job.input.path === null ? undefined : relative('.', job.input.path) || '.'
+    const files = [
+      ...(source !== undefined && inputPaths.length > 0 ? [source] : []),
+      ...[...attached.values()].map((path) => relative('.', path)),
+    ]
+    const words = [
+      ...Object.entries(env).map(([name, value]) => `${name}=${quoted(value)}`),
+      ...[invocation.name, ...args].map(quoted),
+      ...(source !== undefined && isPiped ? ['<', quoted(source)] : []),
+      ...(files.length > 0 ? [' # with', ...files.map(quoted)] : []),
+    ]
+    printToStdout(words.join(' '))
+  }
+  const { files, bytes } = invocation.common
+  const shared =
+    files.length === 0
+      ? ''
+      : ` that share ${formatCount(files.length, 'file')} (${(bytes / MIB).toFixed(1)} MiB)`
+  printNote(`${formatCount(definitions.length, 'task')}${shared}; nothing was sent`)
+}

@@ -1,0 +1,165 @@
+import type { CampaignSubmission, ControlClient } from '@askee/client'
+import { errorText } from '@askee/core'
+import { HOUR, MIB } from '@askee/core/units'
+import type { ExecutionLimits, SharedImageReader } from '@askee/sandbox'
+import type { PreparedTask } from '@askee/wasi'
+import { type AwaitedCampaigns, type Emit, withProgress } from '../events.ts'
+import { type CampaignOptions, selectAssuranceLevel } from '../options.ts'
+import { readAndPrepareModule } from '../program/prepare.ts'
+import { inputFromBytes, LEGACY_MAX_INLINE_TOTAL_BYTES, sendInputs, type TaskInput } from './inputs.ts'
+import { DEFAULT_MEMORY_AND_TIME, type MemoryAndTimeLimits, readExplicitLimits } from './limits.ts'
+import type { CampaignTerms } from './terms.ts'
+
+export const MAX_CAMPAIGN_TASKS = 100_000
+/** The largest module that agents of earlier versions accept. */
+const SMALL_MODULE_BYTES = 16 * MIB
+const PAGE_BYTES = 65_536
+/** If the user sets no deadline, a campaign ends once it has made no progress for this long. */
+const STALL_MS = 7 * 24 * HOUR
+/** The memory and time limits that volunteers with an earlier version of Askee allow by default. */
+const BASELINE: MemoryAndTimeLimits = { memoryBytes: DEFAULT_MEMORY_AND_TIME.memoryBytes, timeMs: HOUR }
+
+/** A campaign without its inputs. */
+export interface CampaignPlan {
+  readonly task: PreparedTask
+  readonly checker?: Uint8Array | undefined
+  /** The image of the files that all tasks share. */
+  readonly shared?: SharedImageReader | undefined
+  readonly work: CampaignTerms
+  readonly limits: ExecutionLimits
+  /** Whether `limits` are upper bounds, so that volunteers with lower limits still receive the tasks that fit. */
+  readonly areCeilings: boolean
+  readonly options: CampaignOptions
+}
+
+/** Reads and prepares the checker that the options name. @throws AskeeError `cli/usage`, `wasm/*` */
+export async function readCheckerModule(
+  { check, memoryMb }: CampaignOptions,
+  emit: Emit,
+): Promise<Uint8Array | undefined> {
+  if (check === undefined) return undefined
+  const memoryBytes = memoryMb === undefined ? DEFAULT_MEMORY_AND_TIME.memoryBytes : memoryMb * MIB
+  return (await readAndPrepareModule(check, { memoryBytes, stack: 'usual' }, emit)).module
+}
+
+/** Lowers the memory limit to the maximum that the module declares. A higher limit would needlessly exclude volunteers. */
+export function limitToDeclaredMemory(
+  { memory }: Pick<PreparedTask['admission'], 'memory'>,
+  limits: ExecutionLimits,
+): ExecutionLimits {
+  const declared = Math.max(1, memory?.max ?? Infinity) * PAGE_BYTES
+  return { ...limits, memoryBytes: Math.min(limits.memoryBytes, declared) }
+}
+
+/** The parts of a plan that {@link sendCampaign} needs. */
+export interface CampaignDraft extends Omit<CampaignPlan, 'task'> {
+  readonly task: Pick<PreparedTask, 'module'>
+}
+
+/** Uploads the module, the checker, the shared files and the inputs, and submits the campaign. @returns its id */
+export async function sendCampaign(
+  client: ControlClient,
+  plan: CampaignDraft,
+  inputs: readonly TaskInput[],
+  emit: Emit,
+): Promise<string> {
+  const listed = await sendInputs(client, inputs, emit)
+  const module = await sendModule(client, plan.task.module, emit)
+  const check = plan.checker && (await client.putBlock(plan.checker))
+  const shared = plan.shared && (await uploadSharedImage(client, plan.shared, emit))
+  const request = {
+    ...buildSubmitRequest(module, listed, plan),
+    ...(check !== undefined && { check }),
+    ...(shared && { shared }),
+  }
+  try {
+    return (await client.submit(request)).id
+  } catch (error) {
+    // An agent that was not restarted after an upgrade accepts only smaller requests.
+    if (!/body is too large/i.test(errorText(error))) throw error
+    const fewerInline = await sendInputs(client, inputs, emit, LEGACY_MAX_INLINE_TOTAL_BYTES)
+    return (await client.submit({ ...request, inputs: fewerInline })).id
+  }
+}
+
+/** Stores a module in the agent, and returns the module's digest. A large module is uploaded only if the agent lacks it. */
+export async function sendModule(client: ControlClient, module: Uint8Array, emit: Emit): Promise<string> {
+  if (module.byteLength <= SMALL_MODULE_BYTES) return client.putBlock(module)
+  const input = inputFromBytes(module)
+  if ((await client.blockSize(input.digest)) === null) await sendInputs(client, [input], emit)
+  return input.digest
+}
+
+/** Uploads the image of shared files to the agent, skipping the chunks that it already has. */
+export function uploadSharedImage(
+  client: ControlClient,
+  image: SharedImageReader,
+  emit: Emit,
+): ReturnType<ControlClient['putShared']> {
+  return withProgress(emit, (progress) =>
+    client.putShared(image, (done) => progress({ step: 'store-shared', done, total: image.size })),
+  )
+}
+
+/** Optional fields are included only when needed, because agents of earlier versions refuse fields that they do not know. */
+function buildSubmitRequest(
+  module: string,
+  inputs: CampaignSubmission['inputs'],
+  { work, limits, areCeilings, options }: Omit<CampaignPlan, 'task'>,
+): CampaignSubmission {
+  const { fuel, memoryBytes, outputBytes, wallTime } = limits
+  const { deadlineMinutes, assurance, provisional, referee, refereeBudget } = options
+  // Volunteers of earlier versions take only work whose limits they allow in full, so they are asked for less.
+  const requested = readExplicitLimits(options)
+  const baseline = {
+    memoryBytes: Math.min(memoryBytes, requested.memoryBytes ?? BASELINE.memoryBytes),
+    wallTimeMs: Math.min(wallTime, requested.timeMs ?? BASELINE.timeMs),
+  }
+  return {
+    purpose: work.purpose,
+    kind: work.kind,
+    module,
+    inputs,
+    resources: { fuel: String(fuel), memoryBytes, outputBytes, wallTimeMs: wallTime },
+    f: options.f,
+    engines: options.engines,
+    minReputation: options.minReputation,
+    ...(options.prove !== undefined && { prove: options.prove }),
+    ...(assurance === 'adaptive' && { assurance, provisional }),
+    ...(selectAssuranceLevel(options) === 'audited' && { assurance }),
+    ...(referee === false && { referee }),
+    ...(refereeBudget !== undefined && { refereeBudget }),
+    ...(options.attested === true && { claims: true }),
+    ...(areCeilings && { limits: 'ceilings', baseline }),
+    ...(deadlineMinutes === undefined
+      ? { deadlineMs: STALL_MS, deadlineFrom: 'progress' }
+      : { deadlineMs: deadlineMinutes * 60_000 }),
+  }
+}
+
+/** Collects what the progress display needs to know about submitted campaigns. */
+export function toAwaitedCampaigns(ids: readonly string[], plan: CampaignPlan): AwaitedCampaigns {
+  const { f, engines, prove } = plan.options
+  const { purpose, invited } = plan.work
+  const assurance = selectAssuranceLevel(plan.options)
+  const context = { limits: plan.limits, invited }
+  return { ids, purpose, f, engines, assurance, isProven: prove !== undefined, context }
+}
+
+/**
+ * Reports running campaigns that the user may have forgotten, because they still use the volunteers' time.
+ * @param own the campaigns that this job waits for
+ * @param replaced earlier campaigns with tasks that this job has resubmitted
+ */
+export async function warnAboutOtherCampaigns(
+  client: ControlClient,
+  emit: Emit,
+  own: ReadonlySet<string>,
+  replaced: ReadonlySet<string> = new Set(),
+): Promise<void> {
+  const running = (await client.campaigns()).filter(({ state }) => state === 'running').map(({ id }) => id)
+  for (const campaign of running.filter((id) => replaced.has(id)))
+    emit({ type: 'campaign-replaced', campaign, isAwaited: own.has(campaign) })
+  const campaigns = running.filter((id) => !own.has(id) && !replaced.has(id))
+  if (campaigns.length > 0) emit({ type: 'other-campaigns', campaigns })
+}

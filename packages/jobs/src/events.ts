@@ -1,0 +1,115 @@
+import type { CampaignOverview } from '@askee/compute'
+import type { FailureAdviceContext } from './campaign/advice.ts'
+
+/** Identifies what a notice is about, so that a listener need not read its message. */
+export type NoticeCode =
+  | 'advice'
+  | 'agent-outdated'
+  | 'agent-stopped'
+  | 'attached-files'
+  | 'changed-result'
+  | 'confidence'
+  | 'decimal-comma'
+  | 'downloading'
+  | 'empty-cell'
+  | 'first-input-only'
+  | 'folder-task'
+  | 'legacy-results'
+  | 'missing-file'
+  | 'missing-import'
+  | 'module'
+  | 'moved-result'
+  | 'no-checkpoints'
+  | 'no-network'
+  | 'preparing'
+  | 'renamed-result'
+  | 'renamed-table'
+  | 'revised-result'
+  | 'skipped-folders'
+  | 'skipped-path'
+  | 'submitted'
+  | 'summary'
+  | 'table-encoding'
+  | 'table-header'
+  | 'task-failed'
+  | 'undecided'
+  | 'unmatched-pattern'
+  | 'unread-pipe'
+  | 'unsent-folder'
+  | 'unused-parameter'
+
+/** A message for the job's user. File names and other untrusted text in it are escaped. */
+export interface JobNotice {
+  readonly type: 'note' | 'warning'
+  readonly code: NoticeCode
+  readonly message: string
+}
+
+/** The progress of a step: in inputs, in bytes of shared files, or for `run` in milliseconds of CPU time. */
+export interface JobProgress {
+  readonly step: 'read-inputs' | 'send-inputs' | 'read-shared' | 'store-shared' | 'run'
+  readonly done: number
+  readonly total: number
+}
+
+/** The campaigns that a job waits for. They share all settings, and differ only in their inputs. */
+export interface AwaitedCampaigns {
+  readonly ids: readonly string[]
+  readonly purpose: string
+  readonly f: number
+  readonly engines: CampaignOverview['engines']
+  readonly assurance: CampaignOverview['assurance']
+  /** Whether results come with zero-knowledge proofs; undefined if unknown. */
+  readonly isProven?: boolean
+  readonly context?: FailureAdviceContext
+}
+
+export type JobEvent =
+  | JobNotice
+  /** Output of a task or of a download. */
+  | { readonly type: 'output'; readonly stream: 'stdout' | 'stderr'; readonly bytes: Uint8Array }
+  | ({ readonly type: 'progress' } & JobProgress)
+  /** The job has begun to wait for results. */
+  | { readonly type: 'waiting'; readonly awaited: AwaitedCampaigns }
+  /** The step that `progress` or `waiting` reported has ended or failed. */
+  | { readonly type: 'step-ended' }
+  /** An earlier campaign still runs tasks that the job has resubmitted. The job may await that campaign's other tasks. */
+  | { readonly type: 'campaign-replaced'; readonly campaign: string; readonly isAwaited: boolean }
+  /** The agent also runs campaigns that do not belong to the job. */
+  | { readonly type: 'other-campaigns'; readonly campaigns: readonly string[] }
+
+export type Emit = (event: JobEvent) => void
+
+/** What a job needs from the program that runs it. */
+export interface JobContext {
+  readonly emit: Emit
+  /** The local folder that corresponds to a task's working directory: a task sees the files below it at their relative paths. */
+  readonly root: string
+  /** Whether the job may read this process's standard input, and let a download write to its standard error. */
+  readonly usesStdio: boolean
+}
+
+export function note(code: NoticeCode, message: string): JobNotice {
+  return { type: 'note', code, message }
+}
+
+export function warning(code: NoticeCode, message: string): JobNotice {
+  return { type: 'warning', code, message }
+}
+
+/** Formats a notice as a line of a log. */
+export function formatNotice({ type, message }: JobNotice): string {
+  return type === 'warning' ? `warning: ${message}` : message
+}
+
+/** Runs a step that reports its progress, and emits `step-ended` afterwards. */
+export async function withProgress<T>(
+  emit: Emit,
+  work: (report: (progress: JobProgress) => void) => Promise<T>,
+): Promise<T> {
+  try {
+    return await work((progress) => emit({ type: 'progress', ...progress }))
+  } finally {
+    emit({ type: 'step-ended' })
+  }
+}

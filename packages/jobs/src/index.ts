@@ -1,0 +1,54 @@
+/**
+ * Jobs: a program that runs once for each of many inputs. `planJob` lists the tasks, and `runJobOnMesh` or `runJobLocally`
+ * runs them. The package prints nothing: it emits events.
+ */
+export {
+  explainTraps,
+  type FailureAdviceContext,
+  formatTaskFailure,
+  formatTaskList,
+  formatUndecidedReasons,
+} from './campaign/advice.ts'
+export { collectCampaignResults } from './campaign/collect.ts'
+export { inputFromBytes, readInputs, type TaskInput } from './campaign/inputs.ts'
+export {
+  DEFAULT_LIMIT_OPTIONS,
+  DEFAULT_OUTPUT_KB,
+  type LimitOptions,
+  MAX_MEMORY_MB,
+  MAX_OUTPUT_KB,
+  MAX_TASK_TIME,
+  toExecutionLimits,
+} from './campaign/limits.ts'
+export {
+  limitToDeclaredMemory,
+  MAX_CAMPAIGN_TASKS,
+  readCheckerModule,
+  sendCampaign,
+  sendModule,
+  toAwaitedCampaigns,
+  uploadSharedImage,
+  warnAboutOtherCampaigns,
+} from './campaign/send.ts'
+export { assertWithinInvitationLimits, resolveCampaignTerms } from './campaign/terms.ts'
+export { createUnreadableFileError } from './errors.ts'
+export {
+  type AwaitedCampaigns,
+  type Emit,
+  formatNotice,
+  type JobContext,
+  type JobEvent,
+  type JobProgress,
+} from './events.ts'
+export { CommonFiles } from './inputs/common-files.ts'
+export { readFileArgument, tryStat } from './inputs/files.ts'
+export { expandInputs } from './inputs/patterns.ts'
+export { type CampaignOptions, DEFAULT_RUN_OPTIONS, type RunOptions } from './options.ts'
+export { type ParameterSweep, parseSweep } from './parameters/sweep.ts'
+export { type PlannedJob, planJob } from './planning/plan.ts'
+export { readAndPrepareModule } from './program/prepare.ts'
+export { findRuntime, type InterpreterRuntime, listRuntimeContents } from './program/python-runtime.ts'
+export { readModule, TEMPLATE_BUILD_COMMANDS } from './program/read.ts'
+export { RunRecord } from './results/record.ts'
+export { SYSTEM_COMPONENTS, withExecutor } from './run/executor.ts'
+export { runJobLocally, runJobOnMesh } from './run/job.ts'

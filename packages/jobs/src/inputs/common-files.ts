@@ -1,0 +1,204 @@
+import { createHash } from 'node:crypto'
+import { basename, isAbsolute, posix, resolve, sep } from 'node:path'
+import { systemClock } from '@askee/core'
+import { escapeTerminalText } from '@askee/core/text'
+import { MIB } from '@askee/core/units'
+import type { SharedImageReader } from '@askee/sandbox'
+import type { ProgramFile } from '@askee/wasi'
+import { createFileChangedError, MAX_INPUT_BYTES } from '../campaign/inputs.ts'
+import { usageError } from '../errors.ts'
+import { type Emit, type JobContext, withProgress } from '../events.ts'
+import { tryStat } from './files.ts'
+import { createInputReader } from './find.ts'
+import { expandInputs } from './patterns.ts'
+import { createDuplicatePathError, type MountedFile, toTaskPath, walkFiles } from './task-paths.ts'
+
+/** Up to this total size, common files are embedded in each task's input. Unlike an image, that works with all Askee versions. */
+export const MAX_INLINE_FILE_BYTES = 64 * 1024
+/** Tasks also see each file of `--files` under its base name, but only up to this many files, to keep the image small. */
+const MAX_BASE_NAMES = 10_000
+/** Version control folders, which are never sent to volunteers. */
+const PRIVATE_FOLDERS = ['.git', '.hg', '.svn']
+
+export interface CommonFilesInit {
+  /** The files, folders and glob patterns given with `--files`. */
+  readonly names: readonly string[]
+  /** The user's script and the local modules that it imports. */
+  readonly code?: readonly MountedFile[]
+  /** The interpreter's standard library. It is always sent in the campaign's image, never inline. */
+  readonly library?: readonly MountedFile[] | undefined
+  /** The output folder. It is left out when a parent folder is sent to volunteers, because each run changes its content. */
+  readonly outputDir?: string | undefined
+  readonly inlineBytes?: number
+}
+
+/** The files that are available to every task of a run. */
+export class CommonFiles {
+  /** The files that are embedded in each task's input. */
+  readonly inline: readonly ProgramFile[]
+  /** The user's files, without duplicates. */
+  readonly files: readonly MountedFile[]
+  /** Whether a file or subfolder is excluded when its parent folder is sent. */
+  readonly skips: (source: string) => boolean
+  readonly #created = systemClock.now()
+  readonly #shared: readonly MountedFile[]
+  /** Maps the absolute local path of each file and named folder to its path in a task. */
+  readonly #paths = new Map<string, string>()
+  /** Maps each path in a task to its absolute local path. */
+  readonly #sources = new Map<string, string>()
+  /** Each absolute path or `../` path that the user typed, paired with the path at which a task sees the same file or folder. */
+  readonly #moved: (readonly [typed: string, path: string])[] = []
+  readonly #hasFolders: boolean
+
+  /** @throws AskeeError `cli/usage` for a missing file, or two files with one path */
+  static async find(init: CommonFilesInit, context: JobContext): Promise<CommonFiles> {
+    const folders: string[] = []
+    const files = await expandInputs(init.names, context.emit, (folder) => folders.push(folder))
+    return new CommonFiles(files, folders, init, context)
+  }
+
+  private constructor(
+    named: readonly string[],
+    folders: readonly string[],
+    init: CommonFilesInit,
+    { root, emit }: JobContext,
+  ) {
+    const output = init.outputDir && resolve(init.outputDir)
+    this.skips = (source) => source === output || PRIVATE_FOLDERS.includes(basename(source))
+    const files = (init.code ?? []).filter(({ path, source }) => this.#add(path, source))
+    const piped: ProgramFile[] = []
+    for (const typed of [...named, ...folders]) {
+      const [source, path] = [resolve(typed), toTaskPath(typed, root)]
+      if (isAbsolute(typed) || typed.startsWith('..'))
+        this.#moved.push([typed.endsWith(sep) ? typed.slice(0, -1) : typed, path || '.'])
+      const isPipe = tryStat(source)?.isFIFO() === true
+      if (isPipe && this.#add(path, source)) piped.push({ path, bytes: createInputReader(source)() })
+      for (const file of isPipe ? [] : walkFiles(source, path, emit, this.skips))
+        if (this.#add(file.path, file.source)) files.push(file)
+      this.#paths.set(source, path || '.')
+    }
+    this.files = files
+    this.#hasFolders = folders.length > 0
+    const all = [...files, ...this.#baseNames(new Set(named.map((path) => resolve(path))))]
+    const isSmall =
+      all.reduce((sum, { path, size }) => sum + path.length + size, 0) <=
+      (init.inlineBytes ?? MAX_INLINE_FILE_BYTES)
+    this.inline = [
+      ...(isSmall ? all : []).map(({ path, source }) => ({ path, bytes: createInputReader(source)() })),
+      ...piped,
+    ]
+    this.#shared = [...(isSmall ? [] : all), ...(init.library ?? [])]
+  }
+
+  /** Registers a local file at a path in the task. Returns false if the file was already registered at that path. */
+  #add(path: string, source: string): boolean {
+    const known = this.#sources.get(path)
+    if (known !== undefined && known !== source) throw createDuplicatePathError(path)
+    this.#sources.set(path, source)
+    if (!this.#paths.has(source)) this.#paths.set(source, path)
+    return known === undefined
+  }
+
+  /** Also shows tasks a named file `a/b.txt` as `b.txt`, the path that earlier versions of Askee used, if that name is unique. */
+  #baseNames(named: ReadonlySet<string>): MountedFile[] {
+    if (named.size > MAX_BASE_NAMES) return []
+    const topNames = new Set(this.files.map(({ path }) => path.split('/')[0]))
+    const byName = Map.groupBy(
+      this.files.filter(({ source }) => named.has(source)),
+      ({ path }) => posix.basename(path),
+    )
+    return [...byName].flatMap(([path, [file, other]]) =>
+      file && !other && !topNames.has(path) && this.#add(path, file.source) ? [{ ...file, path }] : [],
+    )
+  }
+
+  /** The total size of the user's files. */
+  get bytes(): number {
+    return this.files.reduce((sum, { size }) => sum + size, 0)
+  }
+
+  /** Whether a task has a file at this path. */
+  has(path: string): boolean {
+    return this.#sources.has(path)
+  }
+
+  /** Returns the absolute local path of the file that a task sees at `path`, if there is one. */
+  sourceOf(path: string): string | undefined {
+    return this.#sources.get(path)
+  }
+
+  /** @throws AskeeError `cli/usage` if a shared file was changed during this command, so that its digest is outdated */
+  assertUnchanged(): void {
+    const now = systemClock.now()
+    const changed = this.#shared.find(({ source }) => {
+      const modified = Math.floor(tryStat(source)?.mtimeMs ?? now)
+      return modified > this.#created && modified <= now
+    })
+    if (changed !== undefined) throw createFileChangedError(changed.source)
+  }
+
+  /** Returns the path at which a task sees a local file or folder, or undefined if it is not sent. */
+  pathOf(source: string): string | undefined {
+    return this.#paths.get(source)
+  }
+
+  /** Rewrites an argument such as `/data/ref.fa` or `--db=../db/nt` to the path that it has in a task. */
+  translate(word: string): string {
+    const start = /^(?:--?[\w-]+=)?/.exec(word)?.[0] ?? ''
+    const rest = word.slice(start.length)
+    const [typed, path] = this.#moved.find(([one]) => rest === one || rest.startsWith(one + sep)) ?? []
+    return typed === undefined ? word : start + path + rest.slice(typed.length).replaceAll(sep, '/')
+  }
+
+  /**
+   * Returns the files as earlier versions of Askee embedded them in each task's input: under their base names. This lets a run
+   * recognize and reuse the results of those versions. Returns undefined if those versions could not have sent the files.
+   */
+  legacyInline(): ProgramFile[] | undefined {
+    if (this.#hasFolders || this.files.length === 0 || this.bytes > MAX_INPUT_BYTES) return undefined
+    return this.files.map(({ source }) => ({ path: basename(source), bytes: createInputReader(source)() }))
+  }
+
+  /**
+   * The image of the shared files, read from disk on demand; undefined if there are none.
+   * @throws AskeeError `cli/usage` beyond the limits for shared data
+   */
+  async image(): Promise<SharedImageReader | undefined> {
+    const files = this.#shared
+    if (files.length === 0) return undefined
+    const { MAX_SHARED_BYTES, MAX_SHARED_FILES, assembleSharedData } = await import('@askee/sandbox')
+    if (files.length > MAX_SHARED_FILES)
+      throw usageError(`--files names ${files.length} files; a campaign shares at most ${MAX_SHARED_FILES}`)
+    const firsts = new Map(files.map(({ source }, i) => [source, i] as const).reverse())
+    const { index, offsets, size } = (await import('@askee/wasi')).computeImageLayout(
+      files.map((file, i) => {
+        const first = firsts.get(file.source) ?? i
+        return first < i ? { ...file, sameAs: first } : file
+      }),
+    )
+    if (size > MAX_SHARED_BYTES) {
+      const largest = files.reduce((a, b) => (b.size > a.size ? b : a))
+      throw usageError(
+        `--files names ${Math.ceil(size / MIB)} MiB; a campaign shares at most ${MAX_SHARED_BYTES / MIB} MiB. The largest file is ${escapeTerminalText(largest.source)}`,
+      )
+    }
+    const parts = [...firsts].map(([path, i]) => ({
+      offset: offsets[i] ?? 0,
+      path,
+      size: files[i]?.size ?? 0,
+    }))
+    return assembleSharedData(size, [{ offset: 0, bytes: index }, ...parts])
+  }
+}
+
+/** Returns a digest that covers the names and contents of all files in the image. */
+export function hashSharedImage(image: SharedImageReader, emit: Emit): Promise<string> {
+  return withProgress(emit, async (progress) => {
+    const hash = createHash('sha256')
+    for (let at = 0; at < image.size; at += MIB) {
+      progress({ step: 'read-shared', done: at, total: image.size })
+      hash.update(await image.read(at, MIB))
+    }
+    return hash.digest('hex')
+  })
+}

@@ -1,0 +1,34 @@
+import { readdirSync, type Stats, statSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
+import { fileErrorReason } from '@askee/core'
+import { escapeTerminalText } from '@askee/core/text'
+import { createUnreadableFileError, usageError } from '../errors.ts'
+
+/**
+ * Reads a file that the user names.
+ * @throws AskeeError `cli/usage` with the path and the cause
+ */
+export async function readFileArgument(path: string): Promise<Uint8Array> {
+  const bytes = await readFile(path).catch((error: unknown) => {
+    throw createUnreadableFileError(path, error)
+  })
+  return new Uint8Array(bytes)
+}
+
+/** Like `statSync`, but returns undefined for a path that is missing or inaccessible. */
+export function tryStat(path: string): Stats | undefined {
+  try {
+    return statSync(path)
+  } catch {
+    return undefined
+  }
+}
+
+/** The names in a folder. @throws AskeeError `cli/usage` */
+export function listFolder(folder: string): string[] {
+  try {
+    return readdirSync(folder)
+  } catch (error) {
+    throw usageError(`cannot read the folder ${escapeTerminalText(folder)}: ${fileErrorReason(error)}`)
+  }
+}

@@ -1,0 +1,173 @@
+import { existsSync, fstatSync, readFileSync, realpathSync, type Stats } from 'node:fs'
+import { basename, dirname, join, relative, resolve, sep } from 'node:path'
+import { escapeTerminalText, formatCount } from '@askee/core/text'
+import { assertInputSize, inputFileSize } from '../campaign/inputs.ts'
+import { createUnreadableFileError, usageError } from '../errors.ts'
+import { type Emit, type JobContext, note, warning } from '../events.ts'
+import { RESULT_SUFFIXES } from '../results/outputs.ts'
+import { RunRecord, type RunRecordEntry } from '../results/record.ts'
+import { isResultsTable } from '../results/table.ts'
+import { listFolder, tryStat } from './files.ts'
+import { expandInputs } from './patterns.ts'
+
+/** The path that stands for standard input, also on Windows, which has no such file. */
+const STANDARD_INPUT = '/dev/stdin'
+const RESULT_PATH = new RegExp(
+  String.raw`(?:${RESULT_SUFFIXES.map((suffix) => `\\${suffix}`).join('|')})(?:[/\\].*)?$`,
+  's',
+)
+
+/** The input of one task. */
+export interface InputFile {
+  /** The absolute path; null for the single task of a run without input files. */
+  readonly path: string | null
+  /** Whether the task gets a whole folder. */
+  readonly isFolder?: boolean
+  /** Returns the content, which is empty for a folder. It can be called repeatedly, even for a pipe. */
+  readonly read: () => Uint8Array
+}
+
+export interface InputOptions {
+  readonly each?: readonly string[]
+  readonly inputDir?: readonly string[]
+  readonly files?: readonly string[]
+  readonly outputDir?: string
+}
+
+/**
+ * Returns the inputs that the options name, deduplicated and sorted by path. If `--each` names only folders, each
+ * folder is an input; otherwise folders are skipped with a warning.
+ * @throws AskeeError `cli/usage` for a name, pattern or folder that gives no input
+ */
+export async function findInputs(
+  { each, inputDir, outputDir }: InputOptions,
+  { emit, usesStdio }: JobContext,
+): Promise<InputFile[]> {
+  if (each !== undefined && inputDir !== undefined) throw usageError('give --each or --input-dir, not both')
+  if (each === undefined && inputDir === undefined)
+    return [usesStdio ? standardInput(emit) : { path: null, read: () => new Uint8Array() }]
+  const folders: string[] = []
+  const onFolder = (path: string): void => void folders.push(path)
+  const found =
+    each === undefined
+      ? (inputDir ?? []).flatMap((directory) => listInputFiles(directory, onFolder, emit))
+      : await expandInputs(each, emit, onFolder)
+  const named = new Set(
+    (found.length > 0 ? found : folders).map((path) => (path === STANDARD_INPUT ? path : resolve(path))),
+  )
+  const output = outputDir === undefined ? undefined : realFolder(outputDir)
+  const isResult = createResultFilter(named, output)
+  const others = folders.filter((path) => realFolder(path) !== output && !isResult(resolve(path)))
+  if (found.length === 0) return folderInputs(others, emit)
+  reportFolders(others, emit)
+  return [...named]
+    .filter((path) => !isResult(path) && !isResultsTable(path))
+    .sort()
+    .map((path) => ({ path, read: createInputReader(path) }))
+}
+
+function folderInputs(folders: readonly string[], emit: Emit): InputFile[] {
+  const [first] = folders
+  if (first === undefined) throw usageError('--each names only the output folder')
+  if (folders.length === 1)
+    emit(
+      note(
+        'folder-task',
+        `the folder ${escapeTerminalText(first)} is one task; --input-dir makes one task for each of its files`,
+      ),
+    )
+  return [...new Set(folders.map((path) => resolve(path)))]
+    .sort()
+    .map((path) => ({ path, isFolder: true, read: () => new Uint8Array() }))
+}
+
+/**
+ * Returns a predicate for whether a file is a result that an earlier run wrote for one of the `named` inputs. Without
+ * this filter, repeating a command could turn its own results into new inputs.
+ * @param output the real path of the output folder
+ */
+function createResultFilter(named: Set<string>, output: string | undefined): (path: string) => boolean {
+  let entries: ReadonlyMap<string, RunRecordEntry> | undefined
+  return (path) => {
+    if (output === undefined || !RESULT_PATH.test(path)) return false
+    const real = realFolder(dirname(path)) + basename(path)
+    if (!real.startsWith(output)) return false
+    const inside = relative(output, real)
+    const name = inside.replace(RESULT_PATH, '')
+    entries ??= RunRecord.read(output)
+    const entry = name === inside ? undefined : entries.get(name)
+    if (entry === undefined) return false
+    const beside = path.slice(0, name.length - inside.length)
+    return named.has(beside) || (entry.source !== undefined && named.has(resolve(output, entry.source)))
+  }
+}
+
+/** Returns the real path of a folder, with a trailing separator. */
+function realFolder(path: string): string {
+  return join(existsSync(path) ? realpathSync(path) : resolve(path), sep)
+}
+
+function reportFolders(folders: readonly string[], emit: Emit): void {
+  if (folders.length === 0) return
+  const names = folders.slice(0, 10).map(escapeTerminalText).join(', ') + (folders.length > 10 ? ' …' : '')
+  emit(
+    warning(
+      'skipped-folders',
+      `skipped ${formatCount(folders.length, 'folder')}: ${names}. Folders are tasks only where --each names no file; --each 'FOLDER/**/*.*' takes the files below a folder.`,
+    ),
+  )
+}
+
+/** Lists the files in a folder. Hidden files are skipped, as with a shell's `*`. */
+function listInputFiles(directory: string, onFolder: (path: string) => void, emit: Emit): string[] {
+  const files: string[] = []
+  for (const name of listFolder(directory)) {
+    if (name.startsWith('.')) continue
+    const path = join(directory, name)
+    const found = tryStat(path)
+    if (found?.isDirectory() === true) onFolder(path)
+    else if (found?.isFile() === false)
+      emit(warning('skipped-path', `skipped ${escapeTerminalText(path)}: it is not a regular file`))
+    else files.push(path)
+  }
+  if (files.length === 0) throw usageError(`the folder ${escapeTerminalText(directory)} has no file in it`)
+  return files
+}
+
+/** Uses standard input as the task's input if it is redirected from a file. A pipe is not read, as it may never end. */
+function standardInput(emit: Emit): InputFile {
+  let found: Stats | undefined
+  try {
+    found = fstatSync(0)
+  } catch {
+    // Standard input is closed.
+  }
+  if (found?.isFIFO() === true) {
+    emit(
+      warning(
+        'unread-pipe',
+        `standard input is a pipe, and is not read. To use it as the input: --each ${STANDARD_INPUT}`,
+      ),
+    )
+  }
+  const bytes = found?.isFile() === true ? createInputReader(STANDARD_INPUT)() : new Uint8Array()
+  return { path: null, read: () => bytes }
+}
+
+/** Returns a function that reads an input file. Reading synchronously is several times faster for many small files. */
+export function createInputReader(path: string): () => Uint8Array {
+  let piped: Uint8Array | undefined
+  return () => {
+    if (piped !== undefined) return piped
+    const isPipe = path === STANDARD_INPUT || inputFileSize(path) === null
+    let bytes: Uint8Array
+    try {
+      bytes = readFileSync(path === STANDARD_INPUT ? 0 : path)
+    } catch (error) {
+      throw createUnreadableFileError(path, error)
+    }
+    assertInputSize(path, bytes.byteLength)
+    if (isPipe) piped = bytes
+    return bytes
+  }
+}

@@ -1,0 +1,129 @@
+import { globSync, readdirSync, statSync } from 'node:fs'
+import { join, parse, sep } from 'node:path'
+import { fileErrorReason } from '@askee/core'
+import { escapeTerminalText } from '@askee/core/text'
+import { createUnreadableFileError, usageError } from '../errors.ts'
+import { type Emit, warning } from '../events.ts'
+import { tryStat } from './files.ts'
+
+const WILDCARD = /[*?[]|[@!+]\(/
+/** Matches an innermost brace expansion: `{a,b}`, `{1..9}` or `{a..z}`. A range may have a step: `{0..8..2}`. */
+const BRACES = /\{(?:([^{}]*,[^{}]*)|(-?\d{1,6}\.\.-?\d{1,6}|[a-z]\.\.[a-z])(?:\.\.-?(\d{1,6}))?)\}/i
+const SEPARATORS = sep === '/' ? '/' : /[/\\]/
+
+/**
+ * Expands file names and glob patterns to paths, in argument order. The matches of each pattern are sorted. An existing
+ * path is taken literally, because the shell may have expanded it already.
+ * @param onFolder called for each folder that is found; by default a folder is an error
+ * @throws AskeeError `cli/usage` for a missing file, or a pattern that matches nothing
+ */
+export async function expandInputs(
+  names: readonly string[],
+  emit: Emit,
+  onFolder: (path: string) => void = refuseFolder,
+): Promise<string[]> {
+  const files: string[] = []
+  for (const name of names) {
+    for (const path of tryStat(name) === undefined && name !== '/dev/stdin'
+      ? expandPattern(name, emit)
+      : [name]) {
+      // A broken link stays in the list: reading it reports that its data is missing.
+      if (tryStat(path)?.isDirectory() === true) onFolder(path)
+      else files.push(path)
+    }
+  }
+  return files
+}
+
+function refuseFolder(path: string): never {
+  throw createUnreadableFileError(path, { code: 'EISDIR' })
+}
+
+/** Returns a pattern's matches, and throws if there are none. Warns if one alternative, such as `b` in `{a,b}`, has no match. */
+function expandPattern(pattern: string, emit: Emit): string[] {
+  if (!WILDCARD.test(pattern) && !BRACES.test(pattern)) {
+    try {
+      statSync(pattern)
+    } catch (error) {
+      throw createUnreadableFileError(pattern, error)
+    }
+  }
+  const alternatives = [...new Set(expandBraces(pattern))]
+  const matches = alternatives.map((one) => matchesOf(one, emit))
+  const unmatched = alternatives.filter((_, i) => matches[i]?.length === 0)
+  if (unmatched.length === alternatives.length)
+    throw usageError(`no file matches ${escapeTerminalText(pattern)}`)
+  if (unmatched.length > 0) {
+    const names = unmatched.slice(0, 10).map(escapeTerminalText).join(', ')
+    emit(
+      warning(
+        'unmatched-pattern',
+        `no file matches ${names}${unmatched.length > 10 ? ` and ${unmatched.length - 10} more` : ''}`,
+      ),
+    )
+  }
+  return matches.flat()
+}
+
+function expandBraces(pattern: string): string[] {
+  const found = BRACES.exec(pattern)
+  if (found === null) return [pattern]
+  const [whole, list, ends = '', step] = found
+  const [before, after] = [pattern.slice(0, found.index), pattern.slice(found.index + whole.length)]
+  return (list?.split(',') ?? range(ends, Number(step) || 1)).flatMap((item) =>
+    expandBraces(before + item + after),
+  )
+}
+
+function range(ends: string, step: number): string[] {
+  const [first = '', last = ''] = ends.split('..')
+  const isLetters = Number.isNaN(Number(first))
+  const width = /^0\d/.test(first) || /^0\d/.test(last) ? Math.max(first.length, last.length) : 0
+  const [from, to] = isLetters ? [first.charCodeAt(0), last.charCodeAt(0)] : [Number(first), Number(last)]
+  return Array.from({ length: Math.floor(Math.abs(to - from) / step) + 1 }, (_, i) => {
+    const value = from + (from < to ? i : -i) * step
+    return isLetters ? String.fromCharCode(value) : String(value).padStart(width, '0')
+  })
+}
+
+/** Expands a glob one path segment at a time. Given the whole pattern, `fs.glob` silently skips linked and unreadable folders. */
+function matchesOf(pattern: string, emit: Emit): string[] {
+  if (!WILDCARD.test(pattern)) return tryStat(pattern) === undefined ? [] : [pattern]
+  const { root } = parse(pattern)
+  let paths = [root || '.']
+  for (const segment of pattern.slice(root.length).split(SEPARATORS))
+    paths = paths
+      .filter((path) => isSearchable(path, emit))
+      .flatMap((folder) => childrenOf(folder, segment, emit))
+  return [...new Set(paths)].sort()
+}
+
+function isSearchable(path: string, emit: Emit): boolean {
+  const found = tryStat(path)
+  // Node replaces the bytes of other encodings, and then finds nothing under that name.
+  if (found === undefined && path.includes('\u{fffd}'))
+    emit(
+      warning(
+        'skipped-path',
+        `skipped ${escapeTerminalText(path)}: its name is not in UTF-8. Rename it if it holds inputs`,
+      ),
+    )
+  return found?.isDirectory() === true
+}
+
+function childrenOf(folder: string, segment: string, emit: Emit): string[] {
+  const literal = join(folder, segment)
+  // A folder called `run [1]` is meant literally.
+  if (tryStat(literal) !== undefined) return [literal]
+  let entries: string[]
+  try {
+    entries = readdirSync(folder)
+  } catch (error) {
+    emit(
+      warning('skipped-path', `skipped the folder ${escapeTerminalText(folder)}: ${fileErrorReason(error)}`),
+    )
+    return []
+  }
+  if (!WILDCARD.test(segment)) return entries.includes(segment) ? [literal] : []
+  return globSync(segment, { cwd: folder }).map((name) => join(folder, name))
+}

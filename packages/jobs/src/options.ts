@@ -1,0 +1,52 @@
+import type { AssuranceMode, EnginePolicy } from '@askee/compute'
+import type { ExecutorPolicy } from '@askee/sandbox'
+import type { LimitOptions } from './campaign/limits.ts'
+import type { CampaignTermsOptions } from './campaign/terms.ts'
+import { DEFAULT_PLACEHOLDER } from './parameters/template.ts'
+import type { JobOptions } from './planning/combinations.ts'
+
+/** The options that describe a campaign. */
+export interface CampaignOptions extends LimitOptions, CampaignTermsOptions {
+  readonly f: number
+  readonly engines: EnginePolicy
+  readonly assurance: AssuranceMode
+  readonly provisional: number
+  readonly minReputation: number
+  /** If undefined, the campaign lasts as long as it makes progress. */
+  readonly deadlineMinutes?: number | undefined
+  readonly check?: string
+  readonly prove?: 'factors'
+  readonly attested?: boolean
+  /** Whether the requester repeats tasks to settle disagreements and to audit. Default: true. */
+  readonly referee?: boolean
+  /** The share of the computations that the requester may repeat, in percent. */
+  readonly refereeBudget?: number
+}
+
+/** The options of a job. They have the names and meanings of the options of `askee run`. */
+export interface RunOptions extends CampaignOptions, JobOptions {
+  readonly env?: Readonly<Record<string, string>>
+  /** The interpreter for a script. */
+  readonly runtime?: string
+  /** Nonzero exit codes that count as success. */
+  readonly okExit?: readonly number[]
+  /** Whether a local run covers every task, not only the first. */
+  readonly all?: boolean
+  readonly executor: ExecutorPolicy
+}
+
+/** The values of the options that a job's user does not set. */
+export const DEFAULT_RUN_OPTIONS = {
+  f: 1,
+  engines: 'any',
+  assurance: 'audited',
+  provisional: 1000,
+  minReputation: 0,
+  placeholder: DEFAULT_PLACEHOLDER,
+  executor: 'best',
+} as const satisfies RunOptions
+
+/** Returns the assurance level that the options select, or `checked` if a checker or a proof replaces voting. */
+export function selectAssuranceLevel(options: CampaignOptions): AssuranceMode | 'checked' {
+  return options.check === undefined && options.prove === undefined ? options.assurance : 'checked'
+}

@@ -1,0 +1,108 @@
+import { posix } from 'node:path'
+import { escapeTerminalText } from '@askee/core/text'
+import { usageError } from '../errors.ts'
+import { normalizeColumnName } from './table.ts'
+
+export const DEFAULT_PLACEHOLDER = '{}'
+/** Matches a placeholder such as `{name}`, with an optional modifier. Doubled braces escape it. */
+const FIELD = /\{(\{[^{}]+\})\}|\{([^{}]*?)(\/\/|\/\.|\/|\.)?\}/g
+/** Matches text in braces that looks like a parameter name, unlike `{"a": 1}`, `{print $1}` or `{2,3}`. */
+const NAME = /^\p{L}[\p{L}\p{N}_-]*$/u
+
+const withoutExtension = (path: string): string => path.replace(/\.[^/.]*$/, '')
+/** The path modifiers of GNU parallel's replacement strings: `{.}`, `{/}`, `{//}` and `{/.}`. */
+const MODIFIERS = {
+  '': (path: string) => path,
+  '.': withoutExtension,
+  '/': (path: string) => posix.basename(path),
+  '//': (path: string) => posix.dirname(path),
+  '/.': (path: string) => withoutExtension(posix.basename(path)),
+} as const
+
+/** A placeholder in an argument, which is filled in for each task. */
+export interface TemplateField {
+  /** What fills the placeholder: the input's name, the task's number, or the parameter with this index. */
+  readonly source: 'input' | 'number' | number
+  readonly modifier: keyof typeof MODIFIERS
+}
+
+/** An argument or environment value, parsed into literal text and placeholders. */
+export type ArgumentTemplate = readonly (string | TemplateField)[]
+
+/** The values that fill the placeholders of one task. */
+export interface TemplateValues {
+  readonly input: string
+  readonly number: number
+  readonly parameters: readonly string[]
+}
+
+/** Returns the names that appear in braces in the arguments. They probably refer to columns of the table. */
+export function findPlaceholderNames(words: readonly string[]): string[] {
+  return words.flatMap((word) =>
+    [...word.matchAll(FIELD)].flatMap(([, , name]) => (/^(?:\d*|#)$/.test(name ?? '') ? [] : (name ?? []))),
+  )
+}
+
+/**
+ * Parses an argument into text and placeholders.
+ * @param placeholder the text that stands for the input. If it is not the default, `{}`, `{#}` and `{.}` are literal text
+ * @param parameters the names of the columns and sweeps
+ * @throws AskeeError `cli/usage` if the run has parameters and a placeholder names none of them
+ */
+export function parseTemplate(
+  word: string,
+  placeholder: string,
+  parameters: readonly string[],
+): ArgumentTemplate {
+  const isDefault = placeholder === DEFAULT_PLACEHOLDER
+  const fieldOf = (name: string, modifier: TemplateField['modifier']): TemplateField | undefined => {
+    if (name === '') return isDefault ? { source: 'input', modifier } : undefined
+    // A column may be called `No.` or `#`.
+    const exact = parameters.indexOf(name + modifier)
+    if (exact >= 0) return { source: exact, modifier: '' }
+    if (name === '#' && isDefault) return { source: 'number', modifier }
+    const index = indexOfParameter(name, parameters)
+    if (index >= 0) return { source: index, modifier }
+    if (parameters.length === 0 || !NAME.test(name)) return undefined
+    throw usageError(
+      `{${name}} is no parameter; there are ${parameters.map((one) => `{${escapeTerminalText(one)}}`).join(', ')}. To pass it on as text, write {{${name}}}`,
+    )
+  }
+  const parts: (string | TemplateField)[] = []
+  for (const [i, piece] of (isDefault ? [word] : word.split(placeholder)).entries()) {
+    if (i > 0) parts.push({ source: 'input', modifier: '' })
+    let at = 0
+    for (const found of piece.matchAll(FIELD)) {
+      const [whole, escaped, name = '', modifier = ''] = found
+      const field = escaped === undefined ? fieldOf(name, modifier as TemplateField['modifier']) : undefined
+      const text = escaped !== undefined && parameters.length > 0 ? escaped : whole
+      parts.push(piece.slice(at, found.index), field ?? text)
+      at = found.index + whole.length
+    }
+    parts.push(piece.slice(at))
+  }
+  return parts
+}
+
+/** Finds a parameter by exact name, normalized name or 1-based position. Returns -1 if there is none. */
+function indexOfParameter(name: string, parameters: readonly string[]): number {
+  if (parameters.includes(name)) return parameters.indexOf(name)
+  const [alike, ...others] = parameters.filter(
+    (one) => normalizeColumnName(one) === normalizeColumnName(name),
+  )
+  if (alike !== undefined && others.length === 0) return parameters.indexOf(alike)
+  return /^[1-9]\d*$/.test(name) && Number(name) <= parameters.length ? Number(name) - 1 : -1
+}
+
+export function listTemplateFields(templates: readonly ArgumentTemplate[]): TemplateField[] {
+  return templates.flat().filter((part) => typeof part !== 'string')
+}
+
+export function fillTemplate(template: ArgumentTemplate, values: TemplateValues): string {
+  const { input, number, parameters } = values
+  const fill = ({ source, modifier }: TemplateField): string =>
+    MODIFIERS[modifier](
+      source === 'input' ? input : source === 'number' ? String(number) : (parameters[source] ?? ''),
+    )
+  return template.map((part) => (typeof part === 'string' ? part : fill(part))).join('')
+}

@@ -1,0 +1,206 @@
+import { createHash } from 'node:crypto'
+import { basename, isAbsolute, posix, relative, resolve, sep } from 'node:path'
+import { escapeTerminalText } from '@askee/core/text'
+import type { PreparedTask, ProgramFile, ProgramInput } from '@askee/wasi'
+import { assertInputSize } from '../campaign/inputs.ts'
+import { usageError } from '../errors.ts'
+import { type JobContext, warning } from '../events.ts'
+import type { CommonFiles } from '../inputs/common-files.ts'
+import { tryStat } from '../inputs/files.ts'
+import { createInputReader } from '../inputs/find.ts'
+import { createDuplicatePathError, toTaskPath, walkFiles } from '../inputs/task-paths.ts'
+import {
+  type ArgumentTemplate,
+  fillTemplate,
+  listTemplateFields,
+  parseTemplate,
+  type TemplateField,
+} from '../parameters/template.ts'
+import type { ProgramToRun } from '../program/find.ts'
+import type { JobDefinition, ParameterValue } from './combinations.ts'
+
+/** The command-line template of a run's tasks, before its placeholders are filled in. */
+export interface TaskCommandBuilderInit {
+  readonly program: Pick<ProgramToRun, 'args' | 'env' | 'script'>
+  readonly args: readonly string[]
+  readonly env: Readonly<Record<string, string>>
+  /** The text in the arguments that stands for the input's file name. */
+  readonly placeholder: string
+  readonly parameters: readonly string[]
+  readonly isParameterUsedAsInput: boolean
+  readonly common: CommonFiles
+  readonly context: JobContext
+}
+
+/** The command of one task. */
+export interface TaskCommand {
+  /** The arguments that follow the program or script. */
+  readonly args: readonly string[]
+  readonly env: Readonly<Record<string, string>>
+  /** Whether the task receives its input on standard input. */
+  readonly isPiped: boolean
+  /** The paths at which the task finds its input. */
+  readonly inputPaths: readonly string[]
+  /** The files and folders that the task's parameters refer to, as a map from task path to local path. */
+  readonly attached: ReadonlyMap<string, string>
+}
+
+/** Turns jobs into the commands and inputs of tasks. */
+export class TaskCommandBuilder {
+  /** The path of the script, or the program's name if there is no script. */
+  readonly name: string
+  readonly common: CommonFiles
+  readonly parameters: readonly string[]
+  readonly #init: TaskCommandBuilderInit
+  readonly #args: readonly ArgumentTemplate[]
+  readonly #env: readonly (readonly [string, ArgumentTemplate])[]
+  readonly #inputFields: readonly TemplateField[]
+
+  /** @throws AskeeError `cli/usage` if a placeholder names an unknown parameter */
+  constructor(init: TaskCommandBuilderInit) {
+    const parse = (word: string): ArgumentTemplate =>
+      parseTemplate(init.common.translate(word), init.placeholder, init.parameters).map((part) =>
+        typeof part !== 'string' && part.source === 'input' && init.isParameterUsedAsInput
+          ? { ...part, source: 0 }
+          : part,
+      )
+    this.#init = init
+    this.name = init.program.script ?? init.program.args[0] ?? ''
+    this.common = init.common
+    this.parameters = init.parameters
+    this.#args = init.args.map(parse)
+    this.#env = Object.entries(init.env).map(([name, value]) => [name, parse(value)])
+    this.#inputFields = listTemplateFields([...this.#args, ...this.#env.map(([, value]) => value)]).filter(
+      ({ source }) => source === 'input',
+    )
+  }
+
+  /**
+   * Fills in the placeholders for one task.
+   * @throws AskeeError `cli/usage` if the arguments refer to an input but there is none, or if the input is a folder and no
+   * argument refers to it
+   */
+  commandOf({ input, cells, number }: JobDefinition): TaskCommand {
+    const { placeholder, context } = this.#init
+    const isNamed = this.#inputFields.some(({ modifier }) => modifier === '')
+    if (this.#inputFields.length > 0 && input.path === null && input.read().byteLength === 0) {
+      throw usageError(
+        `${placeholder} stands for an input: name them with --each or --input-dir. To pass it on as text, choose another --placeholder`,
+      )
+    }
+    // `{}` alone is the base name. Beside `{.}` or `{/}` it is the path, so that all mean what they do in GNU parallel.
+    const hasModifiers = this.#inputFields.some(({ modifier }) => modifier !== '')
+    const name =
+      input.path === null
+        ? 'stdin'
+        : (hasModifiers && toTaskPath(input.path, context.root)) || basename(input.path)
+    const attached = new Map<string, string>()
+    const isInputName = (path: string, file: string): boolean =>
+      this.#inputFields.length > 0 && file !== input.path && [name, posix.basename(name)].includes(path)
+    const values = {
+      input: name,
+      number,
+      parameters: cells.map((cell, i) => this.#attach(cell, i, attached, isInputName)),
+    }
+    const args = this.#args.map((template) => fillTemplate(template, values))
+    const env = Object.fromEntries(this.#env.map(([key, template]) => [key, fillTemplate(template, values)]))
+    const isMentioned = (path: string): boolean =>
+      (isNamed && path === name) || (hasModifiers && args.some((word) => word.endsWith(path)))
+    const inputPaths = [...new Set([name, posix.basename(name)])].filter(
+      (path) => isMentioned(path) && (path === name || !isNamed),
+    )
+    if (input.isFolder === true && inputPaths.length === 0) {
+      throw usageError(
+        `${escapeTerminalText(input.path ?? '')} is a folder, which cannot be standard input. Put ${placeholder} among the arguments for one task per folder, or name it with --input-dir for one task per file`,
+      )
+    }
+    return { args, env, isPiped: !isNamed && input.isFolder !== true, inputPaths, attached }
+  }
+
+  /** Attaches the local file that a value names, unless every task has it. Returns the text to pass for the value. */
+  #attach(
+    { text, file }: ParameterValue,
+    index: number,
+    attached: Map<string, string>,
+    isInputName: (path: string, file: string) => boolean,
+  ): string {
+    if (file === undefined) return text
+    const shared = this.common.pathOf(file)
+    if (shared !== undefined) return shared
+    const typed = posix.normalize(text.replaceAll(sep, '/')).replace(/\/$/, '')
+    const isInner = !isAbsolute(text) && !typed.startsWith('../')
+    const defaultPath = isInner ? typed : toTaskPath(file, this.#init.context.root)
+    const isTaken =
+      (attached.get(defaultPath) ?? file) !== file ||
+      this.common.has(defaultPath) ||
+      isInputName(defaultPath, file)
+    const path = isTaken ? `${index + 1}/${defaultPath}` : defaultPath
+    attached.set(path, file)
+    return isInner && !isTaken ? text.replaceAll(sep, '/') : path
+  }
+
+  /**
+   * Builds the arguments, environment, files and standard input of one task.
+   * @param bytes the content of the job's input
+   * @param common the files of `--files` that are embedded in each task's input
+   */
+  programInput(job: JobDefinition, bytes: Uint8Array, common = this.common.inline): ProgramInput {
+    const { args, env, isPiped, inputPaths, attached } = this.commandOf(job)
+    const { path: source, isFolder } = job.input
+    const { root, emit } = this.#init.context
+    const clash = inputPaths.find((path) => (this.common.sourceOf(path) ?? source) !== source)
+    if (clash !== undefined) throw createDuplicatePathError(clash)
+    const folders = isFolder === true ? inputPaths.map((path) => [path, source as string] as const) : []
+    const brought = [...folders, ...attached].flatMap(([path, from]) => [
+      ...walkFiles(from, path, emit, this.common.skips),
+    ])
+    assertInputSize(
+      `the task ${job.label || relative(root, source ?? '')} (name files that all tasks need with --files)`,
+      brought.reduce((sum, { size }) => sum + size, bytes.byteLength),
+    )
+    const own = [
+      ...(isFolder === true ? [] : inputPaths.map((path) => ({ path, bytes }))),
+      ...brought.map(({ path, source: from }) => ({ path, bytes: createInputReader(from)() })),
+    ]
+    const seed = createHash('sha256').update(bytes)
+    if (job.cells.length > 0) seed.update(JSON.stringify([job.cells.map(({ text }) => text), job.repeat]))
+    if (isFolder === true) for (const file of own) seed.update(file.bytes)
+    const files = [...new Map([...own, ...common].map((file) => [file.path, file])).values()]
+    const { program } = this.#init
+    return {
+      args: [...program.args, ...(program.script === undefined ? [] : [program.script]), ...args],
+      env: { ...program.env, ...env },
+      files,
+      ...(isPiped && { stdin: bytes }),
+      seed: seed.digest(),
+    }
+  }
+
+  /** Warns about each argument that names a local file which is not sent with the task. */
+  reportMissingFiles(job: JobDefinition): void {
+    const { args, inputPaths, attached } = this.commandOf(job)
+    const { root, emit } = this.#init.context
+    const own = [...inputPaths, ...attached.keys()]
+    for (const word of args) {
+      const path = posix.normalize(word.replace(/^--?[\w-]+=/, ''))
+      const isThere = this.common.has(path) || own.some((one) => `${path}/`.startsWith(`${one}/`))
+      if (isThere || tryStat(resolve(root, path))?.isFile() !== true || path.startsWith('/dev/')) continue
+      emit(
+        warning(
+          'missing-file',
+          `the tasks do not have the file ${escapeTerminalText(path)}. If the program reads it, add it with --files`,
+        ),
+      )
+    }
+  }
+}
+
+/** Returns the function that encodes a task's input. For a module that is not a WASI program, the input is passed unchanged. */
+export async function createInputEncoder(
+  kind: PreparedTask['kind'],
+  invocation: TaskCommandBuilder,
+): Promise<(job: JobDefinition, bytes: Uint8Array, common?: readonly ProgramFile[]) => Uint8Array> {
+  if (kind === 'task') return (_, bytes) => bytes
+  const { encodeProgramInput } = await import('@askee/wasi')
+  return (job, bytes, common) => encodeProgramInput(invocation.programInput(job, bytes, common))
+}

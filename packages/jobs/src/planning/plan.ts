@@ -1,0 +1,81 @@
+import { escapeTerminalText } from '@askee/core/text'
+import type { SharedImageReader } from '@askee/sandbox'
+import { MAX_INLINE_INPUT_BYTES } from '../campaign/inputs.ts'
+import { usageError } from '../errors.ts'
+import type { JobContext } from '../events.ts'
+import { CommonFiles, MAX_INLINE_FILE_BYTES } from '../inputs/common-files.ts'
+import type { RunOptions } from '../options.ts'
+import { findProgram } from '../program/find.ts'
+import { readModule } from '../program/read.ts'
+import { generateJobs, isParameterUsedAsInput, type JobDefinition } from './combinations.ts'
+import { TaskCommandBuilder } from './invocation.ts'
+
+/** The WebAssembly module of a job, and how it is used. */
+interface Source {
+  readonly path: string
+  readonly module: Uint8Array
+  /** Whether the tasks receive only standard input, and no arguments or files. */
+  readonly isPlain: boolean
+  readonly isInterpreter: boolean
+}
+
+/** A job whose program, inputs and parameters have been found and checked. */
+export interface PlannedJob {
+  /** The path of the program or script. */
+  readonly program: string
+  readonly source: Source
+  /** The image of the files that all tasks share. */
+  readonly shared: SharedImageReader | undefined
+  readonly invocation: TaskCommandBuilder
+  /** The input and parameter values of each task. */
+  readonly definitions: readonly JobDefinition[]
+  readonly options: RunOptions
+  readonly context: JobContext
+}
+
+/**
+ * Finds a job's program and files, and lists its tasks. It sends nothing and writes no result.
+ * @param args the program's arguments, which may contain placeholders
+ * @throws AskeeError `cli/usage`, `cli/download`, `wasm/malformed`
+ */
+export async function planJob(
+  program: string,
+  args: readonly string[],
+  options: RunOptions,
+  context: JobContext,
+): Promise<PlannedJob> {
+  const { placeholder, env = {}, outputDir } = options
+  if (placeholder === '') throw usageError('--placeholder is empty')
+  // Node replaces the bytes of other encodings, so the program would get another argument.
+  const damaged = args.find((word) => word.includes('\u{fffd}'))
+  if (damaged !== undefined) throw usageError(`the argument ${escapeTerminalText(damaged)} is not in UTF-8`)
+  const { jobs, parameters } = await generateJobs(options, [...args, ...Object.values(env)], context)
+  const started = await findProgram(program, options, context)
+  const module = await readModule(started.module)
+  const files = {
+    names: options.files ?? [],
+    code: started.code,
+    library: started.library,
+    outputDir,
+    // The many tasks of a sweep are sent fastest while their inputs fit into the request.
+    inlineBytes: parameters.length > 0 ? MAX_INLINE_INPUT_BYTES / 2 : MAX_INLINE_FILE_BYTES,
+  }
+  const common = await CommonFiles.find(files, context)
+  const invocation = new TaskCommandBuilder({
+    program: started,
+    args,
+    env,
+    placeholder,
+    parameters,
+    isParameterUsedAsInput: isParameterUsedAsInput(options, parameters),
+    common,
+    context,
+  })
+  invocation.reportMissingFiles(jobs[0] as JobDefinition)
+  const isPlain =
+    args.length + started.code.length === 0 &&
+    [options.files, options.env].every((one) => one === undefined) &&
+    parameters.length === 0
+  const source = { path: started.module, module, isPlain, isInterpreter: started.code.length > 0 }
+  return { program, source, shared: await common.image(), invocation, definitions: jobs, options, context }
+}

@@ -1,0 +1,252 @@
+import { existsSync, mkdirSync, mkdtempSync, realpathSync, renameSync, utimesSync } from 'node:fs'
+import { dirname, join, relative, resolve } from 'node:path'
+import { digestOf, systemClock } from '@askee/core'
+import { escapeTerminalText } from '@askee/core/text'
+import {
+  createFileChangedError,
+  MAX_INLINE_INPUT_BYTES,
+  MAX_INLINE_TOTAL_BYTES,
+  type TaskInput,
+} from '../campaign/inputs.ts'
+import { DEFAULT_LIMIT_OPTIONS, readExplicitLimits } from '../campaign/limits.ts'
+import type { CampaignPlan } from '../campaign/send.ts'
+import { usageError } from '../errors.ts'
+import { type Emit, note, warning, withProgress } from '../events.ts'
+import { hashSharedImage } from '../inputs/common-files.ts'
+import { tryStat } from '../inputs/files.ts'
+import { assignResultNames, commonParentFolder, probeNameRules } from '../results/names.ts'
+import { existingResultPaths, findConflictingUserPath, removeOutput } from '../results/outputs.ts'
+import type { RunRecord, RunRecordEntry } from '../results/record.ts'
+import type { JobDefinition } from './combinations.ts'
+import { createInputEncoder, type TaskCommandBuilder } from './invocation.ts'
+
+/** The result name that is used for a run without input files. */
+const UNNAMED = 'output'
+
+type TaskPlan = Pick<CampaignPlan, 'task' | 'checker' | 'shared' | 'options'>
+
+/** One task of a run. */
+export interface PlannedTask extends TaskInput {
+  readonly job: JobDefinition
+  readonly name: string
+  /** The input's path, relative to the output folder. The next three fields are described in {@link RunRecordEntry}. */
+  readonly source: string
+  readonly sourceDigest: string
+  readonly insteadOf?: string | undefined
+  readonly key: string
+  /** Whether a record entry has the same program, arguments, input and assurance as this task. */
+  readonly isTaskOf: (entry: RunRecordEntry) => boolean
+}
+
+/** Builds the tasks of a run by reading each input and assigning its result name. */
+export async function buildPlannedTasks(
+  jobs: readonly JobDefinition[],
+  invocation: TaskCommandBuilder,
+  plan: TaskPlan,
+  record: RunRecord,
+  outputDir: string | undefined,
+  emit: Emit,
+): Promise<PlannedTask[]> {
+  const encode = await createInputEncoder(plan.task.kind, invocation)
+  const keysOf = keyMaker(plan)
+  const image = plan.shared && (await hashSharedImage(plan.shared, emit))
+  const isLegacy = ({ key, keepsPaths }: RunRecordEntry): boolean => key !== '' && keepsPaths !== true
+  const hasHistory = record.entries.values().some(isLegacy) && invocation.parameters.length === 0
+  const legacyFiles = hasHistory ? invocation.common.legacyInline() : undefined
+  let cachedBytes = 0
+  const tasks = await withProgress(emit, async (progress) =>
+    jobs.map((job, i) => {
+      progress({ step: 'read-inputs', done: i, total: jobs.length })
+      const source = job.input.read()
+      const bytes = encode(job, source)
+      const [digest, length] = [digestOf(bytes), bytes.byteLength]
+      const readAgain = async function* (): AsyncGenerator<Uint8Array> {
+        const again = encode(job, job.input.read())
+        if (digestOf(again) !== digest)
+          throw createFileChangedError(job.input.path ?? `a file of the task ${job.label}`)
+        yield again
+      }
+      if (length <= MAX_INLINE_INPUT_BYTES) cachedBytes += length
+      const content =
+        length <= MAX_INLINE_INPUT_BYTES && cachedBytes <= MAX_INLINE_TOTAL_BYTES ? bytes : readAgain
+      const { key, isTaskOf } = keysOf(image === undefined ? digest : `${digest},${image}`)
+      let legacy: TaskKeys | undefined
+      const isLegacyTaskOf = (entry: RunRecordEntry): boolean => {
+        if (legacyFiles === undefined || !isLegacy(entry)) return false
+        legacy ??= keysOf(digestOf(encode(job, job.input.read(), legacyFiles)))
+        return legacy.isTaskOf(entry)
+      }
+      const isPlain = job.label === '' && job.input.isFolder !== true
+      const sourceDigest = isPlain ? digestOf(source) : digest
+      const matches = (entry: RunRecordEntry): boolean => isTaskOf(entry) || isLegacyTaskOf(entry)
+      return { job, sourceDigest, digest, length, content, key, isTaskOf: matches }
+    }),
+  )
+  if (outputDir === undefined) {
+    const paths = jobs.map((job) => namingPathOf(job, resolve()))
+    const common = commonParentFolder(paths)
+    return tasks.map((task, i) => ({ ...task, source: '', name: relative(common, paths[i] ?? '') }))
+  }
+  const directory = realpathSync(outputDir)
+  const unnamed = tasks.map((task) => ({ ...task, path: namingPathOf(task.job, directory) }))
+  const names = assignResultNames(unnamed, directory, record.entries, probeNameRules(directory))
+  const renamed = names.filter(({ insteadOf }) => insteadOf !== undefined)
+  for (const { name, insteadOf, owner } of renamed.slice(0, 10)) {
+    const whose = owner === undefined ? ', or the disk refuses that name' : `, ${escapeTerminalText(owner)}`
+    emit(
+      warning(
+        'renamed-result',
+        `${escapeTerminalText(join(outputDir, `${insteadOf}.out`))} belongs to another input${whose}; this result is ${escapeTerminalText(join(outputDir, `${name}.out`))}`,
+      ),
+    )
+  }
+  if (renamed.length > 10)
+    emit(note('renamed-result', `… and ${renamed.length - 10} more results with another name`))
+  return tasks.map((task, i) => ({
+    ...task,
+    name: names[i]?.name ?? '',
+    insteadOf: names[i]?.insteadOf,
+    source: relative(directory, unnamed[i]?.path ?? ''),
+  }))
+}
+
+/** Returns the path that a result is named after: the input's path, if any, followed by the parameter values. */
+function namingPathOf({ input, label }: JobDefinition, directory: string): string {
+  if (input.path === null) return join(directory, label || UNNAMED)
+  return label === '' ? input.path : `${input.path},${label}`
+}
+
+type TaskKeys = Pick<PlannedTask, 'key' | 'isTaskOf'>
+
+/**
+ * Returns a function that computes a task's key, the digest that decides whether an existing result can be reused. Limits are
+ * not part of the key, so raising a limit to retry failed tasks does not recompute the successful ones. `isTaskOf` also
+ * accepts the keys of earlier versions, which included the limits.
+ */
+function keyMaker({ task, checker, options }: TaskPlan): (digest: string) => TaskKeys {
+  const { f, engines, prove } = options
+  // `strict` was the default before `audited`, and its results must stay.
+  const assurance = options.assurance === 'audited' ? 'strict' : options.assurance
+  const assured = [f, engines, assurance, checker && digestOf(checker), prove].filter(
+    (part) => part !== undefined,
+  )
+  const names = ['fuel', 'outputKb', 'memoryMb'] as const
+  const legacyLimits = [
+    names.map((name) => options[name] ?? DEFAULT_LIMIT_OPTIONS[name]),
+    names.map((name) => DEFAULT_LIMIT_OPTIONS[name]),
+  ]
+  const hash = (...parts: unknown[]): string =>
+    digestOf(Buffer.from([task.source, ...parts, ...assured].join()))
+  return (digest) => {
+    const key = hash(digest)
+    const isTaskOf = (entry: RunRecordEntry): boolean =>
+      entry.key === key || legacyLimits.some((limits) => entry.key === hash(digest, ...limits))
+    return { key, isTaskOf }
+  }
+}
+
+/** Whether an unfinished or failed task must be resubmitted because the user has changed its limits. */
+export function haveLimitsChanged(
+  { limits: sent, failure }: RunRecordEntry,
+  { limits, options }: CampaignPlan,
+): boolean {
+  const { memoryBytes, timeMs } = readExplicitLimits(options)
+  // Earlier versions did not record the limits. Their default fuel and output were far lower than today's.
+  // Of the limits, only memory can cause an exit code.
+  if (sent === undefined)
+    return typeof failure === 'string' && (!failure.startsWith('exit code') || memoryBytes !== undefined)
+  const given = { fuel: options.fuel, outputBytes: options.outputKb, memoryBytes, wallTime: timeMs }
+  return (Object.keys(given) as (keyof typeof given)[]).some((name) => {
+    if (Number(limits[name]) === sent[name]) return false
+    // A default that changed, with a new invitation for example, restarts no running task.
+    return given[name] !== undefined || (failure !== undefined && limits[name] > sent[name])
+  })
+}
+
+/**
+ * Enters the tasks' result names in the run record, and removes the outdated result files that have these names.
+ * @throws AskeeError `cli/usage`, before changing anything, if a file with such a name was not written by `askee run`
+ */
+export function reserveResultNames(
+  tasks: readonly PlannedTask[],
+  record: RunRecord,
+  outputDir: string | undefined,
+  emit: Emit,
+): void {
+  if (outputDir === undefined) return
+  const known = tasks.filter(({ name }) => record.entries.has(name))
+  for (const { name } of tasks) {
+    assertNoConflictingUserPath(outputDir, name)
+    const [foreign] = record.entries.has(name) ? [] : existingResultPaths(outputDir, name)
+    if (foreign !== undefined) throw foreignError(foreign)
+  }
+  const directory = realpathSync(outputDir)
+  const unattributed = known.filter((task) => {
+    const { source, sourceDigest } = record.entries.get(task.name) ?? {}
+    if (source === undefined) return true
+    return (
+      source !== task.source && sourceDigest !== task.sourceDigest && !existsSync(resolve(directory, source))
+    )
+  })
+  const doubtful = unattributed.flatMap(({ name }) => existingResultPaths(outputDir, name))
+  setAside(doubtful, outputDir, emit)
+  for (const { name } of known) removeOutput(outputDir, name)
+  record.save(
+    tasks.map(({ name, source, sourceDigest, insteadOf }) => [
+      name,
+      { source, sourceDigest, insteadOf, key: '', campaign: '', index: 0 },
+    ]),
+  )
+}
+
+/** @throws AskeeError `cli/usage` if `NAME.failed` belongs to the user, and a failed task would overwrite it */
+export function assertNoConflictingUserPath(outputDir: string, name: string): void {
+  const foreign = findConflictingUserPath(outputDir, name)
+  if (foreign !== undefined) throw foreignError(foreign)
+}
+
+function foreignError(path: string): Error {
+  return usageError(
+    `${escapeTerminalText(path)} already exists, and askee run did not write it: move it, or name another --output-dir. Nothing was sent or changed.`,
+  )
+}
+
+/** Moves result files to a backup folder, because they may be the results of a different input with the same name. */
+function setAside(paths: readonly string[], outputDir: string, emit: Emit): void {
+  const [first] = paths
+  if (first === undefined) return
+  const folder = mkdtempSync(join(outputDir, '.askee-replaced-'))
+  for (const path of paths) {
+    const target = join(folder, relative(outputDir, path))
+    mkdirSync(dirname(target), { recursive: true })
+    renameSync(path, target)
+  }
+  const others = paths.length > 1 ? ` and ${paths.length - 1} more` : ''
+  emit(
+    warning(
+      'moved-result',
+      `moved ${escapeTerminalText(first)}${others} to ${escapeTerminalText(folder)}: that result may belong to another input with the same name`,
+    ),
+  )
+}
+
+/**
+ * Updates the modification time of each result that is older than its input or a shared file, so that `make` considers the
+ * result up to date.
+ * @param shared the files on which every result depends
+ */
+export function updateResultTimestamps(
+  tasks: readonly PlannedTask[],
+  shared: readonly string[],
+  outputDir: string,
+): void {
+  const modified = (path: string | null): number => (path === null ? Infinity : (tryStat(path)?.mtimeMs ?? 0))
+  const newestShared = shared.reduce((newest, path) => Math.max(newest, modified(path)), 0)
+  const now = new Date(systemClock.now() + 1)
+  for (const { name, job } of tasks) {
+    const result = join(outputDir, `${name}.out`)
+    if (!existsSync(result) || modified(result) > Math.max(newestShared, modified(job.input.path))) continue
+    const foreign = findConflictingUserPath(outputDir, name)
+    for (const one of existingResultPaths(outputDir, name)) if (one !== foreign) utimesSync(one, now, now)
+  }
+}

@@ -1,0 +1,76 @@
+import { createHash } from 'node:crypto'
+import { globSync, statSync } from 'node:fs'
+import { readdir, readFile, rm, utimes, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { deserialize, serialize } from 'node:v8'
+import { digestOf, systemClock } from '@askee/core'
+import { ensureCachedFolder, toolchainCachePath } from '@askee/toolchain/cache'
+import { type Emit, note } from '../events.ts'
+
+/** Conversions of modules of at least this size are cached. A smaller module takes only a second or two. */
+export const LARGE_MODULE_THRESHOLD_BYTES = 16 * 2 ** 20
+const PREFIX = 'converted-'
+/** Maximum number of converted modules in the cache. Each takes about as much disk space as the original module. */
+const MAX_ENTRIES = 4
+
+/**
+ * Runs `convert` on a module. For a large module, such as an interpreter, the result is cached on disk.
+ * @param options everything besides the module that the result depends on
+ * @param purpose the end of the progress message "Preparing the program …", such as "as a task"
+ */
+export async function convertModuleWithCache<T>(
+  module: Uint8Array,
+  options: object,
+  purpose: string,
+  convert: () => T | Promise<T>,
+  emit: Emit,
+): Promise<T> {
+  if (module.byteLength < LARGE_MODULE_THRESHOLD_BYTES) return convert()
+  const key = createHash('sha256').update(JSON.stringify([digestOf(module), options, purpose, codeStamp()]))
+  let fresh: T | undefined
+  try {
+    const folder = await ensureCachedFolder(PREFIX + key.digest('hex').slice(0, 32), async (scratch) => {
+      emit(
+        note(
+          'preparing',
+          `Preparing the program ${purpose}. This takes up to a minute, and happens only once.`,
+        ),
+      )
+      fresh = await convert()
+      await writeFile(join(scratch, 'result'), serialize(fresh))
+    })
+    const now = new Date(systemClock.now())
+    await utimes(folder, now, now)
+    if (fresh !== undefined) await evict()
+    return fresh ?? deserialize(await readFile(join(folder, 'result')))
+  } catch (error) {
+    // A full or read-only cache costs only time.
+    if ((error as NodeJS.ErrnoException).syscall === undefined) throw error
+    return fresh ?? convert()
+  }
+}
+
+/**
+ * Returns a value that changes whenever Askee's own code does, so that an update invalidates the cache. In a checkout the
+ * value is derived from the source files. In an installed package it is derived from the bundles, whose names contain digests, because `import.meta.url`
+ * names no file there.
+ */
+function codeStamp(): unknown {
+  const here = fileURLToPath(import.meta.url)
+  const root = join(here, '../../../../..')
+  const code = globSync(
+    ['packages/jobs/src/program/converted.ts', 'packages/{wasm,wasi}/{src,compiled}/**/*.*', 'program/*.mjs'],
+    { cwd: root },
+  )
+  return [root, ...code.sort().map((path) => [path, statSync(join(root, path)).mtimeMs])]
+}
+
+/** Removes the least recently used cache entries beyond the limit. */
+async function evict(): Promise<void> {
+  const entries = (await readdir(toolchainCachePath()))
+    .filter((name) => name.startsWith(PREFIX) && !name.includes('.'))
+    .map((name) => join(toolchainCachePath(), name))
+    .sort((a, b) => statSync(b).mtimeMs - statSync(a).mtimeMs)
+  for (const path of entries.slice(MAX_ENTRIES)) await rm(path, { recursive: true, force: true })
+}

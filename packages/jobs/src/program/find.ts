@@ -1,0 +1,43 @@
+import { basename, dirname, extname, posix, relative, resolve, sep } from 'node:path'
+import type { JobContext } from '../events.ts'
+import { readFileArgument } from '../inputs/files.ts'
+import { type MountedFile, toTaskPath, walkFiles } from '../inputs/task-paths.ts'
+import type { RunOptions } from '../options.ts'
+import { findScriptAndImports } from './python-imports.ts'
+import { findRuntime, type InterpreterRuntime, listRuntimeContents } from './python-runtime.ts'
+
+/** The program of a run: the user's WebAssembly module, or an interpreter with the user's script. */
+export interface ProgramToRun extends InterpreterRuntime {
+  /** The path of the script in a task. */
+  readonly script?: string
+  /** The script and the local modules that it imports. Empty if the program is a WebAssembly module. */
+  readonly code: readonly MountedFile[]
+}
+
+/** @throws AskeeError `cli/usage`, `cli/download` */
+export async function findProgram(
+  path: string,
+  options: Pick<RunOptions, 'runtime' | 'files'>,
+  context: JobContext,
+): Promise<ProgramToRun> {
+  const isPython = extname(path).toLowerCase() === '.py'
+  if (!isPython && options.runtime === undefined)
+    return { module: path, library: [], args: [basename(path, '.wasm')], env: {}, code: [] }
+  // A mistyped name must not start a download.
+  await readFileArgument(path)
+  const runtime = await findRuntime(options.runtime, context)
+  const { modules } = await listRuntimeContents(runtime)
+  const named = (options.files ?? []).map((file) => basename(file, '.py'))
+  const files = isPython
+    ? findScriptAndImports(path, modules && new Set([...modules, ...named]), context)
+    : [path]
+  const script = toTaskPath(path, context.root)
+  const code = files.flatMap((file) => [
+    ...walkFiles(
+      resolve(file),
+      posix.join(posix.dirname(script), relative(dirname(path), file).replaceAll(sep, '/')),
+      context.emit,
+    ),
+  ])
+  return { ...runtime, script, code }
+}

@@ -1,0 +1,39 @@
+import { escapeTerminalText } from '@askee/core/text'
+import type { PreparedTask, PrepareOptions } from '@askee/wasi'
+import { type Emit, warning } from '../events.ts'
+import { convertModuleWithCache } from './converted.ts'
+import { readModule } from './read.ts'
+
+/**
+ * Reads a module that the user names, and prepares it with {@link prepareModule}.
+ * @throws AskeeError `cli/usage`, `wasm/*`
+ */
+export async function readAndPrepareModule(
+  path: string,
+  options: PrepareOptions,
+  emit: Emit,
+): Promise<PreparedTask> {
+  return prepareModule(path, await readModule(path), options, emit)
+}
+
+/**
+ * Checks and instruments a compiled module, emits its warnings, and returns the task that is signed and sent.
+ * @throws AskeeError `wasm/*` with every reason for the rejection, and advice on building the module
+ */
+export async function prepareModule(
+  path: string,
+  module: Uint8Array,
+  options: PrepareOptions,
+  emit: Emit,
+): Promise<PreparedTask> {
+  const { prepareTask } = await import('@askee/wasi')
+  const task = await convertModuleWithCache(
+    module,
+    options,
+    'as a task',
+    () => prepareTask(module, options),
+    emit,
+  )
+  for (const text of task.warnings) emit(warning('module', `${escapeTerminalText(path)}: ${text}`))
+  return task
+}

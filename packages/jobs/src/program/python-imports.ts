@@ -1,0 +1,90 @@
+import { readFileSync } from 'node:fs'
+import { dirname, join, relative } from 'node:path'
+import { escapeTerminalText } from '@askee/core/text'
+import { createUnreadableFileError, usageError } from '../errors.ts'
+import { type Emit, type JobContext, warning } from '../events.ts'
+import { tryStat } from '../inputs/files.ts'
+import { walkFiles } from '../inputs/task-paths.ts'
+
+/** Matches Python comments and strings, which are skipped when searching for imports. */
+const NOT_CODE = /#.*|("""|''')(?:\\[\s\S]|[^\\])*?\1|(["'])(?:\\.|[^\\\n])*?\2/g
+const IMPORT = /(?:^|;)([ \t]*)(?:from[ \t]+(\w+)[\w.]*[ \t]+import\b|import[ \t]+([^;\n]+))/gm
+
+interface Import {
+  /** The top-level module. */
+  readonly name: string
+  /** Whether the import is inside a function, `if` or `try`, and so may never run. */
+  readonly isConditional: boolean
+}
+
+function importsOf(source: string): Import[] {
+  const code = source
+    .replace(/^\ufeff/, '')
+    .replace(NOT_CODE, '""')
+    .replace(/\\\r?\n/g, ' ')
+  return [...code.matchAll(IMPORT)].flatMap(([statement, indent, from, list]) =>
+    (from ?? list ?? '').split(',').flatMap((item) => {
+      const name = /^\s*(\w+)/.exec(item)?.[1]
+      return name === undefined ? [] : [{ name, isConditional: indent !== '' && !statement.startsWith(';') }]
+    }),
+  )
+}
+
+/**
+ * Returns the script and the Python files in its folder that it imports, directly or transitively.
+ * @param available the top-level modules that the runtime provides; null if unknown
+ * @throws AskeeError `cli/usage` for an import that would fail in every task
+ */
+export function findScriptAndImports(
+  script: string,
+  available: ReadonlySet<string> | null,
+  { root, emit }: JobContext,
+): string[] {
+  const folder = dirname(script)
+  const files = new Map([[script, true]])
+  const seen = new Set<string>()
+  for (const [file, isAlwaysRun] of files) {
+    for (const { name, isConditional } of importsOf(readSource(file))) {
+      const isRequired = isAlwaysRun && !isConditional
+      if (seen.has(name)) continue
+      const isAvailable = available === null || available.has(name) || name.startsWith('_')
+      const local = localModule(folder, name, isAvailable, emit)
+      // Which modules of a package run is not known.
+      for (const path of local) if (!files.has(path)) files.set(path, isRequired && local.length === 1)
+      if (local.length > 0 || isAvailable) {
+        seen.add(name)
+        continue
+      }
+      const problem = `${escapeTerminalText(relative(root, file))} imports ${name}, which the Python runtime does not have`
+      if (isRequired) {
+        throw usageError(
+          `${problem}. askee runtime lists its packages. If ${name} is pure Python, put it beside the script: pip install --target ${escapeTerminalText(folder)} --no-deps ${name}. Nothing was sent.`,
+        )
+      }
+      if (file === script) emit(warning('missing-import', problem))
+    }
+  }
+  return [...files.keys()]
+}
+
+/**
+ * Returns the source files of the Python module `name` in `folder`. A subfolder without `__init__.py` counts as that module
+ * only if there is no `name.py` and the runtime has no module of that name.
+ */
+function localModule(folder: string, name: string, isAvailable: boolean, emit: Emit): string[] {
+  const path = join(folder, name)
+  const isPackage = tryStat(join(path, '__init__.py')) !== undefined
+  if (!isPackage && tryStat(`${path}.py`) !== undefined) return [`${path}.py`]
+  if (!isPackage && (isAvailable || tryStat(path)?.isDirectory() !== true)) return []
+  return [...walkFiles(path, name, emit)]
+    .map(({ source }) => source)
+    .filter((source) => source.endsWith('.py'))
+}
+
+function readSource(path: string): string {
+  try {
+    return readFileSync(path, 'utf8')
+  } catch (error) {
+    throw createUnreadableFileError(path, error)
+  }
+}

@@ -1,0 +1,163 @@
+import { buffer } from 'node:stream/consumers'
+import type { ControlClient } from '@askee/client'
+import { digestOf, errorCode, systemClock, systemTimers } from '@askee/core'
+import { escapeTerminalText } from '@askee/core/text'
+import type { PreparedTask } from '@askee/wasi'
+import { type AcceptedResult, collectCampaignResults, type OutputChunks } from '../campaign/collect.ts'
+import { type Emit, note } from '../events.ts'
+import type { RunOptions } from '../options.ts'
+import {
+  decodeOutcome,
+  describeFailure,
+  ignoreAcceptedExitCode,
+  removeOutput,
+  type TaskOutcome,
+  writeOutcome,
+} from './outputs.ts'
+import type { RunRecord, RunRecordEntry } from './record.ts'
+
+/** Matches the messages that language runtimes print when an allocation fails. */
+const OUT_OF_MEMORY = /out of memory|MemoryError|bad_alloc|cannot allocate|allocation .*failed/i
+
+interface CollectorPlan {
+  readonly task: Pick<PreparedTask, 'kind'>
+  readonly options: RunOptions
+}
+
+/** Writes each accepted result of a run's campaigns to the output folder, exactly once. */
+export class ResultCollector {
+  readonly #plan: CollectorPlan
+  readonly #record: RunRecord
+  readonly #emit: Emit
+  /** The outcome of each task by result name. It is filled only if there is no output folder. */
+  readonly endings = new Map<string, TaskOutcome>()
+  /** The CPU time of a task that ran out of fuel, if a volunteer reported it. */
+  outOfFuelAfter: number | undefined
+  /** Whether any failed program reported that it ran out of memory. */
+  lackedMemory = false
+
+  constructor(plan: CollectorPlan, record: RunRecord, emit: Emit) {
+    this.#plan = plan
+    this.#record = record
+    this.#emit = emit
+  }
+
+  /** Collects a campaign's results until it has ended. `names` has the results to collect, by task index. */
+  async follow(client: ControlClient, campaign: string, names: ReadonlyMap<number, string>): Promise<void> {
+    /** A task's result name and record entry; undefined if the result is not needed or already written. */
+    const entryFor = (index: number, correction?: string): readonly [string, RunRecordEntry] | undefined => {
+      const name = names.get(index) ?? ''
+      const entry = this.#record.entries.get(name)
+      if (entry?.campaign !== campaign) return undefined
+      const isDue =
+        entry.failure === undefined || (correction !== undefined && correction !== entry.corrected)
+      return isDue ? [name, entry] : undefined
+    }
+    const take = async (result: AcceptedResult, pieces: OutputChunks): Promise<void> => {
+      const { index, cpuTimeMs } = result
+      const corrected = result.corrected && result.digest
+      if (entryFor(index, corrected) === undefined) return
+      const ending = await this.#decode(result, pieces)
+      // Another command may have given the name to another task meanwhile.
+      this.#record.refresh()
+      const [name, entry] = entryFor(index, corrected) ?? []
+      if (name === undefined || entry === undefined) return
+      if (entry.failure !== undefined) this.#discard(name, 'corrected')
+      const failure = typeof ending === 'string' ? ending : this.#store(name, ending)
+      if (failure === 'out-of-fuel') this.outOfFuelAfter ??= cpuTimeMs
+      const output = typeof ending === 'string' ? undefined : ending.output
+      const written = output && { stdout: digestOf(output.stdout), hasFiles: output.files.length > 0 }
+      this.#record.save([[name, { ...entry, failure, cpuTimeMs, corrected, written }]])
+    }
+    const withdraw = (index: number): void => {
+      const [name, entry] = entryFor(index, '') ?? []
+      if (name === undefined || entry?.failure === undefined) return
+      this.#discard(name, 'withdrew')
+      this.#record.save([[name, { ...entry, failure: undefined, written: undefined }]])
+    }
+    await collectCampaignResults(client, campaign, take, { withdraw })
+  }
+
+  #discard(name: string, verb: 'corrected' | 'withdrew'): void {
+    const { outputDir } = this.#plan.options
+    if (outputDir !== undefined) removeOutput(outputDir, name)
+    this.endings.delete(name)
+    this.#emit(
+      note(
+        'revised-result',
+        `${verb} ${escapeTerminalText(name)}: the earlier result came from a volunteer that was caught lying`,
+      ),
+    )
+  }
+
+  /** Decodes a task's output. Returns an error message if the output is malformed. */
+  async #decode(result: AcceptedResult, pieces: OutputChunks): Promise<TaskOutcome | string> {
+    const output = await buffer(pieces)
+    try {
+      return await decodeOutcome(this.#plan.task.kind, { output, trap: result.trap })
+    } catch (error) {
+      // With f = 0 a single volunteer can send anything, which must not abort the collection of other results.
+      if (errorCode(error) === 'wasi/output') return (error as Error).message
+      throw error
+    }
+  }
+
+  /** Stores a task's outcome. Returns why the task failed, or null if it succeeded. */
+  #store(name: string, ending: TaskOutcome): string | null {
+    const { outputDir, okExit } = this.#plan.options
+    this.lackedMemory ||=
+      ignoreAcceptedExitCode(describeFailure(ending), okExit) !== null && isOutOfMemoryFailure(ending)
+    if (outputDir !== undefined) return writeOutcome(outputDir, name, ending, okExit)
+    this.endings.set(name, ending)
+    return describeFailure(ending)
+  }
+}
+
+/** Whether the program exited with an error, and the end of its standard error reports a failed allocation. */
+export function isOutOfMemoryFailure({ output: { exitCode, stderr } }: TaskOutcome): boolean {
+  return (
+    exitCode !== null && exitCode !== 0 && OUT_OF_MEMORY.test(Buffer.from(stderr.subarray(-4096)).toString())
+  )
+}
+
+/** How long to wait for the agent to come back, which is enough for an upgrade or a reboot. */
+const RESTART_TIMEOUT_MS = 300_000
+const POLL_MS = 500
+const GONE = ['client/cut', 'client/unreachable']
+
+/**
+ * Runs `follow`, and runs it again whenever an agent restart interrupts it. Campaigns survive such restarts.
+ * @throws AskeeError `client/unreachable` if the agent does not come back
+ */
+export async function retryAcrossAgentRestarts(
+  client: Pick<ControlClient, 'status'>,
+  follow: () => Promise<void>,
+  emit: Emit,
+): Promise<void> {
+  for (;;) {
+    try {
+      return await follow()
+    } catch (error) {
+      if (!GONE.includes(errorCode(error) ?? '')) throw error
+      emit(
+        note(
+          'agent-stopped',
+          'The agent has stopped. This command continues if you restart it within five minutes: askee agent',
+        ),
+      )
+      await untilBack(client)
+    }
+  }
+}
+
+async function untilBack(client: Pick<ControlClient, 'status'>): Promise<unknown> {
+  const end = systemClock.monotonic() + RESTART_TIMEOUT_MS
+  for (;;) {
+    try {
+      return await client.status()
+    } catch (error) {
+      if (!GONE.includes(errorCode(error) ?? '') || systemClock.monotonic() > end) throw error
+      await systemTimers.sleep(POLL_MS)
+    }
+  }
+}

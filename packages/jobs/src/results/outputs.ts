@@ -1,0 +1,176 @@
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { digestOf, fileErrorReason } from '@askee/core'
+import { escapeTerminalText } from '@askee/core/text'
+import type { PreparedTask, ProgramFile, ProgramOutput } from '@askee/wasi'
+import type { Emit } from '../events.ts'
+import type { RunRecordEntry } from './record.ts'
+
+/** The suffixes of the files and folders that make up one result. */
+export const RESULT_SUFFIXES = ['.out', '.err', '.files', '.failed'] as const
+
+/** How a task ended, and what its program wrote. */
+export interface TaskOutcome {
+  readonly output: ProgramOutput
+  readonly trap: string | null
+}
+
+export async function decodeOutcome(
+  kind: PreparedTask['kind'],
+  result: { readonly output: Uint8Array; readonly trap: string | null },
+): Promise<TaskOutcome> {
+  const { trap, output } = result
+  if (kind === 'program') return { output: (await import('@askee/wasi')).decodeProgramOutput(output), trap }
+  const nothing = new Uint8Array()
+  return { output: { stdout: output, stderr: nothing, files: [], exitCode: trap === null ? 0 : null }, trap }
+}
+
+/** Emits a task's standard output and standard error. */
+export function emitOutput({ output }: TaskOutcome, emit: Emit): void {
+  for (const stream of ['stdout', 'stderr'] as const) emit({ type: 'output', stream, bytes: output[stream] })
+}
+
+/** The trap or the nonzero exit code of a program; null if it succeeded. */
+export function describeFailure({ trap, output }: TaskOutcome): string | null {
+  if (trap !== null) return trap
+  return output.exitCode === 0 ? null : `exit code ${output.exitCode}`
+}
+
+/** Returns null if the failure is an exit code that `--ok-exit` accepts, and otherwise the failure unchanged. */
+export function ignoreAcceptedExitCode<T extends string | null | undefined>(
+  failure: T,
+  okExit: readonly number[] = [],
+): T | null {
+  return okExit.some((code) => failure === `exit code ${code}`) ? null : failure
+}
+
+/** Returns a hint to accept the failed tasks' exit codes with `--ok-exit`. The list is empty if no failure is an exit code. */
+export function suggestOkExitOption(
+  failures: readonly (string | null | undefined)[],
+  okExit: readonly number[] = [],
+): string[] {
+  const codes = failures
+    .flatMap((failure) => /^exit code (-?\d+)$/.exec(failure ?? '')?.[1] ?? [])
+    .map(Number)
+  if (codes.length === 0) return []
+  const all = [...new Set([...okExit, ...codes])].sort((a, b) => a - b)
+  return [`If such an exit code is an answer and not an error, accept it with --ok-exit ${all.join(',')}`]
+}
+
+/** The file system error codes that mean that a task gave an output file an invalid name. Such an error fails only that task. */
+const NAME_ERRORS = ['EEXIST', 'EISDIR', 'ENAMETOOLONG', 'ENOTDIR', 'EINVAL', 'EILSEQ', 'ENOENT']
+
+/**
+ * Writes a task's result, replacing any earlier one: standard output to `NAME.out`, standard error to `NAME.err`, and
+ * created files to `NAME.files`. `NAME.out` is written last, atomically, and only on success; see {@link moveOutputToFailed}.
+ * @returns why the task failed, or null. An exit code is returned even if `okExit` accepts it
+ */
+export function writeOutcome(
+  directory: string,
+  name: string,
+  ending: TaskOutcome,
+  okExit?: readonly number[],
+): string | null {
+  const { stdout, stderr, files } = ending.output
+  const path = join(directory, name)
+  removeOutput(directory, name)
+  mkdirSync(dirname(path), { recursive: true })
+  const problem = writeFiles(`${path}.files`, files)
+  // A file that could not be written fails the task, even if `--ok-exit` accepts its exit code.
+  const failure = ending.trap ?? ([describeFailure(ending), problem].filter(Boolean).join('; ') || null)
+  if (stderr.byteLength > 0) writeFileSync(`${path}.err`, stderr)
+  const part = join(dirname(path), `.askee-${process.pid}.part`)
+  try {
+    writeFileSync(part, stdout)
+    if (ignoreAcceptedExitCode(failure, okExit) === null) renameSync(part, `${path}.out`)
+    else moveOutputToFailed(directory, name, part)
+  } catch (error) {
+    rmSync(part, { force: true })
+    throw error
+  }
+  return failure
+}
+
+/** Moves a failed task's output to `NAME.failed/stdout` and `NAME.failed/files`, so it is not taken for a result. */
+export function moveOutputToFailed(folder: string, name: string, stdout = join(folder, `${name}.out`)): void {
+  const path = join(folder, name)
+  mkdirSync(`${path}.failed`, { recursive: true })
+  if (existsSync(`${path}.files`)) renameSync(`${path}.files`, join(`${path}.failed`, 'files'))
+  renameSync(stdout, join(`${path}.failed`, 'stdout'))
+}
+
+/** Undoes {@link moveOutputToFailed}, if the task's output is in `NAME.failed`. */
+export function restoreOutputFromFailed(directory: string, name: string): void {
+  const path = join(directory, name)
+  const [stdout, files] = [join(`${path}.failed`, 'stdout'), join(`${path}.failed`, 'files')]
+  if (!existsSync(stdout)) return
+  if (existsSync(files)) renameSync(files, `${path}.files`)
+  renameSync(stdout, `${path}.out`)
+  if (isFailedFolder(`${path}.failed`)) rmSync(`${path}.failed`, { recursive: true })
+}
+
+/** Whether the path is a folder that contains only what {@link moveOutputToFailed} writes, apart from `.DS_Store`. */
+function isFailedFolder(path: string): boolean {
+  try {
+    return readdirSync(path).every((name) => ['stdout', 'files', '.DS_Store'].includes(name))
+  } catch {
+    return false
+  }
+}
+
+/** Writes the files that a task created. Returns an error message for the first that could not be written, or null. */
+function writeFiles(folder: string, files: readonly ProgramFile[]): string | null {
+  let problem: string | null = null
+  for (const file of files) {
+    const target = join(folder, file.path)
+    try {
+      mkdirSync(dirname(target), { recursive: true })
+      // Exclusive: on some disks two of the program's names are the same file.
+      writeFileSync(target, file.bytes, { flag: 'wx' })
+    } catch (error) {
+      if (!NAME_ERRORS.includes((error as NodeJS.ErrnoException).code ?? '')) throw error
+      problem ??= `its file ${escapeTerminalText(file.path)} was not written: ${fileErrorReason(error)}`
+    }
+  }
+  return problem
+}
+
+/** Returns the paths of a result's files and folders that exist on disk. */
+export function existingResultPaths(directory: string, name: string): string[] {
+  return RESULT_SUFFIXES.map((suffix) => join(directory, name + suffix)).filter((path) => existsSync(path))
+}
+
+/** Returns the path of `NAME.failed` if it exists but was not written by `askee run`, and so belongs to the user. */
+export function findConflictingUserPath(directory: string, name: string): string | undefined {
+  const path = join(directory, `${name}.failed`)
+  return existsSync(path) && !isFailedFolder(path) ? path : undefined
+}
+
+/** Whether the output folder has the task's standard output, in `NAME.out` or `NAME.failed/stdout`. */
+export function hasOutput(directory: string, name: string): boolean {
+  return existsSync(join(directory, `${name}.out`)) || existsSync(join(directory, `${name}.failed`, 'stdout'))
+}
+
+/** Describes how a result's files differ from what `askee run` wrote. Returns undefined if they are unchanged. */
+export function detectResultChange(
+  directory: string,
+  name: string,
+  written: RunRecordEntry['written'],
+): string | undefined {
+  if (written === undefined) return undefined
+  const path = join(directory, name)
+  try {
+    if (digestOf(readFileSync(`${path}.out`)) !== written.stdout) return 'was changed after it was written'
+  } catch (error) {
+    return `cannot be read: ${fileErrorReason(error)}`
+  }
+  return written.hasFiles && !existsSync(`${path}.files`)
+    ? `has lost its folder ${escapeTerminalText(name)}.files`
+    : undefined
+}
+
+export function removeOutput(directory: string, name: string): void {
+  const foreign = findConflictingUserPath(directory, name)
+  for (const path of existingResultPaths(directory, name))
+    if (path !== foreign) rmSync(path, { recursive: true, force: true })
+}

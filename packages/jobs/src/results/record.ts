@@ -1,0 +1,132 @@
+import { appendFileSync, closeSync, existsSync, mkdirSync, openSync, readFileSync, readSync } from 'node:fs'
+import { join, sep } from 'node:path'
+import { fileErrorReason } from '@askee/core'
+import { escapeTerminalText } from '@askee/core/text'
+import { z } from 'zod'
+import { usageError } from '../errors.ts'
+import { tryStat } from '../inputs/files.ts'
+
+/** The run record's file: one JSON entry a line. Each result's last entry counts. Several commands may append at once. */
+const LOG = '.askee-run.jsonl'
+/** The file in which earlier versions kept the run record, as one JSON object. It is read before `LOG`, and is never changed. */
+const LEGACY_FILE = '.askee-run.json'
+
+const entrySchema = z.object({
+  /** The input's path, relative to the output folder. Earlier versions did not record it. */
+  source: z.string().optional(),
+  /** The digest of the input's content. It lets a later run recognize the input file even if the file has been moved. */
+  sourceDigest: z.string().optional(),
+  /** The name that the result would have had by default. Set only if that name could not be used. */
+  insteadOf: z.string().optional(),
+  /** The digest of everything that determines the result: the program, its input and the verification options. */
+  key: z.string(),
+  /** Whether the task saw the files of `--files` at their relative paths. Earlier versions used their base names. */
+  keepsPaths: z.boolean().optional(),
+  /** The ID of the task's campaign; empty until the task is submitted. */
+  campaign: z.string(),
+  /** The task's index in its campaign. */
+  index: z.number().int().nonnegative(),
+  /** The limits with which the task was submitted. Earlier versions included them in `key` instead. */
+  limits: z
+    .object({ fuel: z.number(), memoryBytes: z.number(), outputBytes: z.number(), wallTime: z.number() })
+    .optional(),
+  /** Why the program failed, regardless of `--ok-exit`. Null if it succeeded; undefined until the result is written. */
+  failure: z.string().nullable().optional(),
+  /** The CPU time that the task took, as reported by a volunteer. */
+  cpuTimeMs: z.number().optional(),
+  /** The digest of the new output, if the campaign found the first result wrong and replaced it. */
+  corrected: z.string().optional(),
+  /** What was written: the digest of the standard output, and whether the program created files. */
+  written: z.object({ stdout: z.string(), hasFiles: z.boolean() }).optional(),
+})
+const lineSchema = z.tuple([z.string(), entrySchema])
+
+/** The record of one task, stored under the name of its result. */
+export type RunRecordEntry = z.output<typeof entrySchema>
+
+/** Records a run's tasks by result name, so that repeating the command resumes it. Without a folder, nothing is stored. */
+export class RunRecord {
+  readonly #log: string | undefined
+  readonly #entries = new Map<string, RunRecordEntry>()
+  #bytesRead = 0
+
+  /**
+   * Creates the output folder, and reads the entries of earlier runs. Damaged entries are skipped.
+   * @throws AskeeError `cli/usage` if the folder cannot be written
+   */
+  constructor(directory: string | undefined) {
+    if (directory === undefined) return
+    this.#log = join(directory, LOG)
+    try {
+      mkdirSync(directory, { recursive: true })
+      appendFileSync(this.#log, '')
+    } catch (error) {
+      throw usageError(
+        `results cannot be written to ${escapeTerminalText(directory)}: ${fileErrorReason(error)}`,
+      )
+    }
+    const legacy = join(directory, LEGACY_FILE)
+    if (existsSync(legacy))
+      for (const pair of Object.entries(parseJson(readFileSync(legacy, 'utf8')) ?? {})) this.#load(pair)
+    this.refresh()
+  }
+
+  /** Reads the entries of an output folder, without creating the folder or a record file. */
+  static read(directory: string): ReadonlyMap<string, RunRecordEntry> {
+    const isUsed = [LOG, LEGACY_FILE].some((name) => existsSync(join(directory, name)))
+    return new RunRecord(isUsed ? directory : undefined).entries
+  }
+
+  /** The entries by result name, in the order in which they were last written. */
+  get entries(): ReadonlyMap<string, RunRecordEntry> {
+    return this.#entries
+  }
+
+  /** Records the entries in one write. */
+  save(entries: readonly (readonly [name: string, entry: RunRecordEntry])[]): void {
+    if (entries.length === 0) return
+    if (this.#log === undefined) {
+      for (const [name, entry] of entries) this.#entries.set(name, entry)
+      return
+    }
+    // The first line break ends a line that a crash or a full disk cut short.
+    appendFileSync(this.#log, `\n${entries.map((pair) => `${JSON.stringify(pair)}\n`).join('')}`)
+    this.refresh()
+  }
+
+  /** Reads the entries that this command or another one has appended to the record file since it was last read. */
+  refresh(): void {
+    if (this.#log === undefined) return
+    const added = (tryStat(this.#log)?.size ?? 0) - this.#bytesRead
+    if (added <= 0) return
+    const bytes = Buffer.alloc(added)
+    const file = openSync(this.#log, 'r')
+    try {
+      readSync(file, bytes, 0, added, this.#bytesRead)
+    } finally {
+      closeSync(file)
+    }
+    let start = 0
+    for (let end = bytes.indexOf('\n'); end !== -1; end = bytes.indexOf('\n', start)) {
+      if (end > start) this.#load(parseJson(bytes.toString('utf8', start, end)))
+      start = end + 1
+    }
+    this.#bytesRead += start
+  }
+
+  #load(pair: unknown): void {
+    const { data } = lineSchema.safeParse(pair)
+    // A name leads to files that are replaced, so it must stay inside the folder.
+    if (data === undefined || data[0].replaceAll(sep, '/').split('/').includes('..')) return
+    this.#entries.delete(data[0])
+    this.#entries.set(...data)
+  }
+}
+
+function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return undefined
+  }
+}

@@ -1,0 +1,91 @@
+import { appendFileSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { basename, dirname, join, sep } from 'node:path'
+import { digestOf } from '@askee/core'
+import { escapeTerminalText } from '@askee/core/text'
+import { type JobContext, warning } from '../events.ts'
+import { toTaskPath } from '../inputs/task-paths.ts'
+import { ignoreAcceptedExitCode } from './outputs.ts'
+import type { RunRecordEntry } from './record.ts'
+
+const TABLE = /^results(?:-\d+)?\.csv$/
+/** The file with the digest of each `results.csv` that a run wrote. Any other such table is the user's, and is not replaced. */
+const WRITTEN = '.askee-tables'
+/** Matches cells that a spreadsheet would evaluate as a formula. Numbers and a lone sign do not match. */
+const FORMULA = /^(?![-+](?:[\d.,]*\d(?:e[-+]?\d+)?)?$)[-+=@\t\r]/i
+
+export interface ResultsTableRow {
+  readonly job: { input: { path: string | null }; cells: readonly { text: string }[] }
+  /** The name of the task's result. */
+  readonly name: string
+  /** The task's record entry; undefined if the task was not submitted. */
+  readonly entry: Pick<RunRecordEntry, 'failure' | 'cpuTimeMs'> | undefined
+}
+
+/** Whether the file is an unmodified `results.csv` that a run generated. */
+export function isResultsTable(path: string): boolean {
+  if (!TABLE.test(basename(path))) return false
+  try {
+    return readFileSync(join(dirname(path), WRITTEN), 'utf8').includes(digestOf(readFileSync(path)))
+  } catch {
+    return false
+  }
+}
+
+/** Writes `results.csv` for a run with parameters: one row for each task, in the order of the tasks. */
+export function writeResultsTable(
+  directory: string,
+  parameters: readonly string[],
+  rows: readonly ResultsTableRow[],
+  okExit: readonly number[] | undefined,
+  { root, emit }: JobContext,
+): void {
+  if (parameters.length === 0) return
+  const hasInputs = rows.some(({ job }) => job.input.path !== null)
+  const own = (name: string): string => (parameters.includes(name) ? own(`askee_${name}`) : name)
+  const header = [
+    ...(hasInputs ? [own('input')] : []),
+    ...parameters,
+    ...['status', 'exit_code', 'cpu_seconds', 'output', 'error'].map(own),
+  ]
+  const lines = rows.map(({ job, name, entry }) => [
+    ...(hasInputs ? [toTaskPath(job.input.path ?? '', root)] : []),
+    ...job.cells.map(({ text }) => text),
+    ...outcomeCells(name.replaceAll(sep, '/'), entry, okExit),
+  ])
+  const text = [header, ...lines].map((cells) => `${cells.map(csvCell).join(',')}\n`).join('')
+  // Excel reads UTF-8 only after a byte order mark.
+  const bytes = Buffer.from(/\P{ASCII}/u.test(text) ? `\ufeff${text}` : text)
+  const defaultPath = join(directory, 'results.csv')
+  let path = defaultPath
+  for (let n = 2; existsSync(path) && !isResultsTable(path); n++) path = join(directory, `results-${n}.csv`)
+  if (path !== defaultPath)
+    emit(
+      warning(
+        'renamed-table',
+        `${escapeTerminalText(defaultPath)} is yours or was edited, so the table is ${escapeTerminalText(path)}`,
+      ),
+    )
+  const part = join(directory, `.askee-${process.pid}.part`)
+  appendFileSync(join(directory, WRITTEN), `${digestOf(bytes)}\n`)
+  writeFileSync(part, bytes)
+  renameSync(part, path)
+}
+
+function outcomeCells(
+  name: string,
+  entry: ResultsTableRow['entry'],
+  okExit: readonly number[] | undefined,
+): string[] {
+  if (entry?.failure === undefined) return ['no result', '', '', '', '']
+  const { failure, cpuTimeMs } = entry
+  const exitCode = failure === null ? '0' : (/^exit code (-?\d+)/.exec(failure)?.[1] ?? '')
+  const seconds = cpuTimeMs === undefined ? '' : (cpuTimeMs / 1000).toFixed(3)
+  return ignoreAcceptedExitCode(failure, okExit) === null
+    ? ['ok', exitCode, seconds, `${name}.out`, '']
+    : ['failed', exitCode, seconds, `${name}.failed/stdout`, failure ?? '']
+}
+
+function csvCell(cell: string): string {
+  const text = FORMULA.test(cell) ? `'${cell}` : cell
+  return /[",;\t\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
+}

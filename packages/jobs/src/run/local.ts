@@ -1,0 +1,166 @@
+import { AskeeError, systemTimers } from '@askee/core'
+import { escapeTerminalText, formatCpuTime } from '@askee/core/text'
+import type { Executor } from '@askee/sandbox'
+import { instrument } from '@askee/wasm'
+import { explainTraps, formatMemoryLimitAdvice, formatTimeLimitAdvice } from '../campaign/advice.ts'
+import { type Emit, type JobContext, note, warning, withProgress } from '../events.ts'
+import type { JobDefinition } from '../planning/combinations.ts'
+import { createInputEncoder, type TaskCommandBuilder } from '../planning/invocation.ts'
+import { buildPlannedTasks, type PlannedTask, reserveResultNames } from '../planning/tasks.ts'
+import { convertModuleWithCache, LARGE_MODULE_THRESHOLD_BYTES } from '../program/converted.ts'
+import { isOutOfMemoryFailure } from '../results/collector.ts'
+import {
+  decodeOutcome,
+  describeFailure,
+  emitOutput,
+  ignoreAcceptedExitCode,
+  suggestOkExitOption,
+  type TaskOutcome,
+  writeOutcome,
+} from '../results/outputs.ts'
+import { RunRecord } from '../results/record.ts'
+import { writeResultsTable } from '../results/table.ts'
+import { withExecutor } from './executor.ts'
+import type { MeshRunPlan } from './mesh.ts'
+
+type LocalPlan = Pick<MeshRunPlan, 'task' | 'limits' | 'shared' | 'options'>
+
+interface LocalResult {
+  readonly ending: TaskOutcome
+  readonly fuel: bigint
+  readonly cpuTimeMs: number
+}
+
+/**
+ * Runs the first task on this machine, or every task with the option `all`, and emits what the program wrote.
+ * @returns 0, or the exit code of the first task that failed; 1 if that task has none
+ */
+export async function runLocally(
+  plan: LocalPlan,
+  invocation: TaskCommandBuilder,
+  jobs: readonly JobDefinition[],
+  context: JobContext,
+): Promise<number> {
+  const { emit } = context
+  const { outputDir, okExit, all, executor: policy } = plan.options
+  const chosen = all === true ? jobs : jobs.slice(0, 1)
+  const record = new RunRecord(outputDir)
+  // All tasks are named, so that the first gets the name that it has in a run on the mesh.
+  const tasks: PlannedTask[] =
+    outputDir === undefined ? [] : await buildPlannedTasks(jobs, invocation, plan, record, outputDir, emit)
+  const encode = await createInputEncoder(plan.task.kind, invocation)
+  const module = await instrumented(plan, emit)
+  const outcomes: { failure: string | null; cpuTimeMs: number }[] = []
+  let exitCode = 0
+  await withExecutor(policy, async (executor) => {
+    for (const [i, job] of chosen.entries()) {
+      const named = tasks[i]
+      const input = encode(job, job.input.read())
+      // The entry matches no task, so a verified result replaces this one.
+      if (named !== undefined) reserveResultNames([named], record, outputDir, emit)
+      const result = await execute(executor, plan, module, input, emit)
+      const failure =
+        named === undefined || outputDir === undefined
+          ? describeFailure(result.ending)
+          : writeOutcome(outputDir, named.name, result.ending, okExit)
+      outcomes.push({ failure, cpuTimeMs: result.cpuTimeMs })
+      report(plan, job, result, failure, jobs.length - chosen.length, emit)
+      if (ignoreAcceptedExitCode(failure, okExit) !== null) exitCode ||= result.ending.output.exitCode || 1
+    }
+  })
+  if (outputDir === undefined) return exitCode
+  const rows = tasks.map((task, i) => ({ ...task, entry: outcomes[i] }))
+  writeResultsTable(outputDir, invocation.parameters, rows, okExit, context)
+  return exitCode
+}
+
+/** Emits a task's output and exit status. */
+function report(
+  { limits, options: { okExit } }: LocalPlan,
+  { input, label }: JobDefinition,
+  { ending, fuel, cpuTimeMs }: LocalResult,
+  failure: string | null,
+  skipped: number,
+  emit: Emit,
+): void {
+  emitOutput(ending, emit)
+  if (failure !== describeFailure(ending)) emit(note('task-failed', failure ?? ''))
+  for (const line of explainTraps([ending.trap], { limits, cpuTimeMs })) emit(note('advice', line))
+  const isSuccess = ignoreAcceptedExitCode(failure, okExit) === null
+  if (!isSuccess) for (const line of suggestOkExitOption([failure], okExit)) emit(note('advice', line))
+  if (!isSuccess && isOutOfMemoryFailure(ending))
+    emit(note('advice', `The program reports a lack of memory. ${formatMemoryLimitAdvice({ limits })}`))
+  if (skipped > 0)
+    emit(
+      note(
+        'first-input-only',
+        `--local runs only the first of the ${skipped + 1} inputs; --all runs every one`,
+      ),
+    )
+  const name =
+    [input.path, label].filter(Boolean).join(', ') ||
+    (input.read().byteLength > 0
+      ? 'standard input'
+      : 'no input (name files with --each, or give one with < FILE)')
+  emit(
+    note(
+      'summary',
+      `${escapeTerminalText(name)} (${formatCpuTime(cpuTimeMs)} of CPU time): ${fuel} units of fuel`,
+    ),
+  )
+}
+
+async function instrumented({ task, limits }: LocalPlan, emit: Emit): Promise<Uint8Array> {
+  // Checkpoints change no result. Adding them only serves the warning below, and takes long for an interpreter.
+  const checkpoints = task.module.byteLength < LARGE_MODULE_THRESHOLD_BYTES
+  const options = { maxMemoryBytes: limits.memoryBytes, checkpoints }
+  const convert = () => instrument(task.module, options)
+  const converted = await convertModuleWithCache(task.module, options, 'for this machine', convert, emit)
+  const { bytes, withoutCheckpoints } = converted
+  if (withoutCheckpoints !== undefined)
+    emit(
+      warning(
+        'no-checkpoints',
+        `this program cannot be checkpointed, so an interrupted task starts again: ${withoutCheckpoints}`,
+      ),
+    )
+  return bytes
+}
+
+/**
+ * Runs one task as a volunteer would: with the same module, limits and sandbox, and so with the same result.
+ * @throws AskeeError `run/local` if the task exceeded its time limit, or this machine could not run it
+ */
+async function execute(
+  executor: Executor,
+  { task, limits, shared }: LocalPlan,
+  module: Uint8Array,
+  input: Uint8Array,
+  emit: Emit,
+): Promise<LocalResult> {
+  const execution = await executor.execute({ module, input, limits, ...(shared && { shared }) })
+  const outcome = await withProgress(emit, async (progress) => {
+    let isRunning = true
+    const show = async (): Promise<void> => {
+      const { cpuTime } = await execution.usage()
+      if (isRunning) progress({ step: 'run', done: cpuTime, total: limits.wallTime })
+    }
+    const cancel = systemTimers.every(1000, () => void show().catch(() => undefined))
+    return execution.outcome.finally(() => {
+      isRunning = false
+      cancel()
+    })
+  })
+  if (outcome.kind === 'completed') {
+    const { cpuTime } = await execution.usage()
+    const ending = await decodeOutcome(task.kind, outcome.result)
+    return { ending, fuel: outcome.result.fuel, cpuTimeMs: cpuTime }
+  }
+  const why =
+    outcome.kind !== 'fault'
+      ? `it was stopped (${outcome.kind === 'killed' ? outcome.reason : outcome.kind})`
+      : outcome.code === 'fault/wall-time'
+        ? `it did not finish in time. ${formatTimeLimitAdvice({ limits })}`
+        : `${outcome.message} (${outcome.code})`
+  throw new AskeeError('run/local', `the program could not be run here: ${why}`)
+}

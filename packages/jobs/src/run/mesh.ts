@@ -1,0 +1,311 @@
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { type ControlClient, mergeConfidenceReports } from '@askee/client'
+import { escapeTerminalText, formatCount } from '@askee/core/text'
+import { explainTraps, formatMemoryLimitAdvice, formatUndecidedReasons } from '../campaign/advice.ts'
+import { assertInputsFitStorage, MAX_INLINE_INPUT_BYTES, MAX_INLINE_TOTAL_BYTES } from '../campaign/inputs.ts'
+import {
+  type CampaignPlan,
+  MAX_CAMPAIGN_TASKS,
+  sendCampaign,
+  toAwaitedCampaigns,
+  warnAboutOtherCampaigns,
+} from '../campaign/send.ts'
+import { type Emit, type JobContext, note, warning } from '../events.ts'
+import type { RunOptions } from '../options.ts'
+import type { JobDefinition } from '../planning/combinations.ts'
+import type { TaskCommandBuilder } from '../planning/invocation.ts'
+import {
+  assertNoConflictingUserPath,
+  buildPlannedTasks,
+  haveLimitsChanged,
+  type PlannedTask,
+  reserveResultNames,
+  updateResultTimestamps,
+} from '../planning/tasks.ts'
+import { ResultCollector, retryAcrossAgentRestarts } from '../results/collector.ts'
+import {
+  detectResultChange,
+  emitOutput,
+  hasOutput,
+  ignoreAcceptedExitCode,
+  moveOutputToFailed,
+  restoreOutputFromFailed,
+  suggestOkExitOption,
+} from '../results/outputs.ts'
+import { RunRecord, type RunRecordEntry } from '../results/record.ts'
+import { writeResultsTable } from '../results/table.ts'
+
+export interface MeshRunPlan extends CampaignPlan {
+  /** The path of the program or script. */
+  readonly program: string
+  readonly options: RunOptions
+}
+
+/**
+ * Submits the tasks that have no result and are not running yet, then waits for the results of all tasks.
+ * @returns whether every task has a successful result
+ */
+export async function runOnMesh(
+  client: ControlClient,
+  plan: MeshRunPlan,
+  invocation: TaskCommandBuilder,
+  jobs: readonly JobDefinition[],
+  context: JobContext,
+): Promise<boolean> {
+  const { outputDir, check, okExit } = plan.options
+  const record = new RunRecord(outputDir)
+  const tasks = await buildPlannedTasks(jobs, invocation, plan, record, outputDir, context.emit)
+  const run = new MeshRun(client, plan, record, tasks, context.emit)
+  await run.resume()
+  await run.send(() => invocation.common.assertUnchanged())
+  // Touch before waiting, so that an input that changes in the meantime stays newer than its result.
+  if (outputDir !== undefined) {
+    updateResultTimestamps(
+      tasks.filter(({ name }) => !run.changed.has(name)),
+      [plan.program, ...invocation.common.files.map(({ source }) => source), ...(check ? [check] : [])],
+      outputDir,
+    )
+  }
+  await run.wait()
+  if (outputDir !== undefined) {
+    const rows = tasks.map((task) => ({ ...task, entry: run.entryOf(task) }))
+    writeResultsTable(outputDir, invocation.parameters, rows, okExit, context)
+  }
+  return run.conclude()
+}
+
+/** The state of one `askee run` on the mesh, with a method for each phase: resume, send, wait and conclude. */
+class MeshRun {
+  readonly #client: ControlClient
+  readonly #plan: MeshRunPlan
+  readonly #record: RunRecord
+  readonly #tasks: readonly PlannedTask[]
+  readonly #emit: Emit
+  readonly #collector: ResultCollector
+  /** For each running campaign, maps the index of each awaited task to the name of its result. */
+  readonly #awaited = new Map<string, Map<number, string>>()
+  /** The earlier campaigns that contain tasks which this run resubmits. */
+  readonly #replaced = new Set<string>()
+  #unsent: PlannedTask[] = []
+  /** A sentence that summarizes how thoroughly the results were verified. */
+  #confidence: string | undefined
+  /** Maps the name of each result that was modified on disk to a description of the change. Such a result is not overwritten. */
+  readonly changed = new Map<string, string>()
+
+  constructor(
+    client: ControlClient,
+    plan: MeshRunPlan,
+    record: RunRecord,
+    tasks: readonly PlannedTask[],
+    emit: Emit,
+  ) {
+    this.#client = client
+    this.#plan = plan
+    this.#record = record
+    this.#tasks = tasks
+    this.#emit = emit
+    this.#collector = new ResultCollector(plan, record, emit)
+  }
+
+  /** Collects the results of tasks that have finished since the previous run, and determines which tasks must be submitted. */
+  async resume(): Promise<void> {
+    const { outputDir, okExit } = this.#plan.options
+    if (outputDir !== undefined) {
+      this.#record.save(this.#tasks.flatMap((task) => this.#reconcile(task, outputDir)))
+      for (const task of this.#tasks) {
+        const { failure, written } = this.entryOf(task) ?? {}
+        if (failure === undefined) assertNoConflictingUserPath(outputDir, task.name)
+        const change =
+          ignoreAcceptedExitCode(failure, okExit) === null &&
+          detectResultChange(outputDir, task.name, written)
+        if (change) this.changed.set(task.name, change)
+      }
+    }
+    const campaigns = new Map((await this.#client.campaigns()).map((campaign) => [campaign.id, campaign]))
+    /** The IDs of earlier campaigns that are still computing a task of this run. */
+    const needed = new Set<string>()
+    for (const task of this.#tasks) {
+      const entry = this.entryOf(task)
+      const state = campaigns.get(entry?.campaign ?? '')?.state
+      if (entry === undefined || state === undefined) continue
+      if (entry.failure === undefined && state === 'running') {
+        if (haveLimitsChanged(entry, this.#plan)) continue
+        needed.add(entry.campaign)
+      }
+      // Results that are already written are awaited too, because a campaign may correct them until it ends.
+      const names = this.#awaited.get(entry.campaign) ?? new Map<number, string>()
+      this.#awaited.set(entry.campaign, names.set(entry.index, task.name))
+    }
+    for (const { id, state, tasks, accepted, undecided } of campaigns.values()) {
+      const names = this.#awaited.get(id)
+      const isOnlyAuditing = accepted + undecided === tasks
+      if (names === undefined || (state === 'running' && (needed.has(id) || isOnlyAuditing))) continue
+      if (state !== 'running') await this.#collector.follow(this.#client, id, names)
+      this.#awaited.delete(id)
+    }
+    this.#unsent = this.#tasks.filter((task) => {
+      const entry = this.entryOf(task)
+      if (entry?.failure === undefined)
+        return this.#awaited.get(entry?.campaign ?? '')?.has(entry?.index ?? 0) !== true
+      return ignoreAcceptedExitCode(entry.failure, okExit) !== null && haveLimitsChanged(entry, this.#plan)
+    })
+    for (const { name } of this.#unsent) {
+      const entry = this.#record.entries.get(name)
+      if (entry !== undefined && entry.failure === undefined) this.#replaced.add(entry.campaign)
+    }
+  }
+
+  /** Updates a task's entry in the run record to match the files in the output folder. Returns the entry if it has changed. */
+  #reconcile(task: PlannedTask, outputDir: string): [string, RunRecordEntry][] {
+    const { name, source, sourceDigest } = task
+    const entry = this.entryOf(task)
+    if (entry === undefined) return []
+    const { failure, ...unfinished } = entry
+    if (typeof failure === 'string') {
+      const hasResult = existsSync(join(outputDir, `${name}.out`))
+      if (ignoreAcceptedExitCode(failure, this.#plan.options.okExit) === null) {
+        if (!hasResult) restoreOutputFromFailed(outputDir, name)
+      } else if (hasResult && entry.limits !== undefined) {
+        // `--ok-exit` has changed. Earlier versions, which recorded no limits, stored every output as a result: it stays.
+        assertNoConflictingUserPath(outputDir, name)
+        moveOutputToFailed(outputDir, name)
+      }
+    }
+    // A deleted result is fetched again.
+    if (failure !== undefined && !hasOutput(outputDir, name))
+      return [[name, { ...unfinished, source, sourceDigest }]]
+    const isCurrent = entry.source === source && entry.sourceDigest === sourceDigest
+    return isCurrent ? [] : [[name, { ...entry, source, sourceDigest }]]
+  }
+
+  /** Submits the unsent tasks. `assertUnchanged` throws if a shared file has changed since its digest was computed. */
+  async send(assertUnchanged: () => void): Promise<void> {
+    const { limits, options } = this.#plan
+    const { memoryBytes, outputBytes, wallTime } = limits
+    const recorded = { fuel: Number(limits.fuel), memoryBytes, outputBytes, wallTime }
+    const uploads = this.#unsent.filter(({ length }) => length > MAX_INLINE_INPUT_BYTES)
+    await assertInputsFitStorage(this.#client, uploads)
+    reserveResultNames(this.#unsent, this.#record, options.outputDir, this.#emit)
+    for (const batch of splitIntoBatches(this.#unsent)) {
+      const campaign = await sendCampaign(this.#client, this.#plan, batch, this.#emit)
+      try {
+        assertUnchanged()
+      } catch (error) {
+        await this.#client.cancelCampaign(campaign, 'its shared files were changed while they were sent')
+        throw error
+      }
+      this.#record.save(
+        batch.map(({ name, source, sourceDigest, insteadOf, key }, index) => [
+          name,
+          { source, sourceDigest, insteadOf, key, campaign, index, limits: recorded, keepsPaths: true },
+        ]),
+      )
+      this.#awaited.set(campaign, new Map(batch.map(({ name }, index) => [index, name])))
+      this.#emit(
+        note('submitted', `campaign ${campaign}: ${formatCount(batch.length, 'task')}, f = ${options.f}`),
+      )
+    }
+    const before = this.#tasks.length - this.#unsent.length
+    if (before > 0)
+      this.#emit(
+        note('submitted', `${before} of ${formatCount(this.#tasks.length, 'task')} were sent before`),
+      )
+    await warnAboutOtherCampaigns(this.#client, this.#emit, new Set(this.#awaited.keys()), this.#replaced)
+  }
+
+  async wait(): Promise<void> {
+    if (this.#awaited.size === 0) return
+    const client = this.#client
+    const awaited = toAwaitedCampaigns([...this.#awaited.keys()], this.#plan)
+    const followAll = async (): Promise<void> => {
+      this.#emit({ type: 'waiting', awaited })
+      const following = [...this.#awaited].map(([id, names]) => this.#collector.follow(client, id, names))
+      await Promise.all(following).finally(() => this.#emit({ type: 'step-ended' }))
+    }
+    await retryAcrossAgentRestarts(client, followAll, this.#emit)
+    // The confidence is informational, so a failure to fetch it is ignored.
+    const overviews = await Promise.all(awaited.ids.map((id) => client.overview(id).catch(() => undefined)))
+    this.#confidence = mergeConfidenceReports(overviews.flatMap((one) => one?.confidence ?? []))?.summary
+    for (const [id, names] of this.#awaited) {
+      if ([...names.values()].every((name) => this.#record.entries.get(name)?.failure !== undefined)) continue
+      const own = (await client.overview(id)).tasks.filter(({ index }) => names.has(index))
+      const nameOf = (index: number): string => escapeTerminalText(names.get(index) ?? '')
+      for (const line of formatUndecidedReasons(own, awaited.context, nameOf))
+        this.#emit(note('undecided', line.trim()))
+    }
+  }
+
+  /** Emits the failures and a summary, and without an output folder the outputs too. Returns whether all tasks succeeded. */
+  conclude(): boolean {
+    const { limits, work, options } = this.#plan
+    const { endings, outOfFuelAfter, lackedMemory } = this.#collector
+    for (const { name } of this.#tasks) {
+      const ending = endings.get(name)
+      if (ending !== undefined) emitOutput(ending, this.#emit)
+    }
+    const ended = this.#tasks.map((task) => ({
+      name: task.name,
+      failure: ignoreAcceptedExitCode(this.entryOf(task)?.failure, options.okExit),
+    }))
+    const failed = ended.filter(({ failure }) => typeof failure === 'string')
+    const undecided = ended.filter(({ failure }) => failure === undefined).length
+    for (const { name, failure } of failed.slice(0, 10))
+      this.#emit(note('task-failed', `${escapeTerminalText(name)}: ${failure}`))
+    if (failed.length > 10) this.#emit(note('task-failed', `… and ${failed.length - 10} more that failed`))
+    const context = { limits, invited: work.invited, cpuTimeMs: outOfFuelAfter }
+    const failures = failed.map(({ failure }) => failure ?? null)
+    for (const line of explainTraps(failures, context)) this.#emit(note('advice', line))
+    if (lackedMemory)
+      this.#emit(note('advice', `The program reports a lack of memory. ${formatMemoryLimitAdvice(context)}`))
+    for (const line of suggestOkExitOption(failures, options.okExit)) this.#emit(note('advice', line))
+    const { outputDir } = options
+    if (outputDir !== undefined && failed.some(({ name }) => existsSync(join(outputDir, `${name}.out`))))
+      this.#emit(
+        warning(
+          'legacy-results',
+          'an earlier version wrote NAME.out for failed tasks too. Those files are left as they are',
+        ),
+      )
+    const changed = this.changed.size
+    for (const [name, change] of [...this.changed].slice(0, 10))
+      this.#emit(note('changed-result', `${escapeTerminalText(name)}.out ${change}`))
+    if (changed > 10) this.#emit(note('changed-result', `… and ${changed - 10} more that were changed`))
+    const where = outputDir === undefined ? '' : ` in ${escapeTerminalText(outputDir)}`
+    const counts = [
+      `${ended.length - undecided - failed.length - changed} of ${formatCount(ended.length, 'result')}${where}`,
+    ]
+    if (failed.length > 0)
+      counts.push(
+        `${failed.length} failed${where && ' (see NAME.failed, and NAME.err if there was error output)'}`,
+      )
+    if (changed > 0) counts.push(`${changed} changed (delete NAME.out, and the same command restores it)`)
+    if (undecided > 0) counts.push('the same command retries the others')
+    if (this.#confidence !== undefined) this.#emit(note('confidence', this.#confidence))
+    this.#emit(note('summary', counts.join('; ')))
+    return failed.length + undecided + changed === 0
+  }
+
+  /** Returns the task's entry in the run record. Returns undefined unless the entry has the same program, arguments and input. */
+  entryOf(task: PlannedTask): RunRecordEntry | undefined {
+    const entry = this.#record.entries.get(task.name)
+    return entry !== undefined && task.isTaskOf(entry) ? entry : undefined
+  }
+}
+
+/** Splits tasks into batches that respect a campaign's limits on task count and inline input size. */
+function splitIntoBatches(tasks: readonly PlannedTask[]): PlannedTask[][] {
+  const batches: PlannedTask[][] = []
+  let remainingBytes = 0
+  for (const task of tasks) {
+    const inline = task.length <= MAX_INLINE_INPUT_BYTES ? task.length : 0
+    const last = batches.at(-1)
+    if (last !== undefined && last.length < MAX_CAMPAIGN_TASKS && inline <= remainingBytes) last.push(task)
+    else {
+      batches.push([task])
+      remainingBytes = MAX_INLINE_TOTAL_BYTES
+    }
+    remainingBytes -= inline
+  }
+  return batches
+}

@@ -1,0 +1,99 @@
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join, relative } from 'node:path'
+import { afterAll, expect, it } from 'vitest'
+import { expandInputs } from '../src/inputs/patterns.ts'
+import { emit } from './context.ts'
+
+const directory = mkdtempSync(join(tmpdir(), 'askee-input-files-'))
+afterAll(() => rmSync(directory, { recursive: true }))
+
+for (const name of [
+  'may/01.txt',
+  'may/02.txt',
+  'may/.hidden.txt',
+  'run [1]/a.txt',
+  'x/y/*.txt',
+  'x/y/z.txt',
+]) {
+  mkdirSync(dirname(join(directory, name)), { recursive: true })
+  writeFileSync(join(directory, name), '')
+}
+symlinkSync(join(directory, 'may'), join(directory, 'linked'))
+
+const expand = async (...names: string[]): Promise<string[]> =>
+  (
+    await expandInputs(
+      names.map((name) => join(directory, name)),
+      emit,
+    )
+  ).map((path) => relative(directory, path))
+
+it.each([
+  ['*/01.txt', ['linked/01.txt', 'may/01.txt']],
+  ['may/*.txt', ['may/01.txt', 'may/02.txt']],
+  ['may/{02..01}.txt', ['may/02.txt', 'may/01.txt']],
+  ['{may,linked}/?2.*', ['may/02.txt', 'linked/02.txt']],
+  ['x/{y..x}/z.txt', ['x/y/z.txt']],
+  ['may/0{0..2..2}.txt', ['may/02.txt']],
+  ['run [1]/*.txt', ['run [1]/a.txt']],
+  ['x/**/z.txt', ['x/y/z.txt']],
+  ['x/y/*.txt', ['x/y/*.txt']],
+])('CMP-9 expands the input pattern %s', async (pattern, files) => {
+  expect(await expand(pattern)).toEqual(files)
+})
+
+it.each([
+  ['jnue/*.txt', /no file matches .*jnue/],
+  ['may/*.{csv,tsv}', /no file matches .*csv,tsv/],
+  ['may/03.txt', /03\.txt: there is no such file/],
+  ['x', /x: it is a directory/],
+])('CMP-9 reports the bad input %s even if another input is valid', async (name, message) => {
+  await expect(expand('may/01.txt', name)).rejects.toThrow(message)
+})
+
+it.each([
+  ['may/*.{txt,tsv}', /no file matches \S*may\/\*\.tsv$/],
+  ['may/{01..03}.txt', /no file matches \S*03\.txt$/],
+])('CMP-9 warns if one alternative in the braces of %s matches no file', async (pattern, warning) => {
+  expect(await expand(pattern)).toEqual(['may/01.txt', 'may/02.txt'])
+  expect(emit).toHaveBeenLastCalledWith(
+    expect.objectContaining({ type: 'warning', message: expect.stringMatching(warning) }),
+  )
+})
+
+it.runIf(process.platform === 'linux').each(['x/*/z.txt', 'x/**/z.txt'])(
+  'CMP-9 warns if the pattern %s reaches a folder whose name is not valid UTF-8',
+  async (pattern) => {
+    mkdirSync(Buffer.concat([Buffer.from(join(directory, 'x/caf')), Buffer.of(0xe9)]), { recursive: true })
+    emit.mockClear()
+    expect(await expand(pattern)).toEqual(['x/y/z.txt'])
+    expect(emit).toHaveBeenCalledWith(
+      expect.objectContaining({ type: 'warning', message: expect.stringMatching(/x\/caf.*not in UTF-8/) }),
+    )
+  },
+)
+
+it.skipIf(process.platform === 'win32')(
+  'CMP-9 skips an unreadable folder with a warning when it expands a pattern',
+  async () => {
+    const locked = join(directory, 'may/lost+found')
+    mkdirSync(locked, 0)
+    chmodSync(directory, 0o755)
+    // Root can read every folder.
+    const user = process.geteuid?.() ?? 0
+    process.seteuid?.(user || 65534)
+    try {
+      expect(await expand('may/**/*.txt')).toEqual(['may/01.txt', 'may/02.txt'])
+    } finally {
+      process.seteuid?.(user)
+      chmodSync(locked, 0o700)
+    }
+    expect(emit).toHaveBeenLastCalledWith(
+      expect.objectContaining({
+        type: 'warning',
+        message: expect.stringMatching(/skipped the folder .*lost\+found/),
+      }),
+    )
+  },
+)

@@ -1,0 +1,123 @@
+/** Builds the libraries that programs link with. Each is built once, into the cache. */
+import { createHash } from 'node:crypto'
+import { globSync, readFileSync } from 'node:fs'
+import { copyFile, mkdir, rm, writeFile } from 'node:fs/promises'
+import { basename, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { ensureCachedFolder } from './cache.ts'
+import { libcIncludeFolders, writeHeaders } from './headers.ts'
+import type { ToolchainOutput } from './output.ts'
+import { buildLibrary, runSetupCommand, ZIG_WHEEL, type ZigInstallation } from './zig.ts'
+import { downloadZlib } from './zlib.ts'
+
+/** The sources of the functions that wasi-libc lacks. */
+const RUNTIME = fileURLToPath(new URL('../runtime/', import.meta.url))
+/**
+ * The version that is part of each cached library's name. Increase it after changing a compiler flag in this file, the code in
+ * headers.ts, or a header of libc++.
+ */
+const REVISION = `${ZIG_WHEEL.version}-1`
+
+/** The files that Zig builds for a C program, in link order. */
+export const LIBC_FILES: readonly string[] = ['crt1-command.o', 'libc.a', 'libzigc.a', 'libcompiler_rt.a']
+
+const TARGET_FLAGS = [
+  ...['--no-default-config', '--target=wasm32-wasi', '-mcpu=lime1', '-msimd128', '-mbulk-memory'],
+  ...['-nostdinc', '-mllvm', '-wasm-enable-sjlj', '-D_REENTRANT'],
+  ...['SIGNAL', 'MMAN', 'GETPID', 'PROCESS_CLOCKS'].map((feature) => `-D_WASI_EMULATED_${feature}`),
+]
+
+/** Macros that replace libc++'s configuration header, which Zig does not ship. */
+const LIBCXX_CONFIGURATION = [
+  ...['ABI_VERSION=1', 'ABI_NAMESPACE=__1', 'PSTL_BACKEND_SERIAL', 'DISABLE_VISIBILITY_ANNOTATIONS'],
+  'HARDENING_MODE_DEFAULT=_LIBCPP_HARDENING_MODE_NONE',
+  ...['THREADS', 'THREAD_API_PTHREAD', 'MONOTONIC_CLOCK', 'MUSL_LIBC'].map((name) => `HAS_${name}=1`),
+  ...['FILESYSTEM', 'RANDOM_DEVICE', 'LOCALIZATION', 'UNICODE'].map((name) => `HAS_${name}=1`),
+  ...['WIDE_CHARACTERS', 'TERMINAL'].map((name) => `HAS_${name}=1`),
+].map((setting) => `-D_LIBCPP_${setting}`)
+
+/** The flags that every compilation for a task needs. */
+export async function resolveCompilerFlags(zig: ZigInstallation, isCxx: boolean): Promise<string[]> {
+  const headers = await ensureCachedFolder(`headers-${REVISION}`, (folder) => writeHeaders(zig, folder))
+  const cxx = isCxx ? [join(zig.lib, 'libcxx/include'), join(zig.lib, 'libcxxabi/include')] : []
+  const c = [join(RUNTIME, 'include'), join(zig.lib, 'include'), headers, ...libcIncludeFolders(zig)]
+  return [
+    ...TARGET_FLAGS,
+    ...(isCxx ? ['-fwasm-exceptions', ...LIBCXX_CONFIGURATION] : []),
+    ...[...cxx, ...c].flatMap((folder) => ['-isystem', folder]),
+  ]
+}
+
+/** Returns the folder with {@link LIBC_FILES}. They are obtained by having Zig link an empty program. */
+export function buildLibc(zig: ZigInstallation, report: ToolchainOutput): Promise<string> {
+  return ensureCachedFolder(`libc-${REVISION}`, async (folder) => {
+    report.note('Building the C library. This happens only once, and takes up to a minute.')
+    const zigCache = join(folder, 'zig-cache')
+    await writeFile(join(folder, 'empty.c'), 'int main(void) {}\n')
+    const target = ['-target', 'wasm32-wasi', '-mcpu=lime1+simd128+bulk_memory']
+    const env = { ...process.env, ZIG_GLOBAL_CACHE_DIR: zigCache, ZIG_LOCAL_CACHE_DIR: zigCache }
+    await runSetupCommand(zig.command, ['cc', ...target, '-O2', 'empty.c', '-o', 'empty.wasm'], folder, env)
+    const built = LIBC_FILES.map((name) => `o/*/${name}`)
+    for (const path of globSync(built, { cwd: zigCache }))
+      await copyFile(join(zigCache, path), join(folder, basename(path)))
+    await rm(zigCache, { recursive: true })
+  })
+}
+
+/** Returns the folder with `libaskee.a`, and with `exceptions.cpp.o` for C++. */
+export function buildRuntimeLibrary(zig: ZigInstallation): Promise<string> {
+  const hash = createHash('sha256')
+  for (const path of filesIn(RUNTIME, '**/*.{c,cpp,h}')) hash.update(readFileSync(path))
+  return ensureCachedFolder(`runtime-${REVISION}-${hash.digest('hex').slice(0, 12)}`, async (folder) => {
+    const [c, cxx] = [await resolveCompilerFlags(zig, false), await resolveCompilerFlags(zig, true)]
+    const cFlags = [...c, '-O2', '-std=gnu23', '-D_GNU_SOURCE']
+    await buildLibrary(zig, folder, 'askee', filesIn(RUNTIME, '*.c'), () => cFlags)
+    await buildLibrary(zig, folder, 'askee++', filesIn(RUNTIME, '*.cpp'), () => [...cxx, '-O2'])
+  })
+}
+
+/** Builds libc++ with C++ exceptions, which Zig's own build lacks, and returns the folder with `libc++.a`. */
+export function buildLibcxx(zig: ZigInstallation, report: ToolchainOutput): Promise<string> {
+  return ensureCachedFolder(`libc++-${REVISION}`, async (folder) => {
+    report.note('Building the C++ library. This happens only once, and takes up to a few minutes.')
+    const [c, cxx] = [await resolveCompilerFlags(zig, false), await resolveCompilerFlags(zig, true)]
+    // libc++abi defines operator new, and the other two files are for builds without exceptions or 128-bit integers.
+    const unused = ['new.cpp', 'cxa_noexception.cpp', 'int128_builtins.cpp']
+    const sources = [
+      ...filesIn(zig.lib, 'libcxx/src/{.,filesystem,ryu}/*.cpp'),
+      ...filesIn(zig.lib, 'libcxxabi/src/*.cpp'),
+      join(zig.lib, 'libunwind/src/Unwind-wasm.c'),
+    ].filter((path) => !unused.includes(basename(path)))
+    const common = [
+      ...['-O2', '-DNDEBUG', '-D__WASM_EXCEPTIONS__'],
+      ...['-D_LIBCPP_BUILDING_LIBRARY', '-D_LIBUNWIND_HIDE_SYMBOLS'],
+      ...['libcxx/src', 'libcxx/libc', 'libunwind/include'].map((path) => `-I${join(zig.lib, path)}`),
+    ]
+    await buildLibrary(zig, folder, 'c++', sources, (source) => {
+      if (source.endsWith('.c')) return [...c, ...common]
+      const isAbi = source.startsWith(join(zig.lib, 'libcxxabi'))
+      const role = isAbi ? '-D_LIBCXXABI_BUILDING_LIBRARY' : '-DLIBCXX_BUILDING_LIBCXXABI'
+      return [...cxx, ...common, '-std=c++23', '-DLIBC_NAMESPACE=__llvm_libc', role]
+    })
+  })
+}
+
+/** Returns the folder with `libz.a` and `include/zlib.h`. */
+export function buildZlib(zig: ZigInstallation): Promise<string> {
+  return ensureCachedFolder(`zlib-${REVISION}`, async (folder) => {
+    await downloadZlib(folder)
+    const flags = [...(await resolveCompilerFlags(zig, false)), '-O2', '-DHAVE_UNISTD_H']
+    await buildLibrary(zig, folder, 'z', filesIn(folder, '*.c'), () => flags)
+    await mkdir(join(folder, 'include'))
+    await copyFile(join(folder, 'zlib.h'), join(folder, 'include/zlib.h'))
+    // As zlib's configure script does, so that programs and the library agree on the size of file offsets.
+    const config = `#define Z_HAVE_UNISTD_H\n${readFileSync(join(folder, 'zconf.h'))}`
+    await writeFile(join(folder, 'include/zconf.h'), config)
+  })
+}
+
+function filesIn(folder: string, pattern: string): string[] {
+  return globSync(pattern, { cwd: folder })
+    .sort()
+    .map((path) => join(folder, path))
+}

@@ -1,0 +1,141 @@
+/** Links a program with Askee's libraries, repairs calls that do not match the callee's signature, and adds thread support. */
+import { spawnSync } from 'node:child_process'
+import { readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { type FiberPlan, repairCallSignatures, withFibers } from '@askee/wasm'
+import { extractBitcode, replaceObjectsWithBitcode } from './bitcode.ts'
+import { buildLibc, buildLibcxx, buildRuntimeLibrary, LIBC_FILES } from './libraries.ts'
+import type { ToolchainOutput } from './output.ts'
+import type { ZigInstallation } from './zig.ts'
+
+const LINKER_FLAGS = [
+  // 8 MiB of stack as on Linux, below the data so that an overflow traps.
+  ...['--stack-first', '-z', 'stack-size=8388608', '--strip-debug'],
+  ...['fcntl', 'chmod', 'fchmod'].map((name) => `--wrap=${name}`),
+]
+
+/** The C functions that implement cooperative threads. A thread switch saves the call stack up to one of the `boundaries`. */
+const FIBERS: FiberPlan = {
+  suspend: '__askee_suspend',
+  hasSuspended: '__askee_has_suspended',
+  resumeFrame: '__askee_resume_frame',
+  saveWord: '__askee_save_word',
+  loadWord: '__askee_load_word',
+  boundaries: [
+    ...['__askee_run_thread', '__askee_fail', 'exit', 'vfprintf', 'vfscanf', 'fflush', 'fclose', 'fread'],
+    ...['__fwritex', '__uflow', '__overflow', '__toread', '__fseeko_unlocked', '__ftello_unlocked'],
+  ],
+}
+
+/** Patterns of linker errors, each with the advice to print for it. */
+const LINK_HINTS: readonly (readonly [RegExp, string])[] = [
+  [
+    /unknown file type|neither Wasm object|not a WebAssembly/,
+    'a file was compiled for this machine. Run make clean, and build everything with askee cc or askee c++.',
+  ],
+  [
+    /unable to find library/,
+    'libraries of this machine cannot be used. Build the library from source with askee cc, and pass its folder with -L.',
+  ],
+  [
+    /duplicate symbol/,
+    'old C programs that define a variable in a header need -fcommon among their compiler flags.',
+  ],
+  [
+    /undefined symbol/,
+    'an undefined symbol belongs to a missing library, or is a system function that a task does not have.',
+  ],
+]
+
+const MISMATCH_WARNING = /^wasm-ld: warning: function signature mismatch: (.*)\n(?:>>> .*\n)*\n?/gm
+
+/** LLVM and its linker replace a call with the wrong signature by a stub that traps. A stub's name contains one of these. */
+const MISMATCH_STUBS = ['_bitcast_invalid', 'signature_mismatch:']
+
+interface LinkOptions {
+  readonly isCxx: boolean
+  /** Whether to use link-time optimization where possible. */
+  readonly wantsLto: boolean
+  readonly output: string
+  /** A folder for temporary files. */
+  readonly scratch: string
+}
+
+/** Links the inputs into a WASI program. Returns false if the linker has reported an error. */
+export async function linkProgram(
+  zig: ZigInstallation,
+  inputs: readonly string[],
+  { isCxx, wantsLto, output, scratch }: LinkOptions,
+  report: ToolchainOutput,
+): Promise<boolean> {
+  const [libc, runtime] = [await buildLibc(zig, report), await buildRuntimeLibrary(zig)]
+  const cxx = isCxx
+    ? [
+        '--wrap=__main_void',
+        join(runtime, 'exceptions.cpp.o'),
+        join(await buildLibcxx(zig, report), 'libc++.a'),
+      ]
+    : []
+  const [linked, mapFile] = [join(scratch, 'linked'), join(scratch, 'map')]
+  const libcFiles = LIBC_FILES.map((name) => join(libc, name))
+  const args = [...LINKER_FLAGS, ...inputs, ...cxx, join(runtime, 'libaskee.a'), ...libcFiles]
+  const runLinker = (all: readonly string[]) => {
+    const options = { encoding: 'utf8', maxBuffer: 1 << 28 } as const
+    const result = spawnSync(zig.command, ['wasm-ld', ...all, '-o', linked], options)
+    if (result.error !== undefined) throw result.error
+    return result
+  }
+  const linkWith = (...more: string[]) => {
+    args.push(...more)
+    return runLinker([...args, `-Map=${mapFile}`])
+  }
+  let result = linkWith()
+  if (/signature mismatch: main$/m.test(result.stderr))
+    result = linkWith(join(runtime, 'main-with-environment.c.o'))
+  const linkExporting = (names: readonly string[]) =>
+    linkWith(...names.map((name) => `--export-if-defined=${name}`))
+  // The linker also warns about calls in code that it has dropped.
+  const first = await readFile(linked).catch(() => Buffer.alloc(0))
+  const warned = Array.from(result.stderr.matchAll(MISMATCH_WARNING), ([, name]) => name as string)
+  const mismatched = warned.filter((name) => first.includes(`signature_mismatch:${name}`))
+  if (mismatched.length > 0) result = linkExporting(mismatched)
+  // The map lists each function that the program contains as `archive(object):(name)`.
+  const map = await readFile(mapFile, 'utf8').catch(() => '')
+  const hasThreads = map.includes('(fibers.c.o):(pthread_create)')
+  if (hasThreads) result = linkExporting(Object.values(FIBERS).flat())
+
+  report.stdout(result.stdout)
+  report.stderr(result.stderr.replace(MISMATCH_WARNING, ''))
+  for (const [pattern, hint] of LINK_HINTS)
+    if (pattern.test(result.stderr)) report.note(`askee: note: ${hint}`)
+  // With `-Wl,--version` the linker succeeds without linking.
+  if (result.status !== 0 || map === '') return result.status === 0
+
+  const warn = (names: readonly string[], problem: string): void => {
+    if (names.length > 0) report.note(`askee: warning: ${output} refers to ${names.join(', ')}. ${problem}`)
+  }
+  warn(
+    Array.from(map.matchAll(/\(unsupported\.c\.o\):\((\w+)\)/g), ([, name]) => name as string),
+    'Such calls will fail, because a task has no other processes, timers, network or shared libraries.',
+  )
+  let { module, records: bitcode } = extractBitcode(await readFile(linked))
+  if (mismatched.length > 0) {
+    const repaired = repairCallSignatures(module)
+    warn(
+      repaired.unrepaired,
+      'Such calls will trap, because they were compiled with a missing or wrong declaration.',
+    )
+    module = repaired.module
+  } else if (wantsLto && bitcode.length > 1) {
+    // Only without mismatches: the optimizer would turn such calls into traps that cannot be repaired. It also sees
+    // mismatches that the first link cannot, such as `char` for `int`.
+    const { status } = runLinker(await replaceObjectsWithBitcode(args, bitcode, scratch))
+    const optimized = await readFile(linked).catch(() => Buffer.alloc(0))
+    if (status === 0 && !MISMATCH_STUBS.some((name) => optimized.includes(name)))
+      module = extractBitcode(optimized).module
+    else report.note(`askee: note: ${output} was linked without link-time optimization, and may run slower.`)
+  }
+  if (hasThreads) module = withFibers(module, FIBERS)
+  await writeFile(output, module, { mode: 0o777 })
+  return true
+}

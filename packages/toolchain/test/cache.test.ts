@@ -1,0 +1,68 @@
+import { spawnSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { ensureCachedFolder } from '../src/cache.ts'
+import { fetchWheel } from '../src/wheel.ts'
+
+let cache = ''
+beforeEach(() => {
+  cache = mkdtempSync(join(tmpdir(), 'askee-cache-'))
+  vi.stubEnv('ASKEE_CACHE', cache)
+})
+afterEach(() => {
+  vi.unstubAllEnvs()
+  rmSync(cache, { recursive: true })
+})
+
+describe('the cache of tools', () => {
+  const fill = (folder: string): Promise<void> => writeFile(join(folder, 'file'), 'content')
+
+  it('WSM-6 fills an entry once for concurrent callers', async () => {
+    const counted = vi.fn(fill)
+    const [folder] = await Promise.all([
+      ensureCachedFolder('tool', counted),
+      ensureCachedFolder('tool', counted),
+    ])
+    expect(readFileSync(join(folder, 'file'), 'utf8')).toBe('content')
+    expect(counted).toHaveBeenCalledOnce()
+  })
+
+  it('WSM-6 leaves nothing after a failed attempt', async () => {
+    const failing = (folder: string) => fill(folder).then(() => Promise.reject(new Error('disk full')))
+    await expect(ensureCachedFolder('tool', failing)).rejects.toThrow('disk full')
+    expect(readdirSync(cache)).toEqual([])
+  })
+
+  it('WSM-6 fills an entry that a killed process left incomplete, and removes that process’s files', async () => {
+    const { pid } = spawnSync(process.execPath, ['--version'])
+    writeFileSync(join(cache, 'tool.lock'), String(pid))
+    mkdirSync(join(cache, `tool.partial-${pid}`))
+    await ensureCachedFolder('tool', fill)
+    expect(readdirSync(cache)).toEqual(['tool'])
+  })
+
+  it('WSM-6 explains how to install pip if a download needs pip and it is missing', async () => {
+    vi.stubEnv('PATH', cache)
+    await expect(
+      fetchWheel({ name: 'tool', version: '1', sha256: [], description: 'the tool' }, { note: vi.fn() }),
+    ).rejects.toMatchObject({
+      code: 'cli/download',
+      message: expect.stringContaining('python3-pip'),
+    })
+  })
+
+  it.skipIf(process.platform === 'win32')(
+    'WSM-8 runs pip in a temporary folder instead of the user’s current folder',
+    async () => {
+      const log = join(cache, 'folders')
+      writeFileSync(join(cache, 'python3'), `#!/bin/sh\npwd -P >> '${log}'\n`, { mode: 0o755 })
+      vi.stubEnv('PATH', cache)
+      await fetchWheel({ name: 'tool', version: '1', sha256: [], description: 'the tool' }, { note: vi.fn() })
+      const scratch = expect.stringContaining('tool-1.partial-')
+      expect(readFileSync(log, 'utf8').trim().split('\n')).toEqual([scratch, scratch])
+    },
+  )
+})
