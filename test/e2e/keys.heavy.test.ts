@@ -219,8 +219,8 @@ describe('askee keys', () => {
       // The restored node has new keys. The peer accepts them although the lost ones were valid for another day.
       const fresh = await again.client.keys()
       await waitForCondition('taken', async () => {
-        const known = await other.client.peerKeys(node.node, 'known')
-        return known.keys[0]?.kid === activeOf(fresh, 'sealing').kid
+        const known = await other.client.peerKeys(node.node, 'ask').catch(() => undefined)
+        return known?.keys[0]?.kid === activeOf(fresh, 'sealing').kid
       })
     },
     DEADLINE_MS,

@@ -203,10 +203,22 @@ describe('key ring', () => {
     await ring.stop()
   })
 
-  it('KEY-1 distributes keys by gossip and on request', async () => {
+  it('NET-7 gossips neither its first keys nor the daily ones', async () => {
+    const { time, all } = await nodes(2)
+    const [a, b] = all as [Node, Node]
+    const first = activeKid(b.ring)
+    for (const wait of [1000, 25 * HOUR]) {
+      await time.advance(wait)
+      expect(await codeOf(() => a.peerKeys.current(b.identity.id, 'sealing'))).toBe('keys/no-peer-key')
+    }
+    await eventually(() => ![undefined, first].includes(activeKid(b.ring)))
+    expect((await a.exchange.current(b.identity.id, 'sealing')).kid).toBe(activeKid(b.ring))
+    for (const one of all) await one.ring.stop()
+  })
+
+  it('KEY-1 distributes keys on request, and by gossip if they are rotated early', async () => {
     const { all } = await nodes(3)
     const [a, b, c] = all as [Node, Node, Node]
-    // Node c joined last, so it missed the first announcements.
     expect(await codeOf(() => c.peerKeys.current(a.identity.id, 'sealing'))).toBe('keys/no-peer-key')
     expect((await c.exchange.current(a.identity.id, 'sealing')).kid).toBe(activeKid(a.ring))
     await a.ring.rotate('sealing')
@@ -227,8 +239,8 @@ describe('key ring', () => {
     slept = 25 * HOUR
     const b = await node(time, network, clock)
     await b.exchange.fetch(a.identity.id)
-    await eventually(() => activeKid(a.ring) !== old)
-    await eventually(() => b.peerKeys.current(a.identity.id, 'sealing').kid === activeKid(a.ring))
+    await eventually(() => ![undefined, old].includes(activeKid(a.ring)))
+    expect((await b.exchange.current(a.identity.id, 'sealing')).kid).toBe(activeKid(a.ring))
     for (const one of [a, b]) await one.ring.stop()
   })
 
@@ -373,7 +385,8 @@ describe('key ring', () => {
     expect((await a.store.names()).filter((name) => name.startsWith('sealing.'))).toEqual([
       `sealing.${activeKid(a.ring)}`,
     ])
-    await eventually(() => b.peerKeys.current(a.identity.id, 'sealing').kid === activeKid(a.ring))
+    await b.exchange.fetch(a.identity.id)
+    expect(b.peerKeys.current(a.identity.id, 'sealing').kid).toBe(activeKid(a.ring))
     for (const one of all) await one.ring.stop()
   })
 

@@ -123,8 +123,8 @@ async function nodes(time: VirtualTime): Promise<[Node, Node]> {
   const [a, b] = [await make(), await make()]
   await a.ring.start()
   await b.ring.start()
-  // Replay the bundles that the first node published before the second existed.
   for (const document of a.ring.documents().bundles) directories[1]?.acceptBundle(document)
+  for (const document of b.ring.documents().bundles) directories[0]?.acceptBundle(document)
   return [a, b]
 }
 

@@ -260,10 +260,9 @@ describe('sessions', () => {
     },
   )
 
-  it('MSG-1 are limited in number, and an unknown peer cannot evict an active session', async () => {
-    const { node, time } = createSessionTestNetwork()
-    // Unknown peers get three of the slots.
-    const limits = { acceptedPerPeer: 2, sessions: 12 }
+  it('MSG-1 are limited in number, and unknown peers evict only each other’s', async () => {
+    const { node } = createSessionTestNetwork()
+    const limits = { acceptedPerPeer: 2, unknown: 3 }
     const [alice, erin] = [await node(), await node()]
     const bob = await node({ sessions: { limits }, isKnown: (peer) => peer === erin.id })
     const received = registerEchoHandler(bob)
@@ -275,13 +274,11 @@ describe('sessions', () => {
     const [carol, dave] = [await node(), await node()]
     await sendText(carol, bob, 'five')
     expect(bob.sessions.size).toBe(3)
-    expect((await captureErrorCodes(sendText(dave, bob, 'six'))).peerCode).toBe('session/limit')
     registerEchoHandler(dave)
     expect(await sendText(bob, dave, 'to a stranger')).toBe('to a stranger heard')
     expect(await sendText(erin, bob, 'known')).toBe('known heard')
     received.splice(5, 1)
     expect(bob.sessions.size).toBe(5)
-    await time.advance(61_000)
     expect(await sendText(dave, bob, 'seven')).toBe('seven heard')
     expect(bob.sessions.size).toBe(5)
     expect(received).toEqual(['one', 'two', 'three', 'four', 'five', 'seven'])

@@ -7,9 +7,8 @@ import { SESSION_LIMITS, SessionTable } from '../src/sessions/table.ts'
 import { createSessionPair } from './support/session-pair.ts'
 
 /** The default session limits with a smaller table, because filling the real one takes seconds. */
-const LIMITS = { ...SESSION_LIMITS, sessions: 400 }
-const { sessions: PLACES, spareAfter } = LIMITS
-const STRANGERS = PLACES / 4
+const LIMITS = { ...SESSION_LIMITS, sessions: 400, unknown: 100 }
+const { sessions: PLACES, unknown: STRANGERS, spareAfter } = LIMITS
 const ACCEPTED = (3 * PLACES) / 4
 
 interface Table {
@@ -22,11 +21,11 @@ interface Table {
   left(kind: string): number
 }
 
-/** Creates a session table in which peers whose names begin with `friend` count as known. */
-function table(): Table {
+/** Creates a session table in which peers whose names begin with `friend` count as known, as do those in `met`. */
+function table(met = new Set<string>(), limits = LIMITS): Table {
   const time = new VirtualTime(1_700_000_000_000)
   const { a, alice, keys } = createSessionPair(time)
-  const made = new SessionTable(LIMITS, (peer) => peer.startsWith('friend'))
+  const made = new SessionTable(limits, (peer) => peer.startsWith('friend') || met.has(peer))
   const add: Table['add'] = (name, role = 'responder') => {
     const peer = name as NodeId
     const [initiator, responder] = role === 'responder' ? [peer, alice.id] : [alice.id, peer]
@@ -54,9 +53,9 @@ function table(): Table {
 
 describe('session table', () => {
   it('MSG-1 limits unknown peers to their quota, however many identities they use', () => {
-    const { add, crowd, left, table: held } = table()
-    expect(crowd('stranger', PLACES + 100)).toBe(STRANGERS)
-    expect(add('stranger again')).toBe('session/limit')
+    const { crowd, left, table: held } = table()
+    crowd('stranger', PLACES + 100)
+    expect(held.size).toBe(STRANGERS)
     // This node and its known peers can still open sessions.
     expect(crowd('mine', PLACES - ACCEPTED, 'initiator')).toBe(PLACES - ACCEPTED)
     expect(crowd('friend', ACCEPTED - STRANGERS)).toBe(ACCEPTED - STRANGERS)
@@ -73,19 +72,26 @@ describe('session table', () => {
     crowd('mine', PLACES - ACCEPTED, 'initiator')
     expect(add('mine more', 'initiator')).toBe('session/limit')
     await time.advance(spareAfter)
-    // An idle session is evicted for one of equal or higher rank.
     expect(add('stranger more')).toBe('session/limit')
     expect(add('friend more')).toBeInstanceOf(Session)
     expect(add('mine more', 'initiator')).toBeInstanceOf(Session)
     expect([held.size, left('mine')]).toEqual([PLACES, PLACES - ACCEPTED + 1])
   })
 
-  it("MSG-1 evicts an idle session to make room for an unknown peer's new session", async () => {
-    const { time, add, crowd, left } = table()
+  it('NET-7 admits a volunteer during a flood of unknown peers, and keeps its session once it is known', () => {
+    const met = new Set<string>()
+    const { add, crowd, left } = table(met)
     crowd('stranger', STRANGERS)
-    expect(add('newcomer')).toBe('session/limit')
-    await time.advance(spareAfter)
-    expect(add('newcomer')).toBeInstanceOf(Session)
-    expect(left('stranger')).toBe(STRANGERS - 1)
+    expect(add('volunteer')).toBeInstanceOf(Session)
+    met.add('volunteer')
+    crowd('later stranger', 3 * STRANGERS)
+    expect([left('volunteer'), left('stranger'), left('later')]).toEqual([1, 0, STRANGERS])
+  })
+
+  it('NET-7 holds sessions in both directions with 10,000 volunteers', () => {
+    const { crowd, table: held } = table(new Set(), SESSION_LIMITS)
+    crowd('friend', 10_000)
+    crowd('friend', 10_000, 'initiator')
+    expect(held.size).toBe(20_000)
   })
 })

@@ -2,7 +2,7 @@ import { systemRandom as random } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import { FRAME_KINDS, type FrameHeader } from '../src/sessions/frame.ts'
-import { CHECKPOINT_PERIOD } from '../src/sessions/ledgers.ts'
+import { CHECKPOINT_PERIOD, FLUSH_DELAY } from '../src/sessions/ledgers.ts'
 import {
   createTestFrameContent,
   encryptTestRequest,
@@ -27,7 +27,7 @@ describe('an attacker with the session keys but not the identity key', () => {
     // The real sender's message with that sequence is rejected, and resent with another.
     expect(thrownErrorCode(() => receiveFrame(b, encryptTestRequest(a)))).toBe('session/replay')
     receiveFrame(b, encryptTestRequest(a))
-    await time.advance(CHECKPOINT_PERIOD)
+    await time.advance(FLUSH_DELAY)
     expect(a.wantsFlush).toBe(true)
     expect(thrownErrorCode(() => exchangeCheckpoints(pair))).toBe('session/checkpoint-mismatch')
     expect(thrownErrorCode(() => receiveFrame(b, forgeFrame(pair, { seq: 9, ts: time.now() })))).toBe(

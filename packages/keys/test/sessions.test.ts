@@ -12,7 +12,7 @@ import {
   joinHeaderAndCiphertext,
   parseFrame,
 } from '../src/sessions/frame.ts'
-import { CHECKPOINT_INTERVAL_MESSAGES, CHECKPOINT_PERIOD } from '../src/sessions/ledgers.ts'
+import { CHECKPOINT_INTERVAL_MESSAGES, CHECKPOINT_PERIOD, FLUSH_DELAY } from '../src/sessions/ledgers.ts'
 import { ReplayWindow } from '../src/sessions/replay-window.ts'
 import {
   createEphemeralKeys,
@@ -350,15 +350,29 @@ describe('session checkpoints', () => {
     expect(b.ended).toBeUndefined()
   })
 
-  it('MSG-1 become due a minute after a message, and count as overdue after three minutes', async () => {
+  it.each([45_000, 60_000, 110_000])(
+    'NET-7 need no extra messages with a heartbeat every %i ms',
+    async (period) => {
+      const time = new VirtualTime(TEST_START_TIME)
+      const { a, b } = createSessionPair(time)
+      for (let beat = 0; beat < 10; beat++) {
+        receiveFrame(b, encryptTestRequest(a))
+        receiveFrame(a, b.seal(FRAME_KINDS.answer, TEST_MESSAGE_TYPE, new Uint8Array(), beat + 1).bytes)
+        await time.advance(period)
+        expect([a.wantsFlush, a.isUnsigned, b.isUnsigned]).toEqual([false, false, false])
+      }
+    },
+  )
+
+  it('MSG-1 get a message of their own after two minutes, and count as overdue after three minutes', async () => {
     const time = new VirtualTime(TEST_START_TIME)
     const { a, b } = createSessionPair(time)
     receiveFrame(b, encryptTestRequest(a))
     expect(a.wantsFlush).toBe(false)
-    await time.advance(CHECKPOINT_PERIOD)
+    await time.advance(FLUSH_DELAY)
     expect([a.wantsFlush, b.wantsFlush, b.isUnsigned]).toEqual([true, true, false])
     exchangeCheckpoints({ a, b })
-    await time.advance(CHECKPOINT_PERIOD)
+    await time.advance(FLUSH_DELAY)
     expect([a.wantsFlush, b.wantsFlush]).toEqual([false, false])
     receiveFrame(b, encryptTestRequest(a))
     await time.advance(3 * CHECKPOINT_PERIOD + 1)

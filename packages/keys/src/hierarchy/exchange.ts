@@ -50,7 +50,7 @@ export interface KeyExchangeComponents {
   readonly logger: Logger
 }
 
-/** Distributes public keys between nodes. New keys and revocations are gossiped, and any key can be requested. */
+/** Distributes public keys between nodes. Revocations and unscheduled keys are gossiped, and any key can be requested. */
 export interface KeyExchange extends Startable, KeyAnnouncer {
   /**
    * Returns a node's current public key for the given purpose, fetching it if none is cached.

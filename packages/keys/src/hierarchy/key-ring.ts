@@ -172,7 +172,10 @@ export function createKeyRing(components: KeyRingComponents, init: KeyRingInit =
         const key = findKey(use, effect.kid)
         if (key === undefined) return
         // Signing keys are not gossiped: a status list carries its own key's bundle, and the audit log stays local.
-        if (!isSigningUse(use)) announce('bundle', signBundle(use, key))
+        // Peers fetch an encryption key when they need it. Gossiping the daily keys would make every node verify those of all
+        // others, so only a replacement for a revoked key is announced here.
+        const isReplacement = (chains.get(use)?.revocations.length ?? 0) > 0
+        if (!isSigningUse(use) && isReplacement) announce('bundle', signBundle(use, key))
         return audit('key.published', { kid: effect.kid })
       }
       case 'revoke': {
@@ -317,7 +320,11 @@ export function createKeyRing(components: KeyRingComponents, init: KeyRingInit =
       const signer = await activeSigner(use)
       return { kid: computeKeyId(use, signer.publicKey), signature: signer.sign(message) }
     },
-    rotate: (use) => send(use, { type: 'rotate', now: clock.now() }),
+    async rotate(use) {
+      await send(use, { type: 'rotate', now: clock.now() })
+      const key = findActiveKey(chains.get(use) as KeyChainState)
+      if (key !== undefined && !isSigningUse(use)) announce('bundle', signBundle(use, key))
+    },
     async emergency(reason, uses = ROTATING_KEY_USES) {
       const event = { type: 'compromised', now: clock.now(), reason } as const
       const results = await Promise.allSettled(uses.map((use) => send(use, event)))

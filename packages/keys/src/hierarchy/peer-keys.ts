@@ -67,7 +67,7 @@ export interface PeerKeyCache {
 }
 
 /** Maximum number of nodes whose keys are cached. The least recently updated is evicted. */
-const MAX_NODES = 10_000
+const MAX_NODES = 20_000
 /** Maximum cached keys per node and purpose: the active key, its successor, and two that arrive out of order. */
 const MAX_BUNDLES = 4
 /** Tolerated clock skew, the same as for envelopes. */

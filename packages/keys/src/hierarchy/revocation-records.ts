@@ -54,7 +54,7 @@ const CHECK_INTERVAL = 3_600_000
 /** Delay before retrying a failed revocation check, so that not every message waits for the lookup to time out. */
 const CHECK_RETRY_DELAY = 60_000
 /** Maximum number of nodes whose last check time is remembered. */
-const MAX_CHECKED_NODES = 10_000
+const MAX_CHECKED_NODES = 20_000
 const ENVELOPE_BYTES = 256
 
 const valueSchema = z.array(bytesUpTo(MAX_REVOCATION_BYTES + ENVELOPE_BYTES)).max(16)

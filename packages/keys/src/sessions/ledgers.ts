@@ -11,6 +11,11 @@ import {
 export const CHECKPOINT_INTERVAL_MESSAGES = 128
 /** A session checkpoint is due once a sent message has gone this long without being covered by one. */
 export const CHECKPOINT_PERIOD: Milliseconds = 60_000
+/**
+ * How long a message waits for an ordinary message to carry its checkpoint, before one is sent just for that. Peers that exchange
+ * a heartbeat each minute therefore need no extra messages.
+ */
+export const FLUSH_DELAY: Milliseconds = 2 * CHECKPOINT_PERIOD
 /** Maximum number of received messages that may be waiting for a session checkpoint to cover them. */
 const MAX_UNCOVERED = 4 * CHECKPOINT_INTERVAL_MESSAGES
 /** A session checkpoint may cover messages that have not arrived yet. This is the maximum number of such messages. */
@@ -80,9 +85,9 @@ export class SentMessageDigests {
     return this.#unsigned.since(at) >= CHECKPOINT_PERIOD
   }
 
-  /** Whether a sent message has waited at least `CHECKPOINT_PERIOD` for the peer's acknowledgment. */
+  /** Whether a sent message has waited at least `FLUSH_DELAY` for the peer's acknowledgment. */
   isUnacknowledged(at: Milliseconds): boolean {
-    return this.#unacknowledged.since(at) >= CHECKPOINT_PERIOD
+    return this.#unacknowledged.since(at) >= FLUSH_DELAY
   }
 
   /** Whether the peer has stopped acknowledging checkpoints, so that the session must be replaced. */
@@ -136,9 +141,9 @@ export class ReceivedMessageDigests {
     if (role === 'waits') this.#waiting.add(seq, at)
   }
 
-  /** Whether the peer's checkpoint is due. */
+  /** Whether the peer's checkpoint must be requested. */
   isDue(at: Milliseconds): boolean {
-    return this.#waiting.since(at) >= CHECKPOINT_PERIOD
+    return this.#waiting.since(at) >= FLUSH_DELAY
   }
 
   /** Whether the peer's checkpoint is so late that the session must end. */

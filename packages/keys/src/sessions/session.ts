@@ -93,7 +93,7 @@ export interface ExpectedMessage {
 }
 
 /**
- * One side of an encrypted session. The session keys authenticate each message immediately. Within a minute, the sender also
+ * One side of an encrypted session. The session keys authenticate each message immediately. Within two minutes, the sender also
  * signs a checkpoint over its messages with its identity key. A thief of the session keys cannot sign checkpoints, so the forgery
  * is detected and the session ends.
  */

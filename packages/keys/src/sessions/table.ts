@@ -6,6 +6,8 @@ export interface SessionLimits extends SessionAgeLimits {
   readonly acceptedPerPeer: number
   /** Maximum number of sessions in total. */
   readonly sessions: number
+  /** Maximum number of sessions that unknown peers opened. Beyond it, the oldest of them is evicted. */
+  readonly unknown: number
   /** A session that was idle this long may be evicted when the table is full. */
   readonly spareAfter: Milliseconds
   /** A session that was idle this long ends. */
@@ -14,31 +16,34 @@ export interface SessionLimits extends SessionAgeLimits {
 
 export const SESSION_LIMITS: SessionLimits = {
   acceptedPerPeer: 8,
-  sessions: 4096,
+  // A requester has up to four sessions with each volunteer: one per conversation and direction.
+  sessions: 65_536,
+  unknown: 2048,
   spareAfter: 60_000,
   idleAfter: 600_000,
   renewAfter: 3_600_000,
   lifetime: 7_200_000,
 }
 
-/**
- * The priority of a session depends on who opened it. From lowest to highest: an unknown peer, a known peer, this node. Each
- * priority has its own quota, because an attacker can create any number of identities.
- */
-const RANKS = { stranger: 0, known: 1, own: 2 } as const
-type Rank = (typeof RANKS)[keyof typeof RANKS]
-/** For each priority, the fraction of the table that sessions of that priority or lower may fill. */
-const SHARES: Readonly<Record<Rank, number>> = { 0: 1 / 4, 1: 3 / 4, 2: 1 }
+/** The fraction of the table that peers' sessions may fill. The rest is reserved for sessions that this node opens. */
+const ACCEPTED_SHARE = 3 / 4
 
+/**
+ * The open sessions. Unknown peers have a small quota of their own, because an attacker can create any number of identities.
+ * Their oldest session gives way to any new one, so a flood cannot keep out a volunteer, which is known after one round trip.
+ */
 export class SessionTable {
   readonly #limits: SessionLimits
   readonly #isKnown: (peer: NodeId) => boolean
   readonly #bySid = new Map<string, Session>()
   readonly #accepted = new Map<NodeId, Session[]>()
+  #acceptedCount = 0
+  /** The accepted sessions whose peer was unknown when they were opened, oldest first. */
+  readonly #unknown = new Set<Session>()
   /** The newest session that this node opened, by peer and conversation. It is used for sending. */
   readonly #current = new Map<string, Session>()
 
-  /** @param isKnown whether this node has a relationship with a peer; called for every session when slots are scarce */
+  /** @param isKnown whether this node has a relationship with a peer */
   constructor(limits: SessionLimits, isKnown: (peer: NodeId) => boolean = () => false) {
     this.#limits = limits
     this.#isKnown = isKnown
@@ -55,8 +60,12 @@ export class SessionTable {
     if (session.role === 'responder') {
       const own = this.#accepted.get(session.peer) ?? []
       if (own.length >= this.#limits.acceptedPerPeer) this.remove(own[0] as Session, 'too-many')
+      const isKnown = this.#isKnown(session.peer)
+      if (!isKnown && this.#unknown.size >= this.#limits.unknown) this.#evictUnknown()
       this.#ensureCapacity(session)
       this.#accepted.set(session.peer, [...(this.#accepted.get(session.peer) ?? []), session])
+      this.#acceptedCount++
+      if (!isKnown) this.#unknown.add(session)
     } else {
       this.#ensureCapacity(session)
       // The previous session stays for messages in flight.
@@ -82,6 +91,8 @@ export class SessionTable {
     const { peer, context } = session
     if (!this.#bySid.delete(context.sid)) return
     if (session.role === 'responder') {
+      this.#acceptedCount--
+      this.#unknown.delete(session)
       const rest = (this.#accepted.get(peer) ?? []).filter((one) => one !== session)
       if (rest.length === 0) this.#accepted.delete(peer)
       else this.#accepted.set(peer, rest)
@@ -109,38 +120,33 @@ export class SessionTable {
     })
   }
 
-  /** Frees a slot for a new session in the quota of its own priority and in the quotas of all higher priorities. */
-  #ensureCapacity(newcomer: Session): void {
-    const rank = this.#rankOf(newcomer)
-    for (const shared of Object.values(RANKS)) if (shared >= rank) this.#evictWithin(shared, rank)
+  /** Evicts the oldest session of a peer that is still unknown. Returns false if there is none. */
+  #evictUnknown(): boolean {
+    for (const session of this.#unknown) {
+      this.#unknown.delete(session)
+      if (this.#isKnown(session.peer)) continue
+      this.remove(session, 'too-many')
+      return true
+    }
+    return false
   }
 
   /**
-   * Evicts one session to make room for a new session of priority `rank`, if the quota for priorities up to `shared` is full. An
-   * idle session may be evicted if its priority is at most `rank`. An active session may be evicted only if an unknown peer
-   * opened it and `rank` is higher. Without these rules, an attacker with many identities could end all sessions.
+   * Frees a slot if the table is full. Of the sessions of known peers and of this node, only an idle one is evicted: never for an
+   * unknown peer, and this node's own only for another of its own.
    */
-  #evictWithin(shared: Rank, rank: Rank): void {
-    const slots = Math.max(1, Math.floor(this.#limits.sessions * SHARES[shared]))
-    if (this.size < slots) return
-    const among = this.all().filter((session) => this.#rankOf(session) <= shared)
-    if (among.length < slots) return
-    const spare = among.filter((session) => {
-      const sessionRank = this.#rankOf(session)
-      const isBelow = sessionRank === RANKS.stranger && rank > RANKS.stranger
-      const isUnused = session.ended !== undefined || session.idle >= this.#limits.spareAfter
-      return isBelow || (sessionRank <= rank && isUnused)
-    })
-    const [first] = spare.toSorted((a, b) => this.#rankOf(a) - this.#rankOf(b) || b.idle - a.idle)
-    if (first === undefined) {
+  #ensureCapacity({ role, peer }: Session): void {
+    const { sessions, spareAfter } = this.#limits
+    const isOwn = role === 'initiator'
+    const isFull = this.size >= sessions || (!isOwn && this.#acceptedCount >= sessions * ACCEPTED_SHARE)
+    if (!isFull || this.#evictUnknown()) return
+    const isSpare = (session: Session): boolean =>
+      (isOwn || session.role === 'responder') && (session.ended !== undefined || session.idle >= spareAfter)
+    const spare = isOwn || this.#isKnown(peer) ? this.#bySid.values().find(isSpare) : undefined
+    if (spare === undefined) {
       throw new AskeeError('session/limit', 'too many conversations at once; try again in some minutes')
     }
-    this.remove(first, 'too-many')
-  }
-
-  #rankOf({ role, peer }: Session): Rank {
-    if (role === 'initiator') return RANKS.own
-    return this.#isKnown(peer) ? RANKS.known : RANKS.stranger
+    this.remove(spare, 'too-many')
   }
 }
 
