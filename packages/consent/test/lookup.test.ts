@@ -11,6 +11,7 @@ import {
   type VerifiedConsent,
 } from '../src/index.ts'
 import { signCertificate } from '../src/revocation/certificate.ts'
+import { paceRevocationSource } from '../src/revocation/lookup.ts'
 import {
   forgeToken,
   grantTestConsent,
@@ -82,6 +83,31 @@ describe('the revocation lookup', () => {
     void lookup.look(inspectToken(own.token))
     await settle()
     expect(asked.map(({ token }) => token)).toContain(own.claims.id)
+  })
+
+  it('NET-7 looks up a crowd’s tokens at a bounded rate, and reaches each although others are presented again', async () => {
+    const { clock, book } = setUp()
+    const found: NodeId[] = []
+    const find = async (_: string, subject: NodeId) => {
+      found.push(subject)
+      return []
+    }
+    const records = paceRevocationSource(
+      { find },
+      { clock, timers: clock },
+      () => new AbortController().signal,
+    )
+    const lookup = createRevocationLookup({ clock, book, records, logger: silentLogger })
+    const crowd = Array.from({ length: 400 }, (_, i) => ({
+      ...shownTemplate,
+      subject: `node ${i}` as NodeId,
+    }))
+    for (let minute = 1; minute <= 40; minute++) {
+      for (const consent of crowd) void lookup.look(consent)
+      await clock.advance(60_000)
+      expect(found.length).toBeLessThanOrEqual(32 + 20 * minute)
+    }
+    expect(new Set(found).size).toBe(crowd.length)
   })
 
   it('CON-5 does not let a node with many tokens delay other nodes', async () => {

@@ -15,7 +15,7 @@ import type { Identity } from '@askee/keys'
 import { consentError } from '../errors.ts'
 import type { ConsentRegistry, OwnRevocation } from '../life/registry.ts'
 import type { ConsentPhase } from '../life/state.ts'
-import type { RevocationSource } from './lookup.ts'
+import { paceRevocationSource, type RevocationSource } from './lookup.ts'
 import { RevocationRebroadcaster } from './rebroadcaster.ts'
 import { EPOCH_REVOCATION_RECORD_NAME, RevocationDhtRecords } from './records.ts'
 import type { RevocationStore } from './store.ts'
@@ -66,7 +66,10 @@ const ACKNOWLEDGEMENTS: readonly string[] = ['new', 'known'] satisfies Verdict[]
  * - A direct request reaches the consent's requester, which acknowledges it.
  * - DHT records and status lists reach nodes that join later.
  */
-export interface RevocationExchange extends Startable, StatusListSource, RevocationSource {}
+export interface RevocationExchange extends Startable, StatusListSource, RevocationSource {
+  /** The same lookups at a limited rate, for tokens that are checked in the background. */
+  readonly paced: RevocationSource
+}
 
 type Verdict = ReturnType<RevocationStore['take']>
 
@@ -229,6 +232,8 @@ export function createRevocationExchange(
     }
   }
 
+  const find: RevocationSource['find'] = (token, subject) => records.find(token, subject, abort.signal)
+
   return {
     async start(signal) {
       signal?.throwIfAborted()
@@ -274,6 +279,7 @@ export function createRevocationExchange(
       }
     },
 
-    find: (token, subject) => records.find(token, subject, abort.signal),
+    find,
+    paced: paceRevocationSource({ find }, components, () => abort.signal),
   }
 }

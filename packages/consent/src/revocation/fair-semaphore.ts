@@ -3,7 +3,7 @@ import type { NodeId } from '@askee/core'
 /** Maximum queued lookups per node. Further lookups are dropped, and tried again when the token is next presented. */
 const MAX_QUEUED_PER_NODE = 64
 /** Maximum length of each of the two lookup queues: one for tokens that were looked up before, and one for new tokens. */
-const MAX_QUEUED = 4096
+const MAX_QUEUED = 16_384
 /** Concurrent lookups reserved for tokens that were looked up before, so that a flood of new tokens cannot starve them. */
 const RESERVED_PERMITS = 2
 
@@ -11,6 +11,10 @@ const RESERVED_PERMITS = 2
 class Queue {
   readonly #byNode = new Map<NodeId, (() => void)[]>()
   #length = 0
+
+  get isEmpty(): boolean {
+    return this.#length === 0
+  }
 
   /** Returns false if the queue is full. */
   add(node: NodeId, begin: () => void): boolean {
@@ -35,14 +39,16 @@ class Queue {
 }
 
 /**
- * A semaphore for lookups. Unlike a first-in, first-out semaphore, which one node could fill, it serves previously seen tokens
- * first, and nodes in round-robin order.
+ * A semaphore for lookups. Unlike a first-in, first-out semaphore, which one node could fill, it serves previously seen and
+ * new tokens in turn, and nodes in round-robin order.
  */
 export class FairSemaphore {
   readonly #max: number
   readonly #known = new Queue()
   readonly #new = new Queue()
   #active = 0
+  #activeNew = 0
+  #wasKnown = false
 
   constructor(max: number) {
     this.#max = max
@@ -59,17 +65,22 @@ export class FairSemaphore {
     return permit
   }
 
-  release(): void {
+  /** @param isKnown as in `acquire` */
+  release(isKnown: boolean): void {
+    if (!isKnown) this.#activeNew--
     this.#active--
     this.#next()
   }
 
   #next(): void {
     while (this.#active < this.#max) {
-      const isLast = this.#active >= this.#max - RESERVED_PERMITS
-      const begin = this.#known.next() ?? (isLast ? undefined : this.#new.next())
+      const isLast = this.#activeNew >= this.#max - RESERVED_PERMITS
+      const isNewNext = !isLast && !this.#new.isEmpty && (this.#wasKnown || this.#known.isEmpty)
+      const begin = (isNewNext ? this.#new : this.#known).next()
       if (begin === undefined) return
+      this.#wasKnown = !isNewNext
       this.#active++
+      if (isNewNext) this.#activeNew++
       begin()
     }
   }

@@ -1,4 +1,12 @@
-import { BoundedMap, type Clock, errorText, type Logger, type Milliseconds, type NodeId } from '@askee/core'
+import {
+  BoundedMap,
+  type Clock,
+  errorText,
+  type Logger,
+  type Milliseconds,
+  type NodeId,
+  type Timers,
+} from '@askee/core'
 import type { ConsentClaims } from '../token/claims.ts'
 import type { VerifiedConsent } from '../token/verify.ts'
 import { verifyCertificate } from './certificate.ts'
@@ -32,8 +40,32 @@ const MIN_LOOKUP_INTERVAL_MS: Milliseconds = 5 * 60_000
 /** Maximum concurrent lookups. Each makes two DHT queries. */
 const MAX_CONCURRENT_LOOKUPS = 8
 /** For how many nodes the times of past lookups are remembered. The tokens of a forgotten node are simply looked up again. */
-const MAX_NODES = 4096
+const MAX_NODES = 32_768
 const MAX_TOKENS_OF_NODE = 64
+
+/** Background lookups: a burst, and then one per interval, which is 100 in `MIN_LOOKUP_INTERVAL_MS`. */
+const PACE = { burst: 32, interval: 3000 }
+
+/**
+ * Limits the rate of a source's lookups, each of which contacts dozens of nodes. In a large project, tokens then take turns.
+ * Gossip and the direct request, which deliver a revocation first, are not affected.
+ * @param signal returns the signal that cancels waiting lookups
+ */
+export function paceRevocationSource(
+  source: RevocationSource,
+  { clock, timers }: { readonly clock: Clock; readonly timers: Timers },
+  signal: () => AbortSignal,
+): RevocationSource {
+  let lastTurn = Number.NEGATIVE_INFINITY
+  return {
+    async find(token, subject) {
+      const now = clock.monotonic()
+      lastTurn = Math.max(lastTurn, now - PACE.burst * PACE.interval) + PACE.interval
+      if (lastTurn > now) await timers.sleep(lastTurn - now, signal())
+      return source.find(token, subject)
+    },
+  }
+}
 
 export function createRevocationLookup(components: RevocationLookupComponents): RevocationLookup {
   const { clock, book, records, logger } = components
@@ -60,11 +92,13 @@ export function createRevocationLookup(components: RevocationLookupComponents): 
       const key = `${consent.issuer} ${consent.id}`
       const last = times.get(key)
       if (last !== undefined && now - last < MIN_LOOKUP_INTERVAL_MS) return
-      // Known tokens take priority, because new ones cost an attacker nothing to create.
+      // Known tokens have their own queue, because new ones cost an attacker nothing to create.
       const permit = semaphore.acquire(consent.subject, last !== undefined)
       if (permit === undefined) return
-      lookupTimes.set(consent.subject, times.set(key, now))
+      // A token is queued only once, however long it waits.
+      lookupTimes.set(consent.subject, times.set(key, Number.POSITIVE_INFINITY))
       await permit
+      times.set(key, clock.monotonic())
       try {
         for (const link of [consent, ...consent.ancestors]) {
           // A failed lookup must not skip the remaining ancestors.
@@ -74,7 +108,7 @@ export function createRevocationLookup(components: RevocationLookupComponents): 
           })
         }
       } finally {
-        semaphore.release()
+        semaphore.release(last !== undefined)
       }
     },
   }

@@ -1,4 +1,4 @@
-import type { Clock, Milliseconds, NodeId } from '@askee/core'
+import type { Clock, Milliseconds, NodeId, Timestamp } from '@askee/core'
 import type { Database } from '@askee/store'
 import type { RevokedToken } from '../gate.ts'
 import type { VerifiedConsent } from '../token/verify.ts'
@@ -53,18 +53,26 @@ export function createPresentedTokenStore(
   const belowEpoch = prepare(`${tokens} WHERE l.issuer = ? AND l.epoch < ? AND t.revoked = 0`)
   const revoke = prepare('UPDATE shown_tokens SET revoked = 1 WHERE number = ?')
 
+  /** The number of nodes with a stored token. It is recounted only at the limit, because counting reads the whole table. */
+  let nodes = countNodes.get() as number
+  const hasCapacity = (now: Timestamp): boolean => {
+    if (nodes < limits.nodes) return true
+    dropIdle.run(now - IDLE_MS, now)
+    nodes = countNodes.get() as number
+    return nodes < limits.nodes
+  }
   const rowOf = ({ issuer, id }: VerifiedConsent) =>
     find.get(issuer, id) as { number: number; last: number; revoked: number } | undefined
   const admit = database.transaction((consent: VerifiedConsent, isRevoked: boolean) => {
     const now = clock.now()
     const { issuer, id, subject, expires, ancestors } = consent
     const count = countTokens.get(subject) as number
-    const needsEviction = count === 0 && (countNodes.get() as number) >= limits.nodes
-    if (needsEviction && dropIdle.run(now - IDLE_MS, now).changes === 0) return
+    if (count === 0 && !hasCapacity(now)) return
     if (count >= limits.tokensOfNode) dropOldest.run(subject, now)
     const { lastInsertRowid } = insert.run(issuer, id, subject, expires, now, isRevoked ? 1 : 0)
     for (const link of [consent, ...ancestors])
       insertLink.run(link.issuer, link.id, lastInsertRowid, link.epoch)
+    if (count === 0) nodes++
   })
 
   return {

@@ -95,13 +95,14 @@ export function verifyStatusList(
   }
   if (now >= payload.exp * 1000) throw consentError('consent/expired', 'the status list has expired')
   const { bits, lst } = payload.status_list
-  const bytes = inflated(lst)
+  // Only the compressed list is retained, because a verifier caches thousands and each may inflate to a megabyte.
+  inflated(lst)
   return {
     uri: payload.sub,
     issuedAt: payload.iat * 1000,
     expires: payload.exp * 1000,
     at(index) {
-      const byte = bytes[Math.floor((index * bits) / 8)]
+      const byte = inflated(lst)[Math.floor((index * bits) / 8)]
       if (!Number.isSafeInteger(index) || index < 0 || byte === undefined) {
         throw consentError('consent/malformed', `the status list has no entry ${index}`)
       }

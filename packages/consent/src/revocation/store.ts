@@ -31,7 +31,7 @@ export interface RevocationStoreInit {
   readonly tokensOfStrangers?: number
   /** How many of the newest epochs to keep for issuers with no token presented here, at 150 bytes each. Default 20,000. */
   readonly epochsOfStrangers?: number
-  /** Maximum nodes whose presented tokens are tracked. Default 4,096. */
+  /** Maximum nodes whose presented tokens are tracked. Default 32,768. */
   readonly nodes?: number
   /** Maximum presented tokens tracked per node. Default 64. */
   readonly tokensOfNode?: number
@@ -42,7 +42,7 @@ export function createRevocationStore(
   { database, clock }: { readonly database: Database; readonly clock: Clock },
   init: RevocationStoreInit = {},
 ): RevocationStore {
-  const { tokensOfStrangers = 50_000, epochsOfStrangers = 20_000, nodes = 4096, tokensOfNode = 64 } = init
+  const { tokensOfStrangers = 50_000, epochsOfStrangers = 20_000, nodes = 32_768, tokensOfNode = 64 } = init
   const listeners = new ListenerSet<Parameters<Parameters<RevocationNotifier['onRevoked']>[0]>>()
   const presented = createPresentedTokenStore(database, clock, { nodes, tokensOfNode })
   const find = database.prepare('SELECT 1 FROM revocations WHERE issuer = ? AND token = ?').pluck()

@@ -26,7 +26,7 @@ export interface TokenVerifierComponents {
 }
 
 /** Size of the LRU cache of status lists. */
-const MAX_CACHED_LISTS = 4096
+const MAX_CACHED_LISTS = 32_768
 /** Maximum concurrent status list fetches. Each is a request, with a DHT query as fallback. */
 const MAX_FETCHES = 16
 /** Minimum time between two fetches of one list. */
@@ -100,7 +100,6 @@ function createStatusListCache(components: TokenVerifierComponents) {
       return list
     } finally {
       inFlight.delete(key)
-      semaphore.release()
     }
   }
 
@@ -113,7 +112,9 @@ function createStatusListCache(components: TokenVerifierComponents) {
     // As with lookups, a node that presents many tokens delays only itself.
     const permit = semaphore.acquire(claims.subject, cached !== undefined)
     if (permit === undefined) return cached?.list
-    const fetching = permit.then(() => refresh(key, claims))
+    const fetching = permit
+      .then(() => refresh(key, claims))
+      .finally(() => semaphore.release(cached !== undefined))
     inFlight.set(key, fetching)
     return fetching
   }

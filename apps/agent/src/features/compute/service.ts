@@ -87,7 +87,7 @@ export function createComputeService(
     clock,
     revocations,
     statuses: revocationExchange,
-    lookup,
+    lookup: createRevocationLookup({ clock, book: revocations, records: revocationExchange.paced, logger }),
     onVoid: nodeKeys.onVoid,
     logger,
   })
