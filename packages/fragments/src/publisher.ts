@@ -1,6 +1,7 @@
 import {
   BoundedMap,
   type Clock,
+  createTokenBucket,
   decode,
   encode,
   errorCode,
@@ -69,7 +70,14 @@ export interface FragmentPublisher extends Startable {
 /** Maximum number of nodes to try when storing or searching for a fragment. It equals the size of a Kademlia bucket. */
 const CANDIDATES = 20
 /** How often to repeat the lookup of the nodes closest to a fragment's DHT key. The result changes as nodes join and leave. */
-const LOOKUP_PERIOD: Milliseconds = 1_500_000
+const LOOKUP_PERIOD: Milliseconds = 7_200_000
+/**
+ * Limits, for all kinds together, how often this node looks for holders in the DHT and, separately, how often it republishes because
+ * a peer came or went. Both open connections, whose opening and closing would otherwise trigger more of the same.
+ */
+const REPAIR_RATE = { burst: 12, perSecond: 1 / 1200 }
+/** Delay before retrying when a fragment's content cannot be read. */
+const READ_RETRY: Milliseconds = 1_500_000
 /** Initial retry delay for a fragment with too few holders. It doubles on each retry. */
 const FIRST_RETRY: Milliseconds = 30_000
 /** Delay before republishing after a peer connects or disconnects, because such events arrive in bursts. */
@@ -111,6 +119,8 @@ export function createFragmentPublisher(components: FragmentPublisherComponents)
     return fields === undefined ? [] : [{ kind, fields, ...UNPUBLISHED }]
   })
   const declined = new BoundedMap<NodeId, Milliseconds>(MAX_DECLINED)
+  const mayLookUp = createTokenBucket(clock, REPAIR_RATE)
+  const mayReact = createTokenBucket(clock, REPAIR_RATE)
   let isRunning = false
   let unsubscribe = (): void => {}
 
@@ -137,7 +147,7 @@ export function createFragmentPublisher(components: FragmentPublisherComponents)
     } catch (error) {
       // For example a disk error. An exception in a timer callback would crash the agent.
       logger.warn({ kind, error: errorText(error) }, 'the content of a fragment cannot be read')
-      return schedule(publication, LOOKUP_PERIOD)
+      return schedule(publication, READ_RETRY)
     }
     if (fields === null) return
     publication.placing = 'yes'
@@ -168,7 +178,7 @@ export function createFragmentPublisher(components: FragmentPublisherComponents)
       for (const count of [copies, CANDIDATES]) {
         const isLookupFresh = clock.monotonic() - publication.lookedUp < LOOKUP_PERIOD
         if (isLookupFresh && holders.length >= copies) break
-        const near = await mesh.closestPeers(address, count)
+        const near = mayLookUp() ? await mesh.closestPeers(address, count) : mesh.closestKnown(address, count)
         publication.lookedUp = clock.monotonic()
         const others = near.filter((node) => !asked.has(node))
         for (const node of others) asked.add(node)
@@ -215,7 +225,9 @@ export function createFragmentPublisher(components: FragmentPublisherComponents)
           const needsHolders = publication.holders.length < FRAGMENT_KINDS[publication.kind].copies
           const isAffected = state === 'connected' ? needsHolders : publication.holders.includes(peer)
           if (isIdle(publication) || !isAffected) continue
-          publication.lookedUp = Number.NEGATIVE_INFINITY
+          const isImminent =
+            publication.placing === 'again' || publication.due <= clock.monotonic() + DEBOUNCE
+          if (isImminent || !mayReact()) continue
           publication.retry = FIRST_RETRY
           schedule(publication, DEBOUNCE)
         }

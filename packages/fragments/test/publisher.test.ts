@@ -157,6 +157,22 @@ describe('the fragment publisher', () => {
     expect(fragments.placements()[0]?.holders).not.toContain(old.self)
   })
 
+  it('NET-7 republishes only a few times while the connections to its holders come and go', async () => {
+    const { time, own, holding, all } = await createHolderNetwork(8)
+    let published = 0
+    const fragments = await own('owner', { core: () => ({ traits, version: ++published }) })
+    await fragments.start()
+    await time.advance(10)
+    for (let round = 0; round < 100; round++) {
+      const { mesh } = all.get(fragments.placements()[0]?.holders[0] as NodeId) as TestHolder
+      await mesh.stop()
+      await mesh.start()
+      await time.advance(10_000)
+    }
+    expect(published).toBeLessThan(20)
+    expect(holding()).toHaveLength(5)
+  })
+
   it('PER-2 stays idle while there is no content', async () => {
     const { time, own, holding } = await createHolderNetwork(3)
     let isActive = false

@@ -1,8 +1,10 @@
 import {
   AskeeError,
+  BoundedMap,
   type Clock,
   decode,
   encode,
+  errorCode,
   errorText,
   type Logger,
   type Mesh,
@@ -37,6 +39,9 @@ const PRUNE_PERIOD_MS = 3_600_000
 const WITNESSES = 3
 /** Maximum number of peers that are asked to cosign in one round. */
 const ASKED_PER_ROUND = 8
+/** How long to skip a peer that accepts no more logs. A requester would otherwise be asked by its whole crowd. */
+const DECLINE_BACKOFF_MS = 600_000
+const MAX_TRACKED_PEERS = 1024
 
 export interface CheckpointServiceComponents {
   readonly log: AuditLog
@@ -91,7 +96,8 @@ export function createCheckpointService(
   const { signPeriod = SIGN_PERIOD_MS, cosignPeriod = COSIGN_PERIOD_MS, witnesses = WITNESSES } = init
   const table = new CheckpointTable(database)
   /** The peers whose copies of this node's checkpoints have been compared with the local log since startup. */
-  const checkedPeers = new Set<NodeId>()
+  const checkedPeers = new BoundedMap<NodeId, true>(MAX_TRACKED_PEERS)
+  const declinedUntil = new BoundedMap<NodeId, Milliseconds>(MAX_TRACKED_PEERS)
   const stopped = new AbortController()
   let cancels: (() => void)[] = []
   let round: Promise<number> | undefined
@@ -102,15 +108,20 @@ export function createCheckpointService(
     // A new log has started but has no checkpoint yet, and the previous one has ended.
     if (verifyAuditCheckpoint(newest.note).log !== startRecords.current().log) return 0
     const cosigners = new Set(table.witnessesOf(newest.size))
+    if (cosigners.size >= witnesses) return cosigners.size
     // Prefer earlier witnesses, because their records reach further back.
     const known = new Set(table.recentWitnesses())
-    const peers = mesh.peers().filter((peer) => !cosigners.has(peer))
+    const now = clock.monotonic()
+    const peers = mesh
+      .peers()
+      .filter((peer) => !cosigners.has(peer) && (declinedUntil.get(peer) ?? now) <= now)
     const order = [...peers.filter((peer) => known.has(peer)), ...peers.filter((peer) => !known.has(peer))]
     for (const peer of order.slice(0, ASKED_PER_ROUND)) {
       if (cosigners.size >= witnesses || signal?.aborted) break
       try {
         if (await cosignWith(peer, newest, signal)) cosigners.add(peer)
       } catch (error) {
+        if (isDeclined(error)) declinedUntil.set(peer, now + DECLINE_BACKOFF_MS)
         logger.debug({ peer, error: errorText(error) }, 'a witness did not cosign')
       }
       if (health.isHeld()) return 0
@@ -131,7 +142,7 @@ export function createCheckpointService(
     // Check for a rollback first: a checkpoint of a rolled-back log would be evidence against its honest owner.
     if (!checkedPeers.has(peer)) {
       if (!(await rollbackDetector.ask(peer, signal))) return false
-      checkedPeers.add(peer)
+      checkedPeers.set(peer, true)
     }
     let response = await request(table.lastCosignedBy(peer))
     if (response.state === 'unknown') response = await request(0)
@@ -221,4 +232,9 @@ export function createCheckpointService(
     },
   }
   return service
+}
+
+function isDeclined(error: unknown): boolean {
+  if (errorCode(error) !== 'mesh/refused') return false
+  return (error as AskeeError<string, { code?: unknown }>).details.code === 'audit/witness-full'
 }

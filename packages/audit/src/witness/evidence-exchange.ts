@@ -1,5 +1,6 @@
 import {
   AskeeError,
+  BoundedMap,
   decode,
   encode,
   errorText,
@@ -37,19 +38,21 @@ export function createEvidenceExchange(
   { mesh, book, timers, logger }: EvidenceExchangeComponents,
   { retryPeriod = RETRY_MS }: { readonly retryPeriod?: Milliseconds } = {},
 ): Startable {
-  const sent = new Set<string>()
+  const sent = new BoundedMap<string, true>(MAX_SENT)
+  /** The connected peers to which evidence must be sent again. */
+  const failed = new Set<NodeId>()
   const { cleanup, signal, track, stop } = createBackgroundTasks(logger, 'evidence could not be read')
 
   const send = async (peer: NodeId, evidence: ForkEvidence): Promise<void> => {
     const key = `${peer}/${evidenceDigest(evidence)}`
     if (sent.has(key)) return
-    if (sent.size >= MAX_SENT) sent.clear()
-    sent.add(key)
+    sent.set(key, true)
     try {
       const bytes = await mesh.request(peer, EVIDENCE_PROTOCOL, evidence.bytes, { signal })
       decode(bytes, evidenceResponseSchema, EVIDENCE_PROTOCOL_LIMITS.maxResponseBytes)
     } catch (error) {
       sent.delete(key)
+      if (mesh.isConnected(peer)) failed.add(peer)
       logger.debug({ peer, error: errorText(error) }, 'a peer did not accept evidence')
     }
   }
@@ -72,8 +75,13 @@ export function createEvidenceExchange(
         }),
         mesh.onPeer((peer, state) => {
           if (state === 'connected') track(sendNewest([peer]))
+          else failed.delete(peer)
         }),
-        timers.every(retryPeriod, () => track(sendNewest(mesh.peers()))),
+        timers.every(retryPeriod, () => {
+          const peers = [...failed]
+          failed.clear()
+          track(sendNewest(peers))
+        }),
       )
       track(sendNewest(mesh.peers()))
     },

@@ -145,8 +145,7 @@ export function createWitness(components: WitnessComponents, init: WitnessInit =
   function admit(node: NodeId): void {
     const newcomer = isConsented(node) ? 'consented' : 'stranger'
     if (newcomer === 'stranger' && !mayAdd()) throw fullError()
-    const connected = new Set(mesh.peers())
-    const isProtected = (entry: NodeId): boolean => connected.has(entry) || isConsented(entry)
+    const isProtected = (entry: NodeId): boolean => mesh.isConnected(entry) || isConsented(entry)
     const admission = decideWitnessAdmission(store.nodes(), newcomer, maxNodes, isProtected)
     if (admission.state === 'refused') throw fullError()
     if (admission.evict !== null) store.remove(admission.evict)

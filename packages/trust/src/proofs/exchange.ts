@@ -1,5 +1,7 @@
 import {
   AskeeError,
+  type Clock,
+  createTokenBucket,
   decode,
   encode,
   errorText,
@@ -42,6 +44,8 @@ const LIMITS: ProtocolLimits = {
 /** Initial delay before retrying a peer that may still be starting. The delay doubles, and retries end after about a minute. */
 const INITIAL_RETRY_DELAY: Milliseconds = 1000
 const MAX_RETRY_DELAY: Milliseconds = 32_000
+/** How many newly connected peers are asked for older proofs. All peers have much the same ones, so a sample is enough. */
+const FETCH_RATE = { burst: 32, perSecond: 0.1 }
 /** How many proofs per second one node may publish on average. Short bursts above this rate are allowed. */
 const AUTHOR_RATE = 0.05
 const AUTHOR_BURST = 20
@@ -83,6 +87,8 @@ export function createProofTopicRules(components: ProofTopicComponents): Readonl
 export interface ProofExchangeComponents extends ProofTopicComponents {
   readonly mesh: Mesh
   readonly book: Pick<TrustStore, 'wants' | 'isolate' | 'convicted' | 'proofsOf'>
+  /** Limits how many peers are asked for older proofs. Without it, each one is asked. */
+  readonly clock?: Clock
   readonly timers: Timers
   readonly logger: Logger
 }
@@ -94,7 +100,8 @@ export interface ProofExchange extends Startable {
 }
 
 export function createProofExchange(components: ProofExchangeComponents): ProofExchange {
-  const { mesh, book: store, kinds, timers, logger } = components
+  const { mesh, book: store, kinds, clock, timers, logger } = components
+  const mayFetch = clock && createTokenBucket(clock, FETCH_RATE)
   const cleanup: (() => void)[] = []
   const stopping = new AbortController()
   const running = new Set<Promise<void>>()
@@ -131,6 +138,7 @@ export function createProofExchange(components: ProofExchangeComponents): ProofE
     }
   }
   const startFetch = (peer: NodeId): void => {
+    if (mayFetch?.() === false) return
     const done = fetchWithRetry(peer)
       .catch(() => undefined)
       .finally(() => running.delete(done))

@@ -46,7 +46,10 @@ export function openReportStore(database: Database, clock: Clock, trusted: Reado
   const put = database.prepare('INSERT OR REPLACE INTO reports (observer, at, bytes) VALUES (?, ?, ?)')
   const deleteOld = database.prepare('DELETE FROM reports WHERE at < ?')
   const putAgreement = database.prepare(
-    'INSERT OR REPLACE INTO agreements (node, consent, expires) VALUES (?, ?, ?)',
+    // Every offer repeats the agreement, which must not cost a disk write.
+    `INSERT INTO agreements (node, consent, expires) VALUES (?, ?, ?)
+     ON CONFLICT (node) DO UPDATE SET consent = excluded.consent, expires = excluded.expires
+     WHERE consent != excluded.consent OR expires != excluded.expires`,
   )
   const dropAgreement = database.prepare('DELETE FROM agreements WHERE node = ?')
   const dropConsent = database.prepare('DELETE FROM agreements WHERE node = ? AND consent = ?')
