@@ -5,6 +5,8 @@ import { CONNECTION_PING_INTERVAL_MS, CONNECTION_PING_TIMEOUT_MS } from './defau
 import type { MeshParts } from './parts.ts'
 
 const PING_PROTOCOL = '/ipfs/ping/1.0.0'
+/** Pings are sent in batches that are spread over the interval, so that thousands of them do not block the event loop. */
+const PINGS_PER_BATCH = 100
 
 /** A stream multiplexer that may offer yamux's cheap `ping` method, which libp2p's own interface does not declare. */
 interface Muxer {
@@ -19,9 +21,20 @@ interface Muxer {
 export function monitorConnections(
   parts: MeshParts<'timers' | 'logger'> & { libp2p: Pick<Libp2p, 'getConnections'> },
 ): () => void {
-  return parts.timers.every(CONNECTION_PING_INTERVAL_MS, () => {
-    for (const connection of parts.libp2p.getConnections()) void probeConnection(connection, parts)
+  const { libp2p, timers } = parts
+  let cancelBatch = (): void => {}
+  const probe = (connections: Connection[], pause: number): void => {
+    for (const connection of connections.splice(0, PINGS_PER_BATCH)) void probeConnection(connection, parts)
+    if (connections.length > 0) cancelBatch = timers.after(pause, () => probe(connections, pause))
+  }
+  const cancel = timers.every(CONNECTION_PING_INTERVAL_MS, () => {
+    const connections = libp2p.getConnections()
+    probe(connections, CONNECTION_PING_INTERVAL_MS / Math.ceil(connections.length / PINGS_PER_BATCH))
   })
+  return () => {
+    cancel()
+    cancelBatch()
+  }
 }
 
 /** Pings a connection and returns whether it responded. An unresponsive connection is aborted. */

@@ -11,6 +11,8 @@ export const REQUEST_PROTOCOL = '/askee/request/1'
 export const BULK_REQUEST_PROTOCOL = '/askee/request-bulk/1'
 /** Askee's own mDNS service name, so that other libp2p programs on the local network are not dialled. */
 export const MDNS_SERVICE = '_askee._udp.local'
+/** Rate limit for mDNS responses. Each node asks every 10 s, and all nodes receive each response. */
+export const MDNS_RESPONSE_RATE = { burst: 10, perSecond: 0.2 }
 
 /** Machine memory per connection. A connection uses a small part of it, so that a full node leaves most memory to others. */
 export const MEMORY_PER_CONNECTION_BYTES = 1.5 * MIB
@@ -24,20 +26,55 @@ export const MAX_PROTOCOL_STREAMS = 1000
 export const MAX_PARALLEL_DIALS = 20
 /** Maximum concurrent inbound handshakes. With more, the last would not finish before its dialer gives up. */
 export const MAX_INBOUND_HANDSHAKES = 256
-/** Maximum concurrent handshakes from one address: enough for a classroom, and never enough to keep others out. */
-export const MAX_INBOUND_HANDSHAKES_PER_ADDRESS = MAX_INBOUND_HANDSHAKES / 2
+/** Concurrent handshakes per address once half of `MAX_INBOUND_HANDSHAKES` are taken, so that a few addresses cannot take all. */
+export const GUARANTEED_HANDSHAKES_PER_ADDRESS = 2
+/** How long a connection that exceeds these limits stays open, so that the dialer can read the refusal. */
+export const BUSY_REPLY_TIMEOUT_MS = SECOND
 /** Rate limit for new connections from one address. The burst admits a classroom of 100 behind one router twice over. */
-export const INBOUND_RATE_PER_ADDRESS = { burst: 200, ratePerSecond: 10 }
+export const INBOUND_RATE_PER_ADDRESS = { burst: 200, perSecond: 10 }
 /** Rate limit for new connections through one relay, which carries a whole project and limits each address itself. */
-export const INBOUND_RATE_PER_RELAY = { burst: 1000, ratePerSecond: 100 }
+export const INBOUND_RATE_PER_RELAY = { burst: 1000, perSecond: 100 }
 /** The node keeps dialling while it has fewer peers than this: gossipsub's mesh degree (D = 6) plus two spares. */
 export const MIN_CONNECTED_PEERS = 8
+/** Idle connections to spare peers, which are needed only for gossip, are closed while a node has more than this many. */
+export const TARGET_SPARE_PEERS = 10
+/** With more spare peers than this, a node is crowded: it closes even those connections that were in use a moment ago. */
+export const CROWDED_SPARE_PEERS = 14
+/** A node without a pinned peer agrees to close a connection only if this many remain. */
+export const MIN_PEERS_AFTER_RELEASE = 3
+/** Maximum concurrent requests to close a connection. */
+export const MAX_CONCURRENT_RELEASES = 64
+/** Times of the connection trimmer, in multiples of the redial interval. */
+export const RELEASE_PERIODS = {
+  /** Pause between two checks of the connections: 0.5 s. */
+  pause: 0.1,
+  /** Idle time before a spare connection is closed: 3 min, which is longer than the interval of periodic requests. */
+  idle: 36,
+  /** The same on a crowded node: 0.5 s. */
+  idleWhenCrowded: 0.1,
+  /** Pause before a peer that needs its connection is asked again: 10 min. */
+  needed: 120,
+} as const
+/** How long a peer whose connection was closed by agreement is not dialled as a spare peer. */
+export const RELEASED_PEER_BACKOFF_MS = HOUR
+/** Timeout of the request that precedes closing a connection. */
+export const CONNECTION_NOTICE_TIMEOUT_MS = 5 * SECOND
+/** Time for a newcomer to a full node to receive a campaign and offer work, in multiples of the redial interval: 30 s. */
+export const PROBATION_PERIODS = 6
+/** Maximum newcomers that a full node holds above its limit. */
+export const MAX_PEERS_ON_PROBATION = 256
+/** Initial backoff after a full node has turned this one away, in multiples of the redial interval: 1 min. */
+export const FULL_PEER_BACKOFF_PERIODS = 12
+/** Minimum interval between warnings that the node is full. */
+export const FULL_WARNING_INTERVAL_MS = 10 * MINUTE
 /** How long peers and their addresses are retained, enough to outlast a vacation. libp2p's defaults are 6 h and 1 h. */
 export const PEER_RETENTION_MS = 14 * DAY
 /** Maximum peers persisted, at about 1 KiB each. */
 export const MAX_STORED_PEERS = 2000
 /** Debounce delay for writing the peer store to disk. */
 export const PEER_STORE_WRITE_DELAY_MS = 2 * SECOND
+/** Additional delay for each connected or stored peer, because each write rewrites the whole file. */
+export const PEER_STORE_WRITE_DELAY_PER_PEER_MS = 25
 /** Delay before the first write of the peer store. It is short, so that a crash soon after start-up loses no known peers. */
 export const PEER_STORE_FIRST_WRITE_DELAY_MS = 300
 
@@ -56,6 +93,10 @@ export const REDIAL_INTERVAL_MS = 5 * SECOND
 export const INITIAL_REDIAL_BACKOFF_MS = 2 * SECOND
 /** Maximum dial backoff. A peer that was offline overnight is found again within this time. */
 export const MAX_REDIAL_BACKOFF_MS = 10 * MINUTE
+/** Maximum backoff for a pinned peer's first failures, so that its peers are back within a minute of a short outage. */
+export const SHORT_OUTAGE_BACKOFF_MS = 40 * SECOND
+/** The number of failures for which that maximum applies. They take about ten minutes. */
+export const SHORT_OUTAGE_FAILURES = 24
 /** Maximum peers dialled in one redial round. */
 export const REDIALS_PER_ROUND = 5
 /** Timeout of a dial, including name resolution and the handshake. */
@@ -82,6 +123,12 @@ export const DHT_REPLICATION_FACTOR = 20
 export const DHT_TIMEOUT_MS = 20 * SECOND
 /** Timeout of one DHT message, which bounds the delay that a dead peer adds to a lookup. */
 export const DHT_MESSAGE_TIMEOUT_MS = 3 * SECOND
+/** Maximum concurrent DHT messages that need a new connection. */
+export const MAX_DHT_DIALS = 8
+/** How long such a message counts against `MAX_DHT_DIALS` on a crowded node: the time that the trimmer needs to close it. */
+export const DHT_CONNECTION_HOLD_MS = SECOND
+/** Number of closest nodes to which a new node introduces itself, so that lookups of nearby keys find it. */
+export const DHT_NEIGHBORS = 4
 /** Maximum records stored for other nodes: 4,096 of up to 8 KiB take 32 MiB. */
 export const MAX_STORED_RECORDS = 4096
 /** Maximum records stored per owner, many times what an honest node publishes. */

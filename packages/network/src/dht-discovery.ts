@@ -1,8 +1,9 @@
-import { AskeeError, type Random, shuffled, type Timers } from '@askee/core'
+import { AskeeError, type Mesh, type Random, shuffled, type Timers } from '@askee/core'
 import type { PeerId, PeerInfo } from '@libp2p/interface'
 import { type KadDHT, MessageType, type QueryEvent } from '@libp2p/kad-dht'
 import { withDeadline } from './deadline.ts'
-import { DHT_MESSAGE_TIMEOUT_MS, DHT_REPLICATION_FACTOR } from './defaults.ts'
+import { DHT_MESSAGE_TIMEOUT_MS, DHT_NEIGHBORS, DHT_REPLICATION_FACTOR } from './defaults.ts'
+import type { MeshParts } from './parts.ts'
 
 const KEY_BYTES = 32
 /** Maximum addresses accepted for each peer in a DHT response. An honest node has only a few: IPv4 and IPv6 for each network. */
@@ -53,6 +54,25 @@ export function limitAdvertisedPeers(dht: KadDHT): void {
     return dispatch(type, {
       detail: { ...peer, multiaddrs: peer.multiaddrs.slice(0, MAX_ADDRESSES_PER_PEER) },
     })
+  }
+}
+
+/** Returns a function that finds more peers. Until it has succeeded once, it also looks up this node's own id, to join the DHT. */
+export function createPeerDiscovery(
+  dht: KadDHT,
+  { closestPeers }: Pick<Mesh, 'closestPeers'>,
+  parts: MeshParts<'libp2p' | 'random' | 'timers'>,
+): () => Promise<void> {
+  const { libp2p } = parts
+  let hasJoined = false
+  return async () => {
+    await discoverPeers(dht, libp2p.getPeers(), parts)
+    if (hasJoined) return
+    // The lookup can take long, and must not delay redialling.
+    closestPeers(libp2p.peerId.toMultihash().bytes, DHT_NEIGHBORS).then(
+      (found) => (hasJoined = found.length > 0),
+      () => {},
+    )
   }
 }
 

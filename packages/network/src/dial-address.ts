@@ -1,5 +1,6 @@
 import { AskeeError, type NodeId } from '@askee/core'
 import type { Connection } from '@libp2p/interface'
+import { peerIdFromString } from '@libp2p/peer-id'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import type { BootstrapPeerTracker } from './bootstrap-peer-tracker.ts'
 import { withDeadline } from './deadline.ts'
@@ -33,12 +34,15 @@ export async function dialAddress(
     trusted.addAddress(target)
     const peer = getTargetPeerId(target)
     // libp2p would give both hops a single dial timeout, and try the relay's other addresses first.
-    if (isRelayed(target) && !libp2p.getPeers().some((connected) => connected.toString() === peer)) {
+    if (
+      isRelayed(target) &&
+      (peer === undefined || libp2p.getConnections(peerIdFromString(peer)).length === 0)
+    ) {
       const relay = target.decapsulate('/p2p-circuit')
       if (libp2p.peerId.toString() !== getTargetPeerId(relay)) await dial(relay)
     }
     const { remotePeer } = await dial(target)
-    await peerManager.pin(remotePeer)
+    peerManager.pin(remotePeer)
     firstPeers.succeeded(target, remotePeer.toString())
     return remotePeer.toString() as NodeId
   } catch (cause) {

@@ -26,6 +26,8 @@ const REMEDIES: Readonly<Record<DialFailureCause, string>> = {
   'not-websocket':
     "Tell the relay's operator: the agent behind the web server is down, or the server does not forward WebSocket upgrades.",
   'not-askee': 'Check the port, and whether the address needs /ws or /tls/ws after it.',
+  full: 'Your agent tries again by itself. If this lasts, ask its owner to raise the limit with --max-connections, or for the address of another relay.',
+  busy: 'Try again in a minute. A running agent does that by itself.',
   'wrong-peer':
     'Ask its owner for the current address or a new invitation. The id changes with the data directory.',
   'not-at-relay': 'Its computer is off, or no longer uses this relay. Ask its owner to start Askee.',
@@ -56,6 +58,7 @@ const PATTERNS: readonly (readonly [RegExp, DialFailureCause, string])[] = [
     'not-at-relay',
     'the relay answers, but the peer is not connected to it',
   ],
+  [/could not negotiate \/noise/, 'busy', 'the agent there is receiving too many new connections'],
   [/NoValidAddresses/, 'unsupported-address', 'this agent cannot dial this kind of address'],
   [/DialDenied/, 'private-address', 'the address is private, or the peer is blocked'],
   [/timeout|ETIMEDOUT|abort/i, 'timeout', 'no answer in time'],

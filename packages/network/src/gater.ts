@@ -1,6 +1,7 @@
 import { BoundedMap, getOrInsert, type NodeId } from '@askee/core'
 import type { ConnectionGater, PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
+import type { FullPeers } from './connections/full-peers.ts'
 import type { PeerPenalties } from './peer-penalties.ts'
 import { getTargetPeerId } from './reach/addresses.ts'
 import { mayBePrivate } from './special-addresses.ts'
@@ -44,12 +45,17 @@ export function connectionGater(
   network: 'local' | 'public',
   offences: PeerPenalties,
   trusted: TrustedAddresses,
+  fullPeers?: Pick<FullPeers, 'assertDialable'>,
 ): ConnectionGater {
   const blocked = (peer: PeerId): boolean => offences.isBlocked(peer.toString() as NodeId)
   const unwanted = (address: Multiaddr, peer: string | undefined): boolean =>
     network === 'public' && mayBePrivate(address) && !trusted.allows(address, peer)
   return {
-    denyDialPeer: blocked,
+    denyDialPeer(peer) {
+      // Throwing gives the dial an error that names the cause.
+      fullPeers?.assertDialable(peer.toString())
+      return blocked(peer)
+    },
     denyDialMultiaddr: (address) => unwanted(address, getTargetPeerId(address)),
     denyInboundEncryptedConnection: blocked,
     denyInboundRelayReservation: blocked,

@@ -1,6 +1,7 @@
-import { sha256, type TopicName, type TopicRules } from '@askee/core'
+import { type Clock, sha256, type TopicName, type TopicRules } from '@askee/core'
 import { type GossipsubOpts, gossipsub, StrictSign } from '@libp2p/gossipsub'
 import { MAX_GOSSIP_RPC_BYTES } from './defaults.ts'
+import { patchGossipForCrowds } from './gossip-crowds.ts'
 import { encodeSequenceNumber, patchGossipForInterop } from './gossip-interop.ts'
 import { peerScoreOptions } from './scoring.ts'
 
@@ -11,6 +12,7 @@ const IWANT_TIMEOUT_MS = 30_000
 /** Creates the gossipsub service, overriding its unsafe defaults. */
 export function createGossipService(
   topics: ReadonlyMap<TopicName, TopicRules>,
+  clock: Clock,
 ): ReturnType<typeof gossipsub> {
   let onArrival: ReturnType<typeof patchGossipForInterop> | undefined
   const create = gossipsub({
@@ -28,6 +30,12 @@ export function createGossipService(
     allowPublishToZeroTopicPeers: true,
     fallbackToFloodsub: false,
     doPX: false,
+    // The tags are for libp2p's pruner, and cost a write to the peer store for each topic of each peer.
+    tagMeshPeers: false,
+    // Advertise messages to six peers, instead of a quarter of all peers.
+    gossipFactor: 0,
+    // Encode a message once, instead of once for each peer.
+    batchPublish: true,
     maxInboundDataLength: MAX_GOSSIP_RPC_BYTES,
     gossipsubIWantFollowupMs: IWANT_TIMEOUT_MS,
     ...peerScoreOptions(topics),
@@ -35,6 +43,7 @@ export function createGossipService(
   return (components) => {
     const pubsub = create(components)
     onArrival = patchGossipForInterop(pubsub)
+    patchGossipForCrowds(pubsub, clock)
     return pubsub
   }
 }

@@ -12,6 +12,7 @@ import type {
   TopicRules,
 } from '@askee/core'
 import type { Identity } from '@askee/keys'
+import type { ConnectionStats } from './connections/limit.ts'
 import type { BootstrapPeerStatus } from './dial-failures.ts'
 import type { ListenFailure } from './listen-failures.ts'
 import type { RelayStats } from './reach/relay-stats.ts'
@@ -105,9 +106,11 @@ export interface Libp2pMeshInit {
   readonly allowInbound?: readonly string[]
   /** Maximum number of connections. Default: as many as the machine's memory and file descriptors allow. */
   readonly maxConnections?: number | undefined
+  /** Whether a peer works for this node, or this node for it. Such a peer is never disconnected for an unknown one. */
+  readonly isKnown?: (peer: NodeId) => boolean
   /** The node dials more peers while it is connected to fewer than this many. Default: 8. */
   readonly minimumPeers?: number
-  /** Interval at which lost peers are redialled. Default: 5 s. */
+  /** Interval at which lost peers are redialled. Idle timeouts and probation are multiples of it. Default: 5 s. */
   readonly keepingPeriod?: Milliseconds
 }
 
@@ -121,6 +124,8 @@ export interface Libp2pMesh extends Mesh {
   directBytes(): number
   /** Reselects relays immediately. Call it when `chooseRelays` would return a different result. */
   reroute(): void
+  /** Returns the number of connected peers, their limit, and how many were turned away. */
+  connectionStats(): ConnectionStats
   /** Returns the usage of this node's relay service, or undefined if the node is not a running relay. */
   relayStats(): RelayStats | undefined
   /** Returns the totals of this node's requests since it started. */

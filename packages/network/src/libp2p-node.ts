@@ -6,7 +6,6 @@ import type { GossipSub } from '@libp2p/gossipsub'
 import { identify, identifyPush } from '@libp2p/identify'
 import type { ConnectionGater, Libp2p, Listener, PeerInfo, PrivateKey } from '@libp2p/interface'
 import { type KadDHT, kadDHT, passthroughMapper, removePrivateAddressesMapper } from '@libp2p/kad-dht'
-import { mdns } from '@libp2p/mdns'
 import { type Ping, ping } from '@libp2p/ping'
 import { yamux } from '@libp2p/yamux'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -24,13 +23,13 @@ import {
   DIAL_TIMEOUT_MS,
   MAX_PARALLEL_DIALS,
   MAX_PROTOCOL_STREAMS,
-  MDNS_SERVICE,
   MUXER_PING_INTERVAL_MS,
   PEER_RETENTION_MS,
 } from './defaults.ts'
 import { fastNoiseEncrypter } from './fast-noise.ts'
 import { createGossipService } from './gossip-service.ts'
 import type { Libp2pMeshInit, OnOffSetting } from './init.ts'
+import { multicastDiscovery } from './multicast.ts'
 import { quietLogger } from './quiet-logger.ts'
 import { createDialComparator, isRelayed, lacksRelayHost } from './reach/addresses.ts'
 import { withNewConnectionPerProbe, withoutDhtPings } from './reach/libp2p-workarounds.ts'
@@ -134,23 +133,20 @@ export async function buildLibp2pOptions(
         maxOutboundStreams: maxStreams,
       }),
     ],
-    peerDiscovery: on(init.mdns, true) ? [multicast(components.onMulticast, init.mdnsPort)] : [],
+    peerDiscovery: on(init.mdns, true) ? [multicastDiscovery(components, init.mdnsPort)] : [],
     peerStore: { maxAddressAge: PEER_RETENTION_MS, maxPeerAge: PEER_RETENTION_MS },
     // connection-monitor.ts does this more cheaply.
     connectionMonitor: { enabled: false },
     connectionManager: {
-      maxConnections,
       maxParallelDials: MAX_PARALLEL_DIALS,
       dialTimeout: DIAL_TIMEOUT_MS,
       addressSorter: createDialComparator(init.chooseRelays),
       // A relay often has two addresses. If it stalls both dials, there is still time to try the other relay.
       addressDialTimeout: Math.floor(DIAL_TIMEOUT_MS / 3),
-      // `PeerManager` reconnects. libp2p's own logic gives up after its retries and drops the keep-alive tag.
-      reconnectRetries: 0,
     },
     transportManager: { faultTolerance: 1 },
     services: {
-      admission: overrideConnectionManager(createInboundGate(components.clock), maxConnections),
+      admission: overrideConnectionManager(createInboundGate(components.clock)),
       identify: identify({ runOnLimitedConnection: true }),
       identifyPush: identifyPush({ runOnLimitedConnection: true }),
       ping: ping(),
@@ -166,7 +162,7 @@ export async function buildLibp2pOptions(
           }
         },
       }),
-      pubsub: createGossipService(components.topics),
+      pubsub: createGossipService(components.topics, components.clock),
       dht: withoutDhtPings(
         kadDHT({
           protocol: DHT_PROTOCOL,
@@ -214,17 +210,6 @@ function reportingBindErrors(
       return listener
     }
     return transport
-  }
-}
-
-type DiscoveryFactory = NonNullable<Libp2pOptions['peerDiscovery']>[number]
-
-function multicast(found: (peer: PeerInfo) => void, port: number | undefined): DiscoveryFactory {
-  return (components) => {
-    const discovery = mdns({ serviceTag: MDNS_SERVICE, ...(port === undefined ? {} : { port }) })(components)
-    // Registered before libp2p's own listener, so that the gater knows the peer when it is dialled.
-    discovery.addEventListener('peer', (event) => found(event.detail))
-    return discovery
   }
 }
 

@@ -16,7 +16,7 @@ type TokenBucketOptions = Parameters<typeof createTokenBucket>[1]
 export class PeerRateLimiter {
   readonly #size: TokenBucketOptions
   readonly #clock: Clock
-  readonly #buckets = new BoundedMap<NodeId, TokenBucketLimiter>(MAX_TRACKED_PEERS)
+  readonly #buckets = new BoundedMap<string, TokenBucketLimiter>(MAX_TRACKED_PEERS)
 
   constructor(size: TokenBucketOptions, clock: Clock) {
     this.#size = size
@@ -24,7 +24,7 @@ export class PeerRateLimiter {
   }
 
   /** Takes `tokens` and returns true, or takes none and returns false if too few are left. */
-  take(peer: NodeId, tokens = 1): boolean {
+  take(peer: string, tokens = 1): boolean {
     const take = this.#buckets.get(peer) ?? createTokenBucket(this.#clock, this.#size)
     // The least recently used bucket is evicted, which has had the most time to refill.
     this.#buckets.set(peer, take)
@@ -42,16 +42,12 @@ interface Usage {
  * returns a function to call when the request ends, or undefined if the peer is over a limit.
  */
 export function createRequestLimiter(
-  {
-    concurrency,
-    burst,
-    ratePerSecond: perSecond,
-  }: Pick<ProtocolLimits, 'concurrency' | 'burst' | 'ratePerSecond'>,
+  { concurrency, burst, ratePerSecond: perSecond }: ProtocolLimits,
   clock: Clock,
-): (peer: string) => (() => void) | undefined {
+): (peer: NodeId) => (() => void) | undefined {
   // Not a `BoundedMap`: evicting a peer with running requests would reset its count.
-  const usages = new Map<string, Usage>()
-  const add = (peer: string): Usage => {
+  const usages = new Map<NodeId, Usage>()
+  const add = (peer: NodeId): Usage => {
     const idle = usages.size >= MAX_TRACKED_PEERS && usages.entries().find(([, one]) => one.running === 0)
     if (idle) usages.delete(idle[0])
     const usage = { take: createTokenBucket(clock, { burst, perSecond }), running: 0 }

@@ -1,4 +1,5 @@
 import { AskeeError, ListenerSet, type NodeId } from '@askee/core'
+import { idleConnectionStats, resolveConnectionLimit } from './connections/limit.ts'
 import { GossipTopicService } from './gossip.ts'
 import type { Libp2pMesh, Libp2pMeshComponents, Libp2pMeshInit } from './init.ts'
 import { PeerPenalties } from './peer-penalties.ts'
@@ -14,7 +15,16 @@ export function createLibp2pMesh(components: Libp2pMeshComponents, init: Libp2pM
   const dispatcher = new RequestDispatcher(clock, logger, offences)
   const gossip = new GossipTopicService(identity.id, topics, clock, logger)
   const peerListeners = new ListenerSet<PeerEvent>()
-  const context = { components, init: { ...init, topics }, dispatcher, offences, gossip, peerListeners }
+  const limit = resolveConnectionLimit(init.maxConnections)
+  const context = {
+    components,
+    init: { ...init, topics },
+    limit,
+    dispatcher,
+    offences,
+    gossip,
+    peerListeners,
+  }
   let running: RunningMesh | undefined
   // libp2p's own `getPeers` decodes every peer id on each call.
   const connected = new Set<NodeId>()
@@ -64,6 +74,7 @@ export function createLibp2pMesh(components: Libp2pMeshComponents, init: Libp2pM
     putBlock: async (bytes) => started().blocks.put(bytes),
     getBlock: async (digest, options) => started().blocks.get(digest, options),
     directBytes: () => running?.traffic.bytes() ?? 0,
+    connectionStats: () => running?.connectionStats() ?? idleConnectionStats(limit),
     relayStats: () => running?.relayStats(),
     reroute: () => running?.reroute(),
     exchanged: () => running?.requests.exchanged ?? { messages: 0, bytes: 0 },

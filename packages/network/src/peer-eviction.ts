@@ -18,33 +18,54 @@ const LOWEST_PRIORITY: PeerEvictionPriority = { kept: false, reached: 0 }
 
 /**
  * Tracks the eviction priority of every peer store entry, by datastore key. Peers that were only advertised by others have the
- * lowest priority, so a flood of made-up ids evicts no peer that this node has dialled.
+ * lowest priority, so a flood of made-up ids evicts no peer that this node has dialled. Connected peers are neither
+ * evicted nor counted, because libp2p needs a peer's entry to notify the services when the peer disconnects.
  */
 export class PeerEvictionTracker {
   readonly #self: string
   readonly #priorities = new Map<string, PeerEvictionPriority>()
+  readonly #connected = new Set<string>()
+  /** The entries that count against the limit, by priority. Each set is in eviction order. */
+  readonly #groups = { advertised: new Set<string>(), reached: new Set<string>(), kept: new Set<string>() }
 
   constructor(self: NodeId) {
     this.#self = peerDatastoreKey(peerIdFromString(self))
   }
 
-  /** Adds an entry. Returns the lowest-priority entry if one must be evicted. */
-  add(entry: string): string | undefined {
-    if (entry === this.#self || this.#priorities.has(entry)) return undefined
-    this.#priorities.set(entry, LOWEST_PRIORITY)
-    if (this.#priorities.size <= MAX_STORED_PEERS) return undefined
-    const weakest = this.#weakest(entry)
-    this.#priorities.delete(weakest)
-    return weakest
+  /** Adds an entry. Returns the entries that must be evicted, which are the oldest of the lowest priority. */
+  add(entry: string): string[] {
+    if (entry === this.#self || this.#priorities.has(entry)) return []
+    const { advertised, reached, kept } = this.#groups
+    const evicted: string[] = []
+    while (advertised.size + reached.size + kept.size >= MAX_STORED_PEERS) {
+      const [weakest] = advertised.size > 0 ? advertised : reached.size > 0 ? reached : kept
+      this.forget(weakest as string)
+      evicted.push(weakest as string)
+    }
+    this.#set(entry, LOWEST_PRIORITY)
+    return evicted
+  }
+
+  /** The number of entries. */
+  get size(): number {
+    return this.#priorities.size
   }
 
   forget(entry: string): void {
     this.#priorities.delete(entry)
+    for (const group of Object.values(this.#groups)) group.delete(entry)
   }
 
-  /** Protects the peer from eviction. Does nothing if the peer has no entry. */
+  setConnected(entry: string, isConnected: boolean): void {
+    if (isConnected) this.#connected.add(entry)
+    else this.#connected.delete(entry)
+    this.update(entry, {})
+  }
+
+  /** Protects the peer from eviction. */
   pin(peer: PeerId): void {
-    this.update(peerDatastoreKey(peer), { kept: true })
+    const entry = peerDatastoreKey(peer)
+    this.#set(entry, { ...this.priority(entry), kept: true })
   }
 
   /** Records a successful dial at `now` (Unix ms). */
@@ -56,29 +77,21 @@ export class PeerEvictionTracker {
     return this.#priorities.get(entry) ?? LOWEST_PRIORITY
   }
 
-  /** Returns the entries in three groups: pinned peers, peers that were dialled before, and peers only advertised by others. */
-  entries(): { kept: string[]; reached: string[]; advertised: string[] } {
-    const lists = { kept: [] as string[], reached: [] as string[], advertised: [] as string[] }
-    for (const [entry, { kept, reached }] of this.#priorities) {
-      if (kept) lists.kept.push(entry)
-      else lists[reached > 0 ? 'reached' : 'advertised'].push(entry)
-    }
-    return lists
+  /** Returns the disconnected peers that are pinned, that were dialled before, or that were only advertised by others. */
+  disconnected(group: 'kept' | 'reached' | 'advertised'): string[] {
+    return [...this.#groups[group]]
   }
 
   update(entry: string, change: Partial<PeerEvictionPriority>): void {
     const current = this.#priorities.get(entry)
-    if (current !== undefined) this.#priorities.set(entry, { ...current, ...change })
+    if (current !== undefined) this.#set(entry, { ...current, ...change })
   }
 
-  /** Returns the entry to evict: the oldest with the lowest priority, excluding `newcomer`. */
-  #weakest(newcomer: string): string {
-    let weakest = newcomer
-    let lowest: PeerEvictionPriority = { kept: true, reached: Number.POSITIVE_INFINITY }
-    for (const [entry, priority] of this.#priorities) {
-      if (entry !== newcomer && isLess(priority, lowest)) [weakest, lowest] = [entry, priority]
-    }
-    return weakest
+  #set(entry: string, priority: PeerEvictionPriority): void {
+    this.#priorities.set(entry, priority)
+    for (const group of Object.values(this.#groups)) group.delete(entry)
+    if (this.#connected.has(entry)) return
+    this.#groups[priority.kept ? 'kept' : priority.reached > 0 ? 'reached' : 'advertised'].add(entry)
   }
 }
 
@@ -90,8 +103,4 @@ export function peerDatastoreKey(peer: PeerId): string {
 /** Decodes the peer id from a datastore key, which is relatively slow. */
 export function peerIdFromDatastoreKey(entry: string): PeerId {
   return peerIdFromCID(CID.parse(entry.slice(PEER_DATASTORE_PREFIX.length)))
-}
-
-function isLess(a: PeerEvictionPriority, b: PeerEvictionPriority): boolean {
-  return a.kept === b.kept ? a.reached < b.reached : b.kept
 }

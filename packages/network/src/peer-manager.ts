@@ -1,6 +1,6 @@
 import { networkInterfaces } from 'node:os'
-import { errorText, type Milliseconds, shuffled } from '@askee/core'
-import { KEEP_ALIVE, type PeerId } from '@libp2p/interface'
+import { BoundedMap, errorText, type Milliseconds, shuffled } from '@askee/core'
+import type { PeerId } from '@libp2p/interface'
 import { isMultiaddr, type Multiaddr } from '@multiformats/multiaddr'
 import type { BootstrapPeerTracker } from './bootstrap-peer-tracker.ts'
 import { withDeadline } from './deadline.ts'
@@ -10,15 +10,15 @@ import {
   MAX_REDIAL_BACKOFF_MS,
   MAX_STORED_PEERS,
   REDIALS_PER_ROUND,
+  RELEASED_PEER_BACKOFF_MS,
+  SHORT_OUTAGE_BACKOFF_MS,
+  SHORT_OUTAGE_FAILURES,
   SLEEP_DETECTION_THRESHOLD_MS,
   WAKE_PING_TIMEOUT_MS,
 } from './defaults.ts'
 import type { MeshParts } from './parts.ts'
 import { type PeerEvictionTracker, peerDatastoreKey, peerIdFromDatastoreKey } from './peer-eviction.ts'
 import { createDialComparator, getTargetPeerId } from './reach/addresses.ts'
-
-/** Peer store tag of pinned peers, which are never pruned and always redialled. */
-const PINNED_TAG = `${KEEP_ALIVE}-askee`
 
 export interface PeerManagerInit {
   readonly bootstrap: readonly Multiaddr[]
@@ -33,6 +33,8 @@ export interface PeerManagerComponents
   readonly ping: (peer: PeerId, signal: AbortSignal) => Promise<unknown>
   /** Asks a connected peer for more peers. */
   readonly discoverPeers: () => Promise<void>
+  /** Called when a peer has been pinned. */
+  readonly onPinned?: () => void
 }
 
 /** Maximum peer store entries examined per redial round. The order is random, so later rounds reach the others. */
@@ -46,7 +48,8 @@ interface Backoff {
 
 /**
  * Keeps this node connected to peers, since libp2p 3 has no auto-dialer.
- * - Pinned peers (bootstrap or explicitly dialled) are redialled until they respond.
+ * - Pinned peers (bootstrap or explicitly dialled) are redialled until they respond. The first attempt waits for the next
+ *   round, so the peers of a restarted node arrive spread over one period.
  * - Other peers in the peer store are dialled while fewer than `minimumPeers` are connected.
  * - If the peer store has too few peers, connected peers are asked for more, because a single peer may not forward all gossip.
  * - After sleep or an address change, dead connections are detected by ping and all backoffs are reset.
@@ -55,6 +58,8 @@ export class PeerManager {
   readonly #init: PeerManagerInit
   readonly #components: PeerManagerComponents
   readonly #backoffs = new Map<string, Backoff>()
+  /** When each peer whose connection was closed by agreement may be dialled again, on the monotonic clock. */
+  readonly #released = new BoundedMap<string, number>(MAX_STORED_PEERS)
   readonly #discoveryBackoff: Backoff = { failures: 0, notBefore: 0 }
   readonly #stopping = new AbortController()
   #cancel: () => void = () => {}
@@ -84,9 +89,18 @@ export class PeerManager {
   }
 
   /** Pins the peer: it is never pruned, and is redialled when its connection is lost. */
-  async pin(peer: PeerId): Promise<void> {
-    await this.#components.libp2p.peerStore.merge(peer, { tags: { [PINNED_TAG]: { value: 100 } } })
+  pin(peer: PeerId): void {
     this.#components.known.pin(peer)
+    this.#components.onPinned?.()
+  }
+
+  /** Prefers other peers to this one for a while, because its connection was closed by agreement. */
+  avoid(peer: string): void {
+    this.#released.set(peer, this.#components.clock.monotonic() + RELEASED_PEER_BACKOFF_MS)
+  }
+
+  isAvoided(peer: string): boolean {
+    return this.#components.clock.monotonic() < (this.#released.get(peer) ?? 0)
   }
 
   #tick(): void {
@@ -150,13 +164,19 @@ export class PeerManager {
       const name = peer.toString()
       return !connected.has(name) && !named.has(name) && due(name)
     }
-    const { kept, reached, advertised } = known.entries()
-    const lost = kept.map(peerIdFromDatastoreKey).filter(wanted)
+    const lost = known.disconnected('kept').map(peerIdFromDatastoreKey).filter(wanted)
     const missing = Math.max(0, this.#init.minimumPeers - connected.size - lost.length)
     // Skip decoding and reading entries when no peers are missing.
-    const others = missing === 0 ? [] : [...shuffled(reached, random), ...shuffled(advertised, random)]
+    const others =
+      missing === 0
+        ? []
+        : [
+            ...shuffled(known.disconnected('reached'), random),
+            ...shuffled(known.disconnected('advertised'), random),
+          ]
+    const isWelcome = (peer: PeerId): boolean => connected.size === 0 || !this.isAvoided(peer.toString())
     const more = await this.#dialable(
-      others.slice(0, LOOKUPS_PER_ROUND).map(peerIdFromDatastoreKey).filter(wanted),
+      others.slice(0, LOOKUPS_PER_ROUND).map(peerIdFromDatastoreKey).filter(wanted).filter(isWelcome),
       Math.min(missing, REDIALS_PER_ROUND),
     )
     if (missing === 0) this.#discoveryBackoff.failures = 0
@@ -214,11 +234,13 @@ export class PeerManager {
       )
       this.#backoffs.delete(name)
       if (reported !== undefined) firstPeers.succeeded(reported, connection.remotePeer.toString())
-      if (isMultiaddr(target)) await this.pin(connection.remotePeer)
+      if (isMultiaddr(target)) this.pin(connection.remotePeer)
     } catch (error) {
       if (reported !== undefined) firstPeers.failed(reported, error)
       const failures = (this.#backoffs.get(name)?.failures ?? 0) + 1
-      const wait = Math.min(MAX_REDIAL_BACKOFF_MS, INITIAL_REDIAL_BACKOFF_MS * 2 ** (failures - 1))
+      const isShortOutage = reported !== undefined && failures <= SHORT_OUTAGE_FAILURES
+      const maxWait = isShortOutage ? SHORT_OUTAGE_BACKOFF_MS : MAX_REDIAL_BACKOFF_MS
+      const wait = Math.min(maxWait, INITIAL_REDIAL_BACKOFF_MS * 2 ** (failures - 1))
       // Jitter, so that the whole network does not redial at the same moment.
       const notBefore = clock.monotonic() + wait / 2 + random.below(wait / 2 + 1)
       this.#backoffs.set(name, { failures, notBefore })

@@ -54,7 +54,8 @@ export class PeerStoreFile {
       if (key.toString().startsWith(PEER_DATASTORE_PREFIX) && value.byteLength <= MAX_PEER_ENTRY_BYTES)
         await datastore.put(key, value)
     }
-    for (const { entry, ...priority } of file.merits) this.#known.update(entry, priority)
+    for (const { entry, ...priority } of file.merits.toSorted((a, b) => a.reached - b.reached))
+      this.#known.update(entry, priority)
     return file.records
   }
 
@@ -80,12 +81,19 @@ export class PeerStoreFile {
     const fits = ({ entry, value }: StoredPeer): boolean =>
       value.byteLength <= MAX_PEER_ENTRY_BYTES &&
       reserve(value.byteLength + 2 * entry.length, MAX_PEER_STORE_BYTES - ENVELOPE_BYTES)
-    const fitting = new Set(all.toSorted(byPriority).filter(fits))
+    // Connected peers can exceed the limit. This node has an entry of its own.
+    const fitting = new Set(
+      all
+        .toSorted(byPriority)
+        .slice(0, MAX_STORED_PEERS + 1)
+        .filter(fits),
+    )
     // Preserve insertion order, which is the eviction order.
     const chosen = all.filter((peer) => fitting.has(peer))
     const peers = chosen.map(({ entry, value }) => [entry, value])
     const merits = chosen
       .filter(({ priority }) => priority.kept || priority.reached > 0)
+      .slice(0, MAX_STORED_PEERS)
       .map(({ entry, priority }) => ({ entry, ...priority }))
     await this.#file.write(encode({ version: 1, peers, merits, records: kept.reverse() }))
   }

@@ -1,11 +1,5 @@
-import {
-  errorText,
-  type ListenerSet,
-  type Mesh,
-  type NodeId,
-  type RequestHandler,
-  SerialQueue,
-} from '@askee/core'
+import { errorText, type ListenerSet, type Mesh, type NodeId, type RequestHandler } from '@askee/core'
+import { RELAY_V2_HOP_CODEC } from '@libp2p/circuit-relay-v2'
 import type { PeerId, PeerInfo } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
@@ -15,17 +9,20 @@ import { createBlockServer } from './blocks/serving.ts'
 import { BootstrapPeerTracker } from './bootstrap-peer-tracker.ts'
 import { createPeerLookup } from './closest-peers.ts'
 import { monitorConnections, probeConnection } from './connection-monitor.ts'
+import { ConnectedPeers } from './connections/connected-peers.ts'
+import { FullPeers } from './connections/full-peers.ts'
+import type { ConnectionLimit, ConnectionStats } from './connections/limit.ts'
+import { startConnectionManager } from './connections/manager.ts'
 import { withDeadline } from './deadline.ts'
 import {
   DEFAULT_LISTEN_ADDRESSES,
   DIAL_TIMEOUT_MS,
   MIN_CONNECTED_PEERS,
-  PEER_STORE_FIRST_WRITE_DELAY_MS,
-  PEER_STORE_WRITE_DELAY_MS,
   REDIAL_INTERVAL_MS,
   REQUEST_PROTOCOL,
 } from './defaults.ts'
-import { discoverPeers, limitAdvertisedPeers } from './dht-discovery.ts'
+import { limitDhtConnections } from './dht-connections.ts'
+import { createPeerDiscovery, limitAdvertisedPeers } from './dht-discovery.ts'
 import { dialAddress } from './dial-address.ts'
 import { connectionGater, TrustedAddresses } from './gater.ts'
 import type { GossipTopicService } from './gossip.ts'
@@ -39,11 +36,12 @@ import {
   unsupportedAddressFailure,
 } from './listen-failures.ts'
 import { ListeningPorts } from './listening-ports.ts'
-import type { MeshParts } from './parts.ts'
+import { createNeighborDialer } from './neighbors.ts'
 import { PeerEvictionTracker } from './peer-eviction.ts'
 import { PeerManager } from './peer-manager.ts'
 import type { PeerPenalties } from './peer-penalties.ts'
 import { PeerStoreFile } from './peer-store-file.ts'
+import { createSaver } from './peer-store-saver.ts'
 import { startAddressAnnouncer } from './reach/address-announcer.ts'
 import { getStunServers, getTargetPeerId, isDirect, preferRelaysInUse } from './reach/addresses.ts'
 import { DirectConnectionUpgrader } from './reach/direct.ts'
@@ -68,6 +66,7 @@ export type PeerEvent = [peer: NodeId, state: 'connected' | 'disconnected']
 export interface MeshContext {
   readonly components: Libp2pMeshComponents
   readonly init: Libp2pMeshInit
+  readonly limit: ConnectionLimit
   readonly dispatcher: RequestDispatcher
   readonly offences: PeerPenalties
   readonly gossip: GossipTopicService
@@ -84,6 +83,7 @@ export interface RunningMesh
   readonly listenFailures: readonly ListenFailure[]
   readonly firstPeers: BootstrapPeerTracker
   reroute(): void
+  connectionStats(): ConnectionStats
   relayStats(): RelayStats | undefined
   /** Announces this node's addresses by gossip. */
   announceAddresses(): Promise<void>
@@ -106,6 +106,9 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     const bootstrap = (init.bootstrap ?? []).map((address) => multiaddr(address))
     for (const address of bootstrap) trusted.addAddress(address)
     const firstPeers = new BootstrapPeerTracker(bootstrap, clock)
+    const period = init.keepingPeriod ?? REDIAL_INTERVAL_MS
+    const minimumPeers = init.minimumPeers ?? MIN_CONNECTED_PEERS
+    const fullPeers = new FullPeers(components, period)
     const known = new PeerEvictionTracker(identity.id)
     const datastore = new ValidatingDhtDatastore(clock, identity.id, known)
     if (init.memory !== undefined) await removeStaleFiles(init.memory)
@@ -126,7 +129,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
         identity,
         clock,
         datastore,
-        gater: connectionGater(init.network, offences, trusted),
+        gater: connectionGater(init.network, offences, trusted, fullPeers),
         dialPolicy: (address) => ({
           proxy: trusted.isNeighbor(getTargetPeerId(address)) ? undefined : init.proxy,
           allowPrivate: init.network === 'local' || trusted.allows(address, getTargetPeerId(address)),
@@ -155,6 +158,9 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       offences,
       libp2p: node,
     }
+    const peers = new ConnectedPeers({ ...parts, known, isKnown: init.isKnown ?? (() => false) })
+    const lookup = createPeerLookup(dht, parts)
+    limitDhtConnections(dht, peers, parts)
     rateLimitDhtMessages(dht, offences, clock)
     limitAdvertisedPeers(dht)
     const maintenance = new RecordMaintenance({
@@ -172,22 +178,22 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       onSwitch,
       ping: (one) => probeConnection(one, parts),
     })
-    const requests = new RequestService(identity.id, { ...parts, failover, dispatcher })
+    const requests = new RequestService(identity.id, { ...parts, failover, dispatcher, peers })
     const blocks = new BlockFetcher({
       ...parts,
       request: (to, body, options, protocol) =>
         requests.request(to, protocol, body, { ...options, repeatable: true }),
     })
-    const period = init.keepingPeriod ?? REDIAL_INTERVAL_MS
     const peerManager = new PeerManager(
       {
         ...parts,
         known,
         firstPeers,
         ping: (peer, limit) => node.services.ping.ping(peer, { signal: limit }),
-        discoverPeers: () => discoverPeers(dht, node.getPeers(), parts),
+        discoverPeers: createPeerDiscovery(dht, lookup, parts),
+        onPinned: () => save.soon(),
       },
-      { bootstrap, minimumPeers: init.minimumPeers ?? MIN_CONNECTED_PEERS, period },
+      { bootstrap, minimumPeers, period },
     )
     const refreshRelays = createRelayRefresher({ ...parts, ...listening, choose })
     const direct = new DirectConnectionUpgrader({
@@ -197,15 +203,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     })
     const save = createSaver(async () => memory?.save(datastore, maintenance.own()), parts)
 
-    multicastFound = (peer) => {
-      if (node.getConnections(peer.id).length > 0) return
-      void node.peerStore
-        .merge(peer.id, { multiaddrs: peer.multiaddrs })
-        .then(() => node.dial(peer.id))
-        .catch((error: unknown) =>
-          logger.debug({ error: errorText(error) }, 'a multicast peer does not answer'),
-        )
-    }
+    multicastFound = createNeighborDialer({ ...parts, peers, trusted, peerManager }, minimumPeers)
     offences.onBlock((peer) => void node.hangUp(peerIdFromString(peer)).catch(() => undefined))
     const emitPeer = (peer: PeerId, state: PeerEvent[1]): void =>
       peerListeners.emit(peer.toString() as NodeId, state)
@@ -213,9 +211,9 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     node.addEventListener('peer:disconnect', ({ detail }) => emitPeer(detail, 'disconnected'))
     node.addEventListener('peer:identify', ({ detail: { peerId, connection, protocols } }) => {
       if (connection.direction === 'outbound') known.reached(peerId, clock.now())
-      save.soon()
+      save.soon(known.size)
       if (usesRelays(init)) {
-        void refreshRelays()
+        if (protocols.includes(RELAY_V2_HOP_CODEC)) void refreshRelays()
         void direct.identified(connection, protocols)
       }
       // Skip a peer that has disconnected: opening a stream would dial whatever address it advertised.
@@ -250,6 +248,18 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     maintenance.start()
     stops.push(() => peerManager.stop())
     peerManager.start()
+    const connections = startConnectionManager(
+      {
+        ...parts,
+        peers,
+        dispatcher,
+        request: (to, protocol, body, options = {}) => requests.request(to, protocol, body, options),
+        onReleased: (peer) => peerManager.avoid(peer),
+        onFull: (peer) => fullPeers.add(peer),
+      },
+      { ...context.limit, minimumPeers, period },
+    )
+    stops.push(connections.stop)
     stops.push(monitorConnections(parts))
     const repairGossipStreams = createGossipStreamRepairer(node, pubsub)
     const refresh = (): void => {
@@ -264,7 +274,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
 
     return {
       ...createRecordService(dht, maintenance, parts),
-      ...createPeerLookup(dht, parts),
+      ...lookup,
       node,
       requests,
       blocks,
@@ -276,6 +286,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
         void refreshRelays()
         void failover.reroute()
       },
+      connectionStats: connections.stats,
       relayStats: () => relayStatsOf(node),
       announceAddresses: announcer.announce,
       dial: (address, limit) => dialAddress({ ...parts, trusted, firstPeers, peerManager }, address, limit),
@@ -284,36 +295,5 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
   } catch (error) {
     await stop()
     throw error
-  }
-}
-
-interface Saver {
-  soon(): void
-  /** Writes one last time and ignores later save requests, so that the directory can then be removed or reused. */
-  end(): Promise<void>
-}
-
-/** Debounces writes. The first write has a short delay and later writes have a longer one. `end` writes immediately. */
-function createSaver(write: () => Promise<void>, { timers, logger }: MeshParts<'timers' | 'logger'>): Saver {
-  let cancel: (() => void) | undefined
-  const writes = new SerialQueue()
-  let delay = PEER_STORE_FIRST_WRITE_DELAY_MS
-  const now = (): Promise<void> => {
-    cancel?.()
-    cancel = undefined
-    delay = PEER_STORE_WRITE_DELAY_MS
-    return writes.run(write).catch((error: unknown) => {
-      logger.warn({ error: errorText(error) }, 'peers could not be written to disk')
-    })
-  }
-  let hasEnded = false
-  return {
-    soon() {
-      if (!hasEnded) cancel ??= timers.after(delay, () => void now())
-    },
-    end() {
-      hasEnded = true
-      return now()
-    },
   }
 }

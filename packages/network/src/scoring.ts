@@ -1,5 +1,6 @@
 import type { TopicName, TopicRules } from '@askee/core'
 import type { GossipsubOpts } from '@libp2p/gossipsub'
+import { MAX_DEFAULT_CONNECTIONS } from './defaults.ts'
 
 /**
  * Peer scoring parameters (gossipsub 1.1 specification, "Peer Scoring"), derived from each topic's declared rate. All
@@ -12,11 +13,12 @@ import type { GossipsubOpts } from '@libp2p/gossipsub'
  * - **Time in the mesh (P1).** One hour earns the other half.
  * - **Missing deliveries (P3).** Weight 0. Declared rates are peak rates, so this penalty would prune honest peers on
  * every quiet night. If a peer withholds a message, other peers still advertise the message by IHAVE gossip.
- * - **IP colocation (P6).** Up to 50 peers may share an address, as in a school or a laboratory.
+ * - **IP colocation (P6).** If more than 50 peers share an address, new ones do not enter the mesh. The weight is so small that
+ * even a whole campus behind one address stays above `GOSSIP_SCORE`, and thus still sends and receives all messages.
  */
 export const GRAYLIST_SCORE = -80
 const GOSSIP_SCORE = -10
-const PUBLISH_SCORE = -50
+export const PUBLISH_SCORE = -50
 /** Maximum positive score of a peer, across all topics. */
 const MAX_SCORE = 10
 const INVALID_WEIGHT = -4
@@ -81,7 +83,7 @@ export function peerScoreOptions(
       ),
       topicScoreCap: MAX_SCORE,
       appSpecificWeight: 0,
-      IPColocationFactorWeight: -1,
+      IPColocationFactorWeight: GOSSIP_SCORE / MAX_DEFAULT_CONNECTIONS ** 2,
       IPColocationFactorThreshold: PEERS_BEHIND_ONE_ADDRESS,
       IPColocationFactorWhitelist: new Set(['127.0.0.1', '::1']),
       behaviourPenaltyWeight: -5,

@@ -33,6 +33,7 @@ async function ask(dials: readonly (Error | Partial<Connection>)[]): Promise<[st
     libp2p: { dial } as unknown as Libp2p,
     failover: paths,
     dispatcher: {} as RequestDispatcher,
+    peers: { beginRequest: () => () => {} },
     offences: {} as PeerPenalties,
     timers: systemTimers,
   })

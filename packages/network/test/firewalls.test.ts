@@ -137,11 +137,9 @@ describe('WebSockets', () => {
       const headers = { 'x-forwarded-for': `10.0.0.1, ${client}` }
       const websocket = new WebSocket(`ws://127.0.0.1:${portOf(server)}`, { headers }).on('error', () => {})
       websocket.once('open', () => websocket.send(Buffer.from('\x13/multistream/1.0.0\n')))
-      const answer = await Promise.race(
-        ['message', 'close'].map((event) => once(websocket, event).then(() => event)),
-      )
+      const [answer] = await once(websocket, 'message')
       websocket.terminate()
-      return answer === 'message'
+      return !String(answer).endsWith('na\n')
     }
     let accepted = 0
     while (await isAccepted('192.0.2.99')) accepted++

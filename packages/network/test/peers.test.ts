@@ -205,7 +205,7 @@ describe('reconnecting to peers', () => {
     expect(signal.aborted).toBe(true)
   })
 
-  it('NET-5 accepts connections from thirty nodes on one allow-listed host', async () => {
+  it('NET-5 accepts connections from thirty nodes on one host', async () => {
     const centre = await started()
     const nodes = await Promise.all(Array.from({ length: 30 }, () => started({ minimumPeers: 0 })))
     const address = centre.addresses()[0] as string
@@ -368,10 +368,13 @@ describe('the peer store file', () => {
     const again = new ValidatingDhtDatastore(systemClock, self, knownAgain)
     await new PeerStoreFile(createTestStorage(directory), knownAgain, systemRandom, silentLogger).load(again)
     expect(honest.map((key) => again.has(key))).toEqual([true, true, true, true])
-    expect(knownAgain.entries().kept).toEqual([peerDatastoreKey(keptPeer!)])
-    expect(knownAgain.entries().reached).toEqual([peerDatastoreKey(oldPeer!), peerDatastoreKey(newPeer!)])
+    expect(knownAgain.disconnected('kept')).toEqual([peerDatastoreKey(keptPeer!)])
+    expect(knownAgain.disconnected('reached')).toEqual([
+      peerDatastoreKey(oldPeer!),
+      peerDatastoreKey(newPeer!),
+    ])
     // When all peers have been dialled, the least recently dialled one is evicted first.
-    for (const advertised of knownAgain.entries().advertised)
+    for (const advertised of knownAgain.disconnected('advertised'))
       knownAgain.reached(peerIdFromDatastoreKey(advertised), 3000)
     again.put(entry(), utf8('one more'))
     expect(honest.map((key) => again.has(key))).toEqual([true, true, false, true])

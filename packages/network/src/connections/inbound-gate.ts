@@ -1,31 +1,35 @@
 import type { Clock } from '@askee/core'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import {
+  GUARANTEED_HANDSHAKES_PER_ADDRESS,
   INBOUND_RATE_PER_ADDRESS,
   INBOUND_RATE_PER_RELAY,
   MAX_INBOUND_HANDSHAKES,
-  MAX_INBOUND_HANDSHAKES_PER_ADDRESS,
 } from '../defaults.ts'
-import { createRequestLimiter } from '../limits.ts'
+import { PeerRateLimiter } from '../limits.ts'
 
 /** Starts counting a handshake and returns the function that ends it, or undefined if the connection must be refused. */
 export type InboundGate = (remote: Multiaddr) => (() => void) | undefined
 
 /** Limits the rate of inbound connections from each address, and the concurrent handshakes of each address and of all. */
 export function createInboundGate(clock: Clock): InboundGate {
-  const concurrency = MAX_INBOUND_HANDSHAKES_PER_ADDRESS
-  const direct = createRequestLimiter({ ...INBOUND_RATE_PER_ADDRESS, concurrency }, clock)
-  const relayed = createRequestLimiter({ ...INBOUND_RATE_PER_RELAY, concurrency }, clock)
-  let handshakes = 0
+  const direct = new PeerRateLimiter(INBOUND_RATE_PER_ADDRESS, clock)
+  const relayed = new PeerRateLimiter(INBOUND_RATE_PER_RELAY, clock)
+  const handshakes = new Map<string, number>()
+  let total = 0
+  const count = (source: string, change: number): void => {
+    const running = (handshakes.get(source) ?? 0) + change
+    if (running === 0) handshakes.delete(source)
+    else handshakes.set(source, running)
+    total += change
+  }
   return (remote) => {
-    if (handshakes >= MAX_INBOUND_HANDSHAKES) return undefined
-    const end = (/\/(p2p-circuit|webrtc)\b/.test(`${remote}`) ? relayed : direct)(sourceOf(remote))
-    if (end === undefined) return undefined
-    handshakes++
-    return () => {
-      handshakes--
-      end()
-    }
+    const source = sourceOf(remote)
+    const isGuaranteed = (handshakes.get(source) ?? 0) < GUARANTEED_HANDSHAKES_PER_ADDRESS
+    if (total >= (isGuaranteed ? MAX_INBOUND_HANDSHAKES : MAX_INBOUND_HANDSHAKES / 2)) return undefined
+    if (!(/\/(p2p-circuit|webrtc)\b/.test(`${remote}`) ? relayed : direct).take(source)) return undefined
+    count(source, 1)
+    return () => count(source, -1)
   }
 }
 

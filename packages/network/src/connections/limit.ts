@@ -16,6 +16,27 @@ export interface ConnectionLimit {
   readonly limitedBy: 'option' | 'memory' | 'file-descriptors' | 'default'
 }
 
+/** The usage of a node's connection limit. */
+export interface ConnectionStats extends ConnectionLimit {
+  /** Connected peers. Newcomers on probation can raise it above the limit. */
+  readonly open: number
+  /** How many peers were disconnected because the node was full, since it started. */
+  readonly refused: number
+  /** The time of the last refusal (Unix ms). */
+  readonly lastRefusedAt: number | null
+  /** How the operator can raise the limit, in full sentences. */
+  readonly remedy: string
+}
+
+const LIMIT_REMEDIES: Readonly<Record<ConnectionLimit['limitedBy'], string>> = {
+  option: 'Start the agent with a higher --max-connections.',
+  memory:
+    "The limit follows this machine's memory. Use a larger machine, or set a higher limit with --max-connections.",
+  'file-descriptors':
+    'The limit follows the number of files that the agent may open. Raise it (ulimit -n, or LimitNOFILE for systemd) and restart the agent.',
+  default: 'Divide the project among several nodes, or set a higher limit with --max-connections.',
+}
+
 export interface MachineResources {
   readonly memoryBytes: number
   readonly fileDescriptors: number
@@ -34,6 +55,11 @@ export function resolveConnectionLimit(
     { limit: Math.floor(sockets), limitedBy: 'file-descriptors' },
   ]
   return limits.reduce((lowest, next) => (next.limit < lowest.limit ? next : lowest))
+}
+
+/** Returns the statistics of a node that has had no connection. */
+export function idleConnectionStats({ limit, limitedBy }: ConnectionLimit): ConnectionStats {
+  return { open: 0, limit, limitedBy, refused: 0, lastRefusedAt: null, remedy: LIMIT_REMEDIES[limitedBy] }
 }
 
 function readMachineResources(): MachineResources {

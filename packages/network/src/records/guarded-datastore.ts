@@ -48,8 +48,7 @@ export class ValidatingDhtDatastore extends BaseDatastore {
       // Other nodes can inflate an entry with fake addresses. Reaching the peer replaces them with its own.
       if (value.byteLength > MAX_PEER_ENTRY_BYTES)
         throw new AskeeError('mesh/refused', 'the entry for a peer is too large')
-      const weakest = this.#known.add(name)
-      if (weakest !== undefined) this.#entries.delete(weakest)
+      for (const evicted of this.#known.add(name)) this.#entries.delete(evicted)
     }
     this.#entries.set(name, value)
     return key

@@ -1,5 +1,6 @@
 import { AskeeError, errorText, type NodeId } from '@askee/core'
 import type { Stream } from '@libp2p/interface'
+import type { ConnectedPeers } from '../connections/connected-peers.ts'
 import {
   MALFORMED_FRAME_PENALTY,
   MAX_CONCURRENT_REQUESTS,
@@ -23,6 +24,11 @@ import { createRefusalReply, type RequestDispatcher, type RequestHandlerReply } 
 
 const NOTHING = new Uint8Array(0)
 
+interface InboundComponents extends MeshParts<'offences' | 'timers'> {
+  readonly dispatcher: RequestDispatcher
+  readonly peers?: Pick<ConnectedPeers, 'beginRequest'>
+}
+
 /**
  * Serves the requests that arrive on a stream.
  * @param quota the byte quota shared by all streams
@@ -31,7 +37,7 @@ const NOTHING = new Uint8Array(0)
 export function serveRequestStream(
   from: NodeId,
   stream: Stream,
-  { dispatcher, offences, timers }: MeshParts<'offences' | 'timers'> & { dispatcher: RequestDispatcher },
+  { dispatcher, offences, timers, peers }: InboundComponents,
   quota: InboundRequestQuota,
 ): (reason: AskeeError) => void {
   const running = new Map<number, AbortController>()
@@ -97,7 +103,9 @@ export function serveRequestStream(
     running.set(id, controller)
     const body = payload.subarray(request.bodyOffset)
     const { signal } = controller
+    const end = peers?.beginRequest(from, request.protocol)
     void dispatcher.answer(from, request.protocol, body, request.maxResponseBytes, signal).then((answer) => {
+      end?.()
       cancelTimer()
       release?.()
       running.delete(id)

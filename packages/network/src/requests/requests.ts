@@ -1,6 +1,7 @@
 import { AskeeError, type NodeId, type ProtocolName, type RequestOptions } from '@askee/core'
 import type { Connection, PeerId, Stream } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
+import type { ConnectedPeers } from '../connections/connected-peers.ts'
 import { withDeadline } from '../deadline.ts'
 import {
   BULK_REQUEST_PROTOCOL,
@@ -25,6 +26,7 @@ const KINDS = [REQUEST_PROTOCOL, BULK_REQUEST_PROTOCOL]
 interface Components extends MeshParts<'libp2p' | 'offences' | 'timers'> {
   readonly failover: RelayFailover
   readonly dispatcher: RequestDispatcher
+  readonly peers: Pick<ConnectedPeers, 'beginRequest'>
 }
 
 interface OutboundRequest {
@@ -113,7 +115,8 @@ export class RequestService {
   ): Promise<Uint8Array> {
     options.signal?.throwIfAborted()
     if (to === this.#self) return this.#sendToSelf({ to, protocol, body, options })
-    const answer = await this.#send({ to, protocol, body, options })
+    const end = this.#components.peers.beginRequest(to, protocol)
+    const answer = await this.#send({ to, protocol, body, options }).finally(end)
     this.exchanged.messages += 2
     this.exchanged.bytes += body.byteLength + answer.byteLength
     return answer

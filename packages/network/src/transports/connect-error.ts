@@ -9,6 +9,8 @@ export type DialFailureCause =
   | 'certificate'
   | 'not-websocket'
   | 'not-askee'
+  | 'full'
+  | 'busy'
   | 'wrong-peer'
   | 'not-at-relay'
   | 'proxy-setting'

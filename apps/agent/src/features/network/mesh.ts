@@ -48,7 +48,7 @@ export interface AgentMeshComponents {
 export function createAgentMesh(
   base: AgentContext,
   { blocks }: AgentStores,
-  { proofs, routes, blockAccess }: AgentMeshComponents,
+  { proofs, routes, blockAccess, knownPeers }: AgentMeshComponents,
 ): Libp2pMesh {
   const { init, paths, secrets, clock, timers, random, logger } = base
   const { node: identity, sealing } = secrets
@@ -64,6 +64,7 @@ export function createAgentMesh(
       mdns: init.localDiscovery === 'mdns' ? 'on' : 'off',
       relayServer: init.relay,
       maxConnections: init.maxConnections,
+      isKnown: knownPeers.isKnown,
       maxRelayReservations: init.maxRelayReservations,
       memory: { directory: paths.peers, sealing: createFileCipher(random, sealing.key, 'peers') },
       topics: new Map([

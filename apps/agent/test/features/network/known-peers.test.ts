@@ -25,15 +25,15 @@ function setting() {
 }
 
 describe('known peers', () => {
-  it('MSG-1 include peers with a live consent and peers that were assigned a task', () => {
+  it('MSG-1 include peers with a live consent and peers that offered work or were assigned a task', () => {
     const { consents, isKnown, isAdmitted, happens } = setting()
-    const [granted, invited, worker, unknownPeer] = [newId(), newId(), newId(), newId()]
+    const [granted, invited, worker, volunteer] = [newId(), newId(), newId(), newId()]
     grantForTest(consents, granted)
     consents.propose(invited, TEST_TERMS)
-    happens('offer', unknownPeer)
+    happens('offer', volunteer)
     happens('assigned', worker)
-    const peers = [granted, invited, worker, unknownPeer]
-    expect(peers.filter(isKnown)).toEqual([granted, worker])
+    const peers = [granted, invited, worker, volunteer, newId()]
+    expect(peers.filter(isKnown)).toEqual([granted, worker, volunteer])
     // Any peer can get a task, so workers never displace peers with a consent.
     expect(peers.filter(isAdmitted)).toEqual([granted])
   })

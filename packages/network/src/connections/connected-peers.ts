@@ -1,0 +1,117 @@
+import type { Clock, NodeId } from '@askee/core'
+import type { Connection, Libp2p, PeerId } from '@libp2p/interface'
+import { DHT_PROTOCOL } from '../defaults.ts'
+import { type PeerEvictionTracker, peerDatastoreKey } from '../peer-eviction.ts'
+import { getRelayPeerId } from '../reach/addresses.ts'
+import { sourceOf } from './inbound-gate.ts'
+import { countsAsActivity } from './protocols.ts'
+
+const CIRCUIT_PROTOCOL_PREFIX = '/libp2p/circuit/relay/'
+
+/**
+ * Why this node needs a peer:
+ * - `pinned`: it is a bootstrap peer, was dialled by the user, or is a relay of this node.
+ * - `known`: one of the two nodes works for the other.
+ * - `relaying`: it has a reservation on this node, or its connection carries a circuit.
+ */
+export type PeerRole = 'pinned' | 'known' | 'relaying' | 'none'
+
+export interface ConnectedPeer {
+  readonly node: NodeId
+  readonly id: PeerId
+  /** The key of the peer's entry in the peer store. */
+  readonly entry: string
+  /** The remote host, as `sourceOf` returns it. */
+  readonly source: string
+  readonly direction: Connection['direction']
+  /** When the peer connected, on the monotonic clock. */
+  readonly since: number
+  /** When the last request in either direction ended, on the monotonic clock. */
+  lastActive: number
+}
+
+export interface ConnectedPeersComponents {
+  readonly libp2p: Libp2p
+  readonly clock: Clock
+  readonly known: PeerEvictionTracker
+  readonly isKnown: (peer: NodeId) => boolean
+}
+
+/** Tracks the connected peers, their roles and their activity. Create it before the node starts. */
+export class ConnectedPeers {
+  readonly #components: ConnectedPeersComponents
+  readonly #peers = new Map<NodeId, ConnectedPeer>()
+  /** The number of running requests by peer. A request begins before its peer is connected. */
+  readonly #requests = new Map<NodeId, number>()
+  #relays = new Set<string | undefined>()
+
+  constructor(components: ConnectedPeersComponents) {
+    this.#components = components
+    const { libp2p, known } = components
+    libp2p.addEventListener('peer:connect', ({ detail }) => this.#add(detail))
+    libp2p.addEventListener('peer:disconnect', ({ detail }) => {
+      this.#peers.delete(detail.toString() as NodeId)
+      known.setConnected(peerDatastoreKey(detail), false)
+    })
+    libp2p.addEventListener('self:peer:update', () => {
+      this.#relays = new Set(libp2p.getMultiaddrs().map(getRelayPeerId))
+    })
+  }
+
+  get size(): number {
+    return this.#peers.size
+  }
+
+  get(node: NodeId): ConnectedPeer | undefined {
+    return this.#peers.get(node)
+  }
+
+  /** Returns the peers in the order in which they connected. */
+  list(): ConnectedPeer[] {
+    return [...this.#peers.values()]
+  }
+
+  roleOf({ node, id, entry }: ConnectedPeer): PeerRole {
+    const { libp2p, known, isKnown } = this.#components
+    if (known.priority(entry).kept || this.#relays.has(node)) return 'pinned'
+    if (isKnown(node)) return 'known'
+    const relay = libp2p.services.relay as { reservations: { has(peer: PeerId): boolean } } | undefined
+    return relay?.reservations.has(id) || this.#hasStream(id, CIRCUIT_PROTOCOL_PREFIX) ? 'relaying' : 'none'
+  }
+
+  /** Returns the time since the peer's last request, or 0 while a request or a DHT query is running. */
+  idleTime({ node, id, lastActive }: ConnectedPeer): number {
+    if (this.#requests.has(node) || this.#hasStream(id, DHT_PROTOCOL)) return 0
+    return this.#components.clock.monotonic() - lastActive
+  }
+
+  /** Marks the peer as active until the returned function is called. */
+  beginRequest(node: NodeId, protocol: string): () => void {
+    if (!countsAsActivity(protocol)) return () => {}
+    this.#requests.set(node, (this.#requests.get(node) ?? 0) + 1)
+    return () => {
+      const running = (this.#requests.get(node) ?? 1) - 1
+      if (running === 0) this.#requests.delete(node)
+      else this.#requests.set(node, running)
+      const peer = this.#peers.get(node)
+      if (peer !== undefined) peer.lastActive = this.#components.clock.monotonic()
+    }
+  }
+
+  #add(id: PeerId): void {
+    const { libp2p, clock, known } = this.#components
+    const [connection] = libp2p.getConnections(id)
+    if (connection === undefined) return
+    const { direction, remoteAddr } = connection
+    const [node, entry, since] = [id.toString() as NodeId, peerDatastoreKey(id), clock.monotonic()]
+    const source = sourceOf(remoteAddr)
+    this.#peers.set(node, { node, id, entry, source, direction, since, lastActive: since })
+    known.setConnected(entry, true)
+  }
+
+  #hasStream(id: PeerId, prefix: string): boolean {
+    return this.#components.libp2p
+      .getConnections(id)
+      .some(({ streams }) => streams.some(({ protocol }) => protocol.startsWith(prefix)))
+  }
+}

@@ -1,0 +1,57 @@
+import { AskeeError } from '@askee/core'
+import type { PeerId } from '@libp2p/interface'
+import type { KadDHT, QueryEvent } from '@libp2p/kad-dht'
+import { CROWDED_SPARE_PEERS, DHT_CONNECTION_HOLD_MS, MAX_DHT_DIALS } from './defaults.ts'
+import type { MeshParts } from './parts.ts'
+
+/** kad-dht internals that are not part of its public interface. */
+interface DhtInternals {
+  readonly routingTable?: { add(peer: PeerId, options?: unknown): Promise<void> }
+  readonly routingTableRefresh?: { refreshTable(): void }
+  readonly network?: {
+    sendRequest(to: PeerId, message: unknown, options: { signal?: AbortSignal }): AsyncGenerator<QueryEvent>
+  }
+}
+
+/**
+ * Keeps kad-dht from connecting a node to the whole network.
+ * - A peer enters the routing table only while it is connected. kad-dht would dial every peer that a response lists, and up to
+ *   1,000 stored peers at start-up.
+ * - The table is not refreshed by up to 16 concurrent lookups every five minutes. The hourly lookup of this node's id remains.
+ * - Lookups dial a few peers at a time. On a crowded node, they also wait for the trimmer to close those connections.
+ * @throws AskeeError `mesh/internal` if kad-dht's internals have changed
+ */
+export function limitDhtConnections(
+  dht: KadDHT,
+  peers: { readonly size: number },
+  { libp2p, timers }: MeshParts<'libp2p' | 'timers'>,
+): void {
+  const { routingTable, routingTableRefresh, network } = dht as unknown as DhtInternals
+  if (routingTable === undefined || routingTableRefresh === undefined || network === undefined) {
+    throw new AskeeError('mesh/internal', 'expected the routing table of kad-dht, received another version')
+  }
+  const isConnected = (peer: PeerId): boolean => libp2p.getConnections(peer).length > 0
+  const add = routingTable.add.bind(routingTable)
+  routingTable.add = async (peer, options) => (isConnected(peer) ? add(peer, options) : undefined)
+  routingTableRefresh.refreshTable = () => {}
+
+  let freeSlots = MAX_DHT_DIALS
+  const waiting: (() => void)[] = []
+  const release = (): void => {
+    const next = waiting.shift()
+    if (next === undefined) freeSlots++
+    else next()
+  }
+  const send = network.sendRequest.bind(network)
+  network.sendRequest = async function* (to, message, options) {
+    if (isConnected(to)) return yield* send(to, message, options)
+    if (freeSlots > 0) freeSlots--
+    else await new Promise<void>((resolve) => waiting.push(resolve))
+    try {
+      if (!options.signal?.aborted) yield* send(to, message, options)
+    } finally {
+      if (isConnected(to) && peers.size > CROWDED_SPARE_PEERS) timers.after(DHT_CONNECTION_HOLD_MS, release)
+      else release()
+    }
+  }
+}
