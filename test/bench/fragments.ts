@@ -32,7 +32,6 @@ async function startNode(peers: readonly string[]): Promise<Mesh> {
     {
       network: 'local',
       listen: ['/ip4/127.0.0.1/tcp/0'],
-      allowInbound: ['/ip4/127.0.0.1'],
       mdns: 'off',
       topics: new Map(),
       bootstrap: peers,

@@ -20,7 +20,6 @@ export function libp2pMeshFactory(wrap: (mesh: Mesh) => Mesh = (mesh) => mesh): 
         {
           network: 'local',
           listen: ['/ip4/127.0.0.1/tcp/0'],
-          allowInbound: ['/ip4/127.0.0.1'],
           bootstrap: first,
           mdns: 'off',
           topics,

@@ -12,6 +12,7 @@ import {
   measureTaskStart,
 } from './containment.ts'
 import { measureCoordinatorThroughput, measureReplicasPerResult } from './coordination.ts'
+import { measureCrowd } from './crowd.ts'
 import { measureEnvelopeCost, measureSessionVerification, measureTokenVerification } from './cryptography.ts'
 import { measureDesktopApp } from './desktop.ts'
 import { measureFirstSimulation } from './first-minute.ts'
@@ -55,6 +56,9 @@ const { values, positionals: selected } = parseArgs({
     minutes: { type: 'string', default: '3' },
     // M-21: size of the data.
     megabytes: { type: 'string', default: '200' },
+    // M-24: size of the crowd, and a comma-separated subset of the runs.
+    volunteers: { type: 'string', default: '1000' },
+    runs: { type: 'string' },
   },
   allowPositionals: true,
 })
@@ -89,6 +93,7 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-21': [(log) => measureTransfers(log, positiveNumber('megabytes'))],
   'M-22': [(log) => measureCollusion(log, nodes)],
   'M-23': [(log) => measurePythonTasks(log, rounds)],
+  'M-24': [(log) => measureCrowd(log, positiveNumber('volunteers'), values.runs?.split(','))],
   'CMP-10': [(log) => measureLargeInputs(log, tasks)],
   'STO-1': [measureDatabaseEncryption],
   'MSG-1': [measureEnvelopeCost],
@@ -96,7 +101,7 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'AUD-1': [measureAuditLog],
 }
 
-function positiveNumber(option: 'nodes' | 'tasks' | 'rounds' | 'scale' | 'minutes' | 'megabytes'): number {
+function positiveNumber(option: Exclude<keyof typeof values, 'json' | 'programs' | 'runs'>): number {
   const value = Number(values[option])
   if (!(value > 0)) throw new Error(`expected a positive number for --${option}, received ${values[option]}`)
   return value

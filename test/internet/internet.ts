@@ -103,6 +103,19 @@ export class SimulatedInternet {
     for (let m = 1; m <= this.#homes; m++) if (m !== home) this.#ip(router, this.#route(m))
   }
 
+  /** Gives a home's router `count` public addresses, from 20.0.0.110 on. Outbound TCP connections use them in turn. */
+  spread(home: number, count: number): void {
+    const router = `router${home}`
+    const addresses = Array.from({ length: count }, (_, i) => `20.0.0.${110 + i}`)
+    for (const address of addresses) this.#ip(router, `addr add ${address}/${MASK4} dev eth0`)
+    const choice = `numgen inc mod ${count} map { ${addresses.map((address, i) => `${i} : ${address}`).join(', ')} }`
+    this.#in(
+      router,
+      'nft',
+      `insert rule ip translation out oifname "eth0" meta l4proto tcp snat to ${choice}`,
+    )
+  }
+
   /** Removes a host's IPv4 addresses. */
   onlyIPv6(host: string): void {
     this.#ip(host, '-4 addr flush dev eth0')

@@ -1,0 +1,77 @@
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import type { CpuTotals } from './pretended-cpus.ts'
+
+export interface CrowdInit {
+  readonly directory: string
+  readonly count: number
+  /** Whole agents, or only their parts that work for a requester (`light-volunteer.ts`). */
+  readonly kind: 'whole' | 'light'
+  /** The invitation that all volunteers accept. */
+  readonly link: string
+  readonly taskSeconds: number
+  /** With `local`, whole agents listen on loopback. */
+  readonly network: 'local' | 'public'
+}
+
+export interface CrowdSample extends CpuTotals {
+  /** The number of peers of each volunteer that has started. */
+  readonly connections: readonly number[]
+}
+
+const HOST = fileURLToPath(new URL('host.ts', import.meta.url))
+/** Volunteers per process. A whole agent has two dozen open files, and a light one keeps 1 MB of heap. */
+const PER_PROCESS = { whole: 500, light: 1500 }
+
+/** Volunteers with one slot each and pretended CPUs, in as few processes as possible. They end when this process does. */
+export class Crowd {
+  readonly #hosts: ChildProcess[] = []
+
+  /** @param prefix the command that runs a program on the volunteers' host, such as a network namespace */
+  constructor(init: CrowdInit, prefix: readonly string[] = []) {
+    const processes = Math.ceil(init.count / PER_PROCESS[init.kind])
+    for (let index = 0; index < processes; index++) {
+      const count = Math.floor((init.count + index) / processes)
+      const own = JSON.stringify({ ...init, count, directory: join(init.directory, String(index)) })
+      const [program = '', ...args] = [...prefix, process.execPath, '--max-semi-space-size=64', HOST, own]
+      this.#hosts.push(spawn(program, args, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] }))
+    }
+  }
+
+  get pids(): number[] {
+    return this.#hosts.map(({ pid }) => pid ?? 0)
+  }
+
+  /** @throws if a process has ended */
+  async sample(): Promise<CrowdSample> {
+    const samples = await Promise.all(this.#hosts.map(askForSample))
+    const sum = (field: keyof CpuTotals): number => samples.reduce((total, one) => total + one[field], 0)
+    return {
+      volunteers: sum('volunteers'),
+      running: sum('running'),
+      started: sum('started'),
+      killed: sum('killed'),
+      busyTime: sum('busyTime'),
+      connections: samples.flatMap(({ connections }) => connections),
+    }
+  }
+
+  async stop(): Promise<void> {
+    const running = this.#hosts.filter(({ exitCode, signalCode }) => exitCode === null && signalCode === null)
+    await Promise.all(running.map((host) => host.kill('SIGKILL') && once(host, 'exit')))
+  }
+}
+
+function askForSample(host: ChildProcess): Promise<CrowdSample> {
+  return new Promise((resolve, reject) => {
+    const fail = (): void => reject(new Error('a process of the crowd has ended'))
+    if (!host.connected) return fail()
+    host.once('disconnect', fail).once('message', (sample: CrowdSample) => {
+      host.off('disconnect', fail)
+      resolve(sample)
+    })
+    host.send('sample')
+  })
+}

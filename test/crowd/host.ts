@@ -1,0 +1,51 @@
+/** A process that hosts many volunteers. `crowd.ts` starts it, and asks for a `CrowdSample` by sending any message. */
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { DEFAULT_AGENT_INIT, startAgent } from '@askee/agent'
+import { createControlClient } from '@askee/client'
+import { digestOfConsentText } from '@askee/consent'
+import { type Mesh, silentLogger, systemClock, systemTimers } from '@askee/core'
+import { chooseExecutor } from '@askee/sandbox'
+import type { CrowdInit, CrowdSample } from './crowd.ts'
+import { startLightVolunteer } from './light-volunteer.ts'
+import { PretendedCpus } from './pretended-cpus.ts'
+
+const init = JSON.parse(process.argv[2] as string) as CrowdInit
+const cpus = new PretendedCpus(init.taskSeconds * 1000)
+const meshes: Mesh[] = []
+
+async function startWholeAgent(dataDirectory: string): Promise<Mesh> {
+  const network = init.network === 'local' && { network: init.network, listen: ['/ip4/127.0.0.1/tcp/0'] }
+  const { mesh, socket } = await startAgent(
+    {
+      ...DEFAULT_AGENT_INIT,
+      ...network,
+      dataDirectory,
+      localDiscovery: 'off',
+      executor: 'portable',
+      logLevel: 'silent',
+    },
+    { executor: (own) => cpus.wrap(own) },
+  )
+  const client = createControlClient(socket)
+  const { id } = await client.join(init.link)
+  await client.agree(id, digestOfConsentText((await client.review(id, {})).text))
+  return mesh
+}
+
+function startLight(directory: string): Promise<Mesh> {
+  mkdirSync(directory, { recursive: true })
+  const ports = { clock: systemClock, timers: systemTimers, logger: silentLogger }
+  return startLightVolunteer(directory, init.link, cpus.wrap(chooseExecutor(ports, { policy: 'portable' })))
+}
+
+process.on('disconnect', () => process.exit())
+process.on('message', () => {
+  const connections = meshes.map((mesh) => mesh.peers().length)
+  const sample: CrowdSample = { ...cpus.totals(), connections }
+  process.send?.(sample)
+})
+for (let index = 0; index < init.count; index++) {
+  const start = init.kind === 'whole' ? startWholeAgent : startLight
+  meshes.push(await start(join(init.directory, String(index))))
+}
