@@ -25,6 +25,8 @@ describe('the protocol test vectors', () => {
       paused: messages.pausedNoticeSchema,
       heartbeat: messages.heartbeatSchema,
       frozen: messages.heartbeatSchema,
+      pacedHeartbeat: messages.pacedHeartbeatSchema,
+      campaigns: messages.campaignListRequestSchema,
       commit: messages.commitmentMessageSchema,
       reveal: messages.revealRequestSchema,
       settle: messages.settlementMessageSchema,

@@ -6,7 +6,9 @@ export { CheckpointVotes, type ReportedCheckpoint } from './coordinator/checkpoi
 export { computeVerificationStats } from './coordinator/confidence.ts'
 export type { CoordinatorEffect, CoordinatorEvent, RevealedResult } from './coordinator/events.ts'
 export {
+  allowHeartbeatInterval,
   findLostLeases,
+  heartbeatInterval,
   initialLivenessState,
   isInContact,
   type LivenessState,

@@ -411,12 +411,20 @@ describe('handling of invalid messages', () => {
         'paused',
         'sources',
         'campaignStatus',
+        'pacedHeartbeat',
+        'campaigns',
       ].includes(name)
       const to = forRequester ? cluster.requesterIdentity.id : volunteer.id
       // Messages from an unknown peer are not even decoded.
-      const open = ['offer', 'featuredOffer', 'paused', 'assign', 'savedAssign', 'resumeAssign'].includes(
-        name,
-      )
+      const open = [
+        'offer',
+        'featuredOffer',
+        'paused',
+        'campaigns',
+        'assign',
+        'savedAssign',
+        'resumeAssign',
+      ].includes(name)
       const expected = open ? /^codec\// : /^compute\/(not-registered|no-lease|not-offered)$/
       for (const body of bodies) expect(await refusal(mesh.request(to, protocol, body))).toMatch(expected)
       // Software claims are requested only during an offer, and chunks only from a node with shared data.

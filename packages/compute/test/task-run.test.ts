@@ -79,6 +79,7 @@ describe('a task run', () => {
     const reports: { cpuTime: number }[] = []
     const components = {
       ...supervision(time),
+      intervalOf: () => 0,
       init: {
         checkpointFuel: 10n * STEP_FUEL,
         checkpointPeriod: 12 * STEP_CPU_TIME_MS,

@@ -1,4 +1,5 @@
 import type { LeaseId, Milliseconds, NodeId } from '@askee/core'
+import { MAX_HEARTBEAT_INTERVAL } from '../protocol/messages.ts'
 
 interface WatchedLease {
   readonly node: NodeId
@@ -21,6 +22,8 @@ export interface LivenessState {
   readonly leases: Map<LeaseId, WatchedLease>
   readonly nodes: Map<NodeId, Contact>
   readonly silence: Milliseconds
+  /** The last two heartbeat intervals that each node was given. The node may not have received the latest. */
+  readonly intervals: Map<NodeId, readonly [latest: Milliseconds, previous: Milliseconds]>
 }
 
 export interface LostLease {
@@ -36,9 +39,48 @@ export interface LostLease {
   readonly reason: 'silent' | 'expired' | 'forgotten' | 'undelivered'
 }
 
-/** @param silence how long a lease or node may go without a message before it counts as silent */
+/** @param silence how long a node with the default heartbeat period may go without a message before it counts as silent */
 export function initialLivenessState(silence: Milliseconds): LivenessState {
-  return { leases: new Map(), nodes: new Map(), silence }
+  return { leases: new Map(), nodes: new Map(), silence, intervals: new Map() }
+}
+
+/** Each node of a pool lengthens the heartbeat interval by this much, so that a requester receives 50 heartbeats per second. */
+const INTERVAL_PER_NODE: Milliseconds = 20
+/** The interval is also at least this fraction of the age of the node's oldest lease, up to `LONG_TASK_INTERVAL`. */
+const INTERVAL_PER_AGE = 1 / 60
+const LONG_TASK_INTERVAL: Milliseconds = 30_000
+/** A shorter interval would save little, so workers keep their default period. */
+const MIN_INTERVAL: Milliseconds = 2000
+
+/**
+ * Returns the interval between the heartbeats of a node with the feature `paced-heartbeats`, or 0 for the default period.
+ * @param nodes the size of the pool
+ * @param age the time since the node's oldest lease was assigned
+ */
+export function heartbeatInterval(nodes: number, age: Milliseconds): Milliseconds {
+  const interval = Math.max(nodes * INTERVAL_PER_NODE, Math.min(LONG_TASK_INTERVAL, age * INTERVAL_PER_AGE))
+  return interval < MIN_INTERVAL ? 0 : Math.min(MAX_HEARTBEAT_INTERVAL, Math.floor(interval))
+}
+
+/** Records the interval that a node was given in response to a heartbeat. Its silence timeout grows by two intervals. */
+export function allowHeartbeatInterval(
+  { intervals }: LivenessState,
+  node: NodeId,
+  interval: Milliseconds,
+): void {
+  const [previous = 0] = intervals.get(node) ?? []
+  if (interval === 0 && previous === 0) intervals.delete(node)
+  else intervals.set(node, [interval, previous])
+}
+
+/** Like `allowHeartbeatInterval` for a node that has sent no heartbeat, and may still use a longer interval. */
+export function allowAtLeast(state: LivenessState, node: NodeId, interval: Milliseconds): void {
+  if (interval > (state.intervals.get(node)?.[0] ?? 0)) allowHeartbeatInterval(state, node, interval)
+}
+
+function silenceOf({ silence, intervals }: LivenessState, node: NodeId): Milliseconds {
+  const given = intervals.get(node)
+  return given === undefined ? silence : silence + 2 * Math.max(given[0], given[1])
 }
 
 /**
@@ -71,16 +113,18 @@ export function renewLease(state: LivenessState, id: LeaseId, by: Milliseconds, 
     lease.expires = Math.max(lease.expires, Math.min(lease.expires + by, now + MAX_RENEWAL))
 }
 
-export function recordContact({ nodes, silence }: LivenessState, node: NodeId, now: number): void {
+export function recordContact(state: LivenessState, node: NodeId, now: number): void {
+  const { nodes } = state
   const contact = nodes.get(node)
-  if (contact === undefined || now - contact.last >= silence) nodes.set(node, { since: now, last: now })
+  if (contact === undefined || now - contact.last >= silenceOf(state, node))
+    nodes.set(node, { since: now, last: now })
   else contact.last = now
 }
 
 /** Whether the node sent a message within the silence timeout. */
-export function isInContact({ nodes, silence }: LivenessState, node: NodeId, now: number): boolean {
-  const contact = nodes.get(node)
-  return contact !== undefined && now - contact.last < silence
+export function isInContact(state: LivenessState, node: NodeId, now: number): boolean {
+  const contact = state.nodes.get(node)
+  return contact !== undefined && now - contact.last < silenceOf(state, node)
 }
 
 /** Records a heartbeat that lists these leases. Leases of other nodes are ignored. */
@@ -95,7 +139,7 @@ export function recordHeartbeat(
     const lease = state.leases.get(id)
     if (lease?.node !== node) continue
     // A machine that slept has as much time left as before.
-    if (now - lease.lastSeen >= state.silence) lease.expires += now - lease.lastSeen
+    if (now - lease.lastSeen >= silenceOf(state, node)) lease.expires += now - lease.lastSeen
     lease.lastSeen = now
     lease.delivery = 'sent'
     lease.silent = false
@@ -119,6 +163,16 @@ export function recordFrozenLeases(
   }
 }
 
+/** Restarts the timeouts of a node's leases after it has reconnected. The time without a connection is not counted. */
+export function restartTimeouts(state: LivenessState, leases: readonly LeaseId[], now: number): void {
+  for (const id of leases) {
+    const lease = state.leases.get(id)
+    if (lease === undefined) continue
+    lease.expires += now - lease.lastSeen
+    lease.lastSeen = now
+  }
+}
+
 /** Extends all timeouts by `span`, the time for which this machine was suspended and could not receive heartbeats. */
 export function extendTimeoutsAfterSleep(state: LivenessState, span: Milliseconds, now: number): void {
   // A node that sent a message after the wake-up must not get a timestamp in the future.
@@ -133,12 +187,20 @@ export function extendTimeoutsAfterSleep(state: LivenessState, span: Millisecond
   }
 }
 
-/** Returns the leases that are now lost. A silent lease is returned only once, until a heartbeat lists it again. */
-export function findLostLeases(state: LivenessState, now: number): LostLease[] {
+/**
+ * Returns the leases that are now lost. A silent lease is returned only once, until a heartbeat lists it again.
+ * @param reconnecting nodes that still have time to reconnect after a restart of the requester
+ */
+export function findLostLeases(
+  state: LivenessState,
+  now: number,
+  reconnecting?: Pick<ReadonlySet<NodeId>, 'has'>,
+): LostLease[] {
   const lost: LostLease[] = []
   for (const [id, lease] of state.leases) {
     const { node, delivery } = lease
-    if (now - lease.lastSeen < state.silence) {
+    if (reconnecting?.has(node)) continue
+    if (now - lease.lastSeen < silenceOf(state, node)) {
       if (now < lease.expires) continue
       state.leases.delete(id)
       lost.push({ lease: id, node, reason: 'expired' })
@@ -154,9 +216,10 @@ export function findLostLeases(state: LivenessState, now: number): LostLease[] {
 }
 
 /** Whether the lease's node has been online for the whole `silence` timeout without listing the lease in a heartbeat. */
-function isForgotten({ nodes, silence }: LivenessState, lease: WatchedLease, now: number): boolean {
+function isForgotten(state: LivenessState, lease: WatchedLease, now: number): boolean {
   const { node, lastSeen: last } = lease
-  const contact = nodes.get(node)
+  const silence = silenceOf(state, node)
+  const contact = state.nodes.get(node)
   if (contact === undefined) return false
   // A node that came back is given time for its first heartbeat; one without leases sends none.
   return contact.since > last ? now - contact.since >= silence : contact.last - last >= silence

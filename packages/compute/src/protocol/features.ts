@@ -34,6 +34,8 @@ export const PROTOCOL_FEATURES = [
   'large-outputs',
   /** The requester reports a campaign's progress to its volunteers. */
   'campaign-status',
+  /** The requester sets the interval between a worker's heartbeats, and an unchanged offer need not be repeated. */
+  'paced-heartbeats',
 ] as const satisfies readonly string[]
 
 export type ProtocolFeature = (typeof PROTOCOL_FEATURES)[number]

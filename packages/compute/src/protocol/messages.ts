@@ -92,11 +92,29 @@ export const agreedCheckpointAssignmentSchema = z.strictObject({
 })
 export const assignmentResponseSchema = z.strictObject({ accepted: leases, refused: refusals })
 
-export const heartbeatSchema = z.strictObject({
-  v: z.literal(1),
-  campaigns: z.array(z.strictObject({ campaign: campaignIdField, leases })).max(64),
+/** The longest interval between heartbeats that a requester may set, in milliseconds. */
+export const MAX_HEARTBEAT_INTERVAL = 600_000
+/** Maximum number of manifests in a list of running campaigns. */
+export const MAX_LISTED_CAMPAIGNS = 16
+
+const leasesByCampaign = z.array(z.strictObject({ campaign: campaignIdField, leases })).max(64)
+export const heartbeatSchema = z.strictObject({ v: z.literal(1), campaigns: leasesByCampaign })
+export const pacedHeartbeatSchema = z.strictObject({
+  v: z.literal(2),
+  campaigns: leasesByCampaign,
+  /** The leases whose tasks are frozen. They are not listed in `campaigns`. */
+  frozen: leasesByCampaign,
 })
 export const leasesToDropSchema = z.strictObject({ drop: z.array(leaseIdField).max(64 * MAX_BATCH_ENTRIES) })
+export const pacedHeartbeatResponseSchema = leasesToDropSchema.extend({
+  /** Milliseconds until the next heartbeat, or 0 for the worker's default period. */
+  interval: z.number().int().min(0).max(MAX_HEARTBEAT_INTERVAL),
+})
+
+export const campaignListRequestSchema = z.strictObject({ v: z.literal(1) })
+export const campaignListSchema = z.strictObject({
+  manifests: z.array(assignFields.manifest).max(MAX_LISTED_CAMPAIGNS),
+})
 
 export const commitmentMessageSchema = z.strictObject({
   v: z.literal(1),

@@ -24,6 +24,10 @@ export const COMPUTE_PROTOCOL_IDS = {
   heartbeat: '/askee/compute/heartbeat/1',
   /** Like `heartbeat`, for frozen tasks. Feature `frozen-tasks`. */
   frozen: '/askee/compute/frozen/1',
+  /** Replaces `heartbeat` and `frozen`. The response sets the interval until the next one. Feature `paced-heartbeats`. */
+  pacedHeartbeat: '/askee/compute/heartbeat/2',
+  /** worker → requester: a request for the manifests of the running campaigns, sent before any offer. */
+  campaigns: '/askee/compute/campaigns/1',
   /** worker → requester: commitments, and leases that failed. */
   commit: '/askee/compute/commit/1',
   /** requester → worker: a request to reveal committed results. */
@@ -94,6 +98,14 @@ export const PROTOCOL_LIMITS: Readonly<Record<keyof typeof COMPUTE_PROTOCOL_IDS,
   paused: { ...OCCASIONAL, maxRequestBytes: 16 * 1024, maxResponseBytes: 256 },
   heartbeat: { ...BATCHES, ratePerSecond: 5, burst: 20, concurrency: 2 },
   frozen: { ...BATCHES, ratePerSecond: 5, burst: 20, concurrency: 2 },
+  pacedHeartbeat: { ...BATCHES, ratePerSecond: 5, burst: 20, concurrency: 2 },
+  campaigns: {
+    ...OCCASIONAL,
+    maxRequestBytes: 256,
+    maxResponseBytes: 144 * 1024,
+    ratePerSecond: 2,
+    burst: 20,
+  },
   commit: BATCHES,
   reveal: BATCHES,
   settle: BATCHES,

@@ -1,8 +1,11 @@
-import { errorText } from '@askee/core'
+import { errorText, type Milliseconds } from '@askee/core'
 import { baseManifestOf, isPastDeadline, type SignedManifest } from '../protocol/manifest.ts'
 import { CAMPAIGN_TOPIC_V2, topicForManifest } from '../protocol/topic.ts'
 import type { RequesterComponents } from './components.ts'
 import type { ResolvedRequesterInit } from './init.ts'
+
+/** Each volunteer lengthens the minimum interval by this much, because every announcement reaches all of them. */
+const INTERVAL_PER_NODE: Milliseconds = 20
 
 export interface Announcer {
   /** Resets the interval between announcements to its minimum. */
@@ -16,19 +19,22 @@ export interface Announcer {
 
 /**
  * Announces a campaign repeatedly, at growing intervals. Each interval is a third of the time that has passed since the
- * announcements began or were last reset. The interval is clamped between `first` and `longest`.
+ * announcements began or were last reset. The interval is clamped between `announceFirst`, or more in a large pool, and
+ * `announceLongest`.
  */
 export function startAnnouncingCampaign(
   { mesh, clock, timers, logger }: RequesterComponents,
-  { announceFirst: first, announceLongest: longest }: ResolvedRequesterInit,
+  { announceFirst, announceLongest: longest }: ResolvedRequesterInit,
   signed: SignedManifest,
+  poolSize: () => number,
 ): Announcer {
   let origin = clock.monotonic()
   let cancel = (): void => {}
   let ended = false
   let needsVolunteers = false
+  const shortest = (): Milliseconds => Math.max(announceFirst, poolSize() * INTERVAL_PER_NODE)
   const schedule = (): void => {
-    const delay = Math.min(longest, Math.max(first, (clock.monotonic() - origin) / 3))
+    const delay = Math.min(longest, Math.max(shortest(), (clock.monotonic() - origin) / 3))
     cancel = timers.after(delay, publish)
   }
   const publish = (): void => {
@@ -41,7 +47,7 @@ export function startAnnouncingCampaign(
   }
   const hurry = (): void => {
     const now = clock.monotonic()
-    if (ended || now - origin < 3 * first) return
+    if (ended || now - origin < 3 * shortest()) return
     origin = now
     cancel()
     schedule()

@@ -10,6 +10,7 @@ import type { SignedManifest } from '../protocol/manifest.ts'
 import { openImage, sharedImageOf } from '../protocol/shared-image.ts'
 import type { Announcer } from './announcer.ts'
 import type { Journal, JournalEntry } from './journal.ts'
+import { PendingReconnections } from './reconnections.ts'
 
 /** Data that must be written to disk in the same transaction as an event. */
 export type JournalAttachments = Partial<Pick<JournalEntry, 'outputs' | 'files' | 'documents'>>
@@ -34,6 +35,7 @@ export interface Campaign {
   readonly turnedAway: Map<NodeId, OfferRefusal>
   readonly routes: CampaignRouter
   readonly pacer: CoordinatorPacer
+  readonly reconnecting: PendingReconnections
   /** Set while the campaign runs. */
   announcer?: Announcer
   pending: PendingEvent[]
@@ -53,6 +55,7 @@ export function createCampaign(
     liveness: initialLivenessState(silence),
     turnedAway: new Map(),
     pacer: new CoordinatorPacer(),
+    reconnecting: new PendingReconnections(),
     pending: [],
     abort: new AbortController(),
     unpin: [],

@@ -40,6 +40,10 @@ export class CampaignRegistry {
     return [...this.#all.values()].filter((campaign): campaign is Campaign => !isEnded(campaign))
   }
 
+  running(): Campaign[] {
+    return this.currents().filter(({ state }) => state.phase === 'running')
+  }
+
   /** Resolves an id or id prefix, and throws like `findCampaign`. */
   find(id: string): CampaignId {
     return findCampaign(this.#all, id).signed.id

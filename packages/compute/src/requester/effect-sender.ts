@@ -92,7 +92,10 @@ export class EffectSender {
     const nodes = getOrInsert(this.#queues, campaign, () => new Map())
     return getOrInsert(nodes, node, () => ({
       assign: new BatchQueue(assignBatch, (batch) => this.#sendAssign(campaign, node, batch)),
-      reveal: new BatchQueue<LeaseId>(revealBatch, (batch) => this.#reveals.reveal(campaign, node, batch)),
+      reveal: new BatchQueue<LeaseId>(revealBatch, async (batch) => {
+        await campaign.reconnecting.wait(node)
+        await this.#reveals.reveal(campaign, node, batch)
+      }),
       settle: new BatchQueue<Settle>(fullBatch, (batch) => this.#sendSettle(campaign, node, batch)),
     }))
   }
@@ -153,6 +156,7 @@ export class EffectSender {
       return { lease, outcome, receipt, credit: BigInt(credit) as Fuel }
     })
     const document = signSettlement(identity, { v: 1, campaign: campaign.signed.id, settlements })
+    await campaign.reconnecting.wait(node)
     const until = clock.monotonic() + init.retryFor
     while (!campaign.abort.signal.aborted) {
       try {

@@ -9,7 +9,7 @@ import {
   type LeaseId,
   type NodeId,
 } from '@askee/core'
-import { recordContact, recordFrozenLeases, recordHeartbeat } from '../coordinator/liveness.ts'
+import { allowAtLeast, recordContact } from '../coordinator/liveness.ts'
 import { canEvictNode, countNodes } from '../coordinator/pool.ts'
 import type { NodeRecord } from '../coordinator/state.ts'
 import type { OfferRefusal } from '../coordinator/volunteers.ts'
@@ -25,8 +25,9 @@ import {
 import { baseManifestOf, isFromFuture, requiredFeatures } from '../protocol/manifest.ts'
 import {
   type CommitmentMessage,
+  campaignListRequestSchema,
   commitmentMessageSchema,
-  heartbeatSchema,
+  MAX_LISTED_CAMPAIGNS,
   type OfferWithFeatures,
   offerSchema,
   offerWithFeaturesSchema,
@@ -35,12 +36,14 @@ import {
 import { COMPUTE_PROTOCOL_IDS, MAX_MESSAGE_BYTES, PROTOCOL_LIMITS } from '../protocol/names.ts'
 import { getRequiredConsentLimits } from '../protocol/task-limits.ts'
 import type { Campaign } from './campaign.ts'
+import type { CampaignRegistry } from './campaigns.ts'
 import type { RequesterContext } from './context.ts'
+import { heartbeatIntervalOf, leasesNotHeld, registerHeartbeatHandlers } from './heartbeats.ts'
 
-type HandlerContext = RequesterContext & Required<Pick<RequesterContext, 'reputation' | 'routes'>>
-type Protocol = 'offer' | 'featuredOffer' | 'paused' | 'commit' | 'heartbeat' | 'frozen'
+type HandlerContext = RequesterContext &
+  Required<Pick<RequesterContext, 'reputation' | 'routes'>> & { readonly campaigns: CampaignRegistry }
+type Protocol = 'offer' | 'featuredOffer' | 'paused' | 'commit' | 'campaigns'
 type Offer = Omit<OfferWithFeatures, 'v'>
-type Leases = readonly LeaseId[]
 
 /** Registers the handlers for workers' messages, and returns the functions that unregister them. */
 export function registerRequesterHandlers(ctx: HandlerContext): (() => void)[] {
@@ -66,8 +69,13 @@ export function registerRequesterHandlers(ctx: HandlerContext): (() => void)[] {
       return encode({})
     }),
     handle('commit', (from, body) => handleCommit(ctx, from, body)),
-    handle('heartbeat', async (from, body) => handleLeaseList(ctx, from, body, handleHeartbeat)),
-    handle('frozen', async (from, body) => handleLeaseList(ctx, from, body, handleFrozen)),
+    // Any peer may ask, because the manifests are also published by gossip.
+    handle('campaigns', async (_from, body) => {
+      decode(body, campaignListRequestSchema, PROTOCOL_LIMITS.campaigns.maxRequestBytes)
+      const listed = ctx.campaigns.running().slice(0, MAX_LISTED_CAMPAIGNS)
+      return encode({ manifests: listed.map(({ signed }) => signed.bytes) })
+    }),
+    ...registerHeartbeatHandlers(ctx),
   ]
 }
 
@@ -136,6 +144,9 @@ async function handleOffer(ctx: HandlerContext, from: NodeId, offer: Offer): Pro
   const replaces = checkCapacity()
   ctx.onConsent?.(from, { consent, expires, conduct })
   recordContact(campaign.liveness, from, clock.monotonic())
+  // In a large pool, even the first heartbeat may be delayed.
+  if (features.includes('paced-heartbeats' satisfies ProtocolFeature))
+    allowAtLeast(campaign.liveness, from, heartbeatIntervalOf(campaign, from, clock.now()))
   const failures = ctx.routes.met(from, grantor)
   await ctx.loop.feed(campaign, {
     type: 'offered',
@@ -227,56 +238,8 @@ function leasesToDrop(message: CommitmentMessage, from: NodeId, campaign: Campai
   return [...failed, ...leasesNotHeld(campaign, from, committed)]
 }
 
-/** Handles a message that lists the sender's leases by campaign, and responds with the leases that it should drop. */
-function handleLeaseList(
-  ctx: HandlerContext,
-  from: NodeId,
-  body: Uint8Array,
-  record: typeof handleHeartbeat,
-): Uint8Array {
-  assertKnown(ctx, from)
-  const { campaigns } = decode(body, heartbeatSchema, MAX_MESSAGE_BYTES)
-  const drop = campaigns.flatMap(({ campaign: id, leases }) => {
-    const campaign = ctx.find(id)
-    if (campaign !== undefined) record(ctx, campaign, from, leases)
-    return leasesNotHeld(campaign, from, leases)
-  })
-  return encode({ drop })
-}
-
-function handleHeartbeat(
-  { clock, loop }: HandlerContext,
-  campaign: Campaign,
-  node: NodeId,
-  leases: Leases,
-): void {
-  recordHeartbeat(campaign.liveness, node, leases, clock.monotonic())
-  const back = leases.filter((lease) => campaign.state.leases.get(lease)?.away)
-  if (back.length > 0) loop.post(campaign, { type: 'returned', now: clock.now(), node, leases: back })
-}
-
-/** Marks frozen leases as away: other nodes may take over, but this worker's result counts if it arrives before the decision. */
-function handleFrozen(
-  { clock, loop }: HandlerContext,
-  campaign: Campaign,
-  node: NodeId,
-  leases: Leases,
-): void {
-  recordFrozenLeases(campaign.liveness, node, leases, clock.monotonic())
-  const losses = leases
-    .filter((lease) => campaign.state.leases.get(lease)?.away !== true)
-    .map((lease) => ({ lease, node, reason: 'frozen' }))
-  if (losses.length > 0) loop.post(campaign, { type: 'lost', now: clock.now(), losses })
-}
-
 /** Throws if the sender has not registered. Called before decoding a message, which may be up to 1 MiB long (NET-5). */
 function assertKnown({ isRegistered }: HandlerContext, from: NodeId): void {
   if (!isRegistered(from))
     throw new AskeeError('compute/not-registered', `${from} has not offered itself for any campaign`)
-}
-
-/** Returns the given leases that the sender does not hold. A lease with an undelivered settlement counts as held. */
-function leasesNotHeld(campaign: Campaign | undefined, from: NodeId, leases: Leases): LeaseId[] {
-  const state = campaign?.state
-  return leases.filter((id) => state?.leases.get(id)?.node !== from && state?.unsettled[id]?.node !== from)
 }

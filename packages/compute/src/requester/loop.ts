@@ -182,7 +182,7 @@ export class CoordinatorLoop {
       apply(next.event, next.attachments)
     }
     campaign.pending = campaign.pending.slice(pending.length)
-    const { state, pacer } = campaign
+    const { state, pacer, reconnecting } = campaign
     if (
       state.phase === 'running' &&
       pacer.shouldAssign(state, pending.length, this.#components.clock.now())
@@ -191,7 +191,7 @@ export class CoordinatorLoop {
       const { clock, trusted = new Set<never>(), familiar, stopped } = this.#components
       const route = campaign.routes.next()
       const nodes = { trusted, ...(familiar && { familiar }), ...(stopped && { stopped }), route }
-      apply({ type: 'assign', now: clock.now(), entropy, ...nodes }, {})
+      apply({ type: 'assign', now: clock.now(), entropy, reconnecting, ...nodes }, {})
     }
     reportLeasesToRouter(campaign.routes, effects, this.#components.clock.now())
     // A record that several events changed is written once.

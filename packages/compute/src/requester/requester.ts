@@ -13,7 +13,6 @@ import type {
   VolunteerLoad,
 } from '../api.ts'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
-import { monitorLease } from '../coordinator/liveness.ts'
 import { initialCoordinatorState } from '../coordinator/state.ts'
 import type { StateRecordKey } from '../coordinator/types.ts'
 import { verifyManifest } from '../protocol/manifest.ts'
@@ -110,22 +109,20 @@ class JournalingRequester implements Requester {
     const referee = new Referee(ctx, () => checking.executor())
     const parts = { delivery, checkpoints, agreedCheckpoints, monitor, checking, disputing, referee }
     this.#services = { database, log, journal, outputs, loop, ...parts }
+    // Volunteers may reconnect while the campaigns are being loaded.
+    this.#cleanup.push(mesh.onPeer((peer, state) => monitor[state](peer)))
     // Delete output files that a crash left without a journal entry.
     await outputs.tidy()
     for (const stored of journal.load()) await this.#resume(stored)
     const reputation = createJournalReputationSource(database, components.reputation)
     this.#cleanup.push(
-      ...registerRequesterHandlers({ ...ctx, reputation, routes: this.#routes }),
+      ...registerRequesterHandlers({ ...ctx, reputation, routes: this.#routes, campaigns: this.#campaigns }),
       registerCampaignStatusHandler(ctx),
       registerImageTracker(ctx),
       checkpoints.open(),
       agreedCheckpoints.open(),
       () => monitor.stop(),
       revocations?.onRevoked(({ tokens }) => monitor.revoked(tokens)) ?? (() => {}),
-      mesh.onPeer((peer, state) => {
-        if (state === 'disconnected') monitor.disconnected(peer)
-        else for (const { announcer } of this.#campaigns.currents()) announcer?.joined()
-      }),
     )
   }
 
@@ -281,7 +278,7 @@ class JournalingRequester implements Requester {
 
   /** Resumes a journaled campaign from its last durable state. */
   async #resume(stored: JournaledCampaign): Promise<void> {
-    const { journal, loop, agreedCheckpoints } = this.#started()
+    const { journal, loop, agreedCheckpoints, monitor } = this.#started()
     const { blocks, clock } = this.#components
     const signed = verifyManifest(stored.manifest)
     const { manifest } = signed
@@ -307,13 +304,7 @@ class JournalingRequester implements Requester {
       this.#open(campaign)
       const nodeKeys = Object.values(state.nodes).map(({ id }) => `node/${id}` as const)
       for (const load of changedLoads(campaign, nodeKeys)) this.#loadListeners.emit(load)
-      const now = clock.monotonic()
-      for (const lease of state.leases.values()) {
-        if (lease.stage !== 'live' && !lease.away) continue
-        // This node's downtime does not count against its workers' leases.
-        const span = state.config.wallTime + state.config.policy.leaseSlack
-        monitorLease(campaign.liveness, lease.id, lease.node, now, now + span, 'unknown')
-      }
+      monitor.resume(campaign)
     }
     loop.post(campaign, { type: 'resumed', now: clock.now() })
   }
@@ -322,7 +313,12 @@ class JournalingRequester implements Requester {
     this.#campaigns.add(campaign)
     this.#campaignBlocks.add(campaign)
     campaign.finished.promise.catch(() => undefined)
-    campaign.announcer = startAnnouncingCampaign(this.#components, this.#init, campaign.signed)
+    campaign.announcer = startAnnouncingCampaign(
+      this.#components,
+      this.#init,
+      campaign.signed,
+      () => campaign.state.present.size,
+    )
     this.#started().monitor.begin()
   }
 

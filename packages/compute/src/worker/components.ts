@@ -5,7 +5,7 @@ import type {
   ConsentUseRecorder,
   WorkRequest,
 } from '@askee/consent'
-import type { BlockStore, Clock, Logger, Mesh, Random, Timers } from '@askee/core'
+import type { BlockStore, Clock, Logger, Mesh, NodeId, Random, Timers } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import type { Prover } from '@askee/proofs'
 import type { Executor } from '@askee/sandbox'
@@ -23,6 +23,8 @@ export interface WorkerComponents {
   readonly prover?: Prover
   /** Checked on every offer, assignment, fetch, task start, reveal and heartbeat. */
   readonly consents: ConsentGate
+  /** Whether a peer holds a live consent. The worker asks such peers for their campaigns. Default: it awaits announcements. */
+  readonly hasLiveConsent?: (requester: NodeId) => boolean
   /** Whether a task may reuse the process of an earlier task under the same consent. Default: always. */
   readonly mayFollow?: (question: WorkRequest) => boolean
   /** Unfreezes tasks that the freezer has suspended, so that tasks that are being stopped can save a checkpoint. */

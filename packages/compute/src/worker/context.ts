@@ -1,4 +1,4 @@
-import type { NodeId } from '@askee/core'
+import type { Milliseconds, NodeId } from '@askee/core'
 import type { AllowedWorkLevel } from '../api.ts'
 import type { ProtocolFeature } from '../protocol/features.ts'
 import type { ActiveRuns } from './active-runs.ts'
@@ -30,4 +30,6 @@ export interface WorkerContext extends WorkerComponents {
   /** Whether the governor currently allows no new work. */
   readonly isPaused: () => boolean
   readonly supports: (requester: NodeId, feature: ProtocolFeature) => boolean
+  /** The heartbeat interval that the requester set last, or 0. It grows with the pool, and also paces other messages. */
+  readonly intervalOf: (requester: NodeId) => Milliseconds
 }

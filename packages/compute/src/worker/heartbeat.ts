@@ -1,5 +1,5 @@
-import { decode, encode, type LeaseId } from '@askee/core'
-import { type Heartbeat, leasesToDropSchema } from '../protocol/messages.ts'
+import { BoundedMap, decode, encode, type LeaseId, type Milliseconds, type NodeId } from '@askee/core'
+import { type Heartbeat, leasesToDropSchema, pacedHeartbeatResponseSchema } from '../protocol/messages.ts'
 import { COMPUTE_PROTOCOL_IDS, MAX_BATCH_ENTRIES, MAX_MESSAGE_BYTES } from '../protocol/names.ts'
 import { refusalCodeOf } from '../protocol/refusal.ts'
 import { isUncommitted } from './capacity.ts'
@@ -7,6 +7,11 @@ import type { WorkerContext } from './context.ts'
 import type { WorkerLease } from './state.ts'
 
 const MAX_CAMPAIGNS = 64
+const MAX_REQUESTERS = 256
+/** A failed heartbeat is repeated after this fraction of the interval. */
+const RETRY_FRACTION = 1 / 4
+
+type Protocol = 'heartbeat' | 'frozen' | 'pacedHeartbeat'
 
 /**
  * Builds the heartbeat for one requester. The list of leases may be truncated, and the requester treats an omitted uncommitted
@@ -21,26 +26,68 @@ export function buildHeartbeat(leases: readonly Pick<WorkerLease, 'id' | 'campai
   return { v: 1, campaigns }
 }
 
-/** Sends one heartbeat per consent, listing the leases that are still held at the time of sending. */
+interface Schedule {
+  readonly requester: NodeId
+  /** The campaigns and frozen leases that the last heartbeat listed. A change is reported at once. */
+  readonly listed: string
+  /** Monotonic time of the next heartbeat. */
+  due: Milliseconds
+}
+
+/** Sends one heartbeat per consent when it is due, listing the leases that are still held at the time of sending. */
 export class HeartbeatSender {
   readonly #context: WorkerContext
   /** Consents whose previous heartbeat is still waiting for bandwidth. */
   readonly #waiting = new Set<string>()
+  readonly #schedules = new Map<string, Schedule>()
+  readonly #intervals = new BoundedMap<NodeId, Milliseconds>(MAX_REQUESTERS)
 
   constructor(context: WorkerContext) {
     this.#context = context
   }
 
-  beat(): void {
-    const { leases, stopping } = this.#context
-    for (const [consent, own] of Map.groupBy(leases.all(), (lease) => lease.consent)) {
-      if (!this.#waiting.has(consent)) void this.#beatFor(consent, own, stopping())
+  intervalOf(requester: NodeId): Milliseconds {
+    return this.#intervals.get(requester) ?? 0
+  }
+
+  /** Makes the next heartbeat to a requester, or to all, due at once. Its leases may have been marked as away. */
+  hurry(peer?: NodeId): void {
+    for (const [consent, { requester }] of this.#schedules) {
+      if (peer === undefined || peer === requester) this.#schedules.delete(consent)
     }
   }
 
+  beat(): void {
+    const { clock, leases, stopping } = this.#context
+    const now = clock.monotonic()
+    for (const [consent, { due }] of this.#schedules) if (now >= due) this.#schedules.delete(consent)
+    for (const [consent, own] of Map.groupBy(leases.all(), (lease) => lease.consent)) {
+      const { requester } = own[0] as WorkerLease
+      const names = own.flatMap((lease) =>
+        this.#isFrozen(lease) ? [lease.campaign, lease.id] : lease.campaign,
+      )
+      const listed = [...new Set(names)].sort().join()
+      if (this.#waiting.has(consent) || this.#schedules.get(consent)?.listed === listed) continue
+      // This time applies if the heartbeat fails.
+      const schedule = { requester, listed, due: now + this.intervalOf(requester) * RETRY_FRACTION }
+      this.#schedules.set(consent, schedule)
+      void this.#beatFor(consent, own, schedule, stopping())
+    }
+  }
+
+  #isFrozen({ stage }: WorkerLease): boolean {
+    return stage === 'running' && this.#context.allowedWork() === 'frozen'
+  }
+
   /** Sends the heartbeat for one consent's leases to their requester. Never rejects. */
-  async #beatFor(consent: string, own: readonly WorkerLease[], signal: AbortSignal): Promise<void> {
-    const { bandwidth, leases, allowedWork, supports } = this.#context
+  async #beatFor(
+    consent: string,
+    own: readonly WorkerLease[],
+    schedule: Schedule,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { bandwidth, leases, supports, clock, mesh, init } = this.#context
+    const { requester } = schedule
     // An approximate upper bound for the heartbeat and its response. A lease takes 34 bytes, a campaign 80.
     const bytes = 512 + 40 * Math.min(own.length, MAX_CAMPAIGNS * MAX_BATCH_ENTRIES)
     this.#waiting.add(consent)
@@ -51,31 +98,39 @@ export class HeartbeatSender {
     } finally {
       this.#waiting.delete(consent)
     }
-    const { active = [], frozen = [] } = Object.groupBy(
-      own.filter(({ id }) => leases.get(id) !== undefined),
-      ({ stage }) => (allowedWork() === 'frozen' && stage === 'running' ? 'frozen' : 'active'),
+    const held = own.filter(({ id }) => leases.get(id) !== undefined)
+    const { active = [], frozen = [] } = Object.groupBy(held, (lease) =>
+      this.#isFrozen(lease) ? 'frozen' : 'active',
     )
-    await this.#send('heartbeat', active, signal)
-    // Older requesters get no heartbeat for frozen tasks, as if the machine were asleep.
-    if (frozen[0] !== undefined && supports(frozen[0].requester, 'frozen-tasks'))
-      await this.#send('frozen', frozen, signal)
-  }
-
-  async #send(protocol: 'heartbeat' | 'frozen', own: WorkerLease[], signal: AbortSignal): Promise<void> {
-    const { mesh, leases, init } = this.#context
-    const requester = own[0]?.requester
-    if (requester === undefined) return
-    const options = { timeout: init.requestTimeout, signal }
-    let dropped: readonly LeaseId[] = []
-    try {
-      const body = encode(buildHeartbeat(own))
-      const response = await mesh.request(requester, COMPUTE_PROTOCOL_IDS[protocol], body, options)
-      dropped = decode(response, leasesToDropSchema, MAX_MESSAGE_BYTES).drop
-    } catch (error) {
-      // If this node is no longer registered, its leases are invalid. After any other failure the next heartbeat may get
-      // through; if none does, the requester reassigns the leases.
-      if (refusalCodeOf(error) === 'compute/not-registered') dropped = own.map(({ id }) => id)
+    const send = async (protocol: Protocol, listed: WorkerLease[], message: object): Promise<void> => {
+      if (listed.length === 0) return
+      const options = { timeout: init.requestTimeout, signal }
+      try {
+        const body = await mesh.request(requester, COMPUTE_PROTOCOL_IDS[protocol], encode(message), options)
+        const { drop, interval } = parseResponse(protocol, body)
+        this.#intervals.set(requester, interval)
+        schedule.due = clock.monotonic() + interval
+        leases.drop(requester, drop)
+      } catch (error) {
+        // If this node is no longer registered, its leases are invalid. After any other failure the next heartbeat may get
+        // through; if none does, the requester reassigns the leases.
+        if (refusalCodeOf(error) !== 'compute/not-registered') return
+        leases.drop(
+          requester,
+          listed.map(({ id }) => id),
+        )
+      }
     }
-    leases.drop(requester, dropped)
+    const heartbeat = buildHeartbeat(active)
+    if (supports(requester, 'paced-heartbeats'))
+      return send('pacedHeartbeat', held, { ...heartbeat, v: 2, frozen: buildHeartbeat(frozen).campaigns })
+    await send('heartbeat', active, heartbeat)
+    // Older requesters get no heartbeat for frozen tasks, as if the machine were asleep.
+    if (supports(requester, 'frozen-tasks')) await send('frozen', frozen, buildHeartbeat(frozen))
   }
+}
+
+function parseResponse(protocol: Protocol, body: Uint8Array): { drop: LeaseId[]; interval: Milliseconds } {
+  if (protocol === 'pacedHeartbeat') return decode(body, pacedHeartbeatResponseSchema, MAX_MESSAGE_BYTES)
+  return { ...decode(body, leasesToDropSchema, MAX_MESSAGE_BYTES), interval: 0 }
 }

@@ -25,7 +25,7 @@ export interface WorkerInit {
   readonly memoryBytes?: number
   /** A requester's reputation with this node, from 0 to 1. Default 0, as for an unknown peer. */
   readonly requesterReputation?: (requester: NodeId) => number
-  /** Interval between heartbeats, and between consent checks of running tasks. Default 1 s. */
+  /** Interval between heartbeats unless a requester sets a longer one, and between consent checks of running tasks. Default 1 s. */
   readonly heartbeatPeriod?: Milliseconds
   /** Maximum random delay before an offer, which spreads out the offers of many nodes. Default 100 ms. */
   readonly offerJitter?: Milliseconds

@@ -6,6 +6,7 @@ import {
   encode,
   errorCode,
   errorText,
+  type Milliseconds,
   type NodeId,
   type Timestamp,
 } from '@askee/core'
@@ -30,6 +31,7 @@ import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '../protocol/names.ts'
 import { getRequiredConsentLimits } from '../protocol/task-limits.ts'
 import { findCoveringConsent } from './consent-admission.ts'
 import type { WorkerContext } from './context.ts'
+import { retryWhileBusy } from './retry.ts'
 
 /** Approximate size of an offer and its response, without the token. */
 const OFFER_BYTES = 1024
@@ -42,6 +44,21 @@ const ANNOUNCEMENT_TTL_MS = 150_000
 /** Maximum number of cached announcements that no consent covers. Any peer can announce, so a bound is needed. */
 const MAX_UNCOVERED = 256
 const MAX_EXTENSIONS = 256
+const MAX_REGISTRATIONS = 256
+/** An unchanged offer is first repeated after this time, in case the requester has dropped the node. The time then doubles. */
+const MIN_REFRESH: Milliseconds = 30_000
+const MAX_REFRESH: Milliseconds = 600_000
+/** Offers that follow an announcement are spread over this fraction of the heartbeat interval, which grows with the pool. */
+const SPREAD_FRACTION = 1 / 4
+
+/** An offer or a pause notice that a requester has accepted. */
+interface Registration {
+  readonly requester: NodeId
+  /** What the requester was sent. */
+  readonly terms: string
+  readonly sentAt: Milliseconds
+  readonly refreshAfter: Milliseconds
+}
 
 /** Receives campaign announcements and makes offers for the campaigns that a consent covers. */
 export class OfferService {
@@ -54,6 +71,7 @@ export class OfferService {
   readonly #extensions = new BoundedMap<CampaignId, SignedManifest>(MAX_EXTENSIONS)
   /** Campaigns with an offer in flight, so that repeated announcements do not duplicate it. */
   readonly #inFlight = new Set<CampaignId>()
+  readonly #registrations = new BoundedMap<CampaignId, Registration>(MAX_REGISTRATIONS)
   /** The requester of each unanswered offer that lists this node's features. Only these may ask for its software claims. */
   readonly #pending: NodeId[] = []
   /** The features of each requester that has responded since it connected. */
@@ -96,9 +114,18 @@ export class OfferService {
   forget(peer: NodeId): void {
     this.#features.delete(peer)
     this.#legacyRequesters.delete(peer)
+    this.invalidate(peer)
   }
 
-  onAnnouncement(body: Uint8Array): void {
+  /** Makes the next announcement of a requester, or of any, lead to an offer even if nothing in it has changed. */
+  invalidate(peer?: NodeId): void {
+    for (const [campaign, { requester }] of this.#registrations) {
+      if (peer === undefined || peer === requester) this.#registrations.delete(campaign)
+    }
+  }
+
+  /** @param source `gossip` if all volunteers receive the manifest at the same time */
+  onAnnouncement(body: Uint8Array, source: 'gossip' | 'request'): void {
     const { mesh, clock, logger, leases, isPaused } = this.#context
     let signed: SignedManifest
     try {
@@ -119,13 +146,13 @@ export class OfferService {
       this.#extensions.set(campaign, signed)
     }
     if (isPaused()) {
-      if (consent !== null && this.#acceptsPausedNotice(signed)) void this.#offer(signed)
+      if (consent !== null && this.#acceptsPausedNotice(signed)) void this.#offer(signed, source)
       return
     }
     if (consent === null) this.#uncovered.set(requester, { manifest, receivedAt: clock.monotonic() })
     const capable = this.#isCapable(signed) ? 'capable' : 'incapable'
     const effects = leases.step({ type: 'announced', now, campaign, requester, deadline, consent, capable })
-    if (effects.some((effect) => effect.type === 'offer')) void this.#offer(signed)
+    if (effects.some((effect) => effect.type === 'offer')) void this.#offer(signed, source)
   }
 
   #acceptsPausedNotice({ base, manifest }: SignedManifest): boolean {
@@ -142,15 +169,18 @@ export class OfferService {
     return false
   }
 
-  async #offer(signed: SignedManifest): Promise<void> {
-    const { timers, random, logger, init, stopping } = this.#context
+  async #offer(signed: SignedManifest, source: 'gossip' | 'request'): Promise<void> {
+    const { timers, random, logger, init, stopping, intervalOf } = this.#context
     const { requester } = signed.manifest
-    if (this.#inFlight.has(signed.id)) return
+    if (this.#inFlight.has(signed.id) || this.#isRegistered(signed)) return
+    const spread = source === 'gossip' ? Math.floor(intervalOf(requester) * SPREAD_FRACTION) : 0
     this.#inFlight.add(signed.id)
     this.offeredTo.add(requester)
     try {
-      await timers.sleep(random.below(Math.max(1, init.offerJitter)), stopping())
-      while ((await this.#send(signed, stopping())) === 'retry');
+      await timers.sleep(random.below(Math.max(1, init.offerJitter, spread)), stopping())
+      await retryWhileBusy(this.#context, async () => {
+        while ((await this.#send(signed, stopping())) === 'retry');
+      })
     } catch (error) {
       // The next announcement triggers a retry.
       logger.debug({ campaign: signed.id, error: errorText(error) }, 'the offer was not taken')
@@ -162,6 +192,27 @@ export class OfferService {
     } finally {
       this.#inFlight.delete(signed.id)
     }
+  }
+
+  /** The parts of an offer that can change while the worker runs. */
+  #termsOf({ manifest }: SignedManifest): string {
+    const { leases, isPaused } = this.#context
+    const covering = findCoveringConsent(this.#context, manifest)
+    return [covering?.claims.id, covering?.conduct, leases.state.config.slots, isPaused()].join()
+  }
+
+  #isRegistered(signed: SignedManifest): boolean {
+    const known = this.#registrations.get(signed.id)
+    if (known === undefined || this.#context.clock.monotonic() - known.sentAt >= known.refreshAfter)
+      return false
+    return known.terms === this.#termsOf(signed)
+  }
+
+  /** Records an accepted offer or pause notice. */
+  #register({ id, manifest: { requester } }: SignedManifest, terms: string): void {
+    const known = this.#registrations.get(id)
+    const refreshAfter = known?.terms === terms ? Math.min(MAX_REFRESH, 2 * known.refreshAfter) : MIN_REFRESH
+    this.#registrations.set(id, { requester, terms, sentAt: this.#context.clock.monotonic(), refreshAfter })
   }
 
   /** Sends an offer, or a notice if the worker is paused. Returns `retry` if the requester needs the older offer format. */
@@ -180,8 +231,11 @@ export class OfferService {
     const covering = findCoveringConsent(this.#context, manifest)
     if (covering === undefined) return 'done'
     const { token, conduct } = covering
+    const terms = this.#termsOf(signed)
     if (isPaused()) {
-      if (this.#acceptsPausedNotice(signed)) await request('paused', { v: 1, campaign, token })
+      if (!this.#acceptsPausedNotice(signed)) return 'done'
+      await request('paused', { v: 1, campaign, token })
+      this.#register(signed, terms)
       return 'done'
     }
     const { engine, tier } = executor.describe()
@@ -202,6 +256,8 @@ export class OfferService {
       const body = await request('featuredOffer', { ...offer, v: 2, features })
       const response = decode(body, offerResponseSchema, PROTOCOL_LIMITS.featuredOffer.maxResponseBytes)
       this.#features.set(requester, knownFeatures(response.features))
+      // A requester of an earlier version expects an offer after every announcement.
+      if (this.supports(requester, 'paced-heartbeats')) this.#register(signed, terms)
       return 'done'
     } catch (error) {
       if (errorCode(error) !== 'mesh/unsupported-protocol') throw error

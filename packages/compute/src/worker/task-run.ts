@@ -39,6 +39,8 @@ export interface TaskProcessOutcome {
 const POLL_PERIOD: Milliseconds = 1000
 /** Maximum interval between progress reports. The interval grows with the task's running time. */
 const MAX_PROGRESS_PERIOD: Milliseconds = 30_000
+/** Reports are no more frequent than heartbeats, up to this interval. A report renews a lease for at most ten minutes. */
+const MAX_PACED_PERIOD: Milliseconds = 240_000
 /** How long an interrupted task may take to save its checkpoint before it is killed. Large tasks get longer. */
 const SUSPEND_TIMEOUT: Milliseconds = 20_000
 const SUSPEND_TIMEOUT_PER_GIB: Milliseconds = 60_000
@@ -169,7 +171,7 @@ export class TaskRun {
 
   /** Runs one process of the task, until the task ends or the next checkpoint is due. */
   async #runSegment(onStart: () => void): Promise<TaskProcessOutcome> {
-    const { gated, clock, timers, exchange } = this.#context
+    const { gated, clock, timers, exchange, intervalOf } = this.#context
     const { progressPeriod, checkpointPeriod } = this.#context.init
     const { permit, lease, data } = this.#task
     const { execution, before, limits, period } = await this.#startSegment()
@@ -186,7 +188,18 @@ export class TaskRun {
       }
       const now = clock.monotonic()
       const interval = Math.min(MAX_PROGRESS_PERIOD, Math.max(progressPeriod, (now - this.#started) / 120))
-      if (now - this.#reportedAt < interval || cpuTime === 0 || this.#context.throttle.isFrozen) return
+      // The lease is renewed only by reports, so one must arrive well before it expires.
+      const paced = Math.min(
+        intervalOf(lease.requester),
+        MAX_PACED_PERIOD,
+        permit.manifest.resources.wallTime / 2,
+      )
+      if (
+        now - this.#reportedAt < Math.max(interval, paced) ||
+        cpuTime === 0 ||
+        this.#context.throttle.isFrozen
+      )
+        return
       this.#reportedAt = now
       const report = { lease: lease.id, ...this.#position(before + cpuTime), checkpoint: null }
       await exchange.report(permit, report, data.abort.signal)

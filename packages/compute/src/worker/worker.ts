@@ -13,6 +13,7 @@ import { CAMPAIGN_TOPIC, CAMPAIGN_TOPIC_V2 } from '../protocol/topic.ts'
 import { Semaphore } from '../semaphore.ts'
 import { ActiveRuns } from './active-runs.ts'
 import { selectLeasesToEnd, WORKER_PAUSED_CODE } from './admitted.ts'
+import { CampaignFinder } from './campaign-finder.ts'
 import { CheckpointExchange } from './checkpoint-exchange.ts'
 import type { WorkerComponents } from './components.ts'
 import { endLeasesWithoutConsent } from './consent-admission.ts'
@@ -60,6 +61,7 @@ class VolunteerWorker implements Worker {
   readonly #outboxes: OutboxRegistry
   readonly #heartbeats: HeartbeatSender
   readonly #offers: OfferService
+  readonly #finder: CampaignFinder
   readonly #cleanup: (() => void)[] = []
   #allowedWork: AllowedWorkLevel = 'all'
   #abort = new AbortController()
@@ -87,6 +89,7 @@ class VolunteerWorker implements Worker {
       allowedWork: () => this.#allowedWork,
       isPaused: () => this.#allowedWork !== 'all',
       supports: (requester, feature) => this.#offers.supports(requester, feature),
+      intervalOf: (requester) => this.#heartbeats.intervalOf(requester),
     }
     this.#swarm = new ImageSwarm(context)
     this.#context = {
@@ -105,6 +108,7 @@ class VolunteerWorker implements Worker {
     this.#outboxes = new OutboxRegistry(context)
     this.#heartbeats = new HeartbeatSender(context)
     this.#offers = new OfferService(context)
+    this.#finder = new CampaignFinder(context, (manifest) => this.#offers.onAnnouncement(manifest, 'request'))
   }
 
   async start(signal?: AbortSignal): Promise<void> {
@@ -124,7 +128,11 @@ class VolunteerWorker implements Worker {
       registerWorkerHandlers(mesh, {
         holdsLeaseOf: (requester) => leases.state.usage.has(requester) || endedLeases.has(requester),
         offeredTo: (requester) => this.#offers.offeredTo.has(requester),
-        assign: (from, signed, message) => acceptLeases(context, from, signed, message),
+        assign: (from, signed, message) => {
+          const response = acceptLeases(context, from, signed, message)
+          for (const { code } of response.refused) this.#onLeaseRefused(from, code)
+          return response
+        },
         reveal: (from, campaign, ids) => revealResults(context, from, campaign, ids),
         trace: async (from, request) => this.#traces.answer(leases.of(from, [request.lease])[0], request),
         settle: (from, settlement, document) => this.#settle(from, settlement, document),
@@ -134,14 +142,17 @@ class VolunteerWorker implements Worker {
         assertRevealable: (from, ids) => assertRevealable(context, from, ids),
       }),
       ...[CAMPAIGN_TOPIC, CAMPAIGN_TOPIC_V2].map((topic) =>
-        mesh.subscribe(topic, ({ body }) => this.#offers.onAnnouncement(body)),
+        mesh.subscribe(topic, ({ body }) => this.#offers.onAnnouncement(body, 'gossip')),
       ),
       mesh.onPeer((peer, state) => {
+        this.#finder[state](peer)
         if (state === 'disconnected') this.#offers.forget(peer)
+        else this.#heartbeats.hurry(peer)
       }),
       timers.every(init.heartbeatPeriod, () => this.#beat()),
       endings.onEnded((notice) => this.#onConsentsEnded(notice)),
     )
+    for (const peer of mesh.peers()) this.#finder.connected(peer)
     resumeSavedTasks(context, context.saved)
   }
 
@@ -154,6 +165,8 @@ class VolunteerWorker implements Worker {
     this.#thawUntilStopped(() => true)
     leaseData.clear(this.#abort.signal.reason)
     this.#outboxes.clear()
+    this.#offers.invalidate()
+    this.#heartbeats.hurry()
     this.#lastBeat = null
     leases.clear()
     // A task may use CPU time and write files until its process has exited.
@@ -210,6 +223,10 @@ class VolunteerWorker implements Worker {
 
   admit(work: AllowedWorkLevel): void {
     const { clock, leases, throttle } = this.#context
+    if (work === 'all' && this.#allowedWork !== 'all') {
+      this.#offers.invalidate()
+      this.#finder.repeat()
+    }
     this.#allowedWork = work
     throttle.setFrozen(work === 'frozen')
     if (work === 'nothing') this.#traces.abort()
@@ -230,6 +247,7 @@ class VolunteerWorker implements Worker {
     if (leases.state.config.slots === count) return
     leases.setSlots(count)
     slots.resize(count)
+    this.#finder.repeat()
     leases.step({ type: 'sweep', now: clock.now() })
   }
 
@@ -253,6 +271,7 @@ class VolunteerWorker implements Worker {
     else if (effect.type === 'report') {
       const { lease, requester, code, until } = effect
       endedLeases.add(lease, requester, code)
+      this.#onLeaseRefused(requester, code)
       this.#outboxes.of(effect).push({ type: 'failure', lease, code, until })
     } else if (effect.type === 'forget') {
       const data = leaseData.forget(effect.lease, effect.reason)
@@ -262,6 +281,11 @@ class VolunteerWorker implements Worker {
       this.#runner.ended(data, effect.reason)
       this.#outboxes.cancel(data.signed.id, data.consent, effect.lease)
     }
+  }
+
+  /** A requester assigns nothing more to a node that lacked consent for a lease, until the node offers again. */
+  #onLeaseRefused(requester: NodeId, code: string): void {
+    if (code.startsWith('consent/')) this.#offers.invalidate(requester)
   }
 
   #settle(from: NodeId, { campaign, settlements }: Settlement, document: Uint8Array): void {
@@ -304,6 +328,7 @@ class VolunteerWorker implements Worker {
     const slept = Math.abs(late) > 2 * init.heartbeatPeriod ? late : 0
     // Time spent frozen does not count against a lease either.
     const span = slept + (this.#allowedWork === 'frozen' ? init.heartbeatPeriod : 0)
+    if (slept !== 0) this.#heartbeats.hurry()
     if (span !== 0) leases.step({ type: 'slept', now, span })
     endLeasesWithoutConsent(this.#context, leases.all())
     const renewable = leases.all().flatMap(({ id, isRenewable }) => {
@@ -320,6 +345,7 @@ class VolunteerWorker implements Worker {
       )
     })
     this.#heartbeats.beat()
+    this.#finder.poll()
     this.#context.bandwidth.prune()
     this.#outboxes.prune(new Set(leases.all().map(({ campaign }) => campaign)))
   }

@@ -170,6 +170,8 @@ export class Cluster {
       /** Replaces the default executor, which computes `task`. */
       executor?: Executor
       prover?: Prover
+      /** Whether the volunteer asks its requester for campaigns, like an agent. By default it awaits announcements. */
+      asksForCampaigns?: boolean
     } = {},
   ): Promise<Volunteer> {
     const identity = createIdentity(this.random)
@@ -193,6 +195,7 @@ export class Cluster {
         executor: options.executor ?? createFunctionExecutor(task, options.engine),
         ...(options.prover && { prover: options.prover }),
         consents: options.gate?.(registry) ?? registry,
+        ...(options.asksForCampaigns && { hasLiveConsent: (peer: NodeId) => registry.hasLiveConsent(peer) }),
         endings: registry,
         uses: registry,
         holdings,

@@ -127,6 +127,7 @@ export function createComputeService(
       prover: createProver({ clock, timers, logger, ...(freezer && { freezer }) }, paths.proofs),
       ...gate,
       thaw: () => freezer?.thaw(),
+      hasLiveConsent: (requester) => consents.hasLiveConsent(requester),
       endings: consents,
       uses: {
         used(consent, use) {

@@ -2,6 +2,7 @@ import {
   assignmentMessageSchema,
   assignmentResponseSchema,
   heartbeatSchema,
+  pacedHeartbeatSchema,
   revealResponseSchema,
 } from '@askee/compute/protocol/messages'
 import { COMPUTE_PROTOCOL_IDS } from '@askee/compute/protocol/names'
@@ -34,8 +35,10 @@ export function createFaultyMesh(mesh: Mesh, config: FaultConfig): ResultStealer
 
   const wrapped = overrideMethods(mesh, {
     request: (to, protocol, body, options) => {
-      if (protocol !== COMPUTE_PROTOCOL_IDS.heartbeat) return mesh.request(to, protocol, body, options)
-      const message = decode(body, heartbeatSchema, MAX_BYTES)
+      const { heartbeat, pacedHeartbeat } = COMPUTE_PROTOCOL_IDS
+      if (protocol !== heartbeat && protocol !== pacedHeartbeat)
+        return mesh.request(to, protocol, body, options)
+      const message = decode(body, heartbeatSchema.or(pacedHeartbeatSchema), MAX_BYTES)
       const campaigns = message.campaigns.map((entry) => ({
         ...entry,
         leases: entry.leases.filter((lease) => !isSilent(lease)),

@@ -1,0 +1,65 @@
+import { decode, encode, errorText, type NodeId } from '@askee/core'
+import { campaignListSchema } from '../protocol/messages.ts'
+import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '../protocol/names.ts'
+import type { WorkerContext } from './context.ts'
+import { retryWhileBusy } from './retry.ts'
+
+/**
+ * Asks each connected requester that holds a consent for its running campaigns, once per connection. A volunteer thus gets work
+ * without an announcement to all the others.
+ */
+export class CampaignFinder {
+  readonly #context: WorkerContext
+  readonly #onManifest: (manifest: Uint8Array) => void
+  /** Connected peers that were not asked yet. Any of them may be granted a consent later. */
+  readonly #unasked = new Set<NodeId>()
+  /** Connected peers that have responded. */
+  readonly #listed = new Set<NodeId>()
+
+  constructor(context: WorkerContext, onManifest: (manifest: Uint8Array) => void) {
+    this.#context = context
+    this.#onManifest = onManifest
+  }
+
+  connected(peer: NodeId): void {
+    this.#unasked.add(peer)
+  }
+
+  disconnected(peer: NodeId): void {
+    this.#unasked.delete(peer)
+    this.#listed.delete(peer)
+  }
+
+  /** Makes the next `poll` ask the requesters again. Those of earlier versions are left out, because they penalize the request. */
+  repeat(): void {
+    for (const peer of this.#listed) this.#unasked.add(peer)
+  }
+
+  poll(): void {
+    const { hasLiveConsent } = this.#context
+    for (const peer of this.#unasked) {
+      if (!hasLiveConsent?.(peer)) continue
+      this.#unasked.delete(peer)
+      void this.#ask(peer)
+    }
+  }
+
+  /** Never rejects. */
+  async #ask(peer: NodeId): Promise<void> {
+    const { mesh, logger, init, stopping, hasLiveConsent } = this.#context
+    const { maxResponseBytes } = PROTOCOL_LIMITS.campaigns
+    const options = { timeout: init.requestTimeout, signal: stopping(), maxResponseBytes }
+    try {
+      await retryWhileBusy(this.#context, async () => {
+        if (!hasLiveConsent?.(peer) || !mesh.isConnected(peer)) return
+        const body = await mesh.request(peer, COMPUTE_PROTOCOL_IDS.campaigns, encode({ v: 1 }), options)
+        this.#listed.add(peer)
+        for (const manifest of decode(body, campaignListSchema, maxResponseBytes).manifests)
+          this.#onManifest(manifest)
+      })
+    } catch (error) {
+      // The next announcement makes up for it.
+      logger.debug({ peer, error: errorText(error) }, 'the campaigns of a requester were not listed')
+    }
+  }
+}
