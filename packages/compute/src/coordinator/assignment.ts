@@ -6,6 +6,7 @@ import { acceptUnreplicatedResults, evaluateTask, replicateTask } from './decisi
 import { excludedEngine, isEngineAllowed, meetsEnginePolicy } from './engines.ts'
 import { SeededIdGenerator } from './entropy.ts'
 import type { EventOf } from './events.ts'
+import { issueLease } from './leases.ts'
 import { canTakeTaskNow, isNodeAvailable, someNodeCanTake } from './pool.ts'
 import {
   countUnreplicatedWork,
@@ -16,7 +17,7 @@ import {
   unreplicatedLeases,
 } from './provisional.ts'
 import { markNodeExcluded, reopenSuspectResults } from './review.ts'
-import type { CoordinatorState, LeaseRecord, NodeRecord, TaskRecord } from './state.ts'
+import type { CoordinatorState, NodeRecord, TaskRecord } from './state.ts'
 import type { EngineName } from './types.ts'
 import { countMissingReplicas, holdersOf } from './votes.ts'
 
@@ -39,6 +40,8 @@ interface Pool {
   withCapacity: NodeRecord[]
   /** Available nodes, with or without spare capacity. */
   readonly available: readonly NodeRecord[]
+  /** Set once no more auditors can be drawn in this round. */
+  isSaturated?: true
   readonly settled: boolean
   readonly entropy: SeededIdGenerator
   /** Counts of unreplicated work; null if the campaign cannot accept a result from a single node. */
@@ -190,6 +193,7 @@ function mayStartUnreplicated({ config }: CoordinatorState, { singles }: Pool): 
 function assignRetries(ctx: StepContext, pool: Pool): void {
   const { state } = ctx
   for (const index of state.retry) {
+    if (pool.isSaturated && pool.withCapacity.length === 0) return
     const task = state.tasks[index] as TaskRecord
     const missing = task.outcome === null ? countMissingReplicas(state, task) : 0
     if (missing > 0 && ctx.now >= task.pausedUntil) {
@@ -209,9 +213,10 @@ function isDrawnAtRandom(state: CoordinatorState, pool: Pool, task: TaskRecord):
 }
 
 function assignAuditors(ctx: StepContext, pool: Pool, index: number, task: TaskRecord, count: number): void {
-  for (let given = 0; given < count; given++) {
+  for (let given = 0; given < count && !pool.isSaturated; given++) {
     const node = drawAuditor(ctx, task, pool)
-    if (node === undefined) return
+    if (node === 'saturated') pool.isSaturated = true
+    if (typeof node !== 'object') return
     lease(ctx, pool, index, task, node)
   }
 }
@@ -306,43 +311,22 @@ function voterCost(pool: Pool, node: NodeId): 0 | 1 | 2 {
 
 function lease(ctx: StepContext, pool: Pool, index: number, task: TaskRecord, node: NodeRecord): LeaseId {
   const { config } = ctx.state
-  const record: LeaseRecord = {
-    id: pool.entropy.leaseId(),
-    task: index,
-    node: node.id,
-    engine: node.engine,
-    consent: node.consent,
-    issued: ctx.now,
-    stage: 'live',
-    commitment: null,
-    committedAt: 0,
-    askedAt: 0,
-    vote: null,
-    receipt: null,
-    ...(task.needsAuditor && { isAuditor: true }),
-  }
-  ctx.state.leases.set(record.id, record)
+  const record = issueLease(
+    ctx,
+    pool.entropy.leaseId(),
+    index,
+    node,
+    task.needsAuditor && { isAuditor: true },
+  )
   task.leases.push(record.id)
-  task.replicas++
   if (config.referee !== undefined && task.agreedCheckpoint !== undefined && !record.isAuditor)
     task.resumers = [...new Set([...(task.resumers ?? []), node.id])]
   task.stuckSince = null
-  node.inFlight++
   // Rotates the pool, so that a sample of a large pool is a fresh one for each task.
   const at = pool.withCapacity.indexOf(node)
   if (at >= 0) pool.withCapacity.splice(at, 1)
   const undecided = pool.singles?.undecided
   undecided?.set(node.id, (undecided.get(node.id) ?? 0) + 1)
   if (node.inFlight < node.window && mayStart(pool, node.id)) pool.withCapacity.push(node)
-  const turns = Math.ceil(node.inFlight / node.slots)
-  ctx.changes.add(`lease/${record.id}`).add(`task/${index}`).add(`node/${node.id}`)
-  ctx.effects.push({
-    type: 'assign',
-    node: node.id,
-    consent: node.consent,
-    lease: record.id,
-    task: index,
-    expiresIn: config.wallTime * turns + config.policy.leaseSlack,
-  })
   return record.id
 }

@@ -11,6 +11,7 @@ import { holdersOf } from './votes.ts'
 const AUDITOR_OVERLOAD = 2
 /** Maximum candidate nodes considered when picking an auditor, which keeps the cost constant in a large pool. */
 const SAMPLE_SIZE = 64
+const MAX_FULL_IN_SAMPLE = SAMPLE_SIZE / 4
 /** A task's last replica is deferred only if the campaign has this many tasks per slot. Deferring slows smaller campaigns. */
 const MIN_TASKS_PER_SLOT = 4
 /** A newcomer gets no new task while it has more unconfirmed results than its number of slots plus this allowance. */
@@ -19,6 +20,7 @@ const MAX_UNCONFIRMED = 1
 /**
  * Picks a random node to audit a task, preferring known nodes whose operator holds no replica of the task. Speed and
  * routing scores are ignored, because a node that fabricates results is the fastest.
+ * @returns `saturated` if much of a large pool has no capacity. A draw among the rest would favor the fastest nodes.
  */
 export function drawAuditor(
   ctx: StepContext,
@@ -28,7 +30,7 @@ export function drawAuditor(
     readonly entropy: SeededIdGenerator
     readonly isUnknown: (node: NodeRecord) => boolean
   },
-): NodeRecord | undefined {
+): NodeRecord | 'saturated' | undefined {
   const { state } = ctx
   const { available, entropy } = pool
   const barred = excludedEngine(state, task)
@@ -36,9 +38,13 @@ export function drawAuditor(
   const start = available.length > SAMPLE_SIZE ? entropy.word() : 0
   let best: NodeRecord[] = []
   let lowest = Number.POSITIVE_INFINITY
+  let full = 0
   for (let i = 0; i < Math.min(SAMPLE_SIZE, available.length); i++) {
     const node = available[(start + i) % available.length] as NodeRecord
-    if (node.inFlight >= Math.min(node.queue, node.window + AUDITOR_OVERLOAD)) continue
+    if (node.inFlight >= Math.min(node.queue, node.window + AUDITOR_OVERLOAD)) {
+      if (++full > MAX_FULL_IN_SAMPLE && available.length > SAMPLE_SIZE) return 'saturated'
+      continue
+    }
     if (!isEngineAllowed(node, barred) || !canTakeTaskNow(ctx, task, node.id)) continue
     const isSuspect = node.isDoubted || owners.has(node.operator)
     const rank = isSuspect ? 2 : pool.isUnknown(node) ? 1 : 0

@@ -33,7 +33,8 @@ export function isSuspiciouslyFast(state: CoordinatorState, task: TaskRecord, vo
 
 /**
  * Decides, once per task, whether the task's matching results are audited and by whom. The random choice depends on the
- * requester's secret and on the commitments, so no node can predict the choice before committing.
+ * requester's secret and on the commitments, so no node can predict the choice before committing. Audits never queue for the
+ * referee: while it is busy, volunteers take over.
  */
 export function decideAudit(ctx: StepContext, index: number, task: TaskRecord, votes: Leases): void {
   const { state } = ctx
@@ -52,7 +53,8 @@ export function decideAudit(ctx: StepContext, index: number, task: TaskRecord, v
     task.audit = 'referee'
     referee.audits = (referee.audits ?? 0) + 1
     startRefereeRun(ctx, { task: index })
-  } else if (forVolunteer < volunteerRate(state)) {
+  } else if (isDrawn || forVolunteer < volunteerRate(state)) {
+    if (isDrawn) referee.hasDelegatedAudit = true
     task.audit = 'volunteer'
     task.needsAuditor = true
     referee.volunteerAudits++

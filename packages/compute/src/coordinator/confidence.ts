@@ -29,18 +29,18 @@ const HONEST_SHARE = 0.5
 /**
  * Computes a campaign's verification statistics. Returns undefined if the campaign has no referee.
  *
- * Suppose that audits expose each wrong result with probability q. Then n wrong results all stay undetected with probability
- * (1 - q)^n. `wrongAtMost` starts from the largest n for which that probability is at least 5 %. It adds the number of
- * disputed results that only a majority decided.
+ * `wrongAtMost` is the number of wrong results that can have escaped the completed audits, plus the number of disputed results
+ * that only a majority decided.
  */
 export function computeVerificationStats(state: CoordinatorState): VerificationStats | undefined {
   if (state.config.referee === undefined) return undefined
   const count = { results: 0, verified: 0, contested: 0, recomputed: 0 }
-  const audits = { byReferee: 0, byVolunteer: 0, spotChecked: 0 }
+  const audits = { byReferee: 0, byVolunteer: 0, spotChecked: 0, failed: 0 }
   const corrected: number[] = []
   for (const [index, task] of state.tasks.entries()) {
     const { outcome, reference, witnesses } = task
     if (task.isCorrected || (outcome !== null && task.delivered !== undefined)) corrected.push(index)
+    if (task.hasFailedAudit) audits.failed++
     if (outcome?.kind !== 'accepted') continue
     const isRepeated = reference !== undefined || witnesses?.some(({ isAuditor }) => isAuditor)
     count.results++
@@ -52,12 +52,15 @@ export function computeVerificationStats(state: CoordinatorState): VerificationS
     if (task.isRecomputed && isRepeated) count.recomputed++
   }
   const { results, verified, contested, recomputed } = count
-  const { byReferee, byVolunteer, spotChecked } = audits
+  const { byReferee, byVolunteer, spotChecked, failed } = audits
   // A liar can avoid all spot checks but those at the lowest rate.
   const unforeseen = byVolunteer + Math.min(spotChecked, results / SPOT_CHECK_RATE_DENOMINATOR)
+  // Colluders may have lied only while the referee was busy, when a volunteer audited in its place.
+  const refereeWeight = state.referee.hasDelegatedAudit ? HONEST_SHARE : 1
   // The referee's first audit may not have been drawn at random.
-  const exposure = (Math.max(0, byReferee - 1) + HONEST_SHARE * unforeseen) / Math.max(1, results)
-  const escaping = exposure === 0 ? results : Math.floor(Math.log(ALPHA) / Math.log1p(-exposure))
+  const exposure =
+    (refereeWeight * Math.max(0, byReferee - 1) + HONEST_SHARE * unforeseen) / Math.max(1, results)
+  const escaping = boundEscapingResults(exposure, failed, results)
   return {
     results,
     audited: byReferee + byVolunteer + spotChecked,
@@ -68,4 +71,31 @@ export function computeVerificationStats(state: CoordinatorState): VerificationS
     refereed: state.referee.computed + (state.referee.failures ?? 0),
     refereeBudget: refereeBudget(state),
   }
+}
+
+/**
+ * The largest number n of undetected wrong results for which audits would detect at most `detected` others with a probability
+ * of at least `ALPHA`. With nothing detected, that probability is (1 - exposure)^n.
+ * @param exposure the probability that audits detect a wrong result
+ */
+function boundEscapingResults(exposure: number, detected: number, results: number): number {
+  let [low, high] = [0, results]
+  while (low < high) {
+    const middle = Math.ceil((low + high) / 2)
+    if (binomialCdf(detected, middle + detected, exposure) >= ALPHA) low = middle
+    else high = middle - 1
+  }
+  return low
+}
+
+/** The probability of at most `successes` in `trials`. The terms are computed as logarithms, because they can underflow. */
+function binomialCdf(successes: number, trials: number, probability: number): number {
+  const logOdds = Math.log(probability) - Math.log1p(-probability)
+  let logTerm = trials * Math.log1p(-probability)
+  let sum = 0
+  for (let i = 0; i <= successes; i++) {
+    sum += Math.exp(logTerm)
+    logTerm += Math.log((trials - i) / (i + 1)) + logOdds
+  }
+  return sum
 }

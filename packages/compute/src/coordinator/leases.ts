@@ -3,10 +3,45 @@ import { classifyLeaseLoss, isBlamelessLoss, type LeaseLossCategory } from './bl
 import type { StepContext } from './context.ts'
 import { isVolunteerLimitCode, recordFailure } from './failures.ts'
 import { backOffAfterFailure, backOffBusyNode, penalizeNode, setPresence } from './pool.ts'
-import type { LeaseRecord, SettlementRecord, TaskRecord } from './state.ts'
+import type { LeaseRecord, NodeRecord, SettlementRecord, TaskRecord } from './state.ts'
 
 /** How long a task waits at most for an unreachable or frozen node before the task is also assigned to another node. */
 const MAX_ABSENCE_WAIT: Milliseconds = 600_000
+
+/** Creates a lease, and emits its assignment to the node. */
+export function issueLease(
+  { state, now, changes, effects }: StepContext,
+  id: LeaseId,
+  index: number,
+  node: NodeRecord,
+  flags?: Pick<LeaseRecord, 'isAuditor' | 'isProbe'>,
+): LeaseRecord {
+  const { wallTime, policy } = state.config
+  const { consent, engine } = node
+  const task = state.tasks[index] as TaskRecord
+  const record: LeaseRecord = {
+    id,
+    task: index,
+    node: node.id,
+    engine,
+    consent,
+    issued: now,
+    stage: 'live',
+    commitment: null,
+    committedAt: 0,
+    askedAt: 0,
+    vote: null,
+    receipt: null,
+    ...flags,
+  }
+  state.leases.set(id, record)
+  task.replicas++
+  node.inFlight++
+  changes.add(`lease/${id}`).add(`task/${index}`).add(`node/${node.id}`)
+  const expiresIn = wallTime * Math.ceil(node.inFlight / node.slots) + policy.leaseSlack
+  effects.push({ type: 'assign', node: node.id, consent, lease: id, task: index, expiresIn })
+  return record
+}
 
 /** Returns the lease only if this node holds it, so that a node's messages cannot affect other nodes' leases. */
 export function findLeaseHeldBy(ctx: StepContext, lease: LeaseId, node: NodeId): LeaseRecord | undefined {

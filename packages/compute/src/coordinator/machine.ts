@@ -3,6 +3,7 @@ import { fromHex } from '@askee/core'
 import { MEMORY_GUARD_TRAP } from '../protocol/memory-guard.ts'
 import { computeResultCommitment } from '../protocol/result.ts'
 import { assignLeases } from './assignment.ts'
+import { reviewBacklog } from './backlog.ts'
 import { recordCheckerVerdict, requestCheck } from './checks.ts'
 import type { StepContext } from './context.ts'
 import { cancelStraggler, dropUncommittedLeases, evaluateTask, handleBrokenCommitment } from './decision.ts'
@@ -11,6 +12,7 @@ import type { CoordinatorEffect, CoordinatorEvent, EventOf } from './events.ts'
 import { VOLUNTEER_MEMORY_LIMIT_CODE, VOLUNTEER_TIME_LIMIT_CODE } from './failures.ts'
 import { clearAwayState, findLeaseHeldBy, handleLostLease, releaseLeaseSlot, restoreLease } from './leases.ts'
 import { adjustLeaseWindow, legacyTermsForNode, registerOffer, setPresence } from './pool.ts'
+import { judgeProbe } from './probe-outcome.ts'
 import { cancelSurplusReplicas, recordCheckpoint, recordProgress, restartStallTimeout } from './progress.ts'
 import { recordRefereeRun } from './referee.ts'
 import { requestReveal } from './reveals.ts'
@@ -107,7 +109,8 @@ function committed(ctx: StepContext, event: EventOf<'committed'>): void {
     ctx.effects.push({ type: 'committed', task: lease.task, node: event.node, lease: id, took })
     adjustLeaseWindow(ctx, node, took)
     restartStallTimeout(ctx)
-    evaluateTask(ctx, lease.task)
+    if (lease.isProbe) requestReveal(ctx, lease)
+    else evaluateTask(ctx, lease.task)
   }
 }
 
@@ -130,7 +133,8 @@ function revealed(ctx: StepContext, event: EventOf<'revealed'>): void {
       lease.vote = reveal.vote
       if (reveal.isResumed && ctx.state.tasks[lease.task]?.resumers?.includes(lease.node))
         lease.isResumed = true
-      requestCheck(ctx, lease)
+      if (lease.isProbe) for (const index of judgeProbe(ctx, lease)) touched.add(index)
+      else requestCheck(ctx, lease)
     }
   }
   for (const index of touched) evaluateTask(ctx, index)
@@ -150,6 +154,7 @@ function refereed(ctx: StepContext, event: EventOf<'refereed'>): void {
   if (!recordRefereeRun(ctx, event)) return
   restartStallTimeout(ctx)
   evaluateTask(ctx, event.task)
+  for (const index of reviewBacklog(ctx, event.task)) evaluateTask(ctx, index)
   // Other tasks may be waiting for the referee, or have votes of the nodes that it has just exposed.
   const { leases, nodes, tasks, config } = ctx.state
   const voted = new Set<number>()

@@ -42,6 +42,7 @@ export function registerOffer(ctx: StepContext, event: EventOf<'offered'>): void
     ...(known?.isProven && { isProven: true }),
     ...(known?.isCleared && { isCleared: true }),
     ...(known?.isDoubted && { isDoubted: true }),
+    ...(known?.hasPassedProbe && { hasPassedProbe: true }),
     ...(known?.isBehind && { isBehind: true }),
     ...(known?.singles !== undefined && { singles: known.singles }),
     ...(known?.isSecretive && { isSecretive: true }),

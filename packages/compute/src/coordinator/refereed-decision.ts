@@ -1,10 +1,12 @@
 import type { Milliseconds } from '@askee/core'
 import { decideAudit, isSuspiciouslyFast, mustRecomputeResult } from './audits.ts'
+import { tallyCredibleVotes } from './backlog.ts'
 import type { StepContext } from './context.ts'
 import { startDispute } from './disputes.ts'
 import { describeConflictingQuorums, describeMissingEngine, meetsEnginePolicy } from './engines.ts'
 import { MAX_ATTEMPTS_PER_NODE } from './failures.ts'
 import { isEligibleForCampaign, isEligibleForTask, someNodeMatches } from './pool.ts'
+import { probeVoters } from './probes.ts'
 import { planDisputeRun, planTimeLimitedRun, refereeBudget, startRefereeRun } from './referee.ts'
 import { maxReplicas, requestReplicas } from './replicas.ts'
 import { hasAvailableNode, requestReveal } from './reveals.ts'
@@ -64,6 +66,7 @@ export function nextRefereedTaskAction(
   // Only the requester sees a revealed answer, and its node can no longer withdraw it.
   const isEager = config.audited || task.lastReplica !== undefined || stages.revealed.length > 0
   if (isEager) for (const lease of stages.committed) requestReveal(ctx, lease)
+  recordFailedAudit(ctx, open, leading)
   if (task.reference !== undefined) return followReference(ctx, open, task.reference)
   if (referee.running?.task === index || typeof task.dispute === 'object') return WAITING
   releaseLastReplica(ctx, open)
@@ -87,6 +90,20 @@ export function findUnanimousQuorum(state: CoordinatorState, task: TaskRecord): 
   if (votes === undefined || other !== undefined || task.reference !== undefined) return undefined
   const needed = Math.min(state.config.f + 1, task.delivered?.witnesses ?? Number.POSITIVE_INFINITY)
   return votes.length >= needed && meetsEnginePolicy(state.config, votes) ? votes : undefined
+}
+
+/** Marks a task whose audit or spot check contradicted the earlier answers. Such tasks raise the bound on wrong results. */
+function recordFailedAudit(
+  { changes }: StepContext,
+  { index, task, stages }: OpenTask,
+  leading: Leases,
+): void {
+  const isAudited = task.isSpotChecked || (task.audit ?? 'none') !== 'none'
+  if (!isAudited || task.hasFailedAudit) return
+  const expected = task.reference?.vote ?? leading[0]?.vote ?? null
+  if (stages.revealed.every(({ vote }) => isSameVote(vote, expected))) return
+  task.hasFailedAudit = true
+  changes.add(`task/${index}`)
 }
 
 function releaseLastReplica(ctx: StepContext, { index, task, stages }: OpenTask): void {
@@ -128,6 +145,9 @@ function settleDispute(
   if (prefersBisection && refereeBudget(state) > 0 && startDispute(ctx, index, task, stages.revealed))
     return WAITING
   const run = planDisputeRun(state, index)
+  const isDelegated = state.referee.isOverloaded && (run === undefined || state.referee.running !== undefined)
+  const byVolunteers = isDelegated ? settleByVolunteers(ctx, open) : undefined
+  if (byVolunteers !== undefined) return byVolunteers
   if (run !== undefined) return awaitRefereeRun(ctx, run)
   // Colluders can exhaust the budget, so a bare majority is not enough then. They cannot make the requester's machine fail.
   const isUnable = task.hasRefereeFailed || (state.referee.failures ?? 0) > state.referee.computed
@@ -141,6 +161,24 @@ function settleDispute(
     ? 'this computer could not run the task'
     : "the referee's budget is used up (--referee-budget)"
   return { kind: 'undecidable', reason: `${stages.revealed.length} answers do not all agree, and ${cause}` }
+}
+
+/**
+ * Settles a dispute that the referee has no time for. The voters are probed first, which ends the dispute if one side invents
+ * its results. Otherwise auditors are added until one result has a clear lead. Returns undefined if the task has too many
+ * replicas for that.
+ */
+function settleByVolunteers(ctx: StepContext, open: OpenTask): RefereedTaskAction | undefined {
+  const { index, task, stages } = open
+  const isProbing = probeVoters(ctx, stages.revealed)
+  const { winners, missing } = tallyCredibleVotes(ctx.state, stages.revealed)
+  if (isProbing) return WAITING
+  if (missing === 0) return { kind: 'accepted', winners }
+  const wanted = stages.revealed.length + missing
+  if (wanted > maxReplicas(ctx) || task.stuckSince !== null) return undefined
+  requireAuditor(ctx, open)
+  requestReplicas(ctx, index, task, wanted)
+  return WAITING
 }
 
 /** Accepts f+1 equal results, after waiting for the remaining replicas and for any audit. */

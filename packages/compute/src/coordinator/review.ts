@@ -5,6 +5,9 @@ import type { LeaseRecord, TaskRecord } from './state.ts'
 import type { Vote } from './types.ts'
 import { isSameVote, leasesByStage } from './votes.ts'
 
+/** How many accepted results one step re-examines while the campaign has other work. */
+const REVIEW_BATCH = 1024
+
 /**
  * Records a node that voted for the accepted result. The node becomes a cleared node if it was the only one to contradict at
  * least f+1 wrong results, and the referee confirmed its result.
@@ -42,12 +45,15 @@ export function recordLie(ctx: StepContext, { id, node, task: index, vote }: Lea
   const isShared = revealed.some((other) => other.id !== id && isSameVote(other.vote, vote))
   const liar = state.nodes[node]
   const hadTrust = liar?.singles !== undefined
-  const others = Object.values(state.nodes).filter((other) => other !== liar && other.singles !== undefined)
+  const others = Object.values(hadTrust ? state.nodes : {}).filter(
+    (other) => other !== liar && other.singles !== undefined,
+  )
   // One trusted node may have faulty hardware. Two are probably not the only ones.
-  if (isShared || (hadTrust && others.some(({ accused }) => accused))) recordCollusion(ctx)
+  if (isShared || others.some(({ accused }) => accused)) recordCollusion(ctx)
   if (liar?.accused) return
   scheduleReview(ctx)
-  for (const other of hadTrust ? others : []) {
+  for (const other of others) {
+    if (other.singles === 0) continue
     other.singles = 0
     ctx.changes.add(`node/${other.id}`)
   }
@@ -89,19 +95,28 @@ export function recordCollusion(ctx: StepContext): void {
 }
 
 function scheduleReview({ state, changes }: StepContext): void {
-  state.referee.reviewFrom = 0
+  // Restarting the review for each of many liars would keep it from ever reaching the later tasks.
+  if ((state.referee.reviewFrom ?? 0) > 0) state.referee.repeatsReview = true
+  else state.referee.reviewFrom = 0
   changes.add('campaign')
 }
 
 /**
  * Continues re-examining accepted results: reopens up to `limit` tasks whose voters are no longer credible.
+ * @param limit infinity completes the re-examination
  * @returns the reopened tasks, which the caller must evaluate
  */
 export function reopenSuspectResults(ctx: StepContext, limit: number): number[] {
-  const { config, referee, tasks, nextFresh } = ctx.state
+  const { config, referee, tasks, nextFresh, open } = ctx.state
   const reopened: number[] = []
   if (config.referee === undefined || referee.reviewFrom === undefined || limit <= 0) return reopened
-  while (referee.reviewFrom < nextFresh && reopened.length < limit) {
+  const batch = open > 0 && Number.isFinite(limit) ? REVIEW_BATCH : Number.POSITIVE_INFINITY
+  for (let examined = 0; examined < batch && reopened.length < limit; examined++) {
+    if (referee.reviewFrom >= nextFresh && referee.repeatsReview) {
+      referee.reviewFrom = 0
+      delete referee.repeatsReview
+    }
+    if (referee.reviewFrom >= nextFresh) break
     const index = referee.reviewFrom++
     const task = tasks[index] as TaskRecord
     if (task.witnesses === undefined || !mustRecomputeResult(ctx.state, task.witnesses)) continue
@@ -112,7 +127,7 @@ export function reopenSuspectResults(ctx: StepContext, limit: number): number[] 
     for (const lease of leasesByStage(ctx.state, task).revealed) delete lease.isAuditor
     reopened.push(index)
   }
-  if (referee.reviewFrom >= nextFresh) delete referee.reviewFrom
+  if (referee.reviewFrom >= nextFresh && !referee.repeatsReview) delete referee.reviewFrom
   ctx.changes.add('campaign')
   return reopened
 }

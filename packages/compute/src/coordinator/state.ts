@@ -188,6 +188,8 @@ export interface TaskRecord {
   audit?: 'referee' | 'volunteer' | 'none'
   /** Set if the task had a single replica and was drawn for a spot check. */
   isSpotChecked?: true
+  /** Set if an audit or a spot check contradicted the earlier answers. */
+  hasFailedAudit?: true
   /** Set while the task needs a result from an auditor, a node chosen at random. */
   needsAuditor?: true
   reference?: RefereeResult
@@ -280,6 +282,10 @@ export interface LeaseRecord {
   isResumed?: true
   /** Set if the node is an auditor: it was picked at random after others had answered, and computes the task from the start. */
   isAuditor?: true
+  /** Set if the task is already decided, and the lease only tests its node (see `probes.ts`). */
+  isProbe?: true
+  /** Set once the node was given a probe because of this vote. */
+  hasCausedProbe?: true
   /** Set if the lease was restored when its task was reopened. The node has already received credit and discarded the result. */
   isSettled?: true
 }
@@ -309,6 +315,7 @@ export interface NodeRecord {
   isCleared?: true
   /** Set if the node may have lied, but there is no proof. Its results need an auditor. */
   isDoubted?: true
+  hasPassedProbe?: true
   /** Set while the node is excluded for misbehavior outside this campaign. Tracked only with a referee. */
   isStopped?: true
   /** Set while the node lags: it is still computing a task that other nodes have decided. It gets no new work meanwhile. */

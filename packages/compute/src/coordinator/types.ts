@@ -53,6 +53,14 @@ export interface RefereeState {
   hasConspiracy?: true
   /** The index of the next accepted result to re-examine after a node came under suspicion; absent when there is none. */
   reviewFrom?: number
+  /** Set if another node came under suspicion during the re-examination, which must then be repeated. */
+  repeatsReview?: true
+  /** Set while there are more disputes than the referee can run in time. Volunteers settle those that find it busy. */
+  isOverloaded?: true
+  /** The last task that the referee computed. It serves as the probe (see `probes.ts`). */
+  probeTask?: number
+  /** Set once a volunteer took over an audit that was drawn for the referee, because the referee was busy. */
+  hasDelegatedAudit?: true
 }
 
 export interface RefereeRun {

@@ -1,0 +1,82 @@
+import type { Milliseconds, NodeId } from '@askee/core'
+import type { StepContext } from './context.ts'
+import { meetsEnginePolicy } from './engines.ts'
+import { refereeBudget } from './referee.ts'
+import type { CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
+import { groupVotes, leasesByStage } from './votes.ts'
+
+/** Disputes wait for the referee as long as it needs at most this many runs for all of them, or at most this much time. */
+const MAX_BACKLOG_RUNS = 10
+const MAX_BACKLOG_TIME: Milliseconds = 300_000
+
+interface Dispute {
+  readonly index: number
+  readonly nodes: readonly NodeId[]
+  /** The minimum number of nodes that a referee run would expose. */
+  readonly liars: number
+}
+
+/**
+ * Updates the referee's workload after its run of `task`. An overloaded referee stays so until no dispute is left.
+ * @returns the disputed tasks, starting with the one whose run exposes the most liars
+ */
+export function reviewBacklog({ state, changes }: StepContext, task: number): number[] {
+  const { referee, tasks } = state
+  const disputes = findDisputes(state)
+  const { reference, outcome, checkpoint } = tasks[task] as TaskRecord
+  // A node could be misled by the checkpoint of a single other node.
+  if (reference !== undefined && outcome?.kind === 'accepted' && checkpoint === undefined)
+    referee.probeTask = task
+  if (disputes.length === 0) delete referee.isOverloaded
+  else if (exceedsCapacity(state, countRunsNeeded(disputes))) referee.isOverloaded = true
+  changes.add('campaign')
+  return disputes.sort((a, b) => b.liars - a.liars).map(({ index }) => index)
+}
+
+function findDisputes(state: CoordinatorState): Dispute[] {
+  const isCounted = ({ node }: LeaseRecord): boolean => !state.nodes[node]?.accused
+  return Object.keys(state.active).flatMap((key) => {
+    const index = Number(key)
+    const task = state.tasks[index] as TaskRecord
+    if (task.leases.length < 2 || task.reference !== undefined || typeof task.dispute === 'object') return []
+    const votes = leasesByStage(state, task).revealed.filter(isCounted)
+    const liars = votes.length - (groupVotes(votes)[0]?.length ?? 0)
+    return liars === 0 ? [] : [{ index, nodes: votes.map(({ node }) => node), liars }]
+  })
+}
+
+/** A lower bound on the runs that settle all disputes. Disputes without a common node have different liars. */
+function countRunsNeeded(disputes: readonly Dispute[]): number {
+  const seen = new Set<NodeId>()
+  let runs = 0
+  for (const { nodes } of disputes) {
+    if (nodes.some((node) => seen.has(node))) continue
+    for (const node of nodes) seen.add(node)
+    runs++
+  }
+  return runs
+}
+
+function exceedsCapacity(state: CoordinatorState, runs: number): boolean {
+  const { computed, cpuTime } = state.referee
+  if (runs <= MAX_BACKLOG_RUNS || computed === 0) return false
+  return (runs * cpuTime) / computed > MAX_BACKLOG_TIME || computed + runs > refereeBudget(state)
+}
+
+/**
+ * Counts the votes on a dispute that the referee has no time for. Only nodes that passed a probe and were never outvoted count.
+ * @returns the leading result's votes, and how many more it needs for a lead of f+2
+ */
+export function tallyCredibleVotes(
+  { config, nodes }: CoordinatorState,
+  revealed: readonly LeaseRecord[],
+): { winners: readonly LeaseRecord[]; missing: number } {
+  const isCredible = ({ node }: LeaseRecord): boolean =>
+    nodes[node]?.hasPassedProbe === true && !nodes[node].isDoubted
+  const [first, second] = groupVotes(revealed)
+    .map((votes) => ({ votes, weight: votes.filter(isCredible).length }))
+    .sort((a, b) => b.weight - a.weight)
+  const winners = first?.votes ?? []
+  const missing = config.f + 2 - (first?.weight ?? 0) + (second?.weight ?? 0)
+  return { winners, missing: Math.max(missing, meetsEnginePolicy(config, winners) ? 0 : 1) }
+}

@@ -1,0 +1,27 @@
+import type { StepContext } from './context.ts'
+import { accuseNode } from './decision.ts'
+import { settleLease } from './leases.ts'
+import type { LeaseRecord } from './state.ts'
+import { isSameVote } from './votes.ts'
+
+/**
+ * Compares a revealed probe with the referee's result. A right answer earns credit but no trust, because colluders can
+ * recognize a task that many of them get.
+ * @returns the node's other tasks, which the caller must evaluate
+ */
+export function judgeProbe(ctx: StepContext, probe: LeaseRecord): number[] {
+  const { state } = ctx
+  const node = state.nodes[probe.node]
+  const reference = state.tasks[probe.task]?.reference
+  if (node === undefined || reference === undefined) settleLease(ctx, probe, 'cancelled')
+  else if (isSameVote(probe.vote, reference.vote)) {
+    node.hasPassedProbe = true
+    ctx.changes.add(`node/${node.id}`)
+    settleLease(ctx, probe, 'accepted')
+  } else {
+    ctx.effects.push({ type: 'judged', node: node.id, verdict: 'dissented' })
+    settleLease(ctx, probe, 'rejected')
+    accuseNode(ctx, probe, 'wrong-result', [])
+  }
+  return state.leases.ofNode(probe.node).map(({ task }) => task)
+}

@@ -1,0 +1,129 @@
+import type { NodeId } from '@askee/core'
+import { describe, expect, it } from 'vitest'
+import { computeVerificationStats } from '../src/coordinator/confidence.ts'
+import type { LeaseRecord, TaskRecord } from '../src/coordinator/state.ts'
+import type { CoordinatorDriver } from './support/coordinator-driver.ts'
+import {
+  CORRECT_VOTE,
+  createRefereedCampaign,
+  finishRefereeRun,
+  TASK_DURATION_MS,
+} from './support/refereed.ts'
+
+const namesOf = (prefix: string, length: number): string[] => Array.from({ length }, (_, i) => prefix + i)
+const HONEST = namesOf('honest', 70)
+const LIARS = namesOf('liar', 30)
+
+type Strategy = (lease: LeaseRecord) => boolean
+const alwaysLies: Strategy = ({ node }) => LIARS.includes(node)
+const passesProbes: Strategy = (lease) => alwaysLies(lease) && !lease.isProbe
+
+function createCrowd(nodes: readonly string[], count: number, share?: number): CoordinatorDriver {
+  const driver = createRefereedCampaign('', { audited: true, count }, share)
+  for (const node of nodes) driver.join(node)
+  driver.sweep(3000)
+  return driver
+}
+
+/** Assigns leases and lets the volunteers answer all of them. The referee's run does not end. */
+function playRound(driver: CoordinatorDriver, lies: Strategy = () => false): void {
+  driver.assign()
+  driver.sweep(TASK_DURATION_MS)
+  for (const [stage, step] of [['live', 'commit'] as const, ['asked', 'reveal'] as const]) {
+    for (const lease of [...driver.state.leases.values()]) {
+      if (lease.stage === stage) driver[step]({ ...lease, lease: lease.id }, lies(lease) ? 'wrong' : 'right')
+    }
+  }
+}
+
+/** Runs the campaign to its end with a referee that needs three rounds for a task, and restarts after each of its runs. */
+function playToEnd(driver: CoordinatorDriver, lies: Strategy): void {
+  for (let round = 1; round <= 300 && driver.state.phase === 'running'; round++) {
+    playRound(driver, lies)
+    if (round % 3 > 0) continue
+    finishRefereeRun(driver)
+    driver.restart()
+  }
+  expect(driver.state.phase).toBe('finished')
+}
+
+function summarize({ state }: CoordinatorDriver): { accused: string[]; wrong: number } {
+  const isWrong = ({ outcome }: TaskRecord): boolean =>
+    outcome?.kind !== 'accepted' || outcome.vote.output !== CORRECT_VOTE.output
+  const accused = [...new Set(state.accusations.map(({ node }) => node))].sort()
+  return { accused, wrong: state.tasks.filter(isWrong).length }
+}
+
+describe('more disputes than the referee can run', () => {
+  it('CMP-12 exposes 30 liars among 100 volunteers with a few referee runs', () => {
+    const driver = createCrowd([...HONEST, ...LIARS], 400, 0.5)
+    playToEnd(driver, alwaysLies)
+    expect(summarize(driver)).toEqual({ accused: LIARS.toSorted(), wrong: 0 })
+    expect(driver.state.referee.computed).toBeLessThan(8)
+  })
+
+  it('CMP-12 lets volunteers outvote liars that pass their probes, and accuses no honest node', () => {
+    const driver = createCrowd([...HONEST, ...LIARS], 400, 0.5)
+    playToEnd(driver, passesProbes)
+    const { accused, wrong } = summarize(driver)
+    const contested = driver.state.tasks.filter(
+      ({ outcome }) => outcome?.kind === 'accepted' && outcome.contested,
+    )
+    expect(accused.filter((node) => HONEST.includes(node))).toEqual([])
+    expect(contested.length).toBeGreaterThan(3 * driver.state.referee.computed)
+    expect(wrong).toBeLessThan(contested.length / 10)
+    expect(computeVerificationStats(driver.state)?.wrongAtMost).toBeGreaterThanOrEqual(contested.length)
+  })
+
+  it('CMP-12 leaves all disputes of a small pool to the referee', () => {
+    const driver = createCrowd([...HONEST.slice(0, 14), ...LIARS.slice(0, 6)], 80, 0.5)
+    driver.watch = () => expect(driver.state.referee.isOverloaded).toBeUndefined()
+    playToEnd(driver, alwaysLies)
+    expect(summarize(driver)).toEqual({ accused: LIARS.slice(0, 6), wrong: 0 })
+  })
+})
+
+describe('audits in a crowd', () => {
+  /** A campaign of honest volunteers whose referee is busy with its first audit until all other tasks are decided. */
+  function auditWithBusyReferee(): CoordinatorDriver {
+    const driver = createCrowd(HONEST, 1000, 0.3)
+    for (let round = 0; round < 100 && driver.state.open > 1; round++) playRound(driver)
+    return driver
+  }
+
+  it('CMP-5 go to volunteers while the referee is busy, and count as half', () => {
+    const driver = auditWithBusyReferee()
+    finishRefereeRun(driver)
+    const { audited = 0, refereed, wrongAtMost } = computeVerificationStats(driver.state) ?? {}
+    expect([driver.state.phase, refereed]).toEqual(['finished', 1])
+    // One result in five is drawn for the referee, and one in twenty for volunteers.
+    expect(audited).toBeGreaterThan(150)
+    expect(wrongAtMost).toBe(Math.floor(Math.log(0.05) / Math.log(1 - (audited - 1) / 2 / 1000)))
+  })
+
+  it('CMP-5 give a higher bound when some of them found wrong results', () => {
+    const driver = auditWithBusyReferee()
+    const { audited = 0, results = 0 } = computeVerificationStats(driver.state) ?? {}
+    for (const task of driver.state.tasks.slice(0, 20)) task.hasFailedAudit = true
+    const exposure = audited / 2 / results
+    const expectedToEscape = (20 * (1 - exposure)) / exposure
+    const bound = computeVerificationStats(driver.state)?.wrongAtMost
+    expect(bound).toBeGreaterThan(1.3 * expectedToEscape)
+    expect(bound).toBeLessThan(1.6 * expectedToEscape)
+  })
+})
+
+it('CMP-5 a node that comes under suspicion during a re-examination has its earlier results recomputed', () => {
+  const driver = createCrowd(HONEST, 1500, 0)
+  while (driver.state.nextFresh < 1300) playRound(driver)
+  const stop = (node: string) =>
+    driver.feed({ type: 'assign', entropy: node, stopped: new Set([node as NodeId]) })
+  const isPlain = ({ witnesses }: TaskRecord): boolean => witnesses?.length === 2
+  const early = driver.state.tasks.find(isPlain) as TaskRecord
+  const voters = early.witnesses?.map(({ node }): string => node) ?? []
+  stop(HONEST.find((node) => !voters.includes(node)) as string)
+  expect(driver.state.referee.reviewFrom).toBe(1024)
+  stop(voters[0] as string)
+  driver.assign()
+  expect(early).toMatchObject({ outcome: null, isRecomputed: true })
+})
