@@ -3,7 +3,6 @@ import { dirname, join } from 'node:path'
 import { extract } from '@electron-internal/extract-zip'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { ASKEE_BIN_PATH } from './askee.ts'
 import {
   collectPageErrors,
   findAccessibilityViolations,
@@ -23,8 +22,7 @@ let browser: Browser
 let requester: InProcessAgent
 let volunteer: InProcessAgent
 
-const hostRequester = (): Promise<InProcessAgent> =>
-  mesh.host('requester', volunteer.addresses, { runner: [process.execPath, ASKEE_BIN_PATH, 'run'] })
+const hostRequester = (): Promise<InProcessAgent> => mesh.host('requester', volunteer.addresses)
 
 /** Writes a file into the researcher's folder and returns its path. */
 function write(name: string, text: string): string {
@@ -144,7 +142,7 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     await requester.client.startJob(id, { ...SETTINGS, args: [...SETTINGS.args] })
     await expect.poll(async () => (await requester.client.job(id)).campaigns).toHaveLength(1)
     await requester.stop()
-    // The state that Ctrl-C leaves, which ends the job's command before the agent.
+    // The state that Ctrl-C left in earlier versions, where it ended the job's process before the agent.
     const file = join(mesh.directory, 'requester', 'window-jobs', id, 'job.json')
     const stored = JSON.parse(readFileSync(file, 'utf8'))
     expect(stored.state).toBe('running')

@@ -39,6 +39,7 @@ export {
   type JobContext,
   type JobEvent,
   type JobProgress,
+  type NoticeCode,
 } from './events.ts'
 export { CommonFiles } from './inputs/common-files.ts'
 export { readFileArgument, tryStat } from './inputs/files.ts'

@@ -1,10 +1,16 @@
 import { existsSync } from 'node:fs'
-import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { threadId } from 'node:worker_threads'
 import { systemTimers } from '@askee/core'
 
 const LOCK_POLL_MS = 200
+
+/** Names a thread of this process as the holder of a lock: the process id, followed by the id of a worker thread. */
+function holderName(thread = threadId): string {
+  return thread === 0 ? String(process.pid) : `${process.pid}.${thread}`
+}
 
 /** The folder for downloaded tools and what is built from them. Deleting it is safe. `ASKEE_CACHE` overrides it. */
 export function toolchainCachePath(env: NodeJS.ProcessEnv = process.env): string {
@@ -32,7 +38,7 @@ export async function ensureCachedFolder(
       await systemTimers.sleep(LOCK_POLL_MS)
       continue
     }
-    const scratch = `${folder}.partial-${process.pid}`
+    const scratch = `${folder}.partial-${holderName()}`
     try {
       if (existsSync(folder)) break
       await mkdir(scratch, { recursive: true })
@@ -56,19 +62,34 @@ export async function ensureCachedFolder(
 async function tryLock(folder: string): Promise<boolean> {
   const path = `${folder}.lock`
   try {
-    await writeFile(path, String(process.pid), { flag: 'wx' })
+    await writeFile(path, holderName(), { flag: 'wx' })
     return true
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
   }
   // The holder may not have written its process id yet.
   await systemTimers.sleep(LOCK_POLL_MS)
-  const holder = Number(await readFile(path, 'utf8').catch(() => ''))
-  if (!isRunning(holder)) {
-    await rm(path, { force: true })
-    await rm(`${folder}.partial-${holder}`, { recursive: true, force: true })
-  }
+  const holder = await readHolder(folder)
+  if (!isRunning(Number.parseInt(holder, 10))) await breakLock(folder, holder)
   return false
+}
+
+/** Releases the locks of a terminated worker thread. Waiting callers cannot detect its end, because its process still runs. */
+export async function releaseLocksOfThread(thread: number): Promise<void> {
+  const names = await readdir(toolchainCachePath()).catch(() => [])
+  for (const name of names.filter((one) => one.endsWith('.lock'))) {
+    const folder = join(toolchainCachePath(), name.slice(0, -'.lock'.length))
+    if ((await readHolder(folder)) === holderName(thread)) await breakLock(folder, holderName(thread))
+  }
+}
+
+async function readHolder(folder: string): Promise<string> {
+  return /^[\d.]*/.exec(await readFile(`${folder}.lock`, 'utf8').catch(() => ''))?.[0] ?? ''
+}
+
+async function breakLock(folder: string, holder: string): Promise<void> {
+  await rm(`${folder}.lock`, { force: true })
+  await rm(`${folder}.partial-${holder}`, { recursive: true, force: true })
 }
 
 function isRunning(pid: number): boolean {

@@ -35,7 +35,7 @@ export type JobSettings = z.output<typeof jobSettingsSchema>
 const jobSummarySchema = z.object({
   id: z.string(),
   created: z.number(),
-  /** The job's state. It is `running` while `askee run` sends its tasks and collects their results. */
+  /** The job's state. It is `running` while the agent sends its tasks and collects their results. */
   state: z.enum(['draft', 'running', 'ended']),
   /** The file name of the job's program, or null in a draft. */
   program: z.string().nullable(),
@@ -52,7 +52,7 @@ export type JobSummaryView = z.output<typeof jobSummarySchema>
 const jobSchema = jobSummarySchema.extend({
   /** The name of each task's result, by campaign ID and task index. A resubmitted task is listed only in its last campaign. */
   names: z.record(z.string(), z.record(z.string(), z.string())),
-  /** The last messages of `askee run`. */
+  /** The last messages of the run. */
   log: z.string(),
 })
 export type JobView = z.output<typeof jobSchema>
@@ -61,7 +61,7 @@ const trialSchema = z.object({
   succeeded: z.boolean(),
   /** The first part of the program's standard output. */
   output: z.string(),
-  /** The last part of the program's standard error, with the messages of `askee run`. */
+  /** The last part of the program's standard error, with the messages of the run. */
   log: z.string(),
   /** The names of the files that the program created. A long list is cut off. */
   files: z.array(z.string()),
@@ -69,7 +69,7 @@ const trialSchema = z.object({
 export type JobTrialRunView = z.output<typeof trialSchema>
 
 /**
- * Routes for jobs. A job runs `askee run` on uploaded files. Jobs exist for clients that are not allowed to name paths on this
+ * Routes for jobs. A job does what `askee run` does, on uploaded files. Jobs exist for clients that are not allowed to name paths on this
  * machine, such as the dashboard. A job's files can be changed until the job has submitted a campaign.
  */
 export const jobRoutes = {

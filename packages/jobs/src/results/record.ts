@@ -48,38 +48,32 @@ export type RunRecordEntry = z.output<typeof entrySchema>
 export class RunRecord {
   readonly #log: string | undefined
   readonly #entries = new Map<string, RunRecordEntry>()
+  readonly #campaigns = new Set<string>()
   #bytesRead = 0
 
   /**
-   * Creates the output folder, and reads the entries of earlier runs. Damaged entries are skipped.
+   * Reads the entries of earlier runs. Damaged entries are skipped.
+   * @param access with `write`, the output folder and the record file are created if they are missing
    * @throws AskeeError `cli/usage` if the folder cannot be written
    */
-  constructor(directory: string | undefined) {
+  constructor(directory: string | undefined, access: 'read' | 'write' = 'write') {
     if (directory === undefined) return
     this.#log = join(directory, LOG)
-    try {
-      mkdirSync(directory, { recursive: true })
-      appendFileSync(this.#log, '')
-    } catch (error) {
-      throw usageError(
-        `results cannot be written to ${escapeTerminalText(directory)}: ${fileErrorReason(error)}`,
-      )
-    }
+    if (access === 'write') createLog(directory)
     const legacy = join(directory, LEGACY_FILE)
     if (existsSync(legacy))
       for (const pair of Object.entries(parseJson(readFileSync(legacy, 'utf8')) ?? {})) this.#load(pair)
     this.refresh()
   }
 
-  /** Reads the entries of an output folder, without creating the folder or a record file. */
-  static read(directory: string): ReadonlyMap<string, RunRecordEntry> {
-    const isUsed = [LOG, LEGACY_FILE].some((name) => existsSync(join(directory, name)))
-    return new RunRecord(isUsed ? directory : undefined).entries
-  }
-
   /** The entries by result name, in the order in which they were last written. */
   get entries(): ReadonlyMap<string, RunRecordEntry> {
     return this.#entries
+  }
+
+  /** The ID of every campaign that the record mentions, oldest first, even if its tasks were resubmitted since. */
+  get campaigns(): ReadonlySet<string> {
+    return this.#campaigns
   }
 
   /** Records the entries in one write. */
@@ -120,6 +114,18 @@ export class RunRecord {
     if (data === undefined || data[0].replaceAll(sep, '/').split('/').includes('..')) return
     this.#entries.delete(data[0])
     this.#entries.set(...data)
+    if (data[1].campaign !== '') this.#campaigns.add(data[1].campaign)
+  }
+}
+
+function createLog(directory: string): void {
+  try {
+    mkdirSync(directory, { recursive: true })
+    appendFileSync(join(directory, LOG), '')
+  } catch (error) {
+    throw usageError(
+      `results cannot be written to ${escapeTerminalText(directory)}: ${fileErrorReason(error)}`,
+    )
   }
 }
 

@@ -27,11 +27,15 @@ const DEFAULT_INVITATION_LIMITS: MemoryAndTimeLimits = {
 /** The longest deadline that agents of earlier versions accept for every kind of work. */
 const LEGACY_DEADLINE_MINUTES = 480
 
-/** Runs a job on this machine, in the sandbox that volunteers use. For the exit code that it returns, see `runLocally`. */
-export async function runJobLocally(job: PlannedJob): Promise<number> {
+/**
+ * Runs a job on this machine, in the sandbox that volunteers use.
+ * @param signal aborting it kills the running task, and the promise rejects
+ * @returns 0, or the exit code of the first task that failed; 1 if that task has none
+ */
+export async function runJobLocally(job: PlannedJob, signal?: AbortSignal): Promise<number> {
   const { runLocally } = await import('./local.ts')
   const prepared = await prepare(job, job.options, DEFAULT_INVITATION_LIMITS)
-  return runLocally({ ...prepared, shared: job.shared }, job.invocation, job.definitions, job.context)
+  return runLocally({ ...prepared, shared: job.shared, signal }, job.invocation, job.definitions, job.context)
 }
 
 /**

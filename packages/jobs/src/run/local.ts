@@ -23,7 +23,9 @@ import { writeResultsTable } from '../results/table.ts'
 import { withExecutor } from './executor.ts'
 import type { MeshRunPlan } from './mesh.ts'
 
-type LocalPlan = Pick<MeshRunPlan, 'task' | 'limits' | 'shared' | 'options'>
+interface LocalPlan extends Pick<MeshRunPlan, 'task' | 'limits' | 'shared' | 'options'> {
+  readonly signal: AbortSignal | undefined
+}
 
 interface LocalResult {
   readonly ending: TaskOutcome
@@ -133,12 +135,15 @@ async function instrumented({ task, limits }: LocalPlan, emit: Emit): Promise<Ui
  */
 async function execute(
   executor: Executor,
-  { task, limits, shared }: LocalPlan,
+  { task, limits, shared, signal }: LocalPlan,
   module: Uint8Array,
   input: Uint8Array,
   emit: Emit,
 ): Promise<LocalResult> {
   const execution = await executor.execute({ module, input, limits, ...(shared && { shared }) })
+  const kill = (): void => void execution.kill('cancelled').catch(() => undefined)
+  if (signal?.aborted) kill()
+  signal?.addEventListener('abort', kill)
   const outcome = await withProgress(emit, async (progress) => {
     let isRunning = true
     const show = async (): Promise<void> => {
@@ -149,6 +154,7 @@ async function execute(
     return execution.outcome.finally(() => {
       isRunning = false
       cancel()
+      signal?.removeEventListener('abort', kill)
     })
   })
   if (outcome.kind === 'completed') {

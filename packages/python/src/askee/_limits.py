@@ -1,4 +1,4 @@
-"""The limits of one task, and advice for a task that exceeded them. This mirrors apps/cli/src/commands/limits.ts."""
+"""The limits of one task, and advice for a task that exceeded them. This mirrors packages/jobs/src/campaign/limits.ts."""
 
 from __future__ import annotations
 

@@ -10,12 +10,12 @@ import { ZipFile } from 'yazl'
 /** File names that Windows treats specially: devices, alternate data streams, and names that it would trim. */
 const RESERVED_ON_WINDOWS =
   /[:*?"<>|]|[ .]$|^(?:con|prn|aux|nul|conin\$|conout\$|com[\d¹²³]|lpt[\d¹²³]) *(?:\.|$)/i
-/** The prefix of the files in which `askee run` keeps its own state. */
+/** The prefix of the files in which a run stores its own state. */
 const RUN_STATE = '.askee-'
 
 type Subfolder = JobFileRole | 'results' | 'trial'
 
-/** The folder of one job, with subfolders for the program, the inputs, the shared files and the outputs of `askee run`. */
+/** The folder of one job, with subfolders for the program, the inputs, the shared files and the outputs. */
 export class JobFolder {
   readonly path: string
   #uploads = 0

@@ -12,11 +12,11 @@ import {
 } from '@askee/client'
 import type { Requester } from '@askee/compute'
 import { AskeeError, type CampaignId, errorText, type Logger, utf8 } from '@askee/core'
+import { RunRecord } from '@askee/jobs/record'
 import { writeDurably } from '@askee/store'
 import { z } from 'zod'
-import { type AskeeRunOutcome, type AskeeRunRequest, spawnAskeeRun } from './command.ts'
 import { JobFolder } from './folder.ts'
-import { RunRecordReader } from './run-record.ts'
+import { type JobRunOutcome, type JobRunRequest, runJob } from './run.ts'
 
 /** The file that stores a job's state. It is written when the job first starts, so a draft has none. */
 export const JOB_STATE_FILE = 'job.json'
@@ -32,27 +32,25 @@ const storedSchema = z.object({
 type Stored = z.output<typeof storedSchema>
 
 export interface JobComponents {
-  /** The executable and leading arguments that start `askee run`. */
-  readonly runner: readonly string[]
   /** The agent's control socket. */
   readonly socket: string
   readonly requester: Pick<Requester, 'list' | 'cancel'>
   readonly logger: Logger
 }
 
-/** A job that was created in the dashboard: a program, its files, and the `askee run` process that runs them. */
+/** A job that was created in the dashboard: a program, its files, and the thread that runs them. */
 export class DashboardJob {
   readonly folder: JobFolder
   readonly #components: JobComponents
-  readonly #record: RunRecordReader
+  readonly #record: RunRecord
   #stored: Stored
-  #command: { readonly abort: AbortController; readonly ended: Promise<unknown> } | undefined
+  #active: { readonly abort: AbortController; readonly ended: Promise<unknown> } | undefined
 
   private constructor(components: JobComponents, path: string, stored: Stored) {
     this.#components = components
     this.#stored = stored
     this.folder = new JobFolder(path)
-    this.#record = new RunRecordReader(join(path, 'results'))
+    this.#record = new RunRecord(join(path, 'results'), 'read')
   }
 
   static draft(components: JobComponents, path: string, created: number): DashboardJob {
@@ -64,7 +62,7 @@ export class DashboardJob {
   static load(components: JobComponents, path: string): DashboardJob {
     const stored = storedSchema.parse(JSON.parse(readFileSync(join(path, JOB_STATE_FILE), 'utf8')))
     const job = new DashboardJob(components, path, stored)
-    // Ctrl-C and a shutdown signal the command too, so a job may have ended just before the agent.
+    // A job that failed, or whose process an earlier version lost to Ctrl-C, may have left campaigns running.
     if (stored.settings !== null && (stored.state === 'running' || job.#runningCampaigns().length > 0)) {
       job.#save({ state: 'running', log: '' })
       job.#collect(stored.settings)
@@ -74,11 +72,27 @@ export class DashboardJob {
 
   summary(): JobSummaryView {
     const { log: _, ...stored } = this.#stored
-    return { id: basename(this.folder.path), ...stored, ...this.#record.summary() }
+    const campaigns = [...this.#campaigns()]
+    const failures = Array.from(this.#record.entries.values(), ({ failure }) => failure)
+    return {
+      id: basename(this.folder.path),
+      ...stored,
+      campaigns,
+      tasks: failures.length,
+      collected: failures.filter((failure) => failure !== undefined).length,
+      failed: failures.filter((failure) => typeof failure === 'string').length,
+    }
   }
 
   view(): JobView {
-    return { ...this.summary(), names: this.#record.names(), log: this.#stored.log }
+    const summary = this.summary()
+    const names: JobView['names'] = {}
+    for (const [name, { campaign, index }] of this.#record.entries) {
+      if (campaign === '') continue
+      names[campaign] ??= {}
+      names[campaign][index] = name
+    }
+    return { ...summary, names, log: this.#stored.log }
   }
 
   async addFile(role: JobFileRole, path: string, content: Readable): Promise<void> {
@@ -95,12 +109,12 @@ export class DashboardJob {
   async try(args: readonly string[], signal: AbortSignal): Promise<JobTrialRunView> {
     await this.#assertIdle()
     await this.folder.clear('trial')
-    const outcome = await this.#run({ outputDir: 'trial', options: ['--local'], args }, signal)
+    const outcome = await this.#run({ args }, signal)
     const files = (await this.folder.list('trial')).flatMap((path) => /\.files\/(.+)/s.exec(path)?.[1] ?? [])
     return { ...outcome, files: files.slice(0, MAX_TRIAL_FILES) }
   }
 
-  /** Starts the job without waiting for it. If `askee run` fails, the job ends and its log has the reason. */
+  /** Starts the job without waiting for it. If the run fails, the job ends and its log has the reason. */
   async start(settings: JobSettings): Promise<void> {
     const [program] = await this.folder.list('program')
     if (program === undefined) throw new AskeeError('job/no-program', 'the job has no program')
@@ -109,10 +123,10 @@ export class DashboardJob {
     this.#collect(settings)
   }
 
-  /** Stops `askee run` but leaves the campaigns running, so that {@link DashboardJob.load} can resume the job. */
+  /** Stops the run but leaves the campaigns running, so that {@link DashboardJob.load} can resume the job. */
   async suspend(): Promise<void> {
-    this.#command?.abort.abort()
-    await this.#command?.ended
+    this.#active?.abort.abort()
+    await this.#active?.ended
   }
 
   async stop(): Promise<void> {
@@ -127,10 +141,16 @@ export class DashboardJob {
     await rm(this.folder.path, { recursive: true, force: true })
   }
 
+  /** Reads what the job's thread has added to the run record, and returns the campaigns that the job has submitted. */
+  #campaigns(): ReadonlySet<string> {
+    this.#record.refresh()
+    return this.#record.campaigns
+  }
+
   #runningCampaigns(): CampaignId[] {
-    const { campaigns } = this.#record.summary()
+    const campaigns = this.#campaigns()
     const all = this.#components.requester.list()
-    return all.filter(({ id, state }) => state === 'running' && campaigns.includes(id)).map(({ id }) => id)
+    return all.filter(({ id, state }) => state === 'running' && campaigns.has(id)).map(({ id }) => id)
   }
 
   async #cancelCampaigns(): Promise<void> {
@@ -138,11 +158,10 @@ export class DashboardJob {
       await this.#components.requester.cancel(id, 'ended in the window')
   }
 
-  #collect({ args, purpose, kind, f }: JobSettings): void {
+  #collect({ args, ...settings }: JobSettings): void {
     const { socket, logger } = this.#components
-    const options = [`--control=${socket}`, `--purpose=${purpose}`, `--kind=${kind}`, `--f=${f}`]
-    const running = this.#run({ outputDir: 'results', options, args })
-    const signal = this.#command?.abort.signal
+    const running = this.#run({ args, mesh: { ...settings, socket } })
+    const signal = this.#active?.abort.signal
     running
       .catch((error: unknown) => ({ log: errorText(error) }))
       .then(({ log }) => signal?.aborted || this.#save({ state: 'ended', log }))
@@ -152,33 +171,29 @@ export class DashboardJob {
       })
   }
 
-  async #run(
-    request: Pick<AskeeRunRequest, 'outputDir' | 'options' | 'args'>,
-    signal?: AbortSignal,
-  ): Promise<AskeeRunOutcome> {
-    if (this.#command !== undefined) throw busyError()
+  async #run(request: JobRunRequest, signal?: AbortSignal): Promise<JobRunOutcome> {
+    if (this.#active !== undefined) throw busyError()
     const abort = new AbortController()
     signal?.throwIfAborted()
     signal?.addEventListener('abort', () => abort.abort(), { once: true })
-    const run = { ...request, runner: this.#components.runner, folder: this.folder, signal: abort.signal }
-    const outcome = spawnAskeeRun(run).finally(() => {
-      this.#command = undefined
+    const outcome = runJob(this.folder, request, abort.signal).finally(() => {
+      this.#active = undefined
     })
-    this.#command = { abort, ended: outcome.catch(() => undefined) }
+    this.#active = { abort, ended: outcome.catch(() => undefined) }
     return outcome
   }
 
   /** @throws AskeeError `job/busy` */
   async #assertIdle(): Promise<void> {
     // A cancelled trial needs a moment to exit.
-    if (this.#command?.abort.signal.aborted === true) await this.#command.ended
-    if (this.#command !== undefined) throw busyError()
+    if (this.#active?.abort.signal.aborted === true) await this.#active.ended
+    if (this.#active !== undefined) throw busyError()
   }
 
   /** @throws AskeeError `job/busy`, `job/sent` */
   async #prepareChange(): Promise<void> {
     await this.#assertIdle()
-    if (this.#record.summary().campaigns.length > 0)
+    if (this.#campaigns().size > 0)
       throw new AskeeError('job/sent', 'the job was sent, so its files cannot change')
   }
 

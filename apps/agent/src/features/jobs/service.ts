@@ -17,17 +17,15 @@ export class JobService implements Startable {
   readonly #jobs = new Map<string, DashboardJob>()
 
   constructor(context: AgentContext, requester: JobComponents['requester']) {
-    const { init, paths, logger } = context
-    // The command starts in another folder. A Windows pipe's name is absolute already.
-    const socket = process.platform === 'win32' ? paths.socket : resolve(paths.socket)
+    const { paths, logger } = context
     this.#context = context
-    this.#components = { runner: init.runner ?? [], socket, requester, logger }
+    this.#components = { socket: paths.socket, requester, logger }
     this.#root = resolve(paths.jobs)
   }
 
   /** Loads the jobs and resumes those that were running. Call it after the control server has started. */
   async start(): Promise<void> {
-    if (this.#components.runner.length === 0 || !existsSync(this.#root)) return
+    if (!existsSync(this.#root)) return
     for (const id of await readdir(this.#root)) {
       const path = join(this.#root, id)
       if (this.#jobs.has(id) || !/^[0-9a-f]{16}$/.test(id)) continue
@@ -48,8 +46,6 @@ export class JobService implements Startable {
   /** @returns the ID of a new draft */
   async create(): Promise<string> {
     const { clock, random } = this.#context
-    if (this.#components.runner.length === 0)
-      throw new AskeeError('job/no-runner', 'this agent cannot run jobs: start it with askee agent')
     for (const [id, job] of this.#jobs) {
       const { state, created } = job.summary()
       if (state === 'draft' && clock.now() - created > DRAFT_LIFETIME_MS) await this.delete(id)

@@ -1,0 +1,80 @@
+import { realpath } from 'node:fs/promises'
+import { join, posix } from 'node:path'
+import { Worker } from 'node:worker_threads'
+import type { JobSettings, JobTrialRunView } from '@askee/client'
+import { AskeeError, errorText, systemTimers } from '@askee/core'
+import { releaseLocksOfThread } from '@askee/toolchain/cache'
+import type { JobFolder } from './folder.ts'
+
+/** How long a cancelled trial may take to kill its task before its thread is terminated. */
+const TRIAL_STOP_TIMEOUT_MS = 10_000
+
+export interface JobRunRequest {
+  /** The arguments of the job's program. */
+  readonly args: readonly string[]
+  /** The agent's control socket and the campaign's settings. Without them, the first input runs locally as a trial. */
+  readonly mesh?: { readonly socket: string } & Omit<JobSettings, 'args'>
+}
+
+/** The input of a job's thread. All paths are absolute. */
+export interface JobThreadInput extends JobRunRequest {
+  readonly folder: string
+  readonly program: string
+  readonly inputFolders: readonly string[]
+  /** The top-level files and folders that all tasks share. */
+  readonly shared: readonly string[]
+}
+
+export type JobRunOutcome = Omit<JobTrialRunView, 'files'>
+
+/**
+ * Runs a job in a worker thread, because reading its inputs and instrumenting its program would block the event loop.
+ * Resolves only when the thread has ended, so that nothing writes to the folder afterwards.
+ * @param signal aborting it ends the run, but not its campaigns
+ * @throws AskeeError `job/no-program`
+ */
+export async function runJob(
+  folder: JobFolder,
+  request: JobRunRequest,
+  signal: AbortSignal,
+): Promise<JobRunOutcome> {
+  const workerData: JobThreadInput = { ...request, ...(await listFiles(folder)) }
+  let outcome: JobRunOutcome = { succeeded: false, output: '', log: '' }
+  if (signal.aborted) return outcome
+  const thread = new Worker(new URL('./run-thread.ts', import.meta.url), { workerData, execArgv: [] })
+  const { threadId } = thread
+  const terminate = (): void => void thread.terminate()
+  let cancelTimer: (() => void) | undefined
+  const stop = (): void => {
+    thread.postMessage('stop')
+    cancelTimer = systemTimers.after(request.mesh === undefined ? TRIAL_STOP_TIMEOUT_MS : 0, terminate)
+  }
+  signal.addEventListener('abort', stop)
+  thread.once('message', (result: JobRunOutcome) => {
+    outcome = result
+    terminate()
+  })
+  thread.once('error', (error) => {
+    outcome = { ...outcome, log: errorText(error) }
+  })
+  await new Promise((resolve) => thread.once('exit', resolve))
+  signal.removeEventListener('abort', stop)
+  cancelTimer?.()
+  await releaseLocksOfThread(threadId)
+  return outcome
+}
+
+async function listFiles(folder: JobFolder): Promise<Omit<JobThreadInput, keyof JobRunRequest>> {
+  const [program] = await folder.list('program')
+  if (program === undefined) throw new AskeeError('job/no-program', 'the job has no program')
+  // The run record has the path from the real output folder to each input, which must not depend on links above the job.
+  const path = await realpath(folder.path)
+  const inputFolders = new Set((await folder.list('inputs')).map((file) => posix.dirname(file)))
+  const shared = new Set((await folder.list('shared')).map((file) => file.split('/')[0] ?? ''))
+  return {
+    folder: path,
+    program: join(path, 'program', program),
+    inputFolders: [...inputFolders].map((name) => join(path, 'inputs', name)),
+    shared: [...shared].map((name) => join(path, 'shared', name)),
+  }
+}
