@@ -28,6 +28,7 @@ import { createAgentMesh, createBlockServingPolicy } from './features/network/me
 import { openThroughputLog } from './features/progress/throughput.ts'
 import { openTrustStore, PROOF_VERIFIERS } from './features/trust/service.ts'
 import { openUpdateService } from './features/updates/service.ts'
+import { createVolunteerRoster, listActiveVolunteers } from './features/volunteers/roster.ts'
 import { createControlServer, type StopRequest } from './http/server.ts'
 import { openAgentContext } from './runtime/context.ts'
 import { lockDataDirectory, prepareDataDirectory } from './runtime/data-directory.ts'
@@ -170,6 +171,8 @@ async function compose(
   const proofChecks = { book: trust, kinds: PROOF_VERIFIERS }
   const blockAccess = createBlockServingPolicy()
   const knownPeers = createKnownPeers(consents)
+  for (const node of listActiveVolunteers(trust.volunteers, context.clock.now()))
+    knownPeers.addVolunteer(node)
   const mesh = createAgentMesh(context, stores, { proofs: proofChecks, routes, blockAccess, knownPeers })
   leaderLease.reachBy(mesh)
   trust.onStopped(() => mesh.reroute())
@@ -221,11 +224,12 @@ async function compose(
   // The control API.
   const jobs = new JobService(context, requester)
   const throughput = openThroughputLog(context, requester)
+  const roster = createVolunteerRoster({ ...context, ...stores, table: trust.volunteers, requester, mesh })
   const lastInput = () => governorService.rulesService.signals().input
   const keyUsage = openKeyUsageMonitor(context, stores.audit, lastInput)
   const security = { identity: secrets.node, audit, nodeKeys, ownerRoot, keyUsage, markers, trust }
   const peers = { mesh, routes, personality, invitations, domains, domainWatch, membership }
-  const work = { ...compute, executor, governorService, activity, jobs, throughput }
+  const work = { ...compute, executor, governorService, activity, jobs, throughput, roster }
   const maintenance = { backups, backupHosting, releases }
   const components = { ...context, ...stores, ...security, ...peers, ...work, ...maintenance }
   const control = createControlServer(components, paths.socket, requestStop)
@@ -256,6 +260,7 @@ async function compose(
     reports,
     personality,
     throughput,
+    roster,
     requester,
     worker,
     // Started after the listeners for the revocations that it receives.

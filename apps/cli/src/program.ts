@@ -32,6 +32,7 @@ import { createSubmitCommand } from './commands/submit.ts'
 import { createTrustCommand } from './commands/trust.ts'
 import { createUiCommand } from './commands/ui.ts'
 import { createUpdateCommand } from './commands/update.ts'
+import { createVolunteersCommand } from './commands/volunteers.ts'
 import { createWasmCommand } from './commands/wasm.ts'
 import {
   createFinishTasksCommand,
@@ -78,6 +79,7 @@ export function createProgram(): Command {
       createSubmitCommand(),
       createCampaignsCommand(),
       createResultsCommand(),
+      createVolunteersCommand(),
       createTrustCommand(),
       createWasmCommand(),
     ],

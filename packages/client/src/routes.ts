@@ -16,6 +16,7 @@ import { rulesRoutes } from './api/rules.ts'
 import { simulationRoutes } from './api/simulation.ts'
 import { trustRoutes } from './api/trust.ts'
 import { updateRoutes } from './api/updates.ts'
+import { volunteerRoutes } from './api/volunteers.ts'
 import { workRoutes } from './api/work.ts'
 
 /** The route table of each feature, under its heading in the API reference. */
@@ -29,6 +30,7 @@ export const ROUTES_BY_FEATURE = {
   Campaigns: campaignRoutes,
   Jobs: jobRoutes,
   Progress: progressRoutes,
+  Volunteers: volunteerRoutes,
   Trust: trustRoutes,
   Behavior: behaviorRoutes,
   Personality: personalityRoutes,

@@ -44,4 +44,5 @@ export {
   trustStateAt,
 } from './trust-state.ts'
 export * from './trust-store.ts'
+export type { VolunteerRecord, VolunteerTable } from './volunteer-table.ts'
 export { anomalyScore, nextZone, TRUST_ZONES, type Zone } from './zones.ts'

@@ -38,6 +38,8 @@ export interface ZoneChange {
 export interface NodeTable {
   read(node: NodeId): KnownNode | undefined
   all(): readonly KnownNode[]
+  /** The nodes whose id contains `part`, most recently seen first. */
+  search(part: string): readonly NodeId[]
   /** Returns the nodes that the given node's vote quarantined. Some may have been released since. */
   quarantinedBy(node: NodeId): readonly KnownNode[]
   changes(node: NodeId): readonly ZoneChange[]
@@ -57,6 +59,9 @@ type Row = Pick<KnownNode, 'node' | 'word'> & { readonly standing: string; reado
 export function openNodeTable(database: Database): NodeTable {
   const select = database.prepare('SELECT * FROM nodes WHERE node = ?')
   const selectAll = database.prepare('SELECT * FROM nodes ORDER BY seen DESC')
+  const selectMatching = database
+    .prepare('SELECT node FROM nodes WHERE instr(node, ?) ORDER BY seen DESC')
+    .pluck()
   const selectStopped = database.prepare('SELECT * FROM nodes WHERE word = ?')
   const put = database.prepare(
     'INSERT OR REPLACE INTO nodes (node, seen, standing, counts, word) VALUES (?, ?, ?, ?, ?)',
@@ -84,6 +89,7 @@ export function openNodeTable(database: Database): NodeTable {
       return row && fromRow(row)
     },
     all: () => (selectAll.all() as Row[]).map(fromRow),
+    search: (part) => selectMatching.all(part) as NodeId[],
     quarantinedBy: (node) => (selectStopped.all(node) as Row[]).map(fromRow),
     changes: (node) => selectChanges.all(node) as ZoneChange[],
     write: database.transaction((nodes, changes, now) => {
@@ -105,6 +111,7 @@ export function createMemoryNodeTable(): NodeTable {
   return {
     read: (node) => records.get(node),
     all: () => [...records.values()],
+    search: (part) => [...records.keys()].filter((node) => node.includes(part)),
     quarantinedBy: (node) => [...records.values()].filter(({ word }) => word === node),
     changes: () => [],
     write(nodes) {

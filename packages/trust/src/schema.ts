@@ -58,4 +58,19 @@ export const TRUST_MIGRATIONS: readonly Migration[] = [
       ) STRICT, WITHOUT ROWID;
     `,
   },
+  {
+    version: 4,
+    sql: `
+      -- nodes that offered to work; times are in milliseconds
+      CREATE TABLE volunteers (
+        node TEXT PRIMARY KEY,
+        slots INTEGER NOT NULL,
+        consent TEXT NOT NULL,
+        consent_ends REAL NOT NULL,
+        task_time REAL NOT NULL,
+        last_active REAL NOT NULL,
+        last_seen REAL NOT NULL
+      ) STRICT, WITHOUT ROWID;
+    `,
+  },
 ]

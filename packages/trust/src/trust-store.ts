@@ -37,6 +37,7 @@ import {
   type TrustState,
   trustStateAt,
 } from './trust-state.ts'
+import { openVolunteerTable, type VolunteerTable } from './volunteer-table.ts'
 import { isolatedUntil } from './zones.ts'
 
 /** This node's persistent record of how other nodes behaved. */
@@ -58,6 +59,8 @@ export interface TrustStore extends Startable {
   proofsOf(nodes: readonly NodeId[]): readonly Uint8Array[]
   /** Reports from other nodes, and which nodes this one may report on. */
   readonly reports: ReportStore
+  /** The nodes that offered to work for this one. */
+  readonly volunteers: VolunteerTable
   /**
    * A node's reputation from 0 to 1, based on this node's observations and on the reports of other nodes.
    * @param reported what other nodes reported about `node`; by default taken from the stored reports
@@ -109,16 +112,17 @@ const WRITE_PERIOD: Milliseconds = 1000
  */
 const MAX_CAMPAIGN_DURATION: Milliseconds = 2 * DAY + 300_000
 /** How long the record of a node that is no longer seen is kept. By then its evidence has decayed to less than a millionth. */
-const RETENTION: Milliseconds = 90 * DAY
+export const NODE_RETENTION: Milliseconds = 90 * DAY
 
 export function createTrustStore({ database, ...components }: TrustStoreComponents): TrustStore {
-  return createTableTrustStore({
+  const store = createTableTrustStore({
     ...components,
     writeLate: createDeferredSync(database).late,
     nodes: openNodeTable(database),
     proofs: openProofTable(database),
     openReports: (trusted) => openReportStore(database, components.clock, trusted),
   })
+  return { ...store, volunteers: openVolunteerTable(database) }
 }
 
 /** Creates an in-memory trust store for simulations. It applies the same rules, without reports or proofs. */
@@ -145,7 +149,7 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
   readonly nodes: NodeTable
   readonly proofs: ProofTable
   readonly openReports: (trusted: ReadonlySet<NodeId>) => Reports
-}): Omit<TrustStore, 'reports'> & { readonly reports: Reports } {
+}): Omit<TrustStore, 'reports' | 'volunteers'> & { readonly reports: Reports } {
   const { clock, timers, logger, writeLate, nodes, proofs, openReports } = components
   const trusted = new Set<NodeId>()
   const familiar = new Set<NodeId>()
@@ -277,7 +281,7 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
 
     async start() {
       const refresh = (): void => {
-        tryWrite(() => nodes.prune(clock.now() - RETENTION, clock.now()))
+        tryWrite(() => nodes.prune(clock.now() - NODE_RETENTION, clock.now()))
         for (const index of [trusted, familiar, stopped]) index.clear()
         for (const known of list()) updateIndexes(known)
       }
@@ -362,11 +366,13 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
     },
 
     find(id) {
-      const found = list().filter(({ node }) => node.includes(id))
+      flush()
+      const found = nodes.read(id as NodeId) ? [id as NodeId] : nodes.search(id)
       const [first, second] = found
-      if (!first) throw new AskeeError('trust/unknown-node', `no node ${id} has computed for this one`)
-      if (!second) return first
-      const examples = `${first.node}, ${second.node}${found.length > 2 ? ' …' : ''}`
+      const known = first && nodes.read(first)
+      if (!known) throw new AskeeError('trust/unknown-node', `no node ${id} has computed for this one`)
+      if (!second) return { ...known, standing: stateOf(known.node) }
+      const examples = `${first}, ${second}${found.length > 2 ? ' …' : ''}`
       throw new AskeeError('trust/ambiguous-node', `${id} matches ${found.length} nodes: ${examples}`)
     },
 

@@ -17,6 +17,7 @@ import type { KeyServices } from '../features/keys/open.ts'
 import type { KeyUsageMonitor } from '../features/keys/usage-monitor.ts'
 import type { ThroughputLog } from '../features/progress/throughput.ts'
 import type { UpdateService } from '../features/updates/service.ts'
+import type { VolunteerRoster } from '../features/volunteers/roster.ts'
 import type { AgentContext } from '../runtime/context.ts'
 import type { AgentStores } from '../runtime/stores.ts'
 
@@ -44,4 +45,5 @@ export interface Components extends AgentContext, Omit<AgentStores, 'audit'>, Co
   readonly releases: UpdateService
   readonly jobs: JobService
   readonly throughput: ThroughputLog
+  readonly roster: VolunteerRoster
 }

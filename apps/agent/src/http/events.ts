@@ -1,12 +1,22 @@
 import type { nodeRoutes } from '@askee/client'
 import type { CampaignEvent } from '@askee/compute'
-import { toHex } from '@askee/core'
+import { type Milliseconds, type Timers, toHex } from '@askee/core'
 import type { Components } from './components.ts'
 import { EventLog, type LoggedEvent } from './event-log.ts'
 import type { RouteHandlers } from './register-routes.ts'
 
-/** A client with more unsent bytes than this is disconnected. */
-const MAX_BACKLOG_BYTES = 1024 * 1024
+/** A client with more unsent bytes than this is disconnected. One step of a campaign can emit an event for each of its slots. */
+const MAX_BACKLOG_BYTES = 32 * 1024 * 1024
+const SAMPLE_PERIOD: Milliseconds = 1000
+/** The events whose number grows with the tasks and volunteers of a campaign. */
+const SAMPLED_TYPES: ReadonlySet<unknown> = new Set<CampaignEvent['type']>([
+  'offer',
+  'assigned',
+  'committed',
+  'accepted',
+  'undecidable',
+  'lease-lost',
+])
 
 /**
  * Streams campaign events, work state changes and audit alerts as server-sent events. A client that reconnects names its last
@@ -27,6 +37,7 @@ export function createEventsHandler(components: Components): RouteHandlers<typeo
   let stopState = (): void => {}
 
   return (request, reply) => {
+    const { after, tasks } = request.query
     eventLog ??= startLog()
     const log = eventLog
     reply.hijack()
@@ -37,7 +48,7 @@ export function createEventsHandler(components: Components): RouteHandlers<typeo
       if (raw.writableLength > MAX_BACKLOG_BYTES) raw.destroy()
       else raw.write(`id: ${id}\ndata: ${JSON.stringify({ id, ...event })}\n\n`)
     }
-    const last = request.headers['last-event-id'] ?? request.query.after
+    const last = request.headers['last-event-id'] ?? after
     if (typeof last === 'string') {
       const missed = log.after(last)
       if (missed === undefined) raw.write('data: {"type":"gap","campaign":""}\n\n')
@@ -49,12 +60,37 @@ export function createEventsHandler(components: Components): RouteHandlers<typeo
         log.add({ type: 'state', campaign: '', ...state }),
       )
     }
-    const end = log.onEvent(send)
+    const sampler = tasks === 'sampled' ? sampleTaskEvents(components.timers, send) : undefined
+    const end = log.onEvent(sampler?.add ?? send)
     raw.on('close', () => {
       end()
+      sampler?.stop()
       if (--readers === 0) stopState()
     })
     return reply
+  }
+}
+
+/** Passes on at most one event about a task or volunteer in each period, and every other event at once. The order is kept. */
+export function sampleTaskEvents(
+  timers: Pick<Timers, 'after'>,
+  send: (logged: LoggedEvent) => void,
+): { add(logged: LoggedEvent): void; stop(): void } {
+  let latest: LoggedEvent | undefined
+  let cancel: (() => void) | undefined
+  const sendLatest = (): void => {
+    cancel = latest && timers.after(SAMPLE_PERIOD, sendLatest)
+    if (latest !== undefined) send(latest)
+    latest = undefined
+  }
+  return {
+    add(logged) {
+      const isSampled = 'type' in logged.event && SAMPLED_TYPES.has(logged.event.type)
+      latest = isSampled ? logged : undefined
+      if (!isSampled) send(logged)
+      else if (cancel === undefined) sendLatest()
+    },
+    stop: () => cancel?.(),
   }
 }
 

@@ -25,6 +25,7 @@ import { createRecoveryHandlers } from '../features/recovery/routes.ts'
 import { createSimulationHandlers } from '../features/simulation/routes.ts'
 import { createTrustHandlers } from '../features/trust/routes.ts'
 import { createUpdateHandlers } from '../features/updates/routes.ts'
+import { createVolunteerHandlers } from '../features/volunteers/routes.ts'
 import { AGENT_VERSION } from '../version.ts'
 import { createBrowserServer } from './browser-server.ts'
 import type { Components } from './components.ts'
@@ -83,6 +84,7 @@ export function createControlServer(
     ...createSimulationHandlers(components.init),
     ...createTrustHandlers(components),
     ...createUpdateHandlers(components),
+    ...createVolunteerHandlers(components),
     ...createGovernorHandlers(components),
     ...createNodeHandlers(components, stop),
     events: createEventsHandler(components),

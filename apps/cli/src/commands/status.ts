@@ -19,7 +19,7 @@ export function createStatusCommand(): Command {
     .option('--json', 'print one object')
     .action(async (options: ClientOptions & { id?: boolean }) => {
       const client = createClient(options)
-      const status = await client.status()
+      const status = await client.status(undefined, options.json === true ? undefined : 0)
       const { mode } = await client.mode()
       if (options.json === true) return printJson({ ...status, mode })
       if (options.id === true) return printToStdout(status.node)
@@ -41,8 +41,8 @@ function statusLines(status: NodeStatusView, mode: Mode, suspended: readonly Con
       ? []
       : ['MODE      paranoid: nothing is computed or requested until askee keys paranoid leave']),
     `keys      ${deviceKey.provider}, ${deviceKey.protects}`,
-    `peers     ${status.peers.length}`,
-    ...formatBootstrapPeers(status.firstPeers, status.peers.length, 10),
+    ...formatConnections(status),
+    ...formatBootstrapPeers(status.firstPeers, status.connections?.open ?? status.peers.length, 10),
     ...(status.listenProblems ?? []).map((problem) => `NETWORK   ${escapeTerminalText(problem)}`),
     `executor  ${executor.name}: ${executor.engine} ${executor.engineVersion}, containment "${executor.tier}"`,
     ...(executor.reason === undefined ? [] : [`          ${executor.reason}`]),
@@ -57,6 +57,22 @@ function statusLines(status: NodeStatusView, mode: Mode, suspended: readonly Con
     ...backupLines(status.backups),
     ...auditLines(status.audit),
     ...Object.entries(worker.credit).map(([requester, fuel]) => `credit    ${fuel} fuel from ${requester}`),
+  ]
+}
+
+/** Formats the number of peers and its limit, with a warning if the node has been full. */
+export function formatConnections({
+  peers,
+  connections,
+}: Pick<NodeStatusView, 'peers' | 'connections'>): string[] {
+  if (connections === undefined) return [`peers     ${peers.length}`]
+  const { open, limit, refused, lastRefusedAt, remedy } = connections
+  const count = `peers     ${open} of at most ${limit}`
+  if (lastRefusedAt === null) return [count]
+  return [
+    count,
+    `FULL      this node turned peers away ${formatCount(refused, 'time')}, last at ${formatUtcMinute(lastRefusedAt)}`,
+    `          ${escapeTerminalText(remedy)}`,
   ]
 }
 
@@ -158,7 +174,9 @@ function auditLines({ state, entries, cosigned, alarms, contradicted }: NodeStat
           '          no new consent is granted and no new task is accepted. Restore the newest copy, or: askee audit accept --reason WHY',
         ]
       : []),
-    ...contradicted.map(({ node, text }) => `peer      ${node}: ${escapeTerminalText(text)}`),
+    ...listSome(contradicted, 'askee status --json', ({ node, text }) => [
+      `peer      ${node}: ${escapeTerminalText(text)}`,
+    ]),
   ]
 }
 

@@ -1,6 +1,12 @@
 import { join } from 'node:path'
-import type { NodeTrustView, TrustChangeView, TrustHistoryView, TrustZoneView } from '@askee/client'
-import { shellQuote } from '@askee/core'
+import type {
+  NodeTrustView,
+  TrustChangeView,
+  TrustHistoryView,
+  TrustSummaryView,
+  TrustZoneView,
+} from '@askee/client'
+import { errorCode, shellQuote } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { Command } from 'commander'
 import { formatCount } from '../terminal/count.ts'
@@ -19,6 +25,9 @@ import { readFileArgument, writeFileArgument } from './files.ts'
 import { SYSTEM_COMPONENTS, withExecutor } from './local-executor.ts'
 import { createExecutorOption, defaultDataDirectory } from './options.ts'
 
+/** With more nodes than this, the list is summarized, and nodes that get no work come first. */
+const MAX_LISTED = 50
+
 export function createTrustCommand(): Command {
   return new Command('trust')
     .description('show which nodes computed for this one, and how far each is trusted (default: list)')
@@ -32,10 +41,35 @@ export function createTrustCommand(): Command {
 function listCommand(): Command {
   return createClientCommand('list')
     .description('list the nodes that computed for this one, most recent first')
-    .action(async (options: ClientOptions) => {
-      const nodes = await createClient(options).trust()
+    .option('--all', `list all nodes, even if there are more than ${MAX_LISTED}`)
+    .action(async (options: ClientOptions & { all?: boolean }) => {
+      const client = createClient(options)
+      if (options.json !== true && options.all !== true) {
+        const summary = await client.trustSummary(MAX_LISTED).catch((error: unknown) => {
+          // An older agent lacks the route.
+          if (errorCode(error) !== 'control/not-found') throw error
+        })
+        if (summary && countNodes(summary) > MAX_LISTED)
+          return printToStdout(makeCommandsPasteable(formatTrustSummary(summary)))
+      }
+      const nodes = await client.trust()
       printResult(options, nodes, nodes.length === 0 ? 'nobody has computed for this node yet' : trustTable)
     })
+}
+
+function countNodes({ zones }: TrustSummaryView): number {
+  return Object.values(zones).reduce((sum, count) => sum + count, 0)
+}
+
+function formatTrustSummary(summary: TrustSummaryView): string {
+  const { zones, nodes } = summary
+  const counts = Object.entries(zones).map(([zone, count]) => `${count} ${zone}`)
+  return [
+    `${countNodes(summary)} nodes: ${counts.join(', ')}`,
+    '',
+    trustTable(nodes),
+    `and ${countNodes(summary) - nodes.length} more: askee trust list --all`,
+  ].join('\n')
 }
 
 const NODE = 'its id, or a unique part of it'

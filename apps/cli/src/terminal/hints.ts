@@ -12,7 +12,7 @@ const AUTHORITY_OPTIONS = [...TOKEN_OPTIONS, '--device-passphrase-file']
  */
 const INHERITED_OPTIONS: readonly (readonly [commands: string, options: readonly string[]])[] = [
   [
-    'agent|announce|discover|doctor|finish|join|leave|pause|profile|results|resume|runtime|status(?! --id)|submit|ui|update|why',
+    'agent|announce|discover|doctor|finish|join|leave|pause|profile|results|resume|runtime|status(?! --id)|submit|ui|update|volunteers|why',
     AGENT_OPTIONS,
   ],
   ['audit (?:accept|compliance|erase|export|hold|log|prove|purge|release|removals|verify)', AGENT_OPTIONS],
@@ -42,7 +42,7 @@ const SUGGESTION = new RegExp(
 )
 
 const ANY_COMMAND = new RegExp(
-  `(?<!npx )${PROGRAM}(?=(?:agent|announce|audit|authority|campaigns|completion|consent|data|discover|doctor|finish|fleet|help|interference|invite|join|keys|leave|monitor|new|pause|personality|profile|recovery|results|resume|rules|run|runtime|simulate|status|submit|trust|ui|update|wasm|why)\\b)`,
+  `(?<!npx )${PROGRAM}(?=(?:agent|announce|audit|authority|campaigns|completion|consent|data|discover|doctor|finish|fleet|help|interference|invite|join|keys|leave|monitor|new|pause|personality|profile|recovery|results|resume|rules|run|runtime|simulate|status|submit|trust|ui|update|volunteers|wasm|why)\\b)`,
   'g',
 )
 

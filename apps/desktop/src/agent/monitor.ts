@@ -89,7 +89,7 @@ export function monitorAgent(client: ControlClient, program: AgentLaunchSettings
         await poll()
         if (!isFirst) reconnected()
         isFirst = false
-        for await (const { type } of client.events()) {
+        for await (const { type } of client.events(undefined, undefined, 'sampled')) {
           if (isClosed) return
           if (type === 'state') await poll()
         }

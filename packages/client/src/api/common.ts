@@ -25,3 +25,12 @@ export const problemDetailsSchema = z.object({
   code: z.string(),
   detail: z.string(),
 })
+
+/** A query parameter that is a decimal integer within bounds. */
+export function queryInteger(min: number, max: number) {
+  return z
+    .string()
+    .regex(/^\d{1,16}$/)
+    .transform(Number)
+    .pipe(z.number().min(min).max(max))
+}

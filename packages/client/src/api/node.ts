@@ -4,7 +4,7 @@ import { get, post } from '../route.ts'
 import { readServerSentEvents } from '../transport.ts'
 import { auditHealthSchema } from './audit.ts'
 import { campaignListSchema } from './campaigns.ts'
-import { decimalStringSchema } from './common.ts'
+import { decimalStringSchema, queryInteger } from './common.ts'
 import { deviceKeySchema } from './keys.ts'
 import { workStateSchema } from './work.ts'
 
@@ -21,7 +21,22 @@ export const statusSchema = z.object({
   addresses: z.array(z.string()),
   /** A message for each configured address on which the agent cannot listen, with a remedy. Older agents omit it. */
   listenProblems: z.array(z.string()).optional(),
+  /** The connected peers, or as many of them as the query's `peers` asks for. */
   peers: z.array(z.string()),
+  /** The number of connected peers, and the limit. Older agents omit it. */
+  connections: z
+    .object({
+      open: z.number().int(),
+      limit: z.number().int(),
+      /** What sets the limit: `option`, `memory`, `file-descriptors` or `default`. More may be added. */
+      limitedBy: z.string(),
+      /** How many peers were refused or disconnected since start-up because the node was full. */
+      refused: z.number().int(),
+      lastRefusedAt: z.number().nullable(),
+      /** How the operator can raise the limit. */
+      remedy: z.string(),
+    })
+    .optional(),
   /** The connection state of the bootstrap peers, including those from invitations. Older agents omit it. */
   firstPeers: z
     .array(
@@ -135,17 +150,30 @@ export const loginUrlRequestSchema = z.strictObject({ isSeen: z.boolean().defaul
 export const nodeRoutes = {
   status: get('/v1/status', {
     summary: 'What this node is and does',
+    query: z.object({ peers: queryInteger(0, Number.MAX_SAFE_INTEGER).optional() }),
     response: statusSchema,
-    client: (send) => (signal?: AbortSignal) => send({ signal }),
+    client: (send) => (signal?: AbortSignal, maxPeers?: number) =>
+      send({ query: { peers: maxPeers }, signal }),
   }),
-  /** Streams events until the signal aborts or the agent stops. If the first event has the type `gap`, some were missed. */
+  /**
+   * Streams events until the signal aborts or the agent stops. If the first event has the type `gap`, some were missed.
+   * With `tasks: 'sampled'`, only the latest event about a task or volunteer is sent in each second. That suits a client which
+   * only needs to know when to fetch again.
+   */
   events: get('/v1/events', {
     summary: 'Streams events from now on, or after the event that `after` or Last-Event-ID names',
-    query: z.object({ after: z.string().optional().catch(undefined) }),
+    query: z.object({
+      after: z.string().optional().catch(undefined),
+      tasks: z.enum(['all', 'sampled']).default('all'),
+    }),
     response: 'events',
     client: (send) =>
-      async function* (signal?: AbortSignal, after?: string): AsyncGenerator<EventView> {
-        const answer = await send({ query: { after }, signal })
+      async function* (
+        signal?: AbortSignal,
+        after?: string,
+        tasks?: 'all' | 'sampled',
+      ): AsyncGenerator<EventView> {
+        const answer = await send({ query: { after, tasks }, signal })
         for await (const data of readServerSentEvents(answer.parts()))
           yield eventSchema.parse(JSON.parse(data))
       },

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { get } from '../route.ts'
+import { type CampaignOverviewView, campaignSchema, taskSchema } from './campaigns.ts'
 
 /** Possible bucket widths in seconds. Each divides the next, so that narrow buckets can be merged into wider ones. */
 const BUCKET_WIDTHS = [1, 5, 10, 30, 60, 300, 600, 1800, 3600, 10_800, 21_600, 43_200, 86_400, 604_800]
@@ -45,6 +46,45 @@ const campaignProgressSchema = z.object({
 })
 export type CampaignProgressView = z.output<typeof campaignProgressSchema>
 
+const taskStatusSchema = taskSchema
+  .pick({ state: true, provisional: true, failure: true, corrected: true, withdrawn: true })
+  .extend({ trap: z.string().nullable() })
+export type TaskStatusView = z.output<typeof taskStatusSchema>
+
+/** A campaign's tasks in a few bytes each. */
+const packedTasksSchema = z.object({
+  /** Each distinct status once. */
+  statuses: z.array(taskStatusSchema),
+  /** For each task, the index of its status. */
+  statusIndexes: z.array(z.number()),
+  /** For each task, the reported CPU time of its result or of its most advanced replica; 0 if there is none. */
+  cpuTimesMs: z.array(z.number()),
+})
+
+type PackableTask = Omit<TaskStatusView, 'trap'> &
+  Pick<CampaignOverviewView['tasks'][number], 'cpuTimeMs' | 'progress'> & {
+    readonly result: { readonly trap: string | null } | null
+  }
+
+export function packTasks(tasks: readonly PackableTask[]): z.output<typeof packedTasksSchema> {
+  const statuses: TaskStatusView[] = []
+  const indexes = new Map<string, number>()
+  const statusIndexes = tasks.map(({ state, provisional, failure, corrected, withdrawn, result }) => {
+    const status = { state, provisional, failure, corrected, withdrawn, trap: result?.trap ?? null }
+    const key = JSON.stringify(status)
+    const index = indexes.get(key) ?? statuses.push(status) - 1
+    indexes.set(key, index)
+    return index
+  })
+  const cpuTimesMs = tasks.map(({ cpuTimeMs, progress }) => cpuTimeMs ?? progress?.cpuTimeMs ?? 0)
+  return { statuses, statusIndexes, cpuTimesMs }
+}
+
+const compactCampaignSchema = campaignSchema
+  .omit({ credit: true, accused: true })
+  .extend({ tasks: packedTasksSchema })
+export type CompactCampaignView = z.output<typeof compactCampaignSchema>
+
 const runningProgressSchema = z.object({
   lease: z.string(),
   campaign: z.string(),
@@ -63,6 +103,10 @@ export const progressRoutes = {
   campaignProgress: get('/v1/campaigns/:id/progress', {
     summary: "A campaign's results over time, and the error output of its failed tasks",
     response: campaignProgressSchema,
+  }),
+  compactCampaign: get('/v1/campaigns/:id/compact', {
+    summary: 'One campaign with only the status of each task, small enough to poll',
+    response: compactCampaignSchema,
   }),
   runningProgress: get('/v1/state/progress', {
     summary: 'How far the tasks that run on this machine and their campaigns are',

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { get } from '../route.ts'
+import { queryInteger } from './common.ts'
 
 const zone = z.enum(['trusted', 'monitored', 'quarantined', 'isolated'])
 export type TrustZoneView = z.output<typeof zone>
@@ -33,6 +34,14 @@ const trustedNodeSchema = z.object({
 export type NodeTrustView = z.output<typeof trustedNodeSchema>
 
 export const trustListSchema = z.array(trustedNodeSchema)
+
+const trustSummarySchema = z.object({
+  /** The number of volunteers in each zone. */
+  zones: z.record(zone, z.number().int()),
+  /** The first volunteers: those that are excluded from work, then the most recently seen. */
+  nodes: trustListSchema,
+})
+export type TrustSummaryView = z.output<typeof trustSummarySchema>
 
 const changeSchema = z.object({
   at: z.number(),
@@ -73,6 +82,12 @@ export const trustRoutes = {
   trust: get('/v1/trust', {
     summary: 'What this node’s campaigns saw of each volunteer, and its zone',
     response: trustListSchema,
+  }),
+  trustSummary: get('/v1/trust-summary', {
+    summary: 'The number of volunteers in each zone, and the first of them',
+    query: z.strictObject({ limit: queryInteger(0, 1000).default(50) }),
+    response: trustSummarySchema,
+    client: (send) => (limit?: number) => send({ query: { limit } }),
   }),
   /** @throws AskeeError `trust/unknown-node`, `trust/ambiguous-node` */
   trustHistory: get('/v1/trust/:node', {

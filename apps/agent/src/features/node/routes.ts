@@ -23,7 +23,7 @@ export function createNodeHandlers(
   const { init, secrets, mesh, governorService } = components
 
   return {
-    status: async () => {
+    status: async ({ query }) => {
       const { credit, leases, worked, ...worker } = components.worker.status()
       return {
         version: AGENT_VERSION,
@@ -33,7 +33,8 @@ export function createNodeHandlers(
         deviceKey: toDeviceKeyView(secrets.deviceKey),
         addresses: mesh.addresses(),
         listenProblems: mesh.listenFailures?.().map(({ message }) => message) ?? [],
-        peers: mesh.peers(),
+        peers: query.peers === 0 ? [] : mesh.peers().slice(0, query.peers),
+        connections: mesh.connectionStats(),
         firstPeers: [...(mesh.firstPeers?.() ?? [])],
         exchanged: mesh.exchanged(),
         executor: toExecutorView(components.executor.describe()),

@@ -1,6 +1,7 @@
-import type { progressRoutes } from '@askee/client'
+import { packTasks, type progressRoutes } from '@askee/client'
 import type { Components } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
+import { toCampaignOverviewView } from '../../http/views.ts'
 import { createProgramErrorFinder } from './program-errors.ts'
 
 export function createProgressHandlers(components: Components): RouteHandlers<typeof progressRoutes> {
@@ -10,6 +11,11 @@ export function createProgressHandlers(components: Components): RouteHandlers<ty
     campaignProgress: async ({ params }) => {
       const id = requester.find(params.id)
       return { ...(await findErrors(id)), throughput: throughput.of(id) }
+    },
+    compactCampaign: async ({ params }) => {
+      const overview = await requester.overview(requester.find(params.id))
+      const { credit: _credit, accused: _accused, ...campaign } = toCampaignOverviewView(overview)
+      return { ...campaign, tasks: packTasks(overview.tasks) }
     },
     runningProgress: () => worker.progress(),
   }

@@ -18,6 +18,15 @@ export function createTrustHandlers({
       const viewOf = createNodeFormatter(trust)
       return trust.list().filter(hasWorked).map(viewOf)
     },
+    trustSummary: ({ query: { limit } }) => {
+      const known = trust.list().filter(hasWorked)
+      const zones = { trusted: 0, monitored: 0, quarantined: 0, isolated: 0 }
+      for (const { standing } of known) zones[standing.zone]++
+      const { excluded = [], others = [] } = Object.groupBy(known, ({ standing }) =>
+        standing.until === null ? 'others' : 'excluded',
+      )
+      return { zones, nodes: [...excluded, ...others].slice(0, limit).map(createNodeFormatter(trust)) }
+    },
     trustHistory: ({ params }) => {
       const known = trust.find(params.node)
       const purposes = new Map<string, string>(requester.list().map(({ id, purpose }) => [id, purpose]))

@@ -1,0 +1,124 @@
+import {
+  VOLUNTEER_STATES,
+  type VolunteerSort,
+  type VolunteerState,
+  type VolunteerTotalsView,
+  type VolunteerView,
+  type volunteerRoutes,
+} from '@askee/client'
+import type { Requester, VolunteerActivity } from '@askee/compute'
+import type { Clock, Mesh, NodeId } from '@askee/core'
+import type { TrustStore } from '@askee/trust'
+import type { RouteHandlers } from '../../http/register-routes.ts'
+import type { VolunteerRoster } from './roster.ts'
+
+interface VolunteerComponents {
+  readonly roster: Pick<VolunteerRoster, 'list'>
+  readonly requester: Pick<Requester, 'list' | 'volunteerActivities'>
+  readonly trust: Pick<TrustStore, 'stopped' | 'mayWork'>
+  readonly mesh: Pick<Mesh, 'isConnected'>
+  readonly clock: Clock
+}
+
+const STATE_OF_ACTIVITY: Readonly<Record<VolunteerActivity, VolunteerState>> = {
+  working: 'working',
+  frozen: 'in-use',
+  paused: 'paused',
+  ready: 'no-task',
+  backoff: 'backoff',
+  ending: 'consent-ending',
+  cramped: 'low-disk',
+  disreputable: 'low-reputation',
+  unattested: 'no-claims',
+  excluded: 'excluded',
+  gone: 'no-offer',
+}
+
+const RANKS = new Map(VOLUNTEER_STATES.map((state, rank) => [state, rank]))
+const rankOf = (state: VolunteerState): number => RANKS.get(state) ?? 0
+
+const ORDERS: Readonly<Record<VolunteerSort, (a: VolunteerView, b: VolunteerView) => number>> = {
+  hours: (a, b) => b.taskTimeMs - a.taskTimeMs,
+  cpus: (a, b) => b.cpus - a.cpus,
+  seen: (a, b) => b.lastSeen - a.lastSeen,
+  state: (a, b) => rankOf(a.state) - rankOf(b.state),
+}
+
+/** The CPUs of volunteers in these states are not on offer. */
+const UNAVAILABLE: ReadonlySet<VolunteerState> = new Set(['excluded', 'consent-ended', 'offline'])
+
+export function createVolunteerHandlers(
+  components: VolunteerComponents,
+): RouteHandlers<typeof volunteerRoutes> {
+  return {
+    volunteers: ({ query: { search, state, sort, offset, limit } }) => {
+      const all = listVolunteers(components)
+      const text = search?.trim().toLowerCase()
+      const matches = all.filter(
+        (one) =>
+          (state === undefined || one.state === state) && (!text || one.node.toLowerCase().includes(text)),
+      )
+      matches.sort((a, b) => ORDERS[sort](a, b) || (a.node < b.node ? -1 : 1))
+      return {
+        totals: sumUp(all),
+        matches: matches.length,
+        volunteers: matches.slice(offset, offset + limit),
+      }
+    },
+  }
+}
+
+function listVolunteers({ roster, requester, trust, mesh, clock }: VolunteerComponents): VolunteerView[] {
+  const now = clock.now()
+  const states = statesInCampaigns(requester)
+  const hasWork = states.size > 0 || requester.list().some(({ state }) => state === 'running')
+  const stateOf = (node: NodeId, isConnected: boolean, consentEnds: number | null): VolunteerState => {
+    const state = states.get(node) ?? (hasWork ? 'no-offer' : 'no-task')
+    if (isConnected && state === 'working') return state
+    // `mayWork` detects an exclusion that has expired.
+    if (trust.stopped.has(node) && !trust.mayWork(node)) return 'excluded'
+    if (consentEnds !== null && consentEnds <= now) return 'consent-ended'
+    return isConnected ? state : 'offline'
+  }
+  const views: VolunteerView[] = []
+  for (const { node, isConnected, slots, busySlots, taskTime, lastSeen, consentEnds } of roster.list()) {
+    const state = stateOf(node, isConnected, consentEnds)
+    const taskTimeMs = Math.round(taskTime)
+    views.push({ node, state, cpus: slots, busyCpus: busySlots, taskTimeMs, lastSeen, consentEnds })
+    states.delete(node)
+  }
+  // The remaining nodes were paused or refused from their first contact, so nothing is stored about them.
+  for (const node of states.keys()) {
+    if (!mesh.isConnected(node)) continue
+    const state = stateOf(node, true, null)
+    views.push({ node, state, cpus: 0, busyCpus: 0, taskTimeMs: 0, lastSeen: now, consentEnds: null })
+  }
+  return views
+}
+
+/** The state of each volunteer of a running campaign. If its states in several campaigns differ, the first in rank counts. */
+function statesInCampaigns(requester: VolunteerComponents['requester']): Map<NodeId, VolunteerState> {
+  const states = new Map<NodeId, VolunteerState>()
+  for (const [node, activity] of requester.volunteerActivities()) {
+    const [state, other] = [STATE_OF_ACTIVITY[activity], states.get(node)]
+    if (other === undefined || rankOf(state) < rankOf(other)) states.set(node, state)
+  }
+  return states
+}
+
+function sumUp(volunteers: readonly VolunteerView[]): VolunteerTotalsView {
+  const totals: VolunteerTotalsView = {
+    volunteers: volunteers.length,
+    states: {},
+    cpus: 0,
+    busyCpus: 0,
+    taskTimeMs: 0,
+  }
+  for (const { state, cpus, busyCpus, taskTimeMs } of volunteers) {
+    totals.states[state] = (totals.states[state] ?? 0) + 1
+    if (!UNAVAILABLE.has(state)) totals.cpus += cpus
+    totals.busyCpus += busyCpus
+    totals.taskTimeMs += taskTimeMs
+  }
+  return totals
+}

@@ -1,0 +1,88 @@
+import {
+  MAX_VOLUNTEER_PAGE,
+  VOLUNTEER_SORTS,
+  VOLUNTEER_STATES,
+  type VolunteerPageView,
+  type VolunteerQuery,
+  type VolunteerState,
+  type VolunteerTotalsView,
+} from '@askee/client'
+import { HOUR } from '@askee/core/units'
+import { type Command, Option } from 'commander'
+import { formatCount } from '../terminal/count.ts'
+import { makeCommandsPasteable } from '../terminal/hints.ts'
+import { printResult } from '../terminal/output.ts'
+import { alignRight, formatTable } from '../terminal/table.ts'
+import { formatUtcMinute } from '../terminal/time.ts'
+import { type ClientOptions, createClient, createClientCommand } from './client.ts'
+import { createIntegerParser } from './options.ts'
+
+type Options = ClientOptions &
+  Pick<VolunteerQuery, 'state' | 'sort'> & { readonly offset: number; readonly limit: number }
+
+const MEANINGS: Readonly<Record<VolunteerState, string>> = {
+  working: 'has tasks',
+  'in-use': 'its owner is using it, so its tasks are frozen',
+  paused: 'paused by its owner or its rules',
+  'no-task': 'ready, but there is no task for it',
+  backoff: 'waits briefly after losing a task',
+  'consent-ending': 'its consent ends before a task could',
+  'low-disk': 'its consent allows too little disk',
+  'low-reputation': 'below the reputation that the campaign asks for',
+  'no-claims': 'lacks the software claims that the campaign asks for',
+  excluded: 'gets no work: askee trust list',
+  'no-offer': 'connected, but has not offered to work on a running campaign',
+  'consent-ended': 'its consent expired or was revoked',
+  offline: 'not connected',
+}
+
+export function createVolunteersCommand(): Command {
+  const count = createIntegerParser(0, MAX_VOLUNTEER_PAGE)
+  return createClientCommand('volunteers')
+    .description('list the volunteers of this node: who works, who is idle and why, CPUs and hours given')
+    .argument('[search]', "a part of a volunteer's id")
+    .addOption(new Option('--state <state>', 'list only volunteers in this state').choices(VOLUNTEER_STATES))
+    .addOption(new Option('--sort <order>', 'order of the list').choices(VOLUNTEER_SORTS).default('hours'))
+    .option('--limit <count>', 'list at most this many', count, 20)
+    .option('--offset <count>', 'skip this many', count, 0)
+    .action(async (search: string | undefined, options: Options) => {
+      const { state, sort, offset, limit } = options
+      const page = await createClient(options).volunteers({ search, state, sort, offset, limit })
+      printResult(options, page, () => makeCommandsPasteable(formatVolunteers(page, offset)))
+    })
+}
+
+/** Formats the totals and the page that begins at `offset`. */
+function formatVolunteers({ totals, matches, volunteers }: VolunteerPageView, offset: number): string {
+  if (totals.volunteers === 0)
+    return 'nobody has offered to work yet. Volunteers appear here once a campaign runs; to find some: askee invite create'
+  const summary = formatTotals(totals)
+  if (matches === 0) return `${summary}\n\nno volunteer matches`
+  if (volunteers.length === 0) return offset === 0 ? summary : `${summary}\n\nthe list ends at ${matches}`
+  const table = formatTable(
+    ['node', 'state', alignRight('busy'), alignRight('CPUs'), alignRight('hours'), 'last seen'],
+    volunteers.map(({ node, state, busyCpus, cpus, taskTimeMs, lastSeen }) => [
+      ...[node, state, String(busyCpus), String(cpus)],
+      ...[formatHours(taskTimeMs), formatUtcMinute(lastSeen)],
+    ]),
+  )
+  const end = offset + volunteers.length
+  const next = end < matches ? `; for the next page, add --offset ${end}` : ''
+  const position = volunteers.length < matches ? `\n${offset + 1} to ${end} of ${matches}${next}` : ''
+  return `${summary}\n\n${table}${position}`
+}
+
+function formatTotals({ volunteers, states, cpus, busyCpus, taskTimeMs }: VolunteerTotalsView): string {
+  const present = VOLUNTEER_STATES.filter((state) => states[state] !== undefined)
+  const width = Math.max(...present.map((state) => state.length))
+  return [
+    `${formatCount(volunteers, 'volunteer')}, ${busyCpus} of ${formatCount(cpus, 'CPU')} busy, ${formatHours(taskTimeMs)} hours given`,
+    ...present.map(
+      (state) => `${String(states[state]).padStart(8)}  ${state.padEnd(width)}  ${MEANINGS[state]}`,
+    ),
+  ].join('\n')
+}
+
+function formatHours(milliseconds: number): string {
+  return (milliseconds / HOUR).toFixed(2)
+}

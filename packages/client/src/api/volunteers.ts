@@ -1,0 +1,91 @@
+import { z } from 'zod'
+import { get } from '../route.ts'
+import { queryInteger } from './common.ts'
+
+/** What a volunteer does, or why it is idle. docs/researchers/volunteers.md explains each state. */
+export const VOLUNTEER_STATES = [
+  'working',
+  'in-use',
+  'paused',
+  'no-task',
+  'backoff',
+  'consent-ending',
+  'low-disk',
+  'low-reputation',
+  'no-claims',
+  'excluded',
+  'no-offer',
+  'consent-ended',
+  'offline',
+] as const
+export type VolunteerState = (typeof VOLUNTEER_STATES)[number]
+
+/** The sort orders: most hours, most CPUs, most recently seen, or the order of `VOLUNTEER_STATES`. */
+export const VOLUNTEER_SORTS = ['hours', 'cpus', 'seen', 'state'] as const
+export type VolunteerSort = (typeof VOLUNTEER_SORTS)[number]
+
+/** The maximum number of volunteers in one page, which is enough for all that an agent stores. */
+export const MAX_VOLUNTEER_PAGE = 100_000
+
+const state = z.enum(VOLUNTEER_STATES)
+
+const volunteerSchema = z.object({
+  node: z.string(),
+  state,
+  /** How many tasks the volunteer offered to run at once, each on one CPU. 0 if none of its offers was accepted. */
+  cpus: z.number().int(),
+  /** How many of these CPUs have a task now. */
+  busyCpus: z.number().int(),
+  /** For how long its CPUs have had tasks, summed over the CPUs. This is elapsed time by the requester's clock, not CPU time. */
+  taskTimeMs: z.number(),
+  /** When it was last connected. */
+  lastSeen: z.number(),
+  /** When the consent in its last accepted offer ends or ended. Null without such an offer. */
+  consentEnds: z.number().nullable(),
+})
+export type VolunteerView = z.output<typeof volunteerSchema>
+
+const totalsSchema = z.object({
+  volunteers: z.number().int(),
+  /** The number of volunteers in each state that has any. */
+  states: z.partialRecord(state, z.number().int()),
+  /** The CPUs of the volunteers that are connected, have a consent and are not excluded. */
+  cpus: z.number().int(),
+  busyCpus: z.number().int(),
+  taskTimeMs: z.number(),
+})
+export type VolunteerTotalsView = z.output<typeof totalsSchema>
+
+const pageSchema = z.object({
+  /** Totals of all volunteers, whatever the query. */
+  totals: totalsSchema,
+  /** How many volunteers match the query, on all pages together. */
+  matches: z.number().int(),
+  volunteers: z.array(volunteerSchema),
+})
+export type VolunteerPageView = z.output<typeof pageSchema>
+
+const querySchema = z.strictObject({
+  /** A part of the node's id, in upper or lower case. */
+  search: z.string().max(255).optional(),
+  state: state.optional(),
+  sort: z.enum(VOLUNTEER_SORTS).default('hours'),
+  offset: queryInteger(0, Number.MAX_SAFE_INTEGER).default(0),
+  limit: queryInteger(0, MAX_VOLUNTEER_PAGE).default(50),
+})
+export type VolunteerQuery = {
+  readonly [Name in keyof typeof querySchema.shape]?: z.output<typeof querySchema>[Name] | undefined
+}
+
+/** Routes for the nodes that offered to work for this one. */
+export const volunteerRoutes = {
+  volunteers: get('/v1/volunteers', {
+    summary: 'Totals of this node’s volunteers, and one page of them',
+    query: querySchema,
+    response: pageSchema,
+    client:
+      (send) =>
+      (query: VolunteerQuery = {}) =>
+        send({ query }),
+  }),
+}
