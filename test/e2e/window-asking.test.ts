@@ -1,5 +1,6 @@
 import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { packTasks } from '@askee/client'
 import type { Browser, Download, Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import {
@@ -159,8 +160,15 @@ describe.skipIf(!isChromiumInstalled)(
       ]
       const volunteers = { ...campaign.volunteers, ready: 0, gone: 1, paused: 1 }
       const page = await openDashboardPage(requester, browser, 'campaigns')
-      await page.route(`**/v1/campaigns/${id}/overview`, (route) =>
-        route.fulfill({ json: { ...campaign, state: 'running', tasks, volunteers } }),
+      await page.route(`**/v1/campaigns/${id}/compact`, (route) =>
+        route.fulfill({
+          json: {
+            ...campaign,
+            state: 'running',
+            tasks: packTasks(tasks as typeof campaign.tasks),
+            volunteers,
+          },
+        }),
       )
       await page.evaluate(`location.hash = 'campaign/${id}'`)
       await page.waitForSelector('text=Failed tasks')

@@ -6,7 +6,19 @@ import { buildIfChanged, listRecursively } from '../../../scripts/when-changed.t
 
 const root = fileURLToPath(new URL('../', import.meta.url))
 /** The style sheets in cascade order: among rules of equal specificity, the later one wins. */
-const STYLES = ['tokens', 'text', 'frame', 'controls', 'lists', 'plots', 'join', 'consent', 'asking', 'jobs']
+const STYLES = [
+  'tokens',
+  'text',
+  'frame',
+  'controls',
+  'lists',
+  'plots',
+  'join',
+  'consent',
+  'asking',
+  'jobs',
+  'volunteers',
+]
 
 /** Removes the route summaries from the bundle, because only the API documentation uses them. */
 const dropRouteSummaries: Plugin = {

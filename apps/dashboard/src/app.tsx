@@ -26,11 +26,12 @@ import { SettingsScreen } from './screens/settings.tsx'
 import { SimulationScreen } from './screens/simulation.tsx'
 import { StatusScreen } from './screens/status.tsx'
 import { VolunteerScreen } from './screens/volunteer.tsx'
+import { VolunteersScreen } from './screens/volunteers.tsx'
 import { IdleReasonsScreen } from './screens/why.tsx'
 
 const GROUPS = [
   ['help', ['now', 'why', 'rules', 'join', 'consents', 'impact']],
-  ['ask', ['new-job', 'campaigns', 'invite', 'simulation']],
+  ['ask', ['new-job', 'campaigns', 'volunteers', 'invite', 'simulation']],
   ['machine', ['network', 'audit', 'diagnostics', 'settings']],
 ] as const
 
@@ -46,6 +47,7 @@ const SCREENS: Readonly<Record<string, (props: { id: string }) => JSX.Element>> 
   campaign: CampaignScreen,
   'new-job': NewJobScreen,
   job: JobScreen,
+  volunteers: VolunteersScreen,
   invite: InviteScreen,
   simulation: SimulationScreen,
   network: NetworkScreen,
@@ -59,7 +61,7 @@ const PARENT_SCREENS: Readonly<Record<string, string>> = {
   consent: 'consents',
   campaign: 'campaigns',
   job: 'campaigns',
-  volunteer: 'network',
+  volunteer: 'volunteers',
 }
 
 export function App(): JSX.Element {

@@ -16,6 +16,7 @@ export const DASHBOARD_SCREENS = [
   'impact',
   'new-job',
   'campaigns',
+  'volunteers',
   'invite',
   'simulation',
   'network',

@@ -1,4 +1,4 @@
-import { type ControlClient, createBrowserClient } from '@askee/client'
+import { type ControlClient, createBrowserClient, type NodeStatusView } from '@askee/client'
 import { AskeeError, errorCode } from '@askee/core'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import {
@@ -23,6 +23,10 @@ export type ConnectionState =
 const RETRY_MS = 3000
 /** How long rendering waits to collect further events, because events arrive in bursts. */
 const BATCH_MS = 200
+/** The pause between two fetches, as a multiple of the time that the first took. This limits the load on the agent. */
+export const PAUSE_FACTOR = 4
+/** The longest that this pause may delay the display of an event. */
+const MAX_PAUSE_MS = 3000
 
 let connection: ConnectionState = { kind: 'connecting' }
 let agent: ControlClient | undefined
@@ -112,11 +116,11 @@ async function follow(signal: AbortSignal): Promise<void> {
     return
   }
   agent ??= createBrowserClient(token)
-  const events = agent.events(signal)
+  const events = agent.events(signal, undefined, 'sampled')
   const first = events.next()
   // Avoid an unhandled rejection; the code below handles the outcome.
   first.catch(() => undefined)
-  await agent.status(signal)
+  await agent.status(signal, 0)
   eventBatches++
   isStopped = false
   notify({ kind: 'up' })
@@ -165,23 +169,47 @@ export interface AgentQuery<T> {
   reload(): void
 }
 
-/** Fetches data from the agent, and fetches it again after each agent event and whenever `key` changes. */
+/**
+ * Fetches data from the agent, and fetches it again after agent events and whenever `key` changes. Events that arrive during a
+ * fetch or the pause after it cause one more fetch.
+ */
 export function useAgentQuery<T>(load: (agent: ControlClient) => Promise<T>, key = ''): AgentQuery<T> {
   useConnection()
   const [loaded, setLoaded] = useState<{ key: string; value?: T; error?: unknown }>({ key })
   const [asked, setAsked] = useState(0)
-  const newest = useRef(0)
+  const latestLoad = useRef(load)
+  latestLoad.current = load
   useEffect(() => {
-    if (agent === undefined || connection.kind !== 'up') return
-    const turn = ++newest.current
-    const take = (answer: { value: T } | { error: unknown }): void => {
-      if (turn === newest.current) setLoaded({ key, ...answer })
+    let isWanted = true
+    let isBusy = false
+    let fetchedBatch = -1
+    const refresh = async (): Promise<void> => {
+      if (isBusy) return
+      isBusy = true
+      while (isWanted && agent !== undefined && connection.kind === 'up' && fetchedBatch !== eventBatches) {
+        fetchedBatch = eventBatches
+        const started = performance.now()
+        const answer = await latestLoad.current(agent).then(
+          (value) => ({ value }),
+          (error: unknown) => ({ error }),
+        )
+        if (isWanted) setLoaded({ key, ...answer })
+        await sleep(Math.min(MAX_PAUSE_MS, PAUSE_FACTOR * (performance.now() - started)))
+      }
+      isBusy = false
     }
-    load(agent).then(
-      (value) => take({ value }),
-      (error: unknown) => take({ error }),
-    )
-  }, [key, eventBatches, asked])
+    listeners.add(refresh)
+    void refresh()
+    return () => {
+      isWanted = false
+      listeners.delete(refresh)
+    }
+  }, [key, asked])
   const current = loaded.key === key ? loaded : undefined
   return { value: current?.value, error: current?.error, reload: () => setAsked((count) => count + 1) }
+}
+
+/** The agent's status without the list of peers, which can have thousands of entries. */
+export function useStatus(): AgentQuery<NodeStatusView> {
+  return useAgentQuery((agent) => agent.status(undefined, 0))
 }

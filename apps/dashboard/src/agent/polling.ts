@@ -1,10 +1,8 @@
 import type { ControlClient } from '@askee/client'
 import { useEffect, useState } from 'preact/hooks'
-import { type AgentQuery, getControlClient, sleep, useConnection } from './connection.ts'
+import { type AgentQuery, getControlClient, PAUSE_FACTOR, sleep, useConnection } from './connection.ts'
 
 const MIN_PAUSE_MS = 1000
-/** The delay between polls, as a multiple of the time that the last request took. This limits the load on the agent. */
-const PAUSE_FACTOR = 4
 
 /** Polls the agent while the window is visible, one request at a time. It is for data that changes without an event. */
 export function usePolledQuery<T>(

@@ -1,4 +1,4 @@
-import type { CampaignOverviewView } from '@askee/client'
+import type { CompactCampaignView } from '@askee/client'
 import type { JSX } from 'preact'
 import { Caption, ListSection } from '../components/basics.tsx'
 import { count, messages } from '../i18n/index.ts'
@@ -17,14 +17,15 @@ const REASONS = [
 ] as const
 
 /** How many volunteers can work for a running campaign, and why the others are idle. */
-export function VolunteerSummary({ campaign }: { campaign: CampaignOverviewView }): JSX.Element {
+export function VolunteerSummary({ campaign }: { campaign: CompactCampaignView }): JSX.Element {
   const { paused = 0, frozen = 0, limited = 0, gone, ...others } = campaign.volunteers
   // The agent counts paused volunteers among those that are gone.
   const volunteers = { ...others, paused, frozen, limited, gone: gone - paused }
   const text = messages.campaigns
   const reasons = REASONS.filter((reason) => volunteers[reason] > 0)
   const needed = requiredVolunteerCount(campaign)
-  const isSurplus = volunteers.ready > needed && campaign.tasks.every(({ state }) => state !== 'pending')
+  const isSurplus =
+    volunteers.ready > needed && campaign.tasks.statuses.every(({ state }) => state !== 'pending')
   let note: string | undefined
   if (volunteers.ready < needed)
     note = reasons.length + volunteers.ready > 0 ? text.idle.few(needed) : text.idle.none

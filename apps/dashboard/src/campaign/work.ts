@@ -1,14 +1,14 @@
 import {
-  type CampaignOverviewView,
   type CampaignProgressView,
+  type CompactCampaignView,
   type ControlClient,
   mergeThroughput,
   type TaskFailureView,
+  type TaskStatusView,
 } from '@askee/client'
 
-type TaskOverview = CampaignOverviewView['tasks'][number]
 type TaskError = CampaignProgressView['errors'][number]
-type Campaign = CampaignOverviewView & CampaignProgressView
+type Campaign = CompactCampaignView & CampaignProgressView
 
 export const TASK_STATES = ['accepted', 'running', 'pending', 'failed', 'undecidable'] as const
 export type TaskState = (typeof TASK_STATES)[number]
@@ -21,7 +21,8 @@ export interface TaskFailure {
   readonly stderr?: string | undefined
 }
 
-export interface Task extends Pick<TaskOverview, 'index' | 'provisional' | 'corrected' | 'withdrawn'> {
+export interface Task extends Pick<TaskStatusView, 'provisional' | 'corrected' | 'withdrawn'> {
+  readonly index: number
   /** The name of the task's result file. Only the tasks of a job have one. */
   readonly name: string | undefined
   readonly state: TaskState
@@ -50,31 +51,41 @@ const PACE_BUCKETS = 12
  * in a later campaign
  */
 export async function loadCampaignsWithTasks(
-  agent: Pick<ControlClient, 'overview' | 'campaignProgress'>,
+  agent: Pick<ControlClient, 'compactCampaign' | 'campaignProgress'>,
   ids: readonly string[],
   names?: Readonly<Record<string, Readonly<Record<string, string>>>>,
 ): Promise<CampaignsWithTasks> {
   const campaigns: Campaign[] = []
-  // The overview comes first, so that the errors cover all of its results.
+  // The campaign comes first, so that the errors cover all of its results.
   for (const id of ids)
-    campaigns.push({ ...(await agent.overview(id)), ...(await agent.campaignProgress(id)) })
+    campaigns.push({ ...(await agent.compactCampaign(id)), ...(await agent.campaignProgress(id)) })
   const tasks = campaigns.flatMap(({ id, tasks, errors }) => {
     const errorOf = new Map(errors.map((error) => [error.index, error]))
-    return tasks.map((task) => taskOf(task, errorOf.get(task.index), names?.[id]?.[task.index]))
+    return tasks.statusIndexes.map((status, index) => {
+      const task = {
+        ...(tasks.statuses[status] as TaskStatusView),
+        index,
+        cpuTimeMs: tasks.cpuTimesMs[index] || undefined,
+      }
+      return taskOf(task, errorOf.get(index), names?.[id]?.[index])
+    })
   })
   return { campaigns, tasks: tasks.filter(({ name }) => names === undefined || name !== undefined) }
 }
 
-function taskOf(task: TaskOverview, error: TaskError | undefined, name: string | undefined): Task {
-  const trap = task.result?.trap ?? null
-  const cpuTimeMs = task.cpuTimeMs ?? task.progress?.cpuTimeMs
+function taskOf(
+  task: TaskStatusView & Pick<Task, 'index' | 'cpuTimeMs'>,
+  error: TaskError | undefined,
+  name: string | undefined,
+): Task {
+  const { trap, cpuTimeMs } = task
   let failure: TaskFailure | undefined = task.failure
   if (trap !== null)
     failure = { cause: TRAP_CAUSES[trap] ?? 'trap', code: trap, cpuTimeMs, stderr: error?.stderr }
   else if (error !== undefined)
     failure = { cause: 'exit', code: String(error.exitCode), stderr: error.stderr }
   const isDecided = task.state === 'accepted' || task.state === 'undecidable'
-  return { ...task, name, failure, cpuTimeMs, state: isDecided && failure ? 'failed' : task.state }
+  return { ...task, name, failure, state: isDecided && failure ? 'failed' : task.state }
 }
 
 export function mayResultsStillChange({ campaigns }: CampaignsWithTasks): boolean {
@@ -91,7 +102,7 @@ export function selectRepresentativeCampaign({ campaigns }: CampaignsWithTasks):
 }
 
 /** How many volunteers must be ready for a task to be decided. */
-export function requiredVolunteerCount({ f, assurance }: CampaignOverviewView): number {
+export function requiredVolunteerCount({ f, assurance }: CompactCampaignView): number {
   return { strict: 2 * f + 1, audited: f + 1, adaptive: f + 1, checked: 1 }[assurance]
 }
 

@@ -7,6 +7,7 @@ import { rulesMessages } from './de/rules.ts'
 import { trayMessages } from './de/tray.ts'
 import { trustMessages } from './de/trust.ts'
 import { volunteerMessages } from './de/volunteer.ts'
+import { volunteerListMessages } from './de/volunteers.ts'
 import type { Messages } from './en.ts'
 
 export const de: Messages = {
@@ -18,5 +19,6 @@ export const de: Messages = {
   ...rulesMessages,
   ...trayMessages,
   trust: trustMessages,
+  volunteers: volunteerListMessages,
   jobs: jobMessages,
 }

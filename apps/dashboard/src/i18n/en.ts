@@ -7,6 +7,7 @@ import { rulesMessages } from './en/rules.ts'
 import { trayMessages } from './en/tray.ts'
 import { trustMessages } from './en/trust.ts'
 import { volunteerMessages } from './en/volunteer.ts'
+import { volunteerListMessages } from './en/volunteers.ts'
 
 /** All English messages of the window and the tray. Messages always put a requester's text in quotation marks. */
 export const en = {
@@ -18,6 +19,7 @@ export const en = {
   ...rulesMessages,
   ...trayMessages,
   trust: trustMessages,
+  volunteers: volunteerListMessages,
   jobs: jobMessages,
 }
 

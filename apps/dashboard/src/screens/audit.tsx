@@ -1,7 +1,7 @@
 import type { AuditVerificationView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { useAgentQuery } from '../agent/connection.ts'
+import { useAgentQuery, useStatus } from '../agent/connection.ts'
 import { ActionButton, ProofButton, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Headline, Loading, RawError, Section } from '../components/basics.tsx'
 import { Button } from '../components/controls.tsx'
@@ -19,7 +19,7 @@ function nameOf(action: string): string | undefined {
 export function AuditScreen(): JSX.Element {
   const [before, setBefore] = useState<number>()
   const [checked, setChecked] = useState<AuditVerificationView>()
-  const status = useAgentQuery((agent) => agent.status())
+  const status = useStatus()
   const page = useAgentQuery(
     (agent) => agent.auditLog({ limit: PAGE, ...(before === undefined ? {} : { before }) }),
     String(before),

@@ -18,7 +18,8 @@ export function CampaignScreen({ id }: { id: string }): JSX.Element {
   const campaign = work?.campaigns[0]
   if (work === undefined || campaign === undefined) return <Loading error={error} />
   const text = messages.campaigns
-  const results = campaign.tasks.filter(({ result }) => result !== null).length
+  const { statuses, statusIndexes } = campaign.tasks
+  const results = statusIndexes.filter((index) => statuses[index]?.state === 'accepted').length
   const save = async (agent: ControlClient): Promise<void> =>
     saveFile(`askee-${campaign.id.slice(0, 8)}.jsonl`, linesOf(await agent.campaign(id)), 'application/jsonl')
   return (

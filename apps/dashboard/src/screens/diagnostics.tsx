@@ -1,6 +1,6 @@
 import type { NodeStatusView } from '@askee/client'
 import type { JSX } from 'preact'
-import { useAgentQuery } from '../agent/connection.ts'
+import { useStatus } from '../agent/connection.ts'
 import {
   Headline,
   ListRow,
@@ -14,7 +14,7 @@ import { messages } from '../i18n/index.ts'
 
 /** Shows how tasks are sandboxed on this machine. */
 export function DiagnosticsScreen(): JSX.Element {
-  const { value, error } = useAgentQuery((agent) => agent.status())
+  const { value, error } = useStatus()
   if (value === undefined) return <Loading error={error} />
   const { executor, deviceKey, version } = value
   const text = messages.diagnostics

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact'
-import { useAgentQuery } from '../agent/connection.ts'
+import { useAgentQuery, useStatus } from '../agent/connection.ts'
 import { BarChart } from '../components/bar-chart.tsx'
 import { Caption, Headline, Loading, Section } from '../components/basics.tsx'
 import { day, duration, energy, messages, work } from '../i18n/index.ts'
@@ -14,7 +14,7 @@ const WATTS = [5, 15] as const
 
 /** What this computer did for others. */
 export function ImpactScreen(): JSX.Element {
-  const status = useAgentQuery((agent) => agent.status())
+  const status = useStatus()
   const consents = useAgentQuery((agent) => agent.consents())
   const history = useAgentQuery((agent) => agent.consentHistory())
   if (status.value === undefined) return <Loading error={status.error} />

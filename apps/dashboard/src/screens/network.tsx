@@ -1,31 +1,43 @@
-import type { NodeStatusView, NodeTrustView } from '@askee/client'
+import type { NodeStatusView, TrustSummaryView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useEffect } from 'preact/hooks'
 import { useAgentQuery } from '../agent/connection.ts'
 import { Headline, ListRow, ListSection, Loading } from '../components/basics.tsx'
-import { count, messages } from '../i18n/index.ts'
+import { ConnectionLimitAlert } from '../components/connection-limit.tsx'
+import { messages } from '../i18n/index.ts'
 
 /** The interval for polling the peer list, because the agent emits no event when a peer connects or a dial fails. */
 const POLL_MS = 3000
+/** Maximum rows of a list. The rest are only counted. */
+const MAX_ROWS = 50
 
 export function NetworkScreen(): JSX.Element {
-  const { value, error, reload } = useAgentQuery((agent) => agent.status())
+  const { value, error, reload } = useAgentQuery((agent) => agent.status(undefined, MAX_ROWS))
   useEffect(() => {
     const timer = setInterval(reload, POLL_MS)
     return () => clearInterval(timer)
   }, [])
-  const known = useAgentQuery((agent) => agent.trust())
+  const known = useAgentQuery((agent) => agent.trustSummary(MAX_ROWS))
   if (value === undefined) return <Loading error={error} />
-  const { peers, node, addresses, firstPeers = [] } = value
+  const { peers, connections, node, addresses, firstPeers = [] } = value
+  const open = connections?.open ?? peers.length
   const text = messages.network
   return (
     <>
-      <Headline say={text.say(peers.length)} because={peers.length === 0 ? text.alone : text.because} />
+      <Headline say={text.say(open)} because={open === 0 ? text.alone : text.because} />
+      <ConnectionLimitAlert connections={connections} />
       {firstPeers.length > 0 && <FirstPeers peers={firstPeers} />}
-      {known.value !== undefined && known.value.length > 0 && <Volunteers known={known.value} />}
+      {known.value !== undefined && known.value.nodes.length > 0 && <Volunteers summary={known.value} />}
       <Texts title={text.id} texts={[node]} />
       <Texts title={text.addresses} texts={addresses} />
-      {peers.length > 0 && <Texts title={text.peers} texts={peers} />}
+      {peers.length > 0 && (
+        <Texts
+          title={text.peers}
+          note={connections && text.limit(open, connections.limit)}
+          texts={peers}
+          total={open}
+        />
+      )}
     </>
   )
 }
@@ -56,17 +68,13 @@ function FirstPeers({ peers }: { peers: NonNullable<NodeStatusView['firstPeers']
   )
 }
 
-/** Maximum rows shown. The rest are only counted. */
-const MAX_ROWS = 50
-
 /** Lists the known volunteers: first those that are excluded from work, then the most recently active. */
-function Volunteers({ known }: { known: readonly NodeTrustView[] }): JSX.Element {
+function Volunteers({ summary: { zones, nodes } }: { summary: TrustSummaryView }): JSX.Element {
   const text = messages.trust
-  const barred = known.filter(({ until }) => until !== null)
-  const ordered = [...barred, ...known.filter(({ until }) => until === null)]
+  const total = Object.values(zones).reduce((sum, count) => sum + count, 0)
   return (
     <ListSection title={text.title} note={text.note}>
-      {ordered.slice(0, MAX_ROWS).map(({ node, zone, seen }) => (
+      {nodes.map(({ node, zone, seen }) => (
         <ListRow
           key={node}
           name={
@@ -78,19 +86,27 @@ function Volunteers({ known }: { known: readonly NodeTrustView[] }): JSX.Element
           value={text.zones[zone]}
         />
       ))}
-      {ordered.length > MAX_ROWS && <ListRow name="…" value={count(ordered.length - MAX_ROWS)} />}
+      {total > nodes.length && <ListRow name={<a href="#volunteers">{text.more(total - nodes.length)}</a>} />}
     </ListSection>
   )
 }
 
-function Texts({ title, texts }: { title: string; texts: readonly string[] }): JSX.Element {
+/** @param props.total the length of the whole list, if `texts` is only its beginning */
+function Texts(props: {
+  title: string
+  note?: string | undefined
+  texts: readonly string[]
+  total?: number
+}): JSX.Element {
+  const { title, note, texts, total = 0 } = props
   return (
-    <ListSection title={title}>
+    <ListSection title={title} note={note}>
       {texts.map((text) => (
         <li key={text}>
           <code>{text}</code>
         </li>
       ))}
+      {total > texts.length && <ListRow name={messages.trust.more(total - texts.length)} />}
     </ListSection>
   )
 }

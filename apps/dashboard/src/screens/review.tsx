@@ -2,7 +2,7 @@ import type { ConsentPreviewView, VolunteerChoices } from '@askee/client'
 import { AskeeError, errorText } from '@askee/core'
 import type { JSX } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { getControlClient, useAgentQuery } from '../agent/connection.ts'
+import { getControlClient, useStatus } from '../agent/connection.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Headline, Section } from '../components/basics.tsx'
 import { Checkboxes, Dropdown } from '../components/controls.tsx'
@@ -191,7 +191,7 @@ function Limits({ manifest, choices, choose }: Chosen): JSX.Element {
 }
 
 function Disclosures({ manifest, choices, choose }: Chosen): JSX.Element {
-  const status = useAgentQuery((agent) => agent.status())
+  const status = useStatus()
   const tier = status.value?.executor.tier
   return (
     <>

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { stopAgent, useAgentQuery } from '../agent/connection.ts'
+import { stopAgent, useAgentQuery, useStatus } from '../agent/connection.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Headline, ListRow } from '../components/basics.tsx'
 import { Choice, optionsOf } from '../components/controls.tsx'
@@ -14,7 +14,7 @@ type Asking = keyof typeof messages.settings.askingChoices
 export function SettingsScreen(): JSX.Element {
   const [look, setLook] = useState<Look>((getPreference('look') as Look | null) ?? 'system')
   const [asking, setAsking] = useState<Asking>((getPreference('asking') as Asking | null) ?? 'used')
-  const { value } = useAgentQuery((agent) => agent.status())
+  const { value } = useStatus()
   const personality = useAgentQuery((agent) => agent.personality())
   const updates = useAgentQuery((agent) => agent.updates())
   const act = useActionRunner()

@@ -2,7 +2,7 @@ import type { WorkStateView } from '@askee/client'
 import { MINUTE } from '@askee/core/units'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { getControlClient, useAgentQuery } from '../agent/connection.ts'
+import { getControlClient, useAgentQuery, useStatus } from '../agent/connection.ts'
 import { ActionButton, type ActionRunner, useActionRunner } from '../components/actions.tsx'
 import {
   ErrorAlert,
@@ -13,6 +13,7 @@ import {
   Section,
   ShellCommand,
 } from '../components/basics.tsx'
+import { ConnectionLimitAlert } from '../components/connection-limit.tsx'
 import { Choice, LinkButton, optionsOf } from '../components/controls.tsx'
 import { RenewalPrompts } from '../components/renewals.tsx'
 import { RunningTasks } from '../components/running-tasks.tsx'
@@ -31,11 +32,11 @@ type Pause = keyof typeof PAUSES
 
 export function StatusScreen(): JSX.Element {
   const state = useAgentQuery((agent) => agent.state())
-  const status = useAgentQuery((agent) => agent.status())
+  const status = useStatus()
   const activity = useAgentQuery((agent) => agent.activity())
   const act = useActionRunner()
   if (state.value === undefined) return <Loading error={state.error} />
-  const { upgradedTo, keyAlarms = [], backups, peers, firstPeers } = status.value ?? {}
+  const { upgradedTo, keyAlarms = [], backups, connections, firstPeers } = status.value ?? {}
   return (
     <>
       <Headline {...describeWorkState(state.value, messages)} />
@@ -59,7 +60,8 @@ export function StatusScreen(): JSX.Element {
           <ShellCommand>askee recovery status</ShellCommand>
         </div>
       )}
-      {peers?.length === 0 && firstPeers?.some((peer) => peer.state === 'failed') && (
+      <ConnectionLimitAlert connections={connections} />
+      {connections?.open === 0 && firstPeers?.some((peer) => peer.state === 'failed') && (
         <p class="error" role="status">
           {messages.now.unreachable} <a href="#network">{messages.nav.network}</a>.
         </p>

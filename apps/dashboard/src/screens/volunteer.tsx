@@ -1,4 +1,5 @@
 import type { TrustChangeView } from '@askee/client'
+import { errorCode } from '@askee/core'
 import type { JSX } from 'preact'
 import { useAgentQuery } from '../agent/connection.ts'
 import { Headline, ListRow, ListSection, Loading, Section } from '../components/basics.tsx'
@@ -7,6 +8,8 @@ import { count, messages, moment } from '../i18n/index.ts'
 /** One volunteer's trust zone and the evidence for it. */
 export function VolunteerScreen({ id }: { id: string }): JSX.Element {
   const { value, error } = useAgentQuery((agent) => agent.trustHistory(id), id)
+  if (errorCode(error) === 'trust/unknown-node')
+    return <Headline say={messages.trust.unknown} because={<code>{id}</code>} />
   if (value === undefined) return <Loading error={error} />
   const { node, zone, until, seen, changes, heard, proven } = value
   const text = messages.trust

@@ -24,6 +24,7 @@ export const commonMessages: typeof english = {
     impact: 'Wirkung',
     'new-job': 'Neuer Auftrag',
     campaigns: 'Kampagnen',
+    volunteers: 'Freiwillige',
     invite: 'Einladen',
     simulation: 'Simulation',
     network: 'Netz',

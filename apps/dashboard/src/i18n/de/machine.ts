@@ -1,7 +1,7 @@
 import type { machineMessages as english } from '../en/machine.ts'
 import { createFormatters } from '../formats.ts'
 
-const { several } = createFormatters('de')
+const { count, moment, several } = createFormatters('de')
 
 export const machineMessages: typeof english = {
   network: {
@@ -11,6 +11,19 @@ export const machineMessages: typeof english = {
     id: 'Kennung dieses Computers',
     addresses: 'Adressen',
     peers: 'Verbunden',
+    limit: (open: number, limit: number) => `${count(open)} von höchstens ${count(limit)}`,
+    full: {
+      say: (limit: number, refused: number, at: number) =>
+        `Dieser Computer hält höchstens ${count(limit)} Verbindungen und hat andere ${count(refused)}-mal abgewiesen (zuletzt: ${moment(at)}).`,
+      remedies: {
+        option: 'Erhöhen Sie --max-connections, oder teilen Sie das Projekt auf mehrere Computer auf.',
+        memory:
+          'Der Arbeitsspeicher setzt die Grenze. Geben Sie Askee mehr Speicher, setzen Sie --max-connections, oder teilen Sie das Projekt auf mehrere Computer auf.',
+        'file-descriptors':
+          'Die Zahl offener Dateien setzt die Grenze. Erhöhen Sie sie (ulimit -n, LimitNOFILE), und starten Sie Askee neu.',
+        default: 'Setzen Sie --max-connections höher, oder teilen Sie das Projekt auf mehrere Computer auf.',
+      },
+    },
     first: {
       title: 'Erste Gegenstellen',
       note: 'Aus Einladungen und vom Start von Askee',
@@ -45,6 +58,8 @@ export const machineMessages: typeof english = {
           'Die meisten Proxys erlauben nur Port 443. Bitten Sie um die Adresse eines Relays auf diesem Port.',
         'proxy-failed':
           'Prüfen Sie die Adresse, und ob Askee dort läuft. Liegt sie in Ihrem Netz, tragen Sie sie in NO_PROXY ein.',
+        full: 'Der Computer dort hat keine Verbindung frei. Askee versucht es weiter. Bleibt es dabei, sagen Sie es seinem Betreiber.',
+        busy: 'Gerade verbinden sich dort viele auf einmal. Askee versucht es gleich wieder.',
         other: 'Prüfen Sie die Adresse, und ob Askee dort läuft.',
       },
     },

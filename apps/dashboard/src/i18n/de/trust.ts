@@ -21,6 +21,8 @@ export const trustMessages: typeof english = {
   },
   until: (at: number) =>
     `Er bekommt bis ${moment(at)} keine neue Arbeit von Ihnen. Danach ist er wieder auf Probe.`,
+  unknown: 'Dieser Computer hat noch keine Aufgabe für Sie beendet.',
+  more: (others: number) => `und ${count(others)} weitere`,
   noted: 'Was Sie über ihn wissen',
   seen: {
     right: 'Richtige Ergebnisse',

@@ -23,6 +23,7 @@ export const commonMessages = {
     impact: 'Impact',
     'new-job': 'New job',
     campaigns: 'Campaigns',
+    volunteers: 'Volunteers',
     invite: 'Invite',
     simulation: 'Simulation',
     network: 'Network',

@@ -1,6 +1,6 @@
 import { createFormatters } from '../formats.ts'
 
-const { several } = createFormatters('en')
+const { count, moment, several } = createFormatters('en')
 
 export const machineMessages = {
   network: {
@@ -10,6 +10,13 @@ export const machineMessages = {
     id: 'Id of this computer',
     addresses: 'Addresses',
     peers: 'Connected',
+    limit: (open: number, limit: number) => `${count(open)} of at most ${count(limit)}`,
+    full: {
+      say: (limit: number, refused: number, at: number) =>
+        `This computer holds at most ${count(limit)} connections, and has turned others away ${several(refused, 'time', 'times')} (last: ${moment(at)}).`,
+      /** Translations of the agent's remedy, keyed by what sets the limit. */
+      remedies: {} as Record<string, string>,
+    },
     first: {
       title: 'First peers',
       note: 'From invitations and from how Askee was started',

@@ -19,6 +19,8 @@ export const trustMessages = {
     isolated: 'This computer contradicted itself.',
   },
   until: (at: number) => `It gets no new work from you until ${moment(at)}. Then it is on trial again.`,
+  unknown: 'This computer has not finished a task for you yet.',
+  more: (others: number) => `and ${count(others)} more`,
   noted: 'What you know about it',
   seen: {
     right: 'Right results',

@@ -1,0 +1,184 @@
+import {
+  VOLUNTEER_STATES,
+  type VolunteerSort,
+  type VolunteerState,
+  type VolunteerTotalsView,
+  type VolunteerView,
+} from '@askee/client'
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { useStatus } from '../agent/connection.ts'
+import { usePolledQuery } from '../agent/polling.ts'
+import { Caption, Headline, ListSection, Loading, Section } from '../components/basics.tsx'
+import { ConnectionLimitAlert } from '../components/connection-limit.tsx'
+import { Button, Choice, LinkButton, optionsOf } from '../components/controls.tsx'
+import { count, duration, messages, moment } from '../i18n/index.ts'
+
+const PAGE_SIZE = 25
+
+interface Filter {
+  readonly search: string
+  readonly state: VolunteerState | null
+  readonly sort: VolunteerSort
+}
+
+/** The totals of this researcher's volunteers, and a list that the agent searches, sorts and divides into pages. */
+export function VolunteersScreen(): JSX.Element {
+  const [filter, setFilter] = useState<Filter>({ search: '', state: null, sort: 'hours' })
+  const [offset, setOffset] = useState(0)
+  const query = { ...filter, state: filter.state ?? undefined, offset, limit: PAGE_SIZE }
+  const { value, error } = usePolledQuery((agent) => agent.volunteers(query), JSON.stringify(query))
+  const status = useStatus()
+  if (value === undefined) return <Loading error={error} />
+  const { totals, matches, volunteers } = value
+  const text = messages.volunteers
+  const change = (part: Partial<Filter>): void => {
+    setFilter({ ...filter, ...part })
+    setOffset(0)
+  }
+  if (totals.volunteers === 0) {
+    return (
+      <>
+        <Headline say={text.nobody} because={text.nobodyBecause} />
+        <div class="acts">
+          <LinkButton text={messages.nav.invite} class="button" href="#invite" />
+        </div>
+      </>
+    )
+  }
+  return (
+    <>
+      <Headline say={text.say(totals.volunteers)} />
+      <ConnectionLimitAlert connections={status.value?.connections} />
+      <Totals totals={totals} />
+      <Section title={text.list}>
+        <Filters filter={filter} onChange={change} />
+        {volunteers.length === 0 ? <p class="quiet">{text.noMatch}</p> : <Table volunteers={volunteers} />}
+        {(offset > 0 || matches > PAGE_SIZE) && (
+          <Pager offset={offset} total={matches} onChange={setOffset} />
+        )}
+      </Section>
+    </>
+  )
+}
+
+function Totals({ totals }: { totals: VolunteerTotalsView }): JSX.Element {
+  const text = messages.volunteers
+  const row = ([name, note]: readonly string[], value: string): JSX.Element => (
+    <li key={name}>
+      <Caption text={name ?? ''} note={note} />
+      <span class="number">{value}</span>
+    </li>
+  )
+  return (
+    <>
+      <ListSection title={text.together} class="tasks totals">
+        {row(text.cpus, text.busy(totals.busyCpus, totals.cpus))}
+        {row(text.time, duration(totals.taskTimeMs))}
+      </ListSection>
+      <ListSection title={text.now} class="tasks totals">
+        {VOLUNTEER_STATES.map((state) => {
+          const number = totals.states[state]
+          return number !== undefined && row(text.states[state], count(number))
+        })}
+      </ListSection>
+    </>
+  )
+}
+
+function Filters(props: { filter: Filter; onChange: (part: Partial<Filter>) => void }): JSX.Element {
+  const { filter, onChange } = props
+  const text = messages.volunteers
+  const states: [VolunteerState | null, string][] = [
+    [null, text.all],
+    ...VOLUNTEER_STATES.map((state): [VolunteerState, string] => [state, text.states[state][0]]),
+  ]
+  return (
+    <div class="choices search">
+      <input
+        type="text"
+        aria-label={text.search}
+        placeholder={text.search}
+        maxLength={255}
+        spellcheck={false}
+        value={filter.search}
+        onInput={(event) => onChange({ search: event.currentTarget.value })}
+      />
+      <Choice
+        inline
+        id="state"
+        label={text.show}
+        labelClass="unseen"
+        value={filter.state}
+        options={states}
+        onChange={(state) => onChange({ state })}
+      />
+      <Choice
+        inline
+        id="sort"
+        label={text.order}
+        labelClass="unseen"
+        value={filter.sort}
+        options={optionsOf(text.sorts)}
+        onChange={(sort) => onChange({ sort })}
+      />
+    </div>
+  )
+}
+
+function Table({ volunteers }: { volunteers: readonly VolunteerView[] }): JSX.Element {
+  const { columns, states } = messages.volunteers
+  return (
+    <table class="crowd">
+      <thead>
+        <tr>
+          <th scope="col">{columns.node}</th>
+          <th scope="col">{columns.state}</th>
+          <th scope="col" class="number">
+            {columns.cpus}
+          </th>
+          <th scope="col" class="number">
+            {columns.time}
+          </th>
+          <th scope="col" class="number">
+            {columns.seen}
+          </th>
+        </tr>
+      </thead>
+      <tbody>
+        {volunteers.map(({ node, state, cpus, taskTimeMs, lastSeen }) => (
+          <tr key={node}>
+            <th scope="row">
+              <a href={`#volunteer/${node}`}>
+                <code>…{node.slice(-8)}</code>
+              </a>
+            </th>
+            <td class={state === 'working' ? 'is-working' : undefined}>{states[state][0]}</td>
+            <td class="number" data-label={columns.cpus}>
+              {count(cpus)}
+            </td>
+            <td class="number" data-label={columns.time}>
+              {duration(taskTimeMs)}
+            </td>
+            <td class="number" data-label={columns.seen}>
+              {moment(lastSeen)}
+            </td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  )
+}
+
+function Pager(props: { offset: number; total: number; onChange: (offset: number) => void }): JSX.Element {
+  const { offset, total, onChange } = props
+  const text = messages.volunteers
+  const end = Math.min(total, offset + PAGE_SIZE)
+  return (
+    <div class="acts pager">
+      <span class="quiet">{offset < end && text.position(offset + 1, end, total)}</span>
+      {offset > 0 && <Button text={text.previous} onClick={() => onChange(offset - PAGE_SIZE)} />}
+      {end < total && <Button text={text.next} onClick={() => onChange(offset + PAGE_SIZE)} />}
+    </div>
+  )
+}
