@@ -16,6 +16,8 @@ const MAX_WINDOW = 256
  * not cover a task's whole time limit, because most tasks finish sooner and longer ones save checkpoints.
  */
 const MIN_CONSENT_LEFT: Milliseconds = 60_000
+/** A worker hands back a lease that has waited this long. A node whose slots become free more rarely gets no spare lease. */
+const SPARE_LEASE_WAIT: Milliseconds = 30_000
 
 /** Registers a node with its capabilities, or updates its record (CMP-10). */
 export function registerOffer(ctx: StepContext, event: EventOf<'offered'>): void {
@@ -175,7 +177,8 @@ export function adjustLeaseWindow({ state, changes }: StepContext, node: NodeRec
   if (node.strikes > 0) node.window = Math.max(node.window, defaultWindow)
   node.strikes = 0
   delete node.cramped
-  if (took <= policy.quickTurnaround) node.window = Math.min(node.queue, node.window + 1)
+  if (took > SPARE_LEASE_WAIT * node.slots) node.window = Math.min(node.queue, node.slots)
+  else if (took <= policy.quickTurnaround) node.window = Math.min(node.queue, node.window + 1)
   else if (took > policy.slowTurnaround) node.window = Math.max(defaultWindow, node.window - 1)
 }
 
