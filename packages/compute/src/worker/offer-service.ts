@@ -47,7 +47,8 @@ const MAX_EXTENSIONS = 256
 const MAX_REGISTRATIONS = 256
 /** An unchanged offer is first repeated after this time, in case the requester has dropped the node. The time then doubles. */
 const MIN_REFRESH: Milliseconds = 30_000
-const MAX_REFRESH: Milliseconds = 600_000
+/** The requester looks up a token's revocation records only when the token is presented, at most every five minutes. */
+const MAX_REFRESH: Milliseconds = 300_000
 /** Offers that follow an announcement are spread over this fraction of the heartbeat interval, which grows with the pool. */
 const SPREAD_FRACTION = 1 / 4
 

@@ -1,0 +1,236 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { AskeeError, type LeaseId, type Mesh, type NodeId, type ProtocolName } from '@askee/core'
+import { overrideMethods } from '@askee/core/testing'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import type { CampaignEvent, Requester } from '../src/api.ts'
+import {
+  allowHeartbeatInterval,
+  findLostLeases,
+  heartbeatInterval,
+  initialLivenessState,
+  monitorLease,
+} from '../src/coordinator/liveness.ts'
+import { CoordinatorPacer } from '../src/coordinator/pacing.ts'
+import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
+import { CAMPAIGN_TOPIC } from '../src/protocol/topic.ts'
+import { Cluster, createCampaignSpec } from './support/cluster.ts'
+import { CoordinatorDriver } from './support/coordinator-driver.ts'
+import { honestTask, type TaskFunction } from './support/function-executor.ts'
+
+const MINUTE = 60_000
+const HOUR = 60 * MINUTE
+const WAIT = { timeout: 20_000 }
+const RARE_ANNOUNCEMENTS = { announceFirst: HOUR, announceLongest: HOUR }
+const endlessTask: TaskFunction = () => new Promise(() => {})
+
+function poolOf(size: number): CoordinatorDriver {
+  const driver = new CoordinatorDriver()
+  for (let i = 0; i < size; i++) driver.join(`n${i}`)
+  return driver
+}
+
+function startCluster(): Cluster {
+  const cluster = new Cluster()
+  onTestFinished(() => cluster.stop())
+  return cluster
+}
+
+function eventsOf(requester: Requester): CampaignEvent[] {
+  const events: CampaignEvent[] = []
+  requester.onEvent((event) => void events.push(event))
+  return events
+}
+
+/** Records the requests that are sent through the meshes that `wrapMesh` returns. */
+function recordRequests() {
+  const sent: { to: NodeId; protocol: ProtocolName }[] = []
+  const wrapMesh = (mesh: Mesh): Mesh =>
+    overrideMethods(mesh, {
+      request: (to, protocol, body, options) => {
+        sent.push({ to, protocol })
+        return mesh.request(to, protocol, body, options)
+      },
+    })
+  const count = (name: keyof typeof COMPUTE_PROTOCOL_IDS): number =>
+    sent.filter(({ protocol }) => protocol === COMPUTE_PROTOCOL_IDS[name]).length
+  return { sent, wrapMesh, count }
+}
+
+describe('the coordinator of a large pool', () => {
+  it.for([200, 2000])('NET-7 visits a constant number of nodes per event in a pool of %i', (size) => {
+    const { state, now } = poolOf(size)
+    const pacer = new CoordinatorPacer()
+    const events = 10_000
+    const rounds = Array.from({ length: events }).filter(() => pacer.shouldAssign(state, 1, now)).length
+    expect((rounds * size) / events).toBeGreaterThan(16)
+    expect((rounds * size) / events).toBeLessThan(33)
+  })
+
+  it('NET-7 runs a postponed assignment round and sweep without further events', () => {
+    const { state, now } = poolOf(2000)
+    const pacer = new CoordinatorPacer()
+    const dueAt = (time: number) => [pacer.shouldAssign(state, 0, time), pacer.shouldSweep(state, time)]
+    expect([now, now + 100, now + 1000].map(dueAt)).toEqual([
+      [true, true],
+      [false, false],
+      [true, true],
+    ])
+  })
+
+  it('NET-7 gives no spare lease to a node that would hand it back', () => {
+    const driver = new CoordinatorDriver({ f: 0, count: 10 })
+    driver.join('a')
+    const leases = driver.assign()
+    driver.now += MINUTE
+    driver.vote(leases, () => 'right')
+    expect([leases.length, driver.assign().length]).toEqual([2, 1])
+  })
+})
+
+describe('heartbeats', () => {
+  it('NET-7 slow down for large pools and long tasks only', () => {
+    expect(heartbeatInterval(20, MINUTE)).toBe(0)
+    expect(heartbeatInterval(20, 8 * HOUR)).toBe(30_000)
+    for (const nodes of [1000, 10_000]) expect(nodes / (heartbeatInterval(nodes, 0) / 1000)).toBe(50)
+  })
+
+  it('CMP-4 time out by the interval of each node', () => {
+    const liveness = initialLivenessState(5000)
+    for (const node of ['paced', 'older']) monitorLease(liveness, node as LeaseId, node as NodeId, 0, HOUR)
+    allowHeartbeatInterval(liveness, 'paced' as NodeId, 20_000)
+    const lostAt = (now: number) => findLostLeases(liveness, now).map(({ node }) => node)
+    expect([5000, 44_000, 45_000].map(lostAt)).toEqual([['older'], [], ['paced']])
+  })
+
+  it('GOV-5 NET-7 pause during a long task, but report its freezing at once', async () => {
+    const cluster = startCluster()
+    let ahead = 0
+    const clock = { now: () => cluster.time.now() + ahead, monotonic: () => cluster.time.monotonic() }
+    const requester = await cluster.requester(':memory:', { clock })
+    const events = eventsOf(requester)
+    const { wrapMesh, count } = recordRequests()
+    // The worker checks its consent at each tick of its heartbeat timer.
+    let ticks = 0
+    const { worker } = await cluster.volunteer(endlessTask, {
+      wrapMesh,
+      gate: (gate) =>
+        overrideMethods(gate, {
+          check: (consent, work) => {
+            ticks++
+            return gate.check(consent, work)
+          },
+        }),
+    })
+    const awaitTicks = (more: number, from = ticks) =>
+      expect.poll(() => ticks - from, WAIT).toBeGreaterThan(more)
+    await requester.submit(createCampaignSpec(1, { f: 0, deadline: HOUR }))
+    await expect.poll(() => count('pacedHeartbeat'), WAIT).toBeGreaterThan(2)
+    ahead = 30 * MINUTE
+    await awaitTicks(3)
+    const before = count('pacedHeartbeat')
+    // Longer than the default silence timeout.
+    await awaitTicks(30)
+    expect(count('pacedHeartbeat')).toBe(before)
+    worker.admit('frozen')
+    await awaitTicks(3)
+    expect(count('pacedHeartbeat')).toBe(before + 1)
+    await expect
+      .poll(() => events.filter(({ type }) => type === 'lease-lost'))
+      .toMatchObject([{ reason: 'frozen' }])
+  })
+})
+
+describe('offers', () => {
+  it('NET-7 are not repeated at each announcement unless they change', async () => {
+    const cluster = startCluster()
+    const requester = await cluster.requester(':memory:', { announceLongest: 50 })
+    const { wrapMesh, count } = recordRequests()
+    const { worker, mesh } = await cluster.volunteer(endlessTask, { wrapMesh })
+    let announcements = 0
+    mesh.subscribe(CAMPAIGN_TOPIC, () => void announcements++)
+    await requester.submit(createCampaignSpec(1, { f: 0 }))
+    await expect.poll(() => announcements, WAIT).toBeGreaterThan(8)
+    expect(count('featuredOffer')).toBe(1)
+    worker.setSlots(2)
+    await expect.poll(() => count('featuredOffer'), WAIT).toBe(2)
+  })
+
+  it('NET-7 need no announcement when a volunteer connects or ends a pause', async () => {
+    const cluster = startCluster()
+    const requester = await cluster.requester(':memory:', RARE_ANNOUNCEMENTS)
+    const id = await requester.submit(createCampaignSpec(1, { f: 0 }))
+    const { worker } = await cluster.volunteer(honestTask, { asksForCampaigns: true })
+    await requester.wait(id)
+    worker.admit('nothing')
+    const next = await requester.submit(createCampaignSpec(2, { f: 0 }))
+    await expect.poll(() => requester.report(next).volunteers.paused, WAIT).toBe(1)
+    worker.admit('all')
+    expect((await requester.wait(next)).state).toBe('finished')
+  })
+
+  it('NET-7 are retried while the requester is busy', async () => {
+    const cluster = startCluster()
+    const requester = await cluster.requester(':memory:', RARE_ANNOUNCEMENTS)
+    let refusals = 3
+    await cluster.volunteer(honestTask, {
+      wrapMesh: (mesh) =>
+        overrideMethods(mesh, {
+          request: async (to, protocol, body, options) => {
+            if (protocol === COMPUTE_PROTOCOL_IDS.featuredOffer && refusals-- > 0)
+              throw new AskeeError('mesh/rate-limited', 'busy')
+            return mesh.request(to, protocol, body, options)
+          },
+        }),
+    })
+    const { state } = await requester.wait(await requester.submit(createCampaignSpec(1, { f: 0 })))
+    expect([state, refusals < 0]).toEqual(['finished', true])
+  })
+})
+
+describe('a requester that restarts with a large pool', () => {
+  it('CMP-2 NET-7 waits for its volunteers without dialing them or losing a lease', async () => {
+    const directory = await mkdtemp(join(tmpdir(), 'askee-compute-'))
+    onTestFinished(() => rm(directory, { recursive: true }))
+    const journal = join(directory, 'journal.db')
+    const cluster = startCluster()
+    const proceed = Promise.withResolvers<void>()
+    const volunteers = await cluster.volunteers(32, async (request) => {
+      await proceed.promise
+      return honestTask(request)
+    })
+    const init = { silence: 3000, requestTimeout: 10_000, policy: { revealTimeout: 3000 } }
+    // Reveal requests are not delivered, so that some are outstanding at the restart.
+    const revealing = Promise.withResolvers<void>()
+    const first = await cluster.requester(journal, init, (mesh) =>
+      overrideMethods(mesh, {
+        request: (to, protocol, body, options) => {
+          if (protocol !== COMPUTE_PROTOCOL_IDS.reveal) return mesh.request(to, protocol, body, options)
+          revealing.resolve()
+          cluster.network.partition([mesh.self])
+          return new Promise(() => {})
+        },
+      }),
+    )
+    const id = await first.submit(createCampaignSpec(64, { f: 0 }))
+    await expect
+      .poll(() => volunteers.every(({ worker }) => worker.status().leases.length === 2), WAIT)
+      .toBe(true)
+    proceed.resolve()
+    await revealing.promise
+    await first.stop()
+    await first.mesh.stop()
+
+    const { sent, wrapMesh } = recordRequests()
+    const second = await cluster.requester(journal, init, wrapMesh)
+    const events = eventsOf(second)
+    // Longer than the silence and reveal timeouts.
+    await cluster.time.sleep(3500)
+    expect(sent).toEqual([])
+    cluster.network.heal()
+    const { tasks } = await second.wait(id)
+    expect(events.filter(({ type }) => type === 'lease-lost')).toEqual([])
+    expect(tasks.filter(({ state, replicas }) => state !== 'accepted' || replicas !== 1)).toEqual([])
+  })
+})
