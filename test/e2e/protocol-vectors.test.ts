@@ -34,6 +34,7 @@ describe('the protocol test vectors', () => {
       trace: messages.traceRequestSchema,
       claims: messages.softwareClaimsRequestSchema,
       sources: imageSources.imageSourcesRequestSchema,
+      directedSources: imageSources.imageSourcesRequestSchema,
       chunks: imageSources.imageChunksRequestSchema,
       campaignStatus: campaignStatusRequestSchema,
     } satisfies Record<keyof typeof COMPUTE_PROTOCOL_IDS, unknown>

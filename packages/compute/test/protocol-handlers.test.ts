@@ -410,6 +410,7 @@ describe('handling of invalid messages', () => {
         'progress',
         'paused',
         'sources',
+        'directedSources',
         'campaignStatus',
         'pacedHeartbeat',
         'campaigns',

@@ -42,6 +42,8 @@ export const COMPUTE_PROTOCOL_IDS = {
   claims: '/askee/compute/claims/1',
   /** worker → requester: a request for other volunteers that have the shared data. Feature `shared-data`. */
   sources: '/askee/compute/sources/1',
+  /** Like `sources`. The response also states whether the worker should download from the requester. */
+  directedSources: '/askee/compute/sources/2',
   /** worker → requester: a request for the campaign's progress, to show to the volunteer. Feature `campaign-status`. */
   campaignStatus: '/askee/compute/campaign-status/1',
   /** worker → worker: asks which chunks of the shared data the peer can serve. Feature `shared-data`. */
@@ -118,6 +120,7 @@ export const PROTOCOL_LIMITS: Readonly<Record<keyof typeof COMPUTE_PROTOCOL_IDS,
     concurrency: 2,
   },
   sources: { ...OCCASIONAL, maxRequestBytes: 256, maxResponseBytes: 2048 },
+  directedSources: { ...OCCASIONAL, maxRequestBytes: 256, maxResponseBytes: 2048 },
   campaignStatus: { ...OCCASIONAL, maxRequestBytes: 256, maxResponseBytes: 256, burst: 20 },
   chunks: { ...OCCASIONAL, maxRequestBytes: 1024, maxResponseBytes: 4096, ratePerSecond: 10 },
   claims: { ...OCCASIONAL, maxRequestBytes: 256, maxResponseBytes: 2048 },

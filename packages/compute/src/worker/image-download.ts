@@ -1,4 +1,5 @@
 import { AskeeError, errorText, type Milliseconds, type NodeId } from '@askee/core'
+import { MAX_SOURCES_PER_RESPONSE } from '../protocol/image-sources.ts'
 import type { WorkerContext } from './context.ts'
 import type { Permit } from './gated-work.ts'
 import type { ImageSourcesResponse, ImageSwarm } from './image-swarm.ts'
@@ -23,14 +24,25 @@ const PEER_REQUESTS = 4
 const TARGET_LATENCY: Milliseconds = 2000
 /** Interval at which other volunteers are asked which chunks they have. */
 const POLL_PERIOD: Milliseconds = 1000
-const POLLS_PER_LOOKUP = 5
+/** A source whose offer is not used up is polled only this rarely, to renew the access to its chunks. */
+const POLLS_PER_RENEWAL = 20
+/** Interval between requests for sources while this node is a seed or lacks sources, and otherwise. */
+const LOOKUP_PERIOD = { short: 5000, long: 30_000 }
+/** A node that is no seed turns to the requester if no volunteer has delivered a chunk for this long, up to twice as long. */
+const STALL_TIMEOUT: Milliseconds = 90_000
+/** After this many sources have failed in a row, the node assumes that it cannot reach other volunteers. */
+const MAX_FAILURES = 8
 /** Timeout for one chunk from another volunteer. A volunteer that times out or fails is not used again. */
 const PEER_TIMEOUT: Milliseconds = 20_000
+/** The same timeout for a node that is no seed, whose sources share their bandwidth among several transfers. */
+const FORWARDED_TIMEOUT: Milliseconds = 60_000
 
 /**
- * Downloads an image's chunks from the requester and from other volunteers. The requester mainly serves chunks that no
- * volunteer has, in random order, so that volunteers have different chunks to exchange. At least one request to the
- * requester is always in flight, so that slow volunteers cannot stall the download.
+ * Downloads an image's chunks from the requester and from other volunteers.
+ *
+ * The requester makes a few volunteers seeds. A seed asks it mainly for chunks that no volunteer has, in random order, so that
+ * seeds have different chunks to exchange. It always has one request to the requester in flight, so that slow volunteers cannot
+ * stall it. Any other volunteer downloads from a few sources, and acts as a seed only while none of them delivers.
  */
 export class ImageDownload {
   readonly #context: ImageContext
@@ -40,7 +52,17 @@ export class ImageDownload {
   /** A stack of the chunks that each volunteer offers. It may contain chunks that are no longer needed. */
   readonly #offers = new Map<NodeId, number[]>()
   #rare: number[]
+  /** The volunteers that are polled for their chunks. */
+  readonly #sources = new Set<NodeId>()
   readonly #banned = new Set<NodeId>()
+  /** The volunteers that are sending a chunk. */
+  readonly #sending = new Set<NodeId>()
+  #isSeed = false
+  /** Whether the requester is used because no source delivers. */
+  #isStalled = false
+  /** How many sources, or attempts to find one, have failed since a volunteer last delivered. */
+  #failures = 0
+  #deliveredAt: Milliseconds
   readonly #running = new Set<Promise<void>>()
   readonly #requests = { requester: 0, peers: 0 }
   #window = 1
@@ -50,6 +72,7 @@ export class ImageDownload {
   constructor(context: ImageContext, init: ImageDownloadInit) {
     this.#context = context
     this.#init = init
+    this.#deliveredAt = context.clock.monotonic()
     const keyed = init.missing.map((index) => ({ index, key: context.random.below(2 ** 30) }))
     this.#rare = keyed.sort((a, b) => a.key - b.key).map(({ index }) => index)
     this.#wanted = new Set(this.#rare)
@@ -67,6 +90,9 @@ export class ImageDownload {
     this.#dispatch()
     try {
       await this.#done.promise
+      // The requester recommends the volunteers with the most chunks.
+      if (this.#init.missing.length > 0)
+        void this.#context.swarm.sources(this.#init.permit, 0, signal).catch(() => undefined)
     } finally {
       signal.removeEventListener('abort', abort)
       this.#over.abort(new AskeeError('compute/dropped', 'the download has ended'))
@@ -78,7 +104,10 @@ export class ImageDownload {
     if (this.#over.signal.aborted) return
     const requests = this.#requests
     for (const [peer, offered] of [...this.#offers]) {
-      const share = Math.ceil(PEER_REQUESTS / this.#offers.size)
+      // A source that serves several volunteers gets one request at a time from each.
+      const share = this.#isSeed
+        ? Math.ceil(PEER_REQUESTS / this.#offers.size)
+        : Number(!this.#sending.has(peer))
       for (let i = 0; i < share && requests.peers < PEER_REQUESTS; i++) {
         const index = this.#take(offered)
         this.#offers.delete(peer)
@@ -88,12 +117,12 @@ export class ImageDownload {
         this.#start('peers', this.#fromPeer(index, peer))
       }
     }
-    while (requests.requester < this.#window) {
+    while ((this.#isSeed || this.#isStalled) && requests.requester < this.#window) {
       const index = this.#take(this.#rare) ?? (requests.requester === 0 ? this.#takeAny() : undefined)
       if (index === undefined) break
       this.#start('requester', this.#fromRequester(index))
     }
-    if (this.#running.size === 0) this.#done.resolve()
+    if (this.#running.size === 0 && this.#wanted.size === 0) this.#done.resolve()
   }
 
   #take(stack: number[]): number | undefined {
@@ -126,21 +155,32 @@ export class ImageDownload {
     this.#window = Math.max(1, Math.min(REQUESTER_REQUESTS, this.#window + change))
   }
 
-  /** Downloads a chunk from another volunteer. Never rejects: on failure the chunk is queued for the requester. */
+  /** Downloads a chunk from another volunteer. Never rejects: on failure the chunk is wanted again. */
   async #fromPeer(index: number, peer: NodeId): Promise<void> {
     const late = new AbortController()
-    const cancel = this.#context.timers.after(PEER_TIMEOUT, () => late.abort())
+    const { clock, timers } = this.#context
+    const cancel = timers.after(this.#isSeed ? PEER_TIMEOUT : FORWARDED_TIMEOUT, () => late.abort())
+    this.#sending.add(peer)
     try {
       await this.#init.fetch(index, peer, AbortSignal.any([this.#over.signal, late.signal]))
+      this.#deliveredAt = clock.monotonic()
+      this.#failures = 0
+      this.#isStalled = false
     } catch (error) {
       this.#context.logger.debug({ peer, error: errorText(error) }, 'a volunteer did not send shared data')
       this.#banned.add(peer)
-      this.#offers.delete(peer)
+      this.#drop(peer)
       this.#wanted.add(index)
       this.#rare.push(index)
     } finally {
       cancel()
+      this.#sending.delete(peer)
     }
+  }
+
+  #drop(peer: NodeId): void {
+    if (this.#sources.delete(peer)) this.#failures++
+    this.#offers.delete(peer)
   }
 
   /**
@@ -149,17 +189,33 @@ export class ImageDownload {
    *   not fire just because the download has ended.
    */
   async #poll(signal: AbortSignal): Promise<void> {
-    const { swarm, timers } = this.#context
+    const { swarm, clock, timers, random } = this.#context
+    const stallTimeout = STALL_TIMEOUT + random.below(STALL_TIMEOUT)
     let found: ImageSourcesResponse | undefined
+    let lookedUp = Number.NEGATIVE_INFINITY
     const asking = new Set<NodeId>()
     for (let poll = 0; ; poll++) {
-      if (poll % POLLS_PER_LOOKUP === 0 || poll === 1) {
+      const isAlone = this.#failures >= MAX_FAILURES
+      const isEager = this.#isSeed || (!isAlone && this.#sources.size < MAX_SOURCES_PER_RESPONSE)
+      const period = isEager ? LOOKUP_PERIOD.short : LOOKUP_PERIOD.long
+      if (clock.monotonic() - lookedUp >= period || (poll === 1 && isEager)) {
+        lookedUp = clock.monotonic()
         const missing = this.#wanted.size + this.#running.size
         found = await swarm.sources(this.#init.permit, missing, signal).catch(() => found)
+        this.#adopt(found)
       }
       this.#over.signal.throwIfAborted()
-      for (const peer of found?.sources ?? []) {
-        if (found === undefined || this.#banned.has(peer) || asking.has(peer)) continue
+      const isOverdue = clock.monotonic() - this.#deliveredAt >= stallTimeout
+      if (isOverdue && this.#sending.size === 0) {
+        // The sources may be waiting too, or withhold their chunks.
+        this.#sources.clear()
+        this.#deliveredAt = clock.monotonic()
+      }
+      this.#isStalled ||= this.#failures >= MAX_FAILURES || isOverdue
+      this.#dispatch()
+      for (const peer of this.#sources) {
+        const isStocked = !this.#isSeed && this.#offers.has(peer) && poll % POLLS_PER_RENEWAL !== 0
+        if (found === undefined || asking.has(peer) || isStocked) continue
         asking.add(peer)
         void this.#ask(peer, found.ticket).finally(() => asking.delete(peer))
       }
@@ -167,12 +223,21 @@ export class ImageDownload {
     }
   }
 
+  /** Fills vacancies among the sources. Working ones are not replaced, because each needs a connection. */
+  #adopt(found: ImageSourcesResponse | undefined): void {
+    this.#isSeed = found?.seed ?? false
+    for (const peer of found?.sources ?? []) {
+      if (this.#sources.size < MAX_SOURCES_PER_RESPONSE && !this.#banned.has(peer)) this.#sources.add(peer)
+    }
+    if (this.#sources.size === 0) this.#failures++
+  }
+
   async #ask(peer: NodeId, ticket: Uint8Array): Promise<void> {
     const { permit } = this.#init
     const isOffered = await this.#context.swarm
       .offered(permit, peer, ticket, this.#over.signal)
       .catch(() => undefined)
-    if (isOffered === undefined || this.#banned.has(peer)) return
+    if (isOffered === undefined || this.#banned.has(peer)) return this.#drop(peer)
     const wanted = [...this.#wanted]
     const offered = wanted.filter(isOffered)
     // A busy volunteer offers nothing, but still serves what it offered before.

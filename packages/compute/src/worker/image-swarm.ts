@@ -5,12 +5,14 @@ import {
   type Digest,
   decode,
   encode,
+  errorCode,
   type MeshRequest,
   type Milliseconds,
   type NodeId,
 } from '@askee/core'
 import type { z } from 'zod'
 import {
+  directedSourcesResponseSchema,
   imageChunksRequestSchema,
   imageChunksResponseSchema,
   imageSourcesResponseSchema,
@@ -22,7 +24,7 @@ import type { WorkerContext } from './context.ts'
 import type { Permit } from './gated-work.ts'
 
 /** The requester's list of other volunteers with the shared data, and the ticket that authorizes fetching from them. */
-export type ImageSourcesResponse = z.output<typeof imageSourcesResponseSchema>
+export type ImageSourcesResponse = z.output<typeof directedSourcesResponseSchema>
 
 interface SeededImage {
   readonly permit: Permit
@@ -31,6 +33,10 @@ interface SeededImage {
   readonly digests: ReadonlySet<Digest>
   /** The monotonic time at which each peer's permission to fetch chunks expires. */
   readonly peers: Map<NodeId, Milliseconds>
+  /** Whether other volunteers depend on this one, so that it offers chunks even while its bandwidth is used up. */
+  isForwarding?: boolean
+  /** Whether the requester knows only the first version of the request for sources. */
+  isLegacy?: boolean
 }
 
 /** Maximum number of campaigns whose shared data is served. The most recent ones are kept. */
@@ -85,8 +91,22 @@ export class ImageSwarm {
    */
   async sources(permit: Permit, missing: number, signal: AbortSignal): Promise<ImageSourcesResponse> {
     const request = { campaign: permit.campaign, missing }
-    const response = await this.#request(permit, permit.manifest.requester, 'sources', request, signal)
-    return decode(response, imageSourcesResponseSchema, PROTOCOL_LIMITS.sources.maxResponseBytes)
+    const image = this.#seeded.get(permit.campaign)
+    const ask = (protocol: 'sources' | 'directedSources') =>
+      this.#request(permit, permit.manifest.requester, protocol, request, signal)
+    const { maxResponseBytes } = PROTOCOL_LIMITS.sources
+    if (image?.isLegacy !== true) {
+      try {
+        const found = decode(await ask('directedSources'), directedSourcesResponseSchema, maxResponseBytes)
+        if (image !== undefined) image.isForwarding = found.forward
+        return found
+      } catch (error) {
+        if (errorCode(error) !== 'mesh/unsupported-protocol') throw error
+        if (image !== undefined) image.isLegacy = true
+      }
+    }
+    const found = decode(await ask('sources'), imageSourcesResponseSchema, maxResponseBytes)
+    return { ...found, seed: true, forward: false }
   }
 
   /**
@@ -107,7 +127,7 @@ export class ImageSwarm {
   async #request(
     permit: Permit,
     to: NodeId,
-    protocol: 'sources' | 'chunks',
+    protocol: 'sources' | 'directedSources' | 'chunks',
     request: object,
     signal: AbortSignal,
   ): Promise<Uint8Array> {
@@ -135,8 +155,9 @@ export class ImageSwarm {
     const { permit, chunks, digests, peers } = image
     const now = clock.monotonic()
     for (const [peer, until] of peers) if (until <= now) peers.delete(peer)
-    // A node whose bandwidth is used up offers nothing: serving would delay its own download, or another peer's.
-    const isOffering = !bandwidth.isBusy(permit.consent) && (peers.has(from) || peers.size < MAX_PEERS)
+    // Serving while the bandwidth is used up delays this node's own download, which pays only if the peer has no other source.
+    const hasBandwidth = image.isForwarding === true || !bandwidth.isBusy(permit.consent)
+    const isOffering = hasBandwidth && (peers.has(from) || peers.size < MAX_PEERS)
     if (isOffering || peers.has(from)) peers.set(from, now + ACCESS_LIFETIME)
     const bits = new Uint8Array(isOffering ? Math.ceil(chunks.length / 8) : 0)
     for (const [i, chunk] of isOffering ? chunks.entries() : []) {
