@@ -73,9 +73,11 @@ const CANDIDATES = 20
 const LOOKUP_PERIOD: Milliseconds = 7_200_000
 /**
  * Limits, for all kinds together, how often this node looks for holders in the DHT and, separately, how often it republishes because
- * a peer came or went. Both open connections, whose opening and closing would otherwise trigger more of the same.
+ * a peer connected. Both open connections, which would otherwise trigger more of the same.
  */
 const REPAIR_RATE = { burst: 12, perSecond: 1 / 1200 }
+/** How often a holder's disconnection causes a republication. Usually only an idle connection was closed. */
+const REPLACEMENT_RATE = { burst: 3, perSecond: 1 / 7200 }
 /** Delay before retrying when a fragment's content cannot be read. */
 const READ_RETRY: Milliseconds = 1_500_000
 /** Initial retry delay for a fragment with too few holders. It doubles on each retry. */
@@ -120,7 +122,10 @@ export function createFragmentPublisher(components: FragmentPublisherComponents)
   })
   const declined = new BoundedMap<NodeId, Milliseconds>(MAX_DECLINED)
   const mayLookUp = createTokenBucket(clock, REPAIR_RATE)
-  const mayReact = createTokenBucket(clock, REPAIR_RATE)
+  const mayReact = {
+    connected: createTokenBucket(clock, REPAIR_RATE),
+    disconnected: createTokenBucket(clock, REPLACEMENT_RATE),
+  }
   let isRunning = false
   let unsubscribe = (): void => {}
 
@@ -227,7 +232,7 @@ export function createFragmentPublisher(components: FragmentPublisherComponents)
           if (isIdle(publication) || !isAffected) continue
           const isImminent =
             publication.placing === 'again' || publication.due <= clock.monotonic() + DEBOUNCE
-          if (isImminent || !mayReact()) continue
+          if (isImminent || !mayReact[state]()) continue
           publication.retry = FIRST_RETRY
           schedule(publication, DEBOUNCE)
         }

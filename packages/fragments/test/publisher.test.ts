@@ -169,7 +169,7 @@ describe('the fragment publisher', () => {
       await mesh.start()
       await time.advance(10_000)
     }
-    expect(published).toBeLessThan(20)
+    expect(published).toBeLessThan(6)
     expect(holding()).toHaveLength(5)
   })
 

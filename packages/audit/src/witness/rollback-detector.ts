@@ -1,4 +1,5 @@
 import {
+  BoundedMap,
   decode,
   encode,
   errorCode,
@@ -25,6 +26,9 @@ const ATTEMPTS = 3
 const RETRY_MS = 2_000
 /** Maximum number of peers that `askAll` queries. A few suffice, because one stored checkpoint reveals a rewritten log. */
 const MAX_QUERIED = 8
+/** A peer whose checkpoints matched is not asked again on reconnecting, for up to this long. */
+const RECHECK_MS = 3_600_000
+const MAX_CHECKED = 20_000
 
 /** The error codes with which `LogHealthTracker.judge` rejects a checkpoint that is malformed or belongs to another node. */
 const INVALID_NOTE_CODES = ['audit/checkpoint', 'audit/signature', 'audit/origin']
@@ -77,6 +81,7 @@ export function createRollbackDetector(
   const tasks = createBackgroundTasks(logger, 'a witness could not be asked')
   /** Connected peers that have not responded, with the number of attempts. */
   const attempts = new Map<NodeId, number>()
+  const checked = new BoundedMap<NodeId, true>(MAX_CHECKED)
   let isAnswered = false
 
   async function fetchNotes(peer: NodeId, signal: AbortSignal | undefined): Promise<string[] | undefined> {
@@ -122,6 +127,7 @@ export function createRollbackDetector(
     }
     try {
       const isConsistent = check({ witness: peer, notes })
+      if (isConsistent) checked.set(peer, true)
       attempts.delete(peer)
       isAnswered = true
       return isConsistent
@@ -138,8 +144,9 @@ export function createRollbackDetector(
       tasks.cleanup.push(
         mesh.onPeer((peer, state) => {
           attempts.delete(peer)
-          if (state === 'connected') tasks.track(ask(peer))
+          if (state === 'connected' && !checked.has(peer)) tasks.track(ask(peer))
         }),
+        timers.every(RECHECK_MS, () => checked.clear()),
         timers.every(retryPeriod, () => {
           for (const peer of attempts.keys()) tasks.track(ask(peer))
         }),
