@@ -14,8 +14,17 @@ tests:
       - { series: 'askee_backup_alarms{instance="lab"}', values: '0x30 1x60' }
       - { series: 'askee_key_alarms{instance="lab"}', values: '0x30 1x60' }
       - { series: 'askee_peers{instance="lab"}', values: '3x30 0x60' }
+      - { series: 'askee_peers_refused_total{instance="lab"}', values: '0x30 5x60' }
       - { series: 'node_textfile_mtime_seconds{file="/var/lib/node/askee.prom"}', values: '0+60x30 1800x60' }
     alert_rule_test:
+      - { eval_time: 30m, alertname: AskeeFull, exp_alerts: [] }
+      - eval_time: 35m
+        alertname: AskeeFull
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: lab }
+            exp_annotations:
+              summary: lab has turned peers away because it is full
+              description: "'askee status' names the limit and how to raise it."
       - { eval_time: 30m, alertname: AskeeImpostor, exp_alerts: [] }
       - eval_time: 35m
         alertname: AskeeImpostor

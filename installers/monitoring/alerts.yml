@@ -29,6 +29,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has been without peers for half an hour"
+      - alert: AskeeFull
+        expr: increase(askee_peers_refused_total[15m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has turned peers away because it is full"
+          description: "'askee status' names the limit and how to raise it."
       - alert: AskeeStorageFull
         expr: askee_storage_bytes > 0.95 * askee_storage_limit_bytes
         for: 15m

@@ -7,7 +7,15 @@ import {
   createRevocationStore,
 } from '@askee/consent'
 import { testRegistry } from '@askee/consent/testing'
-import { type Mesh, silentLogger, startAll, systemClock, systemRandom, systemTimers } from '@askee/core'
+import {
+  type Mesh,
+  type NodeId,
+  silentLogger,
+  startAll,
+  systemClock,
+  systemRandom,
+  systemTimers,
+} from '@askee/core'
 import { createMemoryBlockStore } from '@askee/core/testing'
 import { createInvitationService } from '@askee/discovery'
 import { createIdentity, createKeyTopicRules, openKeyStore, openSoftwareDeviceKey } from '@askee/keys'
@@ -48,6 +56,7 @@ export async function startLightVolunteer(
     { network: 'public', listen: [], mdns: 'off', upnp: 'off', topics },
   )
   const { registry: consents, volunteer: owner, database } = testRegistry(identity.id)
+  const hasLiveConsent = (peer: NodeId): boolean => consents.hasLiveConsent(peer)
   const deviceKey = await openSoftwareDeviceKey({ path: join(directory, 'device'), random })
   const keys = createNodeKeyService({
     ...PORTS,
@@ -57,8 +66,8 @@ export async function startLightVolunteer(
     mesh,
     audit: { append: async () => ({ index: 0, leaf: '' }) },
     sealLog: () => {},
-    isKnown: (peer) => consents.hasLiveConsent(peer),
-    isAdmitted: (peer) => consents.hasLiveConsent(peer),
+    isKnown: hasLiveConsent,
+    isAdmitted: hasLiveConsent,
   })
   const sessions = { ...PORTS, mesh: keys.conversations.mesh }
   const revocations = createRevocationExchange({
@@ -68,7 +77,7 @@ export async function startLightVolunteer(
     book: createRevocationStore({ database, clock }),
   })
   const holdings = createConsentInventory(database)
-  const gate = { consents, endings: consents, uses: consents, holdings }
+  const gate = { consents, endings: consents, uses: consents, holdings, hasLiveConsent }
   const worker = createWorker({ ...sessions, ...gate, identity, executor, blocks }, {})
   const proofs = createProofExchange({ ...PORTS, ...NO_PROOFS, mesh })
   const memory = { read: () => undefined, write: () => {} }

@@ -33,15 +33,15 @@ export async function dialAddress(
     target = multiaddr(address)
     trusted.addAddress(target)
     const peer = getTargetPeerId(target)
+    // libp2p reuses no relayed connection, and would open another circuit for each address of the peer.
+    const known = isRelayed(target) && peer !== undefined ? libp2p.getConnections(peerIdFromString(peer)) : []
+    const existing = known.find(({ status }) => status === 'open')
     // libp2p would give both hops a single dial timeout, and try the relay's other addresses first.
-    if (
-      isRelayed(target) &&
-      (peer === undefined || libp2p.getConnections(peerIdFromString(peer)).length === 0)
-    ) {
+    if (isRelayed(target) && existing === undefined) {
       const relay = target.decapsulate('/p2p-circuit')
       if (libp2p.peerId.toString() !== getTargetPeerId(relay)) await dial(relay)
     }
-    const { remotePeer } = await dial(target)
+    const { remotePeer } = existing ?? (await dial(target))
     peerManager.pin(remotePeer)
     firstPeers.succeeded(target, remotePeer.toString())
     return remotePeer.toString() as NodeId

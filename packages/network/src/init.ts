@@ -85,8 +85,6 @@ export interface Libp2pMeshInit {
   readonly relayClient?: OnOffSetting
   /** Whether this node acts as a circuit relay for other peers. Default: off. */
   readonly relayServer?: OnOffSetting
-  /** Maximum number of peers that can be reached through this relay. */
-  readonly maxRelayReservations?: number | undefined
   /**
    * Selects at most `count` relays. The default prefers relays already in use, then takes the others in order.
    * @param taken relays that were already selected. Further relays should be in different IP networks from these

@@ -33,7 +33,8 @@ import { multicastDiscovery } from './multicast.ts'
 import { quietLogger } from './quiet-logger.ts'
 import { createDialComparator, isRelayed, lacksRelayHost } from './reach/addresses.ts'
 import { withNewConnectionPerProbe, withoutDhtPings } from './reach/libp2p-workarounds.ts'
-import { createRelayServer, createRelayTransport } from './reach/relay-services.ts'
+import { createRelayServer } from './reach/relay-server.ts'
+import { createRelayTransport } from './reach/relay-transport.ts'
 import { createRecordValidators } from './records/validator.ts'
 import { isPublicWssAddress, mayBePrivate } from './special-addresses.ts'
 import type { DialOptionsResolver } from './transports/dial-options.ts'
@@ -120,7 +121,7 @@ export async function buildLibp2pOptions(
     transports: [
       reportingBindErrors(tcpTransport(dialPolicy), onListenError),
       reportingBindErrors(webSocketTransport(dialPolicy, init.tls), onListenError),
-      ...(usesRelays(init) || isRelay ? [createRelayTransport({ maxConnections })] : []),
+      ...(usesRelays(init) || isRelay ? [createRelayTransport(maxConnections)] : []),
       ...(direct === undefined ? [] : [direct]),
     ],
     connectionEncrypters: [fastNoiseEncrypter],
@@ -178,7 +179,7 @@ export async function buildLibp2pOptions(
       ),
       ...(on(init.autonat, open) ? { autonat: withNewConnectionPerProbe(autoNAT()) } : {}),
       ...(upnp === undefined ? {} : { upnp }),
-      ...(isRelay ? { relay: createRelayServer({ ...init, maxConnections }) } : {}),
+      ...(isRelay ? { relay: createRelayServer(maxConnections, components.clock) } : {}),
     } as NonNullable<Libp2pOptions<AskeeLibp2pServices>['services']>,
   }
 }

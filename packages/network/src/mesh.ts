@@ -3,6 +3,7 @@ import { idleConnectionStats, resolveConnectionLimit } from './connections/limit
 import { GossipTopicService } from './gossip.ts'
 import type { Libp2pMesh, Libp2pMeshComponents, Libp2pMeshInit } from './init.ts'
 import { PeerPenalties } from './peer-penalties.ts'
+import { spreadOverRelays } from './reach/addresses.ts'
 import { ADDRESSES_TOPIC, addressTopicRules } from './reach/addresses-topic.ts'
 import { RequestDispatcher } from './requests/serving.ts'
 import type { PeerEvent, RunningMesh } from './running.ts'
@@ -18,7 +19,7 @@ export function createLibp2pMesh(components: Libp2pMeshComponents, init: Libp2pM
   const limit = resolveConnectionLimit(init.maxConnections)
   const context = {
     components,
-    init: { ...init, topics },
+    init: { ...init, topics, chooseRelays: spreadOverRelays(identity.id, init.chooseRelays) },
     limit,
     dispatcher,
     offences,

@@ -48,7 +48,7 @@ import { DirectConnectionUpgrader } from './reach/direct.ts'
 import { WebRTCTrafficCounter } from './reach/direct-traffic.ts'
 import { RelayFailover } from './reach/relay-failover.ts'
 import { createRelayRefresher } from './reach/relay-reservations.ts'
-import { relayStatsOf } from './reach/relay-services.ts'
+import { relayStatsOf } from './reach/relay-server.ts'
 import type { RelayStats } from './reach/relay-stats.ts'
 import { startStunServer } from './reach/stun.ts'
 import { webRTCTransport } from './reach/webrtc.ts'
@@ -195,7 +195,8 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       },
       { bootstrap, minimumPeers, period },
     )
-    const refreshRelays = createRelayRefresher({ ...parts, ...listening, choose })
+    const named = new Set(bootstrap.map(getTargetPeerId))
+    const refreshRelays = createRelayRefresher({ ...parts, ...listening, choose, named })
     const direct = new DirectConnectionUpgrader({
       ...parts,
       onDirect: onSwitch,
@@ -215,6 +216,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       if (usesRelays(init)) {
         if (protocols.includes(RELAY_V2_HOP_CODEC)) void refreshRelays()
         void direct.identified(connection, protocols)
+        failover.spread(connection)
       }
       // Skip a peer that has disconnected: opening a stream would dial whatever address it advertised.
       const isOpen = isDirect(connection) && connection.status === 'open'

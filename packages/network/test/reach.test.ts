@@ -137,7 +137,8 @@ describe('addresses of a peer', () => {
       `${relay}/webrtc`,
       `/ip4/9.9.9.9/tcp/4001/p2p/${bad}/p2p-circuit`,
     ]
-    const choose: RelaySelector = (known) => known.map(({ node }) => node).filter((node) => node !== bad)
+    const choose: RelaySelector = (known) =>
+      [one, other].filter((id) => known.some(({ node }) => node === id))
     const shuffled = [3, 1, 7, 0, 4, 6, 2, 5].map((i) => ({
       multiaddr: multiaddr(order[i] as string),
       isCertified: false,

@@ -24,8 +24,6 @@ export interface AgentInit {
   readonly relay: 'on' | 'off'
   /** Maximum number of connections. Default: as many as the machine's memory and file descriptors allow. */
   readonly maxConnections?: number | undefined
-  /** Maximum number of peers that can be reached through this relay. */
-  readonly maxRelayReservations?: number | undefined
   /** The number of concurrent tasks. `by-rules` derives it from the CPU share that the user's rules allow. */
   readonly slots: number | 'by-rules'
   /** The capacity of the block store, in bytes. */

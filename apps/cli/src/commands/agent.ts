@@ -39,7 +39,6 @@ export interface AgentCommandOptions extends DeviceKeyOptions, NetworkOptions, J
   network: 'local' | 'public'
   mdns: boolean
   relay?: boolean
-  relayReservations?: number
   maxConnections?: number
   unattended?: boolean
   slots?: number
@@ -77,11 +76,6 @@ export function createAgentCommand(): Command {
     )
     .option('--no-mdns', 'do not look for peers on the local network')
     .option('--relay', 'help nodes behind routers reach each other: for machines with a public address')
-    .option(
-      '--relay-reservations <count>',
-      'with --relay: how many nodes can be reached through this one (default: follows --max-connections)',
-      createIntegerParser(1, 1_000_000),
-    )
     .option(
       '--max-connections <count>',
       "peers connected at once (default: as many as this machine's memory and file descriptors allow)",
@@ -176,7 +170,6 @@ async function runAgent(options: AgentCommandOptions): Promise<void> {
     network: options.network,
     localDiscovery: options.mdns ? 'mdns' : 'off',
     relay: options.relay === true ? 'on' : 'off',
-    maxRelayReservations: options.relayReservations,
     maxConnections: options.maxConnections,
     slots: options.slots ?? 'by-rules',
     signals: isUnattended(options, process.env.ASKEE_UNATTENDED) ? 'none' : 'watch',

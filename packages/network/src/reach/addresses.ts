@@ -1,4 +1,4 @@
-import type { NodeId } from '@askee/core'
+import { digestOf, type NodeId, utf8 } from '@askee/core'
 import type { Address, Connection } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Libp2pMeshInit, RelayCandidate } from '../init.ts'
@@ -12,6 +12,18 @@ export const preferRelaysInUse: RelaySelector = (known, count) =>
     .sort((a, b) => Number(b.isUsed) - Number(a.isUsed))
     .slice(0, count)
     .map(({ node }) => node)
+
+/**
+ * Wraps a selector so that it sees the relays in an order of this node's own (rendezvous hashing). Nodes then spread evenly over
+ * relays that the selector rates the same.
+ */
+export function spreadOverRelays(self: NodeId, choose: RelaySelector = preferRelaysInUse): RelaySelector {
+  return (known, count, taken) => {
+    const ranked = known.map((relay) => ({ relay, rank: digestOf(utf8(`${self}/${relay.node}`)) }))
+    const sorted = ranked.sort((a, b) => (a.rank < b.rank ? -1 : 1)).map(({ relay }) => relay)
+    return choose(sorted, count, taken)
+  }
+}
 
 const RELAY = /^.*\/p2p\/([^/]+)\/p2p-circuit/
 /** Matches the `/p2p-circuit` suffix of a relayed address. */
@@ -64,18 +76,19 @@ export function toRelayCandidate(address: Multiaddr, isUsed: boolean): RelayCand
 
 /**
  * Returns a comparator that sorts a peer's addresses in dialling order. Relayed addresses come before WebRTC addresses, because a
- * relay is usable immediately and carries the first requests while WebRTC connects. Relays that `choose` excludes come last.
+ * relay is usable immediately and carries the first requests while WebRTC connects. Relays that `choose` excludes come last,
+ * and its order breaks ties.
  */
 export function createDialComparator(
   choose: RelaySelector = preferRelaysInUse,
 ): (a: Address, b: Address) => -1 | 0 | 1 {
   return ({ multiaddr: a }, { multiaddr: b }) => {
     const [one, other] = [toRelayCandidate(a, false), toRelayCandidate(b, false)]
-    if (one !== undefined && other !== undefined && one.node !== other.node) {
-      const chosen = choose([one, other], 2)
-      if (chosen.length === 1) return chosen[0] === one.node ? -1 : 1
-    }
-    return Math.sign(rank(a) - rank(b)) as -1 | 0 | 1
+    const byKind = Math.sign(rank(a) - rank(b)) as -1 | 0 | 1
+    if (one === undefined || other === undefined || one.node === other.node) return byKind
+    const chosen = choose([one, other], 2)
+    if (chosen.length === 2 && byKind !== 0) return byKind
+    return chosen[0] === one.node ? -1 : 1
   }
 }
 

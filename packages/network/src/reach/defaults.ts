@@ -7,8 +7,18 @@ export const RELAY_RESERVATION_COUNT = 2
 export const RELAY_PROBE_DELAY_MS = SECOND
 /** If a pinged peer sends nothing over its relay for this long, another relay is tried. Pending requests keep waiting. */
 export const RELAY_PROBE_TIMEOUT_MS = 2 * SECOND
-/** Maximum reservations on a relay. Each costs about 0.2 MB. */
-export const MAX_RELAY_RESERVATIONS = 64
+/** Maximum number of relays on which a node holds a reservation if it was started with more than two. A link has four addresses. */
+export const MAX_NAMED_RELAYS = 4
+/** How long a relay says that a reservation lasts. Peers renew it shortly before. */
+export const RESERVATION_RENEWAL_MS = 2 * HOUR
+/** Circuits that a relay carries for each connection of its limit: to a requester, and to sources of shared data. */
+export const CIRCUITS_PER_CONNECTION = 4
+/** Circuits that each peer may open even when the relay carries too many, so that a few peers cannot keep out the rest. */
+export const GUARANTEED_CIRCUITS_PER_PEER = 4
+/** Maximum WebRTC connections, including attempts. Each takes about 1.4 MB; further peers stay on the relay. */
+export const MAX_WEBRTC_CONNECTIONS = 64
+/** A new relayed connection stays on its first relay for this long, in which it usually becomes a direct one. */
+export const RELAY_SPREAD_DELAY_MS = 5 * SECOND
 /** Data limit of a relayed connection, in both directions together. The peers reconnect when it is reached. */
 export const RELAY_DATA_LIMIT_BYTES = 1024 * MIB
 /** Duration limit of a relayed connection. One must be set, or libp2p would treat the connection as a direct one. */

@@ -9,6 +9,11 @@ export class WebRTCTrafficCounter {
   readonly #open = new Map<ConnectionByteCounters, number>()
   #ended = 0
 
+  /** The number of connections that are open or being opened. */
+  get open(): number {
+    return this.#open.size
+  }
+
   begin(connection: ConnectionByteCounters): void {
     this.#open.set(connection, 0)
   }

@@ -6,7 +6,7 @@ import { DIAL_TIMEOUT_MS } from '../defaults.ts'
 import type { RelayCandidate } from '../init.ts'
 import type { MeshParts } from '../parts.ts'
 import { isDirect, type RelaySelector, toRelayCandidate } from './addresses.ts'
-import { RELAY_PROBE_DELAY_MS, RELAY_PROBE_TIMEOUT_MS } from './defaults.ts'
+import { RELAY_PROBE_DELAY_MS, RELAY_PROBE_TIMEOUT_MS, RELAY_SPREAD_DELAY_MS } from './defaults.ts'
 
 /** Maximum interval between checks of a connection with a pending request, in multiples of `RELAY_PROBE_DELAY_MS`. */
 const MAX_PROBE_BACKOFF = 8
@@ -35,6 +35,8 @@ export class RelayFailover {
   readonly #suspected = new WeakSet<Connection>()
   /** The failover check in progress for each connection, shared by all waiting requests. */
   readonly #searches = new WeakMap<Connection, Promise<boolean>>()
+  /** Connections that were opened over a chosen relay, and so stay on it. */
+  readonly #placed = new WeakSet<Connection>()
 
   constructor(components: RelayFailoverComponents) {
     this.#components = components
@@ -97,6 +99,32 @@ export class RelayFailover {
     }
   }
 
+  /**
+   * Moves a connection that this node dialled to the relay that it prefers among the peer's. An invitation leads everybody through
+   * the same relay, and this spreads them. Call it once the peer's addresses are known.
+   */
+  spread(connection: Connection): void {
+    if (isDirect(connection) || connection.direction !== 'outbound') return
+    const cancel = this.#components.timers.after(
+      RELAY_SPREAD_DELAY_MS,
+      () => void this.#moveToPreferred(connection),
+    )
+    connection.addEventListener('close', cancel, { once: true })
+  }
+
+  async #moveToPreferred(connection: Connection): Promise<void> {
+    const { choose, onSwitch } = this.#components
+    const peer = connection.remotePeer
+    if (this.#placed.has(connection) || this.best(peer) !== connection) return
+    const relays = await this.#relaysOf(peer)
+    const [preferred] = choose(pathsOf(relays), 1)
+    if (preferred === undefined || preferred === relayOf(connection)?.node) return
+    if (!(await this.#dialOver(peer, relays.get(preferred) as Relay))) return
+    this.#stalled.add(connection)
+    onSwitch(peer)
+    await connection.close().catch(() => undefined)
+  }
+
   /** Pings the connection. Returns true if it has stalled and another connection to the peer could be opened. */
   async #search(connection: Connection): Promise<boolean> {
     const { ping, timers } = this.#components
@@ -125,7 +153,7 @@ export class RelayFailover {
 
   /** Connects to the peer over another relay, preferably in a different network. Returns whether that succeeded. */
   async #openOther(connection: Connection): Promise<boolean> {
-    const { libp2p, choose, timers, logger, onSwitch } = this.#components
+    const { choose, onSwitch } = this.#components
     const peer = connection.remotePeer
     const best = this.best(peer)
     if (best === undefined || this.#stalled.has(best)) {
@@ -133,21 +161,26 @@ export class RelayFailover {
       const relay = relayOf(connection)
       if (relay !== undefined) relays.delete(relay.node)
       const [next] = choose(pathsOf(relays), 1, relay === undefined ? [] : [relay])
-      const addresses = next && relays.get(next)?.addresses
-      if (addresses === undefined) return false
-      const details = { peer: peer.toString(), relay: next }
-      try {
-        await withDeadline(timers, DIAL_TIMEOUT_MS, undefined, (signal) =>
-          libp2p.dial(addresses, { signal, force: true }),
-        )
-        logger.info({ ...details, before: relay?.node }, 'a peer is reached over another relay')
-      } catch (error) {
-        logger.debug({ ...details, error: errorText(error) }, 'a peer is not reached over another relay')
-        return false
-      }
+      const other = next && relays.get(next)
+      if (other === undefined || !(await this.#dialOver(peer, other))) return false
     }
     onSwitch(peer)
     return true
+  }
+
+  /** Opens another connection to the peer. Returns whether that succeeded. */
+  async #dialOver(peer: PeerId, { path, addresses }: Relay): Promise<boolean> {
+    const { libp2p, timers, logger } = this.#components
+    const details = { peer: peer.toString(), relay: path.node }
+    try {
+      const dial = (signal: AbortSignal) => libp2p.dial(addresses, { signal, force: true })
+      this.#placed.add(await withDeadline(timers, DIAL_TIMEOUT_MS, undefined, dial))
+      logger.info(details, 'a peer is reached over another relay')
+      return true
+    } catch (error) {
+      logger.debug({ ...details, error: errorText(error) }, 'a peer is not reached over another relay')
+      return false
+    }
   }
 
   /** Returns the relays through which the peer is reachable. */

@@ -1,11 +1,11 @@
 import { errorText, type NodeId } from '@askee/core'
-import type { Connection, Listener } from '@libp2p/interface'
+import type { Connection, Listener, PeerId } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import type { MeshParts } from '../parts.ts'
 import { mayBePrivate } from '../special-addresses.ts'
 import { getNetworkPrefix, getRelayPeerId, isDirect, isRelayed, type RelaySelector } from './addresses.ts'
-import { RELAY_RESERVATION_COUNT } from './defaults.ts'
+import { MAX_NAMED_RELAYS, RELAY_RESERVATION_COUNT } from './defaults.ts'
 
 /** The circuit relay v2 protocol that relays serve. */
 const HOP_PROTOCOL = '/libp2p/circuit/relay/0.2.0/hop'
@@ -14,6 +14,8 @@ export interface RelayReservationsComponents extends MeshParts<'libp2p' | 'logge
   readonly listen: (address: Multiaddr) => Promise<void>
   readonly listeners: () => readonly Listener[]
   readonly choose: RelaySelector
+  /** The ids of the bootstrap peers. If more than two of them are relays, the node listens at all of those. */
+  readonly named?: ReadonlySet<string | undefined>
 }
 
 /**
@@ -22,7 +24,7 @@ export interface RelayReservationsComponents extends MeshParts<'libp2p' | 'logge
  * @returns a function to call periodically, after a peer is identified, and when the relay selection may have changed
  */
 export function createRelayRefresher(components: RelayReservationsComponents): () => Promise<void> {
-  const { libp2p, listen, listeners, choose, logger } = components
+  const { libp2p, listen, listeners, choose, named, logger } = components
   /** The listener for each relay. It is reused after a lost reservation, because new listeners would accumulate. */
   const relayListeners = new Map<string, Listener>()
   let refreshing: Promise<void> | undefined
@@ -31,10 +33,11 @@ export function createRelayRefresher(components: RelayReservationsComponents): (
   const listensAt = (relay: string): boolean =>
     libp2p.getMultiaddrs().some((address) => getRelayPeerId(address) === relay)
 
-  const isRelay = async ({ remotePeer }: Connection): Promise<boolean> => {
-    const peer = await libp2p.peerStore.get(remotePeer).catch(() => undefined)
-    return peer?.protocols.includes(HOP_PROTOCOL) ?? false
-  }
+  /** The connected peers that serve as relays. */
+  const candidates = new Map<NodeId, PeerId>()
+  libp2p.addEventListener('peer:identify', ({ detail: { peerId, protocols } }) => {
+    if (protocols.includes(HOP_PROTOCOL)) candidates.set(peerId.toString() as NodeId, peerId)
+  })
 
   const listenAt = async (relay: string): Promise<void> => {
     // Omit the relay's address: it is already connected, and an inbound connection may have no usable one.
@@ -57,10 +60,10 @@ export function createRelayRefresher(components: RelayReservationsComponents): (
     // A node with a public address needs no relay.
     if (libp2p.getMultiaddrs().some((address) => !isRelayed(address) && !mayBePrivate(address))) return
     const relays = new Map<NodeId, Connection>()
-    for (const connection of libp2p.getConnections()) {
-      const relay = connection.remotePeer.toString() as NodeId
-      if (isDirect(connection) && (listensAt(relay) || (await isRelay(connection))))
-        relays.set(relay, connection)
+    for (const [relay, peer] of candidates) {
+      const connection = libp2p.getConnections(peer).find(isDirect)
+      if (connection === undefined) candidates.delete(relay)
+      else relays.set(relay, connection)
     }
     for (;;) {
       const known = [...relays].map(([node, { remoteAddr, rtt }]) => ({
@@ -69,7 +72,11 @@ export function createRelayRefresher(components: RelayReservationsComponents): (
         network: getNetworkPrefix(remoteAddr),
         isUsed: listensAt(node),
       }))
-      const chosen = choose(known, RELAY_RESERVATION_COUNT)
+      const own = known.filter(({ node }) => named?.has(node))
+      const chosen =
+        own.length > RELAY_RESERVATION_COUNT
+          ? choose(own, MAX_NAMED_RELAYS)
+          : choose(known, RELAY_RESERVATION_COUNT)
       const next = chosen.find((node) => !listensAt(node))
       if (next === undefined) {
         for (const { node, isUsed } of known) if (isUsed && !chosen.includes(node)) await leave(node)

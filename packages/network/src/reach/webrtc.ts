@@ -2,6 +2,7 @@ import { errorText, type Logger } from '@askee/core'
 import type { WebRTCTransportInit } from '@libp2p/webrtc'
 import type { DescriptionType } from 'node-datachannel'
 import { removePrivateCandidates, sanitizeIceCandidate } from './candidates.ts'
+import { MAX_WEBRTC_CONNECTIONS } from './defaults.ts'
 import type { WebRTCTrafficCounter } from './direct-traffic.ts'
 import { withoutFailedWebRTCConnections } from './libp2p-workarounds.ts'
 
@@ -57,6 +58,7 @@ export async function webRTCTransport(
   }
 
   const rtcConfiguration = () => {
+    if (traffic.open >= MAX_WEBRTC_CONNECTIONS) throw new Error('too many WebRTC connections')
     const iceServers = stunServers().map((server) => `stun:${server}`)
     // Only Node's WebRTC polyfill reads `peerConnection`, so libp2p's types do not include it.
     return { iceServers: [], peerConnection: new PublicPeerConnection('askee', { iceServers }) }

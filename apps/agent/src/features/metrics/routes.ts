@@ -44,6 +44,7 @@ function metricsOf(components: Components): string[] {
     ...behaviorMetrics(components.markers),
     gauge('askee_nodes_trusted', 'Nodes whose results have been right for a long time.', trust.trusted.size),
     gauge('askee_peers', 'Connected peers.', mesh.peers().length),
+    ...networkMetrics(mesh),
     ...personalityMetrics(personality),
     ...backupMetrics(summarizeBackups(components.backups)),
     gauge(
@@ -53,6 +54,37 @@ function metricsOf(components: Components): string[] {
     ),
     gauge('askee_storage_bytes', 'Bytes of stored blocks.', blocks.size()),
     gauge('askee_storage_limit_bytes', 'Storage limit for blocks, in bytes.', init.storageBytes),
+  ]
+}
+
+/** Metrics of the node's places and, on a relay, of its circuits and traffic. */
+function networkMetrics(mesh: Components['mesh']): string[] {
+  const { limit, refused } = mesh.connectionStats()
+  const relay = mesh.relayStats()
+  const places = [
+    gauge('askee_peers_limit', 'Peers that may be connected at once.', limit),
+    counter(
+      'askee_peers_refused_total',
+      'Peers that were refused or evicted because the node was full.',
+      refused,
+    ),
+  ]
+  if (relay === undefined) return places
+  return [
+    ...places,
+    gauge('askee_relay_reservations', 'Peers that can be reached through this relay.', relay.reservations),
+    gauge('askee_relay_circuits', 'Open connections through this relay.', relay.circuits),
+    counter(
+      'askee_relay_circuits_opened_total',
+      'Connections opened through this relay.',
+      relay.circuitsOpened,
+    ),
+    counter(
+      'askee_relay_circuits_refused_total',
+      'Connections refused because this relay carried too many.',
+      relay.circuitsRefused,
+    ),
+    counter('askee_relay_bytes_total', 'Bytes forwarded, in both directions together.', relay.bytes),
   ]
 }
 

@@ -65,7 +65,6 @@ export function createAgentMesh(
       relayServer: init.relay,
       maxConnections: init.maxConnections,
       isKnown: knownPeers.isKnown,
-      maxRelayReservations: init.maxRelayReservations,
       memory: { directory: paths.peers, sealing: createFileCipher(random, sealing.key, 'peers') },
       topics: new Map([
         ...createCampaignTopicRules(clock),

@@ -1,0 +1,26 @@
+import { circuitRelayTransport } from '@libp2p/circuit-relay-v2'
+import type { TopologyFilter } from '@libp2p/interface'
+import type { Libp2pOptions } from 'libp2p'
+import { withDirectConnectionsFirst, withoutHostlessAddresses } from './libp2p-workarounds.ts'
+
+/**
+ * A filter that disables libp2p's relay discovery, because `createRelayRefresher` selects relays. If both tried to reserve, they
+ * would race and could leave a reservation pending forever.
+ */
+const NO_DISCOVERY: TopologyFilter = { has: () => true, add() {}, remove() {} }
+
+/** Creates the transport with which a node dials and listens through relays. One relay may carry all of the node's connections. */
+export function createRelayTransport(
+  maxConnections: number,
+): NonNullable<Libp2pOptions['transports']>[number] {
+  const init = { discoveryFilter: NO_DISCOVERY, maxInboundStopStreams: maxConnections }
+  const create = withDirectConnectionsFirst(withoutHostlessAddresses(circuitRelayTransport(init)))
+  return (components) => {
+    const transport = create(components)
+    const dial = transport.dial.bind(transport)
+    // The options reach the stream to the relay, of which libp2p otherwise allows 64.
+    transport.dial = (address, options) =>
+      dial(address, Object.assign({ maxOutboundStreams: maxConnections }, options))
+    return transport
+  }
+}

@@ -1,0 +1,87 @@
+import { type NodeId, utf8 } from '@askee/core'
+import { eventually } from '@askee/core/testing'
+import { expect, it, onTestFinished } from 'vitest'
+import type { Libp2pMesh, Libp2pMeshInit } from '../src/index.ts'
+import { spreadOverRelays } from '../src/reach/addresses.ts'
+import { createLoopbackNode, randomNodeId } from './nodes.ts'
+
+const ECHO = '/askee/test/echo/1'
+const LIMITS = {
+  maxRequestBytes: 65_536,
+  maxResponseBytes: 65_536,
+  ratePerSecond: 99,
+  burst: 99,
+  concurrency: 9,
+}
+
+async function started(init: Partial<Libp2pMeshInit>): Promise<Libp2pMesh> {
+  const node = createLoopbackNode(init)
+  await node.start()
+  onTestFinished(() => node.stop())
+  return node
+}
+
+const startRelay = () => started({ relayServer: 'on', minimumPeers: 0 })
+const startHidden = (relays: readonly Libp2pMesh[]) =>
+  started({
+    listen: [],
+    relayClient: 'on',
+    dht: 'client',
+    minimumPeers: 0,
+    bootstrap: relays.flatMap((relay) => relay.addresses()),
+  })
+const through = (relay: Libp2pMesh, to: Libp2pMesh): string =>
+  `${relay.addresses()[0]}/p2p-circuit/p2p/${to.self}`
+
+it('NET-7 a relay holds more than 64 peers, and one of them dials all others through it', async () => {
+  const relay = await startRelay()
+  const requester = await startHidden([relay])
+  const others: Libp2pMesh[] = []
+  for (let i = 0; i < 70; i++) others.push(await startHidden([relay]))
+  await eventually(() => relay.relayStats()?.reservations === 71)
+  for (const other of others) await eventually(() => requester.dial(through(relay, other)))
+  await eventually(() => relay.relayStats()?.circuits === 70)
+})
+
+it('NET-7 a relay counts its circuits and their traffic, and frees the place of a peer that leaves', async () => {
+  const relay = await startRelay()
+  const [requester, volunteer] = [await startHidden([relay]), await startHidden([relay])]
+  requester.handle(ECHO, LIMITS, async ({ body }) => body)
+  await eventually(() => relay.relayStats()?.reservations === 2)
+  await eventually(() => volunteer.dial(through(relay, requester)))
+  const { circuitsOpened, bytes } = relay.relayStats()!
+  await volunteer.dial(through(relay, requester))
+  await volunteer.request(requester.self, ECHO, new Uint8Array(50_000))
+  expect(relay.relayStats()).toMatchObject({ circuits: 1, circuitsOpened })
+  expect(relay.relayStats()!.bytes - bytes).toBeGreaterThan(100_000)
+  expect(relay.relayStats()!.bytes - bytes).toBeLessThan(120_000)
+  await volunteer.stop()
+  await eventually(() => relay.relayStats()?.reservations === 1 && relay.relayStats()?.circuits === 0)
+  expect(requester.relayStats()).toBeUndefined()
+})
+
+it('NET-7 volunteers that enter through one of three relays move to the relay that each prefers', async () => {
+  const relays = [await startRelay(), await startRelay(), await startRelay()]
+  const requester = await startHidden(relays)
+  requester.handle(ECHO, LIMITS, async ({ body }) => body)
+  await eventually(() => relays.every((relay) => requester.addresses().some((at) => at.includes(relay.self))))
+  const volunteers: Libp2pMesh[] = []
+  for (let i = 0; i < 9; i++) volunteers.push(await startHidden([]))
+  for (const volunteer of volunteers) await eventually(() => volunteer.dial(through(relays[0]!, requester)))
+  const ids = relays.map(({ self }) => self)
+  const expected = ids.map((id) => volunteers.filter(({ self }) => preferredRelay(self, ids) === id).length)
+  await expect.poll(() => relays.map((relay) => relay.relayStats()?.circuits)).toEqual(expected)
+  for (const volunteer of volunteers)
+    expect([...(await volunteer.request(requester.self, ECHO, utf8('a')))]).toEqual([97])
+})
+
+it('NET-7 nodes prefer each of several equal relays about equally often', () => {
+  const relays = [randomNodeId(), randomNodeId(), randomNodeId()]
+  const choices = Array.from({ length: 3000 }, (_, i) => preferredRelay(`node-${i}` as NodeId, relays))
+  for (const relay of relays) expect(choices.filter((one) => one === relay).length).toBeGreaterThan(800)
+})
+
+function preferredRelay(self: NodeId, relays: readonly NodeId[]): NodeId | undefined {
+  const known = relays.map((node) => ({ node, latency: null, network: '127.0', isUsed: false }))
+  return spreadOverRelays(self)(known, 1)[0]
+}
