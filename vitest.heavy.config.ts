@@ -14,6 +14,7 @@ const LONG = [
   'apps/cli/test/compiler.heavy.test.ts',
   'packages/store/test/hostile-disk.heavy.test.ts',
   'test/cgroup/cgroup.heavy.test.ts',
+  'test/crowd/whole-agents.heavy.test.ts',
   'test/e2e/{interpreters,proofs,run-languages,sleep,snakemake}.heavy.test.ts',
   'test/internet/own-traffic.heavy.test.ts',
   'test/python/python.heavy.test.ts',

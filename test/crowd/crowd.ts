@@ -58,6 +58,11 @@ export class Crowd {
     }
   }
 
+  /** Makes running and future tasks return at once. */
+  finishTasks(): void {
+    for (const host of this.#hosts) host.send('finish')
+  }
+
   async stop(): Promise<void> {
     const running = this.#hosts.filter(({ exitCode, signalCode }) => exitCode === null && signalCode === null)
     await Promise.all(running.map((host) => host.kill('SIGKILL') && once(host, 'exit')))

@@ -1,4 +1,4 @@
-/** A process that hosts many volunteers. `crowd.ts` starts it, and asks for a `CrowdSample` by sending any message. */
+/** A process that hosts many volunteers. `crowd.ts` starts it, and sends the messages `sample` and `finish`. */
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { DEFAULT_AGENT_INIT, startAgent } from '@askee/agent'
@@ -40,7 +40,8 @@ function startLight(directory: string): Promise<Mesh> {
 }
 
 process.on('disconnect', () => process.exit())
-process.on('message', () => {
+process.on('message', (message) => {
+  if (message === 'finish') return cpus.finishTasks()
   const connections = meshes.map((mesh) => mesh.peers().length)
   const sample: CrowdSample = { ...cpus.totals(), connections }
   process.send?.(sample)

@@ -19,9 +19,9 @@ const SPREAD = 0.2
  * its result after a delay. All tasks must therefore have the same output and use the same fuel.
  */
 export class PretendedCpus {
-  readonly #duration: number
+  #duration: number
   readonly #volunteers = new Set<Executor>()
-  readonly #running = new Set<{ readonly began: number }>()
+  readonly #running = new Set<{ readonly began: number; finish(): void }>()
   #sandbox: Executor | undefined
   #sandboxStarted: Promise<void> | undefined
   #result: Promise<ExecutionOutcome> | undefined
@@ -49,6 +49,12 @@ export class PretendedCpus {
     }
   }
 
+  /** Ends all running tasks with their result, and later ones without a delay. */
+  finishTasks(): void {
+    this.#duration = 0
+    for (const task of this.#running) task.finish()
+  }
+
   totals(): CpuTotals {
     const now = performance.now()
     return {
@@ -64,10 +70,10 @@ export class PretendedCpus {
     const { module, input, limits } = request
     this.#result ??= sandbox.execute({ module, input, limits }).then(({ outcome }) => outcome)
     const result = this.#result
-    const task = { began: performance.now() }
     const duration = this.#duration * (1 + SPREAD * (2 * Math.random() - 1))
     const { promise: outcome, resolve } = Promise.withResolvers<ExecutionOutcome>()
-    const timer = setTimeout(() => void result.then(resolve), duration)
+    const task = { began: performance.now(), finish: () => void result.then(resolve) }
+    const timer = setTimeout(task.finish, duration)
     this.#started++
     this.#running.add(task)
     void outcome.then(({ kind }) => {
