@@ -69,9 +69,9 @@ function volunteerRate({ config, referee }: CoordinatorState): number {
 }
 
 /**
- * Whether an accepted result must be recomputed. A result is always recomputed if a proven liar voted for it. Otherwise, the
- * vote of a credible auditor or cleared node lets the result stand. Without such a vote, the result is recomputed if one of
- * its voters is under suspicion or if collusion was detected.
+ * Whether an accepted result must be recomputed. A result is always recomputed if a proven liar voted for it. Otherwise, it
+ * stands if a cleared node voted for it, or a credible auditor and f other nodes that are not under suspicion. Without such
+ * votes, the result is recomputed if one of its voters is under suspicion or if collusion was detected.
  */
 export function mustRecomputeResult(
   { nodes, referee, accusations, config }: CoordinatorState,
@@ -80,9 +80,9 @@ export function mustRecomputeResult(
   if (witnesses.some(({ node }) => nodes[node]?.accused)) return true
   // A node that resumed from a checkpoint vouches only for the part after it, and f+1 liars can forge a checkpoint.
   const mayBeForged = referee.hasConspiracy || accusations.length > config.f
-  const credible = witnesses.filter(
-    ({ node, isResumed }) => !nodes[node]?.isDoubted && !(isResumed && mayBeForged),
-  )
-  if (credible.some(({ node, isAuditor }) => isAuditor || nodes[node]?.isCleared)) return false
+  const undoubted = witnesses.filter(({ node }) => !nodes[node]?.isDoubted)
+  const credible = undoubted.filter(({ isResumed }) => !(isResumed && mayBeForged))
+  if (credible.some(({ node }) => nodes[node]?.isCleared)) return false
+  if (undoubted.length > config.f && credible.some(({ isAuditor }) => isAuditor)) return false
   return referee.hasConspiracy === true || credible.length < witnesses.length
 }

@@ -12,7 +12,7 @@ const MAX_BACKLOG_TIME: Milliseconds = 300_000
 interface Dispute {
   readonly index: number
   readonly nodes: readonly NodeId[]
-  /** The minimum number of nodes that a referee run would expose. */
+  /** How many nodes a referee run would probably expose: the minority, or the majority if an auditor contradicts it. */
   readonly liars: number
 }
 
@@ -40,8 +40,10 @@ function findDisputes(state: CoordinatorState): Dispute[] {
     const task = state.tasks[index] as TaskRecord
     if (task.leases.length < 2 || task.reference !== undefined || typeof task.dispute === 'object') return []
     const votes = leasesByStage(state, task).revealed.filter(isCounted)
-    const liars = votes.length - (groupVotes(votes)[0]?.length ?? 0)
-    return liars === 0 ? [] : [{ index, nodes: votes.map(({ node }) => node), liars }]
+    const [largest = [], second] = groupVotes(votes)
+    if (second === undefined) return []
+    const liars = task.hasFailedAudit ? largest.length : votes.length - largest.length
+    return [{ index, nodes: votes.map(({ node }) => node), liars }]
   })
 }
 

@@ -10,6 +10,7 @@ import { probeVoters } from './probes.ts'
 import { planDisputeRun, planTimeLimitedRun, refereeBudget, startRefereeRun } from './referee.ts'
 import { maxReplicas, requestReplicas } from './replicas.ts'
 import { hasAvailableNode, requestReveal } from './reveals.ts'
+import { recordCollusion } from './review.ts'
 import type { CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
 import type { RefereeResult, RefereeRun } from './types.ts'
 import {
@@ -173,7 +174,11 @@ function settleByVolunteers(ctx: StepContext, open: OpenTask): RefereedTaskActio
   const isProbing = probeVoters(ctx, stages.revealed)
   const { winners, missing } = tallyCredibleVotes(ctx.state, stages.revealed)
   if (isProbing) return WAITING
-  if (missing === 0) return { kind: 'accepted', winners }
+  if (missing === 0) {
+    const outvoted = stages.revealed.filter((lease) => !winners.includes(lease))
+    if (groupVotes(outvoted).some(({ length }) => length > 1)) recordCollusion(ctx)
+    return { kind: 'accepted', winners }
+  }
   const wanted = stages.revealed.length + missing
   if (wanted > maxReplicas(ctx) || task.stuckSince !== null) return undefined
   requireAuditor(ctx, open)
@@ -199,7 +204,8 @@ function confirm(ctx: StepContext, open: OpenTask, votes: readonly LeaseRecord[]
     task.isRecomputed && state.referee.hasConspiracy && isSmall && planTimeLimitedRun(state, index)
   if (short) return awaitRefereeRun(ctx, short)
   const accepted = { kind: 'accepted', winners: votes } as const
-  if (!task.needsAuditor || votes.some(({ isAuditor }) => isAuditor)) return accepted
+  const isAudited = votes.some(({ isAuditor }) => isAuditor) && !mustRecomputeResult(state, votes)
+  if (!task.needsAuditor || isAudited) return accepted
   if (stages.committed.length + stages.asked.length > 0) return WAITING
   if (stages.live.length > 0 && !areLate(ctx, stages.live)) return WAITING
   const hasCandidate = someNodeMatches(
