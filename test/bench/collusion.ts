@@ -7,6 +7,8 @@ import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 const FAULTS = ['colluder', 'coalition'] as const
 const SHARES = [10, 30, 50]
 const HOUR = 3_600_000
+/** One requester with a crowd. Its campaigns have 12,000 tasks. */
+const CROWD = { nodes: 2000, faulty: 600, requesters: 1, span: 2 * HOUR }
 /** Limits on the percentage of wrong results when 30 % of the volunteers collude, as `[worst acceptable, target]`. */
 const LIMITS: Readonly<Record<AssuranceMode, readonly [number, number]>> = {
   strict: [0.2, 0.02],
@@ -17,7 +19,7 @@ const LIMITS: Readonly<Record<AssuranceMode, readonly [number, number]>> = {
 /**
  * M-22: measures how many wrong results are accepted, and how many honest nodes are accused, when volunteers collude. It runs
  * in the virtual simulator, with a new random seed for each run.
- * @param nodes number of nodes in the run with 30 % colluders; runs with other percentages have a third as many
+ * @param nodes number of nodes in projects of 20 with 30 % colluders; runs with other percentages have a third as many
  */
 export function measureCollusion(log: ProgressLogger, nodes: number): BenchmarkResult[] {
   const measures: BenchmarkResult[] = []
@@ -28,6 +30,7 @@ export function measureCollusion(log: ProgressLogger, nodes: number): BenchmarkR
       const run = (assurance: AssuranceMode, more: Partial<MeshInit> = {}) => {
         const seed = randomInt(2 ** 32)
         const faulty = (size * share) / 100
+        const setting = more.requesters === 1 ? ` of one requester's ${more.nodes}` : ''
         const report = simulateMesh({
           nodes: size,
           faulty,
@@ -48,7 +51,8 @@ export function measureCollusion(log: ProgressLogger, nodes: number): BenchmarkR
         } = report
         accused[more.referee === false ? 'byMajority' : 'refereed'] += honestAccused
         log(
-          `M-22: ${fault} ${share} %, ${more.referee === false ? 'majority' : assurance}, seed ${seed}: ${wrong} of ${accepted} wrong, ` +
+          `M-22: ${fault} ${share} %${setting}, ${more.referee === false ? 'majority' : assurance}, seed ${seed}: ${wrong} of ${accepted} wrong ` +
+            `(reported bound ${confidence.wrongAtMost}), ` +
             `${undecided} undecided, ${confidence.corrected} corrected, ${honestAccused} honest accused, ${replicasPerTask} replicas, ${confidence.refereed} refereed`,
         )
         return (100 * wrong) / accepted
@@ -60,12 +64,18 @@ export function measureCollusion(log: ProgressLogger, nodes: number): BenchmarkR
       for (const [assurance, [least, aim]] of Object.entries(LIMITS)) {
         const value = run(assurance as AssuranceMode)
         if (share !== 30) continue
-        measures.push({
-          ...{ id: 'M-22', what: `wrong results with 30 % ${fault}, ${assurance}`, value, unit: '%' },
-          ...{ least, aim, better: 'lower' },
-          references: [{ what: 'majority voting', value: majority }],
-          control: { what: "BOINC's rule", value: boinc },
-        })
+        const what = `wrong results with 30 % ${fault}, ${assurance}`
+        const control = { what: "BOINC's rule", value: boinc }
+        const row = { id: 'M-22', unit: '%', least, aim, better: 'lower', control } as const
+        measures.push(
+          { ...row, what, value, references: [{ what: 'majority voting', value: majority }] },
+          {
+            ...row,
+            what: `${what}, one requester with ${CROWD.nodes}`,
+            value: run(assurance as AssuranceMode, CROWD),
+            references: [{ what: 'projects of 20', value }],
+          },
+        )
       }
     }
   }

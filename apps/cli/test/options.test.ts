@@ -65,6 +65,10 @@ describe('options of the simulation', () => {
     expect(parseVirtualMeshOptions(many)).toMatchObject({ faulty: 30_000, f: 1, span: 1_800_000 })
     expect(codeOf(() => parseSimulationOptions(many, known, limits))).toBe('cli/usage')
     expect(codeOf(() => parseVirtualMeshOptions({ ...many, nodes: 5, f: 5 }))).toBe('cli/usage')
+    const crowd = { requesters: 1, maxConnections: 50_000 }
+    expect(parseVirtualMeshOptions({ ...many, ...crowd })).toMatchObject(crowd)
+    expect(codeOf(() => parseVirtualMeshOptions({ ...many, requesters: 40_000 }))).toBe('cli/usage')
+    expect(codeOf(() => parseVirtualMeshOptions({ ...many, maxConnections: 2 }))).toBe('cli/usage')
     expect(codeOf(() => parseVirtualMeshOptions({ ...many, faults: ['returner'] }))).toBe('cli/usage')
     expect(parseSimulationOptions({ ...given, faulty: { percent: 30 } }, known, limits).faulty).toBe(2)
   })

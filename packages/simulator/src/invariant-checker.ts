@@ -14,6 +14,7 @@ export class SimulationCounters {
   wrongAccepted = 0
   /** The confidence counters of all campaigns, summed. */
   readonly confidence = { audited: 0, lies: 0, recomputed: 0, corrected: 0, wrongAtMost: 0, refereed: 0 }
+  readonly campaigns = { count: 0, longestMinutes: 0, overBound: 0 }
   /** Number of replicas started. */
   replicas = 0
   /** Number of replicas that produced no result, because their machines were off, in use or unreachable for too long. */
@@ -97,16 +98,22 @@ export class InvariantChecker {
     }
   }
 
-  ended(state: CoordinatorState, now: Milliseconds): void {
+  ended(state: CoordinatorState, begunAt: Milliseconds, now: Milliseconds): void {
     const { config, tasks } = state
     const { counters } = this
     const { begun, done } = this.#computations.get(config.campaign) ?? { begun: 0, done: 0 }
+    let wrong = 0
     for (const [task, { outcome }] of tasks.entries()) {
       if (outcome?.kind !== 'accepted') continue
       counters.accepted++
-      if (outcome.vote.output !== correctResultDigest(task)) counters.wrongAccepted++
+      if (outcome.vote.output !== correctResultDigest(task)) wrong++
     }
     const confidence = computeVerificationStats(state)
+    const { campaigns } = counters
+    campaigns.count++
+    campaigns.longestMinutes = Math.max(campaigns.longestMinutes, Math.round((now - begunAt) / 60_000))
+    if (wrong > (confidence?.wrongAtMost ?? wrong)) campaigns.overBound++
+    counters.wrongAccepted += wrong
     for (const field of CONFIDENCE_FIELDS) counters.confidence[field] += confidence?.[field] ?? 0
     counters.confidence.corrected += confidence?.corrected.length ?? 0
     counters.tasks += tasks.length

@@ -1,6 +1,7 @@
 import type { AssuranceMode } from '@askee/compute'
 import { DEFAULT_REFEREE_SHARE } from '@askee/compute/machines'
 import { type Milliseconds, shuffled } from '@askee/core'
+import { connectionLimitOf } from './connections.ts'
 import type { FaultKind } from './fault-kinds.ts'
 import { simulateGossipDuration } from './gossip.ts'
 import { InvariantChecker } from './invariant-checker.ts'
@@ -15,6 +16,8 @@ export interface MeshInit {
   readonly nodes: number
   /** Number of projects, among which the volunteers are divided evenly. Default: one for every 20 volunteers. */
   readonly requesters?: number
+  /** Each requester's connection limit. Default: that of an agent with 16 GiB of memory. */
+  readonly maxConnections?: number
   /** The number of faulty volunteers, and their kinds of fault. */
   readonly faulty: number
   readonly faults: readonly FaultKind[]
@@ -69,6 +72,7 @@ export function createVirtualMesh(init: MeshInit): VirtualMesh {
   const massRevocationAt = faultsEnd * (0.4 + 0.2 * random.unit())
   const settings = { f, assurance, refereeShare, tasksEach, faultsEnd, massRevocationAt, longTasks }
   const { requesters = Math.ceil(nodes / GROUP_SIZE) } = init
+  const maxConnections = connectionLimitOf(init.maxConnections)
   const startOf = (i: number): number =>
     init.requesters === undefined ? i * GROUP_SIZE : Math.floor((i * nodes) / requesters)
   const groups = Array.from({ length: requesters }, (_, i) => {
@@ -78,7 +82,7 @@ export function createVirtualMesh(init: MeshInit): VirtualMesh {
       seed: random.below(SEEDS),
       hasJournal: i % KILLED_ONE_IN === 0,
     }
-    return new RequesterGroup({ ...settings, ...group, checker, log, network })
+    return new RequesterGroup({ ...settings, ...group, maxConnections, checker, log, network })
   })
   const spread = (now: Milliseconds): Milliseconds => {
     const present = groups.flatMap(({ volunteers }) => volunteers.filter(({ isOn }) => isOn))

@@ -1,7 +1,9 @@
 import type { CampaignId, Milliseconds, NodeId } from '@askee/core'
 import type { CampaignSettings } from './campaign.ts'
 import { AttackerCoalition, NEW_IDENTITY_DELAY } from './coalition.ts'
+import { ConnectionTable } from './connections.ts'
 import type { FaultKind } from './fault-kinds.ts'
+import { type HeartbeatTiming, heartbeatTimingOf } from './heartbeats.ts'
 import type { InvariantChecker } from './invariant-checker.ts'
 import type { EventLog } from './log.ts'
 import type { LongTasksInit } from './long-tasks.ts'
@@ -47,6 +49,7 @@ const UNANSWERED = new Set<Message['type']>([
 
 export interface RequesterGroupInit extends CampaignSettings {
   readonly hasJournal: boolean
+  readonly maxConnections: number
   /** Node index of the group's first volunteer. The other volunteers and then the requester have the next indexes. */
   readonly first: NodeIndex
   /** How each volunteer misbehaves; null for honest ones. */
@@ -70,6 +73,8 @@ export class RequesterGroup implements NodeEnvironment {
   readonly longTasks: LongTasksInit | undefined
   readonly volunteers: readonly Volunteer[]
   readonly requester: Requester
+  readonly heartbeats: HeartbeatTiming
+  readonly connections: ConnectionTable
   readonly #init: RequesterGroupInit
   readonly #queue = new EventQueue()
   readonly #coalition = new AttackerCoalition()
@@ -83,6 +88,8 @@ export class RequesterGroup implements NodeEnvironment {
     this.checker = init.checker
     this.faultsEnd = init.faultsEnd
     this.longTasks = init.longTasks
+    this.heartbeats = heartbeatTimingOf(faults.length)
+    this.connections = new ConnectionTable(init.maxConnections)
     const requester = first + faults.length
     this.volunteers = faults.map((fault, i) => {
       const region = pickRandomRegion(random)
@@ -127,6 +134,7 @@ export class RequesterGroup implements NodeEnvironment {
       (node) =>
         node.fault === null &&
         node.isOn &&
+        !this.connections.isWaiting(node.nodeIndex) &&
         node.admitted === 'all' &&
         node.openConsent() !== null &&
         !this.checker.accusedNodes.has(node.id),
@@ -158,6 +166,16 @@ export class RequesterGroup implements NodeEnvironment {
   }
 
   send(from: NodeIndex, to: NodeIndex, message: Message, since = this.now): void {
+    if (message.type === 'hello') this.connections.connect(from)
+    else if (message.type === 'closed') {
+      const next = this.connections.disconnect(from)
+      if (next !== undefined) this.send(next, to, { type: 'hello' })
+    }
+    // A revocation also travels by gossip, which needs no connection to the requester.
+    if (message.type !== 'revoked' && (this.connections.isWaiting(from) || this.connections.isWaiting(to))) {
+      if (message.type !== 'hello') this.#fail({ from, to, message, since }, UNREACHABLE)
+      return
+    }
     const bytes = messageSizeInBytes(message)
     // Every request has a response, usually just an acknowledgement.
     if (bytes > 0) this.checker.counters.messages += 2

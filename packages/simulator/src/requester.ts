@@ -1,6 +1,7 @@
 import {
   type CoordinatorEffect,
   type CoordinatorEvent,
+  CoordinatorPacer,
   type CoordinatorState,
   findLostLeases,
   initialCoordinatorState,
@@ -34,7 +35,6 @@ import { CheckpointDownloads } from './downloads.ts'
 import { CHECKPOINT_TRANSFER_TIME } from './long-tasks.ts'
 import { batchMessages } from './message-batch.ts'
 import { createRequesterTrust, type RequesterTrust } from './requester-trust.ts'
-import { HEARTBEAT_INTERVAL } from './simulated-worker.ts'
 import {
   type Envelope,
   EVENT_KINDS,
@@ -49,8 +49,9 @@ import {
 const { policy, retryFor } = REQUESTER_DEFAULTS
 /** Events within this time are processed as a batch. The real requester waits 5 ms, but tasks here take minutes. */
 const BATCH_WINDOW: Milliseconds = 250
-/** A volunteer counts as unreachable after this long without a message: five heartbeats, as in the real requester. */
-const SILENCE_TIMEOUT: Milliseconds = 5 * HEARTBEAT_INTERVAL
+/** A project with more than `CROWD` volunteers uses a longer window, because each of its assignment rounds visits them all. */
+const CROWD = 200
+const CROWD_BATCH_WINDOW: Milliseconds = 2000
 /** Interval between checks for timeouts, and the number of checks after which the campaign is announced again. */
 const SWEEP_INTERVAL: Milliseconds = 10_000
 const ANNOUNCE_EVERY = 30
@@ -81,6 +82,8 @@ export class Requester implements AttackerViewOfRequester {
   readonly #trust: RequesterTrust
   readonly #revoked = new Set<string>()
   #campaigns = 0
+  #openedAt: Milliseconds = 0
+  #pacer!: CoordinatorPacer
   #state!: CoordinatorState
   #liveness!: LivenessState
   #campaignRoutes!: CampaignRouter
@@ -201,6 +204,10 @@ export class Requester implements AttackerViewOfRequester {
     this.#schedule(SWEEP_INTERVAL, EVENT_KINDS.sweep)
   }
 
+  get #isCrowd(): boolean {
+    return this.#init.volunteers.length > CROWD
+  }
+
   #now(): Timestamp {
     return Math.floor(START_TIME + this.#world.now)
   }
@@ -210,6 +217,7 @@ export class Requester implements AttackerViewOfRequester {
     const campaign = `c${this.nodeIndex}/${this.#campaigns++}` as CampaignId
     const config = createCampaignConfig(this.#world, this.#init, campaign, this.#init.volunteers.length)
     this.#load(initialCoordinatorState(config))
+    this.#openedAt = this.#world.now
     this.#disk.clear()
     this.#announceAll()
   }
@@ -217,7 +225,8 @@ export class Requester implements AttackerViewOfRequester {
   /** Adopts a campaign's state, and resets what is not journaled. */
   #load(state: CoordinatorState): void {
     this.#state = state
-    this.#liveness = initialLivenessState(SILENCE_TIMEOUT)
+    this.#pacer = new CoordinatorPacer()
+    this.#liveness = initialLivenessState(this.#world.heartbeats.silence)
     this.#campaignRoutes = this.#trust.routes.open('scientific-compute')
     this.#downloads = new CheckpointDownloads()
   }
@@ -249,8 +258,9 @@ export class Requester implements AttackerViewOfRequester {
     const reason = 'consent/revoked'
     const known = this.#state.nodes[node]
     if (known !== undefined && tokens.includes(known.consent)) this.#feed({ type: 'departed', node, reason })
-    const lost = [...this.#state.leases.values()]
-      .filter((lease) => lease.node === node && tokens.includes(lease.consent))
+    const lost = this.#state.leases
+      .ofNode(node)
+      .filter((lease) => tokens.includes(lease.consent))
       .map(({ id }) => id)
     if (lost.length > 0) this.#lose(lost, node, reason)
   }
@@ -320,7 +330,7 @@ export class Requester implements AttackerViewOfRequester {
     this.#pending.push({ ...event, now: this.#now() } as CoordinatorEvent)
     if (this.#isTurnDue || this.#disk.isWriting) return
     this.#isTurnDue = true
-    this.#schedule(BATCH_WINDOW, EVENT_KINDS.turn)
+    this.#schedule(this.#isCrowd ? CROWD_BATCH_WINDOW : BATCH_WINDOW, EVENT_KINDS.turn)
   }
 
   /** Like the real requester's loop: applies the pending events, writes the changes, then executes the effects. */
@@ -333,8 +343,9 @@ export class Requester implements AttackerViewOfRequester {
       effects.push(...step.effects)
       if (this.#init.hasJournal) for (const key of step.changes) changes.add(key)
     }
-    for (const event of this.#pending.splice(0)) apply(event)
-    if (this.#state.phase === 'running') {
+    const events = this.#pending.splice(0)
+    for (const event of events) apply(event)
+    if (!this.isDone && this.#pacer.shouldAssign(this.#state, events.length, this.#now())) {
       const { trusted, familiar, stopped } = this.#trust
       const route = this.#campaignRoutes.next()
       const entropy = this.#world.random.hex()
@@ -353,7 +364,7 @@ export class Requester implements AttackerViewOfRequester {
     this.#execute(this.#disk.end(commit))
     if (this.#pending.length === 0 || this.#isTurnDue) return
     this.#isTurnDue = true
-    this.#schedule(0, EVENT_KINDS.turn)
+    this.#schedule(this.#isCrowd ? CROWD_BATCH_WINDOW : 0, EVENT_KINDS.turn)
   }
 
   #execute(effects: readonly CoordinatorEffect[]): void {
@@ -379,7 +390,7 @@ export class Requester implements AttackerViewOfRequester {
     for (const [node, message] of batchMessages(this.#state, effects))
       this.#send(parseNodeIndex(node), message)
     if (!effects.some(({ type }) => type === 'finished')) return
-    checker.ended(this.#state, now)
+    checker.ended(this.#state, this.#openedAt, now)
     if (now < this.#world.faultsEnd) this.#open()
   }
 

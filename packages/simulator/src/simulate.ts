@@ -19,6 +19,13 @@ export interface MeshReport {
   /** Number of projects, and the number of volunteers of the largest one. */
   readonly requesters: number
   readonly volunteersPerRequester: number
+  /** Each requester's connection limit, and the most volunteers that one was connected to at a time. */
+  readonly connectionLimit: number
+  readonly peakConnections: number
+  /** Volunteers that found their requester at its connection limit at least once. */
+  readonly refusedVolunteers: number
+  /** Campaigns that ended, their longest duration, and those with more wrong results than their `wrongAtMost`. */
+  readonly campaigns: Readonly<SimulationCounters['campaigns']>
   readonly events: number
   /** SHA-256 over all events: the same for the same seed and options. */
   readonly eventLogHash: string
@@ -116,6 +123,10 @@ function reportOf({ checker, log, groups }: VirtualMesh): MeshReport {
   return {
     requesters: groups.length,
     volunteersPerRequester: groups.reduce((max, group) => Math.max(max, group.volunteers.length), 0),
+    connectionLimit: groups[0]?.connections.limit ?? 0,
+    peakConnections: groups.reduce((max, group) => Math.max(max, group.connections.peak), 0),
+    refusedVolunteers: groups.reduce((sum, group) => sum + group.connections.refused.size, 0),
+    campaigns: counters.campaigns,
     events: log.count,
     eventLogHash: log.digest(),
     tasks,

@@ -40,8 +40,6 @@ import { type Envelope, EVENT_KINDS, type Message, type NodeEnvironment, type No
 
 type Admitted = GovernorState['verdict']['admitted']
 
-/** Five times the real interval, which saves events. The difference matters only when a machine goes silent. */
-export const HEARTBEAT_INTERVAL: Milliseconds = 5000
 /** How long after the start of a task a node with the fault `crasher` goes down. */
 const CRASH_AFTER: Milliseconds = 40
 const MODULE = digestOf(utf8('module'))
@@ -175,7 +173,7 @@ export class SimulatedWorker {
     this.#nextBeat = null
     const now = this.#owner.now()
     const isFrozen = this.#owner.admitted === 'frozen'
-    if (isFrozen) this.#step({ type: 'slept', now, span: HEARTBEAT_INTERVAL })
+    if (isFrozen) this.#step({ type: 'slept', now, span: this.#world.heartbeats.interval })
     this.#step({ type: 'sweep', now })
     if (this.#owner.fault !== 'silent') {
       const frozen = isFrozen ? this.#run?.lease : undefined
@@ -214,7 +212,12 @@ export class SimulatedWorker {
   #keepBeating(): void {
     if (this.#nextBeat !== null || this.#state.leases.size === 0) return
     this.#nextBeat = {}
-    this.#world.schedule(HEARTBEAT_INTERVAL, EVENT_KINDS.beat, this.#owner.nodeIndex, this.#nextBeat)
+    this.#world.schedule(
+      this.#world.heartbeats.interval,
+      EVENT_KINDS.beat,
+      this.#owner.nodeIndex,
+      this.#nextBeat,
+    )
   }
 
   #send(message: Message, since?: Milliseconds): void {

@@ -1,5 +1,6 @@
 import type { ReportedCheckpoint, RevealedResult } from '@askee/compute/machines'
 import type { CampaignId, Digest, Fuel, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
+import type { HeartbeatTiming } from './heartbeats.ts'
 import type { InvariantChecker } from './invariant-checker.ts'
 import type { LongTasksInit } from './long-tasks.ts'
 import type { SeededRandom } from './random.ts'
@@ -76,6 +77,7 @@ export interface NodeEnvironment {
   readonly faultsEnd: Milliseconds
   /** Undefined unless long tasks are simulated. */
   readonly longTasks: LongTasksInit | undefined
+  readonly heartbeats: HeartbeatTiming
   /** The current id of a volunteer. */
   nameOf(nodeIndex: NodeIndex): NodeId
   /** Whether a member of the coalition gives a wrong result for this task. */

@@ -80,6 +80,32 @@ describe('a virtual mesh', () => {
   })
 })
 
+describe('one requester with a crowd', () => {
+  const CROWD: MeshInit = {
+    ...MESH,
+    nodes: 300,
+    requesters: 1,
+    faulty: 0,
+    assurance: 'audited',
+    span: MINUTE,
+  }
+
+  it('SIM-2 NET-7 makes volunteers beyond the connection limit wait', () => {
+    const report = simulateMesh({ ...CROWD, nodes: 100, maxConnections: 20 })
+    expect(report).toMatchObject({ volunteersPerRequester: 100, peakConnections: 20, accepted: 100 })
+    expect(report.refusedVolunteers).toBeGreaterThan(10)
+    const unlimited = simulateMesh({ ...CROWD, nodes: 100 })
+    expect(unlimited.refusedVolunteers).toBe(0)
+    expect(unlimited.campaigns.longestMinutes).toBeLessThan(report.campaigns.longestMinutes)
+  })
+
+  it('SIM-2 CMP-12 exposes more colluders than the referee runs tasks', () => {
+    const report = simulateMesh({ ...CROWD, faulty: 90, faults: ['colluder'] })
+    expect(report).toMatchObject({ accepted: 300, wrongAccepted: 0, honestAccused: 0 })
+    expect(report.liarsFound).toBeGreaterThan(3 * report.confidence.refereed)
+  })
+})
+
 describe('the invariant checker', () => {
   const campaign = 'c' as CampaignId
   const [right, wrong] = ['7' as Digest, 'no' as Digest]

@@ -52,6 +52,7 @@ interface SimulateOptions extends LimitOptions, RefereeOptions, JsonOption {
   faulty: FaultyNodesOption
   virtual?: boolean
   requesters?: number
+  maxConnections?: number
   hours?: number
   taskHours?: number
   f?: number
@@ -109,6 +110,11 @@ export function createSimulateCommand(): Command {
       createIntegerParser(1, MAX_NODES),
     )
     .option(
+      '--max-connections <count>',
+      "with --virtual: each requester's connection limit (default: that of an agent with 16 GiB of memory)",
+      createIntegerParser(1, MAX_NODES),
+    )
+    .option(
       '--hours <number>',
       `with --virtual: duration in virtual hours (default: ${DEFAULT_HOURS})`,
       createDecimalParser(0.01, MAX_HOURS),
@@ -150,6 +156,7 @@ async function run(given: SimulateOptions, command: Command): Promise<void> {
   if (given.scenario === 'impostor') return runImpostors(given)
   if (given.virtual === true) return runVirtual(given, command)
   if (given.requesters !== undefined) throw usageError('--requesters needs --virtual')
+  if (given.maxConnections !== undefined) throw usageError('--max-connections needs --virtual')
   if (given.hours !== undefined) throw usageError('--hours needs --virtual')
   if (given.taskHours !== undefined) throw usageError('--task-hours needs --virtual')
   const interrupted = new AbortController()

@@ -12,6 +12,7 @@ import { type FaultyNodesOption, resolveFaultyNodeCount } from '../options.ts'
 export function parseVirtualMeshOptions(given: {
   nodes: number
   requesters?: number
+  maxConnections?: number
   faulty: FaultyNodesOption
   f?: number
   faults?: readonly FaultKind[]
@@ -22,12 +23,16 @@ export function parseVirtualMeshOptions(given: {
   referee?: boolean
   refereeBudget?: number
 }): MeshInit {
-  const { nodes, requesters, hours, seed, assurance, refereeBudget } = given
+  const { nodes, requesters, maxConnections, hours, seed, assurance, refereeBudget } = given
   const { f = 1, faults = DEFAULT_FAULTS, referee = true } = given
   if (2 * f + 1 > nodes) throw usageError(`f = ${f} needs at least ${2 * f + 1} nodes; --nodes is ${nodes}`)
   if (requesters !== undefined && requesters * (2 * f + 1) > nodes)
     throw usageError(
       `${requesters} requesters with f = ${f} need at least ${requesters * (2 * f + 1)} nodes; --nodes is ${nodes}`,
+    )
+  if (maxConnections !== undefined && maxConnections < 2 * f + 1)
+    throw usageError(
+      `f = ${f} needs at least ${2 * f + 1} connections; --max-connections is ${maxConnections}`,
     )
   if (faults.includes('returner'))
     throw usageError(
@@ -38,6 +43,7 @@ export function parseVirtualMeshOptions(given: {
   return {
     nodes,
     ...(requesters !== undefined && { requesters }),
+    ...(maxConnections !== undefined && { maxConnections }),
     faulty,
     faults,
     f,

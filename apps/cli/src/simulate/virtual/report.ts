@@ -28,6 +28,7 @@ export function formatVirtualReport(report: VirtualReport): string {
     '',
     `${formatCount(nodes, 'virtual node')}, ${faulty} faulty, f = ${f}, ${assurance}${report.referee === false ? ' without a referee' : ''}, seed ${seed}, ${hours} h`,
     projectsLine(report),
+    connectionsLine(report),
     `${formatCount(report.revocations, 'consent')} revoked; the requester knew after ${known.p50} ms in the median, 99 % after ${known.p99} ms`,
     `a revocation is known to every node after ${spread.p50} ms in the median, ${spread.p99} ms at the 99th percentile`,
     formatTrafficLine(report.traffic),
@@ -36,7 +37,7 @@ export function formatVirtualReport(report: VirtualReport): string {
           `${report.donated.hours} h of CPU time donated, ${report.donated.lostPercent} % of it lost to checkpoints and repeated work`,
         ]
       : []),
-    ...(report.referee === false ? [] : [refereeLine(report)]),
+    ...(report.referee === false ? [] : [refereeLine(report), boundLine(report)]),
     `accused: ${report.accused}, ${report.honestAccused} of them honest`,
     `${report.events} events, ${report.eventsPerSecond} a second of processor time; ${report.wallSeconds} s in all, ${report.memoryMb} MB`,
     `event log ${report.eventLogHash}`,
@@ -50,6 +51,17 @@ function projectsLine({ nodes, requesters, volunteersPerRequester }: VirtualRepo
   return requesters === 1
     ? `1 project: one requester with ${size}`
     : `${requesters} separate projects, each one requester with ${size} (--requesters)`
+}
+
+function connectionsLine(report: VirtualReport): string {
+  const { peakConnections, connectionLimit, maxConnections, refusedVolunteers } = report
+  const source =
+    maxConnections === undefined ? 'the default with 16 GiB of memory' : 'set by --max-connections'
+  return `a requester had up to ${peakConnections} of ${connectionLimit} connections (${source}); ${formatCount(refusedVolunteers, 'volunteer')} had to wait for one`
+}
+
+function boundLine({ confidence, campaigns }: VirtualReport): string {
+  return `${formatCount(campaigns.count, 'campaign')} of up to ${campaigns.longestMinutes} min reported at most ${formatCount(confidence.wrongAtMost, 'wrong result')}; ${campaigns.overBound} had more than their bound`
 }
 
 function refereeLine({ confidence, tasks, replicasPerTask }: VirtualReport): string {
