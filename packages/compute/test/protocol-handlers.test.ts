@@ -400,21 +400,7 @@ describe('handling of invalid messages', () => {
       cluster.random.bytes(200),
     ]
     for (const [name, protocol] of Object.entries(COMPUTE_PROTOCOL_IDS)) {
-      const forRequester = [
-        'offer',
-        'featuredOffer',
-        'commit',
-        'heartbeat',
-        'frozen',
-        'checkpoint',
-        'progress',
-        'paused',
-        'sources',
-        'directedSources',
-        'campaignStatus',
-        'pacedHeartbeat',
-        'campaigns',
-      ].includes(name)
+      const forRequester = !/assign$|^(reveal|settle|trace|claims|chunks)$/i.test(name)
       const to = forRequester ? cluster.requesterIdentity.id : volunteer.id
       // Messages from an unknown peer are not even decoded.
       const open = [
