@@ -12,9 +12,10 @@ const CIRCUIT_PROTOCOL_PREFIX = '/libp2p/circuit/relay/'
  * Why this node needs a peer:
  * - `pinned`: it is a bootstrap peer, was dialled by the user, or is a relay of this node.
  * - `known`: one of the two nodes works for the other.
- * - `relaying`: it has a reservation on this node, or its connection carries a circuit.
+ * - `relaying`: its connection carries a circuit.
+ * - `reserved`: it has a reservation on this relay, which any peer can get.
  */
-export type PeerRole = 'pinned' | 'known' | 'relaying' | 'none'
+export type PeerRole = 'pinned' | 'known' | 'relaying' | 'reserved' | 'none'
 
 export interface ConnectedPeer {
   readonly node: NodeId
@@ -75,8 +76,9 @@ export class ConnectedPeers {
     const { libp2p, known, isKnown } = this.#components
     if (known.priority(entry).kept || this.#relays.has(node)) return 'pinned'
     if (isKnown(node)) return 'known'
+    if (this.#hasStream(id, CIRCUIT_PROTOCOL_PREFIX)) return 'relaying'
     const relay = libp2p.services.relay as { reservations: { has(peer: PeerId): boolean } } | undefined
-    return relay?.reservations.has(id) || this.#hasStream(id, CIRCUIT_PROTOCOL_PREFIX) ? 'relaying' : 'none'
+    return relay?.reservations.has(id) ? 'reserved' : 'none'
   }
 
   /** Returns the time since the peer's last request, or 0 while a request or a DHT query is running. */

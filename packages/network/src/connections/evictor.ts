@@ -1,6 +1,7 @@
 import type { Mesh, Milliseconds } from '@askee/core'
 import {
   CONNECTION_NOTICE_TIMEOUT_MS,
+  DORMANT_AFTER_MS,
   FULL_WARNING_INTERVAL_MS,
   MAX_PEERS_ON_PROBATION,
 } from '../defaults.ts'
@@ -9,8 +10,11 @@ import type { ConnectedPeer, ConnectedPeers } from './connected-peers.ts'
 import { type ConnectionLimit, type ConnectionStats, idleConnectionStats } from './limit.ts'
 import { FULL_PROTOCOL } from './protocols.ts'
 
-/** The priority of a peer on a full node. `probation` is an unknown peer that has not yet had the time to offer work. */
-const RANKS = { none: 0, probation: 1, relaying: 2, known: 3, pinned: 4 } as const
+/**
+ * The priority of a peer on a full node. `probation` is an unknown peer that has not yet had the time to offer work, and
+ * `dormant` is a known peer that has long been idle.
+ */
+const RANKS = { none: 0, reserved: 1, probation: 2, relaying: 3, dormant: 4, known: 5, pinned: 6 } as const
 
 export interface ConnectionEvictorComponents
   extends MeshParts<'libp2p' | 'clock' | 'logger'>,
@@ -73,12 +77,15 @@ export class ConnectionEvictor {
   /** Returns the peers, beginning with those that most deserve a place. */
   #rank(): RankedPeer[] {
     const { peers, clock } = this.#components
-    const newSince = clock.monotonic() - this.#init.probation
+    const now = clock.monotonic()
+    const newSince = now - this.#init.probation
     const newcomersBySource = new Map<string, number>()
-    const rankOf = (peer: ConnectedPeer): RankedPeer => {
+    const rankOf = (peer: ConnectedPeer, age: number): RankedPeer => {
       const role = peers.roleOf(peer)
-      if (role !== 'none') return { peer, rank: RANKS[role], order: peer.since }
-      if (peer.since < newSince) return { peer, rank: RANKS.none, order: peers.idleTime(peer) }
+      const isDormant = role === 'known' && peer.lastActive < now - DORMANT_AFTER_MS
+      if (isDormant) return { peer, rank: RANKS.dormant, order: -age }
+      if (RANKS[role] > RANKS.probation) return { peer, rank: RANKS[role], order: -age }
+      if (peer.since < newSince) return { peer, rank: RANKS[role], order: peers.idleTime(peer) }
       // A flood from one address displaces only its own connections.
       const order = (newcomersBySource.get(peer.source) ?? 0) + 1
       newcomersBySource.set(peer.source, order)

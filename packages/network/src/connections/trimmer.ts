@@ -81,12 +81,11 @@ export class ConnectionTrimmer {
     if (peer === undefined) return 'agreed'
     if (peers.roleOf(peer) !== 'none') return 'needed'
     if (peers.idleTime(peer) < this.#init.period * RELEASE_PERIODS.idleWhenCrowded) return 'later'
-    if (peers.size > Math.max(this.#init.minimumPeers, MIN_PEERS_AFTER_RELEASE)) return 'agreed'
     const hasOthers =
       peers.size > MIN_PEERS_AFTER_RELEASE || peers.list().some((other) => peers.roleOf(other) === 'pinned')
     if (!hasOthers) return 'needed'
     // Replacing the peer costs a dial, which is worthwhile only to relieve a crowded node.
-    return isCrowded ? 'agreed' : 'later'
+    return isCrowded || peers.size > this.#init.minimumPeers ? 'agreed' : 'later'
   }
 
   async #release(peer: ConnectedPeer, isCrowded: boolean): Promise<void> {
