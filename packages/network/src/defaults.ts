@@ -46,12 +46,12 @@ export const MIN_PEERS_AFTER_RELEASE = 3
 export const MAX_CONCURRENT_RELEASES = 64
 /** Times of the connection trimmer, in multiples of the redial interval. */
 export const RELEASE_PERIODS = {
-  /** Pause between two checks of the connections: 0.5 s. */
-  pause: 0.1,
+  /** Pause between two checks of the connections: 0.25 s. */
+  pause: 0.05,
   /** Idle time before a spare connection is closed: 3 min, which is longer than the interval of periodic requests. */
   idle: 36,
-  /** The same on a crowded node: 0.5 s. */
-  idleWhenCrowded: 0.1,
+  /** The same on a crowded node: 0.25 s. */
+  idleWhenCrowded: 0.05,
   /** Pause before a peer that needs its connection is asked again: 10 min. */
   needed: 120,
 } as const
@@ -121,13 +121,13 @@ export const CONNECTION_PING_TIMEOUT_MS = 10 * SECOND
 export const DHT_SELF_QUERY_INTERVAL_MS = HOUR
 /** Number of replicas of a record, and the bucket size (Kademlia's k). */
 export const DHT_REPLICATION_FACTOR = 20
-/** Timeout of a whole DHT operation. */
-export const DHT_TIMEOUT_MS = 20 * SECOND
+/** Timeout of a whole DHT operation, including its wait for `MAX_DHT_DIALS` behind other operations. */
+export const DHT_TIMEOUT_MS = 40 * SECOND
 /** Timeout of one DHT message, which bounds the delay that a dead peer adds to a lookup. */
 export const DHT_MESSAGE_TIMEOUT_MS = 3 * SECOND
 /** Maximum concurrent DHT messages that need a new connection. */
 export const MAX_DHT_DIALS = 8
-/** How long such a message counts against `MAX_DHT_DIALS` on a crowded node: the time that the trimmer needs to close it. */
+/** How long such a message counts against `MAX_DHT_DIALS` on a crowded node, unless a connection closes sooner. */
 export const DHT_CONNECTION_HOLD_MS = SECOND
 /** Number of closest nodes to which a new node introduces itself, so that lookups of nearby keys find it. */
 export const DHT_NEIGHBORS = 4

@@ -1,7 +1,7 @@
 import { AskeeError } from '@askee/core'
 import type { PeerId } from '@libp2p/interface'
 import type { KadDHT, QueryEvent } from '@libp2p/kad-dht'
-import { CROWDED_SPARE_PEERS, DHT_CONNECTION_HOLD_MS, MAX_DHT_DIALS } from './defaults.ts'
+import { DHT_CONNECTION_HOLD_MS, MAX_DHT_DIALS } from './defaults.ts'
 import type { MeshParts } from './parts.ts'
 
 /** kad-dht internals that are not part of its public interface. */
@@ -23,7 +23,7 @@ interface DhtInternals {
  */
 export function limitDhtConnections(
   dht: KadDHT,
-  peers: { readonly size: number },
+  isCrowded: () => boolean,
   { libp2p, timers }: MeshParts<'libp2p' | 'timers'>,
 ): void {
   const { routingTable, routingTableRefresh, network } = dht as unknown as DhtInternals
@@ -42,6 +42,18 @@ export function limitDhtConnections(
     if (next === undefined) freeSlots++
     else next()
   }
+  /** The slots that wait for a connection to close, oldest first. Each function frees its slot. */
+  const held = new Set<() => void>()
+  const hold = (): void => {
+    const free = (): void => {
+      cancel()
+      held.delete(free)
+      release()
+    }
+    const cancel = timers.after(DHT_CONNECTION_HOLD_MS, free)
+    held.add(free)
+  }
+  libp2p.addEventListener('peer:disconnect', () => held.values().next().value?.())
   const send = network.sendRequest.bind(network)
   network.sendRequest = async function* (to, message, options) {
     if (isConnected(to)) return yield* send(to, message, options)
@@ -50,7 +62,7 @@ export function limitDhtConnections(
     try {
       if (!options.signal?.aborted) yield* send(to, message, options)
     } finally {
-      if (isConnected(to) && peers.size > CROWDED_SPARE_PEERS) timers.after(DHT_CONNECTION_HOLD_MS, release)
+      if (isConnected(to) && isCrowded()) hold()
       else release()
     }
   }

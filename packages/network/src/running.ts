@@ -15,8 +15,9 @@ import type { ConnectionLimit, ConnectionStats } from './connections/limit.ts'
 import { startConnectionManager } from './connections/manager.ts'
 import { withDeadline } from './deadline.ts'
 import {
+  CROWDED_SPARE_PEERS,
   DEFAULT_LISTEN_ADDRESSES,
-  DIAL_TIMEOUT_MS,
+  DHT_TIMEOUT_MS,
   MIN_CONNECTED_PEERS,
   REDIAL_INTERVAL_MS,
   REQUEST_PROTOCOL,
@@ -160,14 +161,14 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     }
     const peers = new ConnectedPeers({ ...parts, known, isKnown: init.isKnown ?? (() => false) })
     const lookup = createPeerLookup(dht, parts)
-    limitDhtConnections(dht, peers, parts)
+    limitDhtConnections(dht, () => peers.size > CROWDED_SPARE_PEERS, parts)
     rateLimitDhtMessages(dht, offences, clock)
     limitAdvertisedPeers(dht)
     const maintenance = new RecordMaintenance({
       ...parts,
       datastore,
       put: (key, bytes) =>
-        withDeadline(timers, DIAL_TIMEOUT_MS, undefined, (limit) => storeRecord(dht, key, bytes, limit)),
+        withDeadline(timers, DHT_TIMEOUT_MS, undefined, (limit) => storeRecord(dht, key, bytes, limit)),
     })
     maintenance.restore(ownRecords)
     const choose = init.chooseRelays ?? preferRelaysInUse

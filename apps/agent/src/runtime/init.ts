@@ -46,7 +46,7 @@ export interface AgentInit {
   readonly fleetCodeFile?: string
   /** The command line that starts a local simulation. Without it, the dashboard cannot start simulations. */
   readonly simulator?: readonly string[]
-  /** The command line of `askee run`. Without it, the dashboard cannot start jobs. */
+  /** @deprecated Ignored: the agent runs jobs itself. */
   readonly runner?: readonly string[]
   /** The command line of `askee update`. Without it the agent does not check for updates. */
   readonly updater?: readonly string[]

@@ -121,14 +121,13 @@ export function createAgentCommand(): Command {
     .action(runAgent)
 }
 
-/** How the agent starts `askee simulate`, `run` and `update`. `update` needs a build with the keys that verify releases. */
-function helperCommands(program?: string): Pick<AgentInit, 'simulator' | 'runner' | 'updater'> {
+/** How the agent starts `askee simulate` and `update`. `update` needs a build with the keys that verify releases. */
+function helperCommands(program?: string): Pick<AgentInit, 'simulator' | 'updater'> {
   if (program === undefined) return {}
   const command = (name: string): [string, string, string] => [process.execPath, program, name]
   const hasRoot = program !== '' && bundledTufRootPath(detectInstallation(program).command) !== undefined
   return {
     simulator: command('simulate'),
-    runner: command('run'),
     ...(hasRoot && { updater: command('update') }),
   }
 }

@@ -1,5 +1,7 @@
 import { once } from 'node:events'
+import { systemTimers } from '@askee/core'
 import type { Connection, MultiaddrConnection, PeerId } from '@libp2p/interface'
+import { withDeadline } from '../deadline.ts'
 import { BUSY_REPLY_TIMEOUT_MS, MAX_INBOUND_HANDSHAKES } from '../defaults.ts'
 import type { InboundGate } from './inbound-gate.ts'
 
@@ -53,8 +55,9 @@ export function overrideConnectionManager(gate: InboundGate): (components: objec
 
 /** Declines the handshake in a way that the dialer can distinguish from a reset, at no cost in cryptography. */
 async function replyBusy(connection: MultiaddrConnection): Promise<void> {
-  const signal = AbortSignal.timeout(BUSY_REPLY_TIMEOUT_MS)
   connection.send(BUSY_REPLY)
   // The dialer closes first. Closing with its proposal unread would reset the connection and discard the reply.
-  await once(connection, 'close', { signal })
+  await withDeadline(systemTimers, BUSY_REPLY_TIMEOUT_MS, undefined, (signal) =>
+    once(connection, 'close', { signal }),
+  )
 }
