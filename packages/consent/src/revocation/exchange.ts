@@ -120,11 +120,15 @@ export function createRevocationExchange(
     }
   }
 
-  /** Searches the DHT for revocations of this node's own consents, which a database restored from a backup may lack. */
-  async function lookUpOwn(): Promise<void> {
-    const { signal } = abort
+  /** The DHT record names of this node's current consents. */
+  function ownRecordNames(): string[] {
     const granted = registry.list().filter(({ phase }) => LOOKED_UP_PHASES.includes(phase))
-    const names = granted.flatMap(({ tokens }) => tokens.slice(0, 1)).slice(-MAX_OWN_LOOKUPS)
+    return granted.flatMap(({ tokens }) => tokens.slice(0, 1)).slice(-MAX_OWN_LOOKUPS)
+  }
+
+  /** Searches the DHT for revocations of this node's own consents, which a database restored from a backup may lack. */
+  async function lookUpOwn(names: readonly string[]): Promise<void> {
+    const { signal } = abort
     for (const name of [EPOCH_REVOCATION_RECORD_NAME, ...names]) {
       try {
         for (const text of await records.read(name, mesh.self, signal)) receive(text)
@@ -239,6 +243,8 @@ export function createRevocationExchange(
       signal?.throwIfAborted()
       if (cleanup.length > 0) return
       abort = new AbortController()
+      // A consent that is granted after the start cannot come from a backup.
+      const names = ownRecordNames()
       cleanup.push(
         mesh.subscribe(REVOCATION_TOPIC, ({ body }) => receiveGossip(body)),
         mesh.handle(REVOCATION_PROTOCOL, REVOCATION_PROTOCOL_LIMITS, async ({ body }) =>
@@ -250,7 +256,7 @@ export function createRevocationExchange(
         ),
         registry.onRevoked(publishLater),
         mesh.onPeer(onPeer),
-        ...OWN_LOOKUP_DELAYS_MS.map((delay) => timers.after(delay, () => void lookUpOwn())),
+        ...OWN_LOOKUP_DELAYS_MS.map((delay) => timers.after(delay, () => void lookUpOwn(names))),
       )
       for (const revocation of registry.revocations()) publish(revocation)
     },
