@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { encode, systemRandom, systemTimers } from '@askee/core'
+import { overrideMethods } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
 import { openDatabase } from '@askee/store'
 import { afterEach, describe, expect, it } from 'vitest'
@@ -49,6 +50,22 @@ async function write(fixture: LogFixture, count: number, from = 0): Promise<void
 const refused = (code: string) => ({ code: 'mesh/refused', details: { code } })
 
 describe('witnesses', () => {
+  it('NET-7 that accept no more logs are not asked again in the next round', async () => {
+    const { mesh, owner } = await watched(0)
+    await network.addWitness({ maxNodes: 0 })
+    const asked: string[] = []
+    const counting = overrideMethods(mesh, {
+      request(to, protocol, ...rest) {
+        asked.push(protocol)
+        return mesh.request(to, protocol, ...rest)
+      },
+    })
+    const { checkpointing } = await createLogServices(await logs.open(), { identity: owner, mesh: counting })
+    checkpointing.sign()
+    expect([await checkpointing.cosign(), await checkpointing.cosign()]).toEqual([0, 0])
+    expect(asked.filter((protocol) => protocol === WITNESS_PROTOCOL)).toHaveLength(1)
+  })
+
   it('AUD-1 cosign and store checkpoints of a growing log', async () => {
     const { watchers, own, owner } = await watched()
     const fixture = await logs.open()

@@ -1,5 +1,5 @@
 import { AskeeError, encode, type NodeId, silentLogger, utf8 } from '@askee/core'
-import { createMemoryMeshNetwork, eventually, VirtualTime } from '@askee/core/testing'
+import { createMemoryMeshNetwork, eventually, overrideMethods, VirtualTime } from '@askee/core/testing'
 import { openDatabase } from '@askee/store'
 import { afterEach, describe, expect, it } from 'vitest'
 import {
@@ -87,6 +87,26 @@ describe('the proof exchange', () => {
     stops.push(() => late.stop())
     await timers.advance(5000)
     expect(early.book.mayWork('traitor' as NodeId)).toBe(false)
+  })
+
+  it('NET-7 asks only a sample of a crowd for older proofs', async () => {
+    const crowd = Array.from({ length: 1000 }, (_, i) => `node ${i}` as NodeId)
+    const asked: NodeId[] = []
+    const store = createStore()
+    const topics = createProofTopicRules({ book: store, kinds: KINDS })
+    const mesh = overrideMethods(network.node('requester' as NodeId, { topics }), {
+      peers: () => crowd,
+      isConnected: () => true,
+      async request(to) {
+        asked.push(to)
+        return encode({ proofs: [] })
+      },
+    })
+    const ports = { clock: time, timers: time, logger: silentLogger }
+    const exchange = createProofExchange({ ...ports, book: store, kinds: KINDS, mesh })
+    await exchange.start()
+    await exchange.stop()
+    expect(asked).toHaveLength(32)
   })
 
   it('TRU-3 forwards only valid proofs, and each of them only once', async () => {
