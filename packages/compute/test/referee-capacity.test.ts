@@ -1,5 +1,6 @@
 import type { NodeId } from '@askee/core'
 import { describe, expect, it } from 'vitest'
+import { mustRecomputeResult } from '../src/coordinator/audits.ts'
 import { computeVerificationStats } from '../src/coordinator/confidence.ts'
 import type { LeaseRecord, TaskRecord } from '../src/coordinator/state.ts'
 import type { CoordinatorDriver } from './support/coordinator-driver.ts'
@@ -71,6 +72,7 @@ describe('more disputes than the referee can run', () => {
     )
     expect(accused.filter((node) => HONEST.includes(node))).toEqual([])
     expect(contested.length).toBeGreaterThan(3 * driver.state.referee.computed)
+    expect(driver.state.tasks.some(({ hasFailedAudit }) => hasFailedAudit)).toBe(true)
     expect(wrong).toBeLessThan(contested.length / 10)
     expect(computeVerificationStats(driver.state)?.wrongAtMost).toBeGreaterThanOrEqual(contested.length)
   })
@@ -126,4 +128,16 @@ it('CMP-5 a node that comes under suspicion during a re-examination has its earl
   stop(voters[0] as string)
   driver.assign()
   expect(early).toMatchObject({ outcome: null, isRecomputed: true })
+})
+
+it('CMP-5 a result of two outvoted nodes needs two auditors', () => {
+  const { state } = createCrowd(['a', 'b', 'c', 'd'], 1)
+  const votes = Object.values(state.nodes).map((node, i) => {
+    if (i < 2) node.isDoubted = true
+    return { node: node.id, ...(i >= 2 && { isAuditor: true }) } as LeaseRecord
+  })
+  expect([mustRecomputeResult(state, votes.slice(0, 3)), mustRecomputeResult(state, votes)]).toEqual([
+    true,
+    false,
+  ])
 })
