@@ -25,8 +25,10 @@ export const MAX_PROTOCOL_STREAMS = 1000
 /** Maximum concurrent dials. More would flood a home router's connection table. */
 export const MAX_PARALLEL_DIALS = 20
 /** Maximum concurrent inbound handshakes. With more, the last would not finish before its dialer gives up. */
-export const MAX_INBOUND_HANDSHAKES = 256
-/** Concurrent handshakes per address once half of `MAX_INBOUND_HANDSHAKES` are taken, so that a few addresses cannot take all. */
+export const MAX_INBOUND_HANDSHAKES = 160
+/** How many of them any addresses may take, enough for a classroom. The rest are shared, so that a few addresses cannot take all. */
+export const UNRESERVED_INBOUND_HANDSHAKES = 100
+/** Concurrent handshakes per address once the unreserved ones are taken. */
 export const GUARANTEED_HANDSHAKES_PER_ADDRESS = 2
 /** How long a connection that exceeds these limits stays open, so that the dialer can read the refusal. */
 export const BUSY_REPLY_TIMEOUT_MS = SECOND

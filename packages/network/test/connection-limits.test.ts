@@ -7,7 +7,7 @@ import { type Libp2pMesh, resolveConnectionLimit } from '@askee/network'
 import { multiaddr } from '@multiformats/multiaddr'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { createInboundGate } from '../src/connections/inbound-gate.ts'
-import { INBOUND_RATE_PER_ADDRESS, MAX_INBOUND_HANDSHAKES } from '../src/defaults.ts'
+import { INBOUND_RATE_PER_ADDRESS, UNRESERVED_INBOUND_HANDSHAKES } from '../src/defaults.ts'
 import { addressOf, startLeaf, startNode } from './started-nodes.ts'
 
 describe('the connection limit', () => {
@@ -55,7 +55,7 @@ describe('new connections', () => {
   it('NET-7 reports a node with too many pending handshakes as busy', async () => {
     const [hub, leaf] = [await startNode(), await startLeaf()]
     const port = Number(addressOf(hub).split('/')[4])
-    for (let i = 0; i < MAX_INBOUND_HANDSHAKES / 2; i++) {
+    for (let i = 0; i < UNRESERVED_INBOUND_HANDSHAKES; i++) {
       const socket = connect(port, '127.0.0.1').on('error', () => {})
       onTestFinished(() => void socket.destroy())
       await once(socket, 'connect')
@@ -163,15 +163,13 @@ describe('a full node', () => {
     await eventually(() => hub.isConnected(volunteer.self))
   })
 
-  it('NET-7 prefers the ends of a circuit to a newer peer that has only a reservation', async () => {
+  it('NET-7 prefers the ends of a circuit to an older peer that has only a reservation', async () => {
     const { hub, join, endProbation } = await startFullNode({ relayServer: 'on' })
     const client = { relayClient: 'on' } as const
-    const [requester, volunteer] = [await join(false, client), await join(false, client)]
-    await eventually(() => requester.addresses().length > 0)
+    const [idle, requester] = [await join(false, client), await join(false, client)]
+    await eventually(() => idle.addresses().length > 0 && requester.addresses().length > 0)
+    const volunteer = await join(false, client)
     await volunteer.dial(addressOf(requester))
-    endProbation()
-    const idle = await join(false, client)
-    await eventually(() => idle.addresses().length > 0)
     endProbation()
     await eventually(() => isTurnedAway(idle))
     expect(hub.peers().toSorted()).toEqual(idsOf(requester, volunteer))

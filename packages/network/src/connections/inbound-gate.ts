@@ -5,6 +5,7 @@ import {
   INBOUND_RATE_PER_ADDRESS,
   INBOUND_RATE_PER_RELAY,
   MAX_INBOUND_HANDSHAKES,
+  UNRESERVED_INBOUND_HANDSHAKES,
 } from '../defaults.ts'
 import { PeerRateLimiter } from '../limits.ts'
 
@@ -26,7 +27,7 @@ export function createInboundGate(clock: Clock): InboundGate {
   return (remote) => {
     const source = sourceOf(remote)
     const isGuaranteed = (handshakes.get(source) ?? 0) < GUARANTEED_HANDSHAKES_PER_ADDRESS
-    if (total >= (isGuaranteed ? MAX_INBOUND_HANDSHAKES : MAX_INBOUND_HANDSHAKES / 2)) return undefined
+    if (total >= (isGuaranteed ? MAX_INBOUND_HANDSHAKES : UNRESERVED_INBOUND_HANDSHAKES)) return undefined
     if (!(/\/(p2p-circuit|webrtc)\b/.test(`${remote}`) ? relayed : direct).take(source)) return undefined
     count(source, 1)
     return () => count(source, -1)
