@@ -1,7 +1,8 @@
-import { AskeeError } from '@askee/core'
+import { AskeeError, type NodeId } from '@askee/core'
 import type { PeerId } from '@libp2p/interface'
 import type { KadDHT, QueryEvent } from '@libp2p/kad-dht'
-import { DHT_CONNECTION_HOLD_MS, MAX_DHT_DIALS } from './defaults.ts'
+import type { ConnectedPeers } from './connections/connected-peers.ts'
+import { CROWDED_SPARE_PEERS, DHT_CONNECTION_HOLD_MS, DHT_PROTOCOL, MAX_DHT_DIALS } from './defaults.ts'
 import type { MeshParts } from './parts.ts'
 
 /** kad-dht internals that are not part of its public interface. */
@@ -23,7 +24,7 @@ interface DhtInternals {
  */
 export function limitDhtConnections(
   dht: KadDHT,
-  isCrowded: () => boolean,
+  peers: ConnectedPeers,
   { libp2p, timers }: MeshParts<'libp2p' | 'timers'>,
 ): void {
   const { routingTable, routingTableRefresh, network } = dht as unknown as DhtInternals
@@ -54,7 +55,15 @@ export function limitDhtConnections(
     held.add(free)
   }
   libp2p.addEventListener('peer:disconnect', () => held.values().next().value?.())
-  const send = network.sendRequest.bind(network)
+  const sendRequest = network.sendRequest.bind(network)
+  const send: typeof sendRequest = async function* (to, message, options) {
+    const end = peers.beginRequest(to.toString() as NodeId, DHT_PROTOCOL)
+    try {
+      yield* sendRequest(to, message, options)
+    } finally {
+      end()
+    }
+  }
   network.sendRequest = async function* (to, message, options) {
     if (isConnected(to)) return yield* send(to, message, options)
     if (freeSlots > 0) freeSlots--
@@ -62,7 +71,7 @@ export function limitDhtConnections(
     try {
       if (!options.signal?.aborted) yield* send(to, message, options)
     } finally {
-      if (isConnected(to) && isCrowded()) hold()
+      if (isConnected(to) && peers.size > CROWDED_SPARE_PEERS) hold()
       else release()
     }
   }

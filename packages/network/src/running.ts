@@ -15,7 +15,6 @@ import type { ConnectionLimit, ConnectionStats } from './connections/limit.ts'
 import { startConnectionManager } from './connections/manager.ts'
 import { withDeadline } from './deadline.ts'
 import {
-  CROWDED_SPARE_PEERS,
   DEFAULT_LISTEN_ADDRESSES,
   DHT_TIMEOUT_MS,
   MIN_CONNECTED_PEERS,
@@ -161,7 +160,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     }
     const peers = new ConnectedPeers({ ...parts, known, isKnown: init.isKnown ?? (() => false) })
     const lookup = createPeerLookup(dht, parts)
-    limitDhtConnections(dht, () => peers.size > CROWDED_SPARE_PEERS, parts)
+    limitDhtConnections(dht, peers, parts)
     rateLimitDhtMessages(dht, offences, clock)
     limitAdvertisedPeers(dht)
     const maintenance = new RecordMaintenance({
