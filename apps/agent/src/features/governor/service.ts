@@ -154,9 +154,8 @@ export function createGovernorService(
       ...(isDraining ? [{ ...createIdleReason('stop/restart'), action: 'finish' as const }] : []),
     ])
     governor.report('safety', safetyReports())
-    const peers = new Set(mesh.peers())
     const idleReason = explainWhyNoTasks(entries, {
-      isConnected: (requester) => peers.has(requester),
+      isConnected: (requester) => mesh.isConnected(requester),
       hasUncovered: (requester) => worker.hasUncovered(requester),
       reputation: requesterReputation,
     })
