@@ -110,7 +110,7 @@ describe.skipIf(!isChromiumInstalled)('the dashboard (needs Chromium at /usr/bin
     expect(consent?.textDigest).toBe(Buffer.from(digest).toString('hex'))
 
     const block = (bytes: Uint8Array) => requester.client.putBlock(bytes)
-    await requester.client.submit({
+    const campaign = await requester.client.submit({
       purpose: PURPOSE,
       kind: 'scientific-compute',
       module: await block(readFileSync(modules.path('endless'))),
@@ -135,6 +135,8 @@ describe.skipIf(!isChromiumInstalled)('the dashboard (needs Chromium at /usr/bin
     await saveScreenshot(page, 'ended')
     expect(complaints).toEqual([])
     await filming.close()
+    // Later tests consent to the same purpose, and expect no work.
+    await requester.client.cancelled(campaign.id, 'a test')
   })
 
   it('DIS-4 explains in plain words why an invitation image or link cannot be read', async () => {
