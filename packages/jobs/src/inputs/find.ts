@@ -94,7 +94,7 @@ function createResultFilter(named: Set<string>, output: string | undefined): (pa
     if (!real.startsWith(output)) return false
     const inside = relative(output, real)
     const name = inside.replace(RESULT_PATH, '')
-    entries ??= new RunRecord(output, 'read').entries
+    entries ??= RunRecord.read(output)
     const entry = name === inside ? undefined : entries.get(name)
     if (entry === undefined) return false
     const beside = path.slice(0, name.length - inside.length)

@@ -53,7 +53,8 @@ export class RunRecord {
 
   /**
    * Reads the entries of earlier runs. Damaged entries are skipped.
-   * @param access with `write`, the output folder and the record file are created if they are missing
+   * @param access `write` creates the output folder and the record file if they are missing. `read` creates nothing, and
+   * leaves the reading of the record file to {@link refresh}
    * @throws AskeeError `cli/usage` if the folder cannot be written
    */
   constructor(directory: string | undefined, access: 'read' | 'write' = 'write') {
@@ -63,7 +64,14 @@ export class RunRecord {
     const legacy = join(directory, LEGACY_FILE)
     if (existsSync(legacy))
       for (const pair of Object.entries(parseJson(readFileSync(legacy, 'utf8')) ?? {})) this.#load(pair)
-    this.refresh()
+    if (access === 'write') this.refresh()
+  }
+
+  /** Reads the entries of an output folder, without creating the folder or a record file. */
+  static read(directory: string): ReadonlyMap<string, RunRecordEntry> {
+    const record = new RunRecord(directory, 'read')
+    record.refresh()
+    return record.entries
   }
 
   /** The entries by result name, in the order in which they were last written. */
@@ -88,11 +96,16 @@ export class RunRecord {
     this.refresh()
   }
 
-  /** Reads the entries that this command or another one has appended to the record file since it was last read. */
-  refresh(): void {
-    if (this.#log === undefined) return
-    const added = (tryStat(this.#log)?.size ?? 0) - this.#bytesRead
-    if (added <= 0) return
+  /**
+   * Reads the entries that this command or another one has appended to the record file since it was last read.
+   * @param maxBytes how much to read at most, unless the next line is longer
+   * @returns whether the limit left a part unread
+   */
+  refresh(maxBytes = Infinity): boolean {
+    if (this.#log === undefined) return false
+    const unread = (tryStat(this.#log)?.size ?? 0) - this.#bytesRead
+    if (unread <= 0) return false
+    const added = Math.min(unread, maxBytes)
     const bytes = Buffer.alloc(added)
     const file = openSync(this.#log, 'r')
     try {
@@ -106,6 +119,7 @@ export class RunRecord {
       start = end + 1
     }
     this.#bytesRead += start
+    return added < unread && (start > 0 || this.refresh(2 * maxBytes))
   }
 
   #load(pair: unknown): void {

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import type { Readable } from 'node:stream'
+import { setImmediate } from 'node:timers/promises'
 import {
   type JobFileRole,
   type JobSettings,
@@ -21,6 +22,8 @@ import { type JobRunOutcome, type JobRunRequest, runJob } from './run.ts'
 /** The file that stores a job's state. It is written when the job first starts, so a draft has none. */
 export const JOB_STATE_FILE = 'job.json'
 const MAX_TRIAL_FILES = 20
+/** How much of a run record is parsed before the event loop gets a turn. */
+const RECORD_CHUNK_BYTES = 256 * 1024
 
 const storedSchema = z.object({
   created: z.number(),
@@ -59,20 +62,24 @@ export class DashboardJob {
   }
 
   /** Loads a job that was started earlier, and resumes the job if it was still running. Throws if its state file is damaged. */
-  static load(components: JobComponents, path: string): DashboardJob {
+  static async load(components: JobComponents, path: string): Promise<DashboardJob> {
     const stored = storedSchema.parse(JSON.parse(readFileSync(join(path, JOB_STATE_FILE), 'utf8')))
     const job = new DashboardJob(components, path, stored)
     // A job that failed, or whose process an earlier version lost to Ctrl-C, may have left campaigns running.
-    if (stored.settings !== null && (stored.state === 'running' || job.#runningCampaigns().length > 0)) {
+    if (
+      stored.settings !== null &&
+      (stored.state === 'running' || (await job.#runningCampaigns()).length > 0)
+    ) {
       job.#save({ state: 'running', log: '' })
       job.#collect(stored.settings)
     }
     return job
   }
 
-  summary(): JobSummaryView {
+  async summary(): Promise<JobSummaryView> {
+    // The state is read first, so that a job that has ended is never reported with outdated counts.
     const { log: _, ...stored } = this.#stored
-    const campaigns = [...this.#campaigns()]
+    const campaigns = [...(await this.#campaigns())]
     const failures = Array.from(this.#record.entries.values(), ({ failure }) => failure)
     return {
       id: basename(this.folder.path),
@@ -84,8 +91,8 @@ export class DashboardJob {
     }
   }
 
-  view(): JobView {
-    const summary = this.summary()
+  async view(): Promise<JobView> {
+    const summary = await this.summary()
     const names: JobView['names'] = {}
     for (const [name, { campaign, index }] of this.#record.entries) {
       if (campaign === '') continue
@@ -142,19 +149,19 @@ export class DashboardJob {
   }
 
   /** Reads what the job's thread has added to the run record, and returns the campaigns that the job has submitted. */
-  #campaigns(): ReadonlySet<string> {
-    this.#record.refresh()
+  async #campaigns(): Promise<ReadonlySet<string>> {
+    while (this.#record.refresh(RECORD_CHUNK_BYTES)) await setImmediate()
     return this.#record.campaigns
   }
 
-  #runningCampaigns(): CampaignId[] {
-    const campaigns = this.#campaigns()
+  async #runningCampaigns(): Promise<CampaignId[]> {
+    const campaigns = await this.#campaigns()
     const all = this.#components.requester.list()
     return all.filter(({ id, state }) => state === 'running' && campaigns.has(id)).map(({ id }) => id)
   }
 
   async #cancelCampaigns(): Promise<void> {
-    for (const id of this.#runningCampaigns())
+    for (const id of await this.#runningCampaigns())
       await this.#components.requester.cancel(id, 'ended in the window')
   }
 
@@ -193,7 +200,7 @@ export class DashboardJob {
   /** @throws AskeeError `job/busy`, `job/sent` */
   async #prepareChange(): Promise<void> {
     await this.#assertIdle()
-    if (this.#campaigns().size > 0)
+    if ((await this.#campaigns()).size > 0)
       throw new AskeeError('job/sent', 'the job was sent, so its files cannot change')
   }
 

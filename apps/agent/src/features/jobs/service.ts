@@ -31,7 +31,7 @@ export class JobService implements Startable {
       if (this.#jobs.has(id) || !/^[0-9a-f]{16}$/.test(id)) continue
       try {
         if (existsSync(join(path, JOB_STATE_FILE)))
-          this.#jobs.set(id, DashboardJob.load(this.#components, path))
+          this.#jobs.set(id, await DashboardJob.load(this.#components, path))
         else await rm(path, { recursive: true, force: true })
       } catch (error) {
         this.#context.logger.warn({ path, error: errorText(error) }, 'a job cannot be read')
@@ -47,7 +47,7 @@ export class JobService implements Startable {
   async create(): Promise<string> {
     const { clock, random } = this.#context
     for (const [id, job] of this.#jobs) {
-      const { state, created } = job.summary()
+      const { state, created } = await job.summary()
       if (state === 'draft' && clock.now() - created > DRAFT_LIFETIME_MS) await this.delete(id)
     }
     const id = toHex(random.bytes(8))
@@ -65,11 +65,9 @@ export class JobService implements Startable {
   }
 
   /** The jobs that were started, newest first. */
-  list(): JobSummaryView[] {
-    return [...this.#jobs.values()]
-      .map((job) => job.summary())
-      .filter(({ state }) => state !== 'draft')
-      .sort((a, b) => b.created - a.created)
+  async list(): Promise<JobSummaryView[]> {
+    const summaries = await Promise.all([...this.#jobs.values()].map((job) => job.summary()))
+    return summaries.filter(({ state }) => state !== 'draft').sort((a, b) => b.created - a.created)
   }
 
   async delete(id: string): Promise<void> {

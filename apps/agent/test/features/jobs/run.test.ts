@@ -58,7 +58,7 @@ describe('the trial run of a job', () => {
       output: '> one',
       log: expect.stringMatching(/^reefs.a\.txt \(.*fuel\n$/),
     })
-    const { entries } = new RunRecord(join(folder.path, 'trial'), 'read')
+    const entries = RunRecord.read(join(folder.path, 'trial'))
     expect(entries.get('a.txt')?.source).toBe(join('..', 'inputs', 'reefs', 'a.txt'))
   })
 
@@ -76,7 +76,7 @@ describe('the trial run of a job', () => {
     const abort = new AbortController()
     const outcome = runJob(folder, { args: ['notes/head.txt'] }, abort.signal)
     // The result's name is reserved just before the task starts.
-    await expect.poll(() => new RunRecord(join(folder.path, 'trial'), 'read').entries.size).toBe(1)
+    await expect.poll(() => RunRecord.read(join(folder.path, 'trial')).size).toBe(1)
     abort.abort()
     expect(await outcome).toMatchObject({
       succeeded: false,
