@@ -1,8 +1,17 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { AskeeError, type LeaseId, type Mesh, type NodeId, type ProtocolName } from '@askee/core'
-import { overrideMethods } from '@askee/core/testing'
+import {
+  AskeeError,
+  decode,
+  encode,
+  type LeaseId,
+  type Mesh,
+  type NodeId,
+  type ProtocolName,
+} from '@askee/core'
+import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
+import { createIdentity } from '@askee/keys'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import type { CampaignEvent, Requester } from '../src/api.ts'
 import {
@@ -13,6 +22,7 @@ import {
   monitorLease,
 } from '../src/coordinator/liveness.ts'
 import { CoordinatorPacer } from '../src/coordinator/pacing.ts'
+import { campaignListSchema } from '../src/protocol/messages.ts'
 import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
 import { CAMPAIGN_TOPIC } from '../src/protocol/topic.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
@@ -168,6 +178,19 @@ describe('offers', () => {
     await expect.poll(() => requester.report(next).volunteers.paused, WAIT).toBe(1)
     worker.admit('all')
     expect((await requester.wait(next)).state).toBe('finished')
+  })
+
+  it('NET-7 are spread over a time that grows with the connected crowd, before any of it has offered', async () => {
+    const cluster = startCluster()
+    const requester = await cluster.requester()
+    const { mesh } = await cluster.volunteer(honestTask)
+    const spread = async (): Promise<number> => {
+      const body = await mesh.request(requester.mesh.self, COMPUTE_PROTOCOL_IDS.campaigns, encode({ v: 1 }))
+      return decode(body, campaignListSchema, 1024).spread
+    }
+    expect(await spread()).toBe(0)
+    for (let i = 0; i < 149; i++) await cluster.node(createIdentity(cluster.random), createMemoryBlockStore())
+    expect(await spread()).toBe(3000)
   })
 
   it('NET-7 are retried while the requester is busy', async () => {

@@ -114,6 +114,8 @@ export const pacedHeartbeatResponseSchema = leasesToDropSchema.extend({
 export const campaignListRequestSchema = z.strictObject({ v: z.literal(1) })
 export const campaignListSchema = z.strictObject({
   manifests: z.array(assignFields.manifest).max(MAX_LISTED_CAMPAIGNS),
+  /** Offers that follow an announcement are to be spread over this time. */
+  spread: z.number().int().min(0).max(MAX_HEARTBEAT_INTERVAL),
 })
 
 export const commitmentMessageSchema = z.strictObject({

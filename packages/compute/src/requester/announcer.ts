@@ -5,7 +5,7 @@ import type { RequesterComponents } from './components.ts'
 import type { ResolvedRequesterInit } from './init.ts'
 
 /** Each volunteer lengthens the minimum interval by this much, because every announcement reaches all of them. */
-const INTERVAL_PER_NODE: Milliseconds = 20
+const INTERVAL_PER_NODE: Milliseconds = 60
 
 export interface Announcer {
   /** Resets the interval between announcements to its minimum. */

@@ -9,7 +9,7 @@ import {
   type LeaseId,
   type NodeId,
 } from '@askee/core'
-import { allowAtLeast, recordContact } from '../coordinator/liveness.ts'
+import { allowAtLeast, heartbeatInterval, recordContact } from '../coordinator/liveness.ts'
 import { canEvictNode, countNodes } from '../coordinator/pool.ts'
 import type { NodeRecord } from '../coordinator/state.ts'
 import type { OfferRefusal } from '../coordinator/volunteers.ts'
@@ -41,7 +41,10 @@ import type { RequesterContext } from './context.ts'
 import { heartbeatIntervalOf, leasesNotHeld, registerHeartbeatHandlers } from './heartbeats.ts'
 
 type HandlerContext = RequesterContext &
-  Required<Pick<RequesterContext, 'reputation' | 'routes'>> & { readonly campaigns: CampaignRegistry }
+  Required<Pick<RequesterContext, 'reputation' | 'routes'>> & {
+    readonly campaigns: CampaignRegistry
+    readonly peerCount: () => number
+  }
 type Protocol = 'offer' | 'featuredOffer' | 'paused' | 'commit' | 'campaigns'
 type Offer = Omit<OfferWithFeatures, 'v'>
 
@@ -73,7 +76,10 @@ export function registerRequesterHandlers(ctx: HandlerContext): (() => void)[] {
     handle('campaigns', async (_from, body) => {
       decode(body, campaignListRequestSchema, PROTOCOL_LIMITS.campaigns.maxRequestBytes)
       const listed = ctx.campaigns.running().slice(0, MAX_LISTED_CAMPAIGNS)
-      return encode({ manifests: listed.map(({ signed }) => signed.bytes) })
+      return encode({
+        manifests: listed.map(({ signed }) => signed.bytes),
+        spread: heartbeatInterval(ctx.peerCount(), 0),
+      })
     }),
     ...registerHeartbeatHandlers(ctx),
   ]

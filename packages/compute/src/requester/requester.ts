@@ -116,7 +116,13 @@ class JournalingRequester implements Requester {
     for (const stored of journal.load()) await this.#resume(stored)
     const reputation = createJournalReputationSource(database, components.reputation)
     this.#cleanup.push(
-      ...registerRequesterHandlers({ ...ctx, reputation, routes: this.#routes, campaigns: this.#campaigns }),
+      ...registerRequesterHandlers({
+        ...ctx,
+        reputation,
+        routes: this.#routes,
+        campaigns: this.#campaigns,
+        peerCount: () => monitor.peerCount,
+      }),
       registerCampaignStatusHandler(ctx),
       registerImageTracker(ctx),
       checkpoints.open(),
@@ -313,13 +319,15 @@ class JournalingRequester implements Requester {
     this.#campaigns.add(campaign)
     this.#campaignBlocks.add(campaign)
     campaign.finished.promise.catch(() => undefined)
+    const { monitor } = this.#started()
     campaign.announcer = startAnnouncingCampaign(
       this.#components,
       this.#init,
       campaign.signed,
-      () => campaign.state.present.size,
+      // Before the first offers, only the connections show how large the crowd is.
+      () => Math.max(campaign.state.present.size, monitor.peerCount),
     )
-    this.#started().monitor.begin()
+    monitor.begin()
   }
 
   #carryOut(

@@ -28,6 +28,7 @@ export class WorkerMonitor {
   readonly #ctx: RequesterContext
   readonly #campaigns: CampaignRegistry
   readonly #waits = new Set<() => void>()
+  readonly #peers: Set<NodeId>
   #endSweeps: (() => void) | null = null
   /** When the last periodic check ran, by both clocks: on some machines only one of them advances during sleep. */
   #swept: { readonly wall: number; readonly monotonic: number } | null = null
@@ -35,6 +36,11 @@ export class WorkerMonitor {
   constructor(ctx: RequesterContext, campaigns: CampaignRegistry) {
     this.#ctx = ctx
     this.#campaigns = campaigns
+    this.#peers = new Set(ctx.mesh.peers())
+  }
+
+  get peerCount(): number {
+    return this.#peers.size
   }
 
   /** Starts the periodic timeout checks. The checks stop when no campaign is running, so they cost a pure volunteer nothing. */
@@ -69,6 +75,7 @@ export class WorkerMonitor {
   }
 
   connected(peer: NodeId): void {
+    this.#peers.add(peer)
     for (const campaign of this.#campaigns.currents()) {
       campaign.announcer?.joined()
       this.#stopAwaiting(campaign, peer)
@@ -144,6 +151,7 @@ export class WorkerMonitor {
   }
 
   disconnected(peer: NodeId): void {
+    this.#peers.delete(peer)
     this.#after(this.#ctx.init.disconnectGrace, () => {
       if (this.#ctx.mesh.isConnected(peer)) return
       for (const campaign of this.#campaigns.running()) this.#depart(campaign, peer)

@@ -1,4 +1,4 @@
-import { decode, encode, errorText, type NodeId } from '@askee/core'
+import { decode, encode, errorText, type Milliseconds, type NodeId } from '@askee/core'
 import { campaignListSchema } from '../protocol/messages.ts'
 import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '../protocol/names.ts'
 import type { WorkerContext } from './context.ts'
@@ -13,8 +13,8 @@ export class CampaignFinder {
   readonly #onManifest: (manifest: Uint8Array) => void
   /** Connected peers that were not asked yet. Any of them may be granted a consent later. */
   readonly #unasked = new Set<NodeId>()
-  /** Connected peers that have responded. */
-  readonly #listed = new Set<NodeId>()
+  /** Connected peers that have responded, each with the time over which it wants offers to be spread. */
+  readonly #listed = new Map<NodeId, Milliseconds>()
 
   constructor(context: WorkerContext, onManifest: (manifest: Uint8Array) => void) {
     this.#context = context
@@ -32,7 +32,11 @@ export class CampaignFinder {
 
   /** Makes the next `poll` ask the requesters again. Those of earlier versions are left out, because they penalize the request. */
   repeat(): void {
-    for (const peer of this.#listed) this.#unasked.add(peer)
+    for (const peer of this.#listed.keys()) this.#unasked.add(peer)
+  }
+
+  spreadOf(requester: NodeId): Milliseconds {
+    return this.#listed.get(requester) ?? 0
   }
 
   poll(): void {
@@ -53,9 +57,9 @@ export class CampaignFinder {
       await retryWhileBusy(this.#context, async () => {
         if (!hasLiveConsent?.(peer) || !mesh.isConnected(peer)) return
         const body = await mesh.request(peer, COMPUTE_PROTOCOL_IDS.campaigns, encode({ v: 1 }), options)
-        this.#listed.add(peer)
-        for (const manifest of decode(body, campaignListSchema, maxResponseBytes).manifests)
-          this.#onManifest(manifest)
+        const { manifests, spread } = decode(body, campaignListSchema, maxResponseBytes)
+        this.#listed.set(peer, spread)
+        for (const manifest of manifests) this.#onManifest(manifest)
       })
     } catch (error) {
       // The next announcement makes up for it.

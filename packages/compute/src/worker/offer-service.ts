@@ -49,8 +49,6 @@ const MAX_REGISTRATIONS = 256
 const MIN_REFRESH: Milliseconds = 30_000
 /** The requester looks up a token's revocation records only when the token is presented, at most every five minutes. */
 const MAX_REFRESH: Milliseconds = 300_000
-/** Offers that follow an announcement are spread over this fraction of the heartbeat interval, which grows with the pool. */
-const SPREAD_FRACTION = 1 / 4
 
 /** An offer or a pause notice that a requester has accepted. */
 interface Registration {
@@ -125,8 +123,8 @@ export class OfferService {
     }
   }
 
-  /** @param source `gossip` if all volunteers receive the manifest at the same time */
-  onAnnouncement(body: Uint8Array, source: 'gossip' | 'request'): void {
+  /** @param spreadOf the maximum delay of an offer to a requester, for a manifest that all its volunteers receive at once */
+  onAnnouncement(body: Uint8Array, spreadOf?: (requester: NodeId) => Milliseconds): void {
     const { mesh, clock, logger, leases, isPaused } = this.#context
     let signed: SignedManifest
     try {
@@ -146,14 +144,15 @@ export class OfferService {
       if (this.#uncovered.get(requester)?.manifest.created === created) this.#uncovered.delete(requester)
       this.#extensions.set(campaign, signed)
     }
+    const spread = spreadOf?.(requester) ?? 0
     if (isPaused()) {
-      if (consent !== null && this.#acceptsPausedNotice(signed)) void this.#offer(signed, source)
+      if (consent !== null && this.#acceptsPausedNotice(signed)) void this.#offer(signed, spread)
       return
     }
     if (consent === null) this.#uncovered.set(requester, { manifest, receivedAt: clock.monotonic() })
     const capable = this.#isCapable(signed) ? 'capable' : 'incapable'
     const effects = leases.step({ type: 'announced', now, campaign, requester, deadline, consent, capable })
-    if (effects.some((effect) => effect.type === 'offer')) void this.#offer(signed, source)
+    if (effects.some((effect) => effect.type === 'offer')) void this.#offer(signed, spread)
   }
 
   #acceptsPausedNotice({ base, manifest }: SignedManifest): boolean {
@@ -170,11 +169,10 @@ export class OfferService {
     return false
   }
 
-  async #offer(signed: SignedManifest, source: 'gossip' | 'request'): Promise<void> {
-    const { timers, random, logger, init, stopping, intervalOf } = this.#context
+  async #offer(signed: SignedManifest, spread: Milliseconds): Promise<void> {
+    const { timers, random, logger, init, stopping } = this.#context
     const { requester } = signed.manifest
     if (this.#inFlight.has(signed.id) || this.#isRegistered(signed)) return
-    const spread = source === 'gossip' ? Math.floor(intervalOf(requester) * SPREAD_FRACTION) : 0
     this.#inFlight.add(signed.id)
     this.offeredTo.add(requester)
     try {

@@ -108,7 +108,7 @@ class VolunteerWorker implements Worker {
     this.#outboxes = new OutboxRegistry(context)
     this.#heartbeats = new HeartbeatSender(context)
     this.#offers = new OfferService(context)
-    this.#finder = new CampaignFinder(context, (manifest) => this.#offers.onAnnouncement(manifest, 'request'))
+    this.#finder = new CampaignFinder(context, (manifest) => this.#offers.onAnnouncement(manifest))
   }
 
   async start(signal?: AbortSignal): Promise<void> {
@@ -142,7 +142,9 @@ class VolunteerWorker implements Worker {
         assertRevealable: (from, ids) => assertRevealable(context, from, ids),
       }),
       ...[CAMPAIGN_TOPIC, CAMPAIGN_TOPIC_V2].map((topic) =>
-        mesh.subscribe(topic, ({ body }) => this.#offers.onAnnouncement(body, 'gossip')),
+        mesh.subscribe(topic, ({ body }) =>
+          this.#offers.onAnnouncement(body, (requester) => this.#finder.spreadOf(requester)),
+        ),
       ),
       mesh.onPeer((peer, state) => {
         this.#finder[state](peer)
