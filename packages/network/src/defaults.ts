@@ -26,6 +26,8 @@ export const MAX_PROTOCOL_STREAMS = 1000
 export const MAX_PARALLEL_DIALS = 20
 /** Maximum concurrent inbound handshakes. With more, the last would not finish before its dialer gives up. */
 export const MAX_INBOUND_HANDSHAKES = 160
+/** The same while the node's CPU is saturated. Each new peer brings more work, such as a session and an offer. */
+export const MAX_INBOUND_HANDSHAKES_OVERLOADED = 32
 /** How many of them any addresses may take, enough for a classroom. The rest are shared, so that a few addresses cannot take all. */
 export const UNRESERVED_INBOUND_HANDSHAKES = 100
 /** Concurrent handshakes per address once the unreserved ones are taken. */

@@ -11,7 +11,7 @@ import { yamux } from '@libp2p/yamux'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Datastore } from 'interface-datastore'
 import { createLibp2p, type Libp2pOptions } from 'libp2p'
-import { createInboundGate } from './connections/inbound-gate.ts'
+import { createInboundGate, createOverloadDetector } from './connections/inbound-gate.ts'
 import { overrideConnectionManager } from './connections/libp2p-overrides.ts'
 import { resolveConnectionLimit } from './connections/limit.ts'
 import {
@@ -147,7 +147,7 @@ export async function buildLibp2pOptions(
     },
     transportManager: { faultTolerance: 1 },
     services: {
-      admission: overrideConnectionManager(createInboundGate(components.clock)),
+      admission: overrideConnectionManager(createInboundGate(components.clock, createOverloadDetector())),
       identify: identify({ runOnLimitedConnection: true }),
       identifyPush: identifyPush({ runOnLimitedConnection: true }),
       ping: ping(),

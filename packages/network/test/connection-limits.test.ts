@@ -7,7 +7,11 @@ import { type Libp2pMesh, resolveConnectionLimit } from '@askee/network'
 import { multiaddr } from '@multiformats/multiaddr'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { createInboundGate } from '../src/connections/inbound-gate.ts'
-import { INBOUND_RATE_PER_ADDRESS, UNRESERVED_INBOUND_HANDSHAKES } from '../src/defaults.ts'
+import {
+  INBOUND_RATE_PER_ADDRESS,
+  MAX_INBOUND_HANDSHAKES_OVERLOADED,
+  UNRESERVED_INBOUND_HANDSHAKES,
+} from '../src/defaults.ts'
 import { addressOf, startLeaf, startNode } from './started-nodes.ts'
 
 describe('the connection limit', () => {
@@ -52,15 +56,29 @@ describe('new connections', () => {
     expect(gate(tcp('192.0.2.200'))).toBeDefined()
   })
 
+  it('NET-7 admits few peers at a time while the node is overloaded', () => {
+    let isOverloaded = true
+    const gate = createInboundGate(new VirtualTime(), () => isOverloaded)
+    const admitted = Array.from({ length: 100 }, (_, i) => gate(tcp(`192.0.2.${i}`))).filter(Boolean)
+    expect(admitted).toHaveLength(MAX_INBOUND_HANDSHAKES_OVERLOADED)
+    isOverloaded = false
+    expect(gate(tcp('192.0.2.200'))).toBeDefined()
+  })
+
   it('NET-7 reports a node with too many pending handshakes as busy', async () => {
-    const [hub, leaf] = [await startNode(), await startLeaf()]
+    const hub = await startNode()
     const port = Number(addressOf(hub).split('/')[4])
-    for (let i = 0; i < UNRESERVED_INBOUND_HANDSHAKES; i++) {
-      const socket = connect(port, '127.0.0.1').on('error', () => {})
-      onTestFinished(() => void socket.destroy())
-      await once(socket, 'connect')
-    }
-    await expect(leaf.dial(addressOf(hub))).rejects.toMatchObject({ details: { cause: 'busy' } })
+    // An overloaded hub refuses some of the sockets, and may have room again for the leaf.
+    await eventually(async () => {
+      const leaf = await startLeaf()
+      for (let i = 0; i < UNRESERVED_INBOUND_HANDSHAKES; i++) {
+        const socket = connect(port, '127.0.0.1').on('error', () => {})
+        onTestFinished(() => void socket.destroy())
+        await once(socket, 'connect')
+      }
+      await expect(leaf.dial(addressOf(hub))).rejects.toMatchObject({ details: { cause: 'busy' } })
+      return true
+    })
   })
 })
 

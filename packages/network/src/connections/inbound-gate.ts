@@ -5,15 +5,23 @@ import {
   INBOUND_RATE_PER_ADDRESS,
   INBOUND_RATE_PER_RELAY,
   MAX_INBOUND_HANDSHAKES,
+  MAX_INBOUND_HANDSHAKES_OVERLOADED,
   UNRESERVED_INBOUND_HANDSHAKES,
 } from '../defaults.ts'
 import { PeerRateLimiter } from '../limits.ts'
 
+const LOAD_SAMPLE_MS = 100
+const OVERLOAD_UTILIZATION = 0.9
+
 /** Starts counting a handshake and returns the function that ends it, or undefined if the connection must be refused. */
 export type InboundGate = (remote: Multiaddr) => (() => void) | undefined
 
-/** Limits the rate of inbound connections from each address, and the concurrent handshakes of each address and of all. */
-export function createInboundGate(clock: Clock): InboundGate {
+/**
+ * Limits the rate of inbound connections from each address, and the concurrent handshakes of each address and of all.
+ * @param isOverloaded whether this node has no CPU time to spare. It then admits few peers at a time, so that a returning crowd
+ * does not delay the pings and requests of those that are already connected until they time out
+ */
+export function createInboundGate(clock: Clock, isOverloaded: () => boolean = () => false): InboundGate {
   const direct = new PeerRateLimiter(INBOUND_RATE_PER_ADDRESS, clock)
   const relayed = new PeerRateLimiter(INBOUND_RATE_PER_RELAY, clock)
   const handshakes = new Map<string, number>()
@@ -27,10 +35,26 @@ export function createInboundGate(clock: Clock): InboundGate {
   return (remote) => {
     const source = sourceOf(remote)
     const isGuaranteed = (handshakes.get(source) ?? 0) < GUARANTEED_HANDSHAKES_PER_ADDRESS
-    if (total >= (isGuaranteed ? MAX_INBOUND_HANDSHAKES : UNRESERVED_INBOUND_HANDSHAKES)) return undefined
+    const [limit, unreserved] = isOverloaded()
+      ? [MAX_INBOUND_HANDSHAKES_OVERLOADED, MAX_INBOUND_HANDSHAKES_OVERLOADED / 2]
+      : [MAX_INBOUND_HANDSHAKES, UNRESERVED_INBOUND_HANDSHAKES]
+    if (total >= (isGuaranteed ? limit : unreserved)) return undefined
     if (!(/\/(p2p-circuit|webrtc)\b/.test(`${remote}`) ? relayed : direct).take(source)) return undefined
     count(source, 1)
     return () => count(source, -1)
+  }
+}
+
+/** Returns a function that reports whether the event loop was hardly ever idle since the last sample. */
+export function createOverloadDetector(): () => boolean {
+  let last = performance.eventLoopUtilization()
+  let isOverloaded = false
+  return () => {
+    const { active, idle, utilization } = performance.eventLoopUtilization(last)
+    if (active + idle < LOAD_SAMPLE_MS) return isOverloaded
+    last = performance.eventLoopUtilization()
+    isOverloaded = utilization > OVERLOAD_UTILIZATION
+    return isOverloaded
   }
 }
 
