@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Crowd, type CrowdInit, type CrowdSample } from '../crowd/crowd.ts'
 import { type FinishedSweep, inviteCrowd, runSweep } from '../crowd/project.ts'
@@ -50,6 +50,8 @@ export class CrowdRun {
   readonly #init: CrowdRunInit
   readonly #log: ProgressLogger
   readonly #agents = new SimulatedInternetAgents({ hosts: 1, homes: 2, routers: 'symmetric' })
+  /** In memory, because a thousand volunteers would otherwise share one disk with the requester's journal. */
+  readonly #crowdDirectory = mkdtempSync('/dev/shm/askee-crowd-')
   readonly #host: string
   #relay: RunningAgent | undefined
   #requester!: RunningAgent
@@ -70,7 +72,7 @@ export class CrowdRun {
     if (path === 'relay') this.#relay = await agents.relay()
     await this.#startRequester([])
     const link = await inviteCrowd(agents.dataOf(this.#host))
-    const directory = agents.dataOf('crowd')
+    const directory = this.#crowdDirectory
     const init = { directory, count, kind, link, taskSeconds: TASK_SECONDS, network: 'public' } as const
     this.#crowd = new Crowd(init, agents.net.on('home1'))
     await this.until(({ connections }) => connections.length === count)
@@ -132,6 +134,7 @@ export class CrowdRun {
   async stop(): Promise<void> {
     await this.#crowd?.stop()
     await this.#agents.remove()
+    rmSync(this.#crowdDirectory, { recursive: true })
   }
 
   async #startRequester(options: readonly string[]): Promise<void> {

@@ -23,11 +23,11 @@ interface Cost {
 }
 
 /**
- * M-24: the cost of the requests behind `askee volunteers`, `status`, `trust`, `campaigns` and their screens, with 10,000
+ * NET-7: the cost of the requests behind `askee volunteers`, `status`, `trust`, `campaigns` and their screens, with 10,000
  * volunteers. The agent, its control socket and the client are real, and share this process. The volunteers are pretended.
  */
 export async function measureCrowdViews(log: ProgressLogger): Promise<BenchmarkResult[]> {
-  log(`M-24: listing ${VOLUNTEERS} volunteers …`)
+  log(`NET-7: listing ${VOLUNTEERS} volunteers …`)
   const directory = mkdtempSync(join(tmpdir(), 'askee-crowd-views-'))
   const { agent, campaign, nodes } = await startAgentWithPretendCrowd(directory, VOLUNTEERS)
   try {
@@ -51,7 +51,7 @@ export async function measureCrowdViews(log: ProgressLogger): Promise<BenchmarkR
       await client.overview(campaign),
     ])
     const worst = (figure: keyof Cost) => ({
-      id: 'M-24',
+      id: 'NET-7',
       value: Math.max(...costs.map((cost) => cost[figure])),
       better: 'lower' as const,
       references: costs.map((cost) => ({ what: cost.name, value: cost[figure] })),
@@ -86,11 +86,11 @@ async function costOf(request: () => Promise<unknown>): Promise<Cost> {
   return { cpuMs: times.sort((a, b) => a - b)[ROUNDS >> 1] ?? 0, kilobytes }
 }
 
-/** M-24: the cost of a finished task in the trust store and the roster, including their writes to an encrypted database. */
+/** NET-7: the cost of a finished task in the trust store and the roster, including their writes to an encrypted database. */
 export async function measureCrowdRecords(log: ProgressLogger): Promise<BenchmarkResult> {
-  log(`M-24: recording the work of ${VOLUNTEERS} volunteers …`)
+  log(`NET-7: recording the work of ${VOLUNTEERS} volunteers …`)
   return {
-    id: 'M-24',
+    id: 'NET-7',
     what: 'CPU time to record a task in trust and roster, among 10,000 volunteers',
     value: await costPerTask(VOLUNTEERS, 3),
     unit: 'ms',

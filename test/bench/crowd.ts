@@ -1,5 +1,5 @@
+import { measureBareConnections } from '../../packages/network/test/bare-connections.ts'
 import { SimulatedInternet } from '../internet/internet.ts'
-import { measureBareConnections } from './bare-connections.ts'
 import {
   type CrowdMeasurement,
   CrowdRun,

@@ -13,6 +13,7 @@ import {
 } from './containment.ts'
 import { measureCoordinatorThroughput, measureReplicasPerResult } from './coordination.ts'
 import { measureCrowd } from './crowd.ts'
+import { measureCrowdRecords, measureCrowdViews } from './crowd-views.ts'
 import { measureEnvelopeCost, measureSessionVerification, measureTokenVerification } from './cryptography.ts'
 import { measureDesktopApp } from './desktop.ts'
 import { measureFirstSimulation } from './first-minute.ts'
@@ -31,6 +32,7 @@ import { measureDashboard } from './page.ts'
 import { measureInstrumentationOverhead } from './pass-overhead.ts'
 import { measureInterleavedVerification, measureRelationshipCache } from './personality.ts'
 import { measurePythonTasks } from './python.ts'
+import { measureSharedCrowd } from './shared-crowd.ts'
 import { measureSimulator } from './simulator.ts'
 import { measureAuditLog, measureDatabaseEncryption } from './storage.ts'
 import { measureThirdPartyPrograms } from './third-party.ts'
@@ -94,6 +96,7 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-22': [(log) => measureCollusion(log, nodes)],
   'M-23': [(log) => measurePythonTasks(log, rounds)],
   'M-24': [(log) => measureCrowd(log, positiveNumber('volunteers'), values.runs?.split(','))],
+  'NET-7': [measureSharedCrowd, measureCrowdViews, measureCrowdRecords],
   'CMP-10': [(log) => measureLargeInputs(log, tasks)],
   'STO-1': [measureDatabaseEncryption],
   'MSG-1': [measureEnvelopeCost],

@@ -4,7 +4,7 @@ import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 const CHUNKS = 4
 
 /**
- * M-24: how often the requester sends shared data to volunteers that all start at once. `runSharedCrowd` states what is real and
+ * NET-7: how often the requester sends shared data to volunteers that all start at once. `runSharedCrowd` states what is real and
  * what is pretended. In the control, no volunteer reaches another.
  */
 export async function measureSharedCrowd(log: ProgressLogger, volunteers = 1000): Promise<BenchmarkResult[]> {
@@ -19,7 +19,7 @@ export async function measureSharedCrowd(log: ProgressLogger, volunteers = 1000)
   }
   return [
     {
-      id: 'M-24',
+      id: 'NET-7',
       what: `copies of ${CHUNKS} MiB of shared data that the requester sends for ${volunteers} volunteers`,
       value: await run('ordinary'),
       unit: 'copies',

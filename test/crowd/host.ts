@@ -10,6 +10,9 @@ import type { CrowdInit, CrowdSample } from './crowd.ts'
 import { startLightVolunteer } from './light-volunteer.ts'
 import { PretendedCpus } from './pretended-cpus.ts'
 
+/** A start waits for the disk several times. */
+const CONCURRENT_STARTS = 4
+
 const init = JSON.parse(process.argv[2] as string) as CrowdInit
 const cpus = new PretendedCpus(init.taskSeconds * 1000)
 const meshes: Mesh[] = []
@@ -46,7 +49,10 @@ process.on('message', (message) => {
   const sample: CrowdSample = { ...cpus.totals(), connections }
   process.send?.(sample)
 })
-for (let index = 0; index < init.count; index++) {
-  const start = init.kind === 'whole' ? startWholeAgent : startLight
-  meshes.push(await start(join(init.directory, String(index))))
-}
+const start = init.kind === 'whole' ? startWholeAgent : startLight
+const indices = Array.from({ length: init.count }).keys()
+await Promise.all(
+  Array.from({ length: CONCURRENT_STARTS }, async () => {
+    for (const index of indices) meshes.push(await start(join(init.directory, String(index))))
+  }),
+)

@@ -6,7 +6,6 @@ import { tcp } from '@libp2p/tcp'
 import { yamux } from '@libp2p/yamux'
 import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p, type Libp2p } from 'libp2p'
-import { readResidentMiB } from './volunteer.ts'
 
 const CONNECTIONS = 1000
 
@@ -28,7 +27,8 @@ export async function measureBareConnections(): Promise<number> {
   try {
     const [address] = await once(server, 'message')
     for (let i = 0; i < CONNECTIONS; i++) await client.dial(multiaddr(address), { force: true })
-    return readResidentMiB({ pid: server.pid ?? 0 }, 'VmRSS')
+    server.send('memory')
+    return (await once(server, 'message'))[0] / 1024 ** 2
   } finally {
     server.kill('SIGKILL')
     await client.stop()
@@ -37,5 +37,6 @@ export async function measureBareConnections(): Promise<number> {
 
 if (import.meta.main) {
   process.on('disconnect', () => process.exit())
+  process.on('message', () => process.send?.(process.memoryUsage.rss()))
   process.send?.(String((await createBareNode(['/ip4/127.0.0.1/tcp/0'])).getMultiaddrs()[0]))
 }
