@@ -192,4 +192,25 @@ describe('a full node', () => {
     await eventually(() => isTurnedAway(idle))
     expect(hub.peers().toSorted()).toEqual(idsOf(requester, volunteer))
   })
+
+  it('NET-7 keeps a requester that returns to a relay whose places all carry circuits', async () => {
+    const { hub, join, endProbation } = await startFullNode({ relayServer: 'on' })
+    const client = { relayClient: 'on' } as const
+    const [first, second] = [await join(false, client), await join(false, client)]
+    await eventually(() => first.addresses().length > 0)
+    await second.dial(addressOf(first))
+    endProbation()
+    const requester = await join(false, client)
+    await eventually(() => requester.addresses().length > 0)
+    await first.dial(addressOf(requester))
+    // The second newcomer exceeds the probation places, which shows that the limit was enforced meanwhile.
+    const others = [await join(false, client), await join(false, client)]
+    await eventually(() => others.some(isTurnedAway))
+    expect(isTurnedAway(requester)).toBe(false)
+    await second.dial(addressOf(requester))
+    await others.find((other) => !isTurnedAway(other))?.dial(addressOf(requester))
+    endProbation()
+    await eventually(() => hub.peers().length <= 2)
+    expect(hub.peers()).toContain(requester.self)
+  })
 })

@@ -72,18 +72,23 @@ export class ConnectedPeers {
     return [...this.#peers.values()]
   }
 
-  roleOf({ node, id, entry }: ConnectedPeer): PeerRole {
+  roleOf(peer: ConnectedPeer): PeerRole {
+    const { node, id, entry } = peer
     const { libp2p, known, isKnown } = this.#components
     if (known.priority(entry).kept || this.#relays.has(node)) return 'pinned'
     if (isKnown(node)) return 'known'
-    if (this.#hasStream(id, CIRCUIT_PROTOCOL_PREFIX)) return 'relaying'
+    if (this.countCircuits(peer) > 0) return 'relaying'
     const relay = libp2p.services.relay as { reservations: { has(peer: PeerId): boolean } } | undefined
     return relay?.reservations.has(id) ? 'reserved' : 'none'
   }
 
+  countCircuits({ id }: ConnectedPeer): number {
+    return this.#countStreams(id, CIRCUIT_PROTOCOL_PREFIX)
+  }
+
   /** Returns the time since the peer's last request, or 0 while a request or a DHT query is running. */
   idleTime({ node, id, lastActive }: ConnectedPeer): number {
-    if (this.#requests.has(node) || this.#hasStream(id, DHT_PROTOCOL)) return 0
+    if (this.#requests.has(node) || this.#countStreams(id, DHT_PROTOCOL) > 0) return 0
     return this.#components.clock.monotonic() - lastActive
   }
 
@@ -111,9 +116,9 @@ export class ConnectedPeers {
     known.setConnected(entry, true)
   }
 
-  #hasStream(id: PeerId, prefix: string): boolean {
+  #countStreams(id: PeerId, prefix: string): number {
     return this.#components.libp2p
       .getConnections(id)
-      .some(({ streams }) => streams.some(({ protocol }) => protocol.startsWith(prefix)))
+      .flatMap(({ streams }) => streams.filter(({ protocol }) => protocol.startsWith(prefix))).length
   }
 }

@@ -63,27 +63,29 @@ export class ConnectionEvictor {
   enforce(): boolean {
     const { limit } = this.#init
     if (this.#components.peers.size <= limit) return false
-    const ranked = this.#rank()
+    const newSince = this.#components.clock.monotonic() - this.#init.probation
+    const ranked = this.#rank(newSince)
     // Probation is pointless if every place is held by a peer that a volunteer could not displace.
     const hasDisplaceable = (ranked[limit - 1]?.rank ?? RANKS.none) < RANKS.known
     let probationPlaces = hasDisplaceable ? Math.min(limit, MAX_PEERS_ON_PROBATION) : 0
     for (const { peer, rank } of ranked.slice(limit)) {
-      if (rank === RANKS.probation && probationPlaces > 0) probationPlaces--
+      if (peer.since >= newSince && rank < RANKS.known && probationPlaces > 0) probationPlaces--
       else if (rank !== RANKS.pinned) void this.#evict(peer)
     }
     return true
   }
 
   /** Returns the peers, beginning with those that most deserve a place. */
-  #rank(): RankedPeer[] {
+  #rank(newSince: number): RankedPeer[] {
     const { peers, clock } = this.#components
     const now = clock.monotonic()
-    const newSince = now - this.#init.probation
     const newcomersBySource = new Map<string, number>()
     const rankOf = (peer: ConnectedPeer, age: number): RankedPeer => {
       const role = peers.roleOf(peer)
       const isDormant = role === 'known' && peer.lastActive < now - DORMANT_AFTER_MS
       if (isDormant) return { peer, rank: RANKS.dormant, order: -age }
+      // A requester has a circuit for each volunteer, and all of them depend on it.
+      if (role === 'relaying') return { peer, rank: RANKS.relaying, order: -peers.countCircuits(peer) }
       if (RANKS[role] > RANKS.probation) return { peer, rank: RANKS[role], order: -age }
       if (peer.since < newSince) return { peer, rank: RANKS[role], order: peers.idleTime(peer) }
       // A flood from one address displaces only its own connections.
@@ -96,7 +98,7 @@ export class ConnectionEvictor {
       .reverse()
       .filter((peer) => !this.#leaving.has(peer))
       .map(rankOf)
-      .sort((a, b) => b.rank - a.rank || a.order - b.order)
+      .sort((a, b) => b.rank - a.rank || a.order - b.order || a.peer.since - b.peer.since)
   }
 
   async #evict(peer: ConnectedPeer): Promise<void> {
