@@ -1,7 +1,10 @@
 import type { NodeId } from '@askee/core'
 import { describe, expect, it } from 'vitest'
+import { drawAuditor } from '../src/coordinator/auditors.ts'
 import { mustRecomputeResult } from '../src/coordinator/audits.ts'
 import { computeVerificationStats } from '../src/coordinator/confidence.ts'
+import type { StepContext } from '../src/coordinator/context.ts'
+import { SeededIdGenerator } from '../src/coordinator/entropy.ts'
 import type { LeaseRecord, TaskRecord } from '../src/coordinator/state.ts'
 import type { CoordinatorDriver } from './support/coordinator-driver.ts'
 import {
@@ -101,6 +104,19 @@ describe('audits in a crowd', () => {
     // One result in five is drawn for the referee, and one in twenty for volunteers.
     expect(audited).toBeGreaterThan(150)
     expect(wrongAtMost).toBe(Math.floor(Math.log(0.05) / Math.log(1 - (audited - 1) / 2 / 1000)))
+  })
+
+  it.each([
+    { queue: 1, inFlight: 1, isSaturated: false },
+    { queue: 8, inFlight: 3, isSaturated: true },
+  ])('CMP-5 wait for busy nodes only if these have a queue for audits: %o', ({ isSaturated, ...load }) => {
+    const driver = createCrowd(HONEST, 1)
+    const { state, now } = driver
+    const available = Object.values(state.nodes)
+    for (const node of available.slice(0, 30)) Object.assign(node, { window: 1, ...load })
+    const pool = { available, entropy: new SeededIdGenerator('seed'), isUnknown: () => false }
+    const drawn = drawAuditor({ state, now } as StepContext, driver.task(), pool)
+    expect(drawn).toEqual(isSaturated ? 'saturated' : expect.objectContaining({ inFlight: 0 }))
   })
 
   it('CMP-5 give a higher bound when some of them found wrong results', () => {

@@ -41,8 +41,11 @@ export function drawAuditor(
   let full = 0
   for (let i = 0; i < Math.min(SAMPLE_SIZE, available.length); i++) {
     const node = available[(start + i) % available.length] as NodeRecord
-    if (node.inFlight >= Math.min(node.queue, node.window + AUDITOR_OVERLOAD)) {
-      if (++full > MAX_FULL_IN_SAMPLE && available.length > SAMPLE_SIZE) return 'saturated'
+    const capacity = node.window + AUDITOR_OVERLOAD
+    if (node.inFlight >= Math.min(node.queue, capacity)) {
+      // Nodes declare their queues themselves, so a short queue must not postpone the audits by other nodes.
+      if (node.queue >= capacity) full++
+      if (full > MAX_FULL_IN_SAMPLE && available.length > SAMPLE_SIZE) return 'saturated'
       continue
     }
     if (!isEngineAllowed(node, barred) || !canTakeTaskNow(ctx, task, node.id)) continue
