@@ -80,6 +80,20 @@ describe('more disputes than the referee can run', () => {
     expect(computeVerificationStats(driver.state)?.wrongAtMost).toBeGreaterThanOrEqual(contested.length)
   })
 
+  it('CMP-12 does not accuse a node that resumed its probe from a checkpoint', () => {
+    const driver = createCrowd([...HONEST, ...LIARS], 400, 0.5)
+    const misled = new Set<string>()
+    const isMisled: Strategy = (lease) => {
+      if (!lease.isProbe || alwaysLies(lease) || (misled.size > 0 && !misled.has(lease.node))) return false
+      misled.add(lease.node)
+      lease.isResumed = true
+      return true
+    }
+    playToEnd(driver, (lease) => alwaysLies(lease) || isMisled(lease))
+    expect(misled.size).toBe(1)
+    expect(summarize(driver)).toEqual({ accused: LIARS.toSorted(), wrong: 0 })
+  })
+
   it('CMP-12 leaves all disputes of a small pool to the referee', () => {
     const driver = createCrowd([...HONEST.slice(0, 14), ...LIARS.slice(0, 6)], 80, 0.5)
     driver.watch = () => expect(driver.state.referee.isOverloaded).toBeUndefined()

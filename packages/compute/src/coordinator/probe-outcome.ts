@@ -1,6 +1,7 @@
 import type { StepContext } from './context.ts'
 import { accuseNode } from './decision.ts'
 import { settleLease } from './leases.ts'
+import { markNodeSuspect } from './review.ts'
 import type { LeaseRecord } from './state.ts'
 import { isSameVote } from './votes.ts'
 
@@ -18,6 +19,10 @@ export function judgeProbe(ctx: StepContext, probe: LeaseRecord): number[] {
     node.hasPassedProbe = true
     ctx.changes.add(`node/${node.id}`)
     settleLease(ctx, probe, 'accepted')
+  } else if (probe.isResumed) {
+    // The node had this task before, and may have continued from a forged checkpoint.
+    markNodeSuspect(ctx, node.id)
+    settleLease(ctx, probe, 'cancelled')
   } else {
     ctx.effects.push({ type: 'judged', node: node.id, verdict: 'dissented' })
     settleLease(ctx, probe, 'rejected')
