@@ -102,10 +102,11 @@ export class ImageSwarm {
         return found
       } catch (error) {
         if (errorCode(error) !== 'mesh/unsupported-protocol') throw error
-        if (image !== undefined) image.isLegacy = true
       }
     }
     const found = decode(await ask('sources'), imageSourcesResponseSchema, maxResponseBytes)
+    // Set only now, because a requester that is starting supports neither version.
+    if (image !== undefined) image.isLegacy = true
     return { ...found, seed: true, forward: false }
   }
 
