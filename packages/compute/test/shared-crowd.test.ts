@@ -20,6 +20,18 @@ describe('shared data for a crowd that starts at once', { timeout: 120_000 }, ()
     expect(copies).toBeLessThan(2 * SEEDS)
   })
 
+  it('NET-7 comes from the requester if every source is very slow', async () => {
+    const chunks = 40
+    const { unfinished, duration } = await runSharedCrowd({
+      volunteers: SEEDS + 1,
+      chunks,
+      roleOf: () => 'slow',
+    })
+    expect(unfinished).toBe(0)
+    // In virtual time. Four sources would need 500 seconds.
+    expect(duration).toBeLessThan(400_000)
+  })
+
   it.each(['lying', 'withholding', 'vanishing'] as const)(
     'NET-7 reaches the other volunteers if every seed is %s',
     async (role) => {

@@ -1,5 +1,6 @@
 import { AskeeError, errorText, type Milliseconds, type NodeId } from '@askee/core'
 import { MAX_SOURCES_PER_RESPONSE } from '../protocol/image-sources.ts'
+import { IMAGE_CHUNK_BYTES } from '../protocol/shared-image.ts'
 import type { WorkerContext } from './context.ts'
 import type { Permit } from './gated-work.ts'
 import type { ImageSourcesResponse, ImageSwarm } from './image-swarm.ts'
@@ -36,6 +37,8 @@ const MAX_FAILURES = 8
 const PEER_TIMEOUT: Milliseconds = 20_000
 /** The same timeout for a node that is no seed, whose sources share their bandwidth among several transfers. */
 const FORWARDED_TIMEOUT: Milliseconds = 60_000
+/** A source is too slow if a chunk takes this long, and also this many times as long as the consent's bandwidth requires. */
+const SLOW_CHUNK = { time: 15_000, factor: 16 }
 
 /**
  * Downloads an image's chunks from the requester and from other volunteers.
@@ -155,14 +158,16 @@ export class ImageDownload {
     this.#window = Math.max(1, Math.min(REQUESTER_REQUESTS, this.#window + change))
   }
 
-  /** Downloads a chunk from another volunteer. Never rejects: on failure the chunk is wanted again. */
+  /** Downloads a chunk from another volunteer. Never rejects: on failure the chunk is wanted again. A slow source counts as failed. */
   async #fromPeer(index: number, peer: NodeId): Promise<void> {
     const late = new AbortController()
     const { clock, timers } = this.#context
     const cancel = timers.after(this.#isSeed ? PEER_TIMEOUT : FORWARDED_TIMEOUT, () => late.abort())
+    const started = clock.monotonic()
     this.#sending.add(peer)
     try {
       await this.#init.fetch(index, peer, AbortSignal.any([this.#over.signal, late.signal]))
+      if (this.#isTooSlow(clock.monotonic() - started)) return this.#drop(peer)
       this.#deliveredAt = clock.monotonic()
       this.#failures = 0
       this.#isStalled = false
@@ -176,6 +181,12 @@ export class ImageDownload {
       cancel()
       this.#sending.delete(peer)
     }
+  }
+
+  #isTooSlow(elapsed: Milliseconds): boolean {
+    const bytesPerSecond = this.#context.consents.limitsOf(this.#init.permit.consent)?.bytesPerSecond ?? 0
+    const allowedChunks = (elapsed / 1000) * (bytesPerSecond / IMAGE_CHUNK_BYTES)
+    return elapsed > SLOW_CHUNK.time && allowedChunks > SLOW_CHUNK.factor
   }
 
   #drop(peer: NodeId): void {

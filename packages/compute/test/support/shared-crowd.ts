@@ -34,11 +34,12 @@ import { createFunctionExecutor } from './function-executor.ts'
  * How a volunteer differs from an ordinary one.
  * - `isolated` reaches no other volunteer, and none reaches it.
  * - `lying` offers chunks, and fails to send them.
+ * - `slow` takes 50 seconds to send a chunk.
  * - `withholding` offers no chunks.
  * - `vanishing` stops when it is about to receive its first chunk.
  * - `released` and its requester share only the first version of the request for sources.
  */
-export type CrowdRole = 'ordinary' | 'isolated' | 'lying' | 'withholding' | 'vanishing' | 'released'
+export type CrowdRole = 'ordinary' | 'isolated' | 'lying' | 'slow' | 'withholding' | 'vanishing' | 'released'
 
 export interface SharedCrowdInit {
   readonly volunteers: number
@@ -111,6 +112,7 @@ export async function runSharedCrowd(init: SharedCrowdInit): Promise<SharedCrowd
     const { worker, role } = contact(to, from)
     if (role === 'lying' || !worker.mayFetch(to, digest))
       throw new AskeeError('mesh/not-found', 'no such chunk')
+    if (role === 'slow') await time.sleep(50_000, signal)
     await worker.paceServing(to, digest, IMAGE_CHUNK_BYTES, signal)
   }
 
