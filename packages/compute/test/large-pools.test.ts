@@ -20,6 +20,7 @@ import {
   heartbeatInterval,
   initialLivenessState,
   monitorLease,
+  recordHeartbeat,
 } from '../src/coordinator/liveness.ts'
 import { CoordinatorPacer } from '../src/coordinator/pacing.ts'
 import { campaignListSchema } from '../src/protocol/messages.ts'
@@ -112,6 +113,24 @@ describe('heartbeats', () => {
     allowHeartbeatInterval(liveness, 'paced' as NodeId, 20_000)
     const lostAt = (now: number) => findLostLeases(liveness, now).map(({ node }) => node)
     expect([5000, 44_000, 45_000].map(lostAt)).toEqual([['older'], [], ['paced']])
+  })
+
+  it('CMP-4 keep the long interval of one consent while another consent has a short one', () => {
+    const liveness = initialLivenessState(5000)
+    const node = 'node' as NodeId
+    const beat = (lease: string, interval: number, now: number): void => {
+      recordHeartbeat(liveness, node, [lease as LeaseId], now)
+      allowHeartbeatInterval(liveness, node, interval)
+    }
+    for (const lease of ['slow', 'quick']) monitorLease(liveness, lease as LeaseId, node, 0, HOUR)
+    beat('slow', 20_000, 0)
+    let now = 0
+    while (now < MINUTE && findLostLeases(liveness, now).length === 0) {
+      now += 1000
+      beat('quick', 0, now)
+    }
+    expect(now).toBeGreaterThan(40_000)
+    expect(now).toBeLessThan(46_000)
   })
 
   it('GOV-5 NET-7 pause during a long task, but report its freezing at once', async () => {

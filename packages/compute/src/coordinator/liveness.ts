@@ -17,13 +17,23 @@ interface Contact {
   last: number
 }
 
+/**
+ * The longest heartbeat intervals that a node was given in the current and in the previous period. A shorter interval does not
+ * replace a longer one at once: the node may not have received it, and sends separate heartbeats for each consent.
+ */
+interface GivenIntervals {
+  readonly current: Milliseconds
+  readonly previous: Milliseconds
+  /** The end of the current period, which lasts twice the previous period's interval. */
+  readonly until: number
+}
+
 /** State of the failure detector, which monitors uncommitted leases and away leases. The state is kept only in memory. */
 export interface LivenessState {
   readonly leases: Map<LeaseId, WatchedLease>
   readonly nodes: Map<NodeId, Contact>
   readonly silence: Milliseconds
-  /** The last two heartbeat intervals that each node was given. The node may not have received the latest. */
-  readonly intervals: Map<NodeId, readonly [latest: Milliseconds, previous: Milliseconds]>
+  readonly intervals: Map<NodeId, GivenIntervals>
 }
 
 export interface LostLease {
@@ -62,25 +72,27 @@ export function heartbeatInterval(nodes: number, age: Milliseconds): Millisecond
   return interval < MIN_INTERVAL ? 0 : Math.min(MAX_HEARTBEAT_INTERVAL, Math.floor(interval))
 }
 
-/** Records the interval that a node was given in response to a heartbeat. Its silence timeout grows by two intervals. */
+/** Records the interval that a node was given in response to its last message. Its silence timeout grows by two intervals. */
 export function allowHeartbeatInterval(
-  { intervals }: LivenessState,
+  { intervals, nodes }: LivenessState,
   node: NodeId,
   interval: Milliseconds,
 ): void {
-  const [previous = 0] = intervals.get(node) ?? []
-  if (interval === 0 && previous === 0) intervals.delete(node)
-  else intervals.set(node, [interval, previous])
+  const now = nodes.get(node)?.last ?? 0
+  const { current, previous, until } = intervals.get(node) ?? { current: 0, previous: 0, until: now }
+  if (now < until) intervals.set(node, { current: Math.max(current, interval), previous, until })
+  else if (interval === 0 && current === 0) intervals.delete(node)
+  else intervals.set(node, { current: interval, previous: current, until: now + 2 * current })
 }
 
 /** Like `allowHeartbeatInterval` for a node that has sent no heartbeat, and may still use a longer interval. */
 export function allowAtLeast(state: LivenessState, node: NodeId, interval: Milliseconds): void {
-  if (interval > (state.intervals.get(node)?.[0] ?? 0)) allowHeartbeatInterval(state, node, interval)
+  if (interval > (state.intervals.get(node)?.current ?? 0)) allowHeartbeatInterval(state, node, interval)
 }
 
 function silenceOf({ silence, intervals }: LivenessState, node: NodeId): Milliseconds {
   const given = intervals.get(node)
-  return given === undefined ? silence : silence + 2 * Math.max(given[0], given[1])
+  return given === undefined ? silence : silence + 2 * Math.max(given.current, given.previous)
 }
 
 /**
