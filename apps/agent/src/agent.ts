@@ -170,7 +170,7 @@ async function compose(
   const routes = createTrustBasedRouter(trust)
   const proofChecks = { book: trust, kinds: PROOF_VERIFIERS }
   const blockAccess = createBlockServingPolicy()
-  const knownPeers = createKnownPeers(consents)
+  const knownPeers = createKnownPeers(consents, context.clock)
   for (const node of listActiveVolunteers(trust.volunteers, context.clock.now()))
     knownPeers.addVolunteer(node)
   const mesh = createAgentMesh(context, stores, { proofs: proofChecks, routes, blockAccess, knownPeers })
@@ -191,11 +191,21 @@ async function compose(
   const executors = createExecutors(context, decorators)
   const { executor, freezer } = executors
   const gate = applyIsolationTiers(watch.gate(consents), markers, () => executor.describe().tier)
-  const computeParts = { ...executors, nodeKeys, gate, trust, routes, proofs, reports, personality }
+  const computeParts = {
+    ...executors,
+    nodeKeys,
+    gate,
+    trust,
+    routes,
+    proofs,
+    reports,
+    personality,
+    knownPeers,
+  }
   const compute = createComputeService(context, stores, computeParts, decorators)
   const { requester, worker, revocationExchange, consentService } = compute
   blockAccess.delegateTo(compute)
-  knownPeers.observe(requester)
+  knownPeers.observe(requester, stores.revocations)
   personality.observeCredit(() => worker.status().credit)
 
   // Features for the user and the operator.

@@ -65,8 +65,6 @@ export const RELEASED_PEER_BACKOFF_MS = HOUR
 export const CONNECTION_NOTICE_TIMEOUT_MS = 5 * SECOND
 /** Time for a newcomer to a full node to receive a campaign and offer work, in multiples of the redial interval: 30 s. */
 export const PROBATION_PERIODS = 6
-/** A known peer without a request for this long gives way to other known peers on a full node. */
-export const DORMANT_AFTER_MS = 30 * MINUTE
 /** Maximum newcomers that a full node holds above its limit. */
 export const MAX_PEERS_ON_PROBATION = 256
 /** Initial backoff after a full node has turned this one away, in multiples of the redial interval: 1 min. */

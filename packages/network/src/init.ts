@@ -106,6 +106,8 @@ export interface Libp2pMeshInit {
   readonly maxConnections?: number | undefined
   /** Whether a peer works for this node, or this node for it. Such a peer is never disconnected for an unknown one. */
   readonly isKnown?: (peer: NodeId) => boolean
+  /** Whether a known peer has long done no work. On a full node, such a peer gives way to other known peers. */
+  readonly isDormant?: (peer: NodeId) => boolean
   /** The node dials more peers while it is connected to fewer than this many. Default: 8. */
   readonly minimumPeers?: number
   /** Interval at which lost peers are redialled. Idle timeouts and probation are multiples of it. Default: 5 s. */

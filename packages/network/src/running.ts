@@ -158,7 +158,8 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       offences,
       libp2p: node,
     }
-    const peers = new ConnectedPeers({ ...parts, known, isKnown: init.isKnown ?? (() => false) })
+    const { isKnown = () => false, isDormant = () => false } = init
+    const peers = new ConnectedPeers({ ...parts, known, isKnown, isDormant })
     const lookup = createPeerLookup(dht, parts)
     limitDhtConnections(dht, peers, parts)
     rateLimitDhtMessages(dht, offences, clock)

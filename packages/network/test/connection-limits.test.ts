@@ -113,7 +113,6 @@ describe('a full node', () => {
       warnings,
       join,
       endProbation: () => (now += 1000),
-      passHour: () => (now += 3_600_000),
     }
   }
 
@@ -145,9 +144,11 @@ describe('a full node', () => {
   })
 
   it('NET-7 gives the place of a volunteer that has long been idle only to another volunteer', async () => {
-    const { hub, known, join, endProbation, passHour } = await startFullNode()
+    const dormant = new Set<NodeId>()
+    const { hub, known, join, endProbation } = await startFullNode({ isDormant: (peer) => dormant.has(peer) })
     const [first, second] = [await join(true), await join(true)]
-    passHour()
+    dormant.add(first.self).add(second.self)
+    endProbation()
     const [unknown, volunteer] = [await join(), await join()]
     known.add(volunteer.self)
     endProbation()

@@ -12,10 +12,11 @@ const CIRCUIT_PROTOCOL_PREFIX = '/libp2p/circuit/relay/'
  * Why this node needs a peer:
  * - `pinned`: it is a bootstrap peer, was dialled by the user, or is a relay of this node.
  * - `known`: one of the two nodes works for the other.
+ * - `dormant`: it is known, but has long done no work.
  * - `relaying`: its connection carries a circuit.
  * - `reserved`: it has a reservation on this relay, which any peer can get.
  */
-export type PeerRole = 'pinned' | 'known' | 'relaying' | 'reserved' | 'none'
+export type PeerRole = 'pinned' | 'known' | 'dormant' | 'relaying' | 'reserved' | 'none'
 
 export interface ConnectedPeer {
   readonly node: NodeId
@@ -36,6 +37,7 @@ export interface ConnectedPeersComponents {
   readonly clock: Clock
   readonly known: PeerEvictionTracker
   readonly isKnown: (peer: NodeId) => boolean
+  readonly isDormant: (peer: NodeId) => boolean
 }
 
 /** Tracks the connected peers, their roles and their activity. Create it before the node starts. */
@@ -74,9 +76,9 @@ export class ConnectedPeers {
 
   roleOf(peer: ConnectedPeer): PeerRole {
     const { node, id, entry } = peer
-    const { libp2p, known, isKnown } = this.#components
+    const { libp2p, known, isKnown, isDormant } = this.#components
     if (known.priority(entry).kept || this.#relays.has(node)) return 'pinned'
-    if (isKnown(node)) return 'known'
+    if (isKnown(node)) return isDormant(node) ? 'dormant' : 'known'
     if (this.countCircuits(peer) > 0) return 'relaying'
     const relay = libp2p.services.relay as { reservations: { has(peer: PeerId): boolean } } | undefined
     return relay?.reservations.has(id) ? 'reserved' : 'none'

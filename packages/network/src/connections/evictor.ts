@@ -1,7 +1,6 @@
 import type { Mesh, Milliseconds } from '@askee/core'
 import {
   CONNECTION_NOTICE_TIMEOUT_MS,
-  DORMANT_AFTER_MS,
   FULL_WARNING_INTERVAL_MS,
   MAX_PEERS_ON_PROBATION,
 } from '../defaults.ts'
@@ -10,10 +9,7 @@ import type { ConnectedPeer, ConnectedPeers } from './connected-peers.ts'
 import { type ConnectionLimit, type ConnectionStats, idleConnectionStats } from './limit.ts'
 import { FULL_PROTOCOL } from './protocols.ts'
 
-/**
- * The priority of a peer on a full node. `probation` is an unknown peer that has not yet had the time to offer work, and
- * `dormant` is a known peer that has long been idle.
- */
+/** The priority of a peer on a full node. `probation` is an unknown peer that has not yet had the time to offer work. */
 const RANKS = { none: 0, reserved: 1, probation: 2, relaying: 3, dormant: 4, known: 5, pinned: 6 } as const
 
 export interface ConnectionEvictorComponents
@@ -77,13 +73,10 @@ export class ConnectionEvictor {
 
   /** Returns the peers, beginning with those that most deserve a place. */
   #rank(newSince: number): RankedPeer[] {
-    const { peers, clock } = this.#components
-    const now = clock.monotonic()
+    const { peers } = this.#components
     const newcomersBySource = new Map<string, number>()
     const rankOf = (peer: ConnectedPeer, age: number): RankedPeer => {
       const role = peers.roleOf(peer)
-      const isDormant = role === 'known' && peer.lastActive < now - DORMANT_AFTER_MS
-      if (isDormant) return { peer, rank: RANKS.dormant, order: -age }
       // A requester has a circuit for each volunteer, and all of them depend on it.
       if (role === 'relaying') return { peer, rank: RANKS.relaying, order: -peers.countCircuits(peer) }
       if (RANKS[role] > RANKS.probation) return { peer, rank: RANKS[role], order: -age }

@@ -26,6 +26,7 @@ import type { AgentStores } from '../../runtime/stores.ts'
 import { AGENT_VERSION } from '../../version.ts'
 import { type ConsentService, createConsentService } from '../consents/service.ts'
 import type { NodeKeyService } from '../keys/service.ts'
+import type { KnownPeers } from '../network/known-peers.ts'
 import { publishTrustReports, requesterReputation } from '../trust/service.ts'
 import { usableMemoryBytes } from './slots.ts'
 
@@ -61,6 +62,8 @@ export interface ComputeComponents extends NodeExecutors {
   readonly reports: Pick<ReportExchange, 'news'>
   /** Records each interaction with another node. */
   readonly personality: Pick<PersonalityService, 'observe'>
+  /** Records each node that makes a verified offer. */
+  readonly knownPeers: Pick<KnownPeers, 'addVolunteer'>
 }
 
 export function createComputeService(
@@ -71,7 +74,7 @@ export function createComputeService(
 ): ComputeService {
   const { init, paths, secrets, clock, timers, random, logger } = base
   const { executor, checkExecutor, freezer, nodeKeys, gate } = components
-  const { trust, routes, proofs, reports, personality } = components
+  const { trust, routes, proofs, reports, personality, knownPeers } = components
   const { node: identity, sealing } = secrets
   const sessionMesh = nodeKeys.conversations.mesh
   const ports = { clock, timers, random, logger }
@@ -102,8 +105,10 @@ export function createComputeService(
       results,
       ...createTrustComponents(trust),
       routes,
-      onConsent: (node, { consent, expires, conduct }) =>
-        trust.reports.agree(node, conduct === 'told' ? { consent, expires } : null),
+      onConsent: (node, { consent, expires, conduct }) => {
+        knownPeers.addVolunteer(node, consent)
+        trust.reports.agree(node, conduct === 'told' ? { consent, expires } : null)
+      },
       checkExecutor,
       prover: createProver({ clock, timers, logger }, paths.proofs),
       sealing,

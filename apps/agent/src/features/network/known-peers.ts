@@ -1,9 +1,12 @@
-import type { Requester } from '@askee/compute'
-import type { ConsentRegistry } from '@askee/consent'
-import { BoundedMap, type NodeId } from '@askee/core'
+import type { Requester, VolunteerLoad } from '@askee/compute'
+import type { ConsentRegistry, RevocationNotifier } from '@askee/consent'
+import { BoundedMap, type CampaignId, type Clock, type NodeId } from '@askee/core'
+import { MINUTE } from '@askee/core/units'
 
 /** Maximum volunteers tracked, several times the most that a node can connect. The least recently active is forgotten first. */
 const MAX_VOLUNTEERS = 100_000
+/** A volunteer without a task for this long gives way to other volunteers on a full node. */
+const DORMANT_AFTER = 30 * MINUTE
 
 /**
  * Tracks the peers that hold a live consent of this node or have offered to work for it. When capacity is short, these peers
@@ -17,23 +20,61 @@ export interface KnownPeers {
    * weaker sign of trust than `isAdmitted`, because any peer can volunteer for a task.
    */
   isKnown(peer: NodeId): boolean
-  /** Records a volunteer, for example one that worked for this node before a restart. */
-  addVolunteer(peer: NodeId): void
-  /** From now on, records each volunteer that makes an offer or is assigned a task. */
-  observe(requester: Pick<Requester, 'onEvent'>): void
+  /** Whether the peer is known only as a volunteer, and has long had no task. Offers and pause notices do not count. */
+  isDormant(peer: NodeId): boolean
+  /** Records a volunteer that has made a verified offer with the token `consent`, or that worked for this node before a restart. */
+  addVolunteer(peer: NodeId, consent?: string): void
+  /** From now on, records the volunteers' work, and forgets those that are accused or whose consent is revoked. */
+  observe(requester: Pick<Requester, 'onEvent' | 'onVolunteerLoad'>, revocations: RevocationNotifier): void
 }
 
-export function createKnownPeers(consents: Pick<ConsentRegistry, 'hasLiveConsent'>): KnownPeers {
-  const volunteers = new BoundedMap<NodeId, true>(MAX_VOLUNTEERS)
-  const addVolunteer = (peer: NodeId): void => void volunteers.set(peer, true)
+interface Volunteer {
+  consent?: string | undefined
+  /** The campaigns in which the volunteer has tasks. */
+  readonly campaigns: Set<CampaignId>
+  /** When the volunteer became known or last had a task, on the monotonic clock. */
+  lastWork: number
+}
+
+export function createKnownPeers(
+  consents: Pick<ConsentRegistry, 'hasLiveConsent'>,
+  clock: Clock,
+): KnownPeers {
+  const volunteers = new BoundedMap<NodeId, Volunteer>(MAX_VOLUNTEERS)
   const isAdmitted = (peer: NodeId): boolean => consents.hasLiveConsent(peer)
+
+  function addVolunteer(peer: NodeId, consent?: string): void {
+    const volunteer: Volunteer = volunteers.get(peer) ?? { campaigns: new Set(), lastWork: clock.monotonic() }
+    volunteer.consent = consent ?? volunteer.consent
+    volunteers.set(peer, volunteer)
+  }
+
+  function recordLoad({ node, campaign, tasks, consent }: VolunteerLoad): void {
+    const volunteer = volunteers.get(node)
+    if (volunteer === undefined) return
+    volunteer.consent ??= consent
+    if (tasks > 0) volunteer.campaigns.add(campaign)
+    else if (volunteer.campaigns.delete(campaign)) volunteer.lastWork = clock.monotonic()
+  }
+
   return {
     isAdmitted,
     isKnown: (peer) => volunteers.has(peer) || isAdmitted(peer),
+    isDormant(peer) {
+      const volunteer = volunteers.get(peer)
+      if (volunteer === undefined || volunteer.campaigns.size > 0) return false
+      return clock.monotonic() - volunteer.lastWork > DORMANT_AFTER && !isAdmitted(peer)
+    },
     addVolunteer,
-    observe(requester) {
+    observe(requester, revocations) {
+      requester.onVolunteerLoad(recordLoad)
       requester.onEvent((event) => {
-        if (event.type === 'offer' || event.type === 'assigned') addVolunteer(event.node)
+        if (event.type === 'accused') volunteers.delete(event.accusation.node)
+      })
+      revocations.onRevoked(({ tokens }) => {
+        for (const { id, subject } of tokens) {
+          if ((volunteers.get(subject)?.consent ?? id) === id) volunteers.delete(subject)
+        }
       })
     },
   }

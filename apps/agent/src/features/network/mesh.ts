@@ -65,6 +65,7 @@ export function createAgentMesh(
       relayServer: init.relay,
       maxConnections: init.maxConnections,
       isKnown: knownPeers.isKnown,
+      isDormant: knownPeers.isDormant,
       memory: { directory: paths.peers, sealing: createFileCipher(random, sealing.key, 'peers') },
       topics: new Map([
         ...createCampaignTopicRules(clock),

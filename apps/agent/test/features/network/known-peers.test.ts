@@ -1,7 +1,9 @@
-import type { CampaignEvent } from '@askee/compute'
+import type { CampaignEvent, VolunteerLoad } from '@askee/compute'
+import type { RevocationNotifier } from '@askee/consent'
 import { grantForTest, TEST_TERMS, testRegistry } from '@askee/consent/testing'
-import { type NodeId, systemRandom } from '@askee/core'
+import { ListenerSet, type NodeId, systemRandom } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
+import { HOUR } from '@askee/core/units'
 import { createIdentity } from '@askee/keys'
 import { describe, expect, it } from 'vitest'
 import { createKnownPeers } from '../../../src/features/network/known-peers.ts'
@@ -11,31 +13,62 @@ const newId = (): NodeId => createIdentity(systemRandom).id
 function setting() {
   const time = new VirtualTime()
   const { registry: consents } = testRegistry(newId(), { clock: time })
-  let emit: (event: CampaignEvent) => void = () => {}
-  const knownPeers = createKnownPeers(consents)
-  knownPeers.observe({
-    onEvent: (listener) => {
-      emit = listener
-      return () => {}
-    },
-  })
-  const happens = (type: 'offer' | 'assigned', node: NodeId): void =>
-    emit({ type, campaign: 'c', task: 't', node } as unknown as CampaignEvent)
-  return { time, consents, happens, ...knownPeers }
+  const events = new ListenerSet<[CampaignEvent]>()
+  const loads = new ListenerSet<[VolunteerLoad]>()
+  const revoked = new ListenerSet<Parameters<Parameters<RevocationNotifier['onRevoked']>[0]>>()
+  const knownPeers = createKnownPeers(consents, time)
+  knownPeers.observe({ onEvent: events.add, onVolunteerLoad: loads.add }, { onRevoked: revoked.add })
+  return {
+    ...knownPeers,
+    time,
+    consents,
+    accuse: (node: NodeId) => events.emit({ type: 'accused', accusation: { node } } as CampaignEvent),
+    load: (node: NodeId, campaign: string, tasks: number) =>
+      loads.emit({ node, campaign, tasks } as VolunteerLoad),
+    revoke: (subject: NodeId, id: string) => revoked.emit({ tokens: [{ subject, id } as never] }),
+  }
 }
 
 describe('known peers', () => {
-  it('MSG-1 include peers with a live consent and peers that offered work or were assigned a task', () => {
-    const { consents, isKnown, isAdmitted, happens } = setting()
-    const [granted, invited, worker, volunteer] = [newId(), newId(), newId(), newId()]
+  it('MSG-1 include peers with a live consent and peers that offered work', () => {
+    const { consents, isKnown, isAdmitted, addVolunteer } = setting()
+    const [granted, invited, volunteer] = [newId(), newId(), newId()]
     grantForTest(consents, granted)
     consents.propose(invited, TEST_TERMS)
-    happens('offer', volunteer)
-    happens('assigned', worker)
-    const peers = [granted, invited, worker, volunteer, newId()]
-    expect(peers.filter(isKnown)).toEqual([granted, worker, volunteer])
+    addVolunteer(volunteer)
+    const peers = [granted, invited, volunteer, newId()]
+    expect(peers.filter(isKnown)).toEqual([granted, volunteer])
     // Any peer can get a task, so workers never displace peers with a consent.
     expect(peers.filter(isAdmitted)).toEqual([granted])
+  })
+
+  it('NET-7 become dormant without tasks, however often they offer', async () => {
+    const { time, addVolunteer, load, isDormant } = setting()
+    const peers = [newId(), newId()] as const
+    const [idle, worker] = peers
+    for (const peer of peers) addVolunteer(peer)
+    load(worker, 'a', 1)
+    load(worker, 'b', 0)
+    await time.advance(HOUR)
+    addVolunteer(idle)
+    load(idle, 'a', 0)
+    expect(peers.filter(isDormant)).toEqual([idle])
+    load(worker, 'a', 0)
+    expect(peers.filter(isDormant)).toEqual([idle])
+    await time.advance(HOUR)
+    expect(peers.filter(isDormant)).toEqual(peers)
+  })
+
+  it('NET-7 exclude volunteers that were accused or whose current consent was revoked', () => {
+    const { addVolunteer, accuse, revoke, load, isKnown } = setting()
+    const peers = [newId(), newId(), newId()] as const
+    const [accused, revoked, renewed] = peers
+    for (const peer of peers) addVolunteer(peer, 'current')
+    accuse(accused)
+    revoke(revoked, 'current')
+    revoke(renewed, 'earlier')
+    for (const peer of peers) load(peer, 'a', 1)
+    expect(peers.filter(isKnown)).toEqual([renewed])
   })
 
   it('MSG-1 are updated immediately when a consent changes its state', async () => {
