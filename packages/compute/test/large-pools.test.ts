@@ -75,8 +75,8 @@ describe('the coordinator of a large pool', () => {
     const pacer = new CoordinatorPacer()
     const events = 10_000
     const rounds = Array.from({ length: events }).filter(() => pacer.shouldAssign(state, 1, now)).length
-    expect((rounds * size) / events).toBeGreaterThan(16)
-    expect((rounds * size) / events).toBeLessThan(33)
+    expect((rounds * size) / events).toBeGreaterThan(8)
+    expect((rounds * size) / events).toBeLessThan(17)
   })
 
   it('NET-7 runs a postponed assignment round and sweep without further events', () => {
@@ -104,7 +104,7 @@ describe('heartbeats', () => {
   it('NET-7 slow down for large pools and long tasks only', () => {
     expect(heartbeatInterval(20, MINUTE)).toBe(0)
     expect(heartbeatInterval(20, 8 * HOUR)).toBe(30_000)
-    for (const nodes of [1000, 10_000]) expect(nodes / (heartbeatInterval(nodes, 0) / 1000)).toBe(50)
+    for (const nodes of [1000, 10_000]) expect(nodes / (heartbeatInterval(nodes, 0) / 1000)).toBe(20)
   })
 
   it('CMP-4 time out by the interval of each node', () => {
@@ -209,7 +209,7 @@ describe('offers', () => {
     }
     expect(await spread()).toBe(0)
     for (let i = 0; i < 149; i++) await cluster.node(createIdentity(cluster.random), createMemoryBlockStore())
-    expect(await spread()).toBe(3000)
+    expect(await spread()).toBe(7500)
   })
 
   it('NET-7 are retried while the requester is busy', async () => {
@@ -229,6 +229,28 @@ describe('offers', () => {
     const { state } = await requester.wait(await requester.submit(createCampaignSpec(1, { f: 0 })))
     expect([state, refusals < 0]).toEqual(['finished', true])
   })
+})
+
+it('NET-7 a requester sends few first assignments at a time, and loses none of the leases that wait', async () => {
+  const cluster = startCluster()
+  const proceed = Promise.withResolvers<void>()
+  let sent = 0
+  const requester = await cluster.requester(':memory:', { silence: 60_000 }, (mesh) =>
+    overrideMethods(mesh, {
+      request: async (to, protocol, body, options) => {
+        if (protocol === COMPUTE_PROTOCOL_IDS.assign && ++sent > 0) await proceed.promise
+        return mesh.request(to, protocol, body, options)
+      },
+    }),
+  )
+  const events = eventsOf(requester)
+  await cluster.volunteers(20, honestTask)
+  const id = await requester.submit(createCampaignSpec(40, { f: 0 }))
+  await expect.poll(() => events.filter(({ type }) => type === 'assigned').length, WAIT).toBe(40)
+  expect(sent).toBe(16)
+  proceed.resolve()
+  expect((await requester.wait(id)).state).toBe('finished')
+  expect(events.filter(({ type }) => type === 'lease-lost')).toEqual([])
 })
 
 describe('a requester that restarts with a large pool', () => {

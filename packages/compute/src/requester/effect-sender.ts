@@ -12,12 +12,19 @@ import {
   MAX_MESSAGE_BYTES,
 } from '../protocol/names.ts'
 import { refusalCodeOf } from '../protocol/refusal.ts'
+import { Semaphore } from '../semaphore.ts'
 import type { AgreedCheckpointService } from './agreed-checkpoints.ts'
 import { BatchQueue } from './batch-queue.ts'
 import type { Campaign } from './campaign.ts'
 import type { LegacyCheckpointService } from './checkpoints.ts'
 import type { RequesterContext } from './context.ts'
 import { RevealCollector } from './revealing.ts'
+
+/**
+ * A node's first assignment opens a session and leads to the download of the module. With only this many at a time, a crowd starts
+ * as fast as the requester's CPU and uplink allow, instead of timing out together.
+ */
+const CONCURRENT_FIRST_ASSIGNMENTS = 16
 
 type Assign = EffectOf<'assign'>
 type Settle = EffectOf<'settle'>
@@ -41,6 +48,7 @@ export class EffectSender {
   readonly #agreed: AgreedCheckpointService
   readonly #reveals: RevealCollector
   readonly #queues = new Map<Campaign, Map<NodeId, NodeQueues>>()
+  readonly #firstAssignments = new Semaphore(CONCURRENT_FIRST_ASSIGNMENTS)
 
   constructor(ctx: RequesterContext, legacy: LegacyCheckpointService, agreed: AgreedCheckpointService) {
     this.#ctx = ctx
@@ -72,12 +80,10 @@ export class EffectSender {
   }
 
   /**
-   * Starts monitoring a new lease and queues its assignment message.
+   * Queues the assignment message of a new lease.
    * @param inputs cache of inputs already read, by task; null for an input that is not sent inline
    */
   #assign(campaign: Campaign, effect: Assign, inputs: Map<number, Uint8Array | null>): void {
-    const now = this.#ctx.clock.monotonic()
-    monitorLease(campaign.liveness, effect.lease, effect.node, now, now + effect.expiresIn)
     let bytes = inputs.get(effect.task)
     if (bytes === undefined) {
       const input = campaign.inputs[effect.task]
@@ -91,7 +97,7 @@ export class EffectSender {
   #queuesOf(campaign: Campaign, node: NodeId): NodeQueues {
     const nodes = getOrInsert(this.#queues, campaign, () => new Map())
     return getOrInsert(nodes, node, () => ({
-      assign: new BatchQueue(assignBatch, (batch) => this.#sendAssign(campaign, node, batch)),
+      assign: this.#createAssignQueue(campaign, node),
       reveal: new BatchQueue<LeaseId>(revealBatch, async (batch) => {
         await campaign.reconnecting.wait(node)
         await this.#reveals.reveal(campaign, node, batch)
@@ -100,15 +106,31 @@ export class EffectSender {
     }))
   }
 
+  #createAssignQueue(campaign: Campaign, node: NodeId): BatchQueue<QueuedAssign> {
+    let isFirst = true
+    return new BatchQueue(assignBatch, (batch) => {
+      const send = (): Promise<void> => this.#sendAssign(campaign, node, batch)
+      if (!isFirst) return send()
+      isFirst = false
+      return this.#firstAssignments.use(1, send)
+    })
+  }
+
+  /** Starts monitoring the leases, and sends them to their node. */
   async #sendAssign(campaign: Campaign, node: NodeId, queued: QueuedAssign[]): Promise<void> {
     const { clock, loop, logger } = this.#ctx
+    const isLive = ({ effect }: QueuedAssign): boolean =>
+      campaign.state.leases.get(effect.lease)?.stage === 'live'
+    const sentAt = clock.monotonic()
+    for (const { effect } of queued.filter(isLive))
+      monitorLease(campaign.liveness, effect.lease, node, sentAt, sentAt + effect.expiresIn)
     // An auditor starts from the beginning, because the nodes that it checks made the checkpoints.
     const mayResume = ({ lease }: Assign): boolean => !campaign.state.leases.get(lease)?.isAuditor
     const tasks = queued.filter(({ effect }) => mayResume(effect)).map(({ effect }) => effect.task)
     const saved = await this.#legacy.give(campaign, node, tasks)
     const { state } = campaign
     // Skip leases that ended while they were queued.
-    const batch = queued.filter(({ effect }) => state.leases.get(effect.lease)?.stage === 'live')
+    const batch = queued.filter(isLive)
     const first = batch[0]
     if (first === undefined) return
     const now = clock.now()
