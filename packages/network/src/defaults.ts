@@ -67,6 +67,8 @@ export const CONNECTION_NOTICE_TIMEOUT_MS = 5 * SECOND
 export const PROBATION_PERIODS = 6
 /** Maximum newcomers that a full node holds above its limit. */
 export const MAX_PEERS_ON_PROBATION = 256
+/** Requests do not dial a peer that refused a connection as busy for one to two times this long. */
+export const BUSY_PEER_BACKOFF_MS = 15 * SECOND
 /** Initial backoff after a full node has turned this one away, in multiples of the redial interval: 1 min. */
 export const FULL_PEER_BACKOFF_PERIODS = 12
 /** Minimum interval between warnings that the node is full. */

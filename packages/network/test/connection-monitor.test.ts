@@ -42,6 +42,23 @@ it('NET-4 the connection monitor aborts only the connections that do not answer 
   expect(alive[0]?.rtt).toBe(7)
 })
 
+it('NET-7 the connection monitor of a crowd pings less often, and waits longer for an answer', async () => {
+  const time = new VirtualTime()
+  let pings = 0
+  const slow = async ({ signal }: { signal: AbortSignal }) => {
+    pings++
+    await time.sleep(2 * CONNECTION_PING_TIMEOUT_MS, signal)
+    return 7
+  }
+  const crowd = Array.from({ length: 300 }, () => connection(slow, 'muxer'))
+  stops.push(
+    monitorConnections({ libp2p: { getConnections: () => [...crowd] }, timers: time, logger: silentLogger }),
+  )
+  await time.advance(4 * CONNECTION_PING_INTERVAL_MS - 1)
+  expect(pings).toBe(300)
+  expect(crowd.flatMap(({ aborted }) => aborted)).toEqual([])
+})
+
 it('PER-2 a node opens a request stream as soon as a peer connects, before it has any request to send', async () => {
   const node = createLoopbackNode()
   await node.start()

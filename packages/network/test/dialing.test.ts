@@ -1,7 +1,8 @@
-import { type NodeId, systemRandom, systemTimers } from '@askee/core'
+import { type Clock, type NodeId, systemClock, systemRandom, systemTimers } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import type { Connection, Libp2p } from '@libp2p/interface'
 import { expect, it } from 'vitest'
+import { BUSY_PEER_BACKOFF_MS } from '../src/defaults.ts'
 import type { PeerPenalties } from '../src/peer-penalties.ts'
 import type { RelayFailover } from '../src/reach/relay-failover.ts'
 import { RequestService } from '../src/requests/requests.ts'
@@ -19,6 +20,13 @@ function closedWhileOpened(): Error {
  * Sends a request through a fake libp2p with one scripted result per dial. Returns the outcome and the number of dials.
  */
 async function ask(dials: readonly (Error | Partial<Connection>)[]): Promise<[string, number]> {
+  return createAsker(dials)()
+}
+
+function createAsker(
+  dials: readonly (Error | Partial<Connection>)[],
+  clock: Clock = systemClock,
+): () => Promise<[string, number]> {
   let count = 0
   const dial = async (): Promise<unknown> => {
     const result = dials[count++]
@@ -36,9 +44,13 @@ async function ask(dials: readonly (Error | Partial<Connection>)[]): Promise<[st
     peers: { beginRequest: () => () => {} },
     offences: {} as PeerPenalties,
     timers: systemTimers,
+    clock,
+    random: systemRandom,
   })
-  const answer = requests.request(other as NodeId, '/askee/test/echo/1', new Uint8Array(), {})
-  return [await answer.then(String, ({ message }) => message), count]
+  return async () => {
+    const answer = requests.request(other as NodeId, '/askee/test/echo/1', new Uint8Array(), {})
+    return [await answer.then(String, ({ message }) => message), count]
+  }
 }
 
 it('NET-5 a request redials its peer only if the first connection closed before the request stream was open', async () => {
@@ -56,4 +68,14 @@ it('NET-5 a request redials its peer only if the first connection closed before 
   ])
   expect(await ask([refused, open])).toEqual([expect.stringContaining('refused'), 1])
   expect(await ask([open, refused])).toEqual([expect.stringContaining('no such protocol'), 1])
+})
+
+it('NET-7 requests do not dial a busy peer again until a backoff has passed', async () => {
+  let now = 0
+  const [refused, busy] = [new Error('refused'), new Error('could not negotiate /noise')]
+  const request = createAsker([refused, busy, refused], { ...systemClock, monotonic: () => now })
+  expect([(await request())[1], (await request())[1]]).toEqual([1, 2])
+  expect(await request()).toEqual([expect.stringContaining('too many new connections'), 2])
+  now += 2 * BUSY_PEER_BACKOFF_MS
+  expect((await request())[1]).toBe(3)
 })

@@ -1,4 +1,4 @@
-import { AskeeError, type NodeId, type ProtocolName, type RequestOptions } from '@askee/core'
+import { AskeeError, BoundedMap, type NodeId, type ProtocolName, type RequestOptions } from '@askee/core'
 import type { Connection, PeerId, Stream } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import type { ConnectedPeers } from '../connections/connected-peers.ts'
@@ -6,12 +6,14 @@ import { withDeadline } from '../deadline.ts'
 import {
   BULK_REQUEST_PROTOCOL,
   BULK_REQUEST_THRESHOLD_BYTES,
+  BUSY_PEER_BACKOFF_MS,
   DEFAULT_MAX_RESPONSE_BYTES,
   DIAL_TIMEOUT_MS,
   MAX_REQUEST_STREAMS,
   REQUEST_PROTOCOL,
   REQUEST_TIMEOUT_MS,
 } from '../defaults.ts'
+import { explainDialFailure } from '../dial-failures.ts'
 import { refusalToError, toDialError } from '../errors.ts'
 import type { MeshParts } from '../parts.ts'
 import { isDirect } from '../reach/addresses.ts'
@@ -20,10 +22,12 @@ import { RequestChannel } from './channel.ts'
 import { serveRequestStream } from './inbound.ts'
 import { InboundRequestQuota } from './inbound-quota.ts'
 import type { RequestDispatcher } from './serving.ts'
+import { batchWindowUpdates } from './window-updates.ts'
 
 const KINDS = [REQUEST_PROTOCOL, BULK_REQUEST_PROTOCOL]
+const MAX_BUSY_PEERS = 256
 
-interface Components extends MeshParts<'libp2p' | 'offences' | 'timers'> {
+interface Components extends MeshParts<'libp2p' | 'offences' | 'timers' | 'clock' | 'random'> {
   readonly failover: RelayFailover
   readonly dispatcher: RequestDispatcher
   readonly peers: Pick<ConnectedPeers, 'beginRequest'>
@@ -50,6 +54,8 @@ export class RequestService {
   readonly #relayed = new WeakMap<RequestChannel, Connection>()
   /** For each inbound stream, the function that aborts its requests. */
   readonly #inbound = new Set<(reason: AskeeError) => void>()
+  /** When requests may again dial each peer that was too busy to accept a connection, on the monotonic clock. */
+  readonly #busyUntil = new BoundedMap<string, number>(MAX_BUSY_PEERS)
   readonly #quota = new InboundRequestQuota()
   /** Number and total size of the requests that this node has sent, and of their responses, since the node started. */
   readonly exchanged = { messages: 0, bytes: 0 }
@@ -65,6 +71,7 @@ export class RequestService {
       const from = connection.remotePeer.toString() as NodeId
       const abortAll = serveRequestStream(from, stream, this.#components, this.#quota)
       this.#inbound.add(abortAll)
+      batchWindowUpdates(stream)
       failover.follow(connection, stream)
       stream.addEventListener('close', () => this.#inbound.delete(abortAll))
     }
@@ -202,6 +209,7 @@ export class RequestService {
       const { connection, stream } = await this.#connect(peerIdFromString(to), kind, deadline.signal)
       stream.addEventListener('remoteCloseWrite', forget)
       stream.addEventListener('close', forget)
+      batchWindowUpdates(stream)
       this.#components.failover.follow(connection, stream)
       const channel = new RequestChannel(to, stream, this.#components.offences, this.#components.timers)
       if (!isDirect(connection)) this.#relayed.set(channel, connection)
@@ -220,11 +228,11 @@ export class RequestService {
     signal: AbortSignal,
     mayTryAgain = true,
   ): Promise<{ connection: Connection; stream: Stream }> {
-    const { libp2p, failover } = this.#components
+    const { failover } = this.#components
     let connection: Connection | undefined
     try {
       // Check open connections first: libp2p would redial a peer that is connected over a relay.
-      connection = failover.best(peer) ?? (await libp2p.dial(peer, { signal }))
+      connection = failover.best(peer) ?? (await this.#dialUnlessBusy(peer, signal))
       const replaced = new AbortController()
       const opening = connection.newStream(kind, {
         signal: AbortSignal.any([signal, replaced.signal]),
@@ -241,6 +249,20 @@ export class RequestService {
         : error instanceof Error && error.name === 'ConnectionClosedError'
       if (!isClosed || !mayTryAgain || signal.aborted) throw error
       return this.#connect(peer, kind, signal, false)
+    }
+  }
+
+  /** Leaves a busy peer alone for a while. Otherwise each retry of each of its volunteers would be another connection. */
+  async #dialUnlessBusy(peer: PeerId, signal: AbortSignal): Promise<Connection> {
+    const { libp2p, clock, random } = this.#components
+    if (clock.monotonic() < (this.#busyUntil.get(peer.toString()) ?? 0))
+      throw new Error('it is receiving too many new connections')
+    try {
+      return await libp2p.dial(peer, { signal })
+    } catch (error) {
+      const until = clock.monotonic() + BUSY_PEER_BACKOFF_MS + random.below(BUSY_PEER_BACKOFF_MS)
+      if (explainDialFailure(error).cause === 'busy') this.#busyUntil.set(peer.toString(), until)
+      throw error
     }
   }
 
