@@ -26,10 +26,23 @@ export const fastNoiseEncrypter: ReturnType<typeof noise> = (components) => {
     encrypter[name] = async (connection, options) => {
       const secured = await secure(connection, options)
       if ('socket' in connection && connection.socket instanceof Socket) batchWrites(connection.socket)
+      avoidStackTraces(secured.connection)
       return secured
     }
   }
   return encrypter
+}
+
+const INCOMPLETE_LENGTH = new RangeError('the length prefix is incomplete')
+
+/** Noise's decoder ends every read by throwing an error. Capturing its stack took a twentieth of a busy requester's CPU time. */
+function avoidStackTraces(connection: object): void {
+  const { decoder } = connection as { decoder: { lengthDecoder(data: { byteLength: number }): number } }
+  const decode = decoder.lengthDecoder
+  decoder.lengthDecoder = (data) => {
+    if (data.byteLength < 2) throw INCOMPLETE_LENGTH
+    return decode(data)
+  }
 }
 
 /** Wraps a cipher to use cached `KeyObject`s, because parsing a raw key costs as much as encrypting a message. */

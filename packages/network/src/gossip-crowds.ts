@@ -3,12 +3,16 @@ import type { GossipSub } from '@libp2p/gossipsub'
 import type { Connection, PeerId } from '@libp2p/interface'
 import { PUBLISH_SCORE } from './scoring.ts'
 
-/** How long a peer outside the mesh receives all messages. A peer that still lacks mesh peers grafts again within 76 s. */
-const DEPENDENT_PEER_MS = 100_000
+/** How long a pruned peer must wait before it grafts again. With gossipsub's minute, half of a hub's messages were grafts and prunes. */
+export const PRUNE_BACKOFF_MS = 300_000
+/** How long a peer outside the mesh receives all messages. A peer that lacks mesh peers grafts within 16 s of its backoff's end. */
+const DEPENDENT_PEER_MS = PRUNE_BACKOFF_MS + 40_000
 
 /** gossipsub internals that are not part of its public interface. */
 interface GossipSubInternals {
   readonly topics?: ReadonlyMap<string, ReadonlySet<string>>
+  /** For each topic, the peers that may not graft yet. */
+  readonly backoff?: ReadonlyMap<string, Map<string, number>>
   getScore(peer: string): number
   selectPeersToForward?(topic: string, source?: string, excluded?: ReadonlySet<string>): Set<string>
   createOutboundStream?(peer: PeerId, connection: Connection): Promise<void>
@@ -24,10 +28,10 @@ interface GossipSubInternals {
  */
 export function patchGossipForCrowds(pubsub: GossipSub, clock: Clock): void {
   const internals = pubsub as unknown as GossipSubInternals
-  const { topics } = internals
+  const { topics, backoff } = internals
   const select = internals.selectPeersToForward?.bind(pubsub)
   const openStream = internals.createOutboundStream?.bind(pubsub)
-  if (topics === undefined || select === undefined || openStream === undefined) {
+  if (topics === undefined || backoff === undefined || select === undefined || openStream === undefined) {
     throw new AskeeError('mesh/internal', 'expected the forwarding of gossipsub, received another version')
   }
 
@@ -37,7 +41,11 @@ export function patchGossipForCrowds(pubsub: GossipSub, clock: Clock): void {
     dependents.delete(peer)
     dependents.set(peer, clock.monotonic() + DEPENDENT_PEER_MS)
   }
-  pubsub.addEventListener('subscription-change', ({ detail }) => addDependent(detail.peerId.toString()))
+  pubsub.addEventListener('subscription-change', ({ detail }) => {
+    addDependent(detail.peerId.toString())
+    // A restarted peer has forgotten its backoff, and must not be penalized for grafting.
+    for (const { topic } of detail.subscriptions) backoff.get(topic)?.delete(detail.peerId.toString())
+  })
   pubsub.addEventListener('gossipsub:prune', ({ detail }) => {
     if (detail.direction === 'outbound') addDependent(detail.peerId)
   })

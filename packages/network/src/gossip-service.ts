@@ -1,7 +1,7 @@
 import { type Clock, sha256, type TopicName, type TopicRules } from '@askee/core'
 import { type GossipsubOpts, gossipsub, StrictSign } from '@libp2p/gossipsub'
 import { MAX_GOSSIP_RPC_BYTES } from './defaults.ts'
-import { patchGossipForCrowds } from './gossip-crowds.ts'
+import { PRUNE_BACKOFF_MS, patchGossipForCrowds } from './gossip-crowds.ts'
 import { encodeSequenceNumber, patchGossipForInterop } from './gossip-interop.ts'
 import { peerScoreOptions } from './scoring.ts'
 
@@ -30,6 +30,7 @@ export function createGossipService(
     allowPublishToZeroTopicPeers: true,
     fallbackToFloodsub: false,
     doPX: false,
+    pruneBackoff: PRUNE_BACKOFF_MS,
     // The tags are for libp2p's pruner, and cost a write to the peer store for each topic of each peer.
     tagMeshPeers: false,
     // Advertise messages to six peers, instead of a quarter of all peers.
