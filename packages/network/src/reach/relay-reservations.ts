@@ -38,6 +38,7 @@ export function createRelayRefresher(components: RelayReservationsComponents): (
   libp2p.addEventListener('peer:identify', ({ detail: { peerId, protocols } }) => {
     if (protocols.includes(HOP_PROTOCOL)) candidates.set(peerId.toString() as NodeId, peerId)
   })
+  libp2p.addEventListener('peer:disconnect', ({ detail }) => candidates.delete(detail.toString() as NodeId))
 
   const listenAt = async (relay: string): Promise<void> => {
     // Omit the relay's address: it is already connected, and an inbound connection may have no usable one.
@@ -62,8 +63,7 @@ export function createRelayRefresher(components: RelayReservationsComponents): (
     const relays = new Map<NodeId, Connection>()
     for (const [relay, peer] of candidates) {
       const connection = libp2p.getConnections(peer).find(isDirect)
-      if (connection === undefined) candidates.delete(relay)
-      else relays.set(relay, connection)
+      if (connection !== undefined) relays.set(relay, connection)
     }
     for (;;) {
       const known = [...relays].map(([node, { remoteAddr, rtt }]) => ({
