@@ -149,6 +149,18 @@ function tuneGarbageCollection(): void {
   setFlagsFromString('--heap-growing-percent=200')
 }
 
+/** From this number of peers on, an agent's memory is mostly its heap. */
+const CROWD_PEERS = 200
+
+/** Lowers the heap growth factor once the agent serves a crowd, because a large heap must not triple between full GCs. */
+function tuneGarbageCollectionForCrowd({ mesh }: Agent): void {
+  const unsubscribe = mesh.onPeer(() => {
+    if (mesh.peers().length < CROWD_PEERS) return
+    unsubscribe()
+    setFlagsFromString('--heap-growing-percent=40')
+  })
+}
+
 async function runAgent(options: AgentCommandOptions): Promise<void> {
   tuneGarbageCollection()
   ignoreStdoutFailures()
@@ -193,6 +205,7 @@ async function runAgent(options: AgentCommandOptions): Promise<void> {
     // The stop was requested, so this is a success.
     process.exit(EXIT_CODES.ok)
   }
+  tuneGarbageCollectionForCrowd(agent)
   // Node writes its compile cache only at exit, but agents that start beside this one can use it now.
   flushCompileCache()
   for (const problem of agent.listenProblems ?? [])

@@ -12,6 +12,7 @@ import { formatTimeLeft } from '../terminal/time.ts'
 /** The waiting times after which a note says which volunteers are still needed. An unchanged note is not repeated. */
 const REPORT_AFTER_MS = [3_000, 10_000, 25_000, 60_000, 300_000]
 const POLL_MS = 1_000
+const POLL_MS_PER_VOLUNTEER = 3
 
 export interface AwaitedCampaigns extends SubmittedCampaigns {
   /** How to get the results later, as text appended to "Ctrl-C leaves the campaign running". Default: ": askee results ID". */
@@ -69,7 +70,10 @@ async function report(
     }
     const line = describe(campaigns, elapsed)
     progress.update(() => line)
-    await sleep(POLL_MS, undefined, { signal })
+    // The agent counts its volunteers for each poll.
+    await sleep(Math.max(POLL_MS, POLL_MS_PER_VOLUNTEER * (first?.volunteers.ready ?? 0)), undefined, {
+      signal,
+    })
   }
 }
 

@@ -54,8 +54,8 @@ export function initialLivenessState(silence: Milliseconds): LivenessState {
   return { leases: new Map(), nodes: new Map(), silence, intervals: new Map() }
 }
 
-/** Each node of a pool lengthens the heartbeat interval by this much, so that a requester receives 50 heartbeats per second. */
-const INTERVAL_PER_NODE: Milliseconds = 20
+/** Each node of a pool lengthens the heartbeat interval by this much, so that a requester receives 20 heartbeats per second. */
+const INTERVAL_PER_NODE: Milliseconds = 50
 /** The interval is also at least this fraction of the age of the node's oldest lease, up to `LONG_TASK_INTERVAL`. */
 const INTERVAL_PER_AGE = 1 / 60
 const LONG_TASK_INTERVAL: Milliseconds = 30_000

@@ -5,9 +5,9 @@ import type { CoordinatorState } from './state.ts'
 /** A pool below this size gets an assignment round after every batch of events. */
 const MIN_PACED_NODES = 128
 /** An assignment round is due after one event for this many nodes, or after `ROUND_DELAY_PER_NODE` for each node. */
-const NODES_PER_EVENT = 32
-const ROUND_DELAY_PER_NODE: Milliseconds = 0.1
-const SWEEP_DELAY_PER_RECORD: Milliseconds = 0.2
+const NODES_PER_EVENT = 16
+const ROUND_DELAY_PER_NODE: Milliseconds = 0.5
+const SWEEP_DELAY_PER_RECORD: Milliseconds = 1
 const MAX_SWEEP_DELAY: Milliseconds = 10_000
 
 /**

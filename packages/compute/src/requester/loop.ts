@@ -27,6 +27,8 @@ type EffectRunner = (
 /** Diagnostics channel for coordinator steps. It has no subscribers in production. */
 const steps = channel('askee:campaign')
 
+const BATCH_PERIOD_PER_NODE: Milliseconds = 0.1
+const MAX_BATCHED_NODES = 2000
 /** Delay before retrying a failed disk sync. */
 const SYNC_RETRY_DELAY: Milliseconds = 1000
 
@@ -71,7 +73,7 @@ export class CoordinatorLoop {
   /** Schedules a step in which the campaign can assign leases. */
   touch(campaign: Campaign): void {
     this.#dirty.add(campaign)
-    if (!this.#isWriting) this.#flushIn(this.#period)
+    if (!this.#isWriting) this.#flushIn(this.#batchPeriod())
   }
 
   stop(): void {
@@ -110,6 +112,12 @@ export class CoordinatorLoop {
     else void this.#syncAndAcknowledge(stepped)
   }
 
+  /** Each commit costs about a millisecond of CPU, so the events of large pools are collected for longer. */
+  #batchPeriod(): Milliseconds {
+    const nodes = Math.min(...this.#dirty.values().map(({ state }) => state.present.size), MAX_BATCHED_NODES)
+    return Math.max(this.#period, nodes * BATCH_PERIOD_PER_NODE)
+  }
+
   #flushIn(delay: Milliseconds): void {
     if (this.#cancel !== null || this.#stopped) return
     this.#cancel = this.#components.timers.after(delay, () => this.#flush())
@@ -137,7 +145,7 @@ export class CoordinatorLoop {
       }
     }
     this.#isWriting = false
-    this.#scheduleNext(hasBacklog ? 0 : this.#period)
+    this.#scheduleNext(hasBacklog ? 0 : this.#batchPeriod())
     this.#acknowledge(stepped)
   }
 

@@ -21,7 +21,7 @@ const SUSPEND_THRESHOLD: Milliseconds = 1000
 const MIN_RECONNECTING_POOL = 32
 /** That time, in multiples of the silence timeout: a fixed part, and a part for each node. */
 const RECONNECT_TIME = 12
-const RECONNECT_TIME_PER_NODE = 0.01
+const RECONNECT_TIME_PER_NODE = 0.02
 
 /** Detects workers that drop out of running campaigns: by silence, disconnection or a revoked consent. */
 export class WorkerMonitor {

@@ -49,6 +49,8 @@ const MAX_REGISTRATIONS = 256
 const MIN_REFRESH: Milliseconds = 30_000
 /** The requester looks up a token's revocation records only when the token is presented, at most every five minutes. */
 const MAX_REFRESH: Milliseconds = 300_000
+/** In a large pool, the first repetition waits this many times the requester's spread. */
+const REFRESH_PER_SPREAD = 5
 
 /** An offer or a pause notice that a requester has accepted. */
 interface Registration {
@@ -172,7 +174,7 @@ export class OfferService {
   async #offer(signed: SignedManifest, spread: Milliseconds): Promise<void> {
     const { timers, random, logger, init, stopping } = this.#context
     const { requester } = signed.manifest
-    if (this.#inFlight.has(signed.id) || this.#isRegistered(signed)) return
+    if (this.#inFlight.has(signed.id) || this.#isRegistered(signed, spread)) return
     this.#inFlight.add(signed.id)
     this.offeredTo.add(requester)
     try {
@@ -200,11 +202,13 @@ export class OfferService {
     return [covering?.claims.id, covering?.conduct, leases.state.config.slots, isPaused()].join()
   }
 
-  #isRegistered(signed: SignedManifest): boolean {
+  #isRegistered(signed: SignedManifest, spread: Milliseconds): boolean {
     const known = this.#registrations.get(signed.id)
-    if (known === undefined || this.#context.clock.monotonic() - known.sentAt >= known.refreshAfter)
-      return false
-    return known.terms === this.#termsOf(signed)
+    if (known === undefined) return false
+    const refreshAfter = Math.max(known.refreshAfter, Math.min(MAX_REFRESH, REFRESH_PER_SPREAD * spread))
+    return (
+      this.#context.clock.monotonic() - known.sentAt < refreshAfter && known.terms === this.#termsOf(signed)
+    )
   }
 
   /** Records an accepted offer or pause notice. */
