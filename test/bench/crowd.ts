@@ -1,4 +1,5 @@
 import { measureBareConnections } from '../../packages/network/test/bare-connections.ts'
+import type { CrowdSample } from '../crowd/crowd.ts'
 import { SimulatedInternet } from '../internet/internet.ts'
 import {
   type CrowdMeasurement,
@@ -45,63 +46,71 @@ export async function measureCrowd(
       throw new Error(`expected any of ${Object.keys(SCENARIOS).join(', ')}, received ${name}`)
     return scenario
   })
-  const measured: (readonly [string, CrowdMeasurement])[] = []
-  for (const scenario of scenarios) measured.push(...(await runScenario(log, count, scenario)))
+  const results: ScenarioResult[] = []
+  for (const scenario of scenarios) results.push(await runScenario(log, count, scenario))
   log(`M-24: control, a requester with --max-connections ${CONTROL_LIMIT} …`)
   const control = await runControl(log)
   const bare = await measureBareConnections()
-  return measured.flatMap(([what, measurement]) =>
-    rate(`${count} volunteers ${what}`, count, measurement, control, bare),
-  )
+  return results.flatMap((result) => rate(result, count, control, bare))
 }
 
-async function runScenario(
-  log: ProgressLogger,
-  count: number,
-  scenario: Scenario,
-): Promise<(readonly [string, CrowdMeasurement])[]> {
+interface ScenarioResult {
+  readonly what: string
+  readonly steady: CrowdMeasurement
+  /** Percent of the slots that were busy over the steady time and the restart together. */
+  readonly busyWithRestart?: number
+}
+
+async function runScenario(log: ProgressLogger, count: number, scenario: Scenario): Promise<ScenarioResult> {
   const { what, restarts } = scenario
-  // Two more rounds cover the start, and keep the end of the campaign out of the measured time.
-  const rounds = (STEADY_SECONDS + (restarts ? RESTART_SECONDS : 0)) / TASK_SECONDS + 2
+  // The start takes longer in a larger crowd. The last round keeps the end of the campaign out of the measured time.
+  const rounds = (STEADY_SECONDS + (restarts ? RESTART_SECONDS : 0)) / TASK_SECONDS + count / 1000 + 1
   const tasks = Math.ceil((count * rounds) / REPLICAS)
   log(`M-24: ${count} volunteers ${what}, ${tasks} tasks …`)
   const run = new CrowdRun({ ...scenario, count }, log)
   try {
     await run.start()
-    const began = performance.now()
-    const elapsed = (): string => `${((performance.now() - began) / 1000).toFixed(0)} s`
+    const elapsed = startStopwatch()
     let campaign = run.sweep('results', tasks)
-    await run.until(({ started }) => started >= count)
-    log(`  as many tasks as volunteers had started after ${elapsed()}`)
-    const measured = [[what, await run.measure(STEADY_SECONDS)] as const]
+    await run.until(({ volunteers }) => volunteers === count)
+    log(`  every volunteer had started a task after ${elapsed()}`)
+    const steady = await run.measure(STEADY_SECONDS)
+    log(`  steady: ${formatMeasurement(steady)}`)
+    let result: ScenarioResult = { what, steady }
     if (restarts) {
-      log('  killing the requester, and starting it again')
-      const restart = async (): Promise<void> => {
+      const sinceKill = startStopwatch()
+      const restart = await run.measure(RESTART_SECONDS, async () => {
         await run.restartRequester()
         // The command ends with its agent. The same command resumes the campaign.
-        campaign = campaign.then(({ code, ...rest }) =>
-          code === 0 ? { code, ...rest } : run.sweep('results', tasks),
+        campaign = campaign.then((first) => (first.code === 0 ? first : run.sweep('results', tasks)))
+        const isBack = ({ connections }: CrowdSample): boolean => !connections.includes(0)
+        run.until(isBack).then(
+          () => log(`  all were back ${sinceKill()} after the kill`),
+          () => {},
         )
-      }
-      measured.push([
-        `${what}, from kill -9 of the requester on`,
-        await run.measure(RESTART_SECONDS, restart),
-      ])
+      })
+      log(`  from kill -9 of the requester on: ${formatMeasurement(restart)}`)
+      const busyTime = steady.busy * STEADY_SECONDS + restart.busy * RESTART_SECONDS
+      result = { ...result, busyWithRestart: busyTime / (STEADY_SECONDS + RESTART_SECONDS) }
     }
-    for (const [label, measurement] of measured) log(`  ${label}: ${formatMeasurement(measurement)}`)
     let isOver = false
-    void campaign.finally(() => (isOver = true))
-    const { started, killed, volunteers } = await run.until(() => isOver)
-    const { code, results, stderr } = await campaign
+    const finished = campaign.finally(() => (isOver = true))
+    const { started, killed } = await run.until(() => isOver)
+    const { code, results, stderr } = await finished
     if (code !== 0 || results !== tasks)
       throw new Error(`expected ${tasks} results, found ${results}: ${stderr.slice(-2000)}`)
     log(
-      `  all results after ${elapsed()}: ${volunteers} volunteers ran ${(started / tasks).toFixed(2)} replicas a task, ${killed} were killed`,
+      `  all results after ${elapsed()}, with ${(started / tasks).toFixed(2)} replicas a task; ${killed} were killed`,
     )
-    return measured
+    return result
   } finally {
     await run.stop()
   }
+}
+
+function startStopwatch(): () => string {
+  const began = performance.now()
+  return () => `${((performance.now() - began) / 1000).toFixed(0)} s`
 }
 
 /** The crowd of the control is small, but larger than its requester's limit. */
@@ -140,9 +149,8 @@ function formatMeasurement({
 }
 
 function rate(
-  what: string,
+  { what, steady, busyWithRestart }: ScenarioResult,
   count: number,
-  measurement: CrowdMeasurement,
   control: CrowdMeasurement,
   bareMemory: number,
 ): BenchmarkResult[] {
@@ -155,8 +163,8 @@ function rate(
     references: BenchmarkResult['references'] = [],
   ): BenchmarkResult => ({
     id: 'M-24',
-    what: `${what}: ${label}`,
-    value: read(measurement, count),
+    what: `${count} volunteers ${what}: ${label}`,
+    value: read(steady, count),
     unit,
     least,
     aim,
@@ -164,11 +172,14 @@ function rate(
     references,
     control: { what: limited, value: read(control, CONTROL_LIMIT) },
   })
+  const busy = row('slots busy', '%', [90, 95], (one) => one.busy)
+  const withRestart = { ...busy, what: `${busy.what}, with a restart`, value: busyWithRestart ?? 0 }
   return [
     row('working at once', '', [1000, 10_000], ({ atOnce }) => atOnce, [
       { what: 'HTCondor (literature)', value: 10_000 },
     ]),
-    row('slots busy', '%', [90, 95], ({ busy }) => busy),
+    busy,
+    ...(busyWithRestart === undefined ? [] : [withRestart]),
     row(
       "requester's CPU per 1,000",
       '% of a core',
