@@ -60,6 +60,15 @@ describe('the outbox of a worker', () => {
     expect(tries).toHaveLength(before)
   })
 
+  it('NET-7 retries at once when its requester has reconnected', async () => {
+    commit(1, 600_000)
+    await time.advance(100_000)
+    up = true
+    outbox.hurry()
+    await time.advance(10)
+    expect(outbox.idle).toBe(true)
+  })
+
   it('CMP-10 batches notices while more tasks are running, and sends at once otherwise', async () => {
     up = true
     hasMore = true

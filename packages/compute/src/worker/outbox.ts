@@ -7,6 +7,7 @@ import {
   getOrInsert,
   type LeaseId,
   type Milliseconds,
+  type NodeId,
   type Timestamp,
 } from '@askee/core'
 import { type Commitment, MAX_COMMITMENTS_PER_DOCUMENT, signCommitment } from '../protocol/documents.ts'
@@ -64,6 +65,7 @@ export class Outbox {
   #running = false
   /** Number of consecutive failed attempts. */
   #tries = 0
+  #endBackoff = (): void => {}
 
   constructor(context: WorkerContext, target: OutboxTarget) {
     this.#context = context
@@ -72,6 +74,12 @@ export class Outbox {
   }
 
   /** Whether no notice is queued or in flight. */
+  /** Retries a failed delivery now. */
+  hurry(): void {
+    this.#tries = 0
+    this.#endBackoff()
+  }
+
   get idle(): boolean {
     return !this.#running
   }
@@ -113,7 +121,13 @@ export class Outbox {
         }
         // Notices that expired or were cancelled meanwhile are not resent.
         this.#queue.unshift(...this.#current(batch))
-        await timers.sleep(init.retryDelay * Math.min(MAX_BACKOFF, 2 ** this.#tries++), signal)
+        const hurried = new Promise<void>((resolve) => {
+          this.#endBackoff = resolve
+        })
+        await Promise.race([
+          hurried,
+          timers.sleep(init.retryDelay * Math.min(MAX_BACKOFF, 2 ** this.#tries++), signal),
+        ])
       }
     } catch (error) {
       if (!signal.aborted) throw error
@@ -196,6 +210,11 @@ export class OutboxRegistry {
 
   cancel(campaign: CampaignId, consent: string, lease: LeaseId): void {
     this.#outboxes.get(`${campaign}/${consent}`)?.cancel(lease)
+  }
+
+  /** Retries the failed deliveries to a requester that has reconnected. */
+  hurry(requester: NodeId): void {
+    for (const outbox of this.#outboxes.values()) if (outbox.target.requester === requester) outbox.hurry()
   }
 
   /** Removes the idle outboxes of campaigns that have no leases left. */

@@ -149,7 +149,7 @@ class VolunteerWorker implements Worker {
       mesh.onPeer((peer, state) => {
         this.#finder[state](peer)
         if (state === 'disconnected') this.#offers.forget(peer)
-        else this.#heartbeats.hurry(peer)
+        else for (const sender of [this.#heartbeats, this.#outboxes]) sender.hurry(peer)
       }),
       timers.every(init.heartbeatPeriod, () => this.#beat()),
       endings.onEnded((notice) => this.#onConsentsEnded(notice)),
