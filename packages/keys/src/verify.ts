@@ -3,8 +3,8 @@ import { BoundedMap } from '@askee/core'
 
 /** SubjectPublicKeyInfo header of an Ed25519 key (RFC 8410). */
 export const ED25519_SPKI = Buffer.from('302a300506032b6570032100', 'hex')
-/** Size of the cache of parsed keys. Parsing a key takes a tenth of the time of verifying a signature. */
-const MAX_CACHED_KEYS = 1024
+/** Size of the cache of parsed keys, enough for a requester's volunteers. Parsing a key takes a tenth of the time of a verification. */
+const MAX_CACHED_KEYS = 32_768
 
 const cache = new BoundedMap<string, KeyObject>(MAX_CACHED_KEYS)
 

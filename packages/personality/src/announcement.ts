@@ -1,5 +1,5 @@
 import type { NodeId, Timestamp } from '@askee/core'
-import { signDocument, verifyDocument } from '@askee/keys'
+import { type Identity, signDocument, verifyDocument } from '@askee/keys'
 import { z } from 'zod'
 import { deriveSigningIdentity, genesisHash, type PersonalityGenesis } from './genesis.ts'
 
@@ -31,10 +31,17 @@ export interface PersonalityAnnouncement {
   readonly bytes: Uint8Array
 }
 
+/** What is derived from each genesis record. A requester greets each of its volunteers, and deriving costs more than signing. */
+const derived = new WeakMap<PersonalityGenesis, { readonly hash: string; readonly signer: Identity }>()
+
 export function signAnnouncement(genesis: PersonalityGenesis, node: NodeId, to: NodeId | null): Uint8Array {
   const { seed, birth, since } = genesis
-  const hash = genesisHash(seed)
-  return signDocument(deriveSigningIdentity(seed), DOMAIN, { v: 1, node, to, birth, hash, since })
+  const { hash, signer } = derived.get(genesis) ?? {
+    hash: genesisHash(seed),
+    signer: deriveSigningIdentity(seed),
+  }
+  derived.set(genesis, { hash, signer })
+  return signDocument(signer, DOMAIN, { v: 1, node, to, birth, hash, since })
 }
 
 /**
