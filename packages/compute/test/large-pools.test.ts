@@ -83,7 +83,7 @@ describe('the coordinator of a large pool', () => {
     const { state, now } = poolOf(2000)
     const pacer = new CoordinatorPacer()
     const dueAt = (time: number) => [pacer.shouldAssign(state, 0, time), pacer.shouldSweep(state, time)]
-    expect([now, now + 100, now + 1000].map(dueAt)).toEqual([
+    expect([now, now + 100, now + 10_000].map(dueAt)).toEqual([
       [true, true],
       [false, false],
       [true, true],
@@ -104,7 +104,7 @@ describe('heartbeats', () => {
   it('NET-7 slow down for large pools and long tasks only', () => {
     expect(heartbeatInterval(20, MINUTE)).toBe(0)
     expect(heartbeatInterval(20, 8 * HOUR)).toBe(30_000)
-    for (const nodes of [1000, 10_000]) expect(nodes / (heartbeatInterval(nodes, 0) / 1000)).toBe(20)
+    for (const nodes of [1000, 5000]) expect(nodes / (heartbeatInterval(nodes, 0) / 1000)).toBe(10)
   })
 
   it('CMP-4 time out by the interval of each node', () => {

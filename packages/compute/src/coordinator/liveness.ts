@@ -54,13 +54,13 @@ export function initialLivenessState(silence: Milliseconds): LivenessState {
   return { leases: new Map(), nodes: new Map(), silence, intervals: new Map() }
 }
 
-/** Each node of a pool lengthens the heartbeat interval by this much, so that a requester receives 20 heartbeats per second. */
-const INTERVAL_PER_NODE: Milliseconds = 50
+/** Each node of a pool lengthens the heartbeat interval by this much, so that a requester receives ten heartbeats per second. */
+const INTERVAL_PER_NODE: Milliseconds = 100
 /** The interval is also at least this fraction of the age of the node's oldest lease, up to `LONG_TASK_INTERVAL`. */
 const INTERVAL_PER_AGE = 1 / 60
 const LONG_TASK_INTERVAL: Milliseconds = 30_000
 /** A shorter interval would save little, so workers keep their default period. */
-const MIN_INTERVAL: Milliseconds = 2000
+const MIN_INTERVAL: Milliseconds = 4000
 
 /**
  * Returns the interval between the heartbeats of a node with the feature `paced-heartbeats`, or 0 for the default period.

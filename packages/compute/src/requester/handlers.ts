@@ -45,6 +45,9 @@ type HandlerContext = RequesterContext &
     readonly campaigns: CampaignRegistry
     readonly peerCount: () => number
   }
+/** Offers are spread over the heartbeat interval of a pool of this fraction of the connected peers. */
+const SPREAD_FRACTION = 1 / 2
+
 type Protocol = 'offer' | 'featuredOffer' | 'paused' | 'commit' | 'campaigns'
 type Offer = Omit<OfferWithFeatures, 'v'>
 
@@ -78,7 +81,7 @@ export function registerRequesterHandlers(ctx: HandlerContext): (() => void)[] {
       const listed = ctx.campaigns.running().slice(0, MAX_LISTED_CAMPAIGNS)
       return encode({
         manifests: listed.map(({ signed }) => signed.bytes),
-        spread: heartbeatInterval(ctx.peerCount(), 0),
+        spread: heartbeatInterval(ctx.peerCount() * SPREAD_FRACTION, 0),
       })
     }),
     ...registerHeartbeatHandlers(ctx),
