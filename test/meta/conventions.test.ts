@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { listProjectFiles, listRequirementTests } from '../../scripts/test-names.ts'
@@ -76,16 +77,8 @@ describe('the codebase', () => {
   })
 
   it('has the same version everywhere', () => {
-    const { version } = JSON.parse(readFileSync('package.json', 'utf8'))
-    expect(readFileSync('apps/agent/src/version.ts', 'utf8')).toContain(`'${version}'`)
-    expect(readFileSync('packages/sandbox/src/native/shipped.ts', 'utf8')).toContain(`'${version}'`)
-    expect(readFileSync('native-sandbox/Cargo.toml', 'utf8')).toContain(`version = "${version}"`)
-    // Without ./ npm treats dist/askee-… as a GitHub repository.
-    expect(readFileSync('README.md', 'utf8')).toContain(`npm install -g ./dist/askee-${version}.tgz`)
-    const others = files.filter((file) =>
-      /^(packages|apps|installers\/npm)\/[\w-]+\/package\.json$/.test(file),
-    )
-    expect(others.filter((file) => JSON.parse(readFileSync(file, 'utf8')).version !== version)).toEqual([])
+    const check = spawnSync(process.execPath, ['scripts/version.ts', '--check'], { encoding: 'utf8' })
+    expect(check).toMatchObject({ status: 0, stderr: '' })
   })
 
   it('pins every dependency to an exact version, with no registry URL in the lock file', () => {

@@ -1,2 +1,2 @@
-/** The version of this release. A test checks that it matches the root package.json. */
-export const AGENT_VERSION = '0.1.0'
+/** The version of this release. `npm version` sets it. */
+export const AGENT_VERSION = '0.2.0'
