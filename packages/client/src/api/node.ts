@@ -12,6 +12,8 @@ const usageSchema = z.object({ used: z.number(), allowed: z.number() })
 
 export const statusSchema = z.object({
   version: z.string(),
+  /** The names of the features that this agent has. Older agents omit it: use `hasAgentFeature`. */
+  features: z.array(z.string()).optional(),
   /** The installed version, if it differs from the running one. It takes effect when the agent restarts. */
   upgradedTo: z.string().optional(),
   node: z.string(),

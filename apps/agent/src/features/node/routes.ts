@@ -1,4 +1,4 @@
-import type { NodeStatusView, nodeRoutes } from '@askee/client'
+import { AGENT_FEATURES, type NodeStatusView, type nodeRoutes } from '@askee/client'
 import { assertSecretFileReadable } from '@askee/data-directory'
 import type { BackupService } from '@askee/recovery/node'
 import type { Components } from '../../http/components.ts'
@@ -27,6 +27,7 @@ export function createNodeHandlers(
       const { credit, leases, worked, ...worker } = components.worker.status()
       return {
         version: AGENT_VERSION,
+        features: [...AGENT_FEATURES],
         upgradedTo: detectPendingUpgrade(),
         node: mesh.self,
         owner: secrets.owner.id,

@@ -1,0 +1,25 @@
+/** What the control API offers that some released agent lacks. The agent lists these names in its status. */
+export const AGENT_FEATURES = [
+  /** Campaigns accept `limits`, `baseline` and `deadlineFrom`, and deadlines of up to 90 days. */
+  'ceilings',
+  /** Campaigns accept `assurance: 'audited'`, `referee` and `refereeBudget`. */
+  'referee',
+  /** `POST /v1/shared`, and `shared` in a campaign. */
+  'shared-data',
+  /** A campaign may have 32 MiB of inline inputs instead of 3 MiB. */
+  'large-requests',
+  /** `GET /v1/volunteers`. */
+  'volunteers',
+] as const
+export type AgentFeature = (typeof AGENT_FEATURES)[number]
+
+/** The features of the last release that did not list them. Of the releases numbered 0.1.0, only it reports `listenProblems`. */
+const UNLISTED_FEATURES: readonly AgentFeature[] = ['ceilings', 'referee', 'shared-data', 'large-requests']
+
+/** Whether the agent that returned `status` has a feature. */
+export function hasAgentFeature(
+  status: { readonly features?: readonly string[] | undefined; readonly listenProblems?: unknown },
+  feature: AgentFeature,
+): boolean {
+  return (status.features ?? (status.listenProblems === undefined ? [] : UNLISTED_FEATURES)).includes(feature)
+}
