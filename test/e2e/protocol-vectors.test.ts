@@ -13,8 +13,8 @@ describe('the protocol test vectors', () => {
   })
 
   it('NET-6 contain only message fields that the protocol reference documents', () => {
-    const page = readFileSync(new URL('../../docs/reference/protocol.md', import.meta.url), 'utf8')
-    const [, fields = ''] = page.split('### Fields of requests')
+    const page = readFileSync(new URL('../../docs/reference/protocol/requests.md', import.meta.url), 'utf8')
+    const [, fields = ''] = page.split('## Fields of requests')
     const requests = {
       offer: messages.offerSchema,
       featuredOffer: messages.offerWithFeaturesSchema,

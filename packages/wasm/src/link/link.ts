@@ -42,7 +42,7 @@ export interface LinkPlan {
   /**
    * The name of the library's exported i32 global that is initialized to `maxPages`. If this name is given, the linked module
    * exports the memory guard `memory_guard_<maxPages>`. That export declares that the module traps when it is refused memory
-   * below `maxPages` (docs/reference/protocol.md, "Long campaigns").
+   * below `maxPages` (docs/reference/protocol/leases.md, "Long campaigns").
    */
   readonly guard?: string
 }
