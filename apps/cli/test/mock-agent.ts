@@ -1,9 +1,17 @@
 import { once } from 'node:events'
 import { createServer, type IncomingMessage } from 'node:http'
 import { buffer } from 'node:stream/consumers'
-import type { CampaignSubmission } from '@askee/client'
+import {
+  AGENT_FEATURES,
+  type CampaignSubmission,
+  createControlClient,
+  ROUTES,
+  statusSchema,
+} from '@askee/client'
 import { type ConsentLimitValues, INVITATION_LIMITS } from '@askee/consent/terms'
-import { concat, digestOf, utf8 } from '@askee/core'
+import { concat, digestOf, parse, utf8 } from '@askee/core'
+import { planRun, submitRun } from '@askee/jobs'
+import { z } from 'zod'
 
 /** Encodes one record of a WASI program's output, such as a piece of standard output or the exit code. */
 export function encodeOutputRecord(kind: number, content: Uint8Array): Uint8Array {
@@ -20,12 +28,22 @@ export function encodeProgramOutput(text: string, exitCode = 0): Uint8Array {
 
 const NO_VOLUNTEERS = { ready: 0, engines: {}, gone: 0, accused: 0, ending: 0, disreputable: 0 }
 
+/** The emptiest value that a schema accepts. */
+function emptyValue(schema: z.ZodType): unknown {
+  if (schema instanceof z.ZodEnum) return schema.options[0]
+  if (schema instanceof z.ZodObject)
+    return Object.fromEntries(Object.entries(schema.shape).map(([key, field]) => [key, emptyValue(field)]))
+  return [undefined, null, 0, '', false, [], {}].find((value) => schema.safeParse(value).success)
+}
+
 /** A mock agent that serves the campaign routes on a socket. It computes nothing: `answer` gives each task's result. */
 export class MockAgent {
   readonly requests: CampaignSubmission[] = []
   invited: Partial<ConsentLimitValues> | null = {}
   /** Whether the mock refuses request fields that were added later, as an agent of Askee's first release does. */
   isOlder = false
+  /** Whether the peers accept outputs above 16 MiB. */
+  largeOutputs = true
   /** While set, new campaigns stay running, and reading their results fails as if the command were interrupted. */
   isStalled = false
   /** Returns a task's result. By default the output equals the standard input. */
@@ -34,20 +52,21 @@ export class MockAgent {
   })
   /** Extra lines that are appended to every campaign's result stream, such as corrections. */
   later: object[] = []
+  #socket = ''
+  readonly #blocks = new Map<string, Buffer>()
   readonly #stalled = new Set<number>()
   readonly #server = createServer((request, response) => {
     this.#handle(request).then(
       (body) => response.end(typeof body === 'string' ? body : JSON.stringify(body)),
-      ({ message: detail }: Error) => {
+      ({ message: detail, code = 'test/refused' }: Error & { code?: string }) => {
         response.statusCode = 400
-        response.end(
-          JSON.stringify({ type: 'about:blank', title: '', status: 400, code: 'test/refused', detail }),
-        )
+        response.end(JSON.stringify({ type: 'about:blank', title: '', status: 400, code, detail }))
       },
     )
   })
 
   async listen(socket: string): Promise<void> {
+    this.#socket = socket
     await once(this.#server.listen(socket), 'listening')
   }
 
@@ -58,12 +77,34 @@ export class MockAgent {
   async #handle(request: IncomingMessage): Promise<unknown> {
     const body = await buffer(request)
     const [, , route, id] = (request.url ?? '').split(/[/?]/)
-    if (route === 'blocks') return { digest: digestOf(body) }
+    if (route === 'status') return this.#status()
+    if (route === 'runs') return this.#run(id, body)
+    if (route === 'blocks') {
+      this.#blocks.set(digestOf(body), body)
+      return { digest: digestOf(body) }
+    }
     if (route === 'shared') return { digest: digestOf(body), bytes: body.byteLength }
     if (route === 'programs') return { module: digestOf(body), kind: 'program' }
     if (route === 'invitations') return this.#invitations()
     if (request.method === 'POST') return this.#submit(JSON.parse(body.toString()))
     return id === undefined ? this.requests.map((_, i) => this.#summary(i)) : this.#results(Number(id[0]))
+  }
+
+  #status(): unknown {
+    const features = this.isOlder ? undefined : AGENT_FEATURES
+    return { ...(emptyValue(statusSchema) as object), features, storage: { bytes: 0, maxBytes: 2 ** 30 } }
+  }
+
+  #run(route: string | undefined, body: Buffer): unknown {
+    if (route === 'peer-features') return { largeOutputs: this.largeOutputs }
+    const client = createControlClient(this.#socket)
+    const read = <T>(schema?: z.ZodType<T>): T => parse(JSON.parse(body.toString()), schema as z.ZodType<T>)
+    if (route === 'plan') return planRun(client, read(ROUTES.planRun.body))
+    return submitRun(
+      client,
+      async (digest) => this.#blocks.get(digest) as Buffer,
+      read(ROUTES.submitRun.body),
+    )
   }
 
   #invitations(): unknown[] {
@@ -97,7 +138,8 @@ export class MockAgent {
   #results(campaign: number): string {
     if (this.isStalled) throw new Error('interrupted')
     const lines = (this.requests[campaign]?.inputs ?? []).map((input, index) => {
-      const bytes = Buffer.from(typeof input === 'string' ? '' : input.base64, 'base64')
+      const bytes =
+        typeof input === 'string' ? (this.#blocks.get(input) as Buffer) : Buffer.from(input.base64, 'base64')
       const start = bytes.readUInt32LE(36)
       const { output, trap = null } = this.answer(
         bytes.toString('utf8', start, start + bytes.readUInt32LE(40)),

@@ -1,3 +1,4 @@
+import { createControlClient } from '@askee/client'
 import { formatDuration, parseDuration } from '@askee/core/text'
 import { loadModule } from '@askee/workloads'
 import { describe, expect, it, vi } from 'vitest'
@@ -26,7 +27,7 @@ describe('limits of askee run', () => {
     await run(['a'])
     const [request] = agent.requests
     expect(request).toMatchObject({
-      resources: { memoryBytes: 1024 * MIB, wallTimeMs: 4 * HOUR, outputBytes: 16 * MIB },
+      resources: { memoryBytes: 1024 * MIB, wallTimeMs: 4 * HOUR, outputBytes: 1024 * MIB },
       limits: 'ceilings',
       baseline: { memoryBytes: 256 * MIB, wallTimeMs: HOUR },
       deadlineFrom: 'progress',
@@ -62,6 +63,26 @@ describe('limits of askee run', () => {
     const { run, agent } = await unbounded()
     await expect(run(['a'], ...words)).rejects.toThrow(message)
     expect(agent.requests).toEqual([])
+  })
+
+  it('CMP-9 keep the output limit of older peers while one is connected, with a warning', async () => {
+    const { run, agent } = await unbounded()
+    agent.largeOutputs = false
+    expect((await run(['a'])).notes).toMatch(/^warning: .* only 16 MiB/)
+    expect(agent.requests).toMatchObject([{ resources: { outputBytes: 16 * MIB } }])
+  })
+
+  it('CMP-1 are the same for a run that is submitted through the control API', async () => {
+    const { run, agent, at } = await unbounded()
+    await run(['a'], '--time', '90m', '--', '{}')
+    const client = createControlClient(at('control.sock'))
+    const program = await client.putBlock(programWithoutMemoryMaximum())
+    const tasks = [{ files: { a: await client.putBlock(Buffer.from('1')) } }]
+    const { advice } = await client.submitRun({ options: { time: '90m' }, program, args: ['p', 'a'], tasks })
+    expect(agent.requests[1]).toEqual({ ...agent.requests[0], module: expect.any(String) })
+    expect(advice.time).toContain('--time 3h')
+    await expect(client.planRun({ time: '9h' })).rejects.toMatchObject({ code: 'job/limit' })
+    await expect(client.planRun({ kind: 'ml-training' })).rejects.toMatchObject({ code: 'job/which-kind' })
   })
 
   it('CMP-1 fall back to what an agent of an earlier version accepts', async () => {

@@ -10,6 +10,8 @@ export const AGENT_FEATURES = [
   'large-requests',
   /** `GET /v1/volunteers`. */
   'volunteers',
+  /** The routes below `/v1/runs`. */
+  'runs',
 ] as const
 export type AgentFeature = (typeof AGENT_FEATURES)[number]
 

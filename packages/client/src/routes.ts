@@ -13,6 +13,7 @@ import { personalityRoutes } from './api/personality.ts'
 import { progressRoutes } from './api/progress.ts'
 import { recoveryRoutes } from './api/recovery.ts'
 import { rulesRoutes } from './api/rules.ts'
+import { runRoutes } from './api/runs.ts'
 import { simulationRoutes } from './api/simulation.ts'
 import { trustRoutes } from './api/trust.ts'
 import { updateRoutes } from './api/updates.ts'
@@ -28,6 +29,7 @@ export const ROUTES_BY_FEATURE = {
   Invitations: invitationRoutes,
   Domains: domainRoutes,
   Campaigns: campaignRoutes,
+  Runs: runRoutes,
   Jobs: jobRoutes,
   Progress: progressRoutes,
   Volunteers: volunteerRoutes,

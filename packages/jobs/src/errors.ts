@@ -1,8 +1,13 @@
 import { AskeeError, fileErrorReason } from '@askee/core'
 
+export interface UsageDetails {
+  /** Distinguishes the mistakes for which the control API has a code of its own. */
+  readonly reason?: 'which-invitation' | 'which-kind' | 'limit' | 'too-many-inputs'
+}
+
 /** An error in a job's options or files, which its user can correct. The code is part of the command line's JSON output. */
-export function usageError(message: string): AskeeError {
-  return new AskeeError('cli/usage', message)
+export function usageError(message: string, reason?: UsageDetails['reason']): AskeeError {
+  return new AskeeError('cli/usage', message, reason && { reason })
 }
 
 export function createUnreadableFileError(path: string, error: unknown): AskeeError {

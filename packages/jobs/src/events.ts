@@ -21,6 +21,7 @@ export type NoticeCode =
   | 'moved-result'
   | 'no-checkpoints'
   | 'no-network'
+  | 'output-limit'
   | 'preparing'
   | 'renamed-result'
   | 'renamed-table'

@@ -15,6 +15,7 @@ export {
   DEFAULT_LIMIT_OPTIONS,
   DEFAULT_OUTPUT_KB,
   type LimitOptions,
+  MAX_FUEL,
   MAX_MEMORY_MB,
   MAX_OUTPUT_KB,
   MAX_TASK_TIME,
@@ -53,3 +54,4 @@ export { readModule, TEMPLATE_BUILD_COMMANDS } from './program/read.ts'
 export { RunRecord } from './results/record.ts'
 export { SYSTEM_COMPONENTS, withExecutor } from './run/executor.ts'
 export { runJobLocally, runJobOnMesh } from './run/job.ts'
+export { planRun, submitRun } from './run/submission.ts'

@@ -1,12 +1,6 @@
 import type { Milliseconds } from '@askee/core'
 import { parseDuration } from '@askee/core/text'
-import {
-  DEFAULT_LIMIT_OPTIONS,
-  DEFAULT_OUTPUT_KB,
-  MAX_MEMORY_MB,
-  MAX_OUTPUT_KB,
-  MAX_TASK_TIME,
-} from '@askee/jobs'
+import { DEFAULT_LIMIT_OPTIONS, MAX_FUEL, MAX_MEMORY_MB, MAX_OUTPUT_KB, MAX_TASK_TIME } from '@askee/jobs'
 import { InvalidArgumentError, Option } from 'commander'
 import { createIntegerParser } from './options.ts'
 
@@ -55,7 +49,7 @@ export function createLimitOptions(defaults: 'fixed' | 'invitation' = 'fixed'): 
       '--output-kb <KiB>',
       'output allowed per task',
       createIntegerParser(0, MAX_OUTPUT_KB),
-      `${DEFAULT_OUTPUT_KB}; the maximum, ${MAX_OUTPUT_KB}, with shared files; ${DEFAULT_LIMIT_OPTIONS.outputKb} with --assurance adaptive`,
+      `the maximum, ${MAX_OUTPUT_KB}; ${DEFAULT_LIMIT_OPTIONS.outputKb} with --assurance adaptive`,
     ),
     limit('--wall-seconds <seconds>', 'the same as --time, in seconds', seconds, 'see --time'),
     new Option(
@@ -75,6 +69,6 @@ function taskTime(text: string): Milliseconds {
 
 function fuelAmount(text: string): number {
   const fuel = /^\d+(\.\d+)?(e\+?\d+)?$/i.test(text) ? Number(text) : Number.NaN
-  if (Number.isInteger(fuel) && fuel >= 1 && fuel <= 9e18) return fuel
+  if (Number.isInteger(fuel) && fuel >= 1 && fuel <= MAX_FUEL) return fuel
   throw new InvalidArgumentError('expected a whole number from 1 to 9e18, such as 5000000 or 1e13')
 }

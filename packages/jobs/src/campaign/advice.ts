@@ -1,4 +1,4 @@
-import type { CampaignOverviewView, TaskFailureView } from '@askee/client'
+import { type CampaignOverviewView, type TaskFailureView, taskFailureSchema } from '@askee/client'
 import { escapeTerminalText, formatCount, formatCpuTime, formatDuration } from '@askee/core/text'
 import { MIB } from '@askee/core/units'
 import type { ExecutionLimits } from '@askee/sandbox'
@@ -26,7 +26,7 @@ function trapExplanations(context: FailureAdviceContext): Record<TrapCode, strin
     'output-too-large':
       outputBytes === MAX_OUTPUT_KB * 1024
         ? `it exceeded the output limit. ${MAX_OUTPUT_KB / 1024} MiB is the maximum: split its input.`
-        : `it exceeded the output limit. Allow more with --output-kb ${MAX_OUTPUT_KB}.`,
+        : `it exceeded the output limit${outputBytes === undefined ? '' : ` of ${Math.floor(outputBytes / 1024)} KiB`}. Allow more with --output-kb ${MAX_OUTPUT_KB}.`,
     'stack-overflow':
       'its call stack grew too deep. --deep-stack allows eight times the depth, and askee run always does. If that is not enough, use a loop.',
     unreachable: `it stopped itself: a failed assertion, abort, a panic, an exit code other than 0, or no memory left${memoryBytes === undefined ? ' (--memory-mb).' : `. Its standard error usually says which. Only if it ran out of memory: ${formatMemoryLimitAdvice(context)}`}`,
@@ -75,7 +75,7 @@ export function formatTimeLimitAdvice({ limits, invited, cpuTimeMs }: FailureAdv
 
 /** Suggests a remedy for a task that volunteers could not compute. */
 export function formatFailureAdvice(
-  { cause, cpuTimeMs }: TaskFailureView,
+  { cause, cpuTimeMs }: Pick<TaskFailureView, 'cause' | 'cpuTimeMs'>,
   context: FailureAdviceContext = {},
 ): string {
   switch (cause) {
@@ -91,6 +91,16 @@ export function formatFailureAdvice(
       return 'Check the program with askee wasm check; the volunteers may need a newer version of Askee.'
     case 'engine':
       return 'Try the program on this machine with askee run --local.'
+  }
+}
+
+/** Returns the advice for each trap and each cause of a failure, for a client that cannot choose the stack's depth. */
+export function listAdvice(context: FailureAdviceContext): Record<string, string> {
+  const causes = taskFailureSchema.shape.cause.options
+  return {
+    ...trapExplanations(context),
+    'stack-overflow': 'stack overflow: its calls were nested too deeply. Use a loop.',
+    ...Object.fromEntries(causes.map((cause) => [cause, formatFailureAdvice({ cause }, context)])),
   }
 }
 

@@ -4,8 +4,9 @@ import type { ExecutionLimits } from '@askee/sandbox'
 
 export const MAX_MEMORY_MB = 4096
 export const MAX_OUTPUT_KB = 1_048_576
-/** The default limit on a task's output. Volunteers that run earlier versions of Askee accept no higher limit. */
+/** The default output limit while volunteers run versions of Askee that accept no higher one. */
 export const DEFAULT_OUTPUT_KB = 16_384
+export const MAX_FUEL = 9e18
 export const MAX_TASK_TIME: Milliseconds = 172_800_000
 /** Default fuel per millisecond of the time limit. A fast machine uses a twentieth of it, so the time limit is hit first. */
 const FUEL_PER_MS = 1_000_000_000n

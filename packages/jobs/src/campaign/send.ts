@@ -1,5 +1,4 @@
-import type { CampaignSubmission, ControlClient } from '@askee/client'
-import { errorText } from '@askee/core'
+import { type CampaignSubmission, type ControlClient, hasAgentFeature } from '@askee/client'
 import { HOUR, MIB } from '@askee/core/units'
 import type { ExecutionLimits, SharedImageReader } from '@askee/sandbox'
 import type { PreparedTask } from '@askee/wasi'
@@ -63,7 +62,8 @@ export async function sendCampaign(
   inputs: readonly TaskInput[],
   emit: Emit,
 ): Promise<string> {
-  const listed = await sendInputs(client, inputs, emit)
+  const isCurrent = hasAgentFeature(await client.status(undefined, 0), 'large-requests')
+  const listed = await sendInputs(client, inputs, emit, isCurrent ? undefined : LEGACY_MAX_INLINE_TOTAL_BYTES)
   const module = await sendModule(client, plan.task.module, emit)
   const check = plan.checker && (await client.putBlock(plan.checker))
   const shared = plan.shared && (await uploadSharedImage(client, plan.shared, emit))
@@ -72,14 +72,7 @@ export async function sendCampaign(
     ...(check !== undefined && { check }),
     ...(shared && { shared }),
   }
-  try {
-    return (await client.submit(request)).id
-  } catch (error) {
-    // An agent that was not restarted after an upgrade accepts only smaller requests.
-    if (!/body is too large/i.test(errorText(error))) throw error
-    const fewerInline = await sendInputs(client, inputs, emit, LEGACY_MAX_INLINE_TOTAL_BYTES)
-    return (await client.submit({ ...request, inputs: fewerInline })).id
-  }
+  return (await client.submit(request)).id
 }
 
 /** Stores a module in the agent, and returns the module's digest. A large module is uploaded only if the agent lacks it. */
@@ -102,7 +95,7 @@ export function uploadSharedImage(
 }
 
 /** Optional fields are included only when needed, because agents of earlier versions refuse fields that they do not know. */
-function buildSubmitRequest(
+export function buildSubmitRequest(
   module: string,
   inputs: CampaignSubmission['inputs'],
   { work, limits, areCeilings, options }: Omit<CampaignPlan, 'task'>,

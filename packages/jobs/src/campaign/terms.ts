@@ -60,19 +60,26 @@ function onlyWork(valid: readonly OwnInvitationView[], kind?: TaskKind, id?: str
       id === undefined
         ? 'say what the work is for with --purpose, or invite volunteers first: askee invite create'
         : `there is no valid invitation ${id}. See them with: askee invite list`,
+      'which-invitation',
     )
   }
   if (found.some(({ purpose }) => purpose !== first.purpose)) {
     const list = found.map((one) => `${one.id.slice(0, 8)} ("${escapeTerminalText(one.purpose)}")`).join(', ')
-    throw usageError(`there are several valid invitations: name one with --invitation. They are ${list}`)
+    throw usageError(
+      `there are several valid invitations: name one with --invitation. They are ${list}`,
+      'which-invitation',
+    )
   }
   const kinds = kindsOf(found)
   const name = `invitation ${first.id.slice(0, 8)}`
   if (kind !== undefined && !kinds.includes(kind))
-    throw usageError(`--kind: ${name} asks for ${kinds.join(', ')} only`)
+    throw usageError(`--kind: ${name} asks for ${kinds.join(', ')} only`, 'which-kind')
   if (kind === undefined && kinds.length !== 1) {
     const subject = found.length === 1 ? `${name} asks` : 'your invitations ask'
-    throw usageError(`${subject} for several kinds of work: choose one with --kind ${kinds.join('|')}`)
+    throw usageError(
+      `${subject} for several kinds of work: choose one with --kind ${kinds.join('|')}`,
+      'which-kind',
+    )
   }
   return { purpose: first.purpose, kind: kind ?? (kinds[0] as TaskKind) }
 }
@@ -83,6 +90,7 @@ export function assertWithinInvitationLimits({ invited }: CampaignTerms, limits:
   const refuse = (asked: string, allowed: string, lower: string, higher: string): never => {
     throw usageError(
       `a task may take ${asked}, but your invitation asks volunteers for only ${allowed}. Use ${lower}, or invite them again with ${higher}. Nothing was sent.`,
+      'limit',
     )
   }
   if (invited === undefined) return

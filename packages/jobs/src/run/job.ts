@@ -1,17 +1,9 @@
-import type { ControlClient } from '@askee/client'
-import { INVITATION_LIMITS } from '@askee/consent/terms'
-import { errorCode, errorText } from '@askee/core'
-import { HOUR, MIB } from '@askee/core/units'
-import {
-  DEFAULT_LIMIT_OPTIONS,
-  DEFAULT_MEMORY_AND_TIME,
-  MAX_MEMORY_MB,
-  MAX_OUTPUT_KB,
-  type MemoryAndTimeLimits,
-  toExecutionLimits,
-} from '../campaign/limits.ts'
+import { type ControlClient, hasAgentFeature } from '@askee/client'
+import type { ExecutionLimits } from '@askee/sandbox'
+import { limitOutputForOlderNodes, prepareWithinLimits, resolveLimits } from '../campaign/defaults.ts'
+import { DEFAULT_MEMORY_AND_TIME } from '../campaign/limits.ts'
 import { limitToDeclaredMemory, readCheckerModule } from '../campaign/send.ts'
-import { assertWithinInvitationLimits, type CampaignTerms, resolveCampaignTerms } from '../campaign/terms.ts'
+import { assertWithinInvitationLimits, resolveCampaignTerms } from '../campaign/terms.ts'
 import { usageError } from '../errors.ts'
 import { note, warning } from '../events.ts'
 import { type RunOptions, selectAssuranceLevel } from '../options.ts'
@@ -19,11 +11,6 @@ import type { PlannedJob } from '../planning/plan.ts'
 import { prepareModule } from '../program/prepare.ts'
 import { type MeshRunPlan, runOnMesh } from './mesh.ts'
 
-/** The memory and time limits that a new invitation asks for by default. */
-const DEFAULT_INVITATION_LIMITS: MemoryAndTimeLimits = {
-  memoryBytes: INVITATION_LIMITS.ramMbMax * MIB,
-  timeMs: INVITATION_LIMITS.maxDurationHours * HOUR,
-}
 /** The longest deadline that agents of earlier versions accept for every kind of work. */
 const LEGACY_DEADLINE_MINUTES = 480
 
@@ -34,7 +21,7 @@ const LEGACY_DEADLINE_MINUTES = 480
  */
 export async function runJobLocally(job: PlannedJob, signal?: AbortSignal): Promise<number> {
   const { runLocally } = await import('./local.ts')
-  const prepared = await prepare(job, job.options, DEFAULT_INVITATION_LIMITS)
+  const prepared = await prepare(job, job.options, await resolveLimits(job.options))
   return runLocally({ ...prepared, shared: job.shared, signal }, job.invocation, job.definitions, job.context)
 }
 
@@ -43,63 +30,57 @@ export async function runJobLocally(job: PlannedJob, signal?: AbortSignal): Prom
  * @returns whether every task has a successful result
  */
 export async function runJobOnMesh(job: PlannedJob, client: ControlClient): Promise<boolean> {
-  const { program, shared, invocation, definitions, options, context } = job
-  const work = await resolveCampaignTerms(client, options)
-  const checker = await readCheckerModule(options, context.emit)
-  const runWith = async (given: RunOptions, defaults: MemoryAndTimeLimits, areCeilings: boolean) => {
-    const prepared = await prepare(job, given, defaults)
-    assertWithinInvitationLimits(work, prepared.limits)
-    const plan = { ...prepared, program, shared, work, checker, areCeilings }
-    return runOnMesh(client, plan, invocation, definitions, context)
-  }
-  try {
-    return await runWith(options, await defaultLimits(work), true)
-  } catch (error) {
-    if (shared !== undefined && errorCode(error) === 'control/not-found')
-      throw usageError('the agent runs an older version, which cannot share files. Restart it: askee agent')
-    if (!/unrecognized key|"strict"\|"adaptive"/i.test(errorText(error))) throw error
+  const { program, shared, invocation, definitions, context } = job
+  const { emit } = context
+  const status = await client.status(undefined, 0)
+  if (shared !== undefined && !hasAgentFeature(status, 'shared-data'))
+    throw usageError('the agent runs an older version, which cannot share files. Restart it: askee agent')
+  const areCeilings = hasAgentFeature(status, 'ceilings')
+  if (!areCeilings) {
     const text = 'the agent runs an older version, so the default limits are lower. Restart it: askee agent'
-    context.emit(warning('agent-outdated', text))
-    const deadlineMinutes = options.deadlineMinutes ?? LEGACY_DEADLINE_MINUTES
-    const assurance = options.assurance === 'audited' ? 'strict' : options.assurance
-    const { referee: _, refereeBudget: __, ...known } = options
-    return runWith({ ...known, deadlineMinutes, assurance }, DEFAULT_MEMORY_AND_TIME, false)
+    emit(warning('agent-outdated', text))
   }
+  const options = areCeilings ? job.options : toLegacyOptions(job.options)
+  const work = await resolveCampaignTerms(client, options)
+  const checker = await readCheckerModule(options, emit)
+  const limits = await resolveLimits(
+    options,
+    areCeilings ? work : { ...work, invited: DEFAULT_MEMORY_AND_TIME },
+  )
+  // Volunteers that take shared data take large outputs too.
+  const mayBeLarge =
+    shared !== undefined || (hasAgentFeature(status, 'runs') && (await client.peerFeatures()).largeOutputs)
+  const prepared = await prepare(
+    job,
+    options,
+    mayBeLarge ? limits : limitOutputForOlderNodes(limits, options, emit),
+  )
+  assertWithinInvitationLimits(work, prepared.limits)
+  const plan = { ...prepared, program, shared, work, checker, areCeilings }
+  return runOnMesh(client, plan, invocation, definitions, context)
 }
 
-/** Returns the default memory and time limits: those of the invitation, capped at the maximum for this kind of task. */
-async function defaultLimits({ invited, kind }: CampaignTerms): Promise<MemoryAndTimeLimits> {
-  if (invited === undefined) return DEFAULT_INVITATION_LIMITS
-  const memoryBytes = Math.min(invited.memoryBytes, MAX_MEMORY_MB * MIB)
-  // Every kind allows the usual time, and loading the package is slow.
-  if (invited.timeMs <= DEFAULT_INVITATION_LIMITS.timeMs) return { memoryBytes, timeMs: invited.timeMs }
-  const { MAX_DURATION_BY_KIND } = await import('@askee/compute')
-  return { memoryBytes, timeMs: Math.min(invited.timeMs, MAX_DURATION_BY_KIND[kind]) }
+/** Reduces the options to those that an agent without the features `ceilings` and `referee` accepts. */
+function toLegacyOptions({ referee: _, refereeBudget: __, ...options }: RunOptions): RunOptions {
+  const { assurance, deadlineMinutes = LEGACY_DEADLINE_MINUTES } = options
+  return { ...options, deadlineMinutes, assurance: assurance === 'audited' ? 'strict' : assurance }
 }
 
 /** Converts the program into an instrumented task module, and determines the limits with which its tasks run. */
 async function prepare(
   { source, shared, context: { emit } }: PlannedJob,
   options: RunOptions,
-  defaults: MemoryAndTimeLimits,
+  limits: ExecutionLimits,
 ): Promise<Pick<MeshRunPlan, 'task' | 'limits' | 'options'>> {
   const { path: program, module, isPlain, isInterpreter } = source
   const isShared = shared !== undefined
-  // Adaptive campaigns rely on a single volunteer only for outputs up to this size.
-  // Volunteers that take shared data take large outputs too.
-  const usualKb =
-    options.assurance === 'adaptive' ? DEFAULT_LIMIT_OPTIONS.outputKb : isShared ? MAX_OUTPUT_KB : undefined
-  const outputKb = options.outputKb ?? usualKb
-  const limits = toExecutionLimits({ ...options, outputKb }, defaults)
   const isChecked = selectAssuranceLevel(options) === 'checked'
   const form = { input: isChecked ? 'plain' : 'described', stack: 'deep', shared: isShared } as const
-  let prepared = await prepareModule(program, module, { ...form, memoryBytes: limits.memoryBytes }, emit)
-  const { memoryBytes } = DEFAULT_MEMORY_AND_TIME
-  if (prepared.kind === 'task' && options.memoryMb === undefined && limits.memoryBytes > memoryBytes) {
-    // Volunteers of earlier versions must allow all the memory of a module that is no WASI program. It keeps the larger
-    // limit only if it declares that it needs it.
-    prepared = await prepareModule(program, module, { ...form, memoryBytes }, emit).catch(() => prepared)
-  }
+  const prepared = await prepareWithinLimits(
+    (memoryBytes) => prepareModule(program, module, { ...form, memoryBytes }, emit),
+    limits,
+    options,
+  )
   // A checker sees only the standard input and output.
   const task = isChecked ? { ...prepared, kind: 'task' as const } : prepared
   if (task.kind === 'task' && !isPlain) {

@@ -1,10 +1,11 @@
 import { Readable } from 'node:stream'
-import type { campaignRoutes } from '@askee/client'
+import { type campaignRoutes, createControlClient, type runRoutes } from '@askee/client'
 import { storeImage } from '@askee/compute'
 import { AskeeError, type Digest, type Fuel, isDigest } from '@askee/core'
 import { prepareTask } from '@askee/wasi'
 import type { Components } from '../../http/components.ts'
 import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
+import { createLargeOutputProbe } from './peer-features.ts'
 import { sendCampaignJson, sendResultStream } from './results.ts'
 
 /** The largest task input or module that can be streamed. */
@@ -12,8 +13,12 @@ const MAX_STREAM_BYTES = 256 * 1024 * 1024
 /** Chunk size for sending a task's output, which can be as large as a gigabyte. */
 const OUTPUT_PIECE_BYTES = 4 * 1024 * 1024
 
-export function createCampaignHandlers(components: Components): RouteHandlers<typeof campaignRoutes> {
-  const { requester, blocks, init } = components
+export function createCampaignHandlers(
+  components: Components,
+): RouteHandlers<typeof campaignRoutes & typeof runRoutes> {
+  const { requester, blocks, init, mesh, paths } = components
+  const client = createControlClient(paths.socket)
+  const probeLargeOutputs = createLargeOutputProbe(mesh)
   const requireBlock = async (digest: string): Promise<Uint8Array> => {
     const bytes = await blocks.get(digest as Digest)
     if (bytes !== undefined) return bytes
@@ -108,6 +113,10 @@ export function createCampaignHandlers(components: Components): RouteHandlers<ty
       const stream = Readable.from(pieces(), { objectMode: false })
       return reply.type('application/octet-stream').header('content-length', size).send(stream)
     },
+    // A volunteer's agent never needs this package.
+    planRun: async ({ body }) => (await import('@askee/jobs')).planRun(client, body),
+    submitRun: async ({ body }) => (await import('@askee/jobs')).submitRun(client, requireBlock, body),
+    peerFeatures: async () => ({ largeOutputs: await probeLargeOutputs() }),
     prepareProgram: async (request) => {
       const { body } = request
       if (body === undefined) throw new AskeeError('control/bad-request', 'expected application/octet-stream')

@@ -1,0 +1,71 @@
+/** The limits that a job's tasks have if its user sets none. The command line, the window and Python all get them here. */
+import { INVITATION_LIMITS } from '@askee/consent/terms'
+import { HOUR, MIB } from '@askee/core/units'
+import type { ExecutionLimits } from '@askee/sandbox'
+import type { PreparedTask } from '@askee/wasi'
+import { type Emit, warning } from '../events.ts'
+import type { CampaignOptions } from '../options.ts'
+import {
+  DEFAULT_LIMIT_OPTIONS,
+  DEFAULT_MEMORY_AND_TIME,
+  DEFAULT_OUTPUT_KB,
+  MAX_MEMORY_MB,
+  MAX_OUTPUT_KB,
+  type MemoryAndTimeLimits,
+  toExecutionLimits,
+} from './limits.ts'
+import type { CampaignTerms } from './terms.ts'
+
+/** The memory and time limits that a new invitation asks for by default. */
+const DEFAULT_INVITATION_LIMITS: MemoryAndTimeLimits = {
+  memoryBytes: INVITATION_LIMITS.ramMbMax * MIB,
+  timeMs: INVITATION_LIMITS.maxDurationHours * HOUR,
+}
+
+/** Completes the limits in `options` with those of the invitation, or of a default invitation if there is none. */
+export async function resolveLimits(
+  options: CampaignOptions,
+  work?: CampaignTerms,
+): Promise<ExecutionLimits> {
+  // Adaptive campaigns rely on a single volunteer only for small outputs.
+  const defaultKb = options.assurance === 'adaptive' ? DEFAULT_LIMIT_OPTIONS.outputKb : MAX_OUTPUT_KB
+  return toExecutionLimits({ ...options, outputKb: options.outputKb ?? defaultKb }, await invitedLimits(work))
+}
+
+async function invitedLimits(work: CampaignTerms | undefined): Promise<MemoryAndTimeLimits> {
+  if (work?.invited === undefined) return DEFAULT_INVITATION_LIMITS
+  const { invited, kind } = work
+  const memoryBytes = Math.min(invited.memoryBytes, MAX_MEMORY_MB * MIB)
+  // Every kind allows the default time, and loading the package is slow.
+  if (invited.timeMs <= DEFAULT_INVITATION_LIMITS.timeMs) return { memoryBytes, timeMs: invited.timeMs }
+  const { MAX_DURATION_BY_KIND } = await import('@askee/compute')
+  return { memoryBytes, timeMs: Math.min(invited.timeMs, MAX_DURATION_BY_KIND[kind]) }
+}
+
+/** Lowers a default output limit to what nodes without the feature `large-outputs` accept, so that they still get tasks. */
+export function limitOutputForOlderNodes(
+  limits: ExecutionLimits,
+  options: CampaignOptions,
+  emit: Emit,
+): ExecutionLimits {
+  const outputBytes = DEFAULT_OUTPUT_KB * 1024
+  if (options.outputKb !== undefined || limits.outputBytes <= outputBytes) return limits
+  const text = `your agent or one of its peers runs an older version, so a task may write only ${outputBytes / MIB} MiB. --output-kb ${MAX_OUTPUT_KB} allows more, and leaves out volunteers that are too old for it`
+  emit(warning('output-limit', text))
+  return { ...limits, outputBytes }
+}
+
+/**
+ * Prepares a module for its memory limit. Volunteers of earlier versions must allow all the memory of a module that is no WASI
+ * program, so such a module keeps a large default limit only if it declares that it needs it.
+ */
+export async function prepareWithinLimits(
+  prepare: (memoryBytes: number) => Promise<PreparedTask>,
+  limits: ExecutionLimits,
+  options: CampaignOptions,
+): Promise<PreparedTask> {
+  const task = await prepare(limits.memoryBytes)
+  const { memoryBytes } = DEFAULT_MEMORY_AND_TIME
+  const mayLower = task.kind === 'task' && options.memoryMb === undefined && limits.memoryBytes > memoryBytes
+  return mayLower ? prepare(memoryBytes).catch(() => task) : task
+}

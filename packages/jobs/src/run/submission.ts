@@ -1,0 +1,183 @@
+/** Runs that a client in another language describes through the control API. The agent calls these functions for it. */
+import { createHash } from 'node:crypto'
+import type { ControlClient, RunPlanView, RunSettings, RunSubmission, SubmittedRunView } from '@askee/client'
+import { AskeeError, systemTimers } from '@askee/core'
+import { formatDuration, parseDuration } from '@askee/core/text'
+import { MIB } from '@askee/core/units'
+import type { PreparedTask, ProgramFile } from '@askee/wasi'
+import { listAdvice } from '../campaign/advice.ts'
+import { limitOutputForOlderNodes, prepareWithinLimits, resolveLimits } from '../campaign/defaults.ts'
+import {
+  assertInputSize,
+  inputFromBytes,
+  MAX_INLINE_INPUT_BYTES,
+  MAX_INLINE_TOTAL_BYTES,
+  sendInputs,
+  type TaskInput,
+} from '../campaign/inputs.ts'
+import { MAX_FUEL, MAX_MEMORY_MB, MAX_OUTPUT_KB, MAX_TASK_TIME } from '../campaign/limits.ts'
+import {
+  buildSubmitRequest,
+  type CampaignPlan,
+  limitToDeclaredMemory,
+  MAX_CAMPAIGN_TASKS,
+  sendModule,
+} from '../campaign/send.ts'
+import { assertWithinInvitationLimits, resolveCampaignTerms } from '../campaign/terms.ts'
+import { type UsageDetails, usageError } from '../errors.ts'
+import type { Emit } from '../events.ts'
+import { createDuplicatePathError } from '../inputs/task-paths.ts'
+import { type CampaignOptions, DEFAULT_RUN_OPTIONS } from '../options.ts'
+
+/** How many inputs are encoded before the agent's other work gets a turn. */
+const INPUTS_PER_TURN = 500
+
+type ReadBlock = (digest: string) => Promise<Uint8Array>
+type Task = RunSubmission['tasks'][number]
+type Resolved = Pick<CampaignPlan, 'work' | 'limits' | 'options'>
+
+/** @throws AskeeError `job/which-invitation`, `job/which-kind`, `job/limit` */
+export function planRun(client: ControlClient, settings: RunSettings): Promise<RunPlanView> {
+  return withApiErrors(async () => {
+    const { work, limits, options } = await resolve(client, settings)
+    assertWithinInvitationLimits(work, limits)
+    return {
+      purpose: work.purpose,
+      kind: work.kind,
+      memoryMb: limits.memoryBytes / MIB,
+      replicas: replicasOf(options),
+      maxTasks: MAX_CAMPAIGN_TASKS,
+      inlineBytes: MAX_INLINE_INPUT_BYTES,
+      inlineTotalBytes: MAX_INLINE_TOTAL_BYTES,
+    }
+  })
+}
+
+/** @throws AskeeError those of {@link planRun}, `job/too-many-inputs`, `job/input`, `wasm/*` */
+export function submitRun(
+  client: ControlClient,
+  readBlock: ReadBlock,
+  run: RunSubmission,
+): Promise<SubmittedRunView> {
+  return withApiErrors(async () => {
+    if (run.tasks.length > MAX_CAMPAIGN_TASKS)
+      throw usageError(
+        `there are ${run.tasks.length} inputs, but a campaign has at most ${MAX_CAMPAIGN_TASKS}: send them in parts`,
+        'too-many-inputs',
+      )
+    const warnings: string[] = []
+    const emit: Emit = (event) => {
+      if (event.type === 'warning') warnings.push(event.message)
+    }
+    const { work, options, limits: resolved } = await resolve(client, run.options)
+    let limits = resolved
+    let { program } = run
+    let kind: PreparedTask['kind'] = 'program'
+    if (typeof program === 'string') {
+      const [{ prepareTask }, module] = await Promise.all([import('@askee/wasi'), readBlock(program)])
+      const task = await prepareWithinLimits(
+        (memoryBytes) => prepareTask(module, { input: 'described', memoryBytes }),
+        limits,
+        options,
+      )
+      warnings.push(...task.warnings)
+      kind = task.kind
+      limits = limitToDeclaredMemory(task.admission, limits)
+      program = { module: await sendModule(client, task.module, emit) }
+    }
+    if (program.shared === undefined && !(await client.peerFeatures()).largeOutputs)
+      limits = limitOutputForOlderNodes(limits, options, emit)
+    assertWithinInvitationLimits(work, limits)
+    const inputs = await sendInputs(client, await encodeInputs(run, kind, readBlock), emit)
+    const request = buildSubmitRequest(program.module, inputs, { work, limits, options, areCeilings: true })
+    const { id } = await client.submit({ ...request, ...program })
+    const advice = listAdvice({ limits, invited: work.invited })
+    return { id, kind, replicas: replicasOf(options), warnings, advice }
+  })
+}
+
+async function resolve(client: ControlClient, settings: RunSettings): Promise<Resolved> {
+  const { time, wallSeconds, ...others } = settings
+  if (time !== undefined && wallSeconds !== undefined)
+    throw usageError('give --time or --wall-seconds, not both', 'limit')
+  assertInRange('--memory-mb', settings.memoryMb, 1, MAX_MEMORY_MB)
+  assertInRange('--output-kb', settings.outputKb, 0, MAX_OUTPUT_KB)
+  assertInRange('--fuel', settings.fuel, 1, MAX_FUEL)
+  const options = { ...DEFAULT_RUN_OPTIONS, ...others, time: parseTime(time ?? wallSeconds) }
+  // Unlike the command line, the API accepts a purpose together with an invitation.
+  const { invitation = '', ...terms } = options
+  const invitations = async () => (await client.invitations()).filter(({ id }) => id.startsWith(invitation))
+  const work = await resolveCampaignTerms({ invitations }, options.purpose === undefined ? options : terms)
+  return { work, options, limits: await resolveLimits(options, work) }
+}
+
+function assertInRange(name: string, value: number | undefined, min: number, max: number): void {
+  if (value === undefined || (Number.isInteger(value) && value >= min && value <= max)) return
+  throw usageError(`${name}: expected a whole number from ${min} to ${max}, received ${value}`, 'limit')
+}
+
+function parseTime(given: string | number | undefined): number | undefined {
+  if (given === undefined) return undefined
+  const time = typeof given === 'string' ? parseDuration(given) : Math.round(given * 1000)
+  if (time >= 1000 && time <= MAX_TASK_TIME) return time
+  throw usageError(
+    `--time: expected 1s to ${formatDuration(MAX_TASK_TIME)}, such as 45s, 90m or 1h30m; received ${JSON.stringify(given)}`,
+    'limit',
+  )
+}
+
+function replicasOf({ assurance, f }: CampaignOptions): number {
+  return assurance === 'strict' ? 2 * f + 1 : f + 1
+}
+
+async function encodeInputs(
+  run: RunSubmission,
+  kind: PreparedTask['kind'],
+  readBlock: ReadBlock,
+): Promise<TaskInput[]> {
+  const { encodeProgramInput } = await import('@askee/wasi')
+  const read = async (content: Task['stdin']): Promise<Uint8Array> =>
+    typeof content === 'string' ? readBlock(content) : Buffer.from(content?.base64 ?? '', 'base64')
+  const readFiles = (files: Task['files'] = {}): Promise<ProgramFile[]> =>
+    Promise.all(Object.entries(files).map(async ([path, content]) => ({ path, bytes: await read(content) })))
+  const common = await readFiles(run.files)
+  const encode = async (task: Task): Promise<Uint8Array> => {
+    const [args, stdin, own] = [task.args ?? run.args, await read(task.stdin), await readFiles(task.files)]
+    const files = [...own, ...common]
+    if (kind === 'task') {
+      if (args.length <= 1 && files.length === 0) return stdin
+      throw usageError(`${args[0]} is not a WASI program: it takes no arguments and no files`)
+    }
+    const clash = own.find(({ path }) => Object.hasOwn(run.files ?? {}, path))
+    if (clash !== undefined) throw createDuplicatePathError(clash.path)
+    const seed =
+      task.seed === undefined
+        ? own.reduce((hash, { bytes }) => hash.update(bytes), createHash('sha256').update(stdin)).digest()
+        : Buffer.from(task.seed, 'hex')
+    return encodeProgramInput({ args, env: run.env ?? {}, stdin, files, seed })
+  }
+  const inputs: TaskInput[] = []
+  let totalBytes = 0
+  for (const [i, task] of run.tasks.entries()) {
+    if ((i + 1) % INPUTS_PER_TURN === 0) await systemTimers.sleep(0)
+    const input = inputFromBytes(await encode(task))
+    assertInputSize(`input ${i}`, input.length)
+    totalBytes += input.length
+    // Encoding an input again when it is sent bounds the memory.
+    async function* content(): AsyncGenerator<Uint8Array> {
+      yield await encode(task)
+    }
+    inputs.push(totalBytes <= MAX_INLINE_TOTAL_BYTES ? input : { ...input, content })
+  }
+  return inputs
+}
+
+/** Gives each of the user's mistakes a code of the control API. */
+async function withApiErrors<T>(work: () => Promise<T>): Promise<T> {
+  try {
+    return await work()
+  } catch (error) {
+    if (!(error instanceof AskeeError) || !['cli/usage', 'wasi/input'].includes(error.code)) throw error
+    throw new AskeeError(`job/${(error.details as UsageDetails).reason ?? 'input'}`, error.message)
+  }
+}
