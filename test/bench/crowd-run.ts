@@ -8,14 +8,13 @@ import { readProcessCpuTime } from './cpu-time.ts'
 import type { ProgressLogger } from './measure.ts'
 import { readResidentMiB } from './volunteer.ts'
 
-export const TASK_SECONDS = 60
 /** How many volunteers share one public address. */
 const CLASSROOM = 100
 const MAX_WAIT_SECONDS = 900
 const SAMPLE_PERIOD_MS = 2000
 const LOG_PERIOD_MS = 20_000
 
-export interface CrowdRunInit extends Pick<CrowdInit, 'count' | 'kind'> {
+export interface CrowdRunInit extends Pick<CrowdInit, 'count' | 'kind' | 'taskSeconds'> {
   /** With `relay`, the requester is behind a router too, and no direct connection is possible. */
   readonly path: 'direct' | 'relay'
 }
@@ -66,14 +65,14 @@ export class CrowdRun {
 
   /** Starts all nodes, and resolves when every volunteer has accepted the invitation. */
   async start(): Promise<void> {
-    const { count, kind, path } = this.#init
+    const { count, kind, path, taskSeconds } = this.#init
     const agents = this.#agents
     agents.net.spread(1, Math.ceil(count / CLASSROOM))
     if (path === 'relay') this.#relay = await agents.relay()
     await this.#startRequester([])
     const link = await inviteCrowd(agents.dataOf(this.#host))
     const directory = this.#crowdDirectory
-    const init = { directory, count, kind, link, taskSeconds: TASK_SECONDS, network: 'public' } as const
+    const init = { directory, count, kind, link, taskSeconds, network: 'public' } as const
     this.#crowd = new Crowd(init, agents.net.on('home1'))
     await this.until(({ connections }) => connections.length === count)
   }

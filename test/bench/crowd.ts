@@ -1,17 +1,13 @@
 import { measureBareConnections } from '../../packages/network/test/bare-connections.ts'
 import type { CrowdSample } from '../crowd/crowd.ts'
 import { SimulatedInternet } from '../internet/internet.ts'
-import {
-  type CrowdMeasurement,
-  CrowdRun,
-  type CrowdRunInit,
-  type ProcessCost,
-  TASK_SECONDS,
-} from './crowd-run.ts'
+import { type CrowdMeasurement, CrowdRun, type CrowdRunInit, type ProcessCost } from './crowd-run.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
 /** Replicas per task with the default options. */
 const REPLICAS = 2
+const TASK_SECONDS = 60
+const START_SECONDS_PER_VOLUNTEER = 0.06
 const STEADY_SECONDS = 120
 /** The measured time from the requester's death on. */
 const RESTART_SECONDS = 180
@@ -20,20 +16,28 @@ const CONTROL_LIMIT = 80
 
 interface Scenario extends Omit<CrowdRunInit, 'count'> {
   readonly what: string
-  readonly restarts: boolean
+  /** What follows the steady time: the campaign runs to its end, does so after a restart, or is abandoned. */
+  readonly ending: 'finish' | 'restart' | 'abandon'
 }
 
+const BASE = { path: 'direct', kind: 'light', taskSeconds: TASK_SECONDS, ending: 'finish' } as const
 const SCENARIOS: Readonly<Record<string, Scenario>> = {
-  direct: { what: 'directly', path: 'direct', kind: 'light', restarts: true },
-  relay: { what: 'through one relay', path: 'relay', kind: 'light', restarts: false },
-  whole: { what: 'as whole agents', path: 'direct', kind: 'whole', restarts: false },
+  direct: { ...BASE, what: 'directly', ending: 'restart' },
+  relay: { ...BASE, what: 'through one relay', path: 'relay' },
+  whole: { ...BASE, what: 'as whole agents', kind: 'whole' },
+  // For crowds whose own processes would saturate the machine with tasks of a minute.
+  long: { ...BASE, what: 'on tasks of five minutes', taskSeconds: 300, ending: 'abandon' },
 }
 
-/** M-24: one requester with many volunteers, each with one slot, on tasks of a minute. */
+/**
+ * M-24: one requester with many volunteers, each with one slot, on tasks of a minute.
+ * @param smoke turns every minute into a second and shrinks the control, to check only that the benchmark runs
+ */
 export async function measureCrowd(
   log: ProgressLogger,
   count: number,
   names: readonly string[] = ['direct', 'relay'],
+  { smoke = false } = {},
 ): Promise<BenchmarkResult[] | null> {
   const skipReason = SimulatedInternet.skipReason()
   if (skipReason !== undefined) {
@@ -46,11 +50,12 @@ export async function measureCrowd(
       throw new Error(`expected any of ${Object.keys(SCENARIOS).join(', ')}, received ${name}`)
     return scenario
   })
+  const timeScale = smoke ? 1 / 60 : 1
   const results: ScenarioResult[] = []
-  for (const scenario of scenarios) results.push(await runScenario(log, count, scenario))
+  for (const scenario of scenarios) results.push(await runScenario(log, count, scenario, timeScale))
   log(`M-24: control, a requester with --max-connections ${CONTROL_LIMIT} …`)
-  const control = await runControl(log)
-  const bare = await measureBareConnections()
+  const control = await runControl(log, smoke ? count : CONTROL_COUNT, TASK_SECONDS * timeScale)
+  const bare = await measureBareConnections(smoke ? count : 1000)
   return results.flatMap((result) => rate(result, count, control, bare))
 }
 
@@ -61,25 +66,37 @@ interface ScenarioResult {
   readonly busyWithRestart?: number
 }
 
-async function runScenario(log: ProgressLogger, count: number, scenario: Scenario): Promise<ScenarioResult> {
-  const { what, restarts } = scenario
+async function runScenario(
+  log: ProgressLogger,
+  count: number,
+  scenario: Scenario,
+  timeScale: number,
+): Promise<ScenarioResult> {
+  const { what, ending, taskSeconds } = scenario
+  const restarts = ending === 'restart'
   // The start takes longer in a larger crowd. The last round keeps the end of the campaign out of the measured time.
-  const rounds = (STEADY_SECONDS + (restarts ? RESTART_SECONDS : 0)) / TASK_SECONDS + count / 1000 + 1
+  const rounds =
+    (STEADY_SECONDS + (restarts ? RESTART_SECONDS : 0) + count * START_SECONDS_PER_VOLUNTEER) / taskSeconds +
+    1
   const tasks = Math.ceil((count * rounds) / REPLICAS)
   log(`M-24: ${count} volunteers ${what}, ${tasks} tasks …`)
-  const run = new CrowdRun({ ...scenario, count }, log)
+  const run = new CrowdRun({ ...scenario, count, taskSeconds: taskSeconds * timeScale }, log)
   try {
     await run.start()
+    const began = performance.now()
     const elapsed = startStopwatch()
     let campaign = run.sweep('results', tasks)
-    await run.until(({ volunteers }) => volunteers === count)
+    // The command ends with its agent, which may be stopped before the command is awaited.
+    campaign.catch(() => undefined)
+    await run.until(({ volunteers, started }) => volunteers === count || started >= tasks * REPLICAS)
     log(`  every volunteer had started a task after ${elapsed()}`)
-    const steady = await run.measure(STEADY_SECONDS)
+    const steady = await run.measure(STEADY_SECONDS * timeScale)
     log(`  steady: ${formatMeasurement(steady)}`)
     let result: ScenarioResult = { what, steady }
+    if (ending === 'abandon') return result
     if (restarts) {
       const sinceKill = startStopwatch()
-      const restart = await run.measure(RESTART_SECONDS, async () => {
+      const restart = await run.measure(RESTART_SECONDS * timeScale, async () => {
         await run.restartRequester()
         // The command ends with its agent. The same command resumes the campaign.
         campaign = campaign.then((first) => (first.code === 0 ? first : run.sweep('results', tasks)))
@@ -95,13 +112,15 @@ async function runScenario(log: ProgressLogger, count: number, scenario: Scenari
     }
     let isOver = false
     const finished = campaign.finally(() => (isOver = true))
-    const { started, killed } = await run.until(() => isOver)
+    const { started, killed, busyTime } = await run.until(() => isOver)
     const { code, results, stderr } = await finished
     if (code !== 0 || results !== tasks)
       throw new Error(`expected ${tasks} results, found ${results}: ${stderr.slice(-2000)}`)
     log(
       `  all results after ${elapsed()}, with ${(started / tasks).toFixed(2)} replicas a task; ${killed} were killed`,
     )
+    const overall = (100 * busyTime) / (count * (performance.now() - began))
+    log(`  ${overall.toFixed(1)} % busy over the whole campaign, with its start and its last tasks`)
     return result
   } finally {
     await run.stop()
@@ -116,14 +135,18 @@ function startStopwatch(): () => string {
 /** The crowd of the control is small, but larger than its requester's limit. */
 const CONTROL_COUNT = 2 * CONTROL_LIMIT
 
-async function runControl(log: ProgressLogger): Promise<CrowdMeasurement> {
-  const run = new CrowdRun({ count: CONTROL_COUNT, kind: 'light', path: 'direct' }, log)
+async function runControl(
+  log: ProgressLogger,
+  count: number,
+  taskSeconds: number,
+): Promise<CrowdMeasurement> {
+  const run = new CrowdRun({ ...BASE, count, taskSeconds }, log)
   try {
     await run.start()
     await run.restartRequester(['--max-connections', String(CONTROL_LIMIT)])
     // The command ends with its agent.
-    run.sweep('results', CONTROL_COUNT).catch(() => undefined)
-    return await run.measure(TASK_SECONDS / 2)
+    run.sweep('results', count).catch(() => undefined)
+    return await run.measure(taskSeconds / 2)
   } finally {
     await run.stop()
   }

@@ -20,13 +20,13 @@ function createBareNode(listen: string[]): Promise<Libp2p> {
   })
 }
 
-/** Returns the resident memory, in MiB, of a process that holds 1,000 connections. */
-export async function measureBareConnections(): Promise<number> {
+/** Returns the resident memory, in MiB, of a process that holds up to 1,000 connections. */
+export async function measureBareConnections(count: number): Promise<number> {
   const server = fork(import.meta.filename)
   const client = await createBareNode([])
   try {
     const [address] = await once(server, 'message')
-    for (let i = 0; i < CONNECTIONS; i++) await client.dial(multiaddr(address), { force: true })
+    for (let i = 0; i < count; i++) await client.dial(multiaddr(address), { force: true })
     server.send('memory')
     return (await once(server, 'message'))[0] / 1024 ** 2
   } finally {
