@@ -75,10 +75,11 @@ export class SimulatedInternetAgents {
     host: string,
     more: readonly string[],
     environment: NodeJS.ProcessEnv = {},
+    main: string = ASKEE,
   ): Promise<RunningAgent> {
     const [program = '', ...before] = this.net.on(host)
     const agent = ['agent', '--data', this.dataOf(host), '--no-mdns', '--lifeline', '--json']
-    const args = [...before, process.execPath, ASKEE, ...agent, ...more]
+    const args = [...before, process.execPath, main, ...agent, ...more]
     const child = spawn(program, args, {
       stdio: ['pipe', 'pipe', 'pipe'],
       env: { ...process.env, ...NO_PROXIES, ...this.#environment, ...environment },
