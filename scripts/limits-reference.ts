@@ -41,7 +41,7 @@ function renderTasks(): string {
 | --- | --- | --- | --- | --- |
 | CPU time | \`--time\` | [the invitation's](#consents) | ${duration(submit.wallSeconds * SECOND)} | ${maxTimes.join(', ')} |
 | memory | \`--memory-mb\` | the invitation's | ${size(submit.memoryMb * MIB)} | ${size(task.MAX_MEMORY_MB * MIB)} |
-| output | \`--output-kb\` | ${size(task.DEFAULT_OUTPUT_KB * KIB)}; ${maxOutput} with shared data; ${size(submit.outputKb * KIB)} with \`--assurance adaptive\` | ${size(submit.outputKb * KIB)} | ${maxOutput} |
+| output | \`--output-kb\` | ${maxOutput}; ${size(task.DEFAULT_OUTPUT_KB * KIB)} while a peer accepts no more; ${size(submit.outputKb * KIB)} with \`--assurance adaptive\` | ${size(submit.outputKb * KIB)} | ${maxOutput} |
 | fuel | \`--fuel\` | more than the time allows | ${count(submit.fuel)}, unless \`--time\` is given | |
 | call stack | \`--deep-stack\` | ${size(DEEP_STACK_BUDGET)} | ${size(STACK_BUDGET)}, or the maximum for a WASI program | ${size(DEEP_STACK_BUDGET)} |
 | input | | | | ${size(MAX_INPUT_BYTES)} |

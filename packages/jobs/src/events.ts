@@ -8,6 +8,7 @@ export type NoticeCode =
   | 'agent-stopped'
   | 'attached-files'
   | 'changed-result'
+  | 'comparison'
   | 'confidence'
   | 'decimal-comma'
   | 'downloading'
@@ -19,6 +20,7 @@ export type NoticeCode =
   | 'missing-import'
   | 'module'
   | 'moved-result'
+  | 'native-difference'
   | 'no-checkpoints'
   | 'no-network'
   | 'output-limit'
@@ -38,6 +40,7 @@ export type NoticeCode =
   | 'unread-pipe'
   | 'unsent-folder'
   | 'unused-parameter'
+  | 'written-files'
 
 /** A message for the job's user. File names and other untrusted text in it are escaped. */
 export interface JobNotice {

@@ -45,7 +45,12 @@ export {
 export { CommonFiles } from './inputs/common-files.ts'
 export { readFileArgument, tryStat } from './inputs/files.ts'
 export { expandInputs } from './inputs/patterns.ts'
-export { type CampaignOptions, DEFAULT_RUN_OPTIONS, type RunOptions } from './options.ts'
+export {
+  type CampaignOptions,
+  DEFAULT_COMPARE_TIME,
+  DEFAULT_RUN_OPTIONS,
+  type RunOptions,
+} from './options.ts'
 export { type ParameterSweep, parseSweep } from './parameters/sweep.ts'
 export { type PlannedJob, planJob } from './planning/plan.ts'
 export { readAndPrepareModule } from './program/prepare.ts'

@@ -1,4 +1,5 @@
 import type { AssuranceMode, EnginePolicy } from '@askee/compute'
+import type { Milliseconds } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import type { LimitOptions } from './campaign/limits.ts'
 import type { CampaignTermsOptions } from './campaign/terms.ts'
@@ -33,7 +34,15 @@ export interface RunOptions extends CampaignOptions, JobOptions {
   /** Whether a local run covers every task, not only the first. */
   readonly all?: boolean
   readonly executor: ExecutorPolicy
+  /** What a difference from the native run causes. Unless it is set, nothing runs outside the sandbox. */
+  readonly compare?: 'warn' | 'error' | false
+  /** The native build of the program, or the native interpreter of the script. */
+  readonly compareWith?: string
+  readonly compareTime?: Milliseconds
 }
+
+/** The default time budget of the native runs. */
+export const DEFAULT_COMPARE_TIME: Milliseconds = 60_000
 
 /** The values of the options that a job's user does not set. */
 export const DEFAULT_RUN_OPTIONS = {

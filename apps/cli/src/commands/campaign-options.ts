@@ -56,7 +56,7 @@ export function addCampaignOptions(command: Command, defaults: 'fixed' | 'invita
     )
     .option(
       '--attested',
-      'use only computers that attest that they sandbox tasks and run this version of Askee or a newer one (docs/reference/protocol.md)',
+      'use only computers that attest that they sandbox tasks and run this version of Askee or a newer one (docs/reference/protocol/verification.md)',
     )
     .addOption(defaults === 'fixed' ? deadline.default(60) : deadline)
     .option('--data <directory>', 'data directory of the agent')

@@ -30,7 +30,7 @@ export function createLimitOptions(defaults: 'fixed' | 'invitation' = 'fixed'): 
       '--time <time>',
       `CPU time allowed per task, such as 45s, 90m or 1h30m; ${defaults === 'fixed' ? 'lifts the default fuel and deadline' : 'by default what the invitation asks for'}`,
     )
-      .argParser(taskTime)
+      .argParser(parseTaskTime)
       .conflicts('wallSeconds')
       .implies({ fuel: undefined, deadlineMinutes: undefined }),
     limit(
@@ -59,7 +59,7 @@ export function createLimitOptions(defaults: 'fixed' | 'invitation' = 'fixed'): 
   ]
 }
 
-function taskTime(text: string): Milliseconds {
+export function parseTaskTime(text: string): Milliseconds {
   const time = parseDuration(text)
   if (time >= 1000 && time <= MAX_TASK_TIME) return time
   throw new InvalidArgumentError(

@@ -1,8 +1,9 @@
 import { relative } from 'node:path'
 import { shellQuote } from '@askee/core'
-import { escapeTerminalText, formatCount } from '@askee/core/text'
+import { escapeTerminalText, formatCount, formatDuration } from '@askee/core/text'
 import { MIB } from '@askee/core/units'
 import {
+  DEFAULT_COMPARE_TIME,
   DEFAULT_RUN_OPTIONS,
   type ParameterSweep,
   type PlannedJob,
@@ -18,6 +19,7 @@ import { printNote, printToStdout } from '../terminal/output.ts'
 import { addCampaignOptions } from './campaign-options.ts'
 import { type ClientOptions, createClient } from './client.ts'
 import { createTerminalContext } from './job-events.ts'
+import { parseTaskTime } from './limits.ts'
 import { collectOptionValues, createExecutorOption } from './options.ts'
 import { reportWhileWaiting } from './waiting.ts'
 
@@ -70,6 +72,21 @@ export function runProgramCommand(): Command {
       'the interpreter for a script, built for WASI: its module or its folder. Default for .py: Python with NumPy',
     )
     .option('--ok-exit <list>', 'exit codes besides 0 that count as success, such as 10,20', exitCodes)
+    .option(
+      '--compare-with <program>',
+      'also run up to three tasks with this native build or interpreter, and compare the results. Default for .py: python3',
+    )
+    .addOption(
+      new Option('--compare <level>', 'what a difference from the native run causes')
+        .choices(['warn', 'error'])
+        .default('warn'),
+    )
+    .option('--no-compare', 'run nothing outside the sandbox')
+    .option(
+      '--compare-time <time>',
+      `time allowed for the native runs (default: ${formatDuration(DEFAULT_COMPARE_TIME)})`,
+      parseTaskTime,
+    )
     .option('--local', 'run the first input here, in the same sandbox, and send nothing')
     .addOption(new Option('--all', 'with --local: run every input'))
     .option('--dry-run', 'list the commands of the tasks, and run none')

@@ -38,6 +38,8 @@ export class CommonFiles {
   readonly inline: readonly ProgramFile[]
   /** The user's files, without duplicates. */
   readonly files: readonly MountedFile[]
+  /** The user's files, at every path that they have in a task. */
+  readonly mounted: readonly MountedFile[]
   /** Whether a file or subfolder is excluded when its parent folder is sent. */
   readonly skips: (source: string) => boolean
   readonly #created = systemClock.now()
@@ -80,6 +82,7 @@ export class CommonFiles {
     this.files = files
     this.#hasFolders = folders.length > 0
     const all = [...files, ...this.#baseNames(new Set(named.map((path) => resolve(path))))]
+    this.mounted = all
     const isSmall =
       all.reduce((sum, { path, size }) => sum + path.length + size, 0) <=
       (init.inlineBytes ?? MAX_INLINE_FILE_BYTES)

@@ -1,9 +1,19 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
+import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { digestOf, fileErrorReason } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import type { PreparedTask, ProgramFile, ProgramOutput } from '@askee/wasi'
-import type { Emit } from '../events.ts'
+import { type Emit, note, warning } from '../events.ts'
 import type { RunRecordEntry } from './record.ts'
 
 /** The suffixes of the files and folders that make up one result. */
@@ -28,6 +38,24 @@ export async function decodeOutcome(
 /** Emits a task's standard output and standard error. */
 export function emitOutput({ output }: TaskOutcome, emit: Emit): void {
   for (const stream of ['stdout', 'stderr'] as const) emit({ type: 'output', stream, bytes: output[stream] })
+}
+
+/** Returns a function that saves the files of tasks in a temporary folder, for a run without an output folder. */
+export function createFileSaver(emit: Emit): (ending: TaskOutcome, number: number) => void {
+  let parent: string | undefined
+  return ({ output: { files } }, number) => {
+    if (files.length === 0) return
+    parent ??= mkdtempSync(join(tmpdir(), 'askee-files-'))
+    const folder = join(parent, String(number))
+    const problem = writeFiles(folder, files)
+    emit(note('written-files', `${describeFiles(files, folder)}; --output-dir chooses a lasting place`))
+    if (problem !== null) emit(warning('written-files', `task ${number}: ${problem}`))
+  }
+}
+
+export function describeFiles(files: readonly ProgramFile[], folder: string): string {
+  const others = files.length > 1 ? ` and ${files.length - 1} more` : ''
+  return escapeTerminalText(`wrote ${files[0]?.path}${others} to ${folder}`)
 }
 
 /** The trap or the nonzero exit code of a program; null if it succeeded. */

@@ -4,6 +4,7 @@ import { limitOutputForOlderNodes, prepareWithinLimits, resolveLimits } from '..
 import { DEFAULT_MEMORY_AND_TIME } from '../campaign/limits.ts'
 import { limitToDeclaredMemory, readCheckerModule } from '../campaign/send.ts'
 import { assertWithinInvitationLimits, resolveCampaignTerms } from '../campaign/terms.ts'
+import { NativeCheck } from '../comparison/check.ts'
 import { usageError } from '../errors.ts'
 import { note, warning } from '../events.ts'
 import { type RunOptions, selectAssuranceLevel } from '../options.ts'
@@ -20,9 +21,15 @@ const LEGACY_DEADLINE_MINUTES = 480
  * @returns 0, or the exit code of the first task that failed; 1 if that task has none
  */
 export async function runJobLocally(job: PlannedJob, signal?: AbortSignal): Promise<number> {
+  await using nativeCheck = new NativeCheck(job)
   const { runLocally } = await import('./local.ts')
   const prepared = await prepare(job, job.options, await resolveLimits(job.options))
-  return runLocally({ ...prepared, shared: job.shared, signal }, job.invocation, job.definitions, job.context)
+  return await runLocally(
+    { ...prepared, nativeCheck, shared: job.shared, signal },
+    job.invocation,
+    job.definitions,
+    job.context,
+  )
 }
 
 /**
@@ -32,6 +39,7 @@ export async function runJobLocally(job: PlannedJob, signal?: AbortSignal): Prom
 export async function runJobOnMesh(job: PlannedJob, client: ControlClient): Promise<boolean> {
   const { program, shared, invocation, definitions, context } = job
   const { emit } = context
+  await using nativeCheck = new NativeCheck(job)
   const status = await client.status(undefined, 0)
   if (shared !== undefined && !hasAgentFeature(status, 'shared-data'))
     throw usageError('the agent runs an older version, which cannot share files. Restart it: askee agent')
@@ -56,8 +64,8 @@ export async function runJobOnMesh(job: PlannedJob, client: ControlClient): Prom
     mayBeLarge ? limits : limitOutputForOlderNodes(limits, options, emit),
   )
   assertWithinInvitationLimits(work, prepared.limits)
-  const plan = { ...prepared, program, shared, work, checker, areCeilings }
-  return runOnMesh(client, plan, invocation, definitions, context)
+  const plan = { ...prepared, program, shared, work, checker, areCeilings, nativeCheck }
+  return await runOnMesh(client, plan, invocation, definitions, context)
 }
 
 /** Reduces the options to those that an agent without the features `ceilings` and `referee` accepts. */

@@ -1,3 +1,4 @@
+import { join, relative } from 'node:path'
 import { AskeeError, systemTimers } from '@askee/core'
 import { escapeTerminalText, formatCpuTime } from '@askee/core/text'
 import type { Executor } from '@askee/sandbox'
@@ -10,8 +11,10 @@ import { buildPlannedTasks, type PlannedTask, reserveResultNames } from '../plan
 import { convertModuleWithCache, LARGE_MODULE_THRESHOLD_BYTES } from '../program/converted.ts'
 import { isOutOfMemoryFailure } from '../results/collector.ts'
 import {
+  createFileSaver,
   decodeOutcome,
   describeFailure,
+  describeFiles,
   emitOutput,
   ignoreAcceptedExitCode,
   suggestOkExitOption,
@@ -23,7 +26,7 @@ import { writeResultsTable } from '../results/table.ts'
 import { withExecutor } from './executor.ts'
 import type { MeshRunPlan } from './mesh.ts'
 
-interface LocalPlan extends Pick<MeshRunPlan, 'task' | 'limits' | 'shared' | 'options'> {
+interface LocalPlan extends Pick<MeshRunPlan, 'task' | 'limits' | 'shared' | 'options' | 'nativeCheck'> {
   readonly signal: AbortSignal | undefined
 }
 
@@ -54,6 +57,9 @@ export async function runLocally(
   const module = await instrumented(plan, emit)
   const outcomes: { failure: string | null; cpuTimeMs: number }[] = []
   let exitCode = 0
+  const saveFiles = createFileSaver(emit)
+  const { nativeCheck } = plan
+  nativeCheck.start(chosen)
   await withExecutor(policy, async (executor) => {
     for (const [i, job] of chosen.entries()) {
       const named = tasks[i]
@@ -67,9 +73,22 @@ export async function runLocally(
           : writeOutcome(outputDir, named.name, result.ending, okExit)
       outcomes.push({ failure, cpuTimeMs: result.cpuTimeMs })
       report(plan, job, result, failure, jobs.length - chosen.length, emit)
-      if (ignoreAcceptedExitCode(failure, okExit) !== null) exitCode ||= result.ending.output.exitCode || 1
+      const { output } = result.ending
+      const isSuccess = ignoreAcceptedExitCode(failure, okExit) === null
+      const name =
+        named?.name ??
+        ([job.input.path && relative(context.root, job.input.path), job.label].filter(Boolean).join() ||
+          'output')
+      if (outputDir === undefined) saveFiles(result.ending, job.number)
+      else if (output.files.length > 0) {
+        const folder = join(outputDir, isSuccess ? `${name}.files` : `${name}.failed/files`)
+        emit(note('written-files', describeFiles(output.files, folder)))
+      }
+      if (isSuccess) nativeCheck.offer(job, name, () => output)
+      else exitCode ||= output.exitCode || 1
     }
   })
+  if (nativeCheck.isWanted && !(await nativeCheck.conclude())) exitCode ||= 1
   if (outputDir === undefined) return exitCode
   const rows = tasks.map((task, i) => ({ ...task, entry: outcomes[i] }))
   writeResultsTable(outputDir, invocation.parameters, rows, okExit, context)

@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type ControlClient, mergeConfidenceReports } from '@askee/client'
 import { escapeTerminalText, formatCount } from '@askee/core/text'
@@ -11,6 +12,8 @@ import {
   toAwaitedCampaigns,
   warnAboutOtherCampaigns,
 } from '../campaign/send.ts'
+import type { NativeCheck } from '../comparison/check.ts'
+import { readCreatedFiles } from '../comparison/native-run.ts'
 import { type Emit, type JobContext, note, warning } from '../events.ts'
 import type { RunOptions } from '../options.ts'
 import type { JobDefinition } from '../planning/combinations.ts'
@@ -25,6 +28,7 @@ import {
 } from '../planning/tasks.ts'
 import { ResultCollector, retryAcrossAgentRestarts } from '../results/collector.ts'
 import {
+  createFileSaver,
   detectResultChange,
   emitOutput,
   hasOutput,
@@ -40,6 +44,7 @@ export interface MeshRunPlan extends CampaignPlan {
   /** The path of the program or script. */
   readonly program: string
   readonly options: RunOptions
+  readonly nativeCheck: NativeCheck
 }
 
 /**
@@ -67,6 +72,8 @@ export async function runOnMesh(
       outputDir,
     )
   }
+  plan.nativeCheck.start(jobs)
+  for (const task of tasks) run.compare(task)
   await run.wait()
   if (outputDir !== undefined) {
     const rows = tasks.map((task) => ({ ...task, entry: run.entryOf(task) }))
@@ -105,7 +112,28 @@ class MeshRun {
     this.#record = record
     this.#tasks = tasks
     this.#emit = emit
-    this.#collector = new ResultCollector(plan, record, emit)
+    const byName = new Map(tasks.map((task) => [task.name, task]))
+    const onResult = (name: string): void => this.compare(byName.get(name) as PlannedTask)
+    this.#collector = new ResultCollector({ ...plan, onResult }, record, emit)
+  }
+
+  /** Offers a task's result to the native check, if it has a successful one. */
+  compare(task: PlannedTask): void {
+    const { job, name } = task
+    const { outputDir = '', okExit } = this.#plan.options
+    const failure = this.entryOf(task)?.failure
+    if (ignoreAcceptedExitCode(failure, okExit) !== null || this.changed.has(name)) return
+    this.#plan.nativeCheck.offer(
+      job,
+      name,
+      async () =>
+        this.#collector.endings.get(name)?.output ?? {
+          exitCode: okExit?.find((code) => failure === `exit code ${code}`) ?? 0,
+          stdout: await readFile(join(outputDir, `${name}.out`)),
+          stderr: new Uint8Array(),
+          files: await readCreatedFiles(join(outputDir, `${name}.files`)),
+        },
+    )
   }
 
   /** Collects the results of tasks that have finished since the previous run, and determines which tasks must be submitted. */
@@ -237,12 +265,15 @@ class MeshRun {
   }
 
   /** Emits the failures and a summary, and without an output folder the outputs too. Returns whether all tasks succeeded. */
-  conclude(): boolean {
+  async conclude(): Promise<boolean> {
     const { limits, work, options } = this.#plan
     const { endings, outOfFuelAfter, lackedMemory } = this.#collector
-    for (const { name } of this.#tasks) {
+    const saveFiles = createFileSaver(this.#emit)
+    for (const { name, job } of this.#tasks) {
       const ending = endings.get(name)
-      if (ending !== undefined) emitOutput(ending, this.#emit)
+      if (ending === undefined) continue
+      emitOutput(ending, this.#emit)
+      saveFiles(ending, job.number)
     }
     const ended = this.#tasks.map((task) => ({
       name: task.name,
@@ -281,9 +312,10 @@ class MeshRun {
       )
     if (changed > 0) counts.push(`${changed} changed (delete NAME.out, and the same command restores it)`)
     if (undecided > 0) counts.push('the same command retries the others')
+    const isAcceptable = await this.#plan.nativeCheck.conclude()
     if (this.#confidence !== undefined) this.#emit(note('confidence', this.#confidence))
     this.#emit(note('summary', counts.join('; ')))
-    return failed.length + undecided + changed === 0
+    return isAcceptable && failed.length + undecided + changed === 0
   }
 
   /** Returns the task's entry in the run record. Returns undefined unless the entry has the same program, arguments and input. */

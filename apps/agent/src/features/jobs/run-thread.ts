@@ -22,9 +22,9 @@ const MAX_LOG_LENGTH = 8 * 1024
 const BYTES_PER_CHARACTER = 3
 /**
  * Notices that are left out of the log. `missing-file` would reveal which files exist on this machine. `skipped-folders` is
- * irrelevant, because a job names every input folder.
+ * irrelevant, because a job names every input folder. The window lists written files itself.
  */
-const HIDDEN_NOTICES: readonly NoticeCode[] = ['missing-file', 'skipped-folders']
+const HIDDEN_NOTICES: readonly NoticeCode[] = ['missing-file', 'skipped-folders', 'written-files']
 
 const { folder, program, inputFolders, shared, args, mesh } = workerData as JobThreadInput
 const stop = new AbortController()
@@ -52,6 +52,8 @@ function emit(event: JobEvent): void {
 async function run(): Promise<boolean> {
   const options: RunOptions = {
     ...DEFAULT_RUN_OPTIONS,
+    // An uploaded program must never run outside the sandbox.
+    compare: false,
     ...(mesh && { purpose: mesh.purpose, kind: mesh.kind, f: mesh.f }),
     ...(inputFolders.length > 0 && { inputDir: inputFolders }),
     ...(shared.length > 0 && { files: shared }),

@@ -1,0 +1,80 @@
+import { chmodSync, existsSync, readFileSync } from 'node:fs'
+import { createControlClient } from '@askee/client'
+import { DEFAULT_RUN_OPTIONS, planJob, runJobOnMesh } from '@askee/jobs'
+import { describe, expect, it, vi } from 'vitest'
+import { createResearcherFixture } from './run-command.ts'
+
+vi.mock('../src/terminal/output.ts', async (original) => ({
+  ...(await original<object>()),
+  printNote: vi.fn(),
+  writeStdout: vi.fn(),
+}))
+
+/** The mock agent's tasks print their input. The native program is a shell script. */
+async function withNative(script: string) {
+  const one = await createResearcherFixture({
+    a: '704982704',
+    b: '2',
+    c: '3',
+    d: '4',
+    native: `#!/bin/sh\n${script}`,
+  })
+  chmodSync(one.at('native'), 0o755)
+  const compare = (inputs: string[], ...words: string[]) =>
+    one.run(inputs, '--compare-with', one.at('native'), ...words)
+  return { ...one, compare }
+}
+
+describe.skipIf(process.platform === 'win32')('the native check of askee run', () => {
+  it('WSM-9 reports whether and on how many tasks it ran, also for earlier results', async () => {
+    const { run, compare, agent } = await withNative('cat')
+    expect((await run([...'abcd'])).notes).toContain('not compared with a native run')
+    const { notes } = await compare([...'abcd'])
+    expect(notes).toContain('3 of 4 tasks compared with a native run: no difference')
+    expect([notes.includes('warning'), agent.requests.length]).toEqual([false, 1])
+  })
+
+  it.each([
+    ['warn', 0],
+    ['error', 1],
+  ])('WSM-9 shows both values and the cause with --compare %s', async (mode, code) => {
+    const { compare } = await withNative('echo 4999950000')
+    const notes = expect.stringMatching(/warning: a differs.*704982704.*4999950000.*overflow.*1 differs/s)
+    expect(await compare(['a'], '--compare', mode)).toEqual({ code, notes })
+  })
+
+  it('WSM-9 notices a missing file, and cannot change the user’s files', async () => {
+    const { compare, at, write } = await withNative('cat; echo x > ref; echo hit > hits')
+    write('ref', 'r'.repeat(100_000))
+    expect((await compare(['a'], '--files', at('ref'))).notes).toMatch(/\(file hits\)\s+task: +\(missing\)/)
+    expect(readFileSync(at('ref'))).toHaveLength(100_000)
+  })
+
+  it('WSM-9 raises no alarm for a program that depends on the time', async () => {
+    const { compare } = await withNative('date +%s')
+    expect(await compare(['a'], '--compare', 'error')).toEqual({
+      code: 0,
+      notes: expect.stringContaining('varies from run to run'),
+    })
+  })
+
+  it('WSM-9 ends a native run that exceeds its time', async () => {
+    const { compare } = await withNative('sleep 600')
+    expect((await compare(['a'], '--compare-time', '1s')).notes).toContain('took more than 1s')
+  })
+
+  it('WSM-9 runs a script natively only if the caller asks, which the window does not', async () => {
+    const { at, write } = await withNative('')
+    write('s.py', `open(${JSON.stringify(at('ran'))}, "w")`)
+    for (const compare of [undefined, false, 'warn'] as const) {
+      const options = {
+        ...DEFAULT_RUN_OPTIONS,
+        runtime: at('p.wasm'),
+        ...(compare !== undefined && { compare }),
+      }
+      const job = await planJob(at('s.py'), [], options, { emit: vi.fn(), root: at('.'), usesStdio: false })
+      await runJobOnMesh(job, createControlClient(at('control.sock')))
+      expect(existsSync(at('ran'))).toBe(compare === 'warn')
+    }
+  })
+})

@@ -1,0 +1,246 @@
+import { accessSync, constants } from 'node:fs'
+import { delimiter, extname, resolve } from 'node:path'
+import { systemClock, systemTimers } from '@askee/core'
+import { escapeTerminalText, formatCount, formatDuration } from '@askee/core/text'
+import { MIB } from '@askee/core/units'
+import type { ProgramOutput } from '@askee/wasi'
+import { usageError } from '../errors.ts'
+import { note, warning } from '../events.ts'
+import { tryStat } from '../inputs/files.ts'
+import { DEFAULT_COMPARE_TIME } from '../options.ts'
+import type { JobDefinition } from '../planning/combinations.ts'
+import type { PlannedJob } from '../planning/plan.ts'
+import { compareOutputs, type Difference, isOverflow, type Verdict } from './difference.ts'
+import { MAX_COMPARED_BYTES, type NativeCommand, runNatively, TOO_LARGE } from './native-run.ts'
+
+const MAX_COPIED_BYTES = 512 * MIB
+/** A difference is reported only if it persists through this many native runs, or as many as fit into `REPEAT_MS`. */
+const MAX_RUNS = 10
+const REPEAT_MS = 5000
+/** After this long, a program that seeds its random numbers with the time gets another seed. */
+const CLOCK_TICK_MS = 1000
+const EXCERPT_LENGTH = 100
+/** Matches the errors of a Python that lacks a package or is too old for the script. */
+const UNFIT_PYTHON = /^(?:ModuleNotFound|Import|Syntax)Error: .*|^Python was not found/m
+
+interface Sample {
+  /** The first native run, or why it gave no output. */
+  native: { readonly output: ProgramOutput; readonly ended: number } | string
+  verdict: Verdict
+}
+
+/** Runs a sample of a job's tasks natively while the job runs, and warns about results that differ. */
+export class NativeCheck implements AsyncDisposable {
+  readonly #job: PlannedJob
+  readonly #isPython: boolean
+  readonly #executable: string | undefined
+  readonly #samples = new Map<JobDefinition, Sample>()
+  readonly #stop = new AbortController()
+  /** Native runs take turns, so that they use one CPU. */
+  #queue: Promise<void> = Promise.resolve()
+
+  /** @throws AskeeError `cli/usage` if the option `compareWith` names no program */
+  constructor(job: PlannedJob) {
+    const { compare, compareWith } = job.options
+    this.#job = job
+    this.#isPython = extname(job.program).toLowerCase() === '.py'
+    if (!compare) return
+    const path = (process.env.PATH ?? '').split(delimiter).filter(Boolean)
+    if (compareWith === undefined) {
+      if (this.#isPython) this.#executable = findExecutable(['python3', 'python'], path)
+      return
+    }
+    this.#executable = findExecutable([compareWith], /[/\\]/.test(compareWith) ? ['.'] : ['.', ...path])
+    if (this.#executable === undefined || compareWith.endsWith('.wasm'))
+      throw usageError(
+        `--compare-with: ${escapeTerminalText(compareWith)} is not a program that this machine can run`,
+      )
+  }
+
+  /** Starts the native runs of the first, the last and the middle task. */
+  start(tasks: readonly JobDefinition[]): void {
+    if (this.#executable === undefined) return
+    const verdict: Verdict = { type: 'unknown', reason: 'the task has no result' }
+    for (const task of [tasks[0], tasks.at(-1), tasks[tasks.length >> 1]])
+      if (task !== undefined) this.#samples.set(task, { native: '', verdict })
+    const text = `also running ${formatCount(this.#samples.size, 'task')} with ${escapeTerminalText(this.#executable)}, outside the sandbox, to compare the results (--no-compare skips this)`
+    if (this.#job.options.compareWith === undefined) this.#job.context.emit(note('comparison', text))
+    this.#enqueue(async (signal) => {
+      for (const [task, sample] of this.#samples) {
+        sample.native = await this.#run(task, signal).then(
+          (output) => ({ output, ended: systemClock.monotonic() }),
+          reasonOf,
+        )
+      }
+    })
+  }
+
+  /** Compares a task's successful result in the background, if the task is in the sample. */
+  offer(task: JobDefinition, name: string, read: () => ProgramOutput | Promise<ProgramOutput>): void {
+    const sample = this.#samples.get(task)
+    if (sample === undefined) return
+    this.#enqueue(async (signal) => {
+      try {
+        sample.verdict = await this.#judge(task, sample, await read(), signal)
+      } catch (error) {
+        sample.verdict = { type: 'unknown', reason: reasonOf(error) }
+      }
+      if (sample.verdict.type === 'different' && !this.#stop.signal.aborted)
+        this.#job.context.emit(warning('native-difference', this.#describe(name, sample.verdict)))
+    })
+  }
+
+  /**
+   * Waits for the comparisons, and emits how many tasks were compared.
+   * @returns false if a result differs and the options make that an error
+   */
+  async conclude(): Promise<boolean> {
+    const { definitions, options, context } = this.#job
+    await this.#queue
+    const verdicts = [...this.#samples.values()].map(({ verdict }) => verdict)
+    const differing = verdicts.filter(({ type }) => type === 'different').length
+    const reasons = verdicts.flatMap((one) =>
+      one.type === 'unknown' ? [escapeTerminalText(one.reason)] : [],
+    )
+    const compared = verdicts.length - reasons.length
+    const remedy = this.#isPython
+      ? 'there is no python3 on the PATH'
+      : 'name a build for this machine with --compare-with'
+    const why = reasons[0] ?? (options.compare ? remedy : undefined)
+    const outcome =
+      differing === 0 ? 'no difference' : `${differing} ${differing === 1 ? 'differs' : 'differ'}`
+    const rest = reasons.length === 0 ? '' : `; ${reasons.length} more could not be compared: ${why}`
+    const text =
+      compared === 0
+        ? `not compared with a native run${why === undefined ? '' : `: ${why}`}`
+        : `${compared} of ${formatCount(definitions.length, 'task')} compared with a native run: ${outcome}${rest}`
+    context.emit(note('comparison', text))
+    return differing === 0 || options.compare !== 'error'
+  }
+
+  /** Whether the options ask for a comparison of this program. */
+  get isWanted(): boolean {
+    return Boolean(this.#job.options.compare) && (this.#isPython || this.#executable !== undefined)
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stop.abort()
+    await this.#queue
+  }
+
+  /** Queues a step. Its signal aborts when it has used the time budget. */
+  #enqueue(step: (signal: AbortSignal) => Promise<void>): void {
+    const { compareTime = DEFAULT_COMPARE_TIME } = this.#job.options
+    this.#queue = this.#queue.then(async () => {
+      const late = new AbortController()
+      const text = `the native runs took more than ${formatDuration(compareTime)} (--compare-time)`
+      const cancel = systemTimers.after(compareTime, () => late.abort(new Error(text)))
+      await step(AbortSignal.any([late.signal, this.#stop.signal])).finally(cancel)
+    })
+  }
+
+  async #judge(
+    task: JobDefinition,
+    { native }: Sample,
+    output: ProgramOutput,
+    signal: AbortSignal,
+  ): Promise<Verdict> {
+    if (typeof native === 'string') return { type: 'unknown', reason: native }
+    const size = output.files.reduce((sum, { bytes }) => sum + bytes.byteLength, output.stdout.byteLength)
+    if (size > MAX_COMPARED_BYTES) return { type: 'unknown', reason: TOO_LARGE }
+    const runs = [native.output]
+    let verdict = compareOutputs(output, runs)
+    const end = systemClock.monotonic() + REPEAT_MS
+    while (verdict.type === 'different' && runs.length < MAX_RUNS && systemClock.monotonic() < end) {
+      await systemTimers.sleep(Math.max(0, native.ended + CLOCK_TICK_MS - systemClock.monotonic()))
+      try {
+        runs.push(await this.#run(task, signal))
+      } catch {
+        // A repetition that fails does not explain the difference.
+        break
+      }
+      verdict = compareOutputs(output, runs)
+    }
+    return verdict
+  }
+
+  async #run(task: JobDefinition, signal: AbortSignal): Promise<ProgramOutput> {
+    const output = await runNatively(this.#commandOf(task), signal)
+    const unfit =
+      this.#isPython && output.exitCode !== 0 && UNFIT_PYTHON.exec(Buffer.from(output.stderr).toString())
+    if (unfit)
+      throw new Error(
+        `${this.#executable} cannot run the script (${unfit[0]}). Name another Python with --compare-with`,
+      )
+    return output
+  }
+
+  #commandOf(task: JobDefinition): NativeCommand {
+    const { invocation, source, options } = this.#job
+    const executable = this.#executable as string
+    const linksShared = invocation.common.bytes > MAX_COPIED_BYTES
+    if (linksShared && options.compareWith === undefined)
+      throw new Error('the shared files are too large to copy. --compare-with python3 uses the originals')
+    const { args, env } = invocation.commandOf(task)
+    const { stdin, files = [] } = invocation.programInput(task, task.input.read())
+    const PYTHONPATH = [process.env.PYTHONPATH, '.'].filter(Boolean).join(delimiter)
+    const python = { PYTHONPATH, PYTHONDONTWRITEBYTECODE: '1', PYTHONUTF8: '1', MPLBACKEND: 'agg' }
+    return {
+      executable,
+      args: [...(source.isInterpreter ? [executable] : []), invocation.name, ...args],
+      env: { ...(this.#isPython && python), ...env },
+      stdin,
+      files,
+      shared: invocation.common.mounted,
+      linksShared,
+    }
+  }
+
+  #describe(name: string, difference: Difference): string {
+    const { place, task, native } = difference
+    let at = 0
+    while (task?.[at] !== undefined && task[at] === native?.[at]) at++
+    const start = Math.max(0, at - EXCERPT_LENGTH / 2)
+    const end = start + EXCERPT_LENGTH
+    const excerpt = (line: string | undefined): string =>
+      line === undefined
+        ? '(missing)'
+        : `${start > 0 ? '…' : ''}${escapeTerminalText(line.slice(start, end))}${line.length > end ? '…' : ''}`
+    const [integers, others] = this.#isPython
+      ? [
+          "NumPy's default integer has 32 bits in a task; use dtype=np.int64",
+          "NumPy's 32-bit integers, or other package versions (askee runtime lists them)",
+        ]
+      : [
+          'long and size_t have 32 bits in a task; use int64_t',
+          '32-bit long and pointers, another C library, or undefined behavior',
+        ]
+    const cause = isOverflow(difference)
+      ? `overflow. ${integers}`
+      : `${others}: docs/researchers/programs.md#where-results-can-differ-from-a-native-build`
+    return [
+      `${escapeTerminalText(name)} differs from the native run (${escapeTerminalText(place)})`,
+      `task:   ${excerpt(task)}`,
+      `native: ${excerpt(native)}`,
+      `Likely cause: ${cause}`,
+    ].join('\n  ')
+  }
+}
+
+function reasonOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error)
+}
+
+function findExecutable(names: readonly string[], folders: readonly string[]): string | undefined {
+  const files = process.platform === 'win32' ? names.flatMap((name) => [`${name}.exe`, name]) : names
+  return folders
+    .flatMap((folder) => files.map((name) => resolve(folder, name)))
+    .find((path) => {
+      try {
+        accessSync(path, constants.X_OK)
+        return tryStat(path)?.isFile()
+      } catch {
+        return false
+      }
+    })
+}

@@ -1,0 +1,144 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { closeSync, constants, mkdtempSync, openSync, realpathSync, rmSync } from 'node:fs'
+import { copyFile, mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { dirname, join, relative, sep } from 'node:path'
+import { systemTimers } from '@askee/core'
+import { MIB } from '@askee/core/units'
+import type { ProgramFile, ProgramOutput } from '@askee/wasi'
+import { tryStat } from '../inputs/files.ts'
+import type { MountedFile } from '../inputs/task-paths.ts'
+
+export const MAX_COMPARED_BYTES = 64 * MIB
+export const TOO_LARGE = `the output exceeds ${MAX_COMPARED_BYTES / MIB} MiB`
+const SIZE_POLL_MS = 200
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+const HAS_GROUPS = process.platform !== 'win32'
+
+export interface NativeCommand {
+  readonly executable: string
+  /** The command line, starting with the name that the program sees as its own. */
+  readonly args: readonly string[]
+  readonly env: Readonly<Record<string, string>>
+  readonly stdin: Uint8Array | undefined
+  readonly files: readonly ProgramFile[]
+  readonly shared: readonly MountedFile[]
+  /** Whether the shared files are linked. Otherwise they are copied, so that the program cannot change the originals. */
+  readonly linksShared: boolean
+}
+
+/**
+ * Runs a command outside the sandbox, in a temporary folder that has a task's files. No process or file remains afterwards.
+ * @throws Error with the reason why there is no output, or the reason of `signal`
+ */
+export async function runNatively(command: NativeCommand, signal: AbortSignal): Promise<ProgramOutput> {
+  signal.throwIfAborted()
+  const scratch = realpathSync(mkdtempSync(join(tmpdir(), 'askee-native-')))
+  const at = (name: string): string => join(scratch, name)
+  let pid: number | undefined
+  const kill = (): void => {
+    try {
+      if (pid !== undefined) process.kill(HAS_GROUPS ? -pid : pid, 'SIGKILL')
+    } catch {
+      // It has ended.
+    }
+    pid = undefined
+  }
+  using _cleanup = cleanUpEvenOnExit(() => {
+    kill()
+    rmSync(scratch, { recursive: true, force: true, maxRetries: 3 })
+  })
+  const cwd = at('task')
+  await Promise.all([mkdir(cwd), mkdir(at('tmp')), writeFile(at('stdin'), command.stdin ?? '')])
+  const given = await placeFiles(cwd, command, signal)
+  // Node's pipes are sockets, which a program can neither seek in nor open as /dev/stdout.
+  const stdio = [openSync(at('stdin'), 'r'), openSync(at('stdout'), 'a'), openSync(at('stderr'), 'a')]
+  const [argv0, ...args] = command.args
+  const env = { ...process.env, TMPDIR: at('tmp'), PWD: cwd, ...command.env }
+  const child = spawn(command.executable, args, {
+    argv0,
+    cwd,
+    env,
+    stdio,
+    detached: HAS_GROUPS,
+    windowsHide: true,
+  })
+  pid = child.pid
+  stdio.forEach(closeSync)
+  const isTooLarge = (): boolean => totalSize([at('stdout'), at('stderr')]) > MAX_COMPARED_BYTES
+  const stopPolling = systemTimers.every(SIZE_POLL_MS, () => {
+    if (signal.aborted || isTooLarge()) kill()
+  })
+  const [exitCode, killedBy] = await once(child, 'exit').finally(stopPolling)
+  if (!HAS_GROUPS) pid = undefined
+  kill()
+  signal.throwIfAborted()
+  if (isTooLarge()) throw new Error(TOO_LARGE)
+  if (killedBy !== null) throw new Error(`the native run ended with ${killedBy}`)
+  const files = (await readCreatedFiles(cwd, given)).map(({ path, bytes }) => ({
+    path,
+    bytes: asRoot(bytes, cwd),
+  }))
+  return {
+    exitCode,
+    files,
+    stdout: asRoot(await readFile(at('stdout')), cwd),
+    stderr: await readFile(at('stderr')),
+  }
+}
+
+/** Calls `cleanUp` on disposal, or before this process ends. */
+function cleanUpEvenOnExit(cleanUp: () => void): Disposable {
+  const dispose = (): void => {
+    process.off('exit', dispose)
+    for (const name of SIGNALS) process.off(name, interrupt)
+    cleanUp()
+  }
+  const interrupt = (name: NodeJS.Signals): void => {
+    dispose()
+    if (process.listenerCount(name) === 0) process.kill(process.pid, name)
+  }
+  process.on('exit', dispose)
+  for (const name of SIGNALS) process.prependListener(name, interrupt)
+  return { [Symbol.dispose]: dispose }
+}
+
+/** @returns the paths of the files */
+async function placeFiles(folder: string, command: NativeCommand, signal: AbortSignal): Promise<Set<string>> {
+  const files = new Map([...command.shared, ...command.files].map((file) => [file.path, file]))
+  for (const [path, file] of files) {
+    signal.throwIfAborted()
+    const target = join(folder, path)
+    await mkdir(dirname(target), { recursive: true })
+    if ('bytes' in file) await writeFile(target, file.bytes, { flag: 'wx' })
+    else if (command.linksShared) await symlink(file.source, target)
+    else await copyFile(file.source, target, constants.COPYFILE_FICLONE)
+  }
+  return new Set(files.keys())
+}
+
+/** Reads the files below a folder, if it exists, except those in `given`. @throws Error if they are too large to compare */
+export async function readCreatedFiles(
+  folder: string,
+  given: ReadonlySet<string> = new Set(),
+): Promise<ProgramFile[]> {
+  const entries = tryStat(folder) ? await readdir(folder, { recursive: true, withFileTypes: true }) : []
+  const paths = entries
+    .map(({ parentPath, name }) => relative(folder, join(parentPath, name)).replaceAll(sep, '/'))
+    .filter((path) => !given.has(path) && tryStat(join(folder, path))?.isFile())
+  if (totalSize(paths.map((path) => join(folder, path))) > MAX_COMPARED_BYTES) throw new Error(TOO_LARGE)
+  const files: ProgramFile[] = []
+  for (const path of paths) files.push({ path, bytes: await readFile(join(folder, path)) })
+  return files
+}
+
+function totalSize(paths: readonly string[]): number {
+  return paths.reduce((sum, path) => sum + (tryStat(path)?.size ?? 0), 0)
+}
+
+/** Replaces the path of the working directory with `/`, as a task sees it. */
+function asRoot(bytes: Uint8Array, cwd: string): Uint8Array {
+  const [text, path] = [Buffer.from(bytes).toString('latin1'), Buffer.from(cwd).toString('latin1')]
+  return Buffer.from(text.replaceAll(path + sep, '/').replaceAll(path, '/'), 'latin1')
+}
