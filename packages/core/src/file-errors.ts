@@ -5,6 +5,8 @@ const FILE_ERRORS: readonly [codes: RegExp, kind: string, text: string][] = [
   [/^(ENOSPC|SQLITE_FULL)$/, 'disk-full', 'the disk is full. Free some space and try again'],
   [/^EDQUOT$/, 'disk-full', 'your disk quota is used up. Free some space and try again'],
   [/^(EACCES|EPERM|SQLITE_PERM)$/, 'no-permission', 'this user has no permission for it'],
+  [/^EBUSY$/, 'in-use', 'another program has it open. Close it there and try again'],
+  [/^EPERM_RENAME$/, 'no-permission', 'another program has it open, or this user has no permission for it'],
   [/^(EROFS|SQLITE_READONLY.*)$/, 'read-only', 'it is read-only'],
   [/^ENOENT$/, 'missing', 'this path or its parent folder does not exist'],
   [/^ENOTDIR$/, 'not-a-folder', 'this path, or a part of it, is a file where a folder is needed'],
@@ -45,9 +47,15 @@ export function fileErrorReason(error: unknown): string {
 
 function classify(error: unknown): (typeof FILE_ERRORS)[number] | undefined {
   const { code, syscall } = (error ?? {}) as { code?: unknown; syscall?: unknown }
-  // Node's recursive mkdir reports different codes than the system call.
-  const made = syscall === 'mkdir' ? MKDIR[String(code)] : undefined
-  return FILE_ERRORS.find(([codes]) => codes.test(made ?? String(code)))
+  const meaning = CODES_BY_CALL[`${syscall} ${code}`] ?? String(code)
+  return FILE_ERRORS.find(([codes]) => codes.test(meaning))
 }
 
-const MKDIR: Readonly<Record<string, string>> = { EEXIST: 'ENOTDIR', ENOENT: 'EROFS' }
+/** Codes whose meaning depends on the call that failed. */
+const CODES_BY_CALL: Readonly<Record<string, string>> = {
+  // Node's recursive mkdir reports different codes than the system call.
+  'mkdir EEXIST': 'ENOTDIR',
+  'mkdir ENOENT': 'EROFS',
+  // Windows reports an open target as a lack of permission.
+  'rename EPERM': 'EPERM_RENAME',
+}
