@@ -24,7 +24,7 @@ let liar: InProcessAgent
 describe('scientific Python on a mesh with a liar', { timeout: 3_600_000 }, () => {
   beforeAll(async () => {
     const packages = ['numpy', 'scipy', 'pandas', 'scikit-learn', 'dask', 'nbclient', 'ipykernel']
-    python = new PythonEnvironment(mesh.directory, packages)
+    python = new PythonEnvironment(mesh.directory, [...packages, 'optuna', 'patsy'])
     requester = await mesh.host('requester')
     honest = await Promise.all(['a', 'b'].map((name) => mesh.start(name, requester.addresses)))
     liar = await mesh.hostLiar('liar', requester.addresses)
@@ -33,10 +33,14 @@ describe('scientific Python on a mesh with a liar', { timeout: 3_600_000 }, () =
   }, 900_000)
   afterAll(() => mesh.stop())
 
-  it('WSM-8 decodes returned arrays and data frames without executing code', async () => {
+  it('WSM-8 decodes and compares returned arrays and data frames without executing code', async () => {
     await expect(
-      python.run('-m', 'unittest', 'discover', '-s', 'package/tests', '-p', 'test_answers.py'),
+      python.run('-m', 'unittest', 'discover', '-s', 'package/tests', '-p', 'test_[ac]*.py'),
     ).resolves.toBe('')
+  })
+
+  it('WSM-8 gives the native answer in the real sandbox, or a warning', async () => {
+    await expect(python.run('package/tests/test_sandbox.py')).resolves.toBe('')
   })
 
   it('WSM-8 runs the example notebook, and honest volunteers get the same results as each other and as CPython', async () => {
@@ -45,6 +49,8 @@ notebook = nbclient.execute(nbformat.read("package/examples/tour.ipynb", 4), tim
 print([cell.get("outputs") for cell in notebook.cells])`
     const outputs = await python.run('-c', code)
     expect(outputs).toContain('All results match.')
+    expect(outputs).toContain('Compared 3 of 200 items with your own Python: none differed.')
+    expect(outputs).not.toContain('ResultDiffers')
     expect(outputs).toContain('<progress value="200" max="200">')
     const campaigns = await Promise.all(
       (await requester.client.campaigns()).map(({ id }) => requester.client.overview(id)),
@@ -57,6 +63,10 @@ print([cell.get("outputs") for cell in notebook.cells])`
     expect(new Set(campaigns.flatMap(({ accused }) => accused.map(({ node }) => node)))).toEqual(
       new Set([liar.node]),
     )
+  })
+
+  it.each(['optuna_search', 'scipy_workers'])('WSM-8 runs the example %s', async (name) => {
+    expect(await python.run(`package/examples/${name}.py`)).toContain('best:')
   })
 
   it('WSM-8 runs a script that imports a local module on each input file', async () => {

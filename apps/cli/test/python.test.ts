@@ -40,6 +40,8 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
   it.each([
     ['decodes results as plain data, without running code', 'test_answers'],
     ['sends a function together with its dependencies', 'test_shipping'],
+    ['runs calls as a process pool would', 'test_pool'],
+    ["compares results with the researcher's own Python", 'test_comparison'],
   ])('WSM-8 %s', { timeout: 120_000 }, async (_, file) => {
     const options = { cwd: `${PYTHONPATH}/../tests`, env: { PATH: process.env.PATH, PYTHONPATH } }
     const { stderr } = await promisify(execFile)('python3', ['-B', '-m', 'unittest', file], options)
@@ -54,6 +56,13 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
     ]
     const code = 'print([result.text for result in list(askee.map("p.wasm", ["1", "2"], data="."))])'
     expect(await python(at('.'), code)).toEqual(["['right', '2']"])
+  })
+
+  it('CMP-9 tells how to cancel a campaign that outlives the script', async () => {
+    const { at, agent } = await createResearcherFixture()
+    agent.isStalled = true
+    const code = 'import sys; sys.stderr = sys.stdout; askee.map("p.wasm", ["1"], data=".")'
+    expect(await python(at('.'), code)).toEqual([expect.stringContaining('askee campaigns cancel 0000')])
   })
 
   it('CMP-4 explains an exceeded limit or invalid argument, and suggests a value', async () => {

@@ -1,5 +1,6 @@
 """Tests that answers decode safely. The NumPy and pandas cases run where those are installed, as in `npm run test:python`."""
 
+import array
 import collections
 import dataclasses
 import datetime
@@ -12,12 +13,13 @@ import pickle
 import random
 import sys
 import tempfile
+import types
 import unittest
 
 import askee
 from askee import _codec
 from askee._answers import read_answers
-from askee._guest import ANSWER_FILE
+from askee._guest_main import ANSWER_FILE
 
 HAS_SCIENCE = all(map(importlib.util.find_spec, ("numpy", "pandas", "scipy")))
 PLAIN = [
@@ -25,6 +27,7 @@ PLAIN = [
     {(1, 2): {3}, "k": frozenset("a"), 4: collections.Counter("aab"), 5: collections.deque([range(1, 9, 2)])},
     (datetime.datetime(2020, 1, 2, 3, tzinfo=datetime.timezone.utc), datetime.date(2020, 1, 2), datetime.timedelta(1, 2)),
     (decimal.Decimal("0.10"), fractions.Fraction(1, 3), pathlib.Path("a/b")),
+    (collections.defaultdict(list, a=[1]), collections.deque([1], 3), types.SimpleNamespace(a=1), array.array("d", [1])),
 ]
 
 
@@ -35,7 +38,7 @@ def message(node, buffers=b""):
 
 def result_of(outcome, classes=None):
     """Returns the result that a researcher gets if a volunteer reports this outcome for one call."""
-    (result,) = read_answers({ANSWER_FILE: _codec.dumps([(outcome, "", "")])}, [(0, None)], classes or {})
+    (result,) = read_answers({ANSWER_FILE: _codec.dumps([(outcome, "", "", [], [])])}, [(0, None)], classes or {})
     return result
 
 
@@ -58,6 +61,7 @@ class RoundTrip(unittest.TestCase):
 
         arrays = [np.eye(3, dtype=">f4").T[1:], np.zeros((0, 2)), np.array(["a", "ö"]), np.array([None, [1]], object), np.float32(1.5)]
         arrays += [np.zeros(2, [("a", "i2"), ("b", "f8", (3,))]), np.ma.array([1, 2], mask=[0, 1]), np.datetime64("2020-01-02")]
+        arrays += [np.eye(2).view(np.matrix), np.rec.array([(1, 2.0)], names="a,b"), scipy.sparse.coo_array(np.eye(2))]
         self.assertEqual(repr(again(arrays)), repr(arrays))
         self.assertEqual(again(scipy.sparse.eye_array(3)).toarray().tolist(), np.eye(3).tolist())
         frame = pd.DataFrame(
@@ -117,10 +121,22 @@ class HostileAnswer(unittest.TestCase):
         value = result_of(message(["bunch", "__array_interface__", 1, "_repr_html_", 2, "x", 3])).value
         self.assertEqual((value.x, hasattr(value, "__array_interface__"), hasattr(value, "_repr_html_")), (3, False, False))
 
+    def test_an_object_gets_no_method_or_special_attribute_and_has_no_finalizer(self):
+        classes = {"plain": type("Plain", (), {"save": print}), "final": type("Final", (), {"__del__": print})}
+        self.assertEqual(result_of(message(["object", "plain", ["dict", "x", 1]]), classes).value.x, 1)
+        for key, name in (("plain", "save"), ("plain", "__array_interface__"), ("plain", "_repr_html_"), ("final", "x")):
+            self.assert_refused(message(["object", key, ["dict", name, 1]]), classes)
+        self.assert_refused(message(["instance", "final"]), classes)
+
+    def test_a_warning_cannot_name_a_local_file_or_import_a_module(self):
+        answer = _codec.dumps([(_codec.dumps(1), "", "", [(("this:s", "builtins:SystemExit"), "\x1b", __file__, 1)], [])])
+        ((warning, filename, _),) = read_answers({ANSWER_FILE: answer}, [(0, None)], {})[0]._warnings
+        self.assertEqual((type(warning), str(warning), filename), (UserWarning, "\\u001b", "<test_answers.py>"))
+
     def test_a_remote_exception_cannot_exit_the_program_or_inject_escape_sequences(self):
-        for base in ("SystemExit", "StopIteration", "exec"):
+        for base in ("SystemExit", "StopIteration", "SyntaxError", "exec"):
             with self.assertRaises(askee.RemoteError) as caught:
-                _ = result_of({"bases": [base], "summary": "\x1b[2J", "traceback": ""}).value
+                _ = result_of({"bases": (f"builtins:{base}",), "attributes": {}, "summary": "\x1b[2J", "traceback": ""}).value
             self.assertIs(type(caught.exception), askee.RemoteError)
             self.assertNotIn("\x1b", str(caught.exception))
 
@@ -129,7 +145,7 @@ class HostileAnswer(unittest.TestCase):
         self.assert_refused(message(["list", ["bytes", 2], ["bytes", 2]], b"abc"))
 
     def test_a_corrupted_answer_never_crashes_the_decoder(self):
-        whole, generator = _codec.dumps([(_codec.dumps(PLAIN), "", "")]), random.Random(1)
+        whole, generator = _codec.dumps([(_codec.dumps(PLAIN), "", "", [], [])]), random.Random(1)
         refused = 0
         for _ in range(500):
             damaged = bytearray(whole)

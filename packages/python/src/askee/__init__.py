@@ -2,8 +2,20 @@
 
 from ._calls import Results
 from ._campaign import Campaign, Result
-from ._errors import AskeeError, RemoteError, TaskFailed
+from ._errors import AskeeError, RemoteError, ResultDiffers, ResultDiffersWarning, TaskFailed
 from ._executor import Executor
-from ._map import map
+from ._map import map, starmap
 
-__all__ = ["AskeeError", "Campaign", "Executor", "RemoteError", "Result", "Results", "TaskFailed", "map"]
+__all__ = [
+    "AskeeError",
+    "Campaign",
+    "Executor",
+    "RemoteError",
+    "Result",
+    "ResultDiffers",
+    "ResultDiffersWarning",
+    "Results",
+    "TaskFailed",
+    "map",
+    "starmap",
+]

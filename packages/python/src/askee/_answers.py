@@ -1,28 +1,32 @@
-"""Decodes the answers that `_guest` wrote. The answers come from untrusted volunteers."""
+"""Decodes the answers that `_guest_main` wrote. The answers come from untrusted volunteers."""
 
 from __future__ import annotations
 
 import builtins
+import contextlib
 import functools
 import re
-from collections.abc import Mapping, Sequence
+import sys
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from . import _codec
 from ._campaign import Result
 from ._errors import RemoteError
-from ._guest import ANSWER_FILE
+from ._guest_main import ANSWER_FILE, REPLACED_FOLDER
 
-#: The only classes that an answer can choose for its exception. Others affect control flow, exit or read files.
+#: The only built-in classes that an answer can choose for its exception. Others affect control flow, exit or read files.
 _EXCEPTIONS = {
-    name: getattr(builtins, name)
+    getattr(builtins, name)
     for name in (
         "ArithmeticError", "AssertionError", "AttributeError", "EOFError", "FileExistsError", "FileNotFoundError", "FloatingPointError",
         "ImportError", "IndexError", "KeyError", "LookupError", "MemoryError", "ModuleNotFoundError", "NameError", "NotImplementedError",
         "OSError", "OverflowError", "PermissionError", "RecursionError", "RuntimeError", "TypeError", "UnboundLocalError", "UnicodeError",
-        "ValueError", "ZeroDivisionError",
+        "TimeoutError", "ValueError", "ZeroDivisionError",
     )
 }
+#: The packages whose exception and warning classes an answer can choose, if this process has loaded them.
+_LIBRARIES = ("builtins", "decimal", "json", "networkx", "numpy", "pandas", "patsy", "scipy", "sklearn", "statistics", "statsmodels", "sympy")
 #: Control characters, which could inject terminal escape sequences.
 _CONTROL = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f\ud800-\udfff]")
 
@@ -34,28 +38,34 @@ def read_answers(made: Mapping[str, bytes], items: Sequence[tuple[int, Any]], cl
     :param made: the files that the task created
     :param items: the index and the input of each item
     """
-    files = {path: content for path, content in made.items() if path != ANSWER_FILE}
+    common: dict[str, bytes] = {}
+    replaced: dict[str, dict[str, bytes]] = {}
+    for path, content in made.items():
+        if path.startswith(f"{REPLACED_FOLDER}/") and path.count("/") > 1:
+            _, index, name = path.split("/", 2)
+            replaced.setdefault(index, {})[name] = content
+        elif path != ANSWER_FILE:
+            common[path] = content
+    files = [{**common, **replaced[str(index)]} if str(index) in replaced else common for index, _ in items]
     try:
         answers = _codec.loads(made.get(ANSWER_FILE, b""))
         if type(answers) is dict:
-            return [_result(*item, (answers, "", ""), files, classes) for item in items]
+            answers = [(answers, "", "", [], [])] * len(items)
         if len(_codec.expect(answers, list)) != len(items):
             raise ValueError(f"expected {len(items)} answers")
-        return [_result(*item, answer, files, classes) for item, answer in zip(items, answers)]
+        return [_result(*item, answer, own, classes) for item, answer, own in zip(items, answers, files)]
     except (ValueError, TypeError, KeyError, ImportError) as error:
         return [Result(*item, error=_malformed(error)) for item in items]
 
 
 def _result(index: int, item: Any, answer: Any, files: Mapping[str, bytes], classes: Mapping[str, type]) -> Result:
-    outcome, *printed = _codec.expect(answer, tuple)
+    outcome, *printed, warned, streams = _codec.expect(answer, tuple)
     stdout, stderr = (_codec.expect(text, str).encode(errors="replace") for text in printed)
-    result = functools.partial(Result, index, item, stdout, stderr, files)
+    warnings = tuple(_warning(classes, *_codec.expect(one, tuple)) for one in _codec.expect(warned, list))
+    drawn = frozenset(_codec.expect(streams, list))
+    result = functools.partial(Result, index, item, stdout, stderr, files, _warnings=warnings, _streams=drawn)
     if type(outcome) is dict:
-        summary, traceback = (_printable(outcome[name]) for name in ("summary", "traceback"))
-        base = next((name for name in _codec.expect(outcome["bases"], list) if name in _EXCEPTIONS), None)
-        error = _error_class(base)("task/exception", f"{summary}\n\nFor item {index}, at the volunteer:\n{traceback.rstrip()}")
-        error.traceback = traceback
-        return result(summary, _exception=error)
+        return result(printable(outcome["summary"]), _exception=_exception(index, outcome, classes))
     try:
         return result(_value=(_codec.loads(_codec.expect(outcome, bytes), classes),))
     except ImportError as error:
@@ -64,16 +74,55 @@ def _result(index: int, item: Any, answer: Any, files: Mapping[str, bytes], clas
         return result(_malformed(error))
 
 
+def _known_classes(keys: Any, classes: Mapping[str, type]) -> Iterator[Any]:
+    """Yields the exception classes among `keys` that an answer may choose. Nothing is imported."""
+    for key in _codec.expect(keys, tuple):
+        module, _, name = _codec.expect(key, str).partition(":")
+        is_loaded = module.partition(".")[0] in _LIBRARIES and module in sys.modules
+        kind = classes.get(key) or (vars(sys.modules[module]).get(name) if is_loaded else None)
+        if isinstance(kind, type) and issubclass(kind, Exception) and kind is not Exception and not hasattr(kind, "__del__"):
+            built_in = [base for base in kind.__mro__ if base.__module__ == "builtins" and base not in Exception.__mro__]
+            if all(base in _EXCEPTIONS or issubclass(base, Warning) for base in built_in):
+                yield kind
+
+
+def _exception(index: int, described: dict[str, Any], classes: Mapping[str, type]) -> RemoteError:
+    """Creates the exception without running its constructor."""
+    summary, traceback = (printable(described[name]) for name in ("summary", "traceback"))
+    text = f"{summary}\n\nFor item {index}, at the volunteer:\n{traceback.rstrip()}"
+    base = next(_known_classes(described["bases"], classes), None)
+    error = RemoteError("task/exception", text) if base is None else _error_class(base)(text)
+    for name, encoded in _codec.expect(described["attributes"], dict).items() if base is not None else ():
+        with contextlib.suppress(AttributeError, ImportError):
+            value = _codec.loads(_codec.expect(encoded, bytes), classes)
+            if name in ("args", "errno", "strerror", "filename") and not isinstance(getattr(base, name, None), property):
+                object.__setattr__(error, name, _codec.expect(value, tuple) if name == "args" else value)
+            elif _codec.may_set(type(error), name):
+                vars(error)[name] = value
+    vars(error)["traceback"] = traceback
+    return error
+
+
+def _warning(classes: Mapping[str, type], keys: Any, text: Any, filename: Any, line: Any) -> tuple[Warning, str, int]:
+    kind = next((one for one in _known_classes(keys, classes) if issubclass(one, Warning)), UserWarning)
+    is_plain = kind.__str__ is Warning.__str__
+    warning = Warning.__new__(kind, printable(text)) if is_plain else _error_class(kind)(printable(text))
+    # Python prints a line of the file that a warning names, unless the name is in angle brackets.
+    return warning, f"<{printable(filename).rpartition('/')[2]}>", _codec.expect(line, int) % 2**31
+
+
 @functools.cache
-def _error_class(base: str | None) -> type[RemoteError]:
-    if base is None:
-        return RemoteError
-    return type(base, (RemoteError, _EXCEPTIONS[base]), {"__module__": "askee.remote", "__str__": Exception.__str__})
+def _error_class(base: type) -> Any:
+    def initialize(error: Any, text: str) -> None:
+        vars(error).update(code="task/exception", _text_=text)
+
+    members = {"__module__": "askee.remote", "__init__": initialize, "__str__": lambda error: error._text_}
+    return type(base.__name__, (RemoteError, base), members)
 
 
 def _malformed(error: Exception) -> str:
-    return f"the volunteer's answer is not valid data ({_printable(str(error))})"
+    return f"the volunteer's answer is not valid data ({printable(str(error))})"
 
 
-def _printable(text: Any) -> str:
+def printable(text: Any) -> str:
     return _CONTROL.sub(lambda found: f"\\u{ord(found[0]):04x}", _codec.expect(text, str))

@@ -3,30 +3,26 @@
 from __future__ import annotations
 
 import collections
-import hashlib
 import math
-import os
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass, field
-from pathlib import Path
+from dataclasses import dataclass, field, replace
 from typing import Any
 
-from ._agent import Agent, control_socket, local_path
 from ._answers import read_answers
 from ._campaign import Campaign, Result
+from ._comparison import Comparison, Sample
 from ._errors import AskeeError
-from ._guest import ANSWER_FILE
-from ._inputs import same_name_error, send_inputs
-from ._limits import MAX_OUTPUT_KB, MIB
+from ._files import Files, user_files
+from ._guest import get_precision
+from ._guest_main import ANSWER_FILE
 from ._modules import Modules
-from ._program import describe_input
 from ._progress import Progress
-from ._request import MAX_TASKS, Options, default_allowance, invited_work
-from ._runtime import CODE_FOLDER, SCRIPT, Files, find_runtime
+from ._request import Options, Submitter, with_keywords
+from ._runtime import CODE_FOLDER, SCRIPT, find_runtime
 from ._shipping import Call, Parcel, Shipment
 
 #: A batch with more input than this is split.
-_BATCH_BYTES = 16 * MIB
+_BATCH_BYTES = 16 * 1024 * 1024
 #: Enough to balance the load between fast and slow volunteers. More would waste time, since each task starts an interpreter.
 _TASKS_PER_VOLUNTEER = 4
 #: A batch that crashes or exceeds a limit is sent again in this many parts, at most twice.
@@ -58,27 +54,59 @@ class _Round:
     failed: list[_Batch] = field(default_factory=list)
 
 
+class Job:
+    """What all calls of one `map` or `Executor` share."""
+
+    def __init__(self, options: Options) -> None:
+        self.options = options
+        self.comparison = Comparison(options)
+        self.precision = get_precision()
+        #: Derived from the first calls, so that it does not depend on how later ones are grouped.
+        self.seed: int | None = None
+        #: The registry of the warnings that were shown.
+        self.warned: dict[Any, Any] = {}
+        self._streams: dict[int, int] = {}
+
+    def check_streams(self, result: Result) -> Result:
+        """Adds a warning to a result whose call drew the same random numbers as another."""
+        if {self._streams.setdefault(stream, result.index) for stream in result._streams} <= {result.index}:
+            return result
+        text = "several items got a copy of one random generator, and drew the same numbers. Create it in the function, with a seed for each item"
+        return replace(result, _warnings=(*result._warnings, (UserWarning(text), "<askee>", 0)))
+
+
 class Calls:
     """A set of function calls in progress. The constructor submits them, and raises `AskeeError` if it cannot send them."""
 
-    def __init__(self, items: Sequence[Item], options: Options, progress: Progress | None = None) -> None:
+    def __init__(self, items: Sequence[Item], job: Job, progress: Progress | None = None, is_whole_job: bool = False) -> None:
         #: The campaigns so far. Batches that fail add more.
         self.campaigns: list[Campaign] = []
         self.progress = progress
-        self._options = options
+        self._job = job
+        self._options = options = job.options
+        self._sample: Sample | None = None
+        #: Stored so that an interruption during the comparison loses no result.
+        self._unchecked: list[Result] | None = None
         self._is_cancelled = False
-        self._agent = None if options.local else Agent(control_socket(options.data, options.control))
-        self._work = None if self._agent is None else invited_work(self._agent, options)
+        self._submitter = None if options.local else Submitter(options)
         self._runtime = find_runtime(options.runtime)
-        self._files = _user_files(options.files)
+        self._files = user_files(options.files)
         modules = Modules(self._runtime, [path.removesuffix(".py") for path in self._files if path.endswith(".py")])
         for module in options.modules:
             modules.add_package(getattr(module, "__name__", module))
-        self._shipment = Shipment(modules)
+        self._shipment = Shipment(modules, None if options.initializer is None else (options.initializer, tuple(options.initargs)))
+        self._shipment.precision = job.precision
         self._rounds: collections.deque[_Round] = collections.deque()
-        if items:
-            size = options.batch_size or math.ceil(len(items) / self._task_count())
-            self._send(self._batches(items, max(size, math.ceil(len(items) / MAX_TASKS))), splits=0)
+        if not items:
+            return
+        if job.seed is None:
+            job.seed = self._shipment.derive_seed([item.call for item in (items if is_whole_job else items[:1])])
+        self._shipment.seed = job.seed
+        self._send(self._batches(items, self._batch_size(len(items))), splits=0)
+        if job.comparison.is_due(items[0].call[0]):
+            # Overflows are likeliest at an end of a sweep.
+            parcel = self._shipment.pack({items[at].index: items[at].call for at in (0, -1, len(items) // 2)})
+            self._sample = Sample(job.comparison, parcel, self._shared_files(parcel.values), self._shipment.classes)
 
     def next_results(self) -> list[Result] | None:
         """
@@ -87,6 +115,18 @@ class Calls:
         A batch is returned again if its earlier results turn out to be wrong and are corrected. This method
         may be called again after an interruption such as Ctrl-C.
         """
+        if self._unchecked is None:
+            self._unchecked = self._receive()
+        if self._unchecked is None:
+            if self._sample is not None:
+                self._sample.finish()
+                self._sample = None
+            return None
+        results = [self._job.check_streams(self._sample.check(one) if self._sample else one) for one in self._unchecked]
+        self._unchecked = None
+        return results
+
+    def _receive(self) -> list[Result] | None:
         if not self._rounds:
             return None
         current = self._rounds[0]
@@ -114,6 +154,8 @@ class Calls:
 
     def cancel(self, reason: str) -> None:
         self._is_cancelled = True
+        if sample := self._sample:
+            sample.stop()
         for one in list(self._rounds):
             try:
                 if one.campaign is not None:
@@ -122,15 +164,19 @@ class Calls:
                 if error.code != "compute/over":
                     raise
 
-    def _task_count(self) -> int:
-        if self._agent is None:
-            return 1
-        peers = len(self._agent.ask("GET", "/v1/status")["peers"])
-        return max(_TASKS_PER_VOLUNTEER, _TASKS_PER_VOLUNTEER * peers // self._options.replicas)
+    def _batch_size(self, count: int) -> int:
+        size = self._options.batch_size
+        if self._submitter is None:
+            return size or count
+        plan = self._submitter.plan
+        if size is None:
+            peers = len(self._submitter.agent.ask("GET", "/v1/status")["peers"])
+            size = math.ceil(count / max(_TASKS_PER_VOLUNTEER, _TASKS_PER_VOLUNTEER * peers // plan["replicas"]))
+        return max(size, math.ceil(count / min(int(plan["maxTasks"]), self._options.max_workers or count)))
 
     def _pack(self, items: Sequence[Item], size: int) -> list[_Batch]:
         parts = (items[start : start + size] for start in range(0, len(items), size))
-        return [_Batch(part, self._shipment.pack([item.call for item in part])) for part in parts]
+        return [_Batch(part, self._shipment.pack({item.index: item.call for item in part})) for part in parts]
 
     def _batches(self, items: Sequence[Item], size: int) -> list[_Batch]:
         """Packs batches of `size` items, and splits those with too much input of their own."""
@@ -148,53 +194,39 @@ class Calls:
         return {**self._files, **code, **{name: self._shipment.values[name] for name in sorted(values)}}
 
     def _send(self, batches: list[_Batch], splits: int) -> None:
-        agent, work, options = self._agent, self._work, self._options
-        if agent is None or work is None:
+        submitter, runtime = self._submitter, self._runtime
+        if submitter is None:
             self._rounds.append(_Round(batches, splits))
             return
-        defaults = default_allowance(work)
-        limits = options.limits(work, options.memory_mb or defaults.memory_mb, defaults.seconds, MAX_OUTPUT_KB)
-        limits.resources()
-        files = self._shared_files(_shared_values(batches))
-        inputs = send_inputs(agent, (self._input(batch, files) for batch in batches), 32 * MIB)
+        shared = self._shared_files(_shared_values(batches))
 
-        def submit(refresh: bool) -> str:
-            stored = self._runtime.store(agent.control, limits.memory_mb, files, refresh)
-            request = {**options.request(work, stored["module"], limits), "shared": stored["shared"], "inputs": inputs}
-            return str(agent.ask("POST", "/v1/campaigns", request)["id"])
+        def task(parcel: Parcel) -> dict[str, Any]:
+            own = {name: submitter.content(self._shipment.values[name]) for name in sorted(parcel.values) if name not in shared}
+            return {"stdin": submitter.content(parcel.pickled), "files": own}
+
+        def submit(refresh: bool) -> Any:
+            stored = runtime.store(submitter.agent.control, submitter.plan["memoryMb"], shared, refresh)
+            program = {name: stored[name] for name in ("module", "shared")}
+            tasks = [task(batch.parcel) for batch in batches]
+            return submitter.submit(program=program, args=[*runtime.args, SCRIPT], env=runtime.env, tasks=tasks)
 
         try:
-            campaign_id = submit(refresh=False)
+            submitted = submit(refresh=False)
         except AskeeError as error:
             # The agent may have dropped the runtime since this process stored it.
-            if not error.code.startswith(("blocks/", "compute/")):
+            if not error.code.startswith(("blocks/", "compute/", "control/unknown-block")):
                 raise
-            campaign_id = submit(refresh=True)
-        campaign = Campaign(agent, campaign_id, [b""] * len(batches), True, options.replicas, limits)
+            submitted = submit(refresh=True)
+        campaign = Campaign(submitter.agent, submitted, [b""] * len(batches), runs_function=True)
         self.campaigns.append(campaign)
         self._rounds.append(_Round(batches, splits, campaign))
-
-    def _input(self, batch: _Batch, shared: Files) -> bytes:
-        own = {name: self._shipment.values[name] for name in sorted(batch.parcel.values) if name not in shared}
-        # Equal calls must not draw equal random numbers.
-        seed = hashlib.sha256(f"{batch.items[0].index},".encode() + batch.parcel.pickled).digest()[:8]
-        return describe_input([*self._runtime.args, SCRIPT], batch.parcel.pickled, own, seed, self._runtime.env)
 
     def _run_locally(self, batch: _Batch) -> list[Result]:
         if self._is_cancelled:
             return _failures(batch, "cancelled")
-        options = self._options
-        limits = {
-            "--time": options.seconds and f"{options.seconds}s",
-            "--memory-mb": options.memory_mb,
-            "--output-kb": options.output_kb,
-            "--fuel": options.fuel and int(options.fuel),
-        }
-        words = [word for name, value in limits.items() if value is not None for word in (name, str(value))]
-        # Unpickling ignores what follows a pickle, but it seeds the random numbers.
-        stdin = batch.parcel.pickled + str(batch.items[0].index).encode()
-        made, messages = self._runtime.run_locally(self._shared_files(batch.parcel.values), stdin, words)
-        return self._results(batch, made) if ANSWER_FILE in made else _failures(batch, messages.strip()[-1000:])
+        files = self._shared_files(batch.parcel.values)
+        made, messages = self._runtime.run_locally(files, batch.parcel.pickled, self._options.for_command())
+        return self._results(batch, made) if ANSWER_FILE in made else _failures(batch, with_keywords(messages.strip()[-1000:]))
 
     def _results(self, batch: _Batch, made: Any) -> list[Result]:
         return read_answers(made, [(item.index, item.value) for item in batch.items], self._shipment.classes)
@@ -211,20 +243,6 @@ def _failures(batch: _Batch, error: str) -> list[Result]:
     return [Result(item.index, item.value, error=error if "cancelled" in error else error + shared) for item in batch.items]
 
 
-def _user_files(paths: Sequence[str | os.PathLike[str]]) -> dict[str, Path]:
-    """Returns the user's files by their names in a task: the relative path inside the current folder, else the base name."""
-    files: dict[str, Path] = {}
-    for given in paths:
-        path = Path(os.path.abspath(local_path(given)))
-        if not path.exists():
-            raise AskeeError("askee/cannot-read", f"cannot read {os.fspath(given)}: there is no such file")
-        for one in path.iterdir() if path == Path.cwd() else [path]:
-            name = one.relative_to(Path.cwd()).as_posix() if one.is_relative_to(Path.cwd()) else one.name
-            if files.setdefault(name, one) != one:
-                raise same_name_error(name)
-    return dict(sorted(files.items()))
-
-
 class Results(Iterator[Result]):
     """
     Yields the results in input order. A result is yielded once it and all earlier results are accepted.
@@ -234,7 +252,8 @@ class Results(Iterator[Result]):
     """
 
     def __init__(self, items: Sequence[Item], options: Options) -> None:
-        self._calls = Calls(items, options)
+        self._job = Job(options)
+        self._calls = Calls(items, self._job, is_whole_job=True)
         self._progress = self._calls.progress = Progress(len(items), options.progress)
         self._results: list[Result | None] = [None] * len(items)
         self._given = 0
@@ -246,15 +265,21 @@ class Results(Iterator[Result]):
 
     @property
     def confidence(self) -> dict[str, Any] | None:
-        """See `Campaign.confidence`; None with `local=True`."""
-        return next((campaign.confidence for campaign in self._calls.campaigns), None)
+        """See `Campaign.confidence`; its `summary` includes that of `comparison`. None with `local=True`."""
+        found = next((campaign.confidence for campaign in self._calls.campaigns), None)
+        return found and {**found, "summary": f"{found['summary'].rstrip('.')}. {self.comparison['summary']}"}
+
+    @property
+    def comparison(self) -> dict[str, Any]:
+        """How many items were `compared` with your own Python so far, how many are `differing`, and a `summary`."""
+        return self._job.comparison.report(len(self))
 
     def __len__(self) -> int:
         """The number of items."""
         return len(self._results)
 
     def __repr__(self) -> str:
-        return f"<askee results: {self._progress.done} of {len(self)} received>"
+        return f"<askee results: {self._progress.done} of {len(self)} received. {self.comparison['summary']}>"
 
     def __next__(self) -> Result:
         result = self._wait(self._given)
@@ -291,6 +316,12 @@ class Results(Iterator[Result]):
                         self._progress.update(done=1)
                     else:
                         earlier._correct(result)
+                if self._progress.done == len(self):
+                    self._progress.conclude(self.comparison["summary"])
+                # A filter may turn a warning into an exception, so all results are stored first.
+                for result in filter(lambda one: one._warnings, results):
+                    self._progress.clear()
+                    result._warn(self._job.warned)
             return self._results[index]
         finally:
             self._progress.clear()

@@ -1,9 +1,13 @@
 from __future__ import annotations
 
+import atexit
 import base64
+import contextlib
 import logging
+import sys
 import threading
 import time
+import warnings
 import weakref
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -12,14 +16,16 @@ from typing import Any
 from ._agent import Agent
 from ._errors import AskeeError, TaskFailed
 from ._inputs import Input
-from ._limits import Limits, duration_text
 from ._program import ProgramOutput, read_output
-from ._progress import Progress
+from ._progress import Progress, duration_text
+from ._request import with_keywords
 
 _LOG = logging.getLogger("askee")
 #: The interval between reports while a loop waits. It grows with the elapsed time, within these bounds.
 _MIN_REPORT_SECONDS = 5.0
 _MAX_REPORT_SECONDS = 600.0
+#: The campaigns whose end this process has not seen: each with its agent, and whether it runs a function.
+_unfinished: dict[str, tuple[Agent, bool]] = {}
 
 
 @dataclass(frozen=True)
@@ -33,7 +39,7 @@ class Result:
     #: What the program wrote, even if it failed.
     stdout: bytes = b""
     stderr: bytes = b""
-    #: The files that it created, by path. The calls of one batch share them.
+    #: The files that it created, by path. A call also has those of the other calls of its batch.
     files: Mapping[str, bytes] = field(default_factory=dict, repr=False)
     #: Why the run failed; None if it succeeded.
     error: str | None = None
@@ -42,6 +48,10 @@ class Result:
     _exception: TaskFailed | None = field(default=None, repr=False, compare=False)
     #: Whether the task itself failed, rather than the campaign ended before it had a result.
     _is_own_failure: bool = field(default=True, repr=False, compare=False)
+    #: Each warning with its file and line.
+    _warnings: tuple[tuple[Warning, str, int], ...] = field(default=(), repr=False, compare=False)
+    #: Identifies the states of the random generators that the call received and drew from.
+    _streams: frozenset[int] = field(default=frozenset(), repr=False, compare=False)
 
     def __repr__(self) -> str:
         if self._value:
@@ -56,6 +66,11 @@ class Result:
         :raises TaskFailed: if the function or the program failed
         """
         return self._value[0] if self._value else self.output
+
+    def _warn(self, registry: dict[Any, Any]) -> None:
+        """Issues the call's warnings. `registry` records those that were shown, so that the default filter shows each once."""
+        for warning, filename, line in self._warnings:
+            warnings.warn_explicit(warning, type(warning), filename, line, "__main__", registry)
 
     def _correct(self, right: Result) -> None:
         """Copies the corrected result `right` into this object, which the user's code already holds."""
@@ -91,13 +106,14 @@ class Campaign(Iterator[Result]):
     remaining results. Call `cancel` to stop the work.
     """
 
-    def __init__(self, agent: Agent, id: str, inputs: Sequence[Input], is_program: bool, needed: int, limits: Limits) -> None:
-        self.id = id
-        self._needed = needed
-        self._limits = limits
+    def __init__(self, agent: Agent, submitted: Mapping[str, Any], inputs: Sequence[Input], runs_function: bool = False) -> None:
+        """:param submitted: the agent's response to the submission"""
+        self.id: str = submitted["id"]
+        self._needed = submitted["replicas"]
+        self._advice = {cause: with_keywords(text) for cause, text in submitted["advice"].items()}
         self._agent = agent
         self._inputs = inputs
-        self._is_program = is_program
+        self._is_program = submitted["kind"] == "program"
         #: Counts the results that the iterator gives, and is redrawn while it waits.
         self.progress: Progress | None = None
         self._given: set[int] = set()
@@ -105,6 +121,10 @@ class Campaign(Iterator[Result]):
         self._corrected: set[tuple[int, str | None]] = set()
         self._is_over = False
         self._results: Iterator[Result] | None = None
+        _unfinished[self.id] = agent, runs_function
+        # Handlers run in reverse order, and this one needs the tunnel to a remote agent.
+        atexit.unregister(_leave_unfinished)
+        atexit.register(_leave_unfinished)
 
     @property
     def confidence(self) -> dict[str, Any] | None:
@@ -162,6 +182,7 @@ class Campaign(Iterator[Result]):
             for line in self._agent.lines(f"/v1/campaigns/{self.id}/results"):
                 if line["type"] == "over":
                     self._is_over = True
+                    _unfinished.pop(self.id, None)
                     return
                 version = line["index"], line.get("digest")
                 is_correction = (line.get("corrected") or line.get("withdrawn")) and version not in self._corrected
@@ -178,7 +199,7 @@ class Campaign(Iterator[Result]):
         index = line["index"]
         given = self._inputs[index]
         if line["type"] == "undecidable":
-            advice = f". {self._limits.advice(line['failure']['cause'])}" if "failure" in line else ""
+            advice = f". {self._advice[line['failure']['cause']]}" if "failure" in line else ""
             return Result(index, given, error=f"no result: {line['reason']}{advice}", _is_own_failure="failure" in line)
         if line["output"] is None:
             output = self._agent.read("GET", f"/v1/campaigns/{self.id}/outputs/{line['digest']}")
@@ -190,7 +211,7 @@ class Campaign(Iterator[Result]):
         except AskeeError as malformed:
             # With f = 0 a single volunteer can send anything. That must not cost the other results.
             return Result(index, given, error=str(malformed))
-        error = _exit_text(ending) if trap is None else self._limits.trap_text(trap, line.get("cpuTimeMs"))
+        error = _exit_text(ending) if trap is None else self._advice[trap]
         return Result(index, given, ending.stdout, ending.stderr, ending.files, error)
 
     def _report(self, done: threading.Event) -> None:
@@ -223,7 +244,7 @@ class Campaign(Iterator[Result]):
         volunteers = campaign["volunteers"]
         if "failure" in campaign:
             failure = campaign["failure"]
-            yield f"A task failed at a volunteer: {failure['message']}. {self._limits.advice(failure['cause'])}"
+            yield f"A task failed at a volunteer: {failure['message']}. {self._advice[failure['cause']]}"
         if volunteers["ready"] < self._needed and campaign["accepted"] == 0:
             paused = f" {volunteers['paused']} more are paused." if volunteers.get("paused") else ""
             agreed = f"{volunteers['ready']} volunteers have agreed to {campaign['purpose']!r} so far"
@@ -236,6 +257,22 @@ class Campaign(Iterator[Result]):
         if campaign.get("progress", {}).get("cpuTimeMs", 0) >= 1000:
             text += f", longest task at {duration_text(campaign['progress']['cpuTimeMs'] / 1000)} of CPU time"
         yield text
+
+
+def _leave_unfinished() -> None:
+    """Cancels the function calls of a script that Ctrl-C has ended, and reports other work that outlives the process."""
+    is_interrupted = isinstance(getattr(sys, "last_value", None), KeyboardInterrupt)
+    for agent in {agent.control: agent for agent, _ in list(_unfinished.values())}.values():
+        with contextlib.suppress(AskeeError):
+            for one in agent.ask("GET", "/v1/campaigns"):
+                entry, name = _unfinished.get(one["id"]), one["id"][:12]
+                if entry is None or one["state"] != "running" or one["accepted"] + one["undecided"] == one["tasks"]:
+                    continue
+                if is_interrupted and entry[1]:
+                    agent.ask("POST", f"/v1/campaigns/{one['id']}/cancel", {"reason": "its script was interrupted", "outputs": "omitted"})
+                    _LOG.warning("Campaign %s was cancelled", name)
+                else:
+                    _LOG.warning("Volunteers are still working. To stop them: askee campaigns cancel %s (with your --data or --host)", name)
 
 
 def _exit_text(ending: ProgramOutput) -> str | None:

@@ -14,11 +14,14 @@ import collections
 import datetime
 import json
 import sys
-from collections.abc import Callable, Mapping
+import types
+from collections.abc import Callable, Container, Mapping
 from typing import Any
 
-#: Set on the classes that were sent to a volunteer, to the name under which their instances come back.
-CLASS_KEY = "__askee_class__"
+#: At a volunteer: the researcher's classes, with the names under which their instances come back.
+CLASS_KEYS: dict[type, str] = {}
+#: The only functions that a `defaultdict` can come back with.
+_FACTORIES = {kind.__name__: kind for kind in (int, float, str, list, set, dict, collections.Counter)}
 _SCIENCE_PACKAGES = ("numpy", "pandas", "scipy")
 
 
@@ -74,7 +77,7 @@ def loads(message: bytes, classes: Mapping[str, type] | None = None) -> Any:
     """
     Decodes a message from `dumps`.
 
-    :param classes: the dataclasses, named tuples and enums that the message may contain, by their `CLASS_KEY`
+    :param classes: the classes whose instances the message may contain, by their names in `CLASS_KEYS`
     :raises Malformed: if the message is invalid
     :raises ImportError: if the value needs NumPy, pandas or SciPy, and that is not installed
     """
@@ -104,12 +107,14 @@ class Encoder:
             return value
         if kind is int:
             return value if abs(value) < 2**63 else ["int", hex(value)]
-        if kind in (list, tuple, set, frozenset, collections.deque):
+        if kind in (list, tuple, set, frozenset):
             return self.node(kind.__name__, *value)
         if kind in (bytes, bytearray):
             return [kind.__name__, self.buffer(bytes(value))]
-        if CLASS_KEY in vars(kind):
-            return self._sent_instance(value)
+        if kind in CLASS_KEYS and (node := self._sent_instance(value)) is not None:
+            return node
+        if kind is collections.defaultdict and value.default_factory in _FACTORIES.values():
+            return self.node("defaultdict", value.default_factory.__name__, dict(value))
         if isinstance(value, dict):
             named = kind in (collections.Counter, collections.OrderedDict)
             tag = kind.__name__ if named else "bunch" if hasattr(kind, "__getattr__") else "dict"
@@ -121,15 +126,23 @@ class Encoder:
                 return node
         return self._other(value)
 
-    def _sent_instance(self, value: Any) -> list[Any]:
-        key = getattr(value, CLASS_KEY)
-        if hasattr(value, "_name_"):
+    def _sent_instance(self, value: Any) -> list[Any] | None:
+        key, names = CLASS_KEYS[type(value)], field_names(type(value))
+        if is_a(value, "enum", "Enum"):
             return ["enum", key, value._name_]
-        if extra := set(getattr(value, "__dict__", ())) - set(field_names(type(value))):
+        if _is_plain_class(type(value), CLASS_KEYS):
+            return self.node("object", key, vars(value))
+        if names and (extra := set(getattr(value, "__dict__", ())) - set(names)):
             raise NotData(f"{type(value).__name__}.{min(extra)} is no field of its class; declare it as one")
-        return self.node("instance", key, *(getattr(value, name) for name in field_names(type(value))))
+        return self.node("instance", key, *(getattr(value, name) for name in names)) if names else None
 
     def _other(self, value: Any) -> list[Any]:
+        if isinstance(value, collections.deque):
+            return self.node("deque", value.maxlen, *value)
+        if isinstance(value, types.SimpleNamespace):
+            return self.node("namespace", vars(value))
+        if is_a(value, "array", "array"):
+            return self.node("typed-list", value.typecode, value.tolist())
         if isinstance(value, complex):
             return self.node("complex", value.real, value.imag)
         if isinstance(value, (range, slice)):
@@ -146,10 +159,10 @@ class Encoder:
                 return ["zone", key]
             if (offset := value.utcoffset(None)) is not None:
                 return self.node("timezone", offset)
-        if _is_a(value, "fractions", "Fraction"):
+        if is_a(value, "fractions", "Fraction"):
             return self.node("fraction", value.numerator, value.denominator)
         for tag, module, name in (("decimal", "decimal", "Decimal"), ("uuid", "uuid", "UUID"), ("path", "pathlib", "PurePath")):
-            if _is_a(value, module, name):
+            if is_a(value, module, name):
                 return [tag, str(value)]
         if names := field_names(type(value)):
             fields = {name: getattr(value, name) for name in (*names, *getattr(value, "_extra_fields", ()))}
@@ -168,9 +181,27 @@ def field_names(kind: type) -> list[str]:
     return list(getattr(kind, "_fields", ())) if issubclass(kind, tuple) else []
 
 
-def _is_a(value: Any, module: str, name: str) -> bool:
+def classes_of(module: Any) -> dict[str, type]:
+    """Returns the classes that a module defines, by their names in `CLASS_KEYS`."""
+    found = [one for one in vars(module).values() if isinstance(one, type) and one.__module__ == module.__name__]
+    return {f"{module.__name__}:{one.__qualname__}": one for one in found}
+
+
+def _is_plain_class(kind: type, own: Container[type]) -> bool:
+    """Whether an instance is only its attributes, and runs no code when it is discarded."""
+    bases = [base for base in kind.__mro__[:-1] if base.__module__ not in ("abc", "typing")]
+    return all(base in own and "__slots__" not in vars(base) for base in bases) and not hasattr(kind, "__del__")
+
+
+def may_set(kind: type, name: Any) -> bool:
+    """Whether a message may set an attribute: it replaces no method, and is none that libraries act on."""
+    is_special = expect(name, str).startswith("__") or (name.startswith("_") and name.endswith("_"))
+    return not is_special and not callable(getattr(kind, name, None))
+
+
+def is_a(value: Any, module: str, name: str) -> bool:
     """Like `isinstance`, but does not import the class's module, which would slow down every task."""
-    return module in sys.modules and isinstance(value, getattr(sys.modules[module], name))
+    return isinstance(value, getattr(sys.modules.get(module), name, ()))
 
 
 def expect(value: Any, *kinds: type) -> Any:
@@ -194,6 +225,7 @@ class Decoder:
             "bytearray": lambda length: bytearray(self._take(length)),
             "enum": lambda key, name: self._classes[key].__members__[name],  # type: ignore[attr-defined]
             "instance": self._instance,
+            "object": self._object,
         }
 
     def decode(self, node: Any) -> Any:
@@ -216,7 +248,7 @@ class Decoder:
         """Creates an instance of an allowed class by setting its declared fields, without running its constructor."""
         kind = self._classes[key]
         names = field_names(kind)
-        if len(names) != len(values):
+        if not names or len(names) != len(values):
             raise ValueError(f"expected {len(names)} fields")
         if issubclass(kind, tuple):
             return tuple.__new__(kind, values)
@@ -224,6 +256,25 @@ class Decoder:
         for name, value in zip(names, values):
             object.__setattr__(instance, name, value)
         return instance
+
+    def _object(self, key: str, attributes: Any) -> Any:
+        if not _is_plain_class(self._classes[key], self._classes.values()):
+            raise TypeError("expected a plain class")
+        return _filled(object.__new__(self._classes[key]), attributes)
+
+
+def _filled(instance: Any, attributes: Any) -> Any:
+    for name in expect(attributes, dict):
+        if not may_set(type(instance), name):
+            raise ValueError(f"unexpected attribute {name}")
+    vars(instance).update(attributes)
+    return instance
+
+
+def _typed_list(code: str, items: list[Any]) -> Any:
+    from array import array
+
+    return array(expect(code, str), expect(items, list))
 
 
 def _dict(*parts: Any) -> dict[Any, Any]:
@@ -272,7 +323,10 @@ _BUILDERS: dict[str, Callable[..., Any]] = {
     "tuple": lambda *items: items,
     "set": lambda *items: set(items),
     "frozenset": lambda *items: frozenset(items),
-    "deque": lambda *items: collections.deque(items),
+    "deque": lambda limit, *items: collections.deque(items, limit),
+    "defaultdict": lambda factory, items: collections.defaultdict(_FACTORIES[factory], expect(items, dict)),
+    "namespace": lambda attributes: _filled(types.SimpleNamespace(), attributes),
+    "typed-list": _typed_list,
     "dict": _dict,
     "bunch": lambda *parts: Bunch(_dict(*parts)),
     "Counter": lambda *parts: collections.Counter(_dict(*parts)),

@@ -26,13 +26,15 @@ def encode_science(encoder: Encoder, value: Any) -> list[Any] | None:
     if isinstance(value, np.ndarray):
         if "numpy.ma" in sys.modules and isinstance(value, np.ma.MaskedArray):
             return encoder.node("masked", np.asarray(value.data), np.ma.getmaskarray(value))
+        if type(value) in (np.matrix, np.recarray):
+            return encoder.node(type(value).__name__, np.asarray(value))
         return _encode_array(encoder, value)
     if isinstance(value, np.dtype) and _PLAIN_DTYPE.fullmatch(value.str):
         return ["dtype", value.str]
     if (sparse := sys.modules.get("scipy.sparse")) and sparse.issparse(value):
         rows = value if value.format == "csc" else value.tocsr()
         name = f"{rows.format}_{'matrix' if isinstance(value, sparse.spmatrix) else 'array'}"
-        return encoder.node("sparse", name, tuple(map(int, rows.shape)), rows.data, rows.indices, rows.indptr)
+        return encoder.node("sparse", name, tuple(map(int, rows.shape)), rows.data, rows.indices, rows.indptr, value.format)
     return _encode_pandas(encoder, value) if "pandas" in sys.modules else None
 
 
@@ -66,7 +68,7 @@ def _encode_pandas(encoder: Encoder, value: Any) -> list[Any] | None:
     if isinstance(value, pd.DataFrame):
         return encoder.node("frame", value.attrs, value.index if value.shape[1] else _listed(value.index), value.columns, *(_values_of(column) for _, column in value.items()))
     if isinstance(value, pd.Series):
-        return encoder.node("series", value.index, value.name, _values_of(value))
+        return encoder.node("series", value.index, value.name, _values_of(value), value.attrs)
     if isinstance(value, pd.RangeIndex):
         return encoder.node("range-index", range(value.start, value.stop, value.step), value.name)
     if isinstance(value, pd.MultiIndex):
@@ -116,7 +118,7 @@ def _array(dtype: str, shape: Any, content: bytearray) -> Any:
 
 
 def _objects(shape: Any, items: list[Any]) -> Any:
-    flat = np.empty(len(expect(items, list)), dtype=object)
+    flat: Any = np.empty(len(expect(items, list)), dtype=object)
     for i, item in enumerate(items):
         flat[i] = item
     return flat.reshape(_shape(shape, flat.size))
@@ -135,7 +137,7 @@ def _plain(array: Any) -> Any:
     return expect(array, np.ndarray)
 
 
-def _sparse(name: str, shape: Any, data: Any, indices: Any, pointers: Any) -> Any:
+def _sparse(name: str, shape: Any, data: Any, indices: Any, pointers: Any, layout: str = "csr") -> Any:
     from scipy import sparse
 
     kinds = {kind.__name__: kind for kind in (sparse.csr_array, sparse.csc_array, sparse.csr_matrix, sparse.csc_matrix)}
@@ -144,7 +146,8 @@ def _sparse(name: str, shape: Any, data: Any, indices: Any, pointers: Any) -> An
         raise ValueError("the index pointers decrease")
     matrix = kinds[name]((_plain(data), _plain(indices), pointers), shape=expect(shape, tuple))
     matrix.check_format(full_check=True)
-    return matrix
+    # Converting to other formats could take far more memory than the message has.
+    return matrix.asformat(layout) if matrix.format == "csr" and expect(layout, str) in ("coo", "lil", "dok") else matrix
 
 
 def _pandas() -> Any:
@@ -174,8 +177,10 @@ def _labels(index: Any, length: int | None = None) -> Any:
     return index
 
 
-def _series(index: Any, name: Any, values: Any) -> Any:
-    return _pandas().Series(_column(values), index=_labels(index, len(values)), name=name, dtype=values.dtype)
+def _series(index: Any, name: Any, values: Any, attrs: Any = None) -> Any:
+    series = _pandas().Series(_column(values), index=_labels(index, len(values)), name=name, dtype=values.dtype)
+    series.attrs = expect(attrs or {}, dict)
+    return series
 
 
 def _frame(attrs: Any, index: Any, names: Any, *columns: Any) -> Any:
@@ -224,6 +229,8 @@ BUILDERS: dict[str, Callable[..., Any]] = {
     "objects": _objects,
     "structured": _structured,
     "scalar": lambda array: _plain(array).reshape(())[()],
+    "matrix": lambda array: _plain(array).view(np.matrix),
+    "recarray": lambda array: _plain(array).view(np.recarray),
     "masked": lambda data, mask: np.ma.masked_array(_plain(data), _plain(mask)),
     "dtype": lambda name: np.dtype(_matching(_PLAIN_DTYPE, name)),
     "sparse": _sparse,

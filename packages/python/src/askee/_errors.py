@@ -24,8 +24,16 @@ class RemoteError(TaskFailed):
     """
     A function raised an exception on a volunteer's computer.
 
-    This error is also an instance of that exception's built-in class, such as `ValueError`.
+    This error is also an instance of that exception's class, such as `ValueError` or a class of your own.
     """
 
     #: The traceback text from the volunteer.
     traceback = ""
+
+
+class ResultDiffers(TaskFailed):
+    """With `compare="error"`: a function's result differs from the one that your own Python computes."""
+
+
+class ResultDiffersWarning(RuntimeWarning):
+    """A function's result differs from the one that your own Python computes."""

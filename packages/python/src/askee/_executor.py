@@ -4,11 +4,11 @@ import concurrent.futures
 import logging
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from concurrent.futures import Future
 from typing import Any, TypeVar
 
-from ._calls import Calls, Item
+from ._calls import Calls, Item, Job
 from ._campaign import Result
 from ._errors import AskeeError, TaskFailed
 from ._progress import Progress
@@ -33,13 +33,27 @@ class Executor(concurrent.futures.Executor):
     It takes the options of `askee.map`, such as `data=`, `f=` and `local=`. Calls that are submitted together
     are batched into one campaign. A call's arguments are serialized only when its batch is sent, so do not
     change the arguments after `submit`.
+
+    :param max_workers: the maximum number of tasks for the calls that are submitted together. By default all volunteers
+        get work
+    :param mp_context: ignored, like `max_tasks_per_child`; both exist for code that was written for `ProcessPoolExecutor`
+    :param initializer: called with `initargs` once in each task, before its calls
     """
 
     #: How many calls Dask submits at once.
     _max_workers = 10_000
 
-    def __init__(self, **options: Any) -> None:
-        self._options = Options(**options)
+    def __init__(
+        self,
+        max_workers: int | None = None,
+        mp_context: object = None,
+        initializer: Callable[..., object] | None = None,
+        initargs: Iterable[Any] = (),
+        *,
+        max_tasks_per_child: int | None = None,
+        **options: Any,
+    ) -> None:
+        self._job = Job(Options(max_workers=max_workers, initializer=initializer, initargs=tuple(initargs), **options))
         self._changed = threading.Condition()
         self._pending: _Pending = []
         self._running: set[Calls] = set()
@@ -57,13 +71,27 @@ class Executor(concurrent.futures.Executor):
                 raise RuntimeError("cannot schedule new futures after shutdown")
             self._pending.append((Item(self._submitted, args, (fn, args, kwargs)), future))
             self._submitted += 1
-            self._progress = self._progress or Progress(0, self._options.progress)
+            self._progress = self._progress or Progress(0, self._job.options.progress)
             self._progress.update(added=1)
             if not self._is_gathering:
                 self._is_gathering = True
                 self._threads += 1
                 threading.Thread(target=self._work, args=(self._progress,), name="askee-executor", daemon=True).start()
         return future
+
+    def starmap(self, fn: Callable[..., _T], iterable: Iterable[Iterable[Any]], chunksize: int | None = None) -> list[_T]:
+        """Returns `fn(*args)` for each element, as `multiprocessing.Pool.starmap` does. `chunksize` is ignored."""
+        futures = [self.submit(fn, *args) for args in iterable]
+        return [future.result() for future in futures]
+
+    @property
+    def comparison(self) -> dict[str, Any]:
+        """How many calls were `compared` with your own Python so far, how many are `differing`, and a `summary`."""
+        return self._job.comparison.report(self._submitted)
+
+    def _conclude(self) -> None:
+        if self._progress is not None:
+            self._progress.conclude(self.comparison["summary"])
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
         """Stops accepting calls. `cancel_futures` also cancels the work that volunteers have begun."""
@@ -79,6 +107,7 @@ class Executor(concurrent.futures.Executor):
         if wait:
             with self._changed:
                 self._changed.wait_for(lambda: self._threads == 0)
+            self._conclude()
 
     def __exit__(self, kind: object, error: object, traceback: object) -> None:
         is_interrupted = isinstance(error, KeyboardInterrupt)
@@ -112,7 +141,7 @@ class Executor(concurrent.futures.Executor):
         if not pending:
             return []
         try:
-            calls = Calls([item for item, _ in pending], self._options, progress)
+            calls = Calls([item for item, _ in pending], self._job, progress)
         except Exception as error:
             if len(pending) > 1 and isinstance(error, AskeeError) and error.code in _CALL_ERRORS:
                 middle = len(pending) // 2
@@ -135,11 +164,12 @@ class Executor(concurrent.futures.Executor):
                         _LOG.warning("call %d had a wrong result from volunteers that were caught lying: submit it again", result.index)
                         continue
                     progress.update(done=1)
-                    if progress.done == progress.total:
+                    if progress.done == progress.total or result._warnings:
                         progress.clear()
                     try:
+                        result._warn(self._job.warned)
                         future.set_result(result.value)
-                    except TaskFailed as error:
+                    except (TaskFailed, Warning) as error:
                         future.set_exception(error)
         except Exception as error:
             _fail(pending, error, progress)

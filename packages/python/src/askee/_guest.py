@@ -1,85 +1,29 @@
-"""
-Runs in the volunteer's sandbox.
-
-It unpickles the function calls that `_shipping` pickled, runs them, and writes their answers.
-"""
+"""Runs in the volunteer's sandbox. Unpickling calls these functions to rebuild the code that `_shipping` sent."""
 
 from __future__ import annotations
 
 import ast
 import contextlib
-import io
-import pickle
 import sys
 import types
 from typing import Any
 
 from . import _codec
 
-#: The file with a task's answers. Standard output would mix them with what compiled code prints.
-ANSWER_FILE = ".askee-answer"
-#: Only this many characters are kept from the end of a call's stdout and stderr.
-_MAX_PRINTED = 1_000_000
+_PRECISION: dict[str, dict[str, Any]] = {"decimal": {"prec": 28, "rounding": "ROUND_HALF_EVEN"}, "mpmath": {"prec": 53}}
 
 #: The lines of the researcher's files that were sent, by file name and line number.
-_sources: dict[str, dict[int, str]] = {}
-
-
-def main() -> None:
-    try:
-        calls = pickle.loads(sys.stdin.buffer.read())
-    except BaseException as error:
-        answers: Any = _describe(error)
-    else:
-        answers = [_answer(*call) for call in calls]
-    with open(ANSWER_FILE, "wb") as file:
-        file.write(_codec.dumps(answers))
-
-
-def _answer(function: Any, args: Any, kwargs: Any) -> tuple[Any, str, str]:
-    """
-    Calls the function and returns (outcome, stdout, stderr).
-
-    The outcome is the encoded return value, or a description of the exception that the function raised.
-    """
-    streams = [io.TextIOWrapper(io.BytesIO(), "utf-8", "backslashreplace", write_through=True) for _ in range(2)]
-    with contextlib.redirect_stdout(streams[0]), contextlib.redirect_stderr(streams[1]):
-        try:
-            outcome: Any = _encode(function(*args, **kwargs))
-        except BaseException as error:
-            outcome = _describe(error)
-    stdout, stderr = ("" if one.closed else one.buffer.getvalue().decode(errors="replace")[-_MAX_PRINTED:] for one in streams)
-    return outcome, stdout, stderr
-
-
-def _encode(value: Any) -> bytes:
-    try:
-        return _codec.dumps(value)
-    except _codec.NotData as error:
-        advice = "Return numbers, text, lists, dicts, dataclasses, arrays or data frames"
-        raise TypeError(f"the result cannot come back from a volunteer: {error}. {advice}") from None
-
-
-def _describe(error: BaseException) -> dict[str, Any]:
-    import linecache
-    import traceback
-
-    for name, lines in _sources.items():
-        linecache.cache[name] = (0, None, [f"{lines.get(n, '')}\n" for n in range(1, max(lines) + 1)], name)
-    frames = error.__traceback__
-    while frames is not None and frames.tb_frame.f_globals is globals():
-        frames = frames.tb_next
-    return {
-        "bases": [base.__name__ for base in type(error).__mro__ if base.__module__ == "builtins"],
-        "summary": "".join(traceback.format_exception_only(type(error), error)).strip(),
-        "traceback": "".join(traceback.format_exception(type(error), error, frames)),
-    }
+sources: dict[str, dict[int, str]] = {}
+#: The globals of the rebuilt code, by `id`.
+scopes: dict[int, dict[str, Any]] = {}
+#: The rebuilt functions and classes.
+definitions: list[Any] = []
 
 
 def _parse(text: str, filename: str, line: int, span: tuple[int, int] | None = None) -> Any:
     """Parses a statement, or the expression at `span`, keeping the line and column numbers of its original file."""
     lines = text.split("\n")
-    _sources.setdefault(filename, {}).update(enumerate(lines, line))
+    sources.setdefault(filename, {}).update(enumerate(lines, line))
     if span is None:
         wrapped = f"if 1:\n{text}" if text[0].isspace() else f"\n{text}"
     else:
@@ -118,6 +62,8 @@ def make_function(location: tuple[Any, ...], owner: str | None, free: list[str],
 def fill_function(function: Any, state: tuple[dict[str, Any], dict[str, Any], dict[str, Any]]) -> None:
     used, closure, attributes = state
     function.__globals__.update(used)
+    scopes[id(function.__globals__)] = function.__globals__
+    definitions.append(function)
     for name, cell in zip(function.__code__.co_freevars, function.__closure__ or ()):
         if name in closure:
             cell.cell_contents = closure[name]
@@ -150,8 +96,9 @@ def fill_class(kind: type, state: tuple[Any, ...]) -> None:
             names = code.co_varnames[code.co_argcount - len(old) : code.co_argcount]
             method.__defaults__ = tuple(given.get(one, default) for one, default in zip(names, old))
             method.__kwdefaults__ = {one: given.get(one, default) for one, default in (method.__kwdefaults__ or {}).items()}
-    if key is not None:
-        setattr(kind, _codec.CLASS_KEY, key)
+    _codec.CLASS_KEYS[kind] = key
+    scopes[id(scope)] = scope
+    definitions.append(kind)
 
 
 def make_module(name: str, submodules: list[str]) -> Any:
@@ -173,6 +120,11 @@ def make_cached(function: Any, options: dict[str, Any]) -> Any:
     return functools.lru_cache(**options)(function)
 
 
+def fill_dispatcher(dispatcher: Any, registry: dict[type, Any]) -> None:
+    for kind, function in registry.items():
+        dispatcher.register(kind, function)
+
+
 def make_path(text: str) -> Any:
     import pathlib
 
@@ -190,3 +142,21 @@ def load_value(path: str) -> Any:
 
 def call_all(calls: list[tuple[Any, Any, Any]]) -> list[Any]:
     return [function(*args, **kwargs) for function, args, kwargs in calls]
+
+
+def get_precision() -> dict[str, Any]:
+    """Returns the settings of the loaded libraries for arbitrary precision, where they are not the defaults."""
+    found = {name: {key: getattr(_context(name), key) for key in keys} for name, keys in _PRECISION.items() if name in sys.modules}
+    return {name: settings for name, settings in found.items() if settings != _PRECISION[name]}
+
+
+def set_precision(changed: dict[str, Any]) -> None:
+    for name, defaults in _PRECISION.items():
+        if name in changed or name in sys.modules:
+            with contextlib.suppress(ImportError):
+                for key, value in changed.get(name, defaults).items():
+                    setattr(_context(name), key, value)
+
+
+def _context(name: str) -> Any:
+    return __import__(name).getcontext() if name == "decimal" else __import__(name).mp

@@ -1,46 +1,18 @@
-"""Reads inputs, and sends them to the agent."""
+"""Reads inputs of programs."""
 
 from __future__ import annotations
 
-import base64
-import hashlib
 import os
 import warnings
-from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Iterable
 from pathlib import Path
 from typing import Any, Union
 
-from ._agent import Agent, local_path
+from ._agent import local_path
 from ._errors import AskeeError
-from ._program import describe_input
 
 #: Text and bytes are the input itself; a path stands for the content of its file.
 Input = Union[str, bytes, "os.PathLike[str]"]
-
-#: Inputs up to this size travel inside the request, which is far faster than one upload each.
-_SMALL_BYTES = 16 * 1024
-
-
-@dataclass(frozen=True)
-class Invocation:
-    """How each task's program is started."""
-
-    program: str
-    args: Sequence[str]
-    placeholder: str
-    files: Mapping[str, bytes]
-
-    def describe(self, given: Input, content: bytes) -> bytes:
-        is_named = any(self.placeholder in word for word in self.args)
-        name = "input" if isinstance(given, (str, bytes)) else Path(given).name
-        words = [self.program, *(word.replace(self.placeholder, name) for word in self.args)]
-        seed = hashlib.sha256(content).digest()[:8]
-        if not is_named:
-            return describe_input(words, content, self.files, seed)
-        if name in self.files:
-            raise same_name_error(name)
-        return describe_input(words, b"", {name: content, **self.files}, seed)
 
 
 def listed(name: str, values: Iterable[Any]) -> list[Any]:
@@ -56,7 +28,7 @@ def read_input(given: Input) -> bytes:
     if isinstance(given, str):
         if "\n" not in given and len(given) < 1024 and os.path.isfile(given):
             text = f"the input is the text {given!r}. For the file of that name write pathlib.Path({given!r})"
-            warnings.warn(text, stacklevel=7)
+            warnings.warn(text, stacklevel=4)
         return given.encode()
     return read_file(given)
 
@@ -77,23 +49,6 @@ def read_common(paths: Iterable[str | os.PathLike[str]]) -> dict[str, bytes]:
             raise same_name_error(name)
         files[name] = read_file(path)
     return files
-
-
-def send_inputs(agent: Agent, contents: Iterable[bytes], inline_bytes: int) -> list[Any]:
-    """Returns the inputs for a campaign request. Small ones are inline; the others are uploaded and listed by digest."""
-    sent: list[Any] = []
-    uploaded: set[str] = set()
-    for content in contents:
-        if len(content) <= min(_SMALL_BYTES, inline_bytes):
-            inline_bytes -= len(content)
-            sent.append({"base64": base64.b64encode(content).decode()})
-            continue
-        digest = hashlib.sha256(content).hexdigest()
-        if digest not in uploaded:
-            agent.read("POST", f"/v1/blocks/{digest}", content)
-            uploaded.add(digest)
-        sent.append(digest)
-    return sent
 
 
 def same_name_error(name: str) -> AskeeError:

@@ -1,23 +1,17 @@
 from __future__ import annotations
 
 import os
-import re
 import warnings
 from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
 from typing import Any, overload
 
-from ._agent import Agent, control_socket
 from ._calls import Item, Results
 from ._campaign import Campaign
 from ._errors import AskeeError
-from ._inputs import Input, Invocation, listed, read_common, read_file, read_input, send_inputs
-from ._limits import DEFAULT_OUTPUT_KB, MIB, Allowance, Duration
+from ._inputs import Input, listed, read_common, read_file, read_input, same_name_error
 from ._progress import Progress
-from ._request import BASELINE, MAX_TASKS, Options, default_allowance, invited_work
-
-#: How an agent of an earlier version refuses newer fields and large requests.
-_OLDER_AGENT = re.compile(r'unrecognized key|body is too large|"strict"\|"adaptive"', re.IGNORECASE)
+from ._request import COMPARE_SECONDS, Duration, Options, Submitter
 
 
 @overload
@@ -36,13 +30,18 @@ def map(  # type: ignore[misc]
     local: bool = False,
     batch_size: int | None = None,
     progress: bool = True,
+    compare: str | bool = "warn",
+    compare_seconds: float = COMPARE_SECONDS,
+    max_workers: int | None = None,
+    initializer: Callable[..., object] | None = None,
+    initargs: Sequence[Any] = (),
     invitation: str | None = None,
     purpose: str | None = None,
     kind: str | None = None,
-    f: int = 1,
-    engines: str = "any",
-    assurance: str = "audited",
-    referee: bool = True,
+    f: int | None = None,
+    engines: str | None = None,
+    assurance: str | None = None,
+    referee: bool | None = None,
     referee_budget: float | None = None,
     time: Duration | None = None,
     memory_mb: int | None = None,
@@ -52,12 +51,14 @@ def map(  # type: ignore[misc]
     deadline_minutes: int | None = None,
     data: str | os.PathLike[str] | None = None,
     control: str | os.PathLike[str] | None = None,
+    host: str | None = None,
 ) -> Campaign | Results:
     """
     Runs a function or a program on volunteers' computers, once for each input.
 
     Returns an iterator of the results. A function's results come in the order of the inputs, each with its
-    `value`. A program's results come in the order in which they are accepted.
+    `value`. A program's results come in the order in which they are accepted. Options that are left out have
+    the defaults of `askee run`.
 
     On volunteers' computers, NumPy's default integer has 32 bits and overflows silently. Write
     `dtype=np.int64` for large counts and sums.
@@ -76,6 +77,11 @@ def map(  # type: ignore[misc]
     :param local: runs the function on this machine, in the sandbox that volunteers use, without an agent
     :param batch_size: the number of calls in one task. By default each volunteer gets about four tasks
     :param progress: whether to show a progress bar in a terminal or a notebook
+    :param compare: up to three items of a function also run in your own Python. If a result differs by more than
+        rounding, `warn` issues a `ResultDiffersWarning`, and `error` fails the item. `off` runs nothing here
+    :param compare_seconds: the time limit of that run
+    :param max_workers: the maximum number of tasks into which a function's items are batched
+    :param initializer: called with `initargs` once in each task, before its items
     :param invitation: the id of the invitation that supplies the purpose, the kind and the limits. Not needed
         if there is only one invitation
     :param purpose: the purpose, exactly as in the volunteers' consents. Needed only without an invitation
@@ -83,18 +89,18 @@ def map(  # type: ignore[misc]
     :param assurance: how many volunteers compute each task. `audited`: f+1, with random audits. `strict`:
         2f+1. `adaptive`: f+1, or a single volunteer whose results have been right so far
     :param referee: whether this machine settles disputes and audits results by computing tasks itself
-    :param referee_budget: the percentage of the work that this machine may compute as referee. Default: 3
+    :param referee_budget: the percentage of the work that this machine may compute as referee
     :param time: CPU time limit of one run: "2h", "1h30m", seconds or a timedelta. Default: what the
         invitation asks for
     :param memory_mb: memory limit of one run. Default: what the invitation asks for
-    :param output_kb: output limit of one run, in KiB. Default: 16 MiB for a program and 1 GiB for a function,
-        or 1 MiB if `assurance` is `adaptive`
+    :param output_kb: output limit of one run, in KiB
     :param fuel: instruction limit of one run, such as 1e13. Default: so high that the time limit is reached
         first
     :param wall_seconds: the same as `time`, in seconds
-    :param deadline_minutes: the deadline for all runs together. Default: the campaign ends after 7 days
-        without progress
+    :param deadline_minutes: the deadline for all runs together. Default: the campaign ends only when
+        it makes no progress
     :param data: the agent's data directory, if it is not the default one
+    :param host: `user@server`, to use that machine's agent over ssh. Default: `ASKEE_HOST`
     :raises AskeeError: if a problem is found before any work is sent
     """
     options = Options(
@@ -114,12 +120,18 @@ def map(  # type: ignore[misc]
         deadline_minutes=deadline_minutes,
         data=data,
         control=control,
+        host=host,
         files=listed("files", files),
         modules=listed("modules", modules),
         runtime=runtime,
         local=local,
         batch_size=batch_size,
         progress=progress,
+        compare=compare,
+        compare_seconds=compare_seconds,
+        max_workers=max_workers,
+        initializer=initializer,
+        initargs=initargs,
     )
     given, words = listed("inputs", inputs), listed("args", args)
     if callable(program):
@@ -129,59 +141,42 @@ def map(  # type: ignore[misc]
     if options.modules or runtime is not None or local or batch_size is not None:
         text = "modules=, runtime=, local= and batch_size= are for functions. To try a program here: askee run --local"
         raise AskeeError("askee/option", text)
+    if initializer is not None or max_workers is not None or compare == "error":
+        raise AskeeError("askee/option", "initializer=, max_workers= and compare= are for functions. For a program: askee run --compare-with")
     return _map_program(program, given, words, placeholder, options)
+
+
+def starmap(function: Callable[..., Any], inputs: Iterable[Iterable[Any]], **options: Any) -> Results:
+    """Like `map`, but each input holds the arguments of a call: `function(*input)`."""
+    items = [Item(index, item, (function, tuple(item), {})) for index, item in enumerate(listed("inputs", inputs))]
+    return Results(items, Options(**options))
 
 
 def _map_program(
     program: str | os.PathLike[str] | bytes, given: Sequence[Input], words: Sequence[str], placeholder: str, options: Options
 ) -> Campaign:
-    agent = Agent(control_socket(options.data, options.control))
-    work = invited_work(agent, options)
+    submitter = Submitter(options)
     module = program if isinstance(program, bytes) else read_file(program)
     name = "program" if isinstance(program, bytes) else Path(program).name.removesuffix(".wasm")
-    invocation = Invocation(name, words, placeholder, read_common(options.files))
+    common = {path: submitter.content(content) for path, content in read_common(options.files).items()}
     if not given:
         raise AskeeError("askee/no-inputs", "there are no inputs: the program would never run")
-    if len(given) > MAX_TASKS:
-        text = f"there are {len(given)} inputs, but a campaign has at most {MAX_TASKS}: call map for each part"
+    if len(given) > submitter.plan["maxTasks"]:
+        text = f"there are {len(given)} inputs, but a campaign has at most {submitter.plan['maxTasks']}: call map for each part"
         raise AskeeError("askee/too-many-inputs", text)
-
-    def send(defaults: Allowance, is_older_agent: bool) -> Campaign:
-        prepared, memory = _prepare(agent, module, options.memory_mb, defaults.memory_mb)
-        for text in prepared.get("warnings", []):
-            warnings.warn(f"{name}: {text}", stacklevel=4)
-        is_program = prepared["kind"] == "program"
-        if (words or invocation.files) and not is_program:
-            raise AskeeError("wasi/input", f"{name} is not a WASI program: it takes no arguments and no files")
-        limits = options.limits(work, memory, defaults.seconds, DEFAULT_OUTPUT_KB)
-        request = options.request(work, prepared["module"], limits, is_older_agent)
-        contents = (invocation.describe(one, read_input(one)) if is_program else read_input(one) for one in given)
-        request["inputs"] = send_inputs(agent, contents, (3 if is_older_agent else 32) * MIB)
-        campaign = Campaign(agent, agent.ask("POST", "/v1/campaigns", request)["id"], given, is_program, options.replicas, limits)
-        campaign.progress = Progress(len(given), options.progress)
-        return campaign
-
-    try:
-        return send(default_allowance(work), is_older_agent=False)
-    except AskeeError as error:
-        if not _OLDER_AGENT.search(str(error)):
-            raise
-    warnings.warn("the agent runs an older version, so the default limits are lower: restart it", stacklevel=3)
-    return send(Allowance(BASELINE.memory_mb, 600), is_older_agent=True)
-
-
-def _prepare(agent: Agent, module: bytes, memory_mb: int | None, default_mb: int) -> tuple[Any, int]:
-    """Asks the agent to convert a program into a task. Returns the agent's response and the task's memory in MiB."""
-
-    def with_memory(size: int) -> tuple[Any, int]:
-        return agent.ask("POST", f"/v1/programs?memoryBytes={size * MIB}", module), size
-
-    prepared, size = with_memory(default_mb if memory_mb is None else memory_mb)
-    if prepared["kind"] == "task" and memory_mb is None and size > BASELINE.memory_mb:
-        # Volunteers of earlier versions must allow all the memory of a module that is no WASI program.
-        try:
-            return with_memory(BASELINE.memory_mb)
-        except AskeeError as error:
-            if error.code != "wasm/memory-limit":
-                raise
-    return prepared, size
+    tasks = []
+    for one in given:
+        content = submitter.content(read_input(one))
+        file = "input" if isinstance(one, (str, bytes)) else Path(one).name
+        if not any(placeholder in word for word in words):
+            tasks.append({"stdin": content})
+        elif file in common:
+            raise same_name_error(file)
+        else:
+            tasks.append({"args": [name, *(word.replace(placeholder, file) for word in words)], "files": {file: content}})
+    submitted = submitter.submit(program=submitter.upload(module), args=[name, *words], files=common, tasks=tasks)
+    for text in submitted["warnings"]:
+        warnings.warn(f"{name}: {text}", stacklevel=3)
+    campaign = Campaign(submitter.agent, submitted, given)
+    campaign.progress = Progress(len(given), options.progress)
+    return campaign

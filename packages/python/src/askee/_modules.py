@@ -3,22 +3,29 @@
 from __future__ import annotations
 
 import ast
+import contextlib
 import importlib.metadata
 import importlib.util
 import re
 import sys
 import sysconfig
+import time
 import warnings
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 from ._errors import AskeeError
+from ._files import stays_inside
 from ._runtime import Runtime
+from ._session import functions_in
+from ._source import is_outdated
 
 _COMPILED = (".so", ".pyd", ".dylib", ".dll")
 #: Installed packages that are sent without being named, because their schedulers hand over their own objects.
 _AUTOMATIC = ("dask",)
+#: Functions that use the local time zone, unless they get more than this number of arguments.
+_LOCAL_TIME = {"now": 0, "today": 0, "astimezone": 0, "fromtimestamp": 1, "localtime": 1, "mktime": 1, "ctime": 1}
 
 
 class Modules:
@@ -27,7 +34,12 @@ class Modules:
     def __init__(self, runtime: Runtime, provided: list[str]) -> None:
         """:param provided: modules that are already among the tasks' files"""
         #: The files to send, by their path below a folder of `sys.path`.
-        self.files: dict[str, Path] = {}
+        self.files: dict[str, bytes | Path] = {}
+        #: The top-level names of the researcher's own modules.
+        self.own: list[str] = []
+        #: Those of them and their submodules that the session has loaded, each with its source text.
+        self.loaded: list[tuple[Any, bytes]] = []
+        self._provided = set(provided)
         self._runtime = runtime
         self._known = {"askee", "__main__", *provided}
 
@@ -43,6 +55,9 @@ class Modules:
         :raises AskeeError: `askee/missing-module`
         """
         top = name.partition(".")[0]
+        if top in self._provided:
+            self._provided.remove(top)
+            self._add_provided(top)
         if top in self._known:
             return
         roots = _roots_of(top)
@@ -59,6 +74,8 @@ class Modules:
             raise _missing(top, user, roots)
 
     def require_imports(self, tree: ast.AST, user: str, is_optional: bool = False) -> None:
+        if (time.timezone or time.daylight) and not is_optional and (call := _local_time_call(tree)):
+            warnings.warn(f"{user} calls {call}(), but the volunteers' time zone is UTC. Name yours, as in datetime.now(ZoneInfo(...))", stacklevel=2)
         for name, may_be_missing in _imports(tree, is_optional):
             self.require(name, user, may_be_missing)
 
@@ -69,7 +86,7 @@ class Modules:
         if not roots or _is_compiled(roots, needs_all=True):
             raise _missing(top, "modules=", roots)
         self._known.add(top)
-        self.files.update(_files(roots))
+        self.files.update(_sendable(roots))
         if not any(map(_is_installed, roots)):
             self._add_local(top, roots)
         for distribution in _distributions(top):
@@ -95,17 +112,32 @@ class Modules:
         if _is_compiled(roots, needs_all=True):
             raise _missing(top, "your code", roots)
         self._known.add(top)
-        for path, file in _files(roots).items():
-            if file.suffix != ".py":
-                continue
-            self.files[path] = file
+        self.own.append(top)
+        for path, file in _sendable(roots, ".py").items():
+            name = path.removesuffix(".py").removesuffix("/__init__").replace("/", ".")
+            source = self.files[path] = self._read(name, file)
             # A package may have modules, such as plots or tests, that this program never loads.
-            is_loaded = path.removesuffix(".py").removesuffix("/__init__").replace("/", ".") in (top, *sys.modules)
-            try:
-                tree = ast.parse(file.read_bytes())
-            except SyntaxError:
-                continue
-            self.require_imports(tree, path, not is_loaded)
+            with contextlib.suppress(SyntaxError):
+                self.require_imports(ast.parse(source), path, name != top and name not in sys.modules)
+
+    def _add_provided(self, top: str) -> None:
+        self.own.append(top)
+        for file in filter(Path.is_file, _roots_of(top)):
+            with contextlib.suppress(SyntaxError):
+                for name, _ in _imports(ast.parse(self._read(top, file)), True):
+                    if name in self._provided:
+                        self.require(name, top)
+
+    def _read(self, name: str, file: Path) -> bytes:
+        """Returns a module's source text. Raises `askee/no-source` if the session has loaded other code."""
+        source = file.read_bytes()
+        if module := sys.modules.get(name):
+            functions = (one for value in list(vars(module).values()) for one in functions_in(value, {name}))
+            if any(is_outdated(one.__code__, vars(module), source) for one in functions):
+                text = f"{file} has changed since it was loaded, so volunteers would run other code. Load it again: importlib.reload({name})"
+                raise AskeeError("askee/no-source", text)
+            self.loaded.append((module, source))
+        return source
 
     def _check_version(self, top: str) -> None:
         """Warns if the local scikit-learn version is not the runtime's: pickled objects may then not work."""
@@ -124,6 +156,16 @@ def _imports(node: Any, is_optional: bool, is_root: bool = True) -> Iterator[tup
     is_conditional = not is_root and isinstance(node, (ast.Try, ast.If, ast.FunctionDef, ast.AsyncFunctionDef))
     for child in ast.iter_child_nodes(node):
         yield from _imports(child, is_optional or is_conditional, is_root=False)
+
+
+def _local_time_call(tree: ast.AST) -> str | None:
+    """Returns the name of a function that the code calls without a time zone."""
+    for node in ast.walk(tree):
+        if isinstance(node, ast.Call):
+            name = getattr(node.func, "attr", "")
+            if len(node.args) + len(node.keywords) <= _LOCAL_TIME.get(name, -1):
+                return name
+    return None
 
 
 def _roots_of(top: str) -> list[Path]:
@@ -155,6 +197,19 @@ def _files(roots: list[Path]) -> dict[str, Path]:
         for path, file in found.items()
         if file.is_file() and not any(part in ("__pycache__", "tests") or part.startswith(".") for part in path.parts[1:])
     }
+
+
+def _sendable(roots: list[Path], suffix: str = "") -> dict[str, Path]:
+    """Returns a package's files, without links that lead out of it. Installers create such links, and an import names one."""
+    files = {path: file for path, file in _files(roots).items() if path.endswith(suffix)}
+    if any(map(_is_installed, roots)):
+        return files
+    allowed = {root.resolve() for root in roots}
+    for path, file in list(files.items()):
+        if not stays_inside(file, allowed) and path.removesuffix(".py").removesuffix("/__init__").replace("/", ".") not in sys.modules:
+            warnings.warn(f"{path!r} is not sent: it links to a file outside of its package", stacklevel=2)
+            del files[path]
+    return files
 
 
 def _is_compiled(roots: list[Path], needs_all: bool = False) -> bool:

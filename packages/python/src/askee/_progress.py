@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
+import html
+import logging
 import os
 import sys
 import threading
 import time
 from typing import Any
-
-from ._limits import duration_text
 
 _WIDTH = 30
 _REDRAW_SECONDS = 0.2
@@ -22,6 +22,7 @@ class Progress:
         self._due = 0.0
         self._lock = threading.Lock()
         self._line = ""
+        self._summary = ""
         self._display: Any = None
         shell = sys.modules["IPython"].get_ipython() if "IPython" in sys.modules else None
         is_terminal = sys.stderr is not None and sys.stderr.isatty() and os.environ.get("TERM") != "dumb"
@@ -51,6 +52,19 @@ class Progress:
             if self._line:
                 self._write(f"\r{' ' * len(self._line)}\r", "")
 
+    def conclude(self, summary: str) -> None:
+        """Shows a summary in place of the bar, or beside it in a notebook."""
+        if summary == self._summary:
+            return
+        self._summary = summary
+        self.clear()
+        if self._display is not None:
+            self._display.update(self._bundle(), raw=True)
+        elif self.is_shown:
+            self._write(f"askee: {self._counts()}. {summary}\n", "")
+        else:
+            logging.getLogger("askee").info("%s", summary)
+
     def _write(self, text: str, line: str) -> None:
         self._line = line
         sys.stderr.write(text)
@@ -67,4 +81,11 @@ class Progress:
 
     def _bundle(self) -> dict[str, str]:
         bar = f'<progress value="{self.done}" max="{max(1, self.total)}"></progress> {self._counts()}'
-        return {"text/plain": self._text(), "text/html": bar}
+        return {"text/plain": self._text(), "text/html": f"{bar}. {html.escape(self._summary)}" if self._summary else bar}
+
+
+def duration_text(seconds: float) -> str:
+    """Formats a duration, rounded to seconds, as text such as "1h30m"."""
+    minutes, rest = divmod(round(seconds), 60)
+    parts = zip((*divmod(minutes, 60), rest), "hms")
+    return "".join(f"{amount}{unit}" for amount, unit in parts if amount) or "0s"

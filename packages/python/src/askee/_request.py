@@ -1,33 +1,26 @@
-"""Turns the options of `map` and `Executor` into the request for a campaign."""
+"""Submits work to the agent, which resolves all defaults and limits, encodes the inputs and words the advice."""
 
 from __future__ import annotations
 
+import base64
+import datetime
+import hashlib
 import os
-from collections.abc import Sequence
+import re
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, Union
 
 from ._agent import Agent
 from ._errors import AskeeError
 from ._inputs import listed
-from ._limits import FUEL_PER_SECOND, MAX_MEMORY_MB, MIB, Allowance, Duration, Limits, seconds_of
+from ._remote import select_socket
 
-MAX_TASKS = 100_000
-#: The limits of a default consent in earlier versions.
-BASELINE = Allowance(256, 3600)
-#: The limits of a default invitation.
-_DEFAULT_ALLOWANCE = Allowance(2048, 8 * 3600)
-_KIND_HOURS = {"ml-training": 24, "data-processing": 8, "scientific-compute": 48}
-#: Without a deadline, a campaign ends after this long without progress.
-_STALL_MINUTES = 7 * 24 * 60
+#: Text such as "1h30m", a number of seconds, or a timedelta.
+Duration = Union[str, float, datetime.timedelta]
 
-
-@dataclass(frozen=True)
-class InvitedWork:
-    purpose: str
-    kind: str
-    #: The highest limits of the valid invitations to this work. None if there is no invitation or the agent is too old.
-    invited: Allowance | None
+COMPARE_SECONDS = 60.0
+_FLAG = re.compile(r"--(fuel|invitation|kind|memory-mb|output-kb|purpose|time|wall-seconds)\b(?: (\d\w*))?")
 
 
 @dataclass(frozen=True)
@@ -37,10 +30,10 @@ class Options:
     invitation: str | None = None
     purpose: str | None = None
     kind: str | None = None
-    f: int = 1
-    engines: str = "any"
-    assurance: str = "audited"
-    referee: bool = True
+    f: int | None = None
+    engines: str | None = None
+    assurance: str | None = None
+    referee: bool | None = None
     referee_budget: float | None = None
     time: Duration | None = None
     memory_mb: int | None = None
@@ -50,95 +43,99 @@ class Options:
     deadline_minutes: int | None = None
     data: str | os.PathLike[str] | None = None
     control: str | os.PathLike[str] | None = None
+    host: str | None = None
     files: Sequence[str | os.PathLike[str]] = ()
     modules: Sequence[Any] = ()
     runtime: str | os.PathLike[str] | None = None
     local: bool = False
     batch_size: int | None = None
     progress: bool = True
+    compare: str | bool = "warn"
+    compare_seconds: float = COMPARE_SECONDS
+    max_workers: int | None = None
+    initializer: Callable[..., object] | None = None
+    initargs: Sequence[Any] = ()
 
     def __post_init__(self) -> None:
-        if self.time is not None and self.wall_seconds is not None:
-            raise AskeeError("askee/limit", "give time= or wall_seconds=, not both")
-        if self.time is not None:
-            seconds_of(self.time)
+        if isinstance(self.compare, bool):
+            object.__setattr__(self, "compare", "warn" if self.compare else "off")
+        if self.compare not in ("warn", "error", "off"):
+            raise AskeeError("askee/option", f"compare: expected 'warn', 'error' or 'off', received {self.compare!r}")
+        if not self.compare_seconds > 0:
+            raise AskeeError("askee/option", f"compare_seconds: expected more than 0, received {self.compare_seconds}")
+        if self.max_workers is not None and self.max_workers < 1:
+            raise ValueError("max_workers must be greater than 0")
+        if self.initializer is not None and not callable(self.initializer):
+            raise TypeError("initializer must be a callable")
         for name in ("files", "modules"):
             object.__setattr__(self, name, listed(name, getattr(self, name)))
         if self.batch_size is not None and self.batch_size < 1:
             raise AskeeError("askee/limit", f"batch_size: expected at least 1, received {self.batch_size}")
 
-    @property
-    def seconds(self) -> float | None:
-        return self.wall_seconds if self.time is None else seconds_of(self.time)
+    def limits(self) -> dict[str, Any]:
+        """Returns the limits of a task that the user has set."""
+        time = self.time.total_seconds() if isinstance(self.time, datetime.timedelta) else self.time
+        fuel = None if self.fuel is None else int(self.fuel)
+        limits = {"time": time, "wall_seconds": self.wall_seconds, "memory_mb": self.memory_mb, "output_kb": self.output_kb, "fuel": fuel}
+        return {name: value for name, value in limits.items() if value is not None}
 
-    @property
-    def replicas(self) -> int:
-        """How many volunteers a task needs."""
-        return 2 * self.f + 1 if self.assurance == "strict" else self.f + 1
+    def for_agent(self) -> dict[str, Any]:
+        names = "invitation", "purpose", "kind", "f", "engines", "assurance", "referee", "referee_budget", "deadline_minutes"
+        given = {**{name: getattr(self, name) for name in names}, **self.limits()}
+        return {re.sub("_(.)", lambda found: found[1].upper(), name): value for name, value in given.items() if value is not None}
 
-    def limits(self, work: InvitedWork, memory_mb: int, default_seconds: float, default_output_kb: int) -> Limits:
-        seconds = default_seconds if self.seconds is None else self.seconds
-        fuel = int(seconds * FUEL_PER_SECOND if self.fuel is None else self.fuel)
-        # Adaptive campaigns rely on a single volunteer only for outputs up to 1 MiB.
-        default = 1024 if self.assurance == "adaptive" else default_output_kb
-        return Limits(memory_mb, seconds, fuel, default if self.output_kb is None else self.output_kb, work.invited)
-
-    def request(self, work: InvitedWork, module: str, limits: Limits, is_older_agent: bool = False) -> dict[str, Any]:
-        """Builds the body of a campaign request, without its inputs."""
-        request = {
-            "purpose": work.purpose,
-            "kind": work.kind,
-            "module": module,
-            "resources": limits.resources(),
-            "f": self.f,
-            "engines": self.engines,
-            "assurance": "strict" if is_older_agent and self.assurance == "audited" else self.assurance,
-            "deadlineMs": (self.deadline_minutes or (8 * 60 if is_older_agent else _STALL_MINUTES)) * 60_000,
-            "minReputation": 0,
-        }
-        if is_older_agent:
-            return request
-        if not self.referee:
-            request["referee"] = False
-        if self.referee_budget is not None:
-            request["refereeBudget"] = self.referee_budget
-        # Volunteers of earlier versions take only work whose limits they allow in full, so they are asked for less.
-        baseline = {
-            "memoryBytes": min(limits.memory_mb, self.memory_mb or BASELINE.memory_mb) * MIB,
-            "wallTimeMs": int(min(limits.seconds, self.seconds or BASELINE.seconds) * 1000),
-        }
-        start = "progress" if self.deadline_minutes is None else "submission"
-        return {**request, "limits": "ceilings", "baseline": baseline, "deadlineFrom": start}
+    def for_command(self) -> list[str]:
+        return [
+            f"--{name.replace('_', '-')}={value}{'s' if name == 'time' and not isinstance(value, str) else ''}"
+            for name, value in self.limits().items()
+        ]
 
 
-def invited_work(agent: Agent, options: Options) -> InvitedWork:
-    """Determines a campaign's purpose and kind. One that is not given comes from the valid invitations, which must agree."""
-    purpose, kind = options.purpose, options.kind
-    valid = [one for one in agent.ask("GET", "/v1/invitations") if one["id"].startswith(options.invitation or "")]
-    found = [one for one in valid if purpose in (None, one["purpose"])]
-    found = [one for one in found if kind in one["kinds"]] or found
-    kinds = list(dict.fromkeys(kind for one in found for kind in one["kinds"]))
-    if purpose is None:
-        if not found:
-            text = "say what the work is for with purpose=, or invite volunteers first: askee invite create"
-            raise AskeeError("askee/which-invitation", text)
-        if len({one["purpose"] for one in found}) > 1:
-            names = ", ".join(f"{one['id'][:8]} ({one['purpose']})" for one in found)
-            raise AskeeError("askee/which-invitation", f"there are several invitations: name one with invitation=. They are {names}")
-        if kind not in kinds and not (kind is None and len(kinds) == 1):
-            raise AskeeError("askee/which-kind", f"the invitation asks for {', '.join(kinds)}: choose one of these with kind=")
-        purpose = found[0]["purpose"]
-    kind = kind or (kinds[0] if len(kinds) == 1 else "scientific-compute")
-    limits = [one["limits"] for one in found if kind in one["kinds"] and "limits" in one]
-    if not limits:
-        return InvitedWork(purpose, kind, None)
-    hours = max(one["maxDurationHours"] for one in limits)
-    return InvitedWork(purpose, kind, Allowance(max(one["ramMbMax"] for one in limits), hours * 3600))
+class Submitter:
+    """Submits campaigns with one set of options. The constructor raises `AskeeError` if the agent refuses the options."""
+
+    def __init__(self, options: Options) -> None:
+        self.agent = Agent(select_socket(options.host, options.data, options.control))
+        self._options = options.for_agent()
+        #: What the agent resolved the options to.
+        self.plan = self._post("/v1/runs/plan", self._options)
+        self._inline_bytes = 0
+        self._uploaded: set[str] = set()
+
+    def content(self, content: bytes) -> Any:
+        """Returns content as the next request refers to it. Small content is inline, which is far faster than an upload."""
+        if len(content) > min(self.plan["inlineBytes"], self.plan["inlineTotalBytes"] - self._inline_bytes):
+            return self.upload(content)
+        self._inline_bytes += len(content)
+        return {"base64": base64.b64encode(content).decode()}
+
+    def upload(self, content: bytes) -> str:
+        digest = hashlib.sha256(content).hexdigest()
+        if digest not in self._uploaded:
+            self.agent.read("POST", f"/v1/blocks/{digest}", content)
+            self._uploaded.add(digest)
+        return digest
+
+    def submit(self, **fields: Any) -> Any:
+        self._inline_bytes = 0
+        self._uploaded.clear()
+        return self._post("/v1/runs", {"options": self._options, **fields})
+
+    def _post(self, path: str, body: Any) -> Any:
+        try:
+            return self.agent.ask("POST", path, body)
+        except AskeeError as error:
+            if error.code == "control/not-found":
+                raise AskeeError("askee/older-agent", "the agent is older than this package: update Askee, and restart the agent") from None
+            code = "wasi/input" if error.code == "job/input" else re.sub("^job/", "askee/", error.code)
+            raise AskeeError(code, with_keywords(str(error))) from None
 
 
-def default_allowance(work: InvitedWork) -> Allowance:
-    """Returns a task's default memory and CPU time: the invitation's limits, capped at the maximum for this kind of work."""
-    if work.invited is None:
-        return _DEFAULT_ALLOWANCE
-    seconds = min(work.invited.seconds, _KIND_HOURS[work.kind] * 3600)
-    return Allowance(min(work.invited.memory_mb, MAX_MEMORY_MB), seconds)
+def with_keywords(text: str) -> str:
+    """Rewrites the command's options in a message as keyword arguments: `--memory-mb 512` becomes `memory_mb=512`."""
+
+    def keyword(found: re.Match[str]) -> str:
+        name, value = found[1].replace("-", "_"), found[2] or ""
+        return f"{name}={value!r}" if name == "time" and value else f"{name}={value}"
+
+    return _FLAG.sub(keyword, text)

@@ -17,20 +17,18 @@ import urllib.request
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, Union
+from typing import Any
 
 from ._errors import AskeeError
-
-#: Shared files by their path in a task: their content, or a file or folder of this machine.
-Files = Mapping[str, Union[bytes, Path]]
+from ._files import Files, lay_out
 
 #: The folder of a task with the code that is sent. Python imports from the folder of its script.
 CODE_FOLDER = ".askee"
 SCRIPT = f"{CODE_FOLDER}/main.py"
 _GUEST_FILES: Files = {
-    SCRIPT: b"from askee._guest import main\n\nmain()\n",
+    SCRIPT: b"from askee._guest_main import main\n\nmain()\n",
     f"{CODE_FOLDER}/askee/__init__.py": b"",
-    **{f"{CODE_FOLDER}/askee/{name}": Path(__file__).with_name(name) for name in ("_guest.py", "_codec.py", "_codec_science.py")},
+    **{f"{CODE_FOLDER}/askee/{file.name}": file for name in ("_codec*.py", "_guest*.py") for file in Path(__file__).parent.glob(name)},
 }
 
 _lock = threading.RLock()
@@ -62,16 +60,16 @@ class Runtime:
         key = repr([words, [(path, _state_of(source)) for path, source in files.items()]])
         with _lock:
             if refresh or key not in _stored:
-                with _staged(files) as folder:
-                    _stored[key] = json.loads(_checked(_askee([*words, "--files", "."], folder, relays=True)))
+                with staged(files) as (folder, names):
+                    _stored[key] = json.loads(_checked(_askee([*words, "--files", *names], folder, relays=True)))
             return _stored[key]
 
     def run_locally(self, files: Files, stdin: bytes, options: Sequence[str]) -> tuple[dict[str, bytes], str]:
         """Runs one task in this machine's sandbox. Returns the files that it made, and the command's messages."""
-        with _staged(files) as folder:
+        with staged(files) as (folder, names):
             (folder.parent / "input").write_bytes(stdin)
-            words = ["run", SCRIPT, "--local", *self.options, *options, "--each", "../input", "--output-dir", "../out", "--files", "."]
-            ended = _askee(words, folder)
+            words = ["run", SCRIPT, "--local", "--no-compare", *self.options, *options, "--each", "../input", "--output-dir", "../out"]
+            ended = _askee([*words, "--files", *names], folder)
             if not (folder.parent / "out" / "input.out").exists() and not (folder.parent / "out" / "input.failed").exists():
                 _checked(ended)
             made = folder.parent / "out" / "input.files"
@@ -97,29 +95,15 @@ def _standard_modules() -> Any:
 def _state_of(source: bytes | Path) -> Any:
     if isinstance(source, bytes):
         return hashlib.sha256(source).hexdigest()
-    return [(str(file), file.stat().st_size, file.stat().st_mtime_ns) for file in (source, *source.rglob("*")) if file.is_file()]
+    return str(source), source.stat().st_size, source.stat().st_mtime_ns
 
 
 @contextlib.contextmanager
-def _staged(files: Files) -> Iterator[Path]:
-    """Yields a temporary folder with the files laid out as a task sees them."""
+def staged(files: Files, may_link: bool = True) -> Iterator[tuple[Path, list[str]]]:
+    """Yields a temporary folder with the files as a task sees them, and the values of `--files` that send all of them."""
     with tempfile.TemporaryDirectory(prefix="askee-") as scratch:
         folder = Path(scratch, "task")
-        for path, source in {**files, **_GUEST_FILES}.items():
-            target = folder / path
-            # It must never write through the link to a folder of the user's, which has this file anyway.
-            if any(parent.is_symlink() for parent in (target, *target.parents) if parent.is_relative_to(folder)):
-                continue
-            target.parent.mkdir(parents=True, exist_ok=True)
-            if isinstance(source, bytes):
-                target.write_bytes(source)
-                continue
-            try:
-                target.symlink_to(source.absolute(), source.is_dir())
-            except OSError:
-                # Windows allows links only in developer mode.
-                shutil.copytree(source, target, dirs_exist_ok=True) if source.is_dir() else shutil.copyfile(source, target)
-        yield folder
+        yield folder, [".", *(f"./{link}" for link in lay_out({**files, **_GUEST_FILES}, folder, may_link))]
 
 
 def _askee(words: Sequence[str], folder: Path | None, relays: bool = False) -> subprocess.CompletedProcess[str]:

@@ -10,7 +10,6 @@ import __future__
 
 import ast
 import collections
-import contextlib
 import enum
 import functools
 import hashlib
@@ -19,15 +18,18 @@ import io
 import pathlib
 import pickle
 import sys
+import time
 import types
-import warnings
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
 from . import _codec, _guest
 from ._errors import AskeeError
+from ._guest_random import GLOBAL_GENERATORS, is_generator
+from ._guest_state import CACHED_FUNCTION
 from ._modules import Modules
+from ._session import Assignment, assignments, closure_of, formula_names
 from ._source import class_source, codes_in, function_source, global_names
 
 #: A function with its positional and keyword arguments.
@@ -35,9 +37,7 @@ Call = tuple[Any, tuple[Any, ...], dict[str, Any]]
 
 #: Arrays and frames from this size on become files, so that each volunteer gets one copy however many tasks use it.
 _LARGE_BYTES = 256 * 1024
-#: Global random generators. A task uses its own, because a copy would give every task the same numbers.
-_GLOBAL_GENERATORS = (("random", "_inst"), ("numpy.random.mtrand", "_rand"))
-_CACHED_FUNCTION = type(functools.lru_cache(len))
+_PICKLING_ERRORS = (pickle.PicklingError, TypeError, AttributeError, RecursionError)
 
 
 @dataclass(frozen=True)
@@ -47,12 +47,22 @@ class Parcel:
     pickled: bytes
     #: The file names of the `Shipment.values` that the calls use.
     values: frozenset[str]
+    indexes: frozenset[int]
+    #: The names that the researcher's code uses.
+    names: frozenset[str]
 
 
 class Shipment:
     """The modules, large values and classes that the tasks of one campaign need."""
 
-    def __init__(self, modules: Modules) -> None:
+    def __init__(self, modules: Modules, initializer: tuple[Any, tuple[Any, ...]] | None = None) -> None:
+        #: Seeds the unseeded random numbers of each call, together with its index.
+        self.seed = 0
+        self._initializer = initializer
+        self._now = time.time()
+        self._assignments: dict[Any, tuple[list[Assignment], set[str]]] = {}
+        #: The settings of `decimal` belong to a thread, so the submitting thread supplies them.
+        self.precision: dict[str, Any] = {}
         self.modules = modules
         #: Large values, by file name.
         self.values: dict[str, bytes] = {}
@@ -61,16 +71,49 @@ class Shipment:
         #: Each large value and its file name, by `id`. Holding the value prevents the reuse of its id.
         self._stored: dict[int, tuple[Any, str]] = {}
 
-    def pack(self, calls: Sequence[Call]) -> Parcel:
-        """Pickles the calls of one task. Raises `askee/missing-module`, `askee/no-source` or `askee/cannot-send`."""
+    def pack(self, calls: Mapping[int, Call]) -> Parcel:
+        """Pickles the calls of one task, by index. Raises `askee/missing-module`, `askee/no-source` or `askee/cannot-send`."""
+        body, pickler = self._pickle(list(calls.values()))
+        pickled = pickle.dumps((self._now, self.seed, list(calls), body), 4)
+        return Parcel(pickled, frozenset(pickler.values), frozenset(calls), frozenset(pickler.mentioned))
+
+    def derive_seed(self, calls: list[Call]) -> int:
+        return int.from_bytes(hashlib.sha256(self._pickle(calls)[0]).digest()[:16], "little")
+
+    def _pickle(self, calls: list[Call]) -> tuple[bytes, _Pickler]:
+        """Pickles the calls, then tuples of assignments to modules, then a list of the own modules, classes and precision."""
         file = io.BytesIO()
-        pickler = _Pickler(file, self)
+        pickler = _Pickler(file, self, calls)
+        sent: set[Any] = set()
         try:
-            pickler.dump(list(calls))
-        except (pickle.PicklingError, TypeError, AttributeError, RecursionError) as error:
+            pickler.dump((self._initializer, calls))
+            # An assigned function may use further variables.
+            while update := tuple(one for one in self._assignments_for(pickler.mentioned) if one[:2] not in sent):
+                sent.update(one[:2] for one in update)
+                pickler.dump(update)
+            pickler.dump([self.modules.own, dict.fromkeys(self.classes), self.precision])
+        except _PICKLING_ERRORS as error:
             used = f" (the function uses {', '.join(dict.fromkeys(pickler.names))})" if pickler.names else ""
             raise AskeeError("askee/cannot-send", f"a value cannot be sent to volunteers: {error}{used}") from error
-        return Parcel(file.getvalue(), frozenset(pickler.values))
+        return file.getvalue(), pickler
+
+    def _assignments_for(self, names: set[str]) -> list[Assignment]:
+        loaded = list(self.modules.loaded)
+        key = frozenset(names), len(loaded)
+        if key not in self._assignments:
+            self._assignments[key] = list(assignments(loaded, names, self.can_send)), set(names)
+            for module, _ in loaded:
+                self.classes.update(_codec.classes_of(module))
+        found, reached = self._assignments[key]
+        names |= reached
+        return found
+
+    def can_send(self, value: Any) -> bool:
+        try:
+            _Pickler(io.BytesIO(), self, None).dump(value)
+        except (*_PICKLING_ERRORS, AskeeError):
+            return False
+        return True
 
     def encode(self, value: Any) -> bytes | str:
         """Returns the encoded value, or for a large value the name of the file that stores it. Raises `NotData`."""
@@ -83,18 +126,20 @@ class Shipment:
             self._stored[id(value)] = value, name
         return self._stored[id(value)][1]
 
-    def allow(self, kind: type) -> str | None:
-        """Lets results hold instances of a dataclass, named tuple or enum, and returns its key. Other classes give None."""
-        if not (_codec.field_names(kind) or issubclass(kind, enum.Enum)):
-            return None
+    def allow(self, kind: type) -> str:
+        """Lets answers hold instances of a class, and returns its key."""
         known = next((key for key, one in self.classes.items() if one is kind), f"{len(self.classes)}:{kind.__name__}")
         self.classes[known] = kind
         return known
 
 
 class _Pickler(pickle.Pickler):
-    def __init__(self, file: io.BytesIO, shipment: Shipment) -> None:
+    def __init__(self, file: io.BytesIO, shipment: Shipment, calls: list[Call] | None) -> None:
+        """:param calls: searched for formulas. None for a trial, which does not follow formulas"""
         super().__init__(file, protocol=4)
+        self._calls = calls
+        #: All names in the pickled code, including attributes.
+        self.mentioned: set[str] = set()
         self.values: set[str] = set()
         #: The variables that were sent with functions, for messages.
         self.names: list[str] = []
@@ -104,7 +149,7 @@ class _Pickler(pickle.Pickler):
         self._scopes: dict[int, dict[str, Any]] = {}
 
     def reducer_override(self, value: Any) -> Any:
-        if isinstance(value, (types.FunctionType, type, _CACHED_FUNCTION)):
+        if isinstance(value, (types.FunctionType, type, CACHED_FUNCTION)):
             return self._definition(value)
         if isinstance(value, types.ModuleType):
             self._modules.require(value.__name__, "the function")
@@ -112,11 +157,11 @@ class _Pickler(pickle.Pickler):
         if isinstance(value, _Import):
             self._modules.require(value.name, "the function")
             return _guest.make_module, (value.name, value.submodules)
-        if isinstance(value, (types.MethodType, types.BuiltinFunctionType)) and _is_generator(value.__self__):
+        if isinstance(value, (types.MethodType, types.BuiltinFunctionType)) and is_generator(value.__self__):
             return getattr, (value.__self__, value.__name__)
         if isinstance(value, types.BuiltinFunctionType) and value.__module__:
             self._modules.require(value.__module__, "the function")
-        for module, name in _GLOBAL_GENERATORS:
+        for module, name in GLOBAL_GENERATORS:
             if module in sys.modules and value is getattr(sys.modules[module], name, None):
                 return _guest.module_value, (module, name)
         if isinstance(value, pathlib.Path):
@@ -142,8 +187,11 @@ class _Pickler(pickle.Pickler):
             return _guest.make_warning, (value.__name__,)
         if module == "builtins" or _is_importable(value):
             self._modules.require(module, value.__qualname__)
+            self.mentioned.update(value.__qualname__.split("."))
             return NotImplemented
-        if isinstance(value, _CACHED_FUNCTION):
+        if not is_class and hasattr(value, "dispatch") and getattr(value, "__globals__", None) is vars(functools):
+            return functools.singledispatch, (value.__wrapped__,), dict(value.registry), None, None, _guest.fill_dispatcher
+        if isinstance(value, CACHED_FUNCTION):
             return _guest.make_cached, (value.__wrapped__, value.cache_parameters())
         return self._class(value) if is_class else self._function(value)
 
@@ -153,11 +201,7 @@ class _Pickler(pickle.Pickler):
         self._modules.require_imports(source.node, function.__name__)
         attributes = {name: getattr(function, name) for name in ("__name__", "__qualname__", "__defaults__", "__kwdefaults__")}
         used = self._used(list(codes_in(code)), function.__globals__)
-        state = used, _closure_of(function), {**attributes, **vars(function)}
-        for name, value in {**used, **state[1]}.items():
-            if _is_generator(value):
-                text = f"every task gets a copy of {name}, and draws the same numbers from it. Create it in the function, with a seed for each item"
-                warnings.warn(f"{function.__name__}: {text}", stacklevel=2)
+        state = used, closure_of(function), {**attributes, **vars(function)}
         owner = ["", *function.__qualname__.split(".")][-2]
         free = list(code.co_freevars)
         location = source.text, source.filename, source.line, source.span
@@ -179,7 +223,7 @@ class _Pickler(pickle.Pickler):
         codes = list(codes_in(compile(ast.Module([source.node], []), source.filename, "exec", flags, dont_inherit=True)))
         # Methods run later, and may use the class itself.
         is_deferred = [bool(code.co_flags & inspect.CO_NEWLOCALS) and not code.co_name.endswith(("comp>", "expr>")) for code in codes]
-        visible = collections.ChainMap(*map(_closure_of, methods), scope)
+        visible = collections.ChainMap(*map(closure_of, methods), scope)
         now, later = (self._used([code for code, one in zip(codes, is_deferred) if one is wanted], visible) for wanted in (False, True))
         now = {name: value for name, value in now.items() if value is not kind}
         now.update({base.__name__: base for base in kind.__bases__ if base.__name__ in codes[0].co_names})
@@ -196,6 +240,11 @@ class _Pickler(pickle.Pickler):
         """The globals that the code reads."""
         attributes = {name for code in codes for name in code.co_names}
         names = [name for code in codes for name in global_names(code) if name in scope and name not in ("__name__", "__annotations__")]
+        if self._calls is not None:
+            quoted = formula_names(codes, [self._calls, [scope[name] for name in names]])
+            attributes.update(quoted)
+            names += [name for name in quoted if name in scope and not name.startswith("_") and self._shipment.can_send(scope[name])]
+        self.mentioned |= attributes
         self.names.extend(names)
         return {
             name: _Import(value.__name__, list(_submodules(value.__name__, attributes))) if isinstance(value, types.ModuleType) else value
@@ -234,25 +283,11 @@ def _is_default(parameter: inspect.Parameter) -> bool:
     return parameter.default is not parameter.empty and type(parameter.default).__module__ != "dataclasses"
 
 
-def _is_generator(value: Any) -> bool:
-    package = type(value).__module__.partition(".")[0]
-    return package in ("random", "numpy") and type(value).__name__ in ("Random", "RandomState", "Generator")
-
-
 def _submodules(name: str, attributes: set[str]) -> Iterable[str]:
     for attribute in sorted(attributes):
         if f"{name}.{attribute}" in sys.modules and hasattr(sys.modules.get(name), "__path__"):
             yield f"{name}.{attribute}"
             yield from _submodules(f"{name}.{attribute}", attributes)
-
-
-def _closure_of(function: Any) -> dict[str, Any]:
-    closure = {}
-    for name, cell in zip(function.__code__.co_freevars, function.__closure__ or ()):
-        # An empty cell raises ValueError.
-        with contextlib.suppress(ValueError):
-            closure[name] = cell.cell_contents
-    return closure
 
 
 def _is_importable(value: Any) -> bool:

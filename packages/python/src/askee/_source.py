@@ -1,8 +1,10 @@
 """Finds the source text of functions and classes. Bytecode would not run on the volunteers' version of Python."""
 
 from __future__ import annotations
+import __future__
 
 import ast
+import bisect
 import contextlib
 import dis
 import functools
@@ -10,6 +12,7 @@ import linecache
 import os
 import re
 import sys
+import warnings
 from collections.abc import Iterator
 from dataclasses import dataclass
 from types import CodeType
@@ -35,7 +38,11 @@ class Source:
 def function_source(code: CodeType, scope: dict[str, Any]) -> Source:
     """Finds the source text of a function, or raises `askee/no-source`."""
     text = _timed_text(code) if code.co_filename.startswith("<timed ") else _text_of(code.co_filename, scope)
-    found = _definitions(text).get((code.co_name, code.co_firstlineno), [])
+    if is_outdated(code, scope, text):
+        # The module may have been reloaded since its text was cached.
+        linecache.checkcache(code.co_filename)
+        text = _text_of(code.co_filename, scope)
+    found = [] if is_outdated(code, scope, text) else _definitions(text).get((code.co_name, code.co_firstlineno), [])
     if len(found) > 1:
         found = [node for node in found if _is_source_of(node, code)]
     if found:
@@ -58,8 +65,51 @@ def class_source(kind: type, scope: dict[str, Any]) -> Source | None:
         lines = [code.co_firstlineno for code in methods if code.co_filename == filename]
         found = [node for node in found if any(node.lineno <= line <= node.end_lineno for line in lines)] or found
         if found:
+            if any(code.co_filename == filename and is_outdated(code, scope, text) for code in methods):
+                raise AskeeError("askee/no-source", f"{filename} has changed since the class {kind.__name__} was loaded. Load it again")
             return _source(text, filename, found[-1])
     return None
+
+
+def is_outdated(code: CodeType, scope: dict[str, Any], text: str | bytes) -> bool:
+    """Whether the present text of a file defines a function differently from its loaded code."""
+    # Notebooks and import hooks, such as that of pytest, compile something other than the file's text.
+    if code.co_filename != scope.get("__file__") or type(scope.get("__loader__")).__name__ not in ("SourceFileLoader", "NoneType"):
+        return False
+    return _differs(code, text)
+
+
+@functools.lru_cache(maxsize=4096)
+def _differs(code: CodeType, text: str | bytes) -> bool:
+    try:
+        written = _compiled(text, code.co_flags & __future__.annotations.compiler_flag).get(code.co_name)
+    except SyntaxError:
+        return True
+    # Reloading a module does not remove the functions that were deleted from its file.
+    return written is not None and code not in written and _instructions(code) not in map(_instructions, written)
+
+
+@functools.lru_cache(maxsize=32)
+def _compiled(text: str | bytes, flags: int) -> dict[str, list[CodeType]]:
+    found: dict[str, list[CodeType]] = {}
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore", SyntaxWarning)
+        for code in codes_in(compile(text, "", "exec", flags, dont_inherit=True)):
+            found.setdefault(code.co_name, []).append(code)
+    return found
+
+
+def _instructions(code: CodeType) -> Any:
+    """Returns what a function does, without its line numbers and the optimizations that depend on the code around it."""
+    kept = [one for one in dis.get_instructions(code) if one.opname not in ("NOP", "PUSH_NULL", "EXTENDED_ARG")]
+    offsets = [one.offset for one in kept]
+
+    def operand(one: dis.Instruction) -> Any:
+        if one.opcode in (*dis.hasjrel, *dis.hasjabs):
+            return bisect.bisect_left(offsets, one.argval)
+        return _instructions(one.argval) if isinstance(one.argval, CodeType) else (type(one.argval), one.argval)
+
+    return code.co_varnames, [(one.opname.replace("LOAD_METHOD", "LOAD_ATTR"), operand(one)) for one in kept]
 
 
 def codes_in(code: CodeType) -> Iterator[CodeType]:

@@ -7,6 +7,8 @@ Importing this module registers the joblib backend `askee`, which takes the opti
 
 from __future__ import annotations
 
+import sys
+import traceback
 from collections.abc import Callable
 from concurrent.futures import Future
 from typing import Any
@@ -21,6 +23,8 @@ __all__ = ["AskeeBackend"]
 
 #: What `n_jobs=-1` means. joblib hands over twice as many calls at once.
 _ALL_JOBS = 10_000
+#: The parts of scikit-learn whose parallel calls return fitted estimators, which are not data.
+_FITTING = tuple(f"sklearn.{name}" for name in ("calibration", "compose", "ensemble", "multiclass", "multioutput", "pipeline"))
 
 
 class AskeeBackend(ParallelBackendBase):  # type: ignore[misc]
@@ -39,7 +43,7 @@ class AskeeBackend(ParallelBackendBase):  # type: ignore[misc]
 
     def configure(self, n_jobs: int | None = 1, parallel: Any = None, prefer: str | None = None, **options: Any) -> int:
         # Such calls are short, or return live objects: the trees of a random forest, when a search refits its best model.
-        if prefer == "threads":
+        if prefer == "threads" or _is_fitting():
             raise FallbackToBackend(SequentialBackend(nesting_level=self.nesting_level))
         self.parallel = parallel
         return self.effective_n_jobs(n_jobs)
@@ -56,9 +60,24 @@ class AskeeBackend(ParallelBackendBase):  # type: ignore[misc]
     def retrieve_result_callback(self, future: Future[Any]) -> Any:
         return future.result()
 
+    @property
+    def comparison(self) -> dict[str, Any]:
+        """See `Executor.comparison`."""
+        return self._executor.comparison
+
+    def terminate(self) -> None:
+        self._executor._conclude()
+
     def abort_everything(self, ensure_ready: bool = True) -> None:
         self._executor.shutdown(wait=False, cancel_futures=True)
         self._executor = Executor(**self._options)
+
+
+def _is_fitting() -> bool:
+    """Whether the caller is a search that refits its best model, or an estimator that fits its parts. joblib has no hint for this."""
+    frames = [(frame.f_globals.get("__name__", ""), frame) for frame, _ in traceback.walk_stack(sys._getframe())]
+    caller = next((name for name, _ in frames if not name.startswith(("askee.", "joblib.", "sklearn.utils."))), "")
+    return caller.startswith(_FITTING) or any(name.startswith("sklearn.") and "refit_start_time" in frame.f_locals for name, frame in frames)
 
 
 joblib.register_parallel_backend("askee", AskeeBackend)

@@ -1,0 +1,81 @@
+"""Lists the files that the user named, and lays files out in a folder as a task sees them."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import warnings
+from collections.abc import Iterator, Mapping, Sequence
+from pathlib import Path
+from typing import Union
+
+from ._agent import local_path
+from ._errors import AskeeError
+from ._inputs import same_name_error
+
+#: Files by their path in a task: their content, or a file of this machine.
+Files = Mapping[str, Union[bytes, Path]]
+
+#: A larger file gets a symbolic link instead of a copy, if it cannot get a hard link.
+_MAX_COPIED_BYTES = 16 * 1024 * 1024
+
+
+def user_files(paths: Sequence[str | os.PathLike[str]]) -> dict[str, Path]:
+    """Returns the user's files by their names in a task: the relative path inside the current folder, else the base name."""
+    named = [Path(os.path.abspath(local_path(given))) for given in paths]
+    allowed = {Path(os.path.realpath(path)) for path in named}
+    files: dict[str, Path] = {}
+    for given, path in zip(paths, named):
+        if not path.exists():
+            raise AskeeError("askee/cannot-read", f"cannot read {os.fspath(given)}: there is no such file")
+        root = Path.cwd() if path.is_relative_to(Path.cwd()) else path.parent
+        for file in _walk(path, allowed, ()):
+            name = file.relative_to(root).as_posix()
+            if files.setdefault(name, file) != file:
+                raise same_name_error(name)
+    return dict(sorted(files.items()))
+
+
+def _walk(path: Path, allowed: set[Path], above: tuple[Path, ...]) -> Iterator[Path]:
+    if path.is_file():
+        yield path
+    elif not path.is_dir():
+        warnings.warn(f"{str(path)!r} is not sent: it is not a regular file", stacklevel=2)
+    elif (real := path.resolve()) not in above:
+        for child in path.iterdir():
+            if child.name in (".git", ".hg", ".svn"):
+                continue
+            if child.is_symlink() and child.exists() and not stays_inside(child, allowed):
+                text = f"{str(child)!r} links to {os.path.realpath(child)!r}, outside of what you named"
+                raise AskeeError("askee/outside-link", f"{text}. To send that too, add the link to files=. Nothing was sent")
+            yield from _walk(child, allowed, (*above, real))
+
+
+def stays_inside(path: Path, allowed: set[Path]) -> bool:
+    """Whether a path resolves to one of the `allowed` paths, or to one below them."""
+    target = Path(os.path.realpath(path))
+    return not allowed.isdisjoint((target, *target.parents))
+
+
+def lay_out(files: Files, folder: Path, may_link: bool) -> list[str]:
+    """Creates the files in `folder`. Returns the paths of those that became symbolic links."""
+    for path, source in files.items():
+        target = folder / path
+        target.parent.mkdir(parents=True, exist_ok=True)
+        # Where the file system ignores case, this could be a link to a file of the user's.
+        target.unlink(missing_ok=True)
+        if isinstance(source, bytes):
+            target.write_bytes(source)
+        elif not (may_link and _link(source.resolve(), target)):
+            shutil.copyfile(source, target)
+    return [path for path in files if (folder / path).is_symlink()]
+
+
+def _link(source: Path, target: Path) -> bool:
+    for link in (os.link, os.symlink) if source.stat().st_size > _MAX_COPIED_BYTES else (os.link,):
+        try:
+            link(source, target)
+        except OSError:
+            continue
+        return True
+    return False

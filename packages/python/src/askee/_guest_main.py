@@ -1,0 +1,243 @@
+"""Runs in the volunteer's sandbox. It unpickles the calls that `_shipping` pickled, runs them, and writes their answers."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import io
+import os
+import pickle
+import sys
+import time
+import warnings
+from collections.abc import Callable, Iterator
+from typing import Any
+
+from . import _codec, _guest
+from ._guest_random import Entropy, fingerprint, is_generator, is_global_generator, reseed
+from ._guest_state import Snapshot, copy_call, reachable
+
+#: The file with a task's answers. Standard output would mix them with what compiled code prints.
+ANSWER_FILE = ".askee-answer"
+#: Has a folder for each call, with its version of the files that a later call of the batch replaced.
+REPLACED_FOLDER = ".askee-replaced"
+MAX_WARNINGS = 100
+#: Only this many generators in variables are checked for use by several calls, because there may be one for each item.
+_MAX_GENERATORS = 16
+
+
+def main() -> None:
+    path = os.path.abspath(ANSWER_FILE)
+    try:
+        batch = Batch(sys.stdin.buffer.read())
+        answers: Any = list(dict(batch.answers()).values())
+    except BaseException as error:
+        answers = describe(error)
+    with open(path, "wb") as file:
+        file.write(_codec.dumps(answers))
+
+
+class Batch:
+    """The calls of one task. Each of them starts from the state that the initializer left."""
+
+    def __init__(self, pickled: bytes, seed_offset: int = 0) -> None:
+        now, seed, self._indexes, body = pickle.loads(pickled)
+        if sys.platform == "wasi":
+            # The sandbox's clock starts in the year 2000. Sleeping advances it, and takes no time.
+            time.sleep(max(0, now - time.time()))
+        self._folder = os.getcwd()
+        self._entropy = Entropy(seed + seed_offset)
+        self._modules: list[Any] = []
+        self._own: list[str] = []
+        self._index: int | None = None
+        #: The generators that are global variables, by `id`: each with its name and its original fingerprint.
+        self._named: dict[int, tuple[Any, str, int]] = {}
+        self._writers: dict[str, int] = {}
+        sys.meta_path.insert(0, _ImportHook(lambda name: name == "numpy.random" or name.partition(".")[0] in self._own, self._imported))
+        unpickler = pickle.Unpickler(io.BytesIO(body))
+        initializer, self._calls = unpickler.load()
+        self._assignments: dict[str, list[Any]] = {}
+        while isinstance(update := unpickler.load(), tuple):
+            for module, *assignment in update:
+                self._assignments.setdefault(module, []).append(assignment)
+        self._own, self._classes, precision = update
+        for name, module in list(sys.modules.items()):
+            if name.partition(".")[0] in self._own:
+                self._imported(module)
+        _guest.set_precision({**_guest.get_precision(), **precision})
+        if initializer is not None:
+            initializer[0](*initializer[1])
+
+    def answers(self) -> Iterator[tuple[int, Any]]:
+        """Yields each call's index and answer. Starts again if a call has seen another's change to a large object."""
+        self._capture()
+        last, position = len(self._calls) - 1, 0
+        if last > 0:
+            sys.addaudithook(self._keep_replaced_file)
+        while position <= last:
+            if position > 0:
+                self._snapshot.restore_watched()
+                if position in (1, last) and self._snapshot.restore_others() and position > 1:
+                    position = 1
+            index = self._indexes[position]
+            yield index, self._answer(index, self._calls[position])
+            position += 1
+
+    def _imported(self, module: Any) -> None:
+        if module.__name__ == "numpy.random":
+            self._entropy.seed_numpy()
+            return
+        self._modules.append(module)
+        _codec.CLASS_KEYS.update({kind: key for key, kind in _codec.classes_of(module).items() if key in self._classes})
+        for path, value in self._assignments.get(module.__name__, ()):
+            # The owner is read-only, or exists only on the researcher's platform.
+            with contextlib.suppress(AttributeError):
+                setattr(functools.reduce(getattr, path[:-1], module), path[-1], value)
+        if self._index is not None:
+            # Python binds a submodule only after its import, and restoring the package must not remove it.
+            package, _, name = module.__name__.rpartition(".")
+            if package:
+                setattr(sys.modules[package], name, module)
+            if not any(getattr(sys.modules[one].__spec__, "_initializing", False) for one in self._own_loaded() if one != module.__name__):
+                self._capture()
+                self._start_generators(self._index)
+
+    def _own_loaded(self) -> list[str]:
+        return [name for name in sys.modules if name.partition(".")[0] in self._own]
+
+    def _capture(self) -> None:
+        self._precision = _guest.get_precision()
+        scopes: list[Any] = [*_guest.scopes.values(), *map(vars, self._modules)]
+        for scope in scopes:
+            for name, value in scope.items():
+                if is_generator(value) and not is_global_generator(value):
+                    self._named.setdefault(id(value), (value, name, fingerprint(value)))
+        objects = list(reachable(scopes, _guest.definitions))
+        self._generators = [one for one in objects if is_generator(one)][:_MAX_GENERATORS]
+        self._snapshot = Snapshot(objects if len(self._calls) > 1 else ())
+
+    def _start_generators(self, index: int, passed: Any = ()) -> None:
+        for generator in (*(one[0] for one in self._named.values()), *self._generators, *passed):
+            if id(generator) not in self._started and not is_global_generator(generator):
+                if index > 0 and id(generator) in self._named:
+                    reseed(generator, self._named[id(generator)][2] << 64 | index)
+                self._started[id(generator)] = generator, fingerprint(generator)
+
+    def _answer(self, index: int, call: Any) -> tuple[Any, ...]:
+        """
+        Runs a call, and returns (outcome, stdout, stderr, warnings, the fingerprints of the generators that it drew from).
+
+        The outcome is the encoded return value, or a description of the exception that the function raised.
+        """
+        self._started: dict[int, tuple[Any, int]] = {}
+        folder = os.getcwd()
+        streams = [io.TextIOWrapper(io.BytesIO(), "utf-8", "backslashreplace", write_through=True) for _ in range(2)]
+        with contextlib.redirect_stdout(streams[0]), contextlib.redirect_stderr(streams[1]), _recorded_warnings() as warned:
+            try:
+                (function, args, kwargs), passed = copy_call(call)
+                self._index = index
+                self._start_generators(index, passed)
+                self._entropy.start(index)
+                outcome: Any = _encode(function(*args, **kwargs))
+            except BaseException as error:
+                outcome = describe(error)
+        self._index = None
+        os.chdir(folder)
+        _guest.set_precision(self._precision)
+        drawn = {key: before for key, (generator, before) in self._started.items() if fingerprint(generator) != before}
+        for name in (self._named[key][1] for key in drawn if key in self._named and index > 0):
+            text = f"each item draws from its own stream of the global generator {name}, so the numbers are not those of a loop"
+            warned[(("builtins:UserWarning",), f"{text}. Create it in the function, with a seed for each item", "askee", 0)] = None
+        stdout, stderr = ("" if one.closed else one.buffer.getvalue().decode(errors="replace") for one in streams)
+        return outcome, stdout, stderr, list(warned), list(drawn.values())
+
+    def _keep_replaced_file(self, event: str, args: Any) -> None:
+        if event != "open" or self._index is None or isinstance(args[0], int) or not args[2] & (os.O_TRUNC | os.O_EXCL):
+            return
+        path = os.path.abspath(os.fsdecode(args[0]))
+        writer, self._writers[path] = self._writers.get(path, self._index), self._index
+        name = os.path.relpath(path, self._folder)
+        if writer != self._index and os.path.isfile(path) and not name.startswith(("..", "tmp/")):
+            target = os.path.join(self._folder, REPLACED_FOLDER, str(writer), name)
+            os.makedirs(os.path.dirname(target), exist_ok=True)
+            os.replace(path, target)
+
+
+class _ImportHook:
+    """Calls `imported` with each wanted module, as soon as the module's code has run."""
+
+    def __init__(self, is_wanted: Callable[[str], bool], imported: Callable[[Any], None]) -> None:
+        self._is_wanted, self._imported = is_wanted, imported
+        self._loaders: dict[str, Any] = {}
+
+    def find_spec(self, name: str, path: Any, target: Any = None) -> Any:
+        for finder in sys.meta_path if self._is_wanted(name) else ():
+            spec: Any = None if finder is self else finder.find_spec(name, path, target)
+            if spec is not None:
+                if spec.loader is not None:
+                    self._loaders[name], spec.loader = spec.loader, self
+                return spec
+        return None
+
+    def create_module(self, spec: Any) -> Any:
+        return self._loaders[spec.name].create_module(spec)
+
+    def exec_module(self, module: Any) -> None:
+        module.__loader__ = module.__spec__.loader = self._loaders[module.__name__]
+        module.__loader__.exec_module(module)
+        self._imported(module)
+
+    def get_data(self, path: str) -> bytes:
+        """Serves `pkgutil.get_data`, which takes a package's loader before it imports the package."""
+        with open(path, "rb") as file:
+            return file.read()
+
+
+@contextlib.contextmanager
+def _recorded_warnings() -> Iterator[dict[tuple[Any, ...], None]]:
+    warned: dict[tuple[Any, ...], None] = {}
+
+    def show(message: Any, category: Any, filename: str, lineno: int, file: Any = None, line: Any = None) -> None:
+        sys.stderr.write(warnings.formatwarning(message, category, filename, lineno, ""))
+        if len(warned) < MAX_WARNINGS:
+            warned[_class_keys(category), str(message), filename, lineno] = None
+
+    with warnings.catch_warnings():
+        warnings.showwarning = show
+        yield warned
+
+
+def _class_keys(kind: type) -> tuple[str, ...]:
+    return tuple(_codec.CLASS_KEYS.get(base) or f"{base.__module__}:{base.__name__}" for base in kind.__mro__)
+
+
+def _encode(value: Any) -> bytes:
+    try:
+        return _codec.dumps(value)
+    except _codec.NotData as error:
+        advice = "Return numbers, text, lists, dicts, dataclasses, arrays or data frames"
+        raise TypeError(f"the result cannot come back from a volunteer: {error}. {advice}") from None
+
+
+def describe(error: BaseException) -> dict[str, Any]:
+    import linecache
+    import traceback
+
+    for name, lines in _guest.sources.items():
+        linecache.cache[name] = (0, None, [f"{lines.get(n, '')}\n" for n in range(1, max(lines) + 1)], name)
+    frames = error.__traceback__
+    while frames is not None and frames.tb_frame.f_globals is globals():
+        frames = frames.tb_next
+    try:
+        summary = "".join(traceback.format_exception_only(type(error), error)).strip()
+        text = "".join(traceback.format_exception(type(error), error, frames))
+    except Exception:
+        # Python's search for similar names fails in a frame whose variables are no dict, as in a model formula.
+        summary = f"{type(error).__name__}: {error}"
+        text = "".join(["Traceback (most recent call last):\n", *traceback.format_tb(frames), summary])
+    built_in = {name: getattr(error, name) for name in ("errno", "strerror", "filename") if isinstance(error, OSError)}
+    attributes = {}
+    for name, value in {**vars(error), **built_in, "args": error.args}.items():
+        with contextlib.suppress(_codec.NotData):
+            attributes[name] = _codec.dumps(value)
+    return {"bases": _class_keys(type(error)), "summary": summary, "traceback": text, "attributes": attributes}

@@ -1,0 +1,87 @@
+"""Runs in the volunteer's sandbox. Gives each call random numbers that do not depend on the other calls of its batch."""
+
+from __future__ import annotations
+
+import json
+import os
+import random
+import sys
+import zlib
+from typing import Any
+
+#: The generators behind `random.random()` and `np.random.rand()`.
+GLOBAL_GENERATORS = (("random", "_inst"), ("numpy.random.mtrand", "_rand"))
+
+
+class Entropy:
+    """Replaces the operating system as the source of unseeded random numbers."""
+
+    def __init__(self, seed: int) -> None:
+        self._seed = seed
+        self._imports: dict[str, random.Random] = {}
+        self.start(-1)
+        seed_generator = random.Random.seed
+
+        def seed_from_stream(generator: Any, a: Any = None, version: int = 2) -> None:
+            seed_generator(generator, int.from_bytes(self._read(16), "little") if a is None else a, version)
+
+        random.Random.seed = seed_from_stream  # type: ignore[method-assign, assignment]
+        vars(random).update(_urandom=self._read, seed=vars(random)["_inst"].seed)
+        vars(os).update(urandom=self._read)
+
+    def start(self, index: int) -> None:
+        """Starts the streams of the call at `index`."""
+        self._stream = random.Random(self._seed << 64 | index + 1)
+        random.seed(self._stream.getrandbits(128))
+        self._numpy_seed = [self._stream.getrandbits(32) for _ in range(4)]
+        self.seed_numpy()
+
+    def seed_numpy(self) -> None:
+        if "numpy.random" in sys.modules:
+            sys.modules["numpy.random"].seed(self._numpy_seed)
+
+    def _read(self, size: int) -> bytes:
+        # A module is imported by only one call of a batch, so the import must not advance that call's stream.
+        frame: Any = sys._getframe()
+        while frame is not None:
+            name = frame.f_globals.get("__name__", "__main__") if frame.f_code.co_name == "<module>" else "__main__"
+            if name != "__main__":
+                return self._imports.setdefault(name, random.Random(self._seed << 32 | zlib.crc32(name.encode()))).randbytes(size)
+            frame = frame.f_back
+        return self._stream.randbytes(size)
+
+
+def is_generator(value: Any) -> bool:
+    kind = type(value)
+    return kind.__name__ in ("Random", "RandomState", "Generator") and kind.__module__.partition(".")[0] in ("random", "numpy")
+
+
+def is_global_generator(value: Any) -> bool:
+    return any(value is getattr(sys.modules.get(module), name, None) for module, name in GLOBAL_GENERATORS)
+
+
+def get_state(generator: Any) -> Any:
+    if hasattr(generator, "bit_generator"):
+        return generator.bit_generator.state
+    return generator.getstate() if isinstance(generator, random.Random) else generator.get_state(legacy=False)
+
+
+def set_state(generator: Any, state: Any) -> None:
+    if hasattr(generator, "bit_generator"):
+        generator.bit_generator.state = state
+    else:
+        (generator.setstate if isinstance(generator, random.Random) else generator.set_state)(state)
+
+
+def fingerprint(generator: Any) -> int:
+    """Returns 64 bits that identify a generator's state."""
+    text = json.dumps(get_state(generator), default=lambda array: array.tolist(), sort_keys=True).encode()
+    return zlib.crc32(text) << 32 | zlib.crc32(text[::-1])
+
+
+def reseed(generator: Any, seed: int) -> None:
+    if isinstance(generator, random.Random):
+        generator.seed(seed)
+    else:
+        # This also resets the sequence that `spawn` uses.
+        (generator.bit_generator if hasattr(generator, "bit_generator") else generator._bit_generator).__init__(seed)

@@ -1,0 +1,50 @@
+"""The child process that `_comparison` starts. It runs a batch in the researcher's own Python, and writes each answer at once."""
+
+from __future__ import annotations
+
+import os
+import sys
+import threading
+from typing import Any
+
+from . import _codec
+from ._guest_main import Batch, describe
+
+#: The audit events that change files, with the number of leading arguments that are paths.
+_CHANGES = {"open": 1, "os.mkdir": 1, "os.remove": 1, "os.rename": 2, "os.rmdir": 1, "os.truncate": 1, "shutil.rmtree": 1}
+
+
+def main(seed_offset: int, seconds: float) -> None:
+    # The time limit holds even if the parent is killed.
+    timer = threading.Timer(seconds, os._exit, [1])
+    timer.daemon = True
+    timer.start()
+    scratch = os.path.realpath("..")
+
+    def write(name: str, content: bytes) -> None:
+        with open(os.path.join(scratch, "partial"), "wb") as file:
+            file.write(content)
+        os.replace(file.name, os.path.join(scratch, name))
+
+    def stop(reason: str) -> None:
+        write("reason", reason.encode(errors="replace"))
+        os._exit(1)
+
+    def protect_files(event: str, args: Any) -> None:
+        """Stops a function that changes absolute paths, which are harmless in the sandbox but real files here."""
+        if event not in _CHANGES or (event == "open" and not args[2] & (os.O_WRONLY | os.O_RDWR)):
+            return
+        for given in args[: _CHANGES[event]]:
+            if isinstance(given, int) or given == os.devnull or (event == "os.mkdir" and os.path.isdir(given)):
+                continue
+            path = os.path.realpath(os.fsdecode(given))
+            if not path.startswith(scratch + os.sep) and "__pycache__" not in path.split(os.sep):
+                stop(f"the function changes {path}, outside of its folder")
+
+    sys.addaudithook(protect_files)
+    try:
+        for index, answer in Batch(sys.stdin.buffer.read(), seed_offset).answers():
+            write(f"{index}.answer", _codec.dumps([answer]))
+    except BaseException as error:
+        stop(describe(error)["summary"])
+    os._exit(0)

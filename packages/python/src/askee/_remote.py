@@ -1,0 +1,47 @@
+"""Reaches an agent on another machine through a local socket, which the `askee` command forwards over ssh."""
+
+from __future__ import annotations
+
+import atexit
+import json
+import os
+import shutil
+import subprocess
+import tempfile
+import threading
+from pathlib import Path
+
+from ._agent import control_socket
+from ._errors import AskeeError
+from ._runtime import _command
+
+_lock = threading.Lock()
+_tunnels: dict[str, tuple[subprocess.Popen[bytes], Path]] = {}
+
+
+def select_socket(host: str | None, data: os.PathLike[str] | str | None, control: os.PathLike[str] | str | None) -> Path:
+    """Returns the socket of the agent that the arguments select. Without any of them, `ASKEE_HOST` applies."""
+    if data is None and control is None:
+        host = host or os.environ.get("ASKEE_HOST")
+    elif host:
+        raise ValueError("host= cannot be combined with data= or control=. Write host='user@server/data/directory'")
+    if not host:
+        return control_socket(data, control)
+    with _lock:
+        if host not in _tunnels or _tunnels[host][0].poll() is not None:
+            _tunnels[host] = _open_tunnel(host)
+        return _tunnels[host][1]
+
+
+def _open_tunnel(host: str) -> tuple[subprocess.Popen[bytes], Path]:
+    """The tunnel ends with this process, because its standard input closes."""
+    socket = Path(tempfile.mkdtemp(prefix="askee-"), "control.sock")
+    atexit.register(shutil.rmtree, socket.parent, ignore_errors=True)
+    command = [*_command(), "tunnel", "--json", "--", host, str(socket)]
+    process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+    answer = json.loads(next(iter(process.stdout or ()), b"{}"))
+    if "socket" in answer:
+        return process, socket
+    process.communicate()
+    error = answer.get("error", {"code": "askee/command", "message": f"{command[0]} could not connect to {host}"})
+    raise AskeeError(error["code"], error["message"])

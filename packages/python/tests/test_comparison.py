@@ -1,0 +1,69 @@
+"""Tests the comparison with the researcher's own Python. The stand-in for the sandbox has the variable SANDBOX."""
+
+import unittest
+
+from test_answers import HAS_SCIENCE, PLAIN
+from test_pool import run
+
+from askee import _codec
+from askee._difference import differences
+
+
+def paths(remote, native):
+    remote, native = _codec.loads(_codec.dumps((remote, native)))
+    return [one.path for one in differences(remote, native, native)]
+
+
+class Differences(unittest.TestCase):
+    def test_only_differences_beyond_rounding_count(self):
+        self.assertEqual(paths([PLAIN, 0.1 + 0.2, float("nan"), 1e-17, "x 0.30000000001"], [PLAIN, 0.3, float("nan"), 0.0, "x 0.3"]), [])
+        for remote, native in ((10**12 + 1, 10**12), (1.001, 1.0), ([], [1]), (None, 0.0), ("x 0.4", "x 0.3"), (float("nan"), 1.0)):
+            self.assertEqual(paths({"a": [remote]}, {"a": [native]}), ["['a'][0]"])
+
+    @unittest.skipUnless(HAS_SCIENCE, "needs NumPy, pandas and SciPy")
+    def test_arrays_and_frames_are_compared_by_value(self):
+        import numpy as np
+        import pandas as pd
+        import scipy.sparse
+
+        def values(integer, x):
+            frame = pd.DataFrame({"x": [np.nan, x], "text": ["a", None], "n": pd.array([1, None]), "day": pd.to_datetime(["2020", None])})
+            return [{integer(1): np.arange(3, dtype=integer)}, np.array([[0, x]]), frame, scipy.sparse.eye_array(2) * x, np.array(x)]
+
+        self.assertEqual(paths(values(np.int32, 1 + 1e-12), values(np.int64, 1.0)), [])
+        self.assertEqual(paths(values(np.int32, 2.0), values(np.int64, 1.0)), ["[1][0, 1]", "[2]['x'][1]", "[3].data[0]", "[4]"])
+
+
+class NativeRun(unittest.TestCase):
+    def test_a_difference_is_reported_with_the_item_both_values_and_the_cause(self):
+        script = """
+            def total(n):
+                return {"pid": os.getpid() * (n > 9), "sum": sum(range(n)) % 2 ** (32 if "SANDBOX" in os.environ else 64)}
+            results = askee.map(total, [1, 2, 3, 4, 10**5], local=True)
+            print(len(results.values()), results.comparison["summary"], *warned, sep="\\n")
+            with askee.Executor(local=True, compare="error") as executor:
+                print(type(executor.submit(total, 10**5).exception()).__name__)
+        """
+        count, summary, warning, error = run(script)
+        self.assertEqual([count, summary, error], ["5", "Compared 3 of 5 items with your own Python: 1 differed.", "ResultDiffers"])
+        self.assertRegex(warning, r"item 4 \(100000\): result\['sum'\] is 704982704 .* 4999950000 .*np.int64")
+
+    def test_unseeded_random_numbers_are_compared_without_a_false_alarm(self):
+        script = """
+            results = askee.map(lambda _: [random.Random().random() < 0.5 for _ in range(50)], range(3), local=True)
+            print(len(results.values()), results.comparison["compared"], warned)
+        """
+        self.assertEqual(run(script), ["3 3 []"])
+
+    def test_the_native_run_has_a_time_limit_and_changes_no_file_of_the_researcher(self):
+        script = """
+            def endless(_):
+                while "SANDBOX" not in os.environ: pass
+            def overwrite(path):
+                for one in () if "SANDBOX" in os.environ else ("data.py", path):
+                    pathlib.Path(one).write_text("lost")
+            for function, seconds in ((endless, 0.2), (overwrite, 60)):
+                results = askee.map(function, [os.path.abspath("data.py")], local=True, files=["data.py"], compare_seconds=seconds)
+                print(results.values(), pathlib.Path("data.py").read_text(), results.comparison["summary"])
+        """
+        self.assertRegex("\n".join(run(script, data="kept")), r"Not compared.*more than 0.2 s.*\n\[None\] kept .*outside of its folder")

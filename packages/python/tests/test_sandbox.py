@@ -1,0 +1,74 @@
+"""Tests in the real sandbox, for `npm run test:python`. They need the `askee` command, scikit-learn, pandas and patsy."""
+
+import datetime
+import pathlib
+import unittest
+import warnings
+
+import joblib
+import numpy as np
+import pandas as pd
+import patsy
+from sklearn.compose import make_column_transformer
+from sklearn.linear_model import Ridge
+from sklearn.model_selection import GridSearchCV
+from sklearn.pipeline import make_pipeline
+from sklearn.preprocessing import StandardScaler
+
+import askee
+import askee.joblib
+
+LOCAL = {"local": True, "compare_seconds": 600}
+
+
+class Sandbox(unittest.TestCase):
+    def test_an_overflow_is_flagged(self):
+        with self.assertWarnsRegex(askee.ResultDiffersWarning, "704982704.*4999950000.*int64"):
+            askee.map(lambda n: np.arange(n).sum(), [10**5], **LOCAL).values()
+
+    def test_results_and_files_do_not_depend_on_batches(self):
+        def draw(item):
+            import numpy
+
+            pathlib.Path("out").write_text(str(item))
+            return numpy.random.rand(), numpy.random.default_rng().random(), numpy.random.RandomState().rand()
+
+        whole, parts = (askee.map(draw, range(3), batch_size=size, **LOCAL) for size in (3, 2))
+        self.assertEqual(whole.values(), parts.values())
+        self.assertEqual(np.unique(whole.values()).size, 9)
+        self.assertEqual([one.files["out"] for one in whole], [b"0", b"1", b"2"])
+        self.assertEqual((whole.comparison["compared"], whole.comparison["differing"]), (3, 0))
+
+    def test_arrays_formulas_exceptions_and_dates(self):
+        array, frame = np.zeros(300_000), pd.DataFrame({"x": [1.0]})
+
+        def change(given):
+            array[-1] += 1
+            given[-1] += 1
+            frame["x"] += 1
+            return array.sum(), given.sum(), frame.x.sum()
+
+        def design(formula):
+            return patsy.dmatrix(formula, {"x": [4.0]})[0, 1]
+
+        with askee.Executor(compare="error", **LOCAL) as executor:
+            changed = executor.map(change, [array.copy()] * 3)
+            root, misspelled = (executor.submit(design, formula) for formula in ("np.sqrt(x)", "hieght"))
+            singular = executor.submit(np.linalg.inv, np.zeros((2, 2)))
+            now = executor.submit(datetime.datetime.now, datetime.timezone.utc)
+        self.assertEqual((list(changed), root.result()), ([(1, 1, 2)] * 3, 2))
+        self.assertRaisesRegex(patsy.PatsyError, "hieght", misspelled.result)
+        self.assertRaises(np.linalg.LinAlgError, singular.result)
+        self.assertLess(abs(datetime.datetime.now(datetime.timezone.utc) - now.result()), datetime.timedelta(hours=1))
+
+    def test_a_grid_search_is_compared_and_refits_locally(self):
+        x = np.random.default_rng(0).normal(size=(20, 2))
+        search = GridSearchCV(make_pipeline(make_column_transformer((StandardScaler(), [0, 1])), Ridge()), {"ridge__alpha": [1.0]}, cv=2)
+        with warnings.catch_warnings(), joblib.parallel_config(backend="askee", **LOCAL) as config:
+            warnings.simplefilter("error", askee.ResultDiffersWarning)
+            self.assertEqual(search.fit(x, x.sum(axis=1)).predict(x).shape, (20,))
+        self.assertGreater(config["backend"].comparison["compared"], 0, config["backend"].comparison)
+
+
+if __name__ == "__main__":
+    unittest.main()
