@@ -4,6 +4,7 @@ import type { KadDHT, QueryEvent } from '@libp2p/kad-dht'
 import type { ConnectedPeers } from './connections/connected-peers.ts'
 import { CROWDED_SPARE_PEERS, DHT_CONNECTION_HOLD_MS, DHT_PROTOCOL, MAX_DHT_DIALS } from './defaults.ts'
 import type { MeshParts } from './parts.ts'
+import { needsRelay } from './reach/relayed-peers.ts'
 
 /** kad-dht internals that are not part of its public interface. */
 interface DhtInternals {
@@ -20,6 +21,7 @@ interface DhtInternals {
  *   1,000 stored peers at start-up.
  * - The table is not refreshed by up to 16 concurrent lookups every five minutes. The hourly lookup of this node's id remains.
  * - Lookups dial a few peers at a time. On a crowded node, they also wait for the trimmer to close those connections.
+ * - Peers behind a relay are queried only over a direct connection. libp2p would open a circuit for each message, and then refuse to use it.
  * @throws AskeeError `mesh/internal` if kad-dht's internals have changed
  */
 export function limitDhtConnections(
@@ -65,7 +67,10 @@ export function limitDhtConnections(
     }
   }
   network.sendRequest = async function* (to, message, options) {
-    if (isConnected(to)) return yield* send(to, message, options)
+    const isUsable = libp2p.getConnections(to).some(({ limits }) => limits === undefined)
+    if (isUsable) return yield* send(to, message, options)
+    const { addresses } = await libp2p.peerStore.get(to).catch(() => ({ addresses: [] }))
+    if (needsRelay(addresses)) return
     if (freeSlots > 0) freeSlots--
     else await new Promise<void>((resolve) => waiting.push(resolve))
     try {

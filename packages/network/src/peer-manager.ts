@@ -1,6 +1,6 @@
 import { networkInterfaces } from 'node:os'
 import { BoundedMap, errorText, type Milliseconds, shuffled } from '@askee/core'
-import type { PeerId } from '@libp2p/interface'
+import type { Address, Connection, PeerId } from '@libp2p/interface'
 import { isMultiaddr, type Multiaddr } from '@multiformats/multiaddr'
 import type { BootstrapPeerTracker } from './bootstrap-peer-tracker.ts'
 import { withDeadline } from './deadline.ts'
@@ -19,6 +19,7 @@ import {
 import type { MeshParts } from './parts.ts'
 import { type PeerEvictionTracker, peerDatastoreKey, peerIdFromDatastoreKey } from './peer-eviction.ts'
 import { createDialComparator, getTargetPeerId } from './reach/addresses.ts'
+import { needsRelay, relayedDialBudget } from './reach/relayed-peers.ts'
 
 export interface PeerManagerInit {
   readonly bootstrap: readonly Multiaddr[]
@@ -39,6 +40,8 @@ export interface PeerManagerComponents
 
 /** Maximum peer store entries examined per redial round. The order is random, so later rounds reach the others. */
 const LOOKUPS_PER_ROUND = 100
+/** Rounds to wait after a search found only peers that exceed the budget for relays, unless the peers change. */
+const SEARCH_PAUSE_ROUNDS = 24
 
 interface Backoff {
   failures: number
@@ -67,6 +70,7 @@ export class PeerManager {
   #wall = 0
   #monotonic = 0
   #interfaces = ''
+  #searchPause = { state: '', rounds: 0 }
 
   constructor(components: PeerManagerComponents, init: PeerManagerInit) {
     this.#components = components
@@ -146,7 +150,7 @@ export class PeerManager {
   }
 
   async #redial(): Promise<void> {
-    const { libp2p, known, clock, random } = this.#components
+    const { libp2p, known, clock } = this.#components
     if (this.#backoffs.size > 2 * MAX_STORED_PEERS) this.#backoffs.clear()
     const connections = libp2p.getConnections()
     // `getPeers` would decode every peer id again.
@@ -166,19 +170,7 @@ export class PeerManager {
     }
     const lost = known.disconnected('kept').map(peerIdFromDatastoreKey).filter(wanted)
     const missing = Math.max(0, this.#init.minimumPeers - connected.size - lost.length)
-    // Skip decoding and reading entries when no peers are missing.
-    const others =
-      missing === 0
-        ? []
-        : [
-            ...shuffled(known.disconnected('reached'), random),
-            ...shuffled(known.disconnected('advertised'), random),
-          ]
-    const isWelcome = (peer: PeerId): boolean => connected.size === 0 || !this.isAvoided(peer.toString())
-    const more = await this.#dialable(
-      others.slice(0, LOOKUPS_PER_ROUND).map(peerIdFromDatastoreKey).filter(wanted).filter(isWelcome),
-      Math.min(missing, REDIALS_PER_ROUND),
-    )
+    const more = missing === 0 ? [] : await this.#findSparePeers(connections, wanted, missing)
     if (missing === 0) this.#discoveryBackoff.failures = 0
     else if (more.length < missing && connected.size > 0) await this.#askForPeers()
     const targets = [...(await this.#dialable(lost, REDIALS_PER_ROUND)), ...more]
@@ -186,6 +178,31 @@ export class PeerManager {
       ...bootstrap.slice(0, REDIALS_PER_ROUND).map((address) => this.#dial(address.toString(), address)),
       ...targets.slice(0, REDIALS_PER_ROUND).map((peer) => this.#dial(peer.toString(), peer)),
     ])
+  }
+
+  /** Selects stored peers to dial in this round, preferring those that were reached before. */
+  async #findSparePeers(
+    connections: readonly Connection[],
+    wanted: (peer: PeerId) => boolean,
+    missing: number,
+  ): Promise<PeerId[]> {
+    const { known, random } = this.#components
+    const budget = relayedDialBudget(connections)
+    const state = [connections.length, budget, known.size].join()
+    if (state === this.#searchPause.state && this.#searchPause.rounds-- > 0) return []
+    const candidates = [
+      ...shuffled(known.disconnected('reached'), random),
+      ...shuffled(known.disconnected('advertised'), random),
+    ]
+      .slice(0, LOOKUPS_PER_ROUND)
+      .map(peerIdFromDatastoreKey)
+      .filter((peer) => wanted(peer) && (connections.length === 0 || !this.isAvoided(peer.toString())))
+    let relayed = 0
+    const isAffordable = (addresses: readonly Address[]): boolean =>
+      !needsRelay(addresses) || ++relayed <= budget
+    const found = await this.#dialable(candidates, Math.min(missing, REDIALS_PER_ROUND), isAffordable)
+    if (found.length === 0 && relayed > 0) this.#searchPause = { state, rounds: SEARCH_PAUSE_ROUNDS }
+    return found
   }
 
   /** Asks connected peers for more peers to dial. It asks less and less often, because a small network may have no more peers. */
@@ -202,13 +219,17 @@ export class PeerManager {
     }
   }
 
-  /** Returns the first `count` peers that have a known address. */
-  async #dialable(peers: readonly PeerId[], count: number): Promise<PeerId[]> {
+  /** Returns the first `count` peers that have known addresses and that `accept` allows. */
+  async #dialable(
+    peers: readonly PeerId[],
+    count: number,
+    accept: (addresses: readonly Address[]) => boolean = () => true,
+  ): Promise<PeerId[]> {
     const found: PeerId[] = []
     for (const peer of peers) {
       if (found.length >= count) break
       const { addresses } = await this.#components.libp2p.peerStore.get(peer).catch(() => ({ addresses: [] }))
-      if (addresses.length > 0) found.push(peer)
+      if (addresses.length > 0 && accept(addresses)) found.push(peer)
     }
     return found
   }

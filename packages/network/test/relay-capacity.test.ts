@@ -85,3 +85,13 @@ function preferredRelay(self: NodeId, relays: readonly NodeId[]): NodeId | undef
   const known = relays.map((node) => ({ node, latency: null, network: '127.0', isUsed: false }))
   return spreadOverRelays(self)(known, 1)[0]
 }
+
+it('NET-7 nodes that cannot connect directly open at most one circuit each to spare peers, and none for the DHT', async () => {
+  const relay = await startRelay()
+  const init = { listen: [], relayClient: 'on', keepingPeriod: 100, bootstrap: relay.addresses() } as const
+  const nodes: Libp2pMesh[] = []
+  for (let i = 0; i < 6; i++) nodes.push(await started(init))
+  await eventually(() => nodes.every((node) => node.peers().length > 1))
+  for (const node of nodes) expect(await node.closestPeers(utf8('key'), 20)).toEqual([relay.self])
+  expect(relay.relayStats()!.circuitsOpened).toBeLessThanOrEqual(nodes.length)
+})
