@@ -1,6 +1,6 @@
-import { mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
+import { mkdir, open, readdir, readFile, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { errorText, type Logger, type Random, toHex } from '@askee/core'
+import { errorText, type Logger, type Random, renameWithRetry, toHex } from '@askee/core'
 
 /** Encrypts and authenticates the mesh's files, which reveal this node's peers and ports. */
 export interface MeshStorageCipher {
@@ -61,7 +61,7 @@ export class SealedFile {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
       const details = { path: this.#path, error: errorText(error) }
       this.#logger.warn(details, 'the saved state of the mesh cannot be read')
-      await rename(this.#path, `${this.#path}.broken`).catch(() => undefined)
+      await renameWithRetry(this.#path, `${this.#path}.broken`).catch(() => undefined)
       return undefined
     }
   }
@@ -76,6 +76,6 @@ export class SealedFile {
     } finally {
       await file.close()
     }
-    await rename(temporary, this.#path)
+    await renameWithRetry(temporary, this.#path)
   }
 }
