@@ -22,16 +22,16 @@ export interface CrowdSample extends CpuTotals {
 }
 
 const HOST = fileURLToPath(new URL('host.ts', import.meta.url))
-/** Volunteers per process. A whole agent has two dozen open files, and a light one keeps 1 MB of heap. */
-const PER_PROCESS = { whole: 500, light: 1500 }
+/** Volunteers per process. More would saturate its thread while they join, and a whole agent has two dozen open files. */
+const PER_PROCESS = 500
 
-/** Volunteers with one slot each and pretended CPUs, in as few processes as possible. They end when this process does. */
+/** Volunteers with one slot each and pretended CPUs, in a few processes. They end when this process does. */
 export class Crowd {
   readonly #hosts: ChildProcess[] = []
 
   /** @param prefix the command that runs a program on the volunteers' host, such as a network namespace */
   constructor(init: CrowdInit, prefix: readonly string[] = []) {
-    const processes = Math.ceil(init.count / PER_PROCESS[init.kind])
+    const processes = Math.ceil(init.count / PER_PROCESS)
     for (let index = 0; index < processes; index++) {
       const count = Math.floor((init.count + index) / processes)
       const own = JSON.stringify({ ...init, count, directory: join(init.directory, String(index)) })

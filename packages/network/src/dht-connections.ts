@@ -33,7 +33,8 @@ export function limitDhtConnections(
   if (routingTable === undefined || routingTableRefresh === undefined || network === undefined) {
     throw new AskeeError('mesh/internal', 'expected the routing table of kad-dht, received another version')
   }
-  const isConnected = (peer: PeerId): boolean => libp2p.getConnections(peer).length > 0
+  const isConnected = (peer: PeerId): boolean =>
+    libp2p.getConnections(peer).some(({ limits }) => limits === undefined)
   const add = routingTable.add.bind(routingTable)
   routingTable.add = async (peer, options) => (isConnected(peer) ? add(peer, options) : undefined)
   routingTableRefresh.refreshTable = () => {}
@@ -67,8 +68,7 @@ export function limitDhtConnections(
     }
   }
   network.sendRequest = async function* (to, message, options) {
-    const isUsable = libp2p.getConnections(to).some(({ limits }) => limits === undefined)
-    if (isUsable) return yield* send(to, message, options)
+    if (isConnected(to)) return yield* send(to, message, options)
     const { addresses } = await libp2p.peerStore.get(to).catch(() => ({ addresses: [] }))
     if (needsRelay(addresses)) return
     if (freeSlots > 0) freeSlots--

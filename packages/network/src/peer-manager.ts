@@ -207,11 +207,13 @@ export class PeerManager {
 
   /** Asks connected peers for more peers to dial. It asks less and less often, because a small network may have no more peers. */
   async #askForPeers(): Promise<void> {
-    const { clock, discoverPeers, logger } = this.#components
+    const { libp2p, clock, discoverPeers, logger } = this.#components
     if (clock.monotonic() < this.#discoveryBackoff.notBefore) return
     const wait = Math.min(MAX_REDIAL_BACKOFF_MS, this.#init.period * 2 ** this.#discoveryBackoff.failures)
+    // A node that is stuck on relayed connections cannot use most of the peers that it would find.
+    const isStuck = relayedDialBudget(libp2p.getConnections()) <= 0
     this.#discoveryBackoff.failures++
-    this.#discoveryBackoff.notBefore = clock.monotonic() + wait
+    this.#discoveryBackoff.notBefore = clock.monotonic() + (isStuck ? MAX_REDIAL_BACKOFF_MS : wait)
     try {
       await discoverPeers()
     } catch (error) {
