@@ -1,6 +1,7 @@
 import type { LeaseId, NodeId } from '@askee/core'
 import type { CoordinatorEvent } from '../../packages/compute/src/coordinator/events.ts'
 import type { CoordinatorStep } from '../../packages/compute/src/coordinator/machine.ts'
+import { soleLeaseOf } from '../../packages/compute/src/coordinator/task.ts'
 import type { Vote } from '../../packages/compute/src/coordinator/types.ts'
 import type { TraceEvent } from './replay.ts'
 
@@ -41,7 +42,7 @@ export class AdaptiveCampaignRecorder {
       if (effect.type === 'committed') this.#write(this.#parts.get(effect.lease), 'committed')
     }
     for (const [lease, part] of this.#parts) {
-      if (!part.isUnreplicated || state.tasks[part.task]?.single === lease) continue
+      if (!part.isUnreplicated || soleLeaseOf(state.tasks[part.task]) === lease) continue
       part.isUnreplicated = false
       this.#write(part, 'checked')
     }
@@ -51,7 +52,7 @@ export class AdaptiveCampaignRecorder {
         const trace = this.#traces.get(node) ?? []
         this.#traces.set(node, trace)
         const number = new Set(trace.map((one) => one.task)).size + 1
-        const part = { number, node, task, isUnreplicated: state.tasks[task]?.single === lease }
+        const part = { number, node, task, isUnreplicated: soleLeaseOf(state.tasks[task]) === lease }
         this.#parts.set(lease, part)
         this.#write(part, part.isUnreplicated ? 'assigned' : 'checked')
       } else if (effect.type === 'settle' && effect.outcome !== 'cancelled') {

@@ -10,7 +10,7 @@ const RECORD_MUTANT = fileURLToPath(new URL('record-mutant.ts', import.meta.url)
 const mistakes: readonly (SourceMutation & { readonly mistake: string; readonly refused: object })[] = [
   {
     mistake: 'f equal answers are enough',
-    file: 'packages/compute/src/coordinator/decision.ts',
+    file: 'packages/compute/src/coordinator/arbiters/majority.ts',
     replace: 'if (leading.length > config.f) {',
     with: 'if (leading.length >= config.f) {',
     ...{ module: './recordings.ts', record: 'recordVotingTraces' },
@@ -27,8 +27,8 @@ const mistakes: readonly (SourceMutation & { readonly mistake: string; readonly 
   {
     mistake: 'the results of a proven liar are not computed again',
     file: 'packages/compute/src/coordinator/review.ts',
-    replace: 'state.referee.reviewFrom = 0',
-    with: '',
+    replace: 'updateReferee(ctx, { reviewFrom: 0 })',
+    with: '{}',
     ...{ module: './referee-recording.ts', record: 'recordRefereeTraces' },
     refused: { event: 'finished' },
   },

@@ -77,12 +77,12 @@ export async function recordTrustStoreTrace(): Promise<TraceRecording> {
   for (const walk of walks) {
     const time = new VirtualTime()
     const database = openDatabase(':memory:', TRUST_MIGRATIONS)
-    const book = createTrustStore({ database, clock: time, timers: time, logger: silentLogger })
+    const trustStore = createTrustStore({ database, clock: time, timers: time, logger: silentLogger })
     const trace: TraceEvent[] = []
     const zones = new Map(nodes.map((node) => [node, 'monitored']))
     const write = (event: string, node: string, judges: readonly string[] = []): void => {
-      for (const known of book.list()) zones.set(known.node, known.standing.zone)
-      const known = book.list().find((one) => one.node === node)
+      for (const known of trustStore.list()) zones.set(known.node, known.standing.zone)
+      const known = trustStore.list().find((one) => one.node === node)
       const zone = known?.standing.zone ?? 'monitored'
       const word = zone === 'quarantined' ? (known?.word ?? 'nobody') : 'nobody'
       trace.push({ event, node, judges, zone, word })
@@ -92,20 +92,24 @@ export async function recordTrustStoreTrace(): Promise<TraceRecording> {
       const id = node as NodeId
       if (type === 'wait') {
         await time.advance(days * DAY)
-        const moved = book.list().filter((known) => known.standing.zone !== zones.get(known.node))
+        const moved = trustStore.list().filter((known) => known.standing.zone !== zones.get(known.node))
         for (const known of moved) write('passed', known.node)
-      } else if (type === 'work' && book.mayWork(id)) {
+      } else if (type === 'work' && trustStore.mayWork(id)) {
         for (let i = 0; i < 4; i++) {
-          book.observe(id, 'right')
+          trustStore.observe(id, 'right')
           write('agreed', node)
         }
       } else if (type === 'dissent') {
         const others = liars.includes(node) ? nodes.filter((other) => other !== node) : liars
         const judges = [others[judge % others.length]!, others[(judge + 1) % others.length]!]
-        book.accuse(id, { offence: 'wrong-result', task: 'c0ffee/1' as TaskId, judges: judges as NodeId[] })
+        trustStore.accuse(id, {
+          offence: 'wrong-result',
+          task: 'c0ffee/1' as TaskId,
+          judges: judges as NodeId[],
+        })
         write('dissented', node, judges)
       } else if (type === 'prove' && liars.includes(node)) {
-        book.accuse(id, { offence: 'broken-commitment', task: 'c0ffee/1' as TaskId, judges: [] })
+        trustStore.accuse(id, { offence: 'broken-commitment', task: 'c0ffee/1' as TaskId, judges: [] })
         write('proven', node)
       }
     }

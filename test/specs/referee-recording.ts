@@ -1,5 +1,6 @@
 import type { NodeId } from '@askee/core'
 import type { CoordinatorConfig } from '../../packages/compute/src/coordinator/state.ts'
+import { disputingLeasesOf } from '../../packages/compute/src/coordinator/task.ts'
 import { outputDigestOf } from '../../packages/compute/test/support/coordinator-driver.ts'
 import {
   commitAndReveal,
@@ -39,9 +40,8 @@ export function recordRefereeTraces(): TraceRecording {
   const guilty = leases
     .filter(({ node }) => node === 'A')
     .map(({ lease }) => ({ lease, proof: outputDigestOf('proof') }))
-  const { dispute } = bisected.task()
-  if (typeof dispute === 'object')
-    bisected.feed({ type: 'disputed', task: 0, leases: dispute, guilty, silent: [] })
+  const dispute = disputingLeasesOf(bisected.task())
+  if (dispute !== null) bisected.feed({ type: 'disputed', task: 0, leases: dispute, guilty, silent: [] })
   bisected.feed({ type: 'cancelled', reason: 'a test' })
 
   const traces = recorders.map(({ trace }) => trace)

@@ -21,13 +21,17 @@ export {
 } from './coordinator/liveness.ts'
 export { applyCoordinatorEvent as stepCoordinator } from './coordinator/machine.ts'
 export { CoordinatorPacer } from './coordinator/pacing.ts'
-export { restoreState, type StateRecord, serializeStateRecords } from './coordinator/records.ts'
-export { DEFAULT_REFEREE_SHARE } from './coordinator/referee.ts'
 export {
-  type CoordinatorConfig,
-  type CoordinatorState,
   initialCoordinatorState,
-  type LeaseRecord,
+  restoreState,
+  type StateRecord,
+  serializeStateRecords,
+} from './coordinator/records.ts'
+export { DEFAULT_REFEREE_SHARE } from './coordinator/referee.ts'
+export type {
+  CoordinatorConfig,
+  CoordinatorState,
+  LeaseRecord,
 } from './coordinator/state.ts'
 export type { StateRecordKey } from './coordinator/types.ts'
 export * from './machines/deprecated.ts'

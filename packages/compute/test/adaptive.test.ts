@@ -3,6 +3,7 @@ import { chooseCaseCount } from '@askee/core/testing'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { isProvisional } from '../src/coordinator/provisional.ts'
+import { soleLeaseOf } from '../src/coordinator/task.ts'
 import { CoordinatorDriver, type Lease } from './support/coordinator-driver.ts'
 import {
   type CrowdInit,
@@ -134,7 +135,7 @@ describe('adaptive replication', () => {
       while (answers.length < 80) {
         const leases = driver.assign('a')
         driver.vote(leases, () => 'right')
-        for (const { lease, task } of leases) answers += driver.task(task).single === lease ? 'a' : 'c'
+        for (const { lease, task } of leases) answers += soleLeaseOf(driver.task(task)) === lease ? 'a' : 'c'
       }
       expect(answers).not.toMatch(/a{10}/)
       expect(answers).toMatch(/a{5}/)

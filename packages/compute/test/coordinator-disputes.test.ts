@@ -2,6 +2,7 @@ import { digestOf, encode, type LeaseId, silentLogger, utf8 } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import type { CoordinatorEffect, CoordinatorEvent } from '../src/coordinator/events.ts'
+import { soleLeaseOf } from '../src/coordinator/task.ts'
 import type { ProtocolFeature } from '../src/protocol/features.ts'
 import { DisputeResolver } from '../src/requester/dispute-resolver.ts'
 import { CoordinatorDriver, type Lease, outputDigestOf } from './support/coordinator-driver.ts'
@@ -99,7 +100,10 @@ describe('a dispute between two results', () => {
     const [silent, other] = leases.filter(({ task }) => task === 0) as [Lease, Lease]
     const event = { task: 0, leases: [silent.lease, other.lease], guilty: [] } as const
     driver.feed({ type: 'disputed', ...event, silent: [{ lease: silent.lease, reason: 'no-trace' }] })
-    expect(driver.state.tasks.map(({ dispute }) => dispute)).toEqual([undefined, undefined])
+    expect(driver.state.tasks.map((task) => task.status === 'open' && task.dispute.kind)).toEqual([
+      'none',
+      'none',
+    ])
     join(driver, 'c')
     driver.vote(driver.assign(), () => `of ${other.node}`)
     expect(driver.state.tasks.map(({ outcome }) => outcome)).toMatchObject(
@@ -122,7 +126,7 @@ describe('a dispute between two results', () => {
     driver.vote(driver.assign(), (node) => `of ${node}`)
     const alone = (name: string): number => {
       driver.assign(name)
-      return driver.state.tasks.filter(({ single }) => single !== undefined).length
+      return driver.state.tasks.filter((task) => soleLeaseOf(task) !== null).length
     }
     expect(alone(one.node)).toBe(0)
     expect(alone(other.node)).toBeGreaterThan(0)
@@ -151,7 +155,10 @@ describe('a dispute between two results', () => {
     const others = driver.assign().filter(({ task }) => task === 1)
     expect(others).toHaveLength(2)
     driver.vote(others, (node) => `of ${node}`)
-    expect(driver.task(1)).toMatchObject({ outcome: null, dispute: others.map(({ lease }) => lease) })
+    expect(driver.task(1)).toMatchObject({
+      outcome: null,
+      dispute: { kind: 'running', leases: others.map(({ lease }) => lease) },
+    })
   })
 
   it.each([
@@ -160,7 +167,7 @@ describe('a dispute between two results', () => {
   ])('CMP-8 is replaced by a third replica when %s', (_, features) => {
     const { driver, leases } = startDispute(features)
     if (features === undefined) end(driver, leases, [])
-    expect(driver.task().wanted).toBe(3)
+    expect(driver.task()).toMatchObject({ wanted: 3 })
     join(driver, 'c')
     driver.vote(driver.assign(), () => 'of a')
     expect(driver.task().outcome).toMatchObject({ vote: { output: outputDigestOf('of a') } })
@@ -171,7 +178,8 @@ describe('a dispute between two results', () => {
 it('CMP-8 delays the next dispute by at most 20 s when neither node provides a trace', async () => {
   const { driver } = startDispute(undefined, 2)
   // The tasks waited in their queues.
-  for (const lease of [...driver.state.leases.values()]) lease.committedAt += 3_600_000
+  for (const lease of [...driver.state.leases.values()])
+    Object.assign(lease, { committedAt: lease.committedAt + 3_600_000 })
   const time = new VirtualTime(0)
   const ended: [after: number, CoordinatorEvent][] = []
   const bytes = utf8('a document')

@@ -1,6 +1,7 @@
 import { chooseCaseCount } from '@askee/core/testing'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import type { OpenTask } from '../src/coordinator/task.ts'
 import { countMissingReplicas } from '../src/coordinator/votes.ts'
 import {
   type ChaosNodeBehavior,
@@ -79,9 +80,9 @@ describe('the coordinator with unreliable messages, faulty nodes and crashes', (
       fc.property(anyPool, (init) => {
         const chaos = new ChaosSimulation({ ...init, engines: 'diverse' })
         chaos.run()
-        for (const { outcome, agreed } of chaos.state.tasks) {
-          if (outcome?.kind !== 'accepted') expect(agreed).toBeUndefined()
-          else expect(agreed).toEqual({ v8: expect.any(Number), wasmtime: expect.any(Number) })
+        for (const task of chaos.state.tasks) {
+          if (task.status === 'accepted')
+            expect(task.agreed).toEqual({ v8: expect.any(Number), wasmtime: expect.any(Number) })
         }
       }),
       { numRuns: chooseCaseCount(60, 100) },
@@ -130,7 +131,7 @@ describe('the coordinator with unreliable messages, faulty nodes and crashes', (
         expect(journaled).toEqual(others)
         // Their order does not matter, and tasks that need no more replicas are skipped.
         const wanting = (index: number): boolean =>
-          countMissingReplicas(chaos.state, chaos.state.tasks[index]!) > 0
+          countMissingReplicas(chaos.state, chaos.state.tasks[index] as OpenTask) > 0
         expect([...kept]).toEqual([...retry].filter(wanting).sort((a, b) => a - b))
       }),
       { numRuns: chooseCaseCount(60, 100) },

@@ -2,11 +2,8 @@ import type { NodeId } from '@askee/core'
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { CoordinatorEffect, CoordinatorEvent } from '../src/coordinator/events.ts'
 import { applyCoordinatorEvent } from '../src/coordinator/machine.ts'
-import {
-  type CoordinatorState,
-  DEFAULT_COORDINATOR_POLICY,
-  initialCoordinatorState,
-} from '../src/coordinator/state.ts'
+import { initialCoordinatorState } from '../src/coordinator/records.ts'
+import { type CoordinatorState, DEFAULT_COORDINATOR_POLICY } from '../src/coordinator/state.ts'
 import {
   createCommittedEvent,
   createRevealedEvent,
@@ -90,7 +87,7 @@ describe('task assignment', () => {
 
   it('CMP-10 makes room for a new node only by evicting one that has left and was not accused', () => {
     for (const name of ['a', 'b', 'liar']) join(name)
-    state.nodes['liar' as NodeId]!.accused = true
+    Object.assign(state.nodes['liar' as NodeId]!, { accused: true })
     for (const name of ['b', 'liar']) feed({ type: 'departed', node: name as NodeId, reason: 'disconnected' })
     for (const [name, replaces] of Object.entries({ c: 'a', d: 'b', e: 'liar' })) join(name, { replaces })
     expect(Object.keys(state.nodes).sort()).toEqual(['a', 'c', 'd', 'e', 'liar'])
@@ -120,7 +117,7 @@ describe('task assignment', () => {
     const again = assign()
     expect(again).toHaveLength(1)
     expect(again[0]!.node).not.toBe(first!.node)
-    expect(state.tasks[0]!.losses).toBe(0)
+    expect(state.tasks[0]!.attempts.losses).toBe(0)
   })
 
   it('CON-1 assigns nothing to a node whose consent has ended, until the node offers to work again', () => {
@@ -140,7 +137,7 @@ describe('task assignment', () => {
     const lease = assign().find(({ node }) => node === 'a')!
     feed({ type: 'refused', node: lease.node, refusals: [{ lease: lease.lease, code: 'consent/storage' }] })
     expect(assign().map(({ node }) => node)).not.toContain('a')
-    expect(state.tasks.every(({ losses }) => losses === 0)).toBe(true)
+    expect(state.tasks.every(({ attempts }) => attempts.losses === 0)).toBe(true)
     const { present, strikes, backoffUntil } = state.nodes['a' as NodeId]!
     expect([present, strikes]).toEqual([true, 0])
     expect(backoffUntil).toBeGreaterThan(now)
@@ -234,7 +231,7 @@ describe('the coordinator after lost leases', () => {
       for (const lease of good) commit(lease, 'x')
     }
     for (let i = 0; i < 60; i++) decide(pass(bad, 1))
-    expect(state.tasks[0]!.losses).toBeGreaterThan(24)
+    expect(state.tasks[0]!.attempts.losses).toBeGreaterThan(24)
     expect(state.tasks[0]!.outcome).toBeNull()
     for (let i = 0; i < 1200 && state.tasks[0]!.outcome === null; i++) {
       decide(pass([...bad, 'good', 'better'], 1))
@@ -412,7 +409,7 @@ describe('deciding a task', () => {
 
   it('CMP-3 reports a task as undecidable when two results have f+1 votes each', () => {
     open(1, 0)
-    state.tasks[0]!.wanted = 2
+    Object.assign(state.tasks[0]!, { wanted: 2 })
     for (const name of ['a', 'b']) join(name)
     vote({ a: '1', b: '2' })
     expect(state.tasks[0]!.outcome).toMatchObject({ kind: 'undecidable' })
@@ -426,7 +423,7 @@ describe('deciding a task', () => {
     const [first] = assign() as [Lease]
     const saved = { checkpoint: FAKE_DOCUMENT_DIGEST, bytes: 1, spent: 1 }
     feed({ type: 'saved', node: first.node, lease: first.lease, saved })
-    expect(state.tasks[0]!.checkpoint).toEqual(saved)
+    expect(state.tasks[0]!.checkpoints.unconfirmed).toEqual(saved)
     feed({ type: 'departed', node: first.node, reason: 'disconnected' })
     const [second] = assign() as [Lease]
     feed({ type: 'returned', node: first.node, leases: [first.lease] })

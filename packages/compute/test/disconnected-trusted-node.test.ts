@@ -20,7 +20,7 @@ describe('an unreplicated task whose trusted node disconnects', () => {
     const leases = driver.assign('a').map(({ lease }) => lease)
     driver.feed(AWAY)
     driver.sweep(after)
-    expect(driver.task().wanted).toBe(wanted)
+    expect(driver.task()).toMatchObject({ wanted: wanted })
     driver.feed({ type: 'returned', node: AWAY.node, leases })
     expect(driver.state.leases.get(leases[0]!)?.away).toBeUndefined()
   })

@@ -80,7 +80,7 @@ describe('engine diversity: assignment', () => {
     campaign.restart()
     campaign.vote(leases, () => 'x')
     expect(campaign.task().outcome?.kind).toBe('accepted')
-    expect(campaign.task()).not.toHaveProperty('agreed')
+    expect(campaign.task()).toHaveProperty('agreed', {})
   })
 
   it('CMP-3 does not count a node without a reported engine toward diversity', () => {

@@ -7,7 +7,7 @@ function refuse(driver: CoordinatorDriver, { lease, node }: Lease): void {
   driver.feed({ type: 'refused', node, refusals: [{ lease, code: 'consent/storage-never' }] })
 }
 
-const standing = ({ state, now }: CoordinatorDriver) => countVolunteers(state, now)
+const volunteersOf = ({ state, now }: CoordinatorDriver) => countVolunteers(state, now)
 
 describe('a node whose consent allows too little storage for a task', () => {
   it('CON-2 is not given the task again until it offers to work under a new consent', () => {
@@ -20,13 +20,13 @@ describe('a node whose consent allows too little storage for a task', () => {
       driver.join('a', 'v8')
       expect(driver.assign()).toEqual([])
     }
-    expect(standing(driver)).toMatchObject({ ready: 0, engines: {}, gone: 0, cramped: 1 })
-    expect(driver.task()).toMatchObject({ losses: 0, pausedUntil: 0 })
+    expect(volunteersOf(driver)).toMatchObject({ ready: 0, engines: {}, gone: 0, cramped: 1 })
+    expect(driver.task().attempts).toMatchObject({ losses: 0, pausedUntil: 0 })
     driver.restart()
-    expect(standing(driver)).toMatchObject({ ready: 0, cramped: 1 })
+    expect(volunteersOf(driver)).toMatchObject({ ready: 0, cramped: 1 })
     // A new consent makes it eligible again.
     driver.join('a', 'v8', 'wider')
-    expect(standing(driver)).toMatchObject({ ready: 1, cramped: 0 })
+    expect(volunteersOf(driver)).toMatchObject({ ready: 1, cramped: 0 })
     expect(driver.assign()).toHaveLength(1)
   })
 
@@ -59,6 +59,6 @@ describe('a node whose consent allows too little storage for a task', () => {
     expect(refused).toBeLessThan(12)
     driver.now += DEFAULT_COORDINATOR_POLICY.backoffCap
     driver.commit(driver.assign()[0] as Lease, 'x')
-    expect(standing(driver)).toMatchObject({ ready: 1, cramped: 0 })
+    expect(volunteersOf(driver)).toMatchObject({ ready: 1, cramped: 0 })
   })
 })

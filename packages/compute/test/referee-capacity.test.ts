@@ -5,7 +5,8 @@ import { mustRecomputeResult } from '../src/coordinator/audits.ts'
 import { computeVerificationStats } from '../src/coordinator/confidence.ts'
 import type { StepContext } from '../src/coordinator/context.ts'
 import { SeededIdGenerator } from '../src/coordinator/entropy.ts'
-import type { LeaseRecord, TaskRecord } from '../src/coordinator/state.ts'
+import type { LeaseRecord } from '../src/coordinator/state.ts'
+import type { AcceptedTask, OpenTask, TaskRecord } from '../src/coordinator/task.ts'
 import type { CoordinatorDriver } from './support/coordinator-driver.ts'
 import {
   CORRECT_VOTE,
@@ -75,7 +76,7 @@ describe('more disputes than the referee can run', () => {
     )
     expect(accused.filter((node) => HONEST.includes(node))).toEqual([])
     expect(contested.length).toBeGreaterThan(3 * driver.state.referee.computed)
-    expect(driver.state.tasks.some(({ hasFailedAudit }) => hasFailedAudit)).toBe(true)
+    expect(driver.state.tasks.some(({ review }) => review.hasFailedAudit)).toBe(true)
     expect(wrong).toBeLessThan(contested.length / 10)
     expect(computeVerificationStats(driver.state)?.wrongAtMost).toBeGreaterThanOrEqual(contested.length)
   })
@@ -86,7 +87,7 @@ describe('more disputes than the referee can run', () => {
     const isMisled: Strategy = (lease) => {
       if (!lease.isProbe || alwaysLies(lease) || (misled.size > 0 && !misled.has(lease.node))) return false
       misled.add(lease.node)
-      lease.isResumed = true
+      Object.assign(lease, { isResumed: true })
       return true
     }
     playToEnd(driver, (lease) => alwaysLies(lease) || isMisled(lease))
@@ -129,14 +130,15 @@ describe('audits in a crowd', () => {
     const available = Object.values(state.nodes)
     for (const node of available.slice(0, 30)) Object.assign(node, { window: 1, ...load })
     const pool = { available, entropy: new SeededIdGenerator('seed'), isUnknown: () => false }
-    const drawn = drawAuditor({ state, now } as StepContext, driver.task(), pool)
+    const drawn = drawAuditor({ state, now } as StepContext, driver.task() as OpenTask, pool)
     expect(drawn).toEqual(isSaturated ? 'saturated' : expect.objectContaining({ inFlight: 0 }))
   })
 
   it('CMP-5 give a higher bound when some of them found wrong results', () => {
     const driver = auditWithBusyReferee()
     const { audited = 0, results = 0 } = computeVerificationStats(driver.state) ?? {}
-    for (const task of driver.state.tasks.slice(0, 20)) task.hasFailedAudit = true
+    for (const task of driver.state.tasks.slice(0, 20))
+      Object.assign(task, { review: { ...task.review, hasFailedAudit: true } })
     const exposure = audited / 2 / results
     const expectedToEscape = (20 * (1 - exposure)) / exposure
     const bound = computeVerificationStats(driver.state)?.wrongAtMost
@@ -150,20 +152,20 @@ it('CMP-5 a node that comes under suspicion during a re-examination has its earl
   while (driver.state.nextFresh < 1300) playRound(driver)
   const stop = (node: string) =>
     driver.feed({ type: 'assign', entropy: node, stopped: new Set([node as NodeId]) })
-  const isPlain = ({ witnesses }: TaskRecord): boolean => witnesses?.length === 2
-  const early = driver.state.tasks.find(isPlain) as TaskRecord
-  const voters = early.witnesses?.map(({ node }): string => node) ?? []
+  const isPlain = (task: TaskRecord): boolean => task.status === 'accepted' && task.witnesses.length === 2
+  const early = driver.state.tasks.find(isPlain) as AcceptedTask
+  const voters = early.witnesses.map(({ node }): string => node)
   stop(HONEST.find((node) => !voters.includes(node)) as string)
   expect(driver.state.referee.reviewFrom).toBe(1024)
   stop(voters[0] as string)
   driver.assign()
-  expect(early).toMatchObject({ outcome: null, isRecomputed: true })
+  expect(driver.task(early.index)).toMatchObject({ status: 'open', review: { isRecomputed: true } })
 })
 
 it('CMP-5 a result of two outvoted nodes needs two auditors', () => {
   const { state } = createCrowd(['a', 'b', 'c', 'd'], 1)
   const votes = Object.values(state.nodes).map((node, i) => {
-    if (i < 2) node.isDoubted = true
+    if (i < 2) Object.assign(node, { isDoubted: true })
     return { node: node.id, ...(i >= 2 && { isAuditor: true }) } as LeaseRecord
   })
   expect([mustRecomputeResult(state, votes.slice(0, 3)), mustRecomputeResult(state, votes)]).toEqual([

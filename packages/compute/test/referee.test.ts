@@ -46,7 +46,7 @@ describe('a disagreement between replicas', () => {
       leases.filter(({ node }) => node !== 'c'),
     )
     // The referee has already seen how long a task takes.
-    driver.state.referee.cpuTime = TASK_DURATION_MS
+    Object.assign(driver.state.referee, { cpuTime: TASK_DURATION_MS })
     driver.sweep(4 * TASK_DURATION_MS)
     revealAll(driver)
     expect(driver.task().outcome).toMatchObject({ vote: { output: outputDigestOf('wrong') } })
@@ -55,7 +55,7 @@ describe('a disagreement between replicas', () => {
       leases.filter(({ node }) => node === 'c'),
     )
     finishRefereeRun(driver)
-    expect(driver.task()).toMatchObject({ outcome: { vote: CORRECT_VOTE }, isCorrected: true })
+    expect(driver.task()).toMatchObject({ outcome: { vote: CORRECT_VOTE }, review: { isCorrected: true } })
     expect(accused(driver)).toBe('AB')
   })
 
@@ -90,7 +90,8 @@ describe('a disagreement between replicas', () => {
     const leases = driver.assign()
     const checkpoint = { index: CORRECT_VOTE.output, fuel: '1', cpuTime: 1, bytes: 1 }
     driver.feed({ type: 'checkpoint-stored', task: 0, checkpoint })
-    for (const lease of driver.state.leases.values()) if (lease.node === 'B') lease.isResumed = true
+    for (const lease of driver.state.leases.values())
+      if (lease.node === 'B') Object.assign(lease, { isResumed: true })
     commitAndReveal(driver, leases)
     finishRefereeRun(driver)
     expect([wrongResults(driver), accused(driver)]).toEqual([0, 'A'])

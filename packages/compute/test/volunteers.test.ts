@@ -76,7 +76,7 @@ describe('the explanation of why a campaign expired', () => {
     const driver = new CoordinatorDriver()
     for (const name of ['a', 'b', 'c', 'd']) driver.join(name, name < 'c' ? 'v8' : 'wasmtime')
     driver.feed({ type: 'departed', node: 'd' as NodeId, reason: 'disconnected' })
-    driver.state.nodes['a' as NodeId]!.accused = true
+    Object.assign(driver.state.nodes['a' as NodeId]!, { accused: true })
     const volunteers = countVolunteers(driver.state, driver.now)
     expect(volunteers).toEqual({
       ready: 2,

@@ -39,7 +39,7 @@ export function createCampaignConfig(
     minReputation: 0,
     wallTime: taskTimeLimit(longTasks),
     ...(assurance === 'adaptive' && { adaptive: { secret: random.hex(), provisional: 1000 } }),
-    ...(assurance === 'audited' && { audited: true }),
+    assurance,
     ...(refereeShare !== null && { referee: { secret: random.hex(), share: refereeShare } }),
     policy: REQUESTER_DEFAULTS.policy,
   }

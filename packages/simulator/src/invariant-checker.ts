@@ -90,9 +90,12 @@ export class InvariantChecker {
   /** Checks that accepted results survived a restart. */
   restored({ config, tasks }: CoordinatorState): void {
     for (const [task, output] of this.#results.get(config.campaign) ?? []) {
-      const { outcome, delivered, isCorrected } = tasks[task] ?? {}
+      const record = tasks[task]
+      const outcome = record?.outcome
+      const isReopened = record?.status === 'open' && record.delivered?.vote.output === output
+      const isWithdrawn = record?.status === 'undecidable' && record.isWithdrawn
       // The crash may have come between the write that reopened the task and its effects.
-      if (delivered?.vote.output === output || isCorrected) this.reopened(config.campaign, task)
+      if (isReopened || isWithdrawn || record?.review.isCorrected) this.reopened(config.campaign, task)
       else if (outcome?.kind !== 'accepted' || outcome.vote.output !== output)
         this.violated(`after a restart campaign ${config.campaign} has lost the result of task ${task}`)
     }

@@ -13,7 +13,7 @@ export function* batchMessages(
   for (const [node, batch] of Map.groupBy(sent, ({ node }) => node)) {
     const assignments = batch.filter((effect) => effect.type === 'assign')
     const assigned = assignments.map(({ lease, task, expiresIn }) => {
-      const agreed = leases.get(lease)?.isAuditor ? undefined : tasks[task]?.agreedCheckpoint
+      const agreed = leases.get(lease)?.isAuditor ? undefined : tasks[task]?.checkpoints.agreed
       return {
         lease,
         task,

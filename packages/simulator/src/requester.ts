@@ -124,7 +124,7 @@ export class Requester implements AttackerViewOfRequester {
     const { config, tasks, leases } = this.#state
     const task = config.campaign === campaign ? tasks[index] : undefined
     const leased = (task?.leases ?? []).flatMap((id) => leases.get(id) ?? [])
-    return [...(task?.witnesses ?? []), ...leased].map(({ node }) => node)
+    return [...(task?.status === 'accepted' ? task.witnesses : []), ...leased].map(({ node }) => node)
   }
 
   trusts(node: NodeId): boolean {

@@ -3,8 +3,8 @@ import type { StepContext } from './context.ts'
 import { excludedEngine, isEngineAllowed } from './engines.ts'
 import type { SeededIdGenerator } from './entropy.ts'
 import { canTakeTaskNow } from './pool.ts'
-import { plannedReplicaCount } from './referee.ts'
-import type { CoordinatorConfig, CoordinatorState, NodeRecord, TaskRecord } from './state.ts'
+import type { CoordinatorState, NodeRecord } from './state.ts'
+import type { OpenTask } from './task.ts'
 import { holdersOf } from './votes.ts'
 
 /** How many leases an auditor may hold beyond its window. Without this allowance only the fastest nodes would ever audit. */
@@ -24,7 +24,7 @@ const MAX_UNCONFIRMED = 1
  */
 export function drawAuditor(
   ctx: StepContext,
-  task: TaskRecord,
+  task: OpenTask,
   pool: {
     readonly available: readonly NodeRecord[]
     readonly entropy: SeededIdGenerator
@@ -61,9 +61,12 @@ export function drawAuditor(
  * Whether a new task's last replica is assigned only after another replica has returned a result. Colluding nodes then have to
  * lie before they know which node will check them.
  */
-export function shouldDeferLastReplica(config: CoordinatorConfig, available: readonly NodeRecord[]): boolean {
-  const replicas = plannedReplicaCount(config)
-  if (config.referee === undefined || replicas < 2 || available.length <= replicas) return false
+export function shouldDeferLastReplica(
+  { config, plan }: CoordinatorState,
+  available: readonly NodeRecord[],
+): boolean {
+  const replicas = plan.expectedReplicas
+  if (replicas < 2 || available.length <= replicas) return false
   // The lower quartile, because nodes report their slots themselves.
   const slots = Uint8Array.from(available, (node) => node.slots).sort()[available.length >> 2] ?? 1
   return config.count >= MIN_TASKS_PER_SLOT * available.length * slots

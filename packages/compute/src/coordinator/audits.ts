@@ -1,18 +1,13 @@
 import { hash } from 'node:crypto'
 import type { Milliseconds } from '@askee/core'
 import type { StepContext } from './context.ts'
-import {
-  AUDIT_BUDGET_FRACTION,
-  canAffordAudit,
-  plannedReplicaCount,
-  refereeBudget,
-  startRefereeRun,
-} from './referee.ts'
-import type { AcceptedVoteRecord, CoordinatorState, TaskRecord } from './state.ts'
+import { AUDIT_BUDGET_FRACTION, canAffordAudit, refereeBudget, startRefereeRun } from './referee.ts'
+import type { CoordinatorState } from './state.ts'
+import type { AcceptedVoteRecord, OpenTask, TaskRecord } from './task.ts'
+import type { RefereeSettings } from './types.ts'
+import { updateReferee, updateTask, updateTaskPart } from './updates.ts'
 import { type Leases, leasesByStage, longestTimeToCommit } from './votes.ts'
 
-/** The probability that a result of an `audited` campaign is audited by a volunteer. */
-const VOLUNTEER_RATE = 0.05
 const MAX_VOLUNTEER_RATE = 0.1
 /** The probability of a volunteer audit in any campaign once collusion has been detected. */
 const CONSPIRACY_RATE = 0.2
@@ -27,7 +22,7 @@ const EARLY_ANSWER: Milliseconds = 600_000
  */
 export function isSuspiciouslyFast(state: CoordinatorState, task: TaskRecord, votes: Leases): boolean {
   if (state.referee.cpuTime > 0 || refereeBudget(state) === 0) return false
-  const hasStraggler = !state.config.audited && leasesByStage(state, task).live.length > 0
+  const hasStraggler = state.plan.awaitsStragglers && leasesByStage(state, task).live.length > 0
   return longestTimeToCommit(votes) < (hasStraggler ? EARLY_ANSWER : QUICK_ANSWER)
 }
 
@@ -36,36 +31,33 @@ export function isSuspiciouslyFast(state: CoordinatorState, task: TaskRecord, vo
  * requester's secret and on the commitments, so no node can predict the choice before committing. Audits never queue for the
  * referee: while it is busy, volunteers take over.
  */
-export function decideAudit(ctx: StepContext, index: number, task: TaskRecord, votes: Leases): void {
+export function decideAudit(ctx: StepContext, task: OpenTask, votes: Leases): void {
   const { state } = ctx
-  const { config, referee } = state
-  if (config.referee === undefined || task.audit !== undefined) return
-  const { secret, share } = config.referee
+  const { config, referee, plan } = state
+  if (task.review.audit !== 'undrawn') return
+  const { secret, share } = config.referee as RefereeSettings
   const commitments = votes.map(({ id, commitment }) => `${id}/${commitment?.hash}`).sort()
   const digest = hash('sha256', `${secret}/audit/${commitments.join()}`, 'buffer')
   const [forReferee = 1, forVolunteer = 1] = [0, 4].map((at) => digest.readUInt32LE(at) / 2 ** 32)
   const isIdle = referee.running === undefined
   const isDrawn =
-    canAffordAudit(state) &&
-    forReferee < AUDIT_BUDGET_FRACTION * share * Math.max(2, plannedReplicaCount(config))
-  ctx.changes.add(`task/${index}`)
+    canAffordAudit(state) && forReferee < AUDIT_BUDGET_FRACTION * share * Math.max(2, plan.expectedReplicas)
   if (isIdle && (isDrawn || isSuspiciouslyFast(state, task, votes))) {
-    task.audit = 'referee'
-    referee.audits = (referee.audits ?? 0) + 1
-    startRefereeRun(ctx, { task: index })
+    updateTaskPart(ctx, task, 'review', { audit: 'referee' })
+    updateReferee(ctx, { audits: (referee.audits ?? 0) + 1 })
+    startRefereeRun(ctx, { task: task.index })
   } else if (isDrawn || forVolunteer < volunteerRate(state)) {
-    if (isDrawn) referee.hasDelegatedAudit = true
-    task.audit = 'volunteer'
-    task.needsAuditor = true
-    referee.volunteerAudits++
-    ctx.changes.add('campaign')
-  } else task.audit = 'none'
+    if (isDrawn) updateReferee(ctx, { hasDelegatedAudit: true })
+    updateTaskPart(ctx, task, 'review', { audit: 'volunteer' })
+    updateTask(ctx, task, { needsAuditor: true })
+    updateReferee(ctx, { volunteerAudits: referee.volunteerAudits + 1 })
+  } else updateTaskPart(ctx, task, 'review', { audit: 'none' })
 }
 
-function volunteerRate({ config, referee }: CoordinatorState): number {
+function volunteerRate({ config, plan, referee }: CoordinatorState): number {
   if (referee.hasConspiracy) return CONSPIRACY_RATE
   const isBelowLimit = referee.volunteerAudits + 1 <= MAX_VOLUNTEER_RATE * config.count
-  return config.audited && isBelowLimit ? VOLUNTEER_RATE : 0
+  return isBelowLimit ? plan.auditRate : 0
 }
 
 /**

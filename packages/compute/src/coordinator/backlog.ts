@@ -2,7 +2,9 @@ import type { Milliseconds, NodeId } from '@askee/core'
 import type { StepContext } from './context.ts'
 import { meetsEnginePolicy } from './engines.ts'
 import { refereeBudget } from './referee.ts'
-import type { CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
+import type { CoordinatorState, LeaseRecord } from './state.ts'
+import type { OpenTask, TaskRecord } from './task.ts'
+import { updateReferee } from './updates.ts'
 import { groupVotes, leasesByStage } from './votes.ts'
 
 /** Disputes wait for the referee as long as it needs at most this many runs for all of them, or at most this much time. */
@@ -20,16 +22,15 @@ interface Dispute {
  * Updates the referee's workload after its run of `task`. An overloaded referee stays so until no dispute is left.
  * @returns the disputed tasks, starting with the one whose run exposes the most liars
  */
-export function reviewBacklog({ state, changes }: StepContext, task: number): number[] {
-  const { referee, tasks } = state
+export function reviewBacklog(ctx: StepContext, task: number): number[] {
+  const { state } = ctx
   const disputes = findDisputes(state)
-  const { reference, outcome, checkpoint } = tasks[task] as TaskRecord
+  const { reference, status, checkpoints } = state.tasks[task] as TaskRecord
   // A node could be misled by the checkpoint of a single other node.
-  if (reference !== undefined && outcome?.kind === 'accepted' && checkpoint === undefined)
-    referee.probeTask = task
-  if (disputes.length === 0) delete referee.isOverloaded
-  else if (exceedsCapacity(state, countRunsNeeded(disputes))) referee.isOverloaded = true
-  changes.add('campaign')
+  if (reference !== null && status === 'accepted' && checkpoints.unconfirmed === null)
+    updateReferee(ctx, { probeTask: task })
+  if (disputes.length === 0) updateReferee(ctx, { isOverloaded: undefined })
+  else if (exceedsCapacity(state, countRunsNeeded(disputes))) updateReferee(ctx, { isOverloaded: true })
   return disputes.sort((a, b) => b.liars - a.liars).map(({ index }) => index)
 }
 
@@ -37,12 +38,12 @@ function findDisputes(state: CoordinatorState): Dispute[] {
   const isCounted = ({ node }: LeaseRecord): boolean => !state.nodes[node]?.accused
   return Object.keys(state.active).flatMap((key) => {
     const index = Number(key)
-    const task = state.tasks[index] as TaskRecord
-    if (task.leases.length < 2 || task.reference !== undefined || typeof task.dispute === 'object') return []
+    const task = state.tasks[index] as OpenTask
+    if (task.leases.length < 2 || task.reference !== null || task.dispute.kind === 'running') return []
     const votes = leasesByStage(state, task).revealed.filter(isCounted)
     const [largest = [], second] = groupVotes(votes)
     if (second === undefined) return []
-    const liars = task.hasFailedAudit ? largest.length : votes.length - largest.length
+    const liars = task.review.hasFailedAudit ? largest.length : votes.length - largest.length
     return [{ index, nodes: votes.map(({ node }) => node), liars }]
   })
 }

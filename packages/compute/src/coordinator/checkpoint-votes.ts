@@ -41,7 +41,7 @@ export class CheckpointVotes {
     report: ReportedCheckpoint,
     now: Milliseconds,
   ): ReportedCheckpoint | undefined {
-    const stored = BigInt(state.tasks[task]?.agreedCheckpoint?.fuel ?? 0)
+    const stored = BigInt(state.tasks[task]?.checkpoints.agreed?.fuel ?? 0)
     if (report.fuel <= stored) return undefined
     const byNode = this.#votes.get(task) ?? new Map<NodeId, Vote[]>()
     const earlier = (byNode.get(node) ?? []).filter(({ fuel }) => fuel > stored && fuel !== report.fuel)
@@ -52,9 +52,8 @@ export class CheckpointVotes {
         ? []
         : votes.filter(({ fuel, index }) => fuel === report.fuel && index === report.index),
     )
-    // A checker catches the wrong result of a forged checkpoint, but would blame the honest node that resumed from it.
-    const quorum = Math.max(state.config.f + 1, state.config.check === undefined ? 1 : 2)
-    if (equal.length < quorum || !meetsEnginePolicy(state.config, equal)) return undefined
+    if (equal.length < state.plan.checkpointQuorum || !meetsEnginePolicy(state.config, equal))
+      return undefined
     if (this.#downloads.has(task) || now < (this.#busyUntil.get(node) ?? now)) return undefined
     this.#downloads.set(task, now)
     this.#busyUntil.set(node, Number.POSITIVE_INFINITY)

@@ -3,6 +3,7 @@ import type { StepContext } from './context.ts'
 import type { EventOf } from './events.ts'
 import { penalizeNode } from './pool.ts'
 import type { CoordinatorState, LeaseRecord } from './state.ts'
+import { updateLease } from './updates.ts'
 import { groupVotes, type Leases } from './votes.ts'
 
 /** The next step for a task, given the checker's verdicts on its results. */
@@ -13,13 +14,13 @@ export type CheckerDecision =
   | { readonly kind: 'open'; readonly wanted: number }
 
 /** Whether a revealed result still has to be checked. A trap has no output to check. */
-export function isAwaitingChecker({ config }: CoordinatorState, { vote, check }: LeaseRecord): boolean {
-  return config.check !== undefined && vote?.trap === null && check === undefined
+export function isAwaitingChecker({ vote, check }: LeaseRecord): boolean {
+  return vote?.trap === null && check === undefined
 }
 
 /** Requests a check of a result that was just revealed, or whose check a restart interrupted. */
 export function requestCheck(ctx: StepContext, lease: LeaseRecord): void {
-  if (lease.stage !== 'revealed' || lease.vote === null || !isAwaitingChecker(ctx.state, lease)) return
+  if (lease.vote === null || !isAwaitingChecker(lease)) return
   const { id, node, task, vote } = lease
   ctx.effects.push({ type: 'check', lease: id, node, task, output: vote.output })
 }
@@ -50,8 +51,7 @@ function lastRemark(checked: readonly LeaseRecord[]): string {
 /** Records the checker's verdict. A node whose result failed gets less work but is not accused yet: the checker may be faulty. */
 export function recordCheckerVerdict(ctx: StepContext, lease: LeaseRecord, event: EventOf<'checked'>): void {
   const { verdict, remark } = event
-  lease.check = { verdict, remark }
-  ctx.changes.add(`lease/${lease.id}`)
+  updateLease(ctx, lease, { check: { verdict, remark } })
   const node = ctx.state.nodes[lease.node]
   if (verdict !== 'right' && node !== undefined) penalizeNode(ctx, node)
 }
@@ -72,7 +72,6 @@ function isRejected({ check }: LeaseRecord): boolean {
  */
 export function findSuspectNodes(state: CoordinatorState): ReadonlySet<NodeId> {
   const suspects = new Set<NodeId>()
-  if (state.config.check === undefined) return suspects
   for (const lease of state.leases.values()) {
     const isNew = state.credit[lease.node] === undefined
     if (isRejected(lease) || (isNew && lease.stage !== 'live')) suspects.add(lease.node)
@@ -82,5 +81,5 @@ export function findSuspectNodes(state: CoordinatorState): ReadonlySet<NodeId> {
 
 /** Whether the checker has rejected some results and passed none. No new task starts then, because the checker may be faulty. */
 export function isCheckerRejectingAll(state: CoordinatorState): boolean {
-  return state.config.check !== undefined && !state.isCheckerProven && countRejectedResults(state) > 0
+  return !state.isCheckerProven && countRejectedResults(state) > 0
 }

@@ -37,19 +37,20 @@ export function computeVerificationStats(state: CoordinatorState): VerificationS
   const count = { results: 0, verified: 0, contested: 0, recomputed: 0 }
   const audits = { byReferee: 0, byVolunteer: 0, spotChecked: 0, failed: 0 }
   const corrected: number[] = []
-  for (const [index, task] of state.tasks.entries()) {
+  for (const task of state.tasks) {
+    if (task.review.isCorrected || (task.status === 'undecidable' && task.isWithdrawn))
+      corrected.push(task.index)
+    if (task.review.hasFailedAudit) audits.failed++
+    if (task.status !== 'accepted') continue
     const { outcome, reference, witnesses } = task
-    if (task.isCorrected || (outcome !== null && task.delivered !== undefined)) corrected.push(index)
-    if (task.hasFailedAudit) audits.failed++
-    if (outcome?.kind !== 'accepted') continue
-    const isRepeated = reference !== undefined || witnesses?.some(({ isAuditor }) => isAuditor)
+    const isRepeated = reference !== null || witnesses.some(({ isAuditor }) => isAuditor)
     count.results++
-    if (reference !== undefined) count.verified++
+    if (reference !== null) count.verified++
     if (outcome.contested) count.contested++
-    if (task.audit === 'referee' && reference !== undefined) audits.byReferee++
-    else if (task.audit === 'volunteer' && isRepeated) audits.byVolunteer++
-    else if (task.isSpotChecked) audits.spotChecked++
-    if (task.isRecomputed && isRepeated) count.recomputed++
+    if (task.review.audit === 'referee' && reference !== null) audits.byReferee++
+    else if (task.review.audit === 'volunteer' && isRepeated) audits.byVolunteer++
+    else if (task.review.isSpotChecked) audits.spotChecked++
+    if (task.review.isRecomputed && isRepeated) count.recomputed++
   }
   const { results, verified, contested, recomputed } = count
   const { byReferee, byVolunteer, spotChecked, failed } = audits

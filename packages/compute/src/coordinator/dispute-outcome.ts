@@ -3,6 +3,8 @@ import { accuseNode, evaluateTask } from './decision.ts'
 import type { EventOf } from './events.ts'
 import { handleLostLease, settleLease } from './leases.ts'
 import type { LeaseRecord } from './state.ts'
+import { disputingLeasesOf, NO_DISPUTE } from './task.ts'
+import { updateNode, updateTask } from './updates.ts'
 
 /**
  * Applies a dispute's outcome. Accuses each node that a fraud proof convicts. In a campaign without a referee, also drops the
@@ -11,12 +13,11 @@ import type { LeaseRecord } from './state.ts'
 export function endDispute(ctx: StepContext, event: EventOf<'disputed'>): void {
   const task = ctx.state.tasks[event.task]
   // The task may have been decided meanwhile, or be in a dispute between other leases.
-  if (task === undefined || task.dispute?.toString() !== event.leases.toString()) return
+  if (task?.status !== 'open' || disputingLeasesOf(task)?.toString() !== event.leases.toString()) return
   // With a referee, a silent node's answer still counts: it may be the honest one, whose owner has returned.
-  const isRefereed = ctx.state.config.referee !== undefined
-  if (event.guilty.length === 0 && (isRefereed || event.silent.length === 0)) task.dispute = 'over'
-  else delete task.dispute
-  ctx.changes.add(`task/${event.task}`)
+  const isRefereed = ctx.verification.arbiter.runsTasks
+  const isInconclusive = event.guilty.length === 0 && (isRefereed || event.silent.length === 0)
+  updateTask(ctx, task, { dispute: isInconclusive ? { kind: 'inconclusive' } : NO_DISPUTE })
   const touched = new Set([event.task])
   for (const { lease: id, reason } of event.silent) {
     const lease = ctx.state.leases.get(id)
@@ -31,8 +32,7 @@ export function endDispute(ctx: StepContext, event: EventOf<'disputed'>): void {
     ctx.effects.push({ type: 'judged', node: lease.node, verdict: 'dissented' })
     accuseNode(ctx, lease, 'wrong-result', [], proof)
     settleLease(ctx, lease, 'rejected')
-    node.isProven = true
-    ctx.changes.add(`node/${node.id}`)
+    updateNode(ctx, node, { isProven: true })
     for (const other of ctx.state.leases.ofNode(node.id)) touched.add(other.task)
   }
   for (const index of touched) evaluateTask(ctx, index)
@@ -41,15 +41,12 @@ export function endDispute(ctx: StepContext, event: EventOf<'disputed'>): void {
 /** Ends an unresponsive node's disputes and excludes it from new ones. Returns the affected tasks. */
 function endDisputesOf(ctx: StepContext, id: LeaseRecord['node']): number[] {
   const node = ctx.state.nodes[id]
-  if (node?.features !== undefined) {
-    node.features = node.features.filter((feature) => feature !== 'disputes')
-    ctx.changes.add(`node/${id}`)
-  }
+  if (node?.features !== undefined)
+    updateNode(ctx, node, { features: node.features.filter((feature) => feature !== 'disputes') })
   return ctx.state.leases.ofNode(id).flatMap((lease) => {
     const task = ctx.state.tasks[lease.task]
-    if (typeof task?.dispute !== 'object') return []
-    delete task.dispute
-    ctx.changes.add(`task/${lease.task}`)
+    if (task?.status !== 'open' || task.dispute.kind !== 'running') return []
+    updateTask(ctx, task, { dispute: NO_DISPUTE })
     return [lease.task]
   })
 }

@@ -1,4 +1,5 @@
-import type { CoordinatorConfig, CoordinatorState, NodeRecord, TaskRecord } from './state.ts'
+import type { CoordinatorConfig, CoordinatorState, NodeRecord } from './state.ts'
+import type { OpenTask } from './task.ts'
 import type { EngineName } from './types.ts'
 import { countMissingReplicas, groupVotes, type Leases, leasesByStage } from './votes.ts'
 
@@ -30,9 +31,9 @@ export function meetsEnginePolicy(
  * - the engine that produced all of f+1 equal votes
  * - the engine that all other replicas use, when only one replica is left to assign
  */
-export function excludedEngine(state: CoordinatorState, task: TaskRecord): EngineName | null {
+export function excludedEngine(state: CoordinatorState, task: OpenTask): EngineName | null {
   if (state.config.engines !== 'diverse') return null
-  if (task.reference !== undefined) return task.reference.engine
+  if (task.reference !== null) return task.reference.engine
   const { live, committed, asked, revealed } = leasesByStage(state, task)
   const agreed = findSoleQuorumEngine(state.config, revealed)
   if (agreed !== null || countMissingReplicas(state, task) > 1) return agreed

@@ -2,7 +2,8 @@ import type { Digest, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/co
 import type { FailureStreak, NodeRankingPolicy } from '@askee/routing'
 import type { ProtocolFeature } from '../protocol/features.ts'
 import type { LegacyCheckpointRef } from '../protocol/messages.ts'
-import type { AccusationRecord, AgreedCheckpoint, SettlementRecord } from './state.ts'
+import type { AccusationRecord, SettlementRecord } from './state.ts'
+import type { AgreedCheckpoint } from './task.ts'
 import type {
   CheckerVerdict,
   DisputeOutcome,
@@ -29,6 +30,8 @@ export type CoordinatorEvent = { readonly now: Timestamp } & Readonly<
       queue: number
       /** Protocol features that the node supports; absent for nodes of the first release. */
       features?: readonly ProtocolFeature[]
+      /** Set if the campaign ends earlier for this node than for others. */
+      deadline?: Timestamp
       /** The node's consecutive failures in other campaigns; absent if its last task succeeded. */
       failures?: FailureStreak
       /** The departed node whose record is evicted to make room for this one. Null unless the campaign is at its node limit. */
@@ -101,6 +104,8 @@ export interface RevealedResult {
   readonly nonce: string
   /** Set if the node reports that it resumed from a checkpoint made by other nodes. */
   readonly isResumed?: true
+  /** Set if the result is no vote, but reports a failure with this error code. */
+  readonly failure?: string
 }
 
 /** An output of the coordinator: an action for the requester to perform, or a notification. */

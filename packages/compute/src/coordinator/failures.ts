@@ -1,12 +1,8 @@
 import type { Milliseconds, NodeId } from '@askee/core'
 import type { StepContext } from './context.ts'
-import {
-  DEFAULT_COORDINATOR_POLICY,
-  type FailureRecord,
-  type LeaseRecord,
-  type NodeRecord,
-  type TaskRecord,
-} from './state.ts'
+import type { LeaseRecord, NodeRecord } from './state.ts'
+import type { FailureRecord, OpenTask, TaskRecord } from './task.ts'
+import { updateTaskPart } from './updates.ts'
 
 /**
  * Why a task failed. `time` and `memory` mean that it exceeded the campaign's limit; `volunteer-time` and
@@ -67,8 +63,12 @@ export function isVolunteerLimitCode(code: string): boolean {
 export function recordFailure(ctx: StepContext, task: TaskRecord, lease: LeaseRecord, code: string): void {
   if (classifyFailure(code) === undefined) return
   const cpuTime = lease.progress?.cpuTime
-  task.failures = { ...task.failures, [lease.node]: { code, ...(cpuTime !== undefined && { cpuTime }) } }
-  ctx.changes.add(`task/${lease.task}`)
+  updateTaskPart(ctx, task, 'attempts', {
+    failures: {
+      ...task.attempts.failures,
+      [lease.node]: { code, ...(cpuTime !== undefined && { cpuTime }) },
+    },
+  })
 }
 
 /**
@@ -77,22 +77,23 @@ export function recordFailure(ctx: StepContext, task: TaskRecord, lease: LeaseRe
  * - the task has failed on the nodes of 2f+3 different owners
  * - no volunteer has been eligible for the task during a grace period
  */
-export function shouldGiveUpTask({ state, now }: StepContext, task: TaskRecord): boolean {
-  if (task.failures === undefined) return false
+export function shouldGiveUpTask({ state, now }: StepContext, task: OpenTask): boolean {
+  if (task.attempts.failures === null) return false
   const leases = task.leases.flatMap((id) => state.leases.get(id) ?? [])
   if (leases.some(({ stage, away }) => !away && (stage === 'live' || stage === 'asked'))) return false
-  const isExhausted = (node: NodeId): boolean => (task.tried[node]?.failures ?? 0) >= MAX_ATTEMPTS_PER_NODE
-  const exhausted = (Object.keys(task.failures) as NodeId[]).filter(isExhausted)
+  const isExhausted = (node: NodeId): boolean =>
+    (task.attempts.tried[node]?.failures ?? 0) >= MAX_ATTEMPTS_PER_NODE
+  const exhausted = (Object.keys(task.attempts.failures) as NodeId[]).filter(isExhausted)
   const owners = new Set(exhausted.map((node) => state.nodes[node]?.operator ?? node))
   if (leases.length === 0 && owners.size >= 2 * state.config.f + 3) return true
   if (task.stuckSince === null) return false
 
-  const policy = { ...DEFAULT_COORDINATOR_POLICY, ...state.config.policy }
+  const { policy } = state.config
   const waited = now - task.stuckSince
   if (waited < policy.failureGrace) return false
   const mayReturn = state.absent.values().some((id) => {
     const { accused, consentExpires } = state.nodes[id] as NodeRecord
-    return !accused && consentExpires > now && !isExhausted(id) && task.misfits?.[id] === undefined
+    return !accused && consentExpires > now && !isExhausted(id) && task.attempts.misfits[id] === undefined
   })
   if (mayReturn || leases.some(({ away }) => away)) return waited >= policy.absenceGrace
   if (exhausted.length > 0 && leases.length === 0) return true
@@ -102,8 +103,11 @@ export function shouldGiveUpTask({ state, now }: StepContext, task: TaskRecord):
 }
 
 /** Returns a task's most frequent failure. Exceeding a volunteer's own limit counts only if the task had no other failure. */
-export function summarizeTaskFailure({ failures, outcome }: TaskRecord): TaskFailure | undefined {
-  if (failures === undefined || outcome?.kind === 'accepted') return undefined
+export function summarizeTaskFailure({
+  attempts: { failures },
+  status,
+}: TaskRecord): TaskFailure | undefined {
+  if (failures === null || status === 'accepted') return undefined
   const all: FailureRecord[] = Object.values(failures)
   const own = all.filter(({ code }) => !isVolunteerLimitCode(code))
   const groups = [...Map.groupBy(own.length > 0 ? own : all, ({ code }) => code).values()]

@@ -23,3 +23,6 @@ export class LeaseTable<Lease extends { readonly node: NodeId }> extends Map<Lea
     return super.delete(id)
   }
 }
+
+export type ReadonlyLeaseTable<Lease extends { readonly node: NodeId }> = ReadonlyMap<LeaseId, Lease> &
+  Pick<LeaseTable<Lease>, 'ofNode'>

@@ -2,30 +2,32 @@ import type { LeaseId, Milliseconds, NodeId } from '@askee/core'
 import { classifyLeaseLoss, isBlamelessLoss, type LeaseLossCategory } from './blame.ts'
 import type { StepContext } from './context.ts'
 import { isVolunteerLimitCode, recordFailure } from './failures.ts'
-import { backOffAfterFailure, backOffBusyNode, penalizeNode, setPresence } from './pool.ts'
-import type { LeaseRecord, NodeRecord, SettlementRecord, TaskRecord } from './state.ts'
+import { backOffAfterFailure, backOffBusyNode, penalizeNode } from './pool.ts'
+import type { LeaseRecord, NodeRecord, SettlementRecord } from './state.ts'
+import type { TaskRecord } from './task.ts'
+import { putEntry, putLease, updateLease, updateNode, updateTask, updateTaskPart } from './updates.ts'
 
 /** How long a task waits at most for an unreachable or frozen node before the task is also assigned to another node. */
 const MAX_ABSENCE_WAIT: Milliseconds = 600_000
 
 /** Creates a lease, and emits its assignment to the node. */
 export function issueLease(
-  { state, now, changes, effects }: StepContext,
+  ctx: StepContext,
   id: LeaseId,
-  index: number,
+  task: TaskRecord,
   node: NodeRecord,
-  flags?: Pick<LeaseRecord, 'isAuditor' | 'isProbe'>,
+  flags: Pick<LeaseRecord, 'isAuditor' | 'isProbe'>,
 ): LeaseRecord {
-  const { wallTime, policy } = state.config
+  const { wallTime, policy } = ctx.state.config
   const { consent, engine } = node
-  const task = state.tasks[index] as TaskRecord
+  const { index } = task
   const record: LeaseRecord = {
     id,
     task: index,
     node: node.id,
     engine,
     consent,
-    issued: now,
+    issued: ctx.now,
     stage: 'live',
     commitment: null,
     committedAt: 0,
@@ -34,12 +36,11 @@ export function issueLease(
     receipt: null,
     ...flags,
   }
-  state.leases.set(id, record)
-  task.replicas++
-  node.inFlight++
-  changes.add(`lease/${id}`).add(`task/${index}`).add(`node/${node.id}`)
+  putLease(ctx, id, record)
+  updateTask(ctx, task, { replicas: task.replicas + 1 })
+  updateNode(ctx, node, { inFlight: node.inFlight + 1 })
   const expiresIn = wallTime * Math.ceil(node.inFlight / node.slots) + policy.leaseSlack
-  effects.push({ type: 'assign', node: node.id, consent, lease: id, task: index, expiresIn })
+  ctx.effects.push({ type: 'assign', node: node.id, consent, lease: id, task: index, expiresIn })
   return record
 }
 
@@ -58,17 +59,14 @@ export function releaseLeaseSlot(ctx: StepContext, lease: LeaseRecord): void {
 function changeLoad(ctx: StepContext, id: NodeId, by: 1 | -1): void {
   const node = ctx.state.nodes[id]
   if (node === undefined) return
-  node.inFlight += by
-  delete node.isBehind
-  ctx.changes.add(`node/${id}`)
+  updateNode(ctx, node, { inFlight: node.inFlight + by, isBehind: undefined })
 }
 
 function removeLease(ctx: StepContext, lease: LeaseRecord): void {
   releaseLeaseSlot(ctx, lease)
-  ctx.state.leases.delete(lease.id)
+  putLease(ctx, lease.id, undefined)
   const task = ctx.state.tasks[lease.task]
-  if (task !== undefined) task.leases = task.leases.filter((id) => id !== lease.id)
-  ctx.changes.add(`lease/${lease.id}`).add(`task/${lease.task}`)
+  if (task !== undefined) updateTask(ctx, task, { leases: task.leases.filter((id) => id !== lease.id) })
 }
 
 /**
@@ -87,18 +85,19 @@ export function handleLostLease(
   const task = ctx.state.tasks[lease.task]
   const node = ctx.state.nodes[lease.node]
   const isNewLoss = !lease.away
-  if (blame === 'away' && task?.outcome === null) setAway(ctx, task, lease, reason === 'frozen')
+  if (blame === 'away' && task?.status === 'open') setAway(ctx, task, lease, reason === 'frozen')
   else {
-    markWithholder(ctx, lease)
+    if (lease.commitment !== null) ctx.verification.onWithheld?.(ctx, lease)
     removeLease(ctx, lease)
   }
   if (task !== undefined) recordFailure(ctx, task, lease, reason)
   if (task !== undefined && blame === 'failure') backOffAfterFailure(ctx, task, lease, reason)
   if (node !== undefined) {
     if (task !== undefined && blame === 'misfit') {
-      task.misfits = { ...task.misfits, [node.id]: node.consent }
-      if (!isVolunteerLimitCode(reason)) node.cramped = true
-      ctx.changes.add(`task/${lease.task}`).add(`node/${node.id}`)
+      updateTaskPart(ctx, task, 'attempts', {
+        misfits: { ...task.attempts.misfits, [node.id]: node.consent },
+      })
+      if (!isVolunteerLimitCode(reason)) updateNode(ctx, node, { cramped: true })
     }
     if (blame === 'away') {
       if (isNewLoss && !isBlamelessLoss(reason)) penalizeNode(ctx, node)
@@ -106,42 +105,31 @@ export function handleLostLease(
     else if (blame !== 'none') penalizeNode(ctx, node)
     // A node without consent gets no more requests. It offers again once it has a new consent.
     if (reason.startsWith('consent/') && blame === 'none') {
-      setPresence(ctx.state, node, false)
-      if (reason === 'consent/suspended') node.paused = true
-      ctx.changes.add(`node/${node.id}`)
+      updateNode(ctx, node, { present: false })
+      if (reason === 'consent/suspended') updateNode(ctx, node, { paused: true })
     }
   }
   if (!isNewLoss) return
   ctx.effects.push({ type: 'lease-lost', task: lease.task, node: lease.node, lease: lease.id, reason })
 }
 
-/**
- * Marks a node that committed to a result but never revealed it. From then on, the node's tasks are always replicated.
- * Otherwise a cheater could notice a spot check by the late reveal request, and disconnect to avoid being caught.
- */
-function markWithholder({ state, changes }: StepContext, { node: id, commitment }: LeaseRecord): void {
-  const node = state.nodes[id]
-  if (state.config.adaptive === undefined || commitment === null || node === undefined) return
-  node.isSecretive = true
-  changes.add(`node/${id}`)
-}
-
 function setAway(ctx: StepContext, task: TaskRecord, lease: LeaseRecord, isFrozen: boolean): void {
   if (lease.away) return
-  if (isFrozen) lease.frozen = true
+  if (isFrozen) updateLease(ctx, lease, { frozen: true })
   if (lease.stage === 'live' && lease.progress !== undefined) {
     // Waits as long as a replacement would need to catch up. A frozen task usually continues soon, so it gets longer.
-    const saved = isFrozen ? 0 : (task.agreedCheckpoint?.cpuTime ?? 0)
-    lease.awaitedUntil = ctx.now + Math.min(MAX_ABSENCE_WAIT, lease.progress.cpuTime - saved)
+    const saved = isFrozen ? 0 : (task.checkpoints.agreed?.cpuTime ?? 0)
+    updateLease(ctx, lease, {
+      awaitedUntil: ctx.now + Math.min(MAX_ABSENCE_WAIT, lease.progress.cpuTime - saved),
+    })
   }
   if (lease.stage === 'live') changeLoad(ctx, lease.node, -1)
   else {
     // The reveal is requested again when the node returns. Until then only heartbeats show whether it has the result.
-    lease.stage = 'committed'
+    updateLease(ctx, lease, { stage: 'committed' })
     ctx.effects.push({ type: 'watch', lease: lease.id, node: lease.node })
   }
-  lease.away = true
-  ctx.changes.add(`lease/${lease.id}`)
+  updateLease(ctx, lease, { away: true })
 }
 
 /** Makes an away lease active again after its node has returned. The caller must then re-evaluate the lease's task. */
@@ -149,14 +137,11 @@ export function restoreLease(ctx: StepContext, lease: LeaseRecord): void {
   if (!lease.away) return
   if (lease.stage === 'live') changeLoad(ctx, lease.node, 1)
   else ctx.effects.push({ type: 'unwatch', lease: lease.id })
-  clearAwayState(lease)
-  ctx.changes.add(`lease/${lease.id}`)
+  clearAwayState(ctx, lease)
 }
 
-export function clearAwayState(lease: LeaseRecord): void {
-  delete lease.away
-  delete lease.awaitedUntil
-  delete lease.frozen
+export function clearAwayState(ctx: StepContext, lease: LeaseRecord): void {
+  updateLease(ctx, lease, { away: undefined, awaitedUntil: undefined, frozen: undefined })
 }
 
 /** Ends a lease and emits the settlement for its worker. */
@@ -173,14 +158,12 @@ export function settleLease(
     return
   }
   const settlement: SettlementRecord = { node: lease.node, outcome, credit, receipt: lease.receipt }
-  ctx.state.unsettled[lease.id] = settlement
-  ctx.changes.add(`settlement/${lease.id}`)
+  putEntry(ctx, 'settlement', lease.id, settlement)
   addCredit(ctx, lease.node, BigInt(credit))
   ctx.effects.push({ type: 'settle', lease: lease.id, ...settlement })
 }
 
-function addCredit({ state, changes }: StepContext, node: NodeId, fuel: bigint): void {
+function addCredit(ctx: StepContext, node: NodeId, fuel: bigint): void {
   if (fuel === 0n) return
-  state.credit[node] = (BigInt(state.credit[node] ?? '0') + fuel).toString()
-  changes.add(`credit/${node}`)
+  putEntry(ctx, 'credit', node, (BigInt(ctx.state.credit[node] ?? '0') + fuel).toString())
 }

@@ -1,25 +1,25 @@
-import type { LeaseId } from '@askee/core'
-import { fromHex } from '@askee/core'
-import { MEMORY_GUARD_TRAP } from '../protocol/memory-guard.ts'
+import { fromHex, type LeaseId } from '@askee/core'
 import { computeResultCommitment } from '../protocol/result.ts'
-import { assignLeases } from './assignment.ts'
 import { reviewBacklog } from './backlog.ts'
-import { recordCheckerVerdict, requestCheck } from './checks.ts'
+import { recordCheckerVerdict } from './checks.ts'
 import type { StepContext } from './context.ts'
 import { cancelStraggler, dropUncommittedLeases, evaluateTask, handleBrokenCommitment } from './decision.ts'
 import { endDispute } from './dispute-outcome.ts'
 import type { CoordinatorEffect, CoordinatorEvent, EventOf } from './events.ts'
-import { VOLUNTEER_MEMORY_LIMIT_CODE, VOLUNTEER_TIME_LIMIT_CODE } from './failures.ts'
 import { clearAwayState, findLeaseHeldBy, handleLostLease, releaseLeaseSlot, restoreLease } from './leases.ts'
-import { adjustLeaseWindow, legacyTermsForNode, registerOffer, setPresence } from './pool.ts'
+import { translatePeerEvent } from './older-peers.ts'
+import { verificationPolicyOf } from './policies/index.ts'
+import { adjustLeaseWindow, registerOffer } from './pool.ts'
 import { judgeProbe } from './probe-outcome.ts'
 import { cancelSurplusReplicas, recordCheckpoint, recordProgress, restartStallTimeout } from './progress.ts'
 import { recordRefereeRun } from './referee.ts'
 import { requestReveal } from './reveals.ts'
 import { type CoordinatorState, DEADLINE_PASSED_REASON } from './state.ts'
 import { applyTimeouts } from './sweep.ts'
+import { disputingLeasesOf } from './task.ts'
 import { cancelCampaign } from './termination.ts'
 import type { StateRecordKey } from './types.ts'
+import { putEntry, updateCampaign, updateLease, updateNode, updateTaskPart } from './updates.ts'
 
 export interface CoordinatorStep {
   readonly state: CoordinatorState
@@ -36,10 +36,12 @@ export interface CoordinatorStep {
  * change nothing.
  */
 export function applyCoordinatorEvent(state: CoordinatorState, event: CoordinatorEvent): CoordinatorStep {
-  const ctx: StepContext = { state, now: event.now, effects: [], changes: new Set() }
-  apply(ctx, event.type, event)
+  const effects: CoordinatorEffect[] = []
+  const changes = new Set<StateRecordKey>()
+  const verification = verificationPolicyOf(state.config)
+  const ctx: StepContext = { state, now: event.now, effects, changes, verification }
+  apply(ctx, event.type, translatePeerEvent(state, event))
   finish(ctx)
-  const { effects, changes } = ctx
   return { state, effects, changes, changed: changes.size > 0 || effects.length > 0 }
 }
 
@@ -62,7 +64,7 @@ const HANDLERS: { [Type in CoordinatorEvent['type']]: (ctx: StepContext, event: 
   returned,
   resumed,
   cancelled: (ctx, { reason }) => cancelCampaign(ctx, reason),
-  assign: assignLeases,
+  assign,
   sweep: applyTimeouts,
 }
 
@@ -74,11 +76,14 @@ function apply<Type extends CoordinatorEvent['type']>(
   HANDLERS[type]?.(ctx, event)
 }
 
-function settled({ state, changes }: StepContext, event: EventOf<'settled'>): void {
-  for (const lease of event.leases) {
-    delete state.unsettled[lease]
-    changes.add(`settlement/${lease}`)
-  }
+function settled(ctx: StepContext, event: EventOf<'settled'>): void {
+  for (const lease of event.leases) putEntry(ctx, 'settlement', lease, undefined)
+}
+
+function assign(ctx: StepContext, event: EventOf<'assign'>): void {
+  if (ctx.state.phase !== 'running') return
+  ctx.verification.arbiter.onRound?.(ctx, event)
+  ctx.verification.assign(ctx, event)
 }
 
 function refused(ctx: StepContext, event: EventOf<'refused'>): void {
@@ -96,15 +101,13 @@ function committed(ctx: StepContext, event: EventOf<'committed'>): void {
     const lease = findLeaseHeldBy(ctx, id, event.node)
     if (lease?.stage !== 'live' || node === undefined) continue
     releaseLeaseSlot(ctx, lease)
-    clearAwayState(lease)
-    lease.stage = 'committed'
-    lease.commitment = { hash, document: event.document }
-    lease.committedAt = ctx.now
-    ctx.changes.add(`lease/${id}`)
-    if (ctx.state.config.referee !== undefined) {
-      ctx.state.referee.answers++
-      ctx.changes.add('campaign')
-    }
+    clearAwayState(ctx, lease)
+    updateLease(ctx, lease, {
+      stage: 'committed',
+      commitment: { hash, document: event.document },
+      committedAt: ctx.now,
+    })
+    ctx.verification.arbiter.onCommitted?.(ctx)
     const took = ctx.now - lease.issued
     ctx.effects.push({ type: 'committed', task: lease.task, node: event.node, lease: id, took })
     adjustLeaseWindow(ctx, node, took)
@@ -120,21 +123,16 @@ function revealed(ctx: StepContext, event: EventOf<'revealed'>): void {
     const lease = findLeaseHeldBy(ctx, reveal.lease, event.node)
     if (lease?.stage !== 'asked' || lease.commitment === null) continue
     touched.add(lease.task)
-    lease.receipt = event.document
-    ctx.changes.add(`lease/${lease.id}`)
+    updateLease(ctx, lease, { receipt: event.document })
     const hash = computeResultCommitment(reveal.claim, fromHex(reveal.nonce), event.node, lease.id)
-    const hasLessMemory = legacyTermsForNode(ctx.state, lease.node)?.hasLessMemory
     if (hash !== lease.commitment.hash) handleBrokenCommitment(ctx, lease)
-    else if (reveal.vote.trap === MEMORY_GUARD_TRAP && hasLessMemory) {
-      // Not a result: with the memory that it declares, the module would have continued.
-      handleLostLease(ctx, lease, VOLUNTEER_MEMORY_LIMIT_CODE)
-    } else {
-      lease.stage = 'revealed'
-      lease.vote = reveal.vote
-      if (reveal.isResumed && ctx.state.tasks[lease.task]?.resumers?.includes(lease.node))
-        lease.isResumed = true
+    else if (reveal.failure !== undefined) handleLostLease(ctx, lease, reveal.failure)
+    else {
+      updateLease(ctx, lease, { stage: 'revealed', vote: reveal.vote })
+      if (reveal.isResumed && ctx.state.tasks[lease.task]?.checkpoints.resumers.includes(lease.node))
+        updateLease(ctx, lease, { isResumed: true })
       if (lease.isProbe) for (const index of judgeProbe(ctx, lease)) touched.add(index)
-      else requestCheck(ctx, lease)
+      else ctx.verification.arbiter.onRevealed?.(ctx, lease)
     }
   }
   for (const index of touched) evaluateTask(ctx, index)
@@ -160,7 +158,7 @@ function refereed(ctx: StepContext, event: EventOf<'refereed'>): void {
   const voted = new Set<number>()
   const affected = new Set<number>()
   for (const { task, node, stage } of leases.values()) {
-    if (stage !== 'revealed' || tasks[task]?.outcome !== null) continue
+    if (stage !== 'revealed' || tasks[task]?.status !== 'open') continue
     if (voted.has(task) || config.f === 0 || nodes[node]?.accused) affected.add(task)
     voted.add(task)
   }
@@ -170,8 +168,7 @@ function refereed(ctx: StepContext, event: EventOf<'refereed'>): void {
 function progressed(ctx: StepContext, event: EventOf<'progressed'>): void {
   for (const lease of ctx.state.leases.ofNode(event.node)) {
     if (lease.stage !== 'asked') continue
-    lease.askedAt = ctx.now
-    ctx.changes.add(`lease/${lease.id}`)
+    updateLease(ctx, lease, { askedAt: ctx.now })
   }
 }
 
@@ -179,12 +176,7 @@ function lost(ctx: StepContext, event: EventOf<'lost'>): void {
   for (const { lease: id, node, reason } of event.losses) {
     const lease = findLeaseHeldBy(ctx, id, node)
     if (lease === undefined || lease.stage === 'revealed') continue
-    const base = legacyTermsForNode(ctx.state, node)
-    // An older node has a lower time limit and an earlier deadline than the campaign.
-    if (base !== undefined && reason === 'fault/wall-time')
-      handleLostLease(ctx, lease, VOLUNTEER_TIME_LIMIT_CODE)
-    else if (base !== undefined && ctx.now >= base.deadline) handleLostLease(ctx, lease, 'not-needed')
-    else handleLostLease(ctx, lease, reason)
+    handleLostLease(ctx, lease, reason)
     evaluateTask(ctx, lease.task)
   }
 }
@@ -192,18 +184,14 @@ function lost(ctx: StepContext, event: EventOf<'lost'>): void {
 function departed(ctx: StepContext, event: EventOf<'departed'>): void {
   const node = ctx.state.nodes[event.node]
   if (node === undefined) return
-  setPresence(ctx.state, node, false)
-  delete node.paused
-  ctx.changes.add(`node/${event.node}`)
+  updateNode(ctx, node, { present: false, paused: undefined })
   dropUncommittedLeases(ctx, event.node, event.reason)
 }
 
 function saved(ctx: StepContext, event: EventOf<'saved'>): void {
   const lease = findLeaseHeldBy(ctx, event.lease, event.node)
   const task = lease === undefined ? undefined : ctx.state.tasks[lease.task]
-  if (lease === undefined || task === undefined || task.outcome !== null) return
-  task.checkpoint = event.saved
-  ctx.changes.add(`task/${lease.task}`)
+  if (task?.status === 'open') updateTaskPart(ctx, task, 'checkpoints', { unconfirmed: event.saved })
 }
 
 function returned(ctx: StepContext, event: EventOf<'returned'>): void {
@@ -212,11 +200,9 @@ function returned(ctx: StepContext, event: EventOf<'returned'>): void {
     const lease = findLeaseHeldBy(ctx, id, event.node)
     if (lease?.away === undefined || node === undefined) continue
     restoreLease(ctx, lease)
-    setPresence(ctx.state, node, true)
-    delete node.paused
-    ctx.changes.add(`node/${event.node}`)
+    updateNode(ctx, node, { present: true, paused: undefined })
     const task = ctx.state.tasks[lease.task]
-    if (task !== undefined) cancelSurplusReplicas(ctx, task, lease)
+    if (task?.status === 'open') cancelSurplusReplicas(ctx, task, lease)
     evaluateTask(ctx, lease.task)
   }
 }
@@ -230,14 +216,14 @@ function resumed(ctx: StepContext): void {
   // No task could advance while the requester was down.
   if (state.phase === 'running') restartStallTimeout(ctx)
   for (const lease of state.leases.values()) {
-    requestCheck(ctx, lease)
+    if (lease.stage === 'revealed') ctx.verification.arbiter.onRevealed?.(ctx, lease)
     if (lease.stage === 'asked') requestReveal(ctx, lease)
   }
   for (const index in state.active) {
-    const leases = state.tasks[Number(index)]?.dispute
-    if (typeof leases === 'object') ctx.effects.push({ type: 'dispute', task: Number(index), leases })
+    const leases = disputingLeasesOf(state.tasks[Number(index)])
+    if (leases !== null) ctx.effects.push({ type: 'dispute', task: Number(index), leases })
   }
-  const run = state.config.referee && state.referee.running
+  const run = state.referee.running
   if (run) ctx.effects.push({ type: 'referee', ...run })
   for (const [lease, settlement] of Object.entries(state.unsettled)) {
     ctx.effects.push({ type: 'settle', lease: lease as LeaseId, ...settlement })
@@ -248,7 +234,7 @@ function resumed(ctx: StepContext): void {
 function finish(ctx: StepContext): void {
   const { state } = ctx
   if (state.phase !== 'running' || state.open > 0) return
-  if (state.config.referee !== undefined && state.referee.reviewFrom !== undefined) return
+  if (state.referee.reviewFrom !== undefined) return
   for (const lease of state.leases.values()) if (lease.stage === 'live') cancelStraggler(ctx, lease)
   if (state.leases.size > 0) return
   // A campaign whose tasks were all decided in time is finished, even if the last reveal came after the deadline.
@@ -256,7 +242,6 @@ function finish(ctx: StepContext): void {
     ({ outcome }) => outcome?.kind === 'undecidable' && outcome.reason.startsWith(DEADLINE_PASSED_REASON),
   )
   const decided = isExpired ? 'expired' : 'finished'
-  state.phase = state.cancelled === undefined ? decided : 'cancelled'
-  ctx.changes.add('campaign')
+  updateCampaign(ctx, { phase: state.cancelled === undefined ? decided : 'cancelled' })
   ctx.effects.push({ type: 'finished' })
 }

@@ -2,9 +2,10 @@ import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
 import type { StepContext } from './context.ts'
 import type { EventOf } from './events.ts'
 import { attemptsUsedByFailure, MAX_ATTEMPTS_PER_NODE } from './failures.ts'
-import type { CoordinatorPolicy, CoordinatorState, LeaseRecord, NodeRecord, TaskRecord } from './state.ts'
+import type { CoordinatorPolicy, CoordinatorState, LeaseRecord, NodeRecord } from './state.ts'
+import type { TaskRecord } from './task.ts'
+import { putNode, updateCampaign, updateNode, updateTaskPart } from './updates.ts'
 
-type LegacyTerms = CoordinatorState['config']['base']
 type NodeFilter = (node: NodeRecord) => boolean
 
 /** Upper bound on the number of concurrent tasks that a node may advertise. */
@@ -37,6 +38,7 @@ export function registerOffer(ctx: StepContext, event: EventOf<'offered'>): void
     reputation: event.reputation,
     engine: event.engine ?? null,
     ...(event.features === undefined || event.features.length === 0 ? {} : { features: event.features }),
+    ...(event.deadline !== undefined && { deadline: event.deadline }),
     slots,
     queue,
     present: true,
@@ -57,20 +59,10 @@ export function registerOffer(ctx: StepContext, event: EventOf<'offered'>): void
   // Nodes repeat their offers, so an unchanged record is not journaled again.
   if (known?.present && JSON.stringify(known) === JSON.stringify(node)) return
   if (!known?.present) {
-    state.poolChangedAt = now
-    ctx.changes.add('campaign')
+    updateCampaign(ctx, { poolChangedAt: now })
     ctx.effects.push({ type: 'registered', node: event.node })
   }
-  state.nodes[event.node] = node
-  setPresence(state, node, true)
-  ctx.changes.add(`node/${event.node}`)
-}
-
-export function setPresence(state: CoordinatorState, node: NodeRecord, isPresent: boolean): void {
-  node.present = isPresent
-  const [from, to] = isPresent ? [state.absent, state.present] : [state.present, state.absent]
-  from.delete(node.id)
-  to.add(node.id)
+  putNode(ctx, node.id, node)
 }
 
 /** The number of registered nodes. */
@@ -83,12 +75,11 @@ export function canEvictNode(node: NodeRecord): boolean {
   return !node.present && !node.accused && !node.isDoubted && node.inFlight === 0
 }
 
-function evictNode({ state, changes }: StepContext, id: NodeId): void {
+function evictNode(ctx: StepContext, id: NodeId): void {
+  const { state } = ctx
   const node = Object.hasOwn(state.nodes, id) ? state.nodes[id] : undefined
   if (node === undefined || !canEvictNode(node)) return
-  delete state.nodes[id]
-  state.absent.delete(id)
-  changes.add(`node/${id}`)
+  putNode(ctx, id, undefined)
 }
 
 /** Whether the node could work for this campaign, now or after a back-off. */
@@ -100,13 +91,8 @@ export function isEligibleForCampaign(state: CoordinatorState, node: NodeRecord,
     !node.isStopped &&
     node.reputation >= state.config.minReputation &&
     node.consentExpires > now + (base === undefined ? wallTime : Math.min(wallTime, MIN_CONSENT_LEFT)) &&
-    now < (legacyTermsForNode(state, node.id)?.deadline ?? Number.POSITIVE_INFINITY)
+    now < (node.deadline ?? Number.POSITIVE_INFINITY)
   )
-}
-
-/** For a node too old for manifest extensions, the campaign's terms without its extension. Otherwise undefined. */
-export function legacyTermsForNode({ config, nodes }: CoordinatorState, node: NodeId): LegacyTerms {
-  return config.base === undefined || nodes[node]?.features?.includes('long-tasks') ? undefined : config.base
 }
 
 export function isNodeAvailable(state: CoordinatorState, node: NodeRecord, now: Timestamp): boolean {
@@ -135,15 +121,15 @@ export function someNodeCanTake(ctx: StepContext, task: TaskRecord, fits: NodeFi
  * be known to exceed the limits of the node's consent.
  */
 export function isEligibleForTask(state: CoordinatorState, task: TaskRecord, node: NodeId): boolean {
-  if ((task.tried[node]?.failures ?? 0) >= MAX_ATTEMPTS_PER_NODE) return false
-  const misfit = task.misfits?.[node]
+  if ((task.attempts.tried[node]?.failures ?? 0) >= MAX_ATTEMPTS_PER_NODE) return false
+  const misfit = task.attempts.misfits[node]
   if (misfit !== undefined && misfit === state.nodes[node]?.consent) return false
   return !task.leases.some((lease) => state.leases.get(lease)?.node === node)
 }
 
 /** Whether the node is eligible for the task and not backing off after failing at it. */
 export function canTakeTaskNow({ state, now }: StepContext, task: TaskRecord, node: NodeId): boolean {
-  return now >= (task.tried[node]?.until ?? 0) && isEligibleForTask(state, task, node)
+  return now >= (task.attempts.tried[node]?.until ?? 0) && isEligibleForTask(state, task, node)
 }
 
 /**
@@ -151,18 +137,19 @@ export function canTakeTaskNow({ state, now }: StepContext, task: TaskRecord, no
  * backs off, so that a task that fails everywhere cannot keep a large pool busy.
  */
 export function backOffAfterFailure(
-  { state, now, changes }: StepContext,
+  ctx: StepContext,
   task: TaskRecord,
-  { node, task: index }: LeaseRecord,
+  { node }: LeaseRecord,
   code: string,
 ): void {
-  const { policy, f } = state.config
-  const failures = (task.tried[node]?.failures ?? 0) + attemptsUsedByFailure(code)
-  task.tried[node] = { failures, until: now + backoff(policy, failures) }
-  task.losses++
-  const beyond = task.losses - policy.lossFactor * (2 * f + 1)
-  if (beyond > 0) task.pausedUntil = now + backoff(policy, beyond)
-  changes.add(`task/${index}`)
+  const { now } = ctx
+  const { policy, f } = ctx.state.config
+  const failures = (task.attempts.tried[node]?.failures ?? 0) + attemptsUsedByFailure(code)
+  const tried = { ...task.attempts.tried, [node]: { failures, until: now + backoff(policy, failures) } }
+  const losses = task.attempts.losses + 1
+  const beyond = losses - policy.lossFactor * (2 * f + 1)
+  const pausedUntil = beyond > 0 ? now + backoff(policy, beyond) : task.attempts.pausedUntil
+  updateTaskPart(ctx, task, 'attempts', { tried, losses, pausedUntil })
 }
 
 function backoff({ backoffBase, backoffCap }: CoordinatorPolicy, times: number): Milliseconds {
@@ -170,16 +157,14 @@ function backoff({ backoffBase, backoffCap }: CoordinatorPolicy, times: number):
 }
 
 /** Clears a node's strikes when it commits to a result, and grows or shrinks its lease window depending on how fast it was. */
-export function adjustLeaseWindow({ state, changes }: StepContext, node: NodeRecord, took: number): void {
-  const { policy } = state.config
-  changes.add(`node/${node.id}`)
+export function adjustLeaseWindow(ctx: StepContext, node: NodeRecord, took: number): void {
+  const { policy } = ctx.state.config
   const defaultWindow = Math.min(node.queue, node.slots + policy.prefetch)
-  if (node.strikes > 0) node.window = Math.max(node.window, defaultWindow)
-  node.strikes = 0
-  delete node.cramped
-  if (took > SPARE_LEASE_WAIT * node.slots) node.window = Math.min(node.queue, node.slots)
-  else if (took <= policy.quickTurnaround) node.window = Math.min(node.queue, node.window + 1)
-  else if (took > policy.slowTurnaround) node.window = Math.max(defaultWindow, node.window - 1)
+  let window = node.strikes > 0 ? Math.max(node.window, defaultWindow) : node.window
+  if (took > SPARE_LEASE_WAIT * node.slots) window = Math.min(node.queue, node.slots)
+  else if (took <= policy.quickTurnaround) window = Math.min(node.queue, window + 1)
+  else if (took > policy.slowTurnaround) window = Math.max(defaultWindow, window - 1)
+  updateNode(ctx, node, { window, strikes: 0, cramped: undefined })
 }
 
 /** Penalizes a node for a lost lease: shrinks its window to one lease and starts an exponential backoff. */
@@ -187,15 +172,14 @@ export function penalizeNode(ctx: StepContext, node: NodeRecord): void {
   const { policy } = ctx.state.config
   // Leases lost in one batch count as one strike.
   if (node.backoffUntil > ctx.now) return
-  node.strikes++
-  node.window = 1
-  node.backoffUntil = ctx.now + backoff(policy, node.strikes)
-  ctx.changes.add(`node/${node.id}`)
+  const strikes = node.strikes + 1
+  updateNode(ctx, node, { strikes, window: 1, backoffUntil: ctx.now + backoff(policy, strikes) })
 }
 
 /** Halves a busy node's window and backs off briefly, without a strike. */
 export function backOffBusyNode(ctx: StepContext, node: NodeRecord): void {
-  node.window = Math.max(1, Math.floor(node.window / 2))
-  node.backoffUntil = Math.max(node.backoffUntil, ctx.now + ctx.state.config.policy.busyBackoff)
-  ctx.changes.add(`node/${node.id}`)
+  updateNode(ctx, node, {
+    window: Math.max(1, Math.floor(node.window / 2)),
+    backoffUntil: Math.max(node.backoffUntil, ctx.now + ctx.state.config.policy.busyBackoff),
+  })
 }

@@ -3,6 +3,7 @@ import { accuseNode } from './decision.ts'
 import { settleLease } from './leases.ts'
 import { markNodeSuspect } from './review.ts'
 import type { LeaseRecord } from './state.ts'
+import { updateNode } from './updates.ts'
 import { isSameVote } from './votes.ts'
 
 /**
@@ -14,10 +15,9 @@ export function judgeProbe(ctx: StepContext, probe: LeaseRecord): number[] {
   const { state } = ctx
   const node = state.nodes[probe.node]
   const reference = state.tasks[probe.task]?.reference
-  if (node === undefined || reference === undefined) settleLease(ctx, probe, 'cancelled')
+  if (node === undefined || !reference) settleLease(ctx, probe, 'cancelled')
   else if (isSameVote(probe.vote, reference.vote)) {
-    node.hasPassedProbe = true
-    ctx.changes.add(`node/${node.id}`)
+    updateNode(ctx, node, { hasPassedProbe: true })
     settleLease(ctx, probe, 'accepted')
   } else if (probe.isResumed) {
     // The node had this task before, and may have continued from a forged checkpoint.

@@ -2,6 +2,8 @@ import type { StepContext } from './context.ts'
 import { SeededIdGenerator } from './entropy.ts'
 import { issueLease } from './leases.ts'
 import { isNodeAvailable } from './pool.ts'
+import type { TaskRecord } from './task.ts'
+import { updateLease } from './updates.ts'
 import type { Leases } from './votes.ts'
 
 /**
@@ -12,7 +14,7 @@ import type { Leases } from './votes.ts'
  * @returns whether some voter has a probe that it has not answered yet
  */
 export function probeVoters(ctx: StepContext, votes: Leases): boolean {
-  const { state, now, changes } = ctx
+  const { state, now } = ctx
   const { probeTask } = state.referee
   let isPending = false
   for (const vote of votes) {
@@ -21,9 +23,8 @@ export function probeVoters(ctx: StepContext, votes: Leases): boolean {
     if (state.leases.ofNode(node.id).some(({ isProbe }) => isProbe)) isPending = true
     else if (!vote.hasCausedProbe && isNodeAvailable(state, node, now) && node.inFlight < node.queue) {
       const id = new SeededIdGenerator(`${state.config.referee?.secret}/probe/${vote.id}/${now}`).leaseId()
-      issueLease(ctx, id, probeTask, node, { isAuditor: true, isProbe: true })
-      vote.hasCausedProbe = true
-      changes.add(`lease/${vote.id}`)
+      issueLease(ctx, id, state.tasks[probeTask] as TaskRecord, node, { isAuditor: true, isProbe: true })
+      updateLease(ctx, vote, { hasCausedProbe: true })
       isPending = true
     }
   }

@@ -2,7 +2,10 @@ import type { Milliseconds } from '@askee/core'
 import type { StepContext } from './context.ts'
 import type { EventOf } from './events.ts'
 import { findLeaseHeldBy, settleLease } from './leases.ts'
-import type { CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
+import { supportsLongTasks } from './older-peers.ts'
+import type { CoordinatorState, LeaseRecord } from './state.ts'
+import type { OpenTask, TaskRecord } from './task.ts'
+import { updateCampaign, updateLease, updateTaskPart } from './updates.ts'
 import { countMissingReplicas, leasesByStage } from './votes.ts'
 
 /** Maximum ratio of a task's wall-clock time to its CPU time. The lowest CPU limit that a consent can set is 1 %. */
@@ -22,18 +25,16 @@ export function recordProgress(ctx: StepContext, event: EventOf<'advanced'>): vo
   // The first report may include the time of the checkpoint that the replica resumed from.
   const gained = Math.min(wallTime, Math.max(0, cpuTime - (lease.progress?.cpuTime ?? 0)))
   const spent = (lease.progress?.spent ?? 0) + gained
-  lease.progress = { cpuTime, fuel, spent }
-  ctx.changes.add(`lease/${lease.id}`)
+  updateLease(ctx, lease, { progress: { cpuTime, fuel, spent } })
   if (gained === 0 || spent > 2 * wallTime) return
   ctx.effects.push({ type: 'renew', lease: lease.id, by: gained * MAX_THROTTLING })
   restartStallTimeout(ctx)
 }
 
 /** Restarts the stall timeout, if the campaign has one. The campaign expires if no task makes progress within that timeout. */
-export function restartStallTimeout({ state, now, changes }: StepContext): void {
-  if (state.config.stallTimeout === undefined) return
-  state.advancedAt = now
-  changes.add('campaign')
+export function restartStallTimeout(ctx: StepContext): void {
+  if (ctx.state.config.stallTimeout === undefined) return
+  updateCampaign(ctx, { advancedAt: ctx.now })
 }
 
 export function isCampaignExpired({ state: { config, advancedAt }, now }: StepContext): boolean {
@@ -44,9 +45,8 @@ export function isCampaignExpired({ state: { config, advancedAt }, now }: StepCo
 /** Records a downloaded checkpoint, and cancels the away leases that have made less progress than the checkpoint. */
 export function recordCheckpoint(ctx: StepContext, event: EventOf<'checkpoint-stored'>): void {
   const task = ctx.state.tasks[event.task]
-  if (task?.outcome !== null) return
-  task.agreedCheckpoint = event.checkpoint
-  ctx.changes.add(`task/${event.task}`)
+  if (task?.status !== 'open') return
+  updateTaskPart(ctx, task, 'checkpoints', { agreed: event.checkpoint })
   for (const lease of leasesByStage(ctx.state, task).away) {
     const isBehind = lease.progress !== undefined && fuelOf(lease) < BigInt(event.checkpoint.fuel)
     if (lease.stage === 'live' && isBehind) settleLease(ctx, lease, 'cancelled')
@@ -57,13 +57,13 @@ export function recordCheckpoint(ctx: StepContext, event: EventOf<'checkpoint-st
  * Cancels the least advanced replicas of a task that has too many because an unreachable node has returned. That node
  * could lie about its progress, so another node's replica is cancelled only if that replica has used little CPU time.
  */
-export function cancelSurplusReplicas(ctx: StepContext, task: TaskRecord, returned: LeaseRecord): void {
+export function cancelSurplusReplicas(ctx: StepContext, task: OpenTask, returned: LeaseRecord): void {
   const { state } = ctx
   const { live, away } = leasesByStage(state, task)
   const surplus = -countMissingReplicas(state, task) - away.filter(({ awaitedUntil }) => awaitedUntil).length
   if (surplus <= 0 || live.every(({ progress }) => progress === undefined)) return
-  // An older node reports no progress and may be nearly done.
-  if (!live.every(({ node }) => state.nodes[node]?.features?.includes('long-tasks'))) return
+  // A node that reports no progress may be nearly done.
+  if (!live.every(({ node }) => supportsLongTasks(state.nodes[node]))) return
   const slowestFirst = live.toSorted((a, b) => Number(fuelOf(a) - fuelOf(b)) || b.issued - a.issued)
   for (const lease of slowestFirst.slice(0, surplus)) {
     if (lease === returned || (lease.progress?.spent ?? 0) <= MAX_DISCARDED_TIME)
@@ -76,9 +76,9 @@ export function furthestReplicaProgress(
   state: CoordinatorState,
   task: TaskRecord,
 ): { cpuTime: Milliseconds; fuel: string; running: number } | undefined {
-  if (task.outcome !== null) return undefined
-  const reports = [...task.leases.map((id) => state.leases.get(id)?.progress), task.agreedCheckpoint]
-  const [best] = reports.filter((report) => report !== undefined).sort((a, b) => b.cpuTime - a.cpuTime)
+  if (task.status !== 'open') return undefined
+  const reports = [...task.leases.map((id) => state.leases.get(id)?.progress), task.checkpoints.agreed]
+  const [best] = reports.flatMap((report) => report ?? []).sort((a, b) => b.cpuTime - a.cpuTime)
   return best && { cpuTime: best.cpuTime, fuel: best.fuel, running: leasesByStage(state, task).live.length }
 }
 

@@ -1,6 +1,10 @@
 import { type NodeId, sha256, type Timestamp } from '@askee/core'
 import type { StepContext } from './context.ts'
-import type { CoordinatorConfig, CoordinatorState, LeaseRecord, ResultSortKey, TaskRecord } from './state.ts'
+import { acceptResult } from './decision.ts'
+import type { CoordinatorState, LeaseRecord, ResultSortKey } from './state.ts'
+import { type OpenTask, QUORUM_REPLICATION, soleLeaseOf, type TaskRecord } from './task.ts'
+import { putEntry, updateNode, updateTask, updateTaskPart } from './updates.ts'
+import type { Leases } from './votes.ts'
 
 /**
  * One in this many results of a trusted node is spot-checked. So a node that cheats occasionally gets, on average, fewer than
@@ -20,63 +24,21 @@ const MAX_SPOT_CHECK_INTERVAL = 10
  */
 export const REQUIRED_CONFIRMATIONS = 4
 
-/**
- * An untrusted node gets no new task while it has this many undecided ones. Fabricating results is fast, so a cheating node
- * would otherwise vote on most tasks before the first is decided.
- */
-const MAX_UNTRUSTED_TASKS = 3
-
-/** Counts of unreplicated and undecided work, used during assignment. */
-export interface UnreplicatedWorkCounts {
-  count: number
-  /** Nodes whose unreplicated results still await confirmation. */
-  readonly unchecked: Set<NodeId>
-  /** Number of undecided tasks of each node. */
-  readonly undecided: Map<NodeId, number>
-}
-
-/** Whether the node is untrusted and has reached its limit of undecided tasks. */
-export function isOverloadedUntrustedNode(
-  { undecided }: UnreplicatedWorkCounts,
-  trusted: ReadonlySet<NodeId>,
-  node: NodeId,
-): boolean {
-  return !trusted.has(node) && (undecided.get(node) ?? 0) >= MAX_UNTRUSTED_TASKS
-}
-
-export function assuranceLevelOf(config: CoordinatorConfig): 'strict' | 'audited' | 'adaptive' | 'checked' {
-  const { adaptive, audited, check } = config
-  if (check !== undefined) return 'checked'
-  if (audited) return 'audited'
-  return adaptive === undefined ? 'strict' : 'adaptive'
-}
-
 /** The only lease of an unreplicated task, or undefined. */
 function unreplicatedLease(state: CoordinatorState, task: TaskRecord): LeaseRecord | undefined {
-  return task.single === undefined ? undefined : state.leases.get(task.single)
+  const id = soleLeaseOf(task)
+  return id === null ? undefined : state.leases.get(id)
 }
 
 /** Whether the task is undecided and has a revealed result from a single node. */
 export function isProvisional(state: CoordinatorState, task: TaskRecord): boolean {
-  return task.outcome === null && unreplicatedLease(state, task)?.stage === 'revealed'
+  return task.status === 'open' && unreplicatedLease(state, task)?.stage === 'revealed'
 }
 
 /** The leases of unreplicated tasks, whether or not they have a result yet. */
 export function unreplicatedLeases({ leases, tasks }: CoordinatorState): LeaseRecord[] {
   const singles: LeaseRecord[] = []
-  for (const lease of leases.values()) if (tasks[lease.task]?.single === lease.id) singles.push(lease)
-  return singles
-}
-
-export function countUnreplicatedWork(state: CoordinatorState): UnreplicatedWorkCounts {
-  const singles: UnreplicatedWorkCounts = { count: 0, unchecked: new Set(), undecided: new Map() }
-  for (const lease of state.leases.values()) {
-    const { id, node, task, stage } = lease
-    singles.undecided.set(node, (singles.undecided.get(node) ?? 0) + 1)
-    if (state.tasks[task]?.single !== id) continue
-    singles.count++
-    if (stage === 'revealed' && !hasLaterConfirmations(state, lease)) singles.unchecked.add(node)
-  }
+  for (const lease of leases.values()) if (soleLeaseOf(tasks[lease.task]) === lease.id) singles.push(lease)
   return singles
 }
 
@@ -88,21 +50,20 @@ export function countUnreplicatedWork(state: CoordinatorState): UnreplicatedWork
  */
 export function nextUnreplicatedResultAction(
   ctx: StepContext,
-  index: number,
-  task: TaskRecord,
+  task: OpenTask,
+  secret: string,
 ): LeaseRecord | 'wait' | 'vote' {
-  const { adaptive } = ctx.state.config
   const lease = unreplicatedLease(ctx.state, task)
   const isLost = lease === undefined || (lease.away === true && !isAwaited(ctx, lease))
-  if (adaptive === undefined || isLost || isAnsweredByOthers(ctx.state, task)) {
-    requireQuorum(ctx, index, task)
+  if (isLost || isAnsweredByOthers(ctx.state, task)) {
+    requireQuorum(ctx, task)
     return 'vote'
   }
   if (lease.stage !== 'committed') return 'wait'
-  const isDrawn = isSpotChecked(adaptive.secret, lease, spotCheckInterval(ctx, lease.node))
+  const isDrawn = isSpotChecked(secret, lease, spotCheckInterval(ctx, lease.node))
   if (!isDrawn && answersSinceCheck(ctx.state, lease) < MAX_SPOT_CHECK_INTERVAL - 1) return lease
-  task.isSpotChecked = true
-  requireQuorum(ctx, index, task)
+  updateTaskPart(ctx, task, 'review', { isSpotChecked: true })
+  requireQuorum(ctx, task)
   return 'vote'
 }
 
@@ -116,14 +77,20 @@ function isAwaited({ state, now }: StepContext, { stage, issued }: LeaseRecord):
 }
 
 /** Requires f+1 equal results for the task. Its existing replica may be one of them. */
-export function requireQuorum({ state, changes }: StepContext, index: number, task: TaskRecord): void {
-  delete task.single
-  task.wanted = Math.max(task.wanted, state.config.f + 1)
-  changes.add(`task/${index}`)
+export function requireQuorum(ctx: StepContext, task: OpenTask): void {
+  const wanted = Math.max(task.wanted, ctx.state.config.f + 1)
+  updateTask(ctx, task, { replication: QUORUM_REPLICATION, wanted })
+}
+
+export function acceptUnreplicatedResults(ctx: StepContext, leases: Leases): void {
+  for (const lease of leases) {
+    const task = ctx.state.tasks[lease.task]
+    if (task?.status === 'open' && isProvisional(ctx.state, task)) acceptResult(ctx, task, [lease])
+  }
 }
 
 function isAnsweredByOthers(state: CoordinatorState, task: TaskRecord): boolean {
-  return task.leases.some((id) => id !== task.single && state.leases.get(id)?.away === undefined)
+  return task.leases.some((id) => id !== soleLeaseOf(task) && state.leases.get(id)?.away === undefined)
 }
 
 /**
@@ -132,12 +99,12 @@ function isAnsweredByOthers(state: CoordinatorState, task: TaskRecord): boolean 
  * In a campaign with a referee, the interval starts short and grows. Colluding nodes may have earned trust by being honest only
  * on tasks that they knew were replicated, so their first unreplicated results need more checks.
  */
-function spotCheckInterval({ state, changes }: StepContext, id: NodeId): number {
-  const node = state.nodes[id]
-  if (state.config.referee === undefined || node === undefined) return SPOT_CHECK_RATE_DENOMINATOR
-  node.singles = (node.singles ?? 0) + 1
-  changes.add(`node/${id}`)
-  return Math.min(SPOT_CHECK_RATE_DENOMINATOR, node.singles + 2)
+function spotCheckInterval(ctx: StepContext, id: NodeId): number {
+  const node = ctx.state.nodes[id]
+  if (!ctx.verification.arbiter.runsTasks || node === undefined) return SPOT_CHECK_RATE_DENOMINATOR
+  const singles = (node.singles ?? 0) + 1
+  updateNode(ctx, node, { singles })
+  return Math.min(SPOT_CHECK_RATE_DENOMINATOR, singles + 2)
 }
 
 function isSpotChecked(secret: string, { id, commitment }: LeaseRecord, oneIn: number): boolean {
@@ -151,7 +118,7 @@ function answersSinceCheck({ leases, tasks, confirmed }: CoordinatorState, lease
   let checked: ResultSortKey | undefined = confirmed[lease.node]?.at(-1)
   for (const other of leases.ofNode(lease.node)) {
     if (other.stage === 'live' || other === lease) continue
-    if (tasks[other.task]?.single === other.id) alone.push(other)
+    if (soleLeaseOf(tasks[other.task]) === other.id) alone.push(other)
     else if (checked === undefined || isEarlierResult(checked, other)) checked = other
   }
   return alone.filter((other) => checked === undefined || isEarlierResult(checked, other)).length
@@ -170,11 +137,10 @@ function orderOf(one: ResultSortKey, other: ResultSortKey): number {
 }
 
 /** Records that other nodes confirmed this lease's result. */
-export function recordConfirmation({ state, changes }: StepContext, lease: LeaseRecord): void {
+export function recordConfirmation(ctx: StepContext, lease: LeaseRecord): void {
   const { node, committedAt, issued, task } = lease
-  const known = [...(state.confirmed[node] ?? []), { committedAt, issued, task }]
-  state.confirmed[node] = known.sort(orderOf).slice(-REQUIRED_CONFIRMATIONS)
-  changes.add(`confirmed/${node}`)
+  const known = [...(ctx.state.confirmed[node] ?? []), { committedAt, issued, task }]
+  putEntry(ctx, 'confirmed', node, known.sort(orderOf).slice(-REQUIRED_CONFIRMATIONS))
 }
 
 /** Whether at least `times` later results of the lease's node have been confirmed. */
@@ -202,10 +168,14 @@ export function findConfirmedUnreplicatedLeases(state: CoordinatorState): LeaseR
  * - those of idle nodes, when the campaign's last tasks are slow
  * - the oldest, when the `provisional` limit is nearly reached
  * @param length the current number of unreplicated tasks
+ * @param allowed the `provisional` limit
  */
-export function selectLeasesToAcceptEarly({ state, now }: StepContext, length: number): LeaseRecord[] {
+export function selectLeasesToAcceptEarly(
+  { state, now }: StepContext,
+  length: number,
+  allowed: number,
+): LeaseRecord[] {
   const { config, nextFresh, open } = state
-  const allowed = config.adaptive?.provisional ?? 0
   const isEnding = nextFresh === config.count
   // Fast path: this runs on every assignment.
   if (!isEnding && length <= 0.9 * allowed) return []
@@ -229,7 +199,7 @@ function lastUnreplicated(state: CoordinatorState, now: Timestamp): LeaseRecord[
   for (const lease of leases.values()) {
     if (lease.away) continue
     const known = latest.get(lease.node)
-    const isOpen = lease.stage === 'revealed' && tasks[lease.task]?.single === lease.id
+    const isOpen = lease.stage === 'revealed' && soleLeaseOf(tasks[lease.task]) === lease.id
     if (!isOpen) latest.set(lease.node, null)
     else if (known === undefined || (known !== null && isEarlierResult(known, lease)))
       latest.set(lease.node, lease)

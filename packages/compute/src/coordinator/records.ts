@@ -1,13 +1,53 @@
-import type { LeaseId } from '@askee/core'
-import { setPresence } from './pool.ts'
-import { type CoordinatorConfig, type CoordinatorState, initialCoordinatorState } from './state.ts'
+import type { LeaseId, NodeId } from '@askee/core'
+import type { TrackedState } from './context.ts'
+import { LeaseTable } from './lease-table.ts'
+import { verificationPolicyOf } from './policies/index.ts'
+import type { CoordinatorConfig, CoordinatorState, LeaseRecord } from './state.ts'
+import { createTask, fromStoredTask, type TaskRecord, toStoredTask } from './task.ts'
 import type { StateRecordKey } from './types.ts'
+import {
+  CAMPAIGN_FIELDS,
+  putAccusation,
+  putEntry,
+  putLease,
+  putNode,
+  putTask,
+  TABLES,
+  updateCampaign,
+} from './updates.ts'
 import { countMissingReplicas } from './votes.ts'
 
 /** A journal record. Its value is JSON, or null if that part of the state was deleted. */
 export interface StateRecord {
   readonly key: StateRecordKey
   readonly value: string | null
+}
+
+export function initialCoordinatorState(config: CoordinatorConfig): CoordinatorState {
+  const { plan } = verificationPolicyOf(config)
+  // Two engines need two nodes, even with f = 0.
+  const wanted = Math.max(plan.replicas, config.engines === 'diverse' ? 2 : 1)
+  return {
+    config,
+    plan,
+    phase: 'running',
+    tasks: Array.from({ length: config.count }, (_, index) => createTask(index, wanted)),
+    leases: new LeaseTable<LeaseRecord>(),
+    nodes: {},
+    present: new Set(),
+    absent: new Set(),
+    nextFresh: 0,
+    retry: new Set(),
+    active: {},
+    open: config.count,
+    poolChangedAt: 0,
+    stuckSince: null,
+    referee: { computed: 0, cpuTime: 0, answers: 0, volunteerAudits: 0 },
+    accusations: [],
+    credit: {},
+    confirmed: {},
+    unsettled: {},
+  }
 }
 
 /** Serializes the parts of the state that these keys name, one journal record per key. */
@@ -31,19 +71,17 @@ export function* restoreState(
   pages: Iterable<Iterable<StateRecord>>,
 ): Generator<void, CoordinatorState> {
   const state = initialCoordinatorState(config)
+  const untracked: TrackedState = { state, changes: { add: () => {} } }
   for (const records of pages) {
     for (const { key, value } of records) {
-      if (value !== null) putPart(state, key, JSON.parse(value) as never)
+      if (value !== null) putPart(untracked, key, JSON.parse(value) as never)
     }
     yield
   }
-  for (const node of Object.values(state.nodes)) setPresence(state, node, node.present)
-  for (const [index, task] of state.tasks.entries()) {
-    if (task.outcome !== null) state.open--
-    else if (index < state.nextFresh) {
-      state.active[index] = true
-      if (countMissingReplicas(state, task) > 0) state.retry.add(index)
-    }
+  for (const task of state.tasks) {
+    if (task.status !== 'open' || task.index >= state.nextFresh) continue
+    state.active[task.index] = true
+    if (countMissingReplicas(state, task) > 0) state.retry.add(task.index)
   }
   return state
 }
@@ -53,10 +91,12 @@ function partAt(state: CoordinatorState, key: StateRecordKey): unknown {
   switch (kind) {
     case 'campaign': {
       const fields = Object.fromEntries(CAMPAIGN_FIELDS.map((field) => [field, state[field]]))
-      return { ...fields, referee: state.config.referee && state.referee }
+      return { ...fields, referee: state.referee }
     }
     case 'task':
-      return state.tasks[Number(id)]
+      return toStoredTask(state.tasks[Number(id)] as TaskRecord)
+    case 'node':
+      return state.nodes[id as NodeId]
     case 'accusation':
       return state.accusations[Number(id)]
     case 'lease':
@@ -66,28 +106,17 @@ function partAt(state: CoordinatorState, key: StateRecordKey): unknown {
   }
 }
 
-function putPart(state: CoordinatorState, key: StateRecordKey, value: never): void {
+function putPart(ctx: TrackedState, key: StateRecordKey, value: never): void {
   const [kind, id] = split(key)
-  if (kind === 'campaign') Object.assign(state, value)
-  else if (kind === 'task') state.tasks[Number(id)] = value
-  else if (kind === 'accusation') state.accusations[Number(id)] = value
-  else if (kind === 'lease') state.leases.set(id as LeaseId, value)
-  else state[TABLES[kind]][id as never] = value
+  if (kind === 'campaign') updateCampaign(ctx, value)
+  else if (kind === 'task') putTask(ctx, fromStoredTask(value))
+  else if (kind === 'accusation') putAccusation(ctx, Number(id), value)
+  else if (kind === 'lease') putLease(ctx, id as LeaseId, value)
+  else if (kind === 'node') putNode(ctx, id as NodeId, value)
+  else putEntry(ctx, kind, id as never, value)
 }
 
-const CAMPAIGN_FIELDS = [
-  'phase',
-  'cancelled',
-  'nextFresh',
-  'poolChangedAt',
-  'stuckSince',
-  'isCheckerProven',
-  'slowestRight',
-  'advancedAt',
-] as const
-const TABLES = { node: 'nodes', settlement: 'unsettled', credit: 'credit', confirmed: 'confirmed' } as const
-
-type RecordKind = 'campaign' | 'task' | 'accusation' | 'lease' | keyof typeof TABLES
+type RecordKind = 'campaign' | 'task' | 'accusation' | 'lease' | 'node' | keyof typeof TABLES
 
 function split(key: StateRecordKey): [kind: RecordKind, id: string] {
   const at = key.indexOf('/')

@@ -1,8 +1,9 @@
 import type { Milliseconds } from '@askee/core'
 import type { StepContext } from './context.ts'
 import type { EventOf } from './events.ts'
-import type { CoordinatorConfig, CoordinatorState } from './state.ts'
+import type { CoordinatorState } from './state.ts'
 import type { RefereeRun } from './types.ts'
+import { updateCampaign, updateReferee, updateTask, updateTaskPart } from './updates.ts'
 
 export const DEFAULT_REFEREE_SHARE = 0.03
 
@@ -11,16 +12,10 @@ const MIN_ALLOWANCE: Milliseconds = 30_000
 /** Minimum CPU time charged for one referee run, to cover its start-up cost. */
 const MIN_CHARGE: Milliseconds = 500
 
-/** The number of replicas that a task gets when all nodes agree. */
-export function plannedReplicaCount({ f, adaptive, audited }: CoordinatorConfig): number {
-  if (adaptive !== undefined) return 1
-  return audited ? f + 1 : 2 * f + 1
-}
-
 /** How many tasks the referee may compute: a fixed share of the planned or actual number of replicas, whichever is larger. */
-export function refereeBudget({ config, referee }: CoordinatorState): number {
+export function refereeBudget({ config, plan, referee }: CoordinatorState): number {
   const share = config.referee?.share ?? 0
-  const replicas = Math.max(config.count * plannedReplicaCount(config), referee.answers)
+  const replicas = Math.max(config.count * plan.expectedReplicas, referee.answers)
   return share === 0 ? 0 : Math.max(1, Math.floor(share * replicas))
 }
 
@@ -52,42 +47,41 @@ export function planTimeLimitedRun(state: CoordinatorState, task: number): Refer
 
 /** Plans a referee run to settle a dispute; undefined if the budget is used up or the referee failed at this task. */
 export function planDisputeRun(state: CoordinatorState, task: number): RefereeRun | undefined {
-  if (state.tasks[task]?.hasRefereeFailed) return undefined
+  if (state.tasks[task]?.review.hasRefereeFailed) return undefined
   return canAffordDispute(state) ? { task } : planTimeLimitedRun(state, task)
 }
 
 /** Starts a run unless the referee is busy. */
-export function startRefereeRun({ state, changes, effects }: StepContext, run: RefereeRun): void {
-  if (state.referee.running !== undefined) return
-  state.referee.running = run
-  changes.add('campaign')
-  effects.push({ type: 'referee', ...run })
+export function startRefereeRun(ctx: StepContext, run: RefereeRun): void {
+  if (ctx.state.referee.running !== undefined) return
+  updateReferee(ctx, { running: run })
+  ctx.effects.push({ type: 'referee', ...run })
 }
 
 /** Records the end of the referee's current run. Returns false if the referee was not running this task. */
-export function recordRefereeRun({ state, changes }: StepContext, event: EventOf<'refereed'>): boolean {
+export function recordRefereeRun(ctx: StepContext, event: EventOf<'refereed'>): boolean {
+  const { state } = ctx
   const { task: index, reference, cpuTime } = event
   const { referee } = state
   const { running } = referee
   const task = state.tasks[index]
   if (running?.task !== index || task === undefined) return false
-  delete referee.running
-  changes.add('campaign').add(`task/${index}`)
+  updateReferee(ctx, { running: undefined })
   if (reference !== null) {
-    task.reference = reference
-    referee.computed++
-    if (running.timeLimit !== undefined) referee.shortRuns = (referee.shortRuns ?? 0) + 1
-    state.slowestRight = Math.max(state.slowestRight ?? 0, cpuTime)
-    referee.cpuTime += Math.max(MIN_CHARGE, cpuTime)
+    updateTask(ctx, task, { reference })
+    updateReferee(ctx, { computed: referee.computed + 1 })
+    if (running.timeLimit !== undefined) updateReferee(ctx, { shortRuns: (referee.shortRuns ?? 0) + 1 })
+    updateCampaign(ctx, { slowestRight: Math.max(state.slowestRight ?? 0, cpuTime) })
+    updateReferee(ctx, { cpuTime: referee.cpuTime + Math.max(MIN_CHARGE, cpuTime) })
     return true
   }
-  referee.cpuTime += running.timeLimit ?? Math.max(MIN_CHARGE, cpuTime)
+  updateReferee(ctx, { cpuTime: referee.cpuTime + (running.timeLimit ?? Math.max(MIN_CHARGE, cpuTime)) })
   if (running.timeLimit === undefined) {
-    task.hasRefereeFailed = true
-    referee.failures = (referee.failures ?? 0) + 1
+    updateTaskPart(ctx, task, 'review', { hasRefereeFailed: true })
+    updateReferee(ctx, { failures: (referee.failures ?? 0) + 1 })
   }
   // A volunteer takes over an audit.
-  task.needsAuditor = true
-  if (task.audit === 'referee') task.audit = 'volunteer'
+  if (task.status === 'open') updateTask(ctx, task, { needsAuditor: true })
+  if (task.review.audit === 'referee') updateTaskPart(ctx, task, 'review', { audit: 'volunteer' })
   return true
 }

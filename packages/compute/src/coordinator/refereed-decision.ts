@@ -11,8 +11,10 @@ import { planDisputeRun, planTimeLimitedRun, refereeBudget, startRefereeRun } fr
 import { maxReplicas, requestReplicas } from './replicas.ts'
 import { hasAvailableNode, requestReveal } from './reveals.ts'
 import { recordCollusion } from './review.ts'
-import type { CoordinatorState, LeaseRecord, TaskRecord } from './state.ts'
+import type { CoordinatorState, LeaseRecord } from './state.ts'
+import { type OpenTask, QUORUM_REPLICATION } from './task.ts'
 import type { RefereeResult, RefereeRun } from './types.ts'
+import { updateTask, updateTaskPart } from './updates.ts'
 import {
   countMissingReplicas,
   groupVotes,
@@ -44,9 +46,9 @@ export type RefereedTaskAction =
 
 const WAITING = { kind: 'waiting' } as const
 
-interface OpenTask {
-  readonly index: number
-  readonly task: TaskRecord
+/** An open task with its leases as they were when its evaluation began. */
+interface Evaluation {
+  readonly task: OpenTask
   readonly stages: LeasesByStage
 }
 
@@ -57,68 +59,63 @@ interface OpenTask {
  */
 export function nextRefereedTaskAction(
   ctx: StepContext,
-  index: number,
-  task: TaskRecord,
+  task: OpenTask,
   stages: LeasesByStage,
 ): RefereedTaskAction {
-  const { config, referee } = ctx.state
-  const open = { index, task, stages }
+  const { config, plan, referee } = ctx.state
+  const open = { task, stages }
   const [leading = [], second = []] = groupVotes(stages.revealed)
   // Only the requester sees a revealed answer, and its node can no longer withdraw it.
-  const isEager = config.audited || task.lastReplica !== undefined || stages.revealed.length > 0
+  const isEager = !plan.awaitsStragglers || task.replication.kind !== 'quorum' || stages.revealed.length > 0
   if (isEager) for (const lease of stages.committed) requestReveal(ctx, lease)
   recordFailedAudit(ctx, open, leading)
-  if (task.reference !== undefined) return followReference(ctx, open, task.reference)
-  if (referee.running?.task === index || typeof task.dispute === 'object') return WAITING
+  if (task.reference !== null) return followReference(ctx, open, task.reference)
+  if (referee.running?.task === task.index || task.dispute.kind === 'running') return WAITING
   releaseLastReplica(ctx, open)
   if (second.length > 0) return settleDispute(ctx, open, leading, second)
   if (leading.length > config.f && meetsEnginePolicy(config, leading)) return confirm(ctx, open, leading)
   const isFull = countMissingReplicas(ctx.state, task) <= 0
   if (isFull && areLate(ctx, stages.live) && task.wanted < maxReplicas(ctx)) {
-    delete task.lastReplica
-    requestReplicas(ctx, index, task, task.wanted + 1)
+    updateTask(ctx, task, { replication: QUORUM_REPLICATION })
+    requestReplicas(ctx, task, task.wanted + 1)
   }
   // Excluding the liars may have left too few volunteers.
   const isShorthanded = task.stuckSince !== null && leading.length > 0 && ctx.state.accusations.length > 0
-  const run = isShorthanded ? planTimeLimitedRun(ctx.state, index) : undefined
+  const run = isShorthanded ? planTimeLimitedRun(ctx.state, task.index) : undefined
   if (run !== undefined) startRefereeRun(ctx, run)
   return { kind: 'no-quorum' }
 }
 
 /** Returns the task's votes if all are equal and there are enough to accept the result. Used when a campaign ends early. */
-export function findUnanimousQuorum(state: CoordinatorState, task: TaskRecord): LeaseRecord[] | undefined {
+export function findUnanimousQuorum(state: CoordinatorState, task: OpenTask): LeaseRecord[] | undefined {
   const [votes, other] = groupVotes(leasesByStage(state, task).revealed)
-  if (votes === undefined || other !== undefined || task.reference !== undefined) return undefined
+  if (votes === undefined || other !== undefined || task.reference !== null) return undefined
   const needed = Math.min(state.config.f + 1, task.delivered?.witnesses ?? Number.POSITIVE_INFINITY)
   return votes.length >= needed && meetsEnginePolicy(state.config, votes) ? votes : undefined
 }
 
 /** Marks a task whose audit or spot check contradicted the earlier answers. Such tasks raise the bound on wrong results. */
-function recordFailedAudit(
-  { changes }: StepContext,
-  { index, task, stages }: OpenTask,
-  leading: Leases,
-): void {
-  const isAudited = task.isSpotChecked || (task.audit ?? 'none') !== 'none'
-  if (!isAudited || task.hasFailedAudit) return
+function recordFailedAudit(ctx: StepContext, { task, stages }: Evaluation, leading: Leases): void {
+  const { audit, isSpotChecked, hasFailedAudit } = task.review
+  const isAudited = isSpotChecked || audit === 'referee' || audit === 'volunteer'
+  if (!isAudited || hasFailedAudit) return
   const expected = task.reference?.vote ?? leading[0]?.vote ?? null
   if (stages.revealed.every(({ vote }) => isSameVote(vote, expected))) return
-  task.hasFailedAudit = true
-  changes.add(`task/${index}`)
+  updateTaskPart(ctx, task, 'review', { hasFailedAudit: true })
 }
 
-function releaseLastReplica(ctx: StepContext, { index, task, stages }: OpenTask): void {
-  if (task.lastReplica !== 'held') return
+function releaseLastReplica(ctx: StepContext, { task, stages }: Evaluation): void {
+  if (task.replication.kind !== 'held') return
   const isLong = stages.live.some(({ issued }) => ctx.now - issued >= MAX_HOLD)
   if (stages.revealed.length === 0 && !isLong) return
-  task.lastReplica = 'released'
+  updateTask(ctx, task, { replication: { kind: 'released' } })
   // A node that was away has seen who replaced it, so their answers are not independent.
-  if (!isLong && task.leases.length > task.wanted) task.needsAuditor = true
-  requestReplicas(ctx, index, task, task.wanted + 1)
+  if (!isLong && task.leases.length > task.wanted) updateTask(ctx, task, { needsAuditor: true })
+  requestReplicas(ctx, task, task.wanted + 1)
 }
 
 /** Accepts the referee's result. A diverse campaign first needs the same result from a node with another engine. */
-function followReference(ctx: StepContext, open: OpenTask, reference: RefereeResult): RefereedTaskAction {
+function followReference(ctx: StepContext, open: Evaluation, reference: RefereeResult): RefereedTaskAction {
   const { config } = ctx.state
   const { revealed } = open.stages
   const winners = revealed.filter(({ vote }) => isSameVote(vote, reference.vote))
@@ -133,25 +130,23 @@ function followReference(ctx: StepContext, open: OpenTask, reference: RefereeRes
 
 function settleDispute(
   ctx: StepContext,
-  open: OpenTask,
+  open: Evaluation,
   leading: Leases,
   second: Leases,
 ): RefereedTaskAction {
   const { state, now } = ctx
   const { config } = state
-  const { index, task, stages } = open
+  const { task, stages } = open
   // Bisection costs the requester one step and yields a proof for others, but both volunteers compute the task again.
-  const prefersBisection =
-    config.adaptive !== undefined || longestTimeToCommit(stages.revealed) >= MIN_BISECTED
-  if (prefersBisection && refereeBudget(state) > 0 && startDispute(ctx, index, task, stages.revealed))
-    return WAITING
-  const run = planDisputeRun(state, index)
+  const prefersBisection = state.plan.prefersBisection || longestTimeToCommit(stages.revealed) >= MIN_BISECTED
+  if (prefersBisection && refereeBudget(state) > 0 && startDispute(ctx, task, stages.revealed)) return WAITING
+  const run = planDisputeRun(state, task.index)
   const isDelegated = state.referee.isOverloaded && (run === undefined || state.referee.running !== undefined)
   const byVolunteers = isDelegated ? settleByVolunteers(ctx, open) : undefined
   if (byVolunteers !== undefined) return byVolunteers
   if (run !== undefined) return awaitRefereeRun(ctx, run)
   // Colluders can exhaust the budget, so a bare majority is not enough then. They cannot make the requester's machine fail.
-  const isUnable = task.hasRefereeFailed || (state.referee.failures ?? 0) > state.referee.computed
+  const isUnable = task.review.hasRefereeFailed || (state.referee.failures ?? 0) > state.referee.computed
   const margin = isUnable ? 1 : config.f + 2
   const isClear = leading.length > config.f && leading.length - second.length >= margin
   if (isClear && meetsEnginePolicy(config, leading)) return { kind: 'accepted', winners: leading }
@@ -169,8 +164,8 @@ function settleDispute(
  * its results. Otherwise auditors are added until one result has a clear lead. Returns undefined if the task has too many
  * replicas for that.
  */
-function settleByVolunteers(ctx: StepContext, open: OpenTask): RefereedTaskAction | undefined {
-  const { index, task, stages } = open
+function settleByVolunteers(ctx: StepContext, open: Evaluation): RefereedTaskAction | undefined {
+  const { task, stages } = open
   const isProbing = probeVoters(ctx, stages.revealed)
   const { winners, missing } = tallyCredibleVotes(ctx.state, stages.revealed)
   if (isProbing) return WAITING
@@ -182,26 +177,29 @@ function settleByVolunteers(ctx: StepContext, open: OpenTask): RefereedTaskActio
   const wanted = stages.revealed.length + missing
   if (wanted > maxReplicas(ctx) || task.stuckSince !== null) return undefined
   requireAuditor(ctx, open)
-  requestReplicas(ctx, index, task, wanted)
+  requestReplicas(ctx, task, wanted)
   return WAITING
 }
 
 /** Accepts f+1 equal results, after waiting for the remaining replicas and for any audit. */
-function confirm(ctx: StepContext, open: OpenTask, votes: readonly LeaseRecord[]): RefereedTaskAction {
+function confirm(ctx: StepContext, open: Evaluation, votes: readonly LeaseRecord[]): RefereedTaskAction {
   const { state } = ctx
-  const { index, task, stages } = open
+  const { task, stages } = open
   if (awaitsReplicas(ctx, open)) return WAITING
   if (state.referee.running !== undefined && isSuspiciouslyFast(state, task, votes)) return WAITING
-  decideAudit(ctx, index, task, votes)
-  if (state.referee.running?.task === index) return WAITING
+  decideAudit(ctx, task, votes)
+  if (state.referee.running?.task === task.index) return WAITING
   if (!task.needsAuditor && mustRecomputeResult(state, votes)) {
-    task.isRecomputed = true
+    updateTaskPart(ctx, task, 'review', { isRecomputed: true })
     requireAuditor(ctx, open)
   }
   // A small campaign has too few audits to expose the rest of a conspiracy, so short tasks go to the referee.
   const isSmall = refereeBudget(state) <= state.config.f + 1
   const short =
-    task.isRecomputed && state.referee.hasConspiracy && isSmall && planTimeLimitedRun(state, index)
+    task.review.isRecomputed &&
+    state.referee.hasConspiracy &&
+    isSmall &&
+    planTimeLimitedRun(state, task.index)
   if (short) return awaitRefereeRun(ctx, short)
   const accepted = { kind: 'accepted', winners: votes } as const
   const isAudited = votes.some(({ isAuditor }) => isAuditor) && !mustRecomputeResult(state, votes)
@@ -216,11 +214,11 @@ function confirm(ctx: StepContext, open: OpenTask, votes: readonly LeaseRecord[]
   // The only candidate may refuse every lease.
   const hasAttempts = task.replicas < MAX_ATTEMPTS_PER_NODE * maxReplicas(ctx)
   if (hasCandidate && wanted <= maxReplicas(ctx) && hasAttempts) {
-    requestReplicas(ctx, index, task, wanted)
+    requestReplicas(ctx, task, wanted)
     return WAITING
   }
   // Every volunteer has had the task.
-  const run = task.isRecomputed && planDisputeRun(state, index)
+  const run = task.review.isRecomputed && planDisputeRun(state, task.index)
   return run ? awaitRefereeRun(ctx, run) : accepted
 }
 
@@ -233,14 +231,15 @@ function awaitRefereeRun(ctx: StepContext, run: RefereeRun): RefereedTaskAction 
  * Whether to wait briefly for the remaining replicas after f+1 have agreed. If a replica disagrees after the wait has ended,
  * the task is reopened.
  */
-function awaitsReplicas(ctx: StepContext, { index, task, stages }: OpenTask): boolean {
+function awaitsReplicas(ctx: StepContext, { task, stages }: Evaluation): boolean {
   const { state, now } = ctx
   const { stragglerFloor, stragglerFactor } = state.config.policy
   if ([...stages.committed, ...stages.asked].some(({ askedAt }) => now - askedAt < stragglerFloor))
     return true
-  if (task.lastReplica !== 'released' || state.config.audited || task.audit !== undefined) return false
+  if (task.replication.kind !== 'released' || !state.plan.awaitsStragglers || task.review.audit !== 'undrawn')
+    return false
   if (countMissingReplicas(state, task) > 0) {
-    requestReplicas(ctx, index, task, 0)
+    requestReplicas(ctx, task, 0)
     return hasAvailableNode(ctx, task)
   }
   const timeout = Math.max(stragglerFloor, stragglerFactor * longestTimeToCommit(stages.revealed))
@@ -257,15 +256,14 @@ function areLate({ state, now }: StepContext, live: readonly LeaseRecord[]): boo
   return live.every(({ issued, progress }) => progress === undefined && now - issued > timeout)
 }
 
-function requireAuditor({ changes }: StepContext, { index, task }: OpenTask): void {
+function requireAuditor(ctx: StepContext, { task }: Evaluation): void {
   if (task.needsAuditor) return
-  task.needsAuditor = true
-  changes.add(`task/${index}`)
+  updateTask(ctx, task, { needsAuditor: true })
 }
 
 /** Requests one more replica unless one is outstanding. Returns false if the task has exceeded its replica limit. */
-function addReplica(ctx: StepContext, { index, task, stages }: OpenTask): boolean {
+function addReplica(ctx: StepContext, { task, stages }: Evaluation): boolean {
   const isWaiting = outstandingLeases(stages).length > 0
-  requestReplicas(ctx, index, task, isWaiting ? 0 : stages.revealed.length + 1)
+  requestReplicas(ctx, task, isWaiting ? 0 : stages.revealed.length + 1)
   return task.wanted <= maxReplicas(ctx)
 }

@@ -1,6 +1,8 @@
 import type { StepContext } from './context.ts'
 import { findSoleQuorumEngine } from './engines.ts'
-import type { LeaseRecord, TaskRecord } from './state.ts'
+import type { LeaseRecord } from './state.ts'
+import type { OpenTask } from './task.ts'
+import { updateCampaign, updateTask } from './updates.ts'
 import {
   countMissingReplicas,
   groupVotes,
@@ -10,17 +12,14 @@ import {
 } from './votes.ts'
 
 /** Raises the number of nodes that should compute the task, and queues the task for assignment if it now has too few. */
-export function requestReplicas(ctx: StepContext, index: number, task: TaskRecord, wanted: number): void {
-  const { state, changes } = ctx
-  if (wanted > task.wanted) {
-    task.wanted = wanted
-    changes.add(`task/${index}`)
-  }
-  if (countMissingReplicas(state, task) > 0) state.retry.add(index)
+export function requestReplicas(ctx: StepContext, task: OpenTask, wanted: number): void {
+  const { state } = ctx
+  if (wanted > task.wanted) updateTask(ctx, task, { wanted })
+  if (countMissingReplicas(state, task) > 0) state.retry.add(task.index)
 }
 
 /** The number of replicas that a task needs for f+1 equal votes. */
-export function replicaCountForQuorum(ctx: StepContext, task: TaskRecord, stages: LeasesByStage): number {
+export function replicaCountForQuorum(ctx: StepContext, task: OpenTask, stages: LeasesByStage): number {
   const { config } = ctx.state
   const best = groupVotes(stages.revealed)[0]?.length ?? 0
   const awaited = outstandingLeases(stages)
@@ -35,11 +34,10 @@ export function maxReplicas({ state: { config } }: StepContext): number {
   return config.policy.voteFactor * (2 * config.f + 1)
 }
 
-export function recordTurnaroundTime({ state, changes }: StepContext, answers: readonly LeaseRecord[]): void {
+export function recordTurnaroundTime(ctx: StepContext, answers: readonly LeaseRecord[]): void {
   const slowest = longestTimeToCommit(answers)
-  if (slowest <= (state.slowestRight ?? 0)) return
-  state.slowestRight = slowest
-  changes.add('campaign')
+  if (slowest <= (ctx.state.slowestRight ?? 0)) return
+  updateCampaign(ctx, { slowestRight: slowest })
 }
 
 /**

@@ -2,8 +2,10 @@ import type { Milliseconds } from '@askee/core'
 import type { StepContext } from './context.ts'
 import { excludedEngine, isEngineAllowed } from './engines.ts'
 import { someNodeCanTake } from './pool.ts'
-import type { LeaseRecord, TaskRecord } from './state.ts'
-import { countMissingReplicas, type LeasesByStage } from './votes.ts'
+import type { LeaseRecord } from './state.ts'
+import type { OpenTask } from './task.ts'
+import { updateLease, updateTask } from './updates.ts'
+import { countMissingReplicas, type LeasesByStage, longestTimeToCommit } from './votes.ts'
 
 /**
  * A result that took more CPU time than this is revealed without waiting for the other replicas. Otherwise the volunteer's
@@ -12,12 +14,7 @@ import { countMissingReplicas, type LeasesByStage } from './votes.ts'
 const LONG_TASK: Milliseconds = 60_000
 
 /** Requests reveals once all replicas have committed, or the time to wait for slow replicas is over. */
-export function requestRevealsIfReady(
-  ctx: StepContext,
-  index: number,
-  task: TaskRecord,
-  stages: LeasesByStage,
-): void {
+export function requestRevealsIfReady(ctx: StepContext, task: OpenTask, stages: LeasesByStage): void {
   const { f, policy } = ctx.state.config
   const hidden = [...stages.committed, ...stages.asked]
   if (stages.committed.some(({ progress }) => (progress?.cpuTime ?? 0) >= LONG_TASK)) {
@@ -25,26 +22,22 @@ export function requestRevealsIfReady(
     return
   }
   if (stages.committed.length === 0 || hidden.length + stages.revealed.length <= f) return
-  if (task.stragglersUntil === null) {
-    const slowest = Math.max(...hidden.map((lease) => lease.committedAt - lease.issued))
-    task.stragglersUntil = ctx.now + Math.max(policy.stragglerFloor, policy.stragglerFactor * slowest)
-    ctx.changes.add(`task/${index}`)
-  }
-  const waited = ctx.now >= task.stragglersUntil
+  const wait = Math.max(policy.stragglerFloor, policy.stragglerFactor * longestTimeToCommit(hidden))
+  const stragglersUntil = task.stragglersUntil ?? ctx.now + wait
+  if (task.stragglersUntil === null) updateTask(ctx, task, { stragglersUntil })
+  const waited = ctx.now >= stragglersUntil
   const complete =
     stages.live.length === 0 && (countMissingReplicas(ctx.state, task) <= 0 || !hasAvailableNode(ctx, task))
   if (complete || waited) for (const lease of stages.committed) requestReveal(ctx, lease)
 }
 
 /** Whether some node could be given a replica of the task as soon as it has capacity. */
-export function hasAvailableNode(ctx: StepContext, task: TaskRecord): boolean {
+export function hasAvailableNode(ctx: StepContext, task: OpenTask): boolean {
   const barred = excludedEngine(ctx.state, task)
   return someNodeCanTake(ctx, task, (node) => isEngineAllowed(node, barred))
 }
 
 export function requestReveal(ctx: StepContext, lease: LeaseRecord): void {
-  lease.stage = 'asked'
-  lease.askedAt = ctx.now
-  ctx.changes.add(`lease/${lease.id}`)
+  updateLease(ctx, lease, { stage: 'asked', askedAt: ctx.now })
   ctx.effects.push({ type: 'reveal', node: lease.node, lease: lease.id })
 }

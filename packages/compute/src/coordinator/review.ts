@@ -1,8 +1,18 @@
 import type { NodeId } from '@askee/core'
 import { mustRecomputeResult } from './audits.ts'
 import type { StepContext } from './context.ts'
-import type { LeaseRecord, TaskRecord } from './state.ts'
+import type { LeaseRecord } from './state.ts'
+import { type AcceptedTask, type OpenTask, type TaskRecord, toOpen } from './task.ts'
 import type { Vote } from './types.ts'
+import {
+  putLease,
+  putTask,
+  updateLease,
+  updateNode,
+  updateReferee,
+  updateTask,
+  updateTaskPart,
+} from './updates.ts'
 import { isSameVote, leasesByStage } from './votes.ts'
 
 /** How many accepted results one step re-examines while the campaign has other work. */
@@ -15,32 +25,34 @@ const REVIEW_BATCH = 1024
  */
 export function recordAcceptedVote(
   ctx: StepContext,
-  task: TaskRecord,
+  task: AcceptedTask,
   lease: LeaseRecord,
   wrong: number,
 ): void {
-  const { state, changes } = ctx
-  if (state.config.referee === undefined) return
+  const { state } = ctx
   const { id, node, engine, receipt, isResumed, isAuditor } = lease
-  if (task.reference === undefined) {
+  if (task.reference === null) {
     const flags = { ...(isResumed && { isResumed }), ...(isAuditor && { isAuditor }) }
-    task.witnesses = [...(task.witnesses ?? []), { id, node, engine, receipt, ...flags }]
-    changes.add(`task/${lease.task}`)
+    updateTask(ctx, task, { witnesses: [...task.witnesses, { id, node, engine, receipt, ...flags }] })
     return
   }
   const record = state.nodes[node]
   // Once a task is recomputed or has another honest replica, a liar's partner loses nothing by telling the truth.
-  if (wrong <= state.config.f || wrong + 1 !== task.replicas || task.isRecomputed || record === undefined)
+  if (
+    wrong <= state.config.f ||
+    wrong + 1 !== task.replicas ||
+    task.review.isRecomputed ||
+    record === undefined
+  )
     return
-  record.isCleared = true
-  changes.add(`node/${node}`)
+  updateNode(ctx, record, { isCleared: true })
 }
 
 /** Handles a proven lie: schedules a re-examination of all accepted results, and records collusion if there are signs of it. */
 export function recordLie(ctx: StepContext, { id, node, task: index, vote }: LeaseRecord): void {
   const { state } = ctx
   const task = state.tasks[index]
-  if (state.config.referee === undefined || task === undefined) return
+  if (task === undefined) return
   const { revealed } = leasesByStage(state, task)
   const isShared = revealed.some((other) => other.id !== id && isSameVote(other.vote, vote))
   const liar = state.nodes[node]
@@ -54,8 +66,7 @@ export function recordLie(ctx: StepContext, { id, node, task: index, vote }: Lea
   scheduleReview(ctx)
   for (const other of others) {
     if (other.singles === 0) continue
-    other.singles = 0
-    ctx.changes.add(`node/${other.id}`)
+    updateNode(ctx, other, { singles: 0 })
   }
 }
 
@@ -63,8 +74,7 @@ export function recordLie(ctx: StepContext, { id, node, task: index, vote }: Lea
 export function markNodeSuspect(ctx: StepContext, id: NodeId): void {
   const node = ctx.state.nodes[id]
   if (node === undefined || node.accused || node.isDoubted) return
-  node.isDoubted = true
-  ctx.changes.add(`node/${id}`)
+  updateNode(ctx, node, { isDoubted: true })
   scheduleReview(ctx)
 }
 
@@ -72,33 +82,29 @@ export function markNodeSuspect(ctx: StepContext, id: NodeId): void {
 export function markNodeExcluded(ctx: StepContext, id: NodeId): void {
   const node = ctx.state.nodes[id]
   if (node === undefined || node.isStopped) return
-  node.isStopped = true
-  ctx.changes.add(`node/${id}`)
+  updateNode(ctx, node, { isStopped: true })
   markNodeSuspect(ctx, id)
 }
 
 /** Marks the task as corrected if the result being accepted differs from one that was accepted earlier. */
-export function recordCorrection(ctx: StepContext, task: TaskRecord, vote: Vote): void {
+export function recordCorrection(ctx: StepContext, task: OpenTask, vote: Vote): void {
   const { delivered } = task
-  delete task.delivered
-  delete task.needsAuditor
-  if (delivered === undefined || isSameVote(delivered.vote, vote)) return
-  task.isCorrected = true
+  if (delivered === null || isSameVote(delivered.vote, vote)) return
+  updateTaskPart(ctx, task, 'review', { isCorrected: true })
   if (delivered.witnesses > 1) recordCollusion(ctx)
 }
 
 /** Records that nodes have colluded. Every accepted result that no auditor or cleared node confirmed will be re-examined. */
 export function recordCollusion(ctx: StepContext): void {
   if (ctx.state.referee.hasConspiracy) return
-  ctx.state.referee.hasConspiracy = true
+  updateReferee(ctx, { hasConspiracy: true })
   scheduleReview(ctx)
 }
 
-function scheduleReview({ state, changes }: StepContext): void {
+function scheduleReview(ctx: StepContext): void {
   // Restarting the review for each of many liars would keep it from ever reaching the later tasks.
-  if ((state.referee.reviewFrom ?? 0) > 0) state.referee.repeatsReview = true
-  else state.referee.reviewFrom = 0
-  changes.add('campaign')
+  if ((ctx.state.referee.reviewFrom ?? 0) > 0) updateReferee(ctx, { repeatsReview: true })
+  else updateReferee(ctx, { reviewFrom: 0 })
 }
 
 /**
@@ -107,38 +113,38 @@ function scheduleReview({ state, changes }: StepContext): void {
  * @returns the reopened tasks, which the caller must evaluate
  */
 export function reopenSuspectResults(ctx: StepContext, limit: number): number[] {
-  const { config, referee, tasks, nextFresh, open } = ctx.state
+  const { referee, tasks, nextFresh, open } = ctx.state
   const reopened: number[] = []
-  if (config.referee === undefined || referee.reviewFrom === undefined || limit <= 0) return reopened
+  if (referee.reviewFrom === undefined || limit <= 0) return reopened
+  let next = referee.reviewFrom
   const batch = open > 0 && Number.isFinite(limit) ? REVIEW_BATCH : Number.POSITIVE_INFINITY
   for (let examined = 0; examined < batch && reopened.length < limit; examined++) {
-    if (referee.reviewFrom >= nextFresh && referee.repeatsReview) {
-      referee.reviewFrom = 0
-      delete referee.repeatsReview
+    if (next >= nextFresh && referee.repeatsReview) {
+      next = 0
+      updateReferee(ctx, { repeatsReview: undefined })
     }
-    if (referee.reviewFrom >= nextFresh) break
-    const index = referee.reviewFrom++
-    const task = tasks[index] as TaskRecord
-    if (task.witnesses === undefined || !mustRecomputeResult(ctx.state, task.witnesses)) continue
-    reopenTask(ctx, index, task)
-    task.isRecomputed = true
-    task.needsAuditor = true
+    if (next >= nextFresh) break
+    const suspect = tasks[next++] as TaskRecord
+    if (suspect.status !== 'accepted' || suspect.witnesses.length === 0) continue
+    if (!mustRecomputeResult(ctx.state, suspect.witnesses)) continue
+    const task = reopenTask(ctx, suspect)
+    updateTaskPart(ctx, task, 'review', { isRecomputed: true })
+    updateTask(ctx, task, { needsAuditor: true })
     // The earlier auditors may be the liars.
-    for (const lease of leasesByStage(ctx.state, task).revealed) delete lease.isAuditor
-    reopened.push(index)
+    for (const lease of leasesByStage(ctx.state, task).revealed)
+      updateLease(ctx, lease, { isAuditor: undefined })
+    reopened.push(task.index)
   }
-  if (referee.reviewFrom >= nextFresh && !referee.repeatsReview) delete referee.reviewFrom
-  ctx.changes.add('campaign')
+  updateReferee(ctx, { reviewFrom: next < nextFresh || referee.repeatsReview ? next : undefined })
   return reopened
 }
 
 /** Makes an accepted task undecided again. Its voters' leases are restored as revealed, so their votes still count. */
-export function reopenTask({ state, changes, effects }: StepContext, index: number, task: TaskRecord): void {
-  if (task.outcome?.kind !== 'accepted') return
-  const { vote } = task.outcome
-  const { witnesses = [] } = task
+export function reopenTask(ctx: StepContext, accepted: AcceptedTask): OpenTask {
+  const { index, witnesses } = accepted
+  const { vote } = accepted.outcome
   for (const witness of witnesses) {
-    state.leases.set(witness.id, {
+    putLease(ctx, witness.id, {
       ...witness,
       task: index,
       consent: '',
@@ -150,17 +156,12 @@ export function reopenTask({ state, changes, effects }: StepContext, index: numb
       vote,
       isSettled: true,
     })
-    task.leases.push(witness.id)
-    changes.add(`lease/${witness.id}`)
   }
-  task.delivered = { vote, witnesses: witnesses.length }
-  task.outcome = null
-  task.wanted = Math.max(state.config.f + 1, witnesses.length)
-  task.stuckSince = null
-  for (const key of ['witnesses', 'agreed', 'single', 'lastReplica', 'dispute'] as const) delete task[key]
-  if (task.audit === 'none') delete task.audit
-  state.open++
-  state.active[index] = true
-  changes.add(`task/${index}`)
-  effects.push({ type: 'reopened', task: index })
+  const wanted = Math.max(ctx.state.config.f + 1, witnesses.length)
+  const task = toOpen(accepted, wanted, { vote, witnesses: witnesses.length })
+  putTask(ctx, task)
+  updateTask(ctx, task, { leases: [...task.leases, ...witnesses.map(({ id }) => id)] })
+  if (task.review.audit === 'none') updateTaskPart(ctx, task, 'review', { audit: 'undrawn' })
+  ctx.effects.push({ type: 'reopened', task: index })
+  return task
 }

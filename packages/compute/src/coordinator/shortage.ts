@@ -1,19 +1,21 @@
 import type { StepContext } from './context.ts'
 import { describeMissingEngine, excludedEngine, isEngineAllowed, meetsEnginePolicy } from './engines.ts'
 import { countNodes, isEligibleForCampaign, isEligibleForTask, someNodeMatches } from './pool.ts'
-import type { CoordinatorState, NodeRecord, TaskRecord } from './state.ts'
+import type { CoordinatorState, NodeRecord } from './state.ts'
+import type { OpenTask } from './task.ts'
+import { updateCampaign, updateTask } from './updates.ts'
 import { countVolunteers, describeVolunteerCounts, engineSharedByVolunteers } from './volunteers.ts'
 import { countMissingReplicas, leasesByStage } from './votes.ts'
 
 /** Whether some task has no eligible node, so that the campaign needs more volunteers. */
 export function hasTaskWithoutVolunteers({ stuckSince, active, tasks }: CoordinatorState): boolean {
   if (stuckSince !== null) return true
-  for (const index in active) if (tasks[Number(index)]?.stuckSince != null) return true
+  for (const index in active) if ((tasks[Number(index)] as OpenTask).stuckSince !== null) return true
   return false
 }
 
 /** Sets `task.stuckSince` to the time since which no node can take a replica that the task needs; null if not stuck. */
-export function trackStuckTask(ctx: StepContext, index: number, task: TaskRecord): void {
+export function trackStuckTask(ctx: StepContext, task: OpenTask): void {
   const { state, now } = ctx
   const barred = excludedEngine(state, task)
   const couldHelp = (node: NodeRecord): boolean =>
@@ -21,12 +23,11 @@ export function trackStuckTask(ctx: StepContext, index: number, task: TaskRecord
     isEngineAllowed(node, barred) &&
     isEligibleForTask(state, task, node.id)
   const { live, asked } = leasesByStage(state, task)
-  const awaitsReferee = state.config.referee !== undefined && countMissingReplicas(state, task) <= 0
+  const awaitsReferee = ctx.verification.arbiter.runsTasks && countMissingReplicas(state, task) <= 0
   const hasNoCandidate =
     live.length + asked.length === 0 && !awaitsReferee && !someNodeMatches(ctx, couldHelp)
   const since = hasNoCandidate ? (task.stuckSince ?? now) : null
-  if (since !== task.stuckSince) ctx.changes.add(`task/${index}`)
-  task.stuckSince = since
+  if (since !== task.stuckSince) updateTask(ctx, task, { stuckSince: since })
 }
 
 /** Sets `state.stuckSince` to the time since which no node can take the unassigned tasks, or to null if nothing is stuck. */
@@ -38,15 +39,14 @@ export function trackUnassignedTasks(ctx: StepContext): void {
     : []
   const hasNoCandidate = isWaiting && (potential.length === 0 || !meetsEnginePolicy(state.config, potential))
   const since = hasNoCandidate ? (state.stuckSince ?? now) : null
-  if (since !== state.stuckSince) ctx.changes.add('campaign')
-  state.stuckSince = since
+  if (since !== state.stuckSince) updateCampaign(ctx, { stuckSince: since })
 }
 
 /** Describes what kind of volunteer the task is waiting for. Returns null if the task does not lack volunteers. */
-export function describeVolunteerShortage(ctx: StepContext, index: number, task: TaskRecord): string | null {
+export function describeVolunteerShortage(ctx: StepContext, task: OpenTask): string | null {
   const { state, now } = ctx
   const { config } = state
-  const isFresh = index >= state.nextFresh
+  const isFresh = task.index >= state.nextFresh
   if ((isFresh ? state.stuckSince : task.stuckSince) === null) return null
   const barred = isFresh ? null : excludedEngine(state, task)
   const engine = config.engines === 'diverse' ? (barred ?? engineSharedByVolunteers(state, now)) : null

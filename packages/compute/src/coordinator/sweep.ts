@@ -8,6 +8,7 @@ import { isCampaignExpired, restartStallTimeout } from './progress.ts'
 import { requireQuorum } from './provisional.ts'
 import { trackStuckTask, trackUnassignedTasks } from './shortage.ts'
 import { expireCampaign } from './termination.ts'
+import { updateLease, updateTask } from './updates.ts'
 import { countMissingReplicas, leasesByStage } from './votes.ts'
 
 /** A replica counts as slow once its lease is older than this multiple of the task's time limit. */
@@ -28,10 +29,10 @@ export function applyTimeouts(ctx: StepContext, event: EventOf<'sweep'>): void {
     backUpSlowReplicas(ctx, index)
     evaluateTask(ctx, index)
     const task = state.tasks[index]
-    if (task?.outcome !== null || task.single !== undefined) continue
-    trackStuckTask(ctx, index, task)
+    if (task?.status !== 'open' || task.replication.kind === 'single') continue
+    trackStuckTask(ctx, task)
     const failure = shouldGiveUpTask(ctx, task) ? summarizeTaskFailure(task) : undefined
-    if (failure !== undefined) markUndecidable(ctx, index, describeFailure(failure))
+    if (failure !== undefined) markUndecidable(ctx, task, describeFailure(failure))
   }
   trackUnassignedTasks(ctx)
 }
@@ -45,22 +46,20 @@ function backUpSlowReplicas(ctx: StepContext, index: number): void {
   const { f, policy, wallTime } = state.config
   const task = state.tasks[index]
   // One replica more would make the task undecidable.
-  if (task?.outcome !== null || task.wanted >= policy.voteFactor * (2 * f + 1)) return
+  if (task?.status !== 'open' || task.wanted >= policy.voteFactor * (2 * f + 1)) return
   const { live } = leasesByStage(state, task)
   const areSlow = live.every(({ issued, progress }) => progress && now - issued > SLOW_FACTOR * wallTime)
   if (live.length === 0 || !areSlow || countMissingReplicas(state, task) > 0) return
   if (!someNodeCanTake(ctx, task, ({ inFlight, slots }) => inFlight < slots)) return
-  task.wanted++
-  if (task.single !== undefined) requireQuorum(ctx, index, task)
-  ctx.changes.add(`task/${index}`)
+  updateTask(ctx, task, { wanted: task.wanted + 1 })
+  if (task.replication.kind === 'single') requireQuorum(ctx, task)
 }
 
 /** Ends the wait for away leases that did not return in time, so that their tasks get replacement replicas. */
-function stopAwaiting({ state, now, changes }: StepContext): void {
-  for (const lease of state.leases.values()) {
-    if (lease.awaitedUntil === undefined || now < lease.awaitedUntil) continue
-    delete lease.awaitedUntil
-    changes.add(`lease/${lease.id}`)
+function stopAwaiting(ctx: StepContext): void {
+  for (const lease of ctx.state.leases.values()) {
+    if (lease.awaitedUntil === undefined || ctx.now < lease.awaitedUntil) continue
+    updateLease(ctx, lease, { awaitedUntil: undefined })
   }
 }
 

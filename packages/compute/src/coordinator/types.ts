@@ -18,8 +18,24 @@ export interface DisputeOutcome {
 /** The WebAssembly engine that a node reports. The requester cannot verify it. */
 export type EngineName = EngineDescription['engine']
 
+/** The parameters that a verification policy sets for a campaign. */
+export interface VerificationPlan {
+  /** The number of replicas that a task starts with. */
+  readonly replicas: number
+  /** The usual number of replicas when all nodes agree. The referee's budget is a share of them. */
+  readonly expectedReplicas: number
+  /** How many nodes must report the same checkpoint before other nodes may resume from it. */
+  readonly checkpointQuorum: number
+  /** With a referee: the probability that a volunteer audits a result. */
+  readonly auditRate: number
+  /** With a referee: whether reveals and decisions wait briefly for a task's remaining replicas. */
+  readonly awaitsStragglers: boolean
+  /** With a referee: whether even short tasks are disputed by comparing traces, rather than by running them again. */
+  readonly prefersBisection: boolean
+}
+
 /** Settings for accepting unreplicated results from trusted nodes. */
-export interface AdaptivePolicy {
+export interface AdaptiveSettings {
   /** The secret that selects results to spot-check (32 bytes, hexadecimal). The manifest's nonce is derived from this secret. */
   readonly secret: string
   /** Maximum number of unreplicated, undecided tasks at a time. */
@@ -27,7 +43,7 @@ export interface AdaptivePolicy {
 }
 
 /** Settings of a campaign whose requester settles disagreements by running tasks itself. */
-export interface RefereePolicy {
+export interface RefereeSettings {
   /** The secret that selects results to audit: 32 bytes in hexadecimal. */
   readonly secret: string
   /** The share of the campaign's computations that the requester may do itself, from 0 to 1. */
@@ -36,31 +52,31 @@ export interface RefereePolicy {
 
 export interface RefereeState {
   /** Number of tasks that the referee has computed. */
-  computed: number
-  cpuTime: Milliseconds
+  readonly computed: number
+  readonly cpuTime: Milliseconds
   /** Number of referee runs that were audits. */
-  audits?: number
-  failures?: number
+  readonly audits?: number
+  readonly failures?: number
   /** Number of referee runs beyond the budget. These runs share a small fixed allowance of CPU time. */
-  shortRuns?: number
+  readonly shortRuns?: number
   /** Number of leases in the campaign whose nodes have committed to a result. */
-  answers: number
+  readonly answers: number
   /** Number of audits that were given to volunteers. */
-  volunteerAudits: number
+  readonly volunteerAudits: number
   /** The current run. The referee runs one task at a time, because exposing one liar often settles other disputes too. */
-  running?: RefereeRun
+  readonly running?: RefereeRun
   /** Set once several nodes have been proven to give the same wrong answer, or to lie after earning trust. */
-  hasConspiracy?: true
+  readonly hasConspiracy?: true
   /** The index of the next accepted result to re-examine after a node came under suspicion; absent when there is none. */
-  reviewFrom?: number
+  readonly reviewFrom?: number
   /** Set if another node came under suspicion during the re-examination, which must then be repeated. */
-  repeatsReview?: true
+  readonly repeatsReview?: true
   /** Set while there are more disputes than the referee can run in time. Volunteers settle those that find it busy. */
-  isOverloaded?: true
+  readonly isOverloaded?: true
   /** The last task that the referee computed. It serves as the probe (see `probes.ts`). */
-  probeTask?: number
+  readonly probeTask?: number
   /** Set once a volunteer took over an audit that was drawn for the referee, because the referee was busy. */
-  hasDelegatedAudit?: true
+  readonly hasDelegatedAudit?: true
 }
 
 export interface RefereeRun {

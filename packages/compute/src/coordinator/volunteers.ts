@@ -69,7 +69,7 @@ export function countVolunteers(
 
 function limitedNodes({ active, tasks }: CoordinatorState): ReadonlySet<string> {
   const failures = Object.keys(active).flatMap((index) =>
-    Object.entries(tasks[Number(index)]?.failures ?? {}),
+    Object.entries(tasks[Number(index)]?.attempts.failures ?? {}),
   )
   return new Set(failures.filter(([, { code }]) => isVolunteerLimitCode(code)).map(([node]) => node))
 }

@@ -1,5 +1,6 @@
 import type { Milliseconds, NodeId } from '@askee/core'
-import type { CoordinatorState, LeaseRecord, NodeRecord, TaskRecord } from './state.ts'
+import type { CoordinatorState, LeaseRecord, NodeRecord } from './state.ts'
+import type { OpenTask, TaskRecord } from './task.ts'
 import type { Vote } from './types.ts'
 
 export type Leases = readonly LeaseRecord[]
@@ -47,7 +48,7 @@ export function longestTimeToCommit(leases: Leases): Milliseconds {
 }
 
 /** Returns how many more replicas the task needs. An away lease counts as a replica until its `awaitedUntil` time. */
-export function countMissingReplicas(state: CoordinatorState, task: TaskRecord): number {
+export function countMissingReplicas(state: CoordinatorState, task: OpenTask): number {
   const present = task.leases.filter((id) => {
     const lease = state.leases.get(id)
     return lease?.away === undefined || lease.awaitedUntil !== undefined

@@ -9,8 +9,10 @@ export {
   /** @deprecated */ renewLease as renew,
   /** @deprecated */ stopMonitoring as unwatch,
 } from '../coordinator/liveness.ts'
-export { /** @deprecated */ serializeStateRecords as recordsOf } from '../coordinator/records.ts'
-export { /** @deprecated */ initialCoordinatorState as initialState } from '../coordinator/state.ts'
+export {
+  /** @deprecated */ initialCoordinatorState as initialState,
+  serializeStateRecords as recordsOf,
+} from '../coordinator/records.ts'
 export type { /** @deprecated */ StateRecordKey as RecordKey } from '../coordinator/types.ts'
 export {
   /** @deprecated */ computeResultCommitment as commitmentOf,

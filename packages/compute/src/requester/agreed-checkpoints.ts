@@ -61,9 +61,9 @@ export class AgreedCheckpointService {
     const { blocks } = this.#ctx
     const { active, tasks } = campaign.state
     for (const task of Object.keys(active).map(Number)) {
-      const checkpoint = tasks[task]?.agreedCheckpoint
+      const checkpoint = tasks[task]?.checkpoints.agreed
       const index = checkpoint && (await blocks.get(checkpoint.index))
-      if (checkpoint === undefined || index === undefined) continue
+      if (!checkpoint || !index) continue
       const pinned = this.#create(checkpoint.bytes)
       const digests = new Set([checkpoint.index, ...decodeChunkIndex(index).map(({ digest }) => digest)])
       for (const digest of digests) pinned.pins.set(digest, blocks.pin(digest))
@@ -76,9 +76,9 @@ export class AgreedCheckpointService {
    * the node sends its first progress report.
    */
   lend(campaign: Campaign, { lease, node, task }: EffectOf<'assign'>): ChunkedCheckpoint | null {
-    const checkpoint = campaign.state.tasks[task]?.agreedCheckpoint
+    const checkpoint = campaign.state.tasks[task]?.checkpoints.agreed
     const pinned = this.#current.get(keyOf(campaign, task))
-    if (checkpoint === undefined || !pinned?.pins.has(checkpoint.index)) return null
+    if (!checkpoint || !pinned?.pins.has(checkpoint.index)) return null
     pinned.users++
     this.#lent.set(node, (this.#lent.get(node) ?? new Map()).set(lease, pinned))
     this.#borrowers.set(lease, node)

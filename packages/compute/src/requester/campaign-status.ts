@@ -1,5 +1,5 @@
 import { AskeeError, type Milliseconds } from '@askee/core'
-import type { TaskRecord } from '../coordinator/state.ts'
+import type { TaskRecord } from '../coordinator/task.ts'
 import { type CampaignStatus, campaignStatusRequestSchema } from '../protocol/campaign-status.ts'
 import type { Campaign } from './campaign.ts'
 import { isActiveWorker } from './campaign-blocks.ts'

@@ -26,8 +26,7 @@ export class LegacyCheckpointService {
   open(): () => void {
     const close = handleForRegistered(this.#ctx, 'checkpoint', checkpointSchema, (from, message) => {
       const { campaign, lease } = requireLease(this.#ctx, from, message)
-      // With a checker, the honest node that resumes from a forged checkpoint would be blamed.
-      if (allowsSingleNodeCheckpoints(campaign.signed.manifest) && campaign.state.config.check === undefined)
+      if (allowsSingleNodeCheckpoints(campaign.signed.manifest) && campaign.state.plan.checkpointQuorum === 1)
         void this.#download(campaign, lease, message.saved)
       return {}
     })
@@ -49,8 +48,8 @@ export class LegacyCheckpointService {
     const given = new Map<number, LegacyCheckpointRef>()
     if (!state.nodes[node]?.features?.includes('checkpoints')) return given
     for (const task of tasks) {
-      const saved = state.tasks[task]?.checkpoint
-      if (saved === undefined || !(await this.#ctx.blocks.has(saved.checkpoint))) continue
+      const saved = state.tasks[task]?.checkpoints.unconfirmed
+      if (!saved || !(await this.#ctx.blocks.has(saved.checkpoint))) continue
       this.#given.add(`${node}/${saved.checkpoint}`)
       given.set(task, saved)
     }

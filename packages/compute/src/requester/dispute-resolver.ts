@@ -13,6 +13,7 @@ import {
 import type { Executor } from '@askee/sandbox'
 import type { CoordinatorEffect, EffectOf } from '../coordinator/events.ts'
 import type { LeaseRecord } from '../coordinator/state.ts'
+import { disputingLeasesOf } from '../coordinator/task.ts'
 import type { DisputeOutcome, Vote } from '../coordinator/types.ts'
 import {
   type DivergenceInterval,
@@ -127,7 +128,8 @@ export class DisputeResolver {
     evidence: SignedEvidence[],
   ): Promise<DisputeOutcome> {
     // Another dispute may have made this one obsolete while it was queued.
-    if (campaign.state.tasks[task]?.dispute?.toString() !== leases.toString()) throw new Error('it is over')
+    if (disputingLeasesOf(campaign.state.tasks[task])?.toString() !== leases.toString())
+      throw new Error('it is over')
     const input = await readInput(this.#ctx, campaign, task)
     const parties = this.#partiesOf(campaign, leases)
     const dispute = { campaign, input, parties }

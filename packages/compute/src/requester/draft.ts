@@ -1,5 +1,6 @@
 import { type Digest, digestOf } from '@askee/core'
 import type { CampaignRequest } from '../api.ts'
+import { verificationPolicyOf } from '../coordinator/policies/index.ts'
 import type { CoordinatorConfig, CoordinatorPolicy } from '../coordinator/state.ts'
 import { storeAndPinBlock } from '../pinned-block.ts'
 import { enginePolicyOf } from '../protocol/manifest.ts'
@@ -16,8 +17,8 @@ import {
   assertFactorableInputs,
   assertOptionsAllowChecker,
   buildSignedManifest,
-  createAdaptivePolicy,
-  createRefereePolicy,
+  createAdaptiveSettings,
+  createRefereeSettings,
   validateTaskModule,
   withZkProofVerifier,
 } from './submit.ts'
@@ -38,13 +39,13 @@ export interface PreparedCampaign
 export async function prepareCampaign(
   components: RequesterComponents,
   { inputs, ...asked }: CampaignRequest,
-  policy: CoordinatorPolicy,
+  { policy, version }: { readonly policy: CoordinatorPolicy; readonly version: string },
   admissions: Semaphore,
 ): Promise<PreparedCampaign> {
   const { clock, blocks, mesh, random, prover, checkExecutor } = components
   const spec = asked.prove === undefined ? asked : withZkProofVerifier(asked, prover)
-  const adaptive = createAdaptivePolicy(random, spec)
-  const referee = checkExecutor && createRefereePolicy(random, spec)
+  const adaptive = createAdaptiveSettings(random, spec)
+  const referee = checkExecutor && createRefereeSettings(random, spec)
   const admission = await admissions.use(1, () => validateTaskModule(spec))
   const { check } = spec
   if (check !== undefined) {
@@ -82,14 +83,16 @@ export async function prepareCampaign(
       minReputation: manifest.minReputation,
       wallTime: manifest.resources.wallTime,
       engines: enginePolicyOf(manifest),
+      assurance: checker ? 'checked' : (spec.assurance ?? 'strict'),
       ...(adaptive && { adaptive }),
-      ...(spec.assurance === 'audited' && !checker && { audited: true }),
       ...(referee && { referee }),
       ...(checker && { check: checker[0] }),
       ...(referee && fitsProof && spec.engines !== 'diverse' && { disputes: true }),
-      ...(spec.claims && { claims: true }),
+      ...(spec.claims && { minVersion: version }),
       policy: { ...policy, leaseSlack: policy.leaseSlack + Math.ceil(download / SLOWEST_BYTES_PER_MS) },
     }
+    // A campaign without a policy must not reach the journal.
+    verificationPolicyOf(config)
     const blobs = [[manifest.inputs, list] as const, ...(checker ? [checker] : []), ...small]
     return { signed, submitted, config, inputs: digests, chunks: image?.chunks ?? [], blobs, unpin }
   } catch (error) {

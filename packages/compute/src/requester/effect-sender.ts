@@ -1,8 +1,9 @@
 import { decode, encode, type Fuel, getOrInsert, type LeaseId, type NodeId } from '@askee/core'
 import type { CoordinatorEffect, EffectOf } from '../coordinator/events.ts'
 import { monitorLease, renewLease, stopMonitoring } from '../coordinator/liveness.ts'
+import { manifestForPeer, supportsLongTasks } from '../coordinator/older-peers.ts'
+import { verificationPolicyOf } from '../coordinator/policies/index.ts'
 import { MAX_RECEIPTS_PER_DOCUMENT, signSettlement } from '../protocol/documents.ts'
-import { baseManifestOf } from '../protocol/manifest.ts'
 import { assignmentResponseSchema } from '../protocol/messages.ts'
 import {
   BATCH_PAYLOAD_BYTES,
@@ -134,12 +135,13 @@ export class EffectSender {
     const first = batch[0]
     if (first === undefined) return
     const now = clock.now()
-    const isCurrent = state.nodes[node]?.features?.includes('long-tasks') === true
-    const signed = isCurrent ? campaign.signed : baseManifestOf(campaign.signed)
+    const canResume = supportsLongTasks(state.nodes[node])
+    const signed = manifestForPeer(campaign.signed, state.nodes[node])
     const isOffered = ({ task }: Assign): boolean =>
-      state.config.referee === undefined || state.tasks[task]?.resumers?.includes(node) === true
+      !verificationPolicyOf(state.config).arbiter.runsTasks ||
+      state.tasks[task]?.checkpoints.resumers.includes(node) === true
     const agreed = batch.map(({ effect }) =>
-      isCurrent && mayResume(effect) && isOffered(effect) ? this.#agreed.lend(campaign, effect) : null,
+      canResume && mayResume(effect) && isOffered(effect) ? this.#agreed.lend(campaign, effect) : null,
     )
     const about = { manifest: signed.bytes, consent: first.effect.consent }
     const leases = batch.map(({ effect: { lease, task, expiresIn }, bytes }) => {

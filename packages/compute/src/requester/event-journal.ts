@@ -1,10 +1,12 @@
 import type { CampaignId, LeaseId, NodeId } from '@askee/core'
 import type { Database } from '@askee/store'
+import type { TrackedState } from '../coordinator/context.ts'
 import type { CoordinatorEvent, EventOf } from '../coordinator/events.ts'
 import { applyCoordinatorEvent } from '../coordinator/machine.ts'
-import { serializeStateRecords } from '../coordinator/records.ts'
-import { type CoordinatorState, initialCoordinatorState, type LeaseRecord } from '../coordinator/state.ts'
+import { initialCoordinatorState, serializeStateRecords } from '../coordinator/records.ts'
+import type { CoordinatorState, LeaseRecord } from '../coordinator/state.ts'
 import type { StateRecordKey } from '../coordinator/types.ts'
+import { putLease, updateCampaign, updateTask } from '../coordinator/updates.ts'
 import { verifyReceipts } from '../protocol/documents.ts'
 
 /**
@@ -32,6 +34,7 @@ function replayEvents(
   state: CoordinatorState,
 ): Set<StateRecordKey> {
   const changes = new Set<StateRecordKey>(['campaign'])
+  const tracked: TrackedState = { state, changes }
   const commitments = new Map<LeaseId, Pick<LeaseRecord, 'commitment' | 'committedAt'>>()
   const revealed = new Set<LeaseId>()
 
@@ -55,7 +58,7 @@ function replayEvents(
       revealed.add(id)
       const { engine = null, consent = '' } = state.nodes[node] ?? {}
       const assigned = { id, task: index, node, engine, consent, issued: committed.committedAt }
-      state.leases.set(id, {
+      putLease(tracked, id, {
         ...assigned,
         stage: 'asked',
         ...committed,
@@ -63,10 +66,8 @@ function replayEvents(
         vote: null,
         receipt: null,
       })
-      task.leases.push(id)
-      task.replicas++
-      changes.add(`task/${index}`)
-      state.nextFresh = Math.max(state.nextFresh, index + 1)
+      updateTask(tracked, task, { leases: [...task.leases, id], replicas: task.replicas + 1 })
+      updateCampaign(tracked, { nextFresh: Math.max(state.nextFresh, index + 1) })
     }
   }
 

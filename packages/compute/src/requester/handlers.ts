@@ -10,6 +10,7 @@ import {
   type NodeId,
 } from '@askee/core'
 import { allowAtLeast, heartbeatInterval, recordContact } from '../coordinator/liveness.ts'
+import { manifestForPeer } from '../coordinator/older-peers.ts'
 import { canEvictNode, countNodes } from '../coordinator/pool.ts'
 import type { NodeRecord } from '../coordinator/state.ts'
 import type { OfferRefusal } from '../coordinator/volunteers.ts'
@@ -105,7 +106,7 @@ async function handleOffer(ctx: HandlerContext, from: NodeId, offer: Offer): Pro
   const { mesh, clock } = ctx
   const { features, capabilities } = offer
   const campaign = running(ctx, offer.campaign)
-  const { manifest } = features.includes('long-tasks') ? campaign.signed : baseManifestOf(campaign.signed)
+  const { manifest } = manifestForPeer(campaign.signed, offer)
   const required = getRequiredConsentLimits(manifest)
   if (isFromFuture(manifest, clock.now()))
     throw new AskeeError('compute/future', 'the campaign was created in the future: a clock was set back')
@@ -140,8 +141,9 @@ async function handleOffer(ctx: HandlerContext, from: NodeId, offer: Offer): Pro
     const text = `the campaign needs a reputation of ${minReputation}; the node has ${reputation.toFixed(3)}`
     throw new AskeeError('compute/reputation', text)
   }
-  if (campaign.state.config.claims === true) {
-    await assertSoftware(ctx, from, offer).catch((error: unknown) => {
+  const { minVersion } = campaign.state.config
+  if (minVersion !== undefined) {
+    await assertSoftware(ctx, from, offer, minVersion).catch((error: unknown) => {
       if (errorCode(error) === 'compute/claims') turnAway(ctx, campaign, from, 'unattested')
       throw error
     })
@@ -176,9 +178,10 @@ async function handleOffer(ctx: HandlerContext, from: NodeId, offer: Offer): Pro
 
 /** Requests and verifies the node's signed software claims (UPD-2). Throws `compute/claims` if they are not acceptable. */
 async function assertSoftware(
-  { mesh, random, init }: HandlerContext,
+  { mesh, random }: HandlerContext,
   from: NodeId,
   offer: Offer,
+  version: string,
 ): Promise<void> {
   if (!offer.features.includes('claims' satisfies ProtocolFeature))
     throw new AskeeError('compute/claims', 'the node is too old to report its software')
@@ -186,7 +189,7 @@ async function assertSoftware(
   const { maxResponseBytes } = PROTOCOL_LIMITS.claims
   const question = encode({ v: 1, challenge })
   const claims = await mesh.request(from, COMPUTE_PROTOCOL_IDS.claims, question, { maxResponseBytes })
-  verifySoftwareClaims(claims, from, { challenge, version: init.version, offered: offer.capabilities })
+  verifySoftwareClaims(claims, from, { challenge, version, offered: offer.capabilities })
 }
 
 /** The node to evict so that another can register, or null below the node limit. Throws if no node can be evicted. */

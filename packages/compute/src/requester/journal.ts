@@ -103,7 +103,7 @@ export function createJournal(database: Database): Journal {
   const selectRecords = database.prepare(
     `SELECT key, value FROM records WHERE campaign = ? AND key > ? ORDER BY key LIMIT ${PAGE_SIZE}`,
   )
-  const selectCampaign = database.prepare('SELECT config, snapshot FROM campaigns WHERE id = ?')
+  const selectCampaign = database.prepare('SELECT config FROM campaigns WHERE id = ?')
   const bytesOf = (value: unknown): Uint8Array | undefined =>
     value === undefined ? undefined : new Uint8Array(value as Uint8Array)
 
@@ -118,11 +118,7 @@ export function createJournal(database: Database): Journal {
   }
 
   function* stateOf(id: CampaignId): Generator<void, CoordinatorState> {
-    const row = selectCampaign.get(id) as { config: string; snapshot: string | null }
-    if (row.snapshot !== null) {
-      const { leases, ...others } = JSON.parse(row.snapshot)
-      return { ...others, leases: new Map(Object.entries(leases)) }
-    }
+    const row = selectCampaign.get(id) as { config: string }
     return yield* restoreState(JSON.parse(row.config), recordsOf(id))
   }
 

@@ -1,5 +1,6 @@
 import type { Migration } from '@askee/store'
 import { migrateEventJournal } from './event-journal.ts'
+import { splitSnapshots, upgradeRecords } from './record-migrations.ts'
 
 export const JOURNAL_MIGRATIONS: readonly Migration[] = [
   {
@@ -76,5 +77,17 @@ export const JOURNAL_MIGRATIONS: readonly Migration[] = [
     // No longer read: `@askee/trust` tracks trust.
     version: 5,
     sql: 'ALTER TABLE conduct ADD COLUMN streak INTEGER NOT NULL DEFAULT 0;',
+  },
+  {
+    // Campaigns that ended under version 1 are stored like all others. The column `snapshot` is no longer read.
+    version: 6,
+    sql: '',
+    convert: splitSnapshots,
+  },
+  {
+    // Configurations name their verification policy, tasks have a status, and older nodes have a deadline.
+    version: 7,
+    sql: '',
+    convert: upgradeRecords,
   },
 ]

@@ -11,9 +11,11 @@ import type {
 import { countRejectedResults } from '../coordinator/checks.ts'
 import { computeVerificationStats } from '../coordinator/confidence.ts'
 import { summarizeTaskFailure } from '../coordinator/failures.ts'
+import { assuranceLevelOf } from '../coordinator/policies/index.ts'
 import { furthestReplicaProgress } from '../coordinator/progress.ts'
-import { assuranceLevelOf, isProvisional } from '../coordinator/provisional.ts'
-import type { AccusationRecord, CoordinatorState, TaskRecord } from '../coordinator/state.ts'
+import { isProvisional } from '../coordinator/provisional.ts'
+import type { AccusationRecord, CoordinatorState } from '../coordinator/state.ts'
+import type { TaskRecord } from '../coordinator/task.ts'
 import type { Vote } from '../coordinator/types.ts'
 import { countVolunteers } from '../coordinator/volunteers.ts'
 import { enginePolicyOf } from '../protocol/manifest.ts'
@@ -30,7 +32,7 @@ export function buildCampaignSummary(
   { signed, state, submitted, turnedAway }: CampaignReportInput,
   now: Timestamp,
 ): CampaignSummary {
-  const failing = state.tasks.filter(({ failures, outcome }) => failures && outcome?.kind !== 'accepted')
+  const failing = state.tasks.filter(({ attempts, status }) => attempts.failures && status !== 'accepted')
   const failed = failing.filter(({ outcome }) => outcome !== null).length
   const failure = failing[0] && summarizeTaskFailure(failing[0])
   const [progress] = Object.keys(state.active)
@@ -84,7 +86,7 @@ export function buildCampaignOverview(
     volunteers: countVolunteers(state, now, turnedAway),
     f: signed.manifest.f,
     engines: enginePolicyOf(signed.manifest),
-    assurance: assuranceLevelOf(state.config),
+    assurance: assuranceLevelOf(state.config) as CampaignOverview['assurance'],
     ...(confidence && { confidence }),
     tasks: state.tasks.map((task, index) => buildTaskOverview(campaign, task, index)),
     accused: state.accusations.map((record) => buildAccusation(journal, signed.id, record)),
@@ -113,13 +115,13 @@ export function buildTaskOverview(
     provisional: isProvisional(campaign.state, task),
     checked: outcome?.kind === 'accepted' && outcome.checked === true,
     replicas: task.replicas,
-    engines: { ...task.agreed },
+    engines: task.status === 'accepted' ? { ...task.agreed } : {},
     reason: outcome?.kind === 'undecidable' ? outcome.reason : null,
     ...(failure && { failure }),
     ...(progress && { progress }),
-    ...(outcome?.kind === 'accepted' && task.isCorrected && { corrected: true }),
-    ...(outcome?.kind === 'undecidable' && task.delivered && { withdrawn: true }),
-    ...(task.cpuTime !== undefined && { cpuTimeMs: task.cpuTime }),
+    ...(outcome?.kind === 'accepted' && task.review.isCorrected && { corrected: true }),
+    ...(task.status === 'undecidable' && task.isWithdrawn && { withdrawn: true }),
+    ...(task.cpuTime !== null && { cpuTimeMs: task.cpuTime }),
   }
 }
 
@@ -127,7 +129,7 @@ function taskProgress(state: CoordinatorState, task: TaskRecord): TaskProgress |
   const progress = furthestReplicaProgress(state, task)
   if (progress === undefined) return undefined
   const { cpuTime: cpuTimeMs, fuel, running } = progress
-  const saved = task.agreedCheckpoint
+  const saved = task.checkpoints.agreed
   const checkpoint = saved && { cpuTimeMs: saved.cpuTime, fuel: saved.fuel, bytes: saved.bytes }
   return { cpuTimeMs, fuel, running, ...(checkpoint && { checkpoint }) }
 }

@@ -13,7 +13,7 @@ import type {
   VolunteerLoad,
 } from '../api.ts'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
-import { initialCoordinatorState } from '../coordinator/state.ts'
+import { initialCoordinatorState } from '../coordinator/records.ts'
 import type { StateRecordKey } from '../coordinator/types.ts'
 import { verifyManifest } from '../protocol/manifest.ts'
 import { sharedImageOf } from '../protocol/shared-image.ts'
@@ -155,7 +155,7 @@ class JournalingRequester implements Requester {
 
   async submit(request: CampaignRequest): Promise<CampaignId> {
     const { journal } = this.#started()
-    const draft = await prepareCampaign(this.#components, request, this.#init.policy, this.#admissions)
+    const draft = await prepareCampaign(this.#components, request, this.#init, this.#admissions)
     const { signed, submitted, config, inputs, blobs, unpin } = draft
     try {
       const written = { id: signed.id, manifest: signed.bytes, submitted }

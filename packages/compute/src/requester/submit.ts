@@ -10,7 +10,7 @@ import {
 import { type AdmittedModuleInfo, instrumentInThread } from '@askee/wasm'
 import type { CampaignSpec } from '../api.ts'
 import { DEFAULT_REFEREE_SHARE } from '../coordinator/referee.ts'
-import type { AdaptivePolicy, RefereePolicy } from '../coordinator/types.ts'
+import type { AdaptiveSettings, RefereeSettings } from '../coordinator/types.ts'
 import type { ProtocolFeature } from '../protocol/features.ts'
 import {
   chooseManifestVersion,
@@ -178,7 +178,7 @@ export async function assertFactorableInputs(
 }
 
 /** The referee's settings for a request, or undefined if a checker or the majority decides. */
-export function createRefereePolicy(random: Random, spec: Spec): RefereePolicy | undefined {
+export function createRefereeSettings(random: Random, spec: Spec): RefereeSettings | undefined {
   const { referee = true, refereeBudget, check } = spec
   if (!referee || check !== undefined) return undefined
   const share = refereeBudget === undefined ? DEFAULT_REFEREE_SHARE : refereeBudget / 100
@@ -192,7 +192,7 @@ const DEFAULT_PROVISIONAL = 1000
 const MAX_PROVISIONAL_OUTPUT_BYTES = 1_048_576
 
 /** The adaptive policy for a request, or undefined if it is not adaptive. */
-export function createAdaptivePolicy(random: Random, spec: Spec): AdaptivePolicy | undefined {
+export function createAdaptiveSettings(random: Random, spec: Spec): AdaptiveSettings | undefined {
   const { assurance, provisional = DEFAULT_PROVISIONAL, resources } = spec
   if (assurance !== 'adaptive') return undefined
   if (!Number.isSafeInteger(provisional) || provisional < 0)

@@ -2,12 +2,16 @@ import type { Digest, Fuel, LeaseId, NodeId } from '@askee/core'
 import { digestOf, fromHex, toHex, utf8 } from '@askee/core'
 import type { CoordinatorEffect, CoordinatorEvent, RevealedResult } from '../../src/coordinator/events.ts'
 import { applyCoordinatorEvent } from '../../src/coordinator/machine.ts'
-import { restoreState, type StateRecord, serializeStateRecords } from '../../src/coordinator/records.ts'
+import {
+  initialCoordinatorState,
+  restoreState,
+  type StateRecord,
+  serializeStateRecords,
+} from '../../src/coordinator/records.ts'
 import {
   type CoordinatorConfig,
   type CoordinatorState,
   DEFAULT_COORDINATOR_POLICY,
-  initialCoordinatorState,
 } from '../../src/coordinator/state.ts'
 import type { EngineName, StateRecordKey } from '../../src/coordinator/types.ts'
 import type { EnginePolicy } from '../../src/protocol/engine-policy.ts'

@@ -1,14 +1,18 @@
 import { type Digest, digestOf, type LeaseId, type NodeId, utf8 } from '@askee/core'
 import type { CoordinatorEffect, CoordinatorEvent } from '../../src/coordinator/events.ts'
 import { applyCoordinatorEvent } from '../../src/coordinator/machine.ts'
-import { restoreState, type StateRecord, serializeStateRecords } from '../../src/coordinator/records.ts'
+import {
+  initialCoordinatorState,
+  restoreState,
+  type StateRecord,
+  serializeStateRecords,
+} from '../../src/coordinator/records.ts'
 import {
   type CoordinatorConfig,
   type CoordinatorState,
   DEFAULT_COORDINATOR_POLICY,
-  initialCoordinatorState,
-  type TaskRecord,
 } from '../../src/coordinator/state.ts'
+import type { TaskRecord } from '../../src/coordinator/task.ts'
 import type { EngineName, StateRecordKey } from '../../src/coordinator/types.ts'
 import type { ProtocolFeature } from '../../src/protocol/features.ts'
 import { computeResultCommitment } from '../../src/protocol/result.ts'

@@ -13,12 +13,12 @@ import { type CampaignRouter, createRouter } from '@askee/routing'
 import type { CoordinatorEffect, CoordinatorEvent } from '../../src/coordinator/events.ts'
 import { applyCoordinatorEvent, type CoordinatorStep } from '../../src/coordinator/machine.ts'
 import { unreplicatedLeases } from '../../src/coordinator/provisional.ts'
+import { initialCoordinatorState } from '../../src/coordinator/records.ts'
 import { DEFAULT_REFEREE_SHARE } from '../../src/coordinator/referee.ts'
 import {
   type CoordinatorConfig,
   type CoordinatorState,
   DEFAULT_COORDINATOR_POLICY,
-  initialCoordinatorState,
 } from '../../src/coordinator/state.ts'
 import { computeResultCommitment, digestOfResultClaim } from '../../src/protocol/result.ts'
 import { reportLeasesToRouter } from '../../src/requester/routing-feedback.ts'

@@ -1,0 +1,39 @@
+import { decideByChecker, isAwaitingChecker, requestCheck } from '../checks.ts'
+import type { Arbiter, StepContext } from '../context.ts'
+import { acceptResult, creditAnswer, markUndecidable, rejectAnswer, settleAcceptedTask } from '../decision.ts'
+import { needsBackupReplica, requestReplicas } from '../replicas.ts'
+import { requestReveal } from '../reveals.ts'
+import type { LeaseRecord } from '../state.ts'
+import type { AcceptedTask, OpenTask } from '../task.ts'
+import { updateCampaign } from '../updates.ts'
+import { leasesByStage } from '../votes.ts'
+
+/** Decides by the verdicts of the campaign's checker. */
+export const CHECKER_ARBITER: Arbiter = {
+  runsTasks: false,
+  decide: evaluateChecked,
+  settle: (ctx, task) => settleAcceptedTask(ctx, task, { onDifferent: settleByVerdict }),
+  onRevealed: requestCheck,
+}
+
+/** Evaluates a task of a campaign with a checker, where each result is revealed without waiting for others. */
+function evaluateChecked(ctx: StepContext, task: OpenTask): void {
+  const stages = leasesByStage(ctx.state, task)
+  for (const lease of stages.committed) requestReveal(ctx, lease)
+  const next = decideByChecker(ctx.state, stages.revealed)
+  if (next.kind === 'accepted') {
+    const checked = next.winners[0]?.check?.verdict === 'right'
+    if (checked && !ctx.state.isCheckerProven) updateCampaign(ctx, { isCheckerProven: true })
+    acceptResult(ctx, task, next.winners, checked ? { checked } : {})
+  } else if (next.kind === 'undecidable') markUndecidable(ctx, task, next.reason)
+  else {
+    const backups = needsBackupReplica(ctx, stages) ? stages.live.length : 0
+    requestReplicas(ctx, task, next.wanted + backups)
+  }
+}
+
+/** A task with a checker may have several correct results. */
+function settleByVerdict(ctx: StepContext, task: AcceptedTask, lease: LeaseRecord): void {
+  if (lease.check?.verdict === 'right') creditAnswer(ctx, task, lease)
+  else if (!isAwaitingChecker(lease)) rejectAnswer(ctx, task, lease)
+}

@@ -1,0 +1,163 @@
+import type { LeaseId, NodeId } from '@askee/core'
+import {
+  assignNewTasks,
+  assignReplicas,
+  assignRetries,
+  createPool,
+  type Pool,
+  startTogether,
+} from '../assignment.ts'
+import type { StepContext, VerificationPolicy } from '../context.ts'
+import { evaluateTask } from '../decision.ts'
+import type { EventOf } from '../events.ts'
+import {
+  acceptUnreplicatedResults,
+  hasLaterConfirmations,
+  nextUnreplicatedResultAction,
+  REQUIRED_CONFIRMATIONS,
+  recordConfirmation,
+  requireQuorum,
+  selectLeasesToAcceptEarly,
+  tasksToSpotCheck,
+  unreplicatedLeases,
+} from '../provisional.ts'
+import { requestReveal } from '../reveals.ts'
+import type { CoordinatorConfig, CoordinatorState, LeaseRecord } from '../state.ts'
+import { soleLeaseOf } from '../task.ts'
+import type { AdaptiveSettings } from '../types.ts'
+import { updateNode, updateTask } from '../updates.ts'
+import { countMissingReplicas, holdersOf } from '../votes.ts'
+import { limitUntrustedNodes } from './untrusted-nodes.ts'
+import { createVotingPolicy, planReplicas } from './voting.ts'
+
+/** A trusted node computes a task alone, and is spot-checked (`provisional.ts`). Other tasks get f+1 replicas. */
+export function createAdaptivePolicy(config: CoordinatorConfig): VerificationPolicy {
+  const { secret, provisional } = config.adaptive as AdaptiveSettings
+  const plan = { ...planReplicas(config, config.f + 1), expectedReplicas: 1, prefersBisection: true }
+  const { arbiter } = createVotingPolicy(config, plan)
+  return {
+    plan,
+    arbiter,
+    assign: (ctx, event) => assign(ctx, event, provisional),
+    evaluate(ctx, task) {
+      const next =
+        task.replication.kind === 'single' ? nextUnreplicatedResultAction(ctx, task, secret) : 'vote'
+      if (next === 'vote') arbiter.decide(ctx, task)
+      else if (next !== 'wait') requestReveal(ctx, next)
+    },
+    onConfirmed: confirmEarlierResults,
+    onWithheld: markWithholder,
+  }
+}
+
+/** @param limit the maximum number of unreplicated, undecided tasks */
+function assign(ctx: StepContext, event: EventOf<'assign'>, limit: number): void {
+  const { state } = ctx
+  const { f, engines } = state.config
+  const trusted = trustedNodes(state, event)
+  const singles = unreplicatedLeases(state)
+  for (const { node, task } of singles) if (!trusted.has(node)) replicateTask(ctx, task)
+  acceptUnreplicatedResults(ctx, selectLeasesToAcceptEarly(ctx, singles.length, limit))
+  const pool = createPool(ctx, event)
+  if (pool === null) return
+  // Two engines need two nodes, f = 0 needs only one result anyway, and no task starts without capacity.
+  const allowsSingles = engines !== 'diverse' && f > 0 && pool.withCapacity.length > 0
+  const mayWorkAlone = allowsSingles ? allowUnreplicatedTasks(ctx, pool, trusted, limit) : undefined
+  assignRetries(ctx, pool)
+  const together = startTogether(ctx, pool)
+  assignNewTasks(ctx, pool, {
+    requiredNodes: (task) => (mayWorkAlone?.() ? 1 : together.requiredNodes(task)),
+    start(task) {
+      together.start(task)
+      if (ctx.verification.arbiter.runsTasks || holdersOf(state, task).some(({ id }) => trusted.has(id)))
+        return
+      // One person may control f+1 untrusted nodes, and no referee would notice.
+      updateTask(ctx, task, { wanted: 2 * f + 1 })
+      assignReplicas(ctx, pool, task, countMissingReplicas(state, task))
+    },
+  })
+}
+
+/** Nodes whose result may be accepted without a second replica. */
+function trustedNodes(
+  { nodes, referee }: CoordinatorState,
+  { trusted = new Set() }: EventOf<'assign'>,
+): ReadonlySet<NodeId> {
+  const suspect = Object.values(nodes).filter(
+    (node) =>
+      node.isSecretive || node.isDoubted || node.accused || (referee.hasConspiracy && !node.isCleared),
+  )
+  return suspect.length === 0 ? trusted : trusted.difference(new Set(suspect.map(({ id }) => id)))
+}
+
+/**
+ * Sets the pool's rules so that a task whose first replica goes to a trusted node gets no other.
+ * @returns a function that tests whether some node could start such a task now
+ */
+function allowUnreplicatedTasks(
+  ctx: StepContext,
+  pool: Pool,
+  trusted: ReadonlySet<NodeId>,
+  limit: number,
+): () => boolean {
+  const { state } = ctx
+  const singles = unreplicatedLeases(state)
+  let count = singles.length
+  const unconfirmed = new Set<NodeId>()
+  for (const lease of singles)
+    if (lease.stage === 'revealed' && !hasLaterConfirmations(state, lease)) unconfirmed.add(lease.node)
+  const rules = limitUntrustedNodes(state, (node) => trusted.has(node))
+  pool.rules = {
+    ...rules,
+    // The replica's result can also confirm the node's earlier unreplicated results.
+    voterCost: (node) => (unconfirmed.has(node) ? 0 : rules.voterCost(node)),
+    onChosen(task, { id, node }, isFirst) {
+      unconfirmed.delete(node)
+      if (!isFirst || !trusted.has(node) || count >= limit) return false
+      count++
+      updateTask(ctx, task, { replication: { kind: 'single', lease: id }, wanted: 1 })
+      return true
+    },
+  }
+  replicateLastResults(ctx, unconfirmed)
+  return () => count < limit && pool.withCapacity.some(({ id }) => trusted.has(id))
+}
+
+/**
+ * Adds replicas to the last tasks that idle nodes computed alone. An unreplicated result is normally accepted when other nodes
+ * confirm later results of its node, but an idle node returns no later results.
+ */
+function replicateLastResults(ctx: StepContext, unconfirmed: Set<NodeId>): void {
+  for (const index of tasksToSpotCheck(ctx.state, ctx.now)) {
+    const node = ctx.state.leases.get(soleLeaseOf(ctx.state.tasks[index]) as LeaseId)?.node
+    if (node !== undefined) unconfirmed.delete(node)
+    replicateTask(ctx, index)
+  }
+}
+
+/** Adds replicas to a task that had been assigned to a single trusted node. */
+function replicateTask(ctx: StepContext, index: number): void {
+  const task = ctx.state.tasks[index]
+  if (task?.status !== 'open') return
+  requireQuorum(ctx, task)
+  evaluateTask(ctx, index)
+}
+
+/** Records that a node's result was confirmed. Accepts its earlier unreplicated results that now have enough confirmations. */
+function confirmEarlierResults(ctx: StepContext, right: LeaseRecord): void {
+  if (ctx.state.nodes[right.node]?.accused) return
+  recordConfirmation(ctx, right)
+  const isConfirmed = (lease: LeaseRecord): boolean =>
+    soleLeaseOf(ctx.state.tasks[lease.task]) === lease.id &&
+    hasLaterConfirmations(ctx.state, lease, REQUIRED_CONFIRMATIONS)
+  acceptUnreplicatedResults(ctx, ctx.state.leases.ofNode(right.node).filter(isConfirmed))
+}
+
+/**
+ * Marks a node that committed to a result but never revealed it. From then on, the node's tasks are always replicated.
+ * Otherwise a cheater could notice a spot check by the late reveal request, and disconnect to avoid being caught.
+ */
+function markWithholder(ctx: StepContext, lease: LeaseRecord): void {
+  const node = ctx.state.nodes[lease.node]
+  if (node !== undefined) updateNode(ctx, node, { isSecretive: true })
+}

@@ -1,0 +1,11 @@
+import type { VerificationPolicy } from '../context.ts'
+import type { CoordinatorConfig } from '../state.ts'
+import { createVotingPolicy, planReplicas } from './voting.ts'
+
+const AUDIT_RATE = 0.05
+
+/** Each task gets f+1 replicas, and volunteers audit a random sample of the results. */
+export function createAuditedPolicy(config: CoordinatorConfig): VerificationPolicy {
+  const plan = { ...planReplicas(config, config.f + 1), auditRate: AUDIT_RATE, awaitsStragglers: false }
+  return createVotingPolicy(config, plan)
+}

@@ -1,0 +1,8 @@
+import type { VerificationPolicy } from '../context.ts'
+import type { CoordinatorConfig } from '../state.ts'
+import { createVotingPolicy, planReplicas } from './voting.ts'
+
+/** Each task gets 2f+1 replicas. */
+export function createStrictPolicy(config: CoordinatorConfig): VerificationPolicy {
+  return createVotingPolicy(config, planReplicas(config, 2 * config.f + 1))
+}

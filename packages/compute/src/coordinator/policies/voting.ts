@@ -1,0 +1,58 @@
+import { MAJORITY_ARBITER } from '../arbiters/majority.ts'
+import { REFEREE_ARBITER } from '../arbiters/referee.ts'
+import {
+  assignNewTasks,
+  assignReplicas,
+  assignRetries,
+  createPool,
+  type Pool,
+  startTogether,
+  type TaskStarter,
+} from '../assignment.ts'
+import { findOverloadedNewcomers, shouldDeferLastReplica } from '../auditors.ts'
+import type { StepContext, VerificationPolicy } from '../context.ts'
+import type { CoordinatorConfig } from '../state.ts'
+import type { VerificationPlan } from '../types.ts'
+import { updateTask } from '../updates.ts'
+
+/** The plan for giving each task this many replicas. */
+export function planReplicas({ f }: CoordinatorConfig, replicas: number): VerificationPlan {
+  return {
+    replicas,
+    expectedReplicas: replicas,
+    checkpointQuorum: f + 1,
+    auditRate: 0,
+    awaitsStragglers: true,
+    prefersBisection: false,
+  }
+}
+
+/** The base of the policies that compare replicas. The referee settles disagreements if there is one, otherwise the majority. */
+export function createVotingPolicy(config: CoordinatorConfig, plan: VerificationPlan): VerificationPolicy {
+  const [arbiter, createStarter] =
+    config.referee === undefined ? [MAJORITY_ARBITER, startTogether] : [REFEREE_ARBITER, startStaggered]
+  return {
+    plan,
+    arbiter,
+    assign(ctx, event) {
+      const pool = createPool(ctx, event)
+      if (pool === null) return
+      assignRetries(ctx, pool)
+      assignNewTasks(ctx, pool, createStarter(ctx, pool))
+    },
+  }
+}
+
+/** In a large campaign, holds back each task's last replica, and removes newcomers with many unconfirmed results from the pool. */
+function startStaggered(ctx: StepContext, pool: Pool): TaskStarter {
+  if (!shouldDeferLastReplica(ctx.state, pool.available)) return startTogether(ctx, pool)
+  const overloaded = findOverloadedNewcomers(ctx.state, pool.withCapacity.filter(pool.isUnknown))
+  pool.withCapacity = pool.withCapacity.filter(({ id }) => !overloaded.has(id))
+  return {
+    requiredNodes: ({ wanted }) => wanted - 1,
+    start(task) {
+      updateTask(ctx, task, { replication: { kind: 'held' }, wanted: task.wanted - 1 })
+      assignReplicas(ctx, pool, task, task.wanted)
+    },
+  }
+}
