@@ -15,7 +15,7 @@ const LONG = [
   'packages/store/test/hostile-disk.heavy.test.ts',
   'test/cgroup/cgroup.heavy.test.ts',
   'test/crowd/whole-agents.heavy.test.ts',
-  'test/e2e/{interpreters,proofs,run-languages,sleep,snakemake}.heavy.test.ts',
+  'test/e2e/{interpreters,proofs,released-relay,run-languages,sleep,snakemake}.heavy.test.ts',
   'test/internet/own-traffic.heavy.test.ts',
   'test/python/python.heavy.test.ts',
 ]
@@ -27,6 +27,7 @@ const LONG_ALONE = ['test/e2e/{interference,standby}.heavy.test.ts']
  */
 const FIRST = [
   'test/internet/internet',
+  'test/bench/smoke',
   'test/e2e/faults',
   'test/specs/specs',
   'test/escape/escape',

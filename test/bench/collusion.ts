@@ -1,14 +1,17 @@
 import { randomInt } from 'node:crypto'
 import type { AssuranceMode } from '@askee/compute'
+import { benchmarkSize } from '@askee/core/testing'
+import { HOUR, MINUTE } from '@askee/core/units'
 import { type MeshInit, simulateMesh } from '@askee/simulator'
 import { measureBoincErrorRate } from '../../packages/compute/bench/adaptive.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
 const FAULTS = ['colluder', 'coalition'] as const
-const SHARES = [10, 30, 50]
-const HOUR = 3_600_000
+const SHARES = benchmarkSize([10, 30, 50], [30])
+/** The virtual duration of the shortest runs. */
+const SPAN = benchmarkSize(HOUR, MINUTE)
 /** One requester with a crowd. Its campaigns have 12,000 tasks. */
-const CROWD = { nodes: 2000, faulty: 600, requesters: 1, span: 2 * HOUR }
+const CROWD = { nodes: benchmarkSize(2000, 10), faulty: benchmarkSize(600, 3), requesters: 1, span: 2 * SPAN }
 /** Limits on the percentage of wrong results when 30 % of the volunteers collude, as `[worst acceptable, target]`. */
 const LIMITS: Readonly<Record<AssuranceMode, readonly [number, number]>> = {
   strict: [0.2, 0.02],
@@ -38,7 +41,7 @@ export function measureCollusion(log: ProgressLogger, nodes: number): BenchmarkR
           f: 1,
           assurance,
           seed,
-          span: 6 * HOUR,
+          span: 6 * SPAN,
           ...more,
         })
         const {
@@ -58,7 +61,7 @@ export function measureCollusion(log: ProgressLogger, nodes: number): BenchmarkR
         return (100 * wrong) / accepted
       }
       // Colluders who have taken over a requester answer its tasks at once, which makes a long run very slow.
-      const majority = run('strict', { referee: false, ...(fault === 'colluder' && { span: HOUR }) })
+      const majority = run('strict', { referee: false, ...(fault === 'colluder' && { span: SPAN }) })
       const boinc = 100 * measureBoincErrorRate(fault, share / 100)
       log(`M-22: ${fault} ${share} %, BOINC's rule: ${boinc.toFixed(1)} % wrong`)
       for (const [assurance, [least, aim]] of Object.entries(LIMITS)) {

@@ -1,3 +1,4 @@
+import { benchmarkSize } from '@askee/core/testing'
 import {
   CHEATING_SCENARIOS,
   measureReplication,
@@ -9,21 +10,23 @@ import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 import { withEncryptedSessions } from './sealed-factory.ts'
 import { median } from './statistics.ts'
 
+const TASKS = benchmarkSize(1_000, 10)
+
 /** M-1: throughput of the task coordinator. */
 export async function measureCoordinatorThroughput(log: ProgressLogger): Promise<BenchmarkResult> {
   log('M-1: coordinating empty tasks over libp2p …')
   const runs: number[] = []
   const unsealed: number[] = []
   const inMemory: number[] = []
-  for (let i = 0; i < 3; i++) {
-    runs.push((await measureCoordination(withEncryptedSessions(libp2pMeshFactory()), 1_000)).tasksPerSecond)
-    unsealed.push((await measureCoordination(libp2pMeshFactory(), 1_000)).tasksPerSecond)
-    inMemory.push((await measureCoordination(createMemoryMeshFactory(), 1_000)).tasksPerSecond)
+  for (let i = 0; i < benchmarkSize(3, 1); i++) {
+    runs.push((await measureCoordination(withEncryptedSessions(libp2pMeshFactory()), TASKS)).tasksPerSecond)
+    unsealed.push((await measureCoordination(libp2pMeshFactory(), TASKS)).tasksPerSecond)
+    inMemory.push((await measureCoordination(createMemoryMeshFactory(), TASKS)).tasksPerSecond)
   }
   log('M-1: control …')
   const slow = await measureCoordination(
-    withEncryptedSessions(libp2pMeshFactory(withRequestDelay(2_000))),
-    100,
+    withEncryptedSessions(libp2pMeshFactory(withRequestDelay(benchmarkSize(2_000, 10)))),
+    TASKS / 10,
   )
   return {
     id: 'M-1',

@@ -54,3 +54,12 @@ function readStat(pid: number): ProcessStat | null {
     return null
   }
 }
+
+/** Reads a file of /proc; empty once the process has ended. */
+export function readProcFile(path: string): string {
+  try {
+    return readFileSync(`/proc/${path}`, 'utf8')
+  } catch {
+    return ''
+  }
+}

@@ -5,7 +5,7 @@ import { DEFAULT_AGENT_INIT } from '@askee/agent'
 import { createControlClient } from '@askee/client'
 import { createTrustObserver, type VolunteerLoad } from '@askee/compute'
 import { type CampaignId, type NodeId, silentLogger, systemRandom, type TaskId } from '@askee/core'
-import { VirtualTime } from '@askee/core/testing'
+import { benchmarkSize, VirtualTime } from '@askee/core/testing'
 import { MINUTE, SECOND } from '@askee/core/units'
 import { agentPaths, openSecrets } from '@askee/data-directory'
 import { openDatabase } from '@askee/store'
@@ -14,8 +14,8 @@ import { createVolunteerRoster } from '../../apps/agent/src/features/volunteers/
 import { startAgentWithPretendCrowd } from '../e2e/pretend-crowd.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
-const VOLUNTEERS = 10_000
-const ROUNDS = 5
+const VOLUNTEERS = benchmarkSize(10_000, 100)
+const ROUNDS = benchmarkSize(5, 1)
 
 interface Cost {
   readonly cpuMs: number
@@ -97,10 +97,10 @@ export async function measureCrowdRecords(log: ProgressLogger): Promise<Benchmar
     least: 0.5,
     aim: 0.2,
     better: 'lower',
-    references: [{ what: 'among 1,000', value: await costPerTask(1000, 30) }],
+    references: [{ what: 'among 1,000', value: await costPerTask(VOLUNTEERS / 10, 30) }],
     control: {
       what: 'all trust records read for each task, among 500',
-      value: await costPerTask(500, 1, true),
+      value: await costPerTask(VOLUNTEERS / 20, 1, true),
     },
   }
 }

@@ -1,13 +1,15 @@
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { type ControlClient, createControlClient } from '@askee/client'
+import { benchmarkSize } from '@askee/core/testing'
 import { desktopTestSkipReason, obtainTestElectron } from '../desktop/electron.ts'
 import { DesktopTestMachine } from '../desktop/machine.ts'
 import { AppPageDriver } from '../desktop/page.ts'
 import { AgentMeshFixture, waitForCondition } from '../e2e/mesh.ts'
+import { readProcFile } from './cpu-time.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))
@@ -16,10 +18,10 @@ const SOURCE = join(ROOT, 'apps/cli/src/main.ts')
 const ASKEE = [process.execPath, join(ROOT, 'apps/cli/bin/askee.js')]
 const PURPOSE = 'Finding prime numbers for a school'
 /** Number of app starts that are timed. Every second one has a cold page cache. */
-const STARTS = 10
+const STARTS = benchmarkSize(10, 1)
 /** How long to wait after a start for the app's background work to finish. */
-const SETTLE_MS = 20_000
-const IDLE_MS = 60_000
+const SETTLE_MS = benchmarkSize(20_000, 500)
+const IDLE_MS = benchmarkSize(60_000, 100)
 /** Linux counts CPU time in hundredths of a second. */
 const TICK_MS = 10
 
@@ -57,7 +59,7 @@ export async function measureDesktopApp(log: ProgressLogger): Promise<BenchmarkR
     const control = await open(machine, link, [
       'sh',
       '-c',
-      `sleep 5; exec "$0" "$@"`,
+      `sleep ${benchmarkSize(5, 0)}; exec "$0" "$@"`,
       process.execPath,
       SOURCE,
     ])
@@ -153,9 +155,9 @@ class BenchApp {
   /** Returns the total memory and CPU time of the app's processes, including the agent. */
   usage(): Usage {
     const all = this.#processes().map((pid) => {
-      const memory = /^Pss:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'))?.[1]
-      const [, , , , , , , , , , , user, system] = (
-        readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1] as string
+      const memory = /^Pss:\s+(\d+) kB$/m.exec(readProcFile(`${pid}/smaps_rollup`))?.[1] ?? 0
+      const [, , , , , , , , , , , user = 0, system = 0] = (
+        readProcFile(`${pid}/stat`).split(') ')[1] ?? ''
       ).split(' ')
       return { memory: Number(memory) / 1024, cpuTime: (Number(user) + Number(system)) * TICK_MS }
     })
@@ -167,7 +169,8 @@ class BenchApp {
 
   async end(): Promise<void> {
     // The agent first: it would outlive the app.
-    for (const pid of this.#processes().reverse()) process.kill(pid, 'SIGKILL')
+    // `kill` continues past a process that has just exited.
+    spawnSync('sh', ['-c', `kill -KILL ${this.#processes().reverse().join(' ')}`])
   }
 
   /** Returns the ids of the app's main process and its descendants. */

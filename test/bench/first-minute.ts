@@ -4,12 +4,20 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
+import { IS_SMOKE_RUN } from '@askee/core/testing'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))
 
-/** M-14: how long a new user waits for the first simulation, in a fresh clone of the last commit, after `npm ci`. */
+/**
+ * M-14: how long a new user waits for the first simulation, in a fresh clone of the last commit, after `npm ci`.
+ * A smoke run only simulates, in this checkout.
+ */
 export async function measureFirstSimulation(log: ProgressLogger): Promise<BenchmarkResult[]> {
+  if (IS_SMOKE_RUN) {
+    await simulate(ROOT, ['--nodes', '1', '--f', '0', '--workload', 'primes'])
+    return []
+  }
   const folder = mkdtempSync(join(tmpdir(), 'askee-first-'))
   try {
     log('M-14: npm ci in a fresh clone …')
@@ -55,10 +63,16 @@ function run(command: string, args: readonly string[], cwd: string): number {
 }
 
 /** Returns the seconds until the progress output shows the first accepted task, and until the simulation ends. */
-async function simulate(cwd: string): Promise<{ first: number; whole: number }> {
+async function simulate(
+  cwd: string,
+  options: readonly string[] = [],
+): Promise<{ first: number; whole: number }> {
   const startedAt = performance.now()
   const seconds = (): number => (performance.now() - startedAt) / 1000
-  const child = spawn('npm', ['run', 'simulate'], { cwd, stdio: ['ignore', 'ignore', 'pipe'] })
+  const child = spawn('npm', ['run', 'simulate', '--', ...options], {
+    cwd,
+    stdio: ['ignore', 'ignore', 'pipe'],
+  })
   const ended = new Promise((resolve) => child.once('exit', resolve))
   let first = Number.POSITIVE_INFINITY
   for await (const line of createInterface({ input: child.stderr })) {

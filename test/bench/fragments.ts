@@ -3,14 +3,14 @@ import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import { personalitySchema } from '@askee/client'
 import { type Mesh, type NodeId, silentLogger, systemClock, systemRandom, systemTimers } from '@askee/core'
-import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
+import { benchmarkSize, createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import { createFragmentHolder, createFragmentPublisher, FRAGMENT_KINDS } from '@askee/fragments'
 import { createIdentity } from '@askee/keys'
 import { createLibp2pMesh } from '@askee/network'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 import { median } from './statistics.ts'
 
-const PROCESSES = 4
+const PROCESSES = benchmarkSize(4, 1)
 /** Number of nodes per trial. More trials need more nodes, because each node stores only a few fragments for any one peer. */
 const NODES_PER_TRIAL = 5
 /**

@@ -3,12 +3,14 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { benchmarkSize, IS_SMOKE_RUN } from '@askee/core/testing'
 import { type BuiltProgram, buildProgram, findMissingBuildTools } from '../programs/build.ts'
 import { FASTTREE_PROGRAM, type ProgramJob } from '../programs/catalog.ts'
 import { runTimed, type TimedRun, writeJobFiles } from '../programs/run.ts'
 import { LongTaskFixture } from './long-task.ts'
 import { estimateLostCpuTime } from './lost-time.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
+import { buildSmallProgram } from './small-program.ts'
 
 /** The input size factor at which native FastTree takes one minute of CPU time on the reference machine. */
 const SCALE_PER_MINUTE = 16
@@ -17,7 +19,7 @@ const PAUSE_MS = 10_000
  * CPU time that the task may use before it is first interrupted. Losing this much time by restarting the task would fail the
  * benchmark.
  */
-const FIRST_INTERRUPTION_MS = 15_000
+const FIRST_INTERRUPTION_MS = benchmarkSize(15_000, 0)
 /** The volunteer is killed once the task has run for this fraction of the native CPU time. */
 const KILL_SHARE = 0.7
 
@@ -41,6 +43,15 @@ interface Losses {
  * @throws Error if the task's output differs from the native program's
  */
 export async function measureInterruptions(log: ProgressLogger, minutes: number): Promise<BenchmarkResult[]> {
+  if (IS_SMOKE_RUN) {
+    // Each interruption takes several progress reports, so there is only one.
+    const small = buildSmallProgram()
+    await withTask(log, small, small.job(minutes * SCALE_PER_MINUTE), async (task) => {
+      await warmUp(task)
+      await interrupt(log, task, 'the clean stop', () => task.restartVolunteer('stop'))
+    })
+    return []
+  }
   const missing = findMissingBuildTools()
   if (missing.length > 0) {
     log(`M-20: skipped, missing ${missing.join(', ')}`)

@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { benchmarkSize } from '@askee/core/testing'
 import { AgentMeshFixture, grantTestConsent, TEST_CONSENT_PURPOSE } from '../e2e/mesh.ts'
 import { compileModules } from '../e2e/modules.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
@@ -8,7 +9,7 @@ import { formatCampaignRun, measureCampaign, measureMemoryOfReadingFiles } from 
 
 const MIB = 1024 * 1024
 /** Number of inputs that the deliberately bad run holds in memory at once, enough to exceed the benchmark's memory limit. */
-const CONTROL_INPUTS = 600
+const CONTROL_INPUTS = benchmarkSize(600, 1)
 
 /** CMP-10: memory of the requester's agent during a campaign with many inputs of 1 MiB. */
 export async function measureLargeInputs(log: ProgressLogger, tasks: number): Promise<BenchmarkResult[]> {

@@ -1,9 +1,11 @@
 /**
  * `npm run bench -- [ID...]`: runs the benchmarks, or only the named ones, and prints one table (`--json`: one array). The exit
  * code is 1 if a result is unacceptable, or if a deliberately bad run is rated acceptable.
+ * With `ASKEE_CASES=smoke`, each benchmark runs at its smallest size, and only errors count.
  */
 import { availableParallelism, loadavg } from 'node:os'
-import { parseArgs } from 'node:util'
+import { inspect, parseArgs } from 'node:util'
+import { benchmarkSize, IS_SMOKE_RUN } from '@askee/core/testing'
 import { measureCollusion } from './collusion.ts'
 import {
   measureExitAfterAgentKill,
@@ -46,20 +48,22 @@ type Benchmark = (log: ProgressLogger) => Results | Promise<Results>
 const { values, positionals: selected } = parseArgs({
   options: {
     json: { type: 'boolean' },
+    // Ids to leave out, separated by commas.
+    skip: { type: 'string', default: '' },
     // M-11 and M-22: size of the mesh.
-    nodes: { type: 'string', default: '200' },
+    nodes: { type: 'string', default: benchmarkSize('200', '20') },
     // M-17 and CMP-10: size of the campaign.
-    tasks: { type: 'string', default: '10000' },
+    tasks: { type: 'string', default: benchmarkSize('10000', '4') },
     // M-19 and M-23: runs of each program. M-19: size of the inputs, and a comma-separated subset of the programs.
-    rounds: { type: 'string', default: '3' },
-    scale: { type: 'string', default: '4' },
+    rounds: { type: 'string', default: benchmarkSize('3', '1') },
+    scale: { type: 'string', default: benchmarkSize('4', '0.01') },
     programs: { type: 'string' },
     // M-20: native CPU time of the task.
     minutes: { type: 'string', default: '3' },
     // M-21: size of the data.
-    megabytes: { type: 'string', default: '200' },
+    megabytes: { type: 'string', default: benchmarkSize('200', '1') },
     // M-24: size of the crowd, and a comma-separated subset of the runs.
-    volunteers: { type: 'string', default: '1000' },
+    volunteers: { type: 'string', default: benchmarkSize('1000', '4') },
     runs: { type: 'string' },
   },
   allowPositionals: true,
@@ -104,14 +108,15 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'AUD-1': [measureAuditLog],
 }
 
-function positiveNumber(option: Exclude<keyof typeof values, 'json' | 'programs' | 'runs'>): number {
+function positiveNumber(option: Exclude<keyof typeof values, 'json' | 'skip' | 'programs' | 'runs'>): number {
   const value = Number(values[option])
   if (!(value > 0)) throw new Error(`expected a positive number for --${option}, received ${values[option]}`)
   return value
 }
 
 const log: ProgressLogger = (text) => void process.stderr.write(`${text}\n`)
-const unknown = selected.find((id) => !(id in BENCHMARKS))
+const skipped = values.skip.split(',').filter(Boolean)
+const unknown = [...selected, ...skipped].find((id) => !(id in BENCHMARKS))
 if (unknown !== undefined)
   throw new Error(`expected any of ${Object.keys(BENCHMARKS).join(', ')}, received ${unknown}`)
 const load = loadavg()[0] ?? 0
@@ -120,14 +125,26 @@ if (load > availableParallelism())
     `The machine is busy (load ${load.toFixed(1)}): timings are unreliable, and tasks run at idle priority.`,
   )
 
-const benchmarks = Object.entries(BENCHMARKS).flatMap(([id, list]) =>
-  selected.length === 0 || selected.includes(id) ? list : [],
-)
+const benchmarks = Object.entries(BENCHMARKS)
+  .filter(([id]) => (selected.length === 0 || selected.includes(id)) && !skipped.includes(id))
+  .flatMap(([id, list]) => list.map((benchmark) => [benchmark, id] as const))
 const measures: BenchmarkResult[] = []
-for (const benchmark of new Set(benchmarks)) measures.push(...[(await benchmark(log)) ?? []].flat())
+const errors: string[] = []
+for (const [benchmark, id] of new Map(benchmarks)) {
+  const started = performance.now()
+  try {
+    measures.push(...[(await benchmark(log)) ?? []].flat())
+    log(`${id}: done in ${((performance.now() - started) / 1000).toFixed(1)} s`)
+  } catch (error) {
+    errors.push(`${id} failed: ${error}`)
+    log(inspect(error))
+  }
+}
 
 const report = values.json
   ? JSON.stringify(measures.map((measure) => ({ ...measure, verdict: benchmarkVerdict(measure) })))
   : formatBenchmarkTable(measures)
 process.stdout.write(`${report}\n`)
-process.exit(measures.every(hasBenchmarkPassed) ? 0 : 1)
+if (IS_SMOKE_RUN) log('This was a smoke run: its figures and verdicts mean nothing.')
+for (const error of errors) log(error)
+process.exit(errors.length === 0 && (IS_SMOKE_RUN || measures.every(hasBenchmarkPassed)) ? 0 : 1)

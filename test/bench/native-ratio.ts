@@ -8,6 +8,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Fuel } from '@askee/core'
+import { benchmarkSize } from '@askee/core/testing'
 import {
   createNativeExecutor,
   createPortableExecutor,
@@ -57,7 +58,10 @@ const LITERATURE = 1.5
  */
 export async function measureSlowdownVersusNative(
   log: ProgressLogger,
-  { rounds = 5, only = '' }: { readonly rounds?: number; readonly only?: string } = {},
+  {
+    rounds = benchmarkSize(5, 1),
+    only = benchmarkSize('', 'lennard-jones'),
+  }: { readonly rounds?: number; readonly only?: string } = {},
 ): Promise<BenchmarkResult | null> {
   const compiler = findCompiler()
   if (compiler === null) {

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { gzipSync } from 'node:zlib'
+import { benchmarkSize } from '@askee/core/testing'
 import type { Page } from 'playwright-core'
 import { findAccessibilityViolations, isChromiumInstalled, openChromium } from '../e2e/browser/chromium.ts'
 import { DASHBOARD_SCREENS, openDashboardPage } from '../e2e/browser/window.ts'
@@ -61,7 +62,7 @@ const REMOVE_LABELS = `for (const one of document.querySelectorAll('main a, main
  */
 async function countViolations(page: Page, script = ''): Promise<number> {
   let found = 0
-  for (const screen of DASHBOARD_SCREENS) {
+  for (const screen of DASHBOARD_SCREENS.slice(0, benchmarkSize(undefined, 1))) {
     await page.evaluate(`location.hash = '${screen}'`)
     await page.waitForSelector(`.screen[data-screen="${screen}"] h1`)
     await page.evaluate(script)

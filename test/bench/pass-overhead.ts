@@ -1,3 +1,4 @@
+import { benchmarkSize } from '@askee/core/testing'
 import { loadModule, WORKLOADS } from '@askee/workloads'
 import type { PassBenchmarkCase } from '../../packages/wasm/bench/own-cases.ts'
 import { buildBenchmarkCases } from '../../packages/wasm/bench/own-cases.ts'
@@ -13,7 +14,7 @@ export async function measureInstrumentationOverhead(log: ProgressLogger): Promi
     if (input === undefined || typeof input === 'string') continue
     cases.push({ name: workload.name, module: await loadModule(workload.moduleName), input })
   }
-  const { rows, ratio } = measurePassOverhead(cases)
+  const { rows, ratio } = measurePassOverhead(cases.slice(0, benchmarkSize(undefined, 1)))
   for (const row of rows) log(`  ${row.name.padEnd(20)} ${row.ratio.toFixed(3)}`)
   const recursion = (await buildBenchmarkCases()).filter(({ name }) => /fib|recurs/.test(name))
   const control = measurePassOverhead(recursion)

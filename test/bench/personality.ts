@@ -1,10 +1,11 @@
+import { benchmarkSize } from '@askee/core/testing'
 import { measureSenderInterleaving } from '../../packages/behavior/bench/markers.ts'
 import { measureRelationshipStore } from '../../packages/personality/bench/keeping.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
-const PERSONALITIES = 10_000
-const ACTIVE = 500
-const PARTNERS = 100
+const PERSONALITIES = benchmarkSize(10_000, 20)
+const ACTIVE = benchmarkSize(500, 5)
+const PARTNERS = benchmarkSize(100, 2)
 
 /** PER-4: how often a personality's record of a partner is found in the in-memory cache. */
 export function measureRelationshipCache(log: ProgressLogger): BenchmarkResult {

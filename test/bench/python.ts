@@ -1,9 +1,9 @@
-import { readFileSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { AgentMeshFixture, grantTestConsent, TEST_CONSENT_PURPOSE } from '../e2e/mesh.ts'
 import { PythonEnvironment } from '../python/environment.ts'
-import { readProcessCpuTime } from './cpu-time.ts'
+import { readProcessCpuTime, readProcFile } from './cpu-time.ts'
 import { type BenchmarkResult, formatFigure, type ProgressLogger } from './measure.ts'
 import { median } from './statistics.ts'
 
@@ -122,23 +122,14 @@ export async function measurePythonTasks(log: ProgressLogger, rounds: number): P
   }
 }
 
-/** Reads a file of /proc; empty once the process has ended. */
-function readProc(path: string): string {
-  try {
-    return readFileSync(`/proc/${path}`, 'utf8')
-  } catch {
-    return ''
-  }
-}
-
 function peakMb(pid: number): number {
-  return Number(/^VmHWM:\s+(\d+)/m.exec(readProc(`${pid}/status`))?.[1] ?? 0) / 1000
+  return Number(/^VmHWM:\s+(\d+)/m.exec(readProcFile(`${pid}/status`))?.[1] ?? 0) / 1000
 }
 
 /** Samples the peak memory of an agent's largest descendant. */
 function watchSandbox(agent: number): { stop(): void; peak(): number } {
   const descendants = (pid: number): number[] =>
-    (readProc(`${pid}/task/${pid}/children`).match(/\d+/g) ?? [])
+    (readProcFile(`${pid}/task/${pid}/children`).match(/\d+/g) ?? [])
       .map(Number)
       .flatMap((child) => [child, ...descendants(child)])
   let peak = 0

@@ -1,3 +1,4 @@
+import { benchmarkSize } from '@askee/core/testing'
 import { runSharedCrowd } from '../../packages/compute/test/support/shared-crowd.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
@@ -7,7 +8,10 @@ const CHUNKS = 4
  * NET-7: how often the requester sends shared data to volunteers that all start at once. `runSharedCrowd` states what is real and
  * what is pretended. In the control, no volunteer reaches another.
  */
-export async function measureSharedCrowd(log: ProgressLogger, volunteers = 1000): Promise<BenchmarkResult[]> {
+export async function measureSharedCrowd(
+  log: ProgressLogger,
+  volunteers = benchmarkSize(1000, 4),
+): Promise<BenchmarkResult[]> {
   const run = async (role: 'ordinary' | 'isolated'): Promise<number> => {
     const result = await runSharedCrowd({ volunteers, chunks: CHUNKS, roleOf: () => role })
     const { copies, unfinished, maxPeers, duration } = result

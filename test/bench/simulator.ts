@@ -1,17 +1,18 @@
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
+import { benchmarkSize } from '@askee/core/testing'
 import { openDatabase } from '@askee/store'
 import { TRUST_MIGRATIONS } from '@askee/trust'
 import { EventQueue } from '../../packages/simulator/src/queue.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
 const ASKEE = fileURLToPath(new URL('../../apps/cli/bin/askee.js', import.meta.url))
-const NODES = 100_000
+const NODES = benchmarkSize(100_000, 40)
 const MINUTES = 10
 /** Number of events kept in the queue when the event queue is benchmarked by itself. */
-const PENDING = 100_000
-const PROCESSED = 1_000_000
-const DATABASES = 100
+const PENDING = benchmarkSize(100_000, 100)
+const PROCESSED = benchmarkSize(1_000_000, 1000)
+const DATABASES = benchmarkSize(100, 1)
 
 /** M-12: speed and memory of the simulator with all state machines, compared with its event queue alone. */
 export function measureSimulator(log: ProgressLogger): BenchmarkResult[] {

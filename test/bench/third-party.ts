@@ -6,6 +6,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Fuel, utf8 } from '@askee/core'
+import { IS_SMOKE_RUN } from '@askee/core/testing'
 import { chooseExecutor, createPortableExecutor, type Executor, locateNativeBinaries } from '@askee/sandbox'
 import { decodeProgramOutput, encodeProgramInput, prepareTask } from '@askee/wasi'
 import { instrument } from '@askee/wasm'
@@ -15,6 +16,7 @@ import { type BuiltProgram, buildProgram, findMissingBuildTools } from '../progr
 import { type ProgramJob, selectPrograms } from '../programs/catalog.ts'
 import { runTimed, type TimedRun, writeJobFiles } from '../programs/run.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
+import { buildSmallProgram } from './small-program.ts'
 import { geometricMean, median } from './statistics.ts'
 
 const MIB = 1024 * 1024
@@ -50,14 +52,15 @@ export async function measureThirdPartyPrograms(
   log: ProgressLogger,
   { rounds, scale, programs }: ThirdPartyOptions,
 ): Promise<BenchmarkResult[]> {
-  const missing = findMissingBuildTools()
+  const missing = IS_SMOKE_RUN ? [] : findMissingBuildTools()
   if (missing.length > 0) {
     log(`M-19: skipped, missing ${missing.join(', ')}`)
     return []
   }
   log(`M-19: third-party programs ÷ native, ${rounds} rounds, load ${loadavg()[0]?.toFixed(1)} …`)
   const built: BuiltProgram[] = []
-  for (const program of selectPrograms(programs)) built.push(await buildProgram(program, log))
+  if (IS_SMOKE_RUN) built.push(buildSmallProgram())
+  else for (const program of selectPrograms(programs)) built.push(await buildProgram(program, log))
   const rows: ReadonlyMap<Variant, number>[] = []
   for (const program of built) rows.push(await measureProgram(program, program.job(scale), rounds, log))
   const variants = [...(rows[0]?.keys() ?? [])]

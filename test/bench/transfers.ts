@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import type { CampaignSubmission } from '@askee/client'
+import { benchmarkSize } from '@askee/core/testing'
 import { assembleSharedData } from '@askee/sandbox'
 import { AgentMeshFixture, grantTestConsent, type RunningAgent, TEST_CONSENT_PURPOSE } from '../e2e/mesh.ts'
 import { type CompiledTestModules, compileModules } from '../e2e/modules.ts'
@@ -16,11 +17,12 @@ import { measureMemoryOfReadingFiles, readResidentMiB } from './volunteer.ts'
 const run = promisify(execFile)
 const MIB = 1024 * 1024
 /** Size of each input and each result. */
-const FILE_MIB = 16
+const FILE_MIB = benchmarkSize(16, 1)
 /** Number of tasks that read the shared data. */
-const TASKS = 20
+const TASKS = benchmarkSize(20, 2)
 /** The most memory that an agent may use under requirement CMP-10, in MB. */
 const MAX_MEMORY = 500
+const WARM_UP_BYTES = benchmarkSize(50e6, 1e6)
 const BARE_STREAM = fileURLToPath(new URL('../../packages/network/bench/bare-stream.ts', import.meta.url))
 
 interface Transfer {
@@ -139,7 +141,7 @@ export async function measureTransfers(log: ProgressLogger, megabytes: number): 
     const pair = new Pair(requester, worker, modules, log)
     const file = (name: string, bytes: number): string => writeRandom(join(mesh.directory, name), bytes)
     log(`M-21: ${megabytes} MB between two agents …`)
-    await pair.shared('warm-up', file('warm-up', 50e6), 50e6)
+    await pair.shared('warm-up', file('warm-up', WARM_UP_BYTES), WARM_UP_BYTES)
     const reference = file('reference', size)
     const shared = await pair.shared('shared data', reference, size)
     const again = await pair.shared('the same in a second campaign', reference, size)
@@ -161,7 +163,7 @@ export async function measureTransfers(log: ProgressLogger, megabytes: number): 
     ]
     const held = await measureMemoryOfReadingFiles(
       mesh.directory,
-      Array(Math.ceil((1.2e6 * MAX_MEMORY) / size)).fill('reference'),
+      Array(benchmarkSize(Math.ceil((1.2e6 * MAX_MEMORY) / size), 1)).fill('reference'),
     )
     const ratio = (what: string, value: number): BenchmarkResult => ({
       ...{ id: 'M-21', what, value, unit: '', least: 1.1, aim: 1.02, better: 'lower', references: [] },

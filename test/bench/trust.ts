@@ -1,3 +1,4 @@
+import { benchmarkSize } from '@askee/core/testing'
 import { measurePartnerMemory } from '../../packages/behavior/bench/markers.ts'
 import { measureDetectionCost, measureTrustStoreSize } from '../../packages/trust/bench/detection.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
@@ -38,13 +39,13 @@ export function measureTrustStateMemory(log: ProgressLogger): BenchmarkResult {
   return {
     id: 'M-10',
     what: 'memory for the trust records of 1,000 nodes',
-    value: measureTrustStoreSize(1000),
+    value: measureTrustStoreSize(benchmarkSize(1000, 10)),
     unit: 'MB',
     least: 100,
     aim: 50,
     better: 'lower',
     references: [],
-    control: { what: '100,000 nodes', value: measureTrustStoreSize(100_000) },
+    control: { what: '100,000 nodes', value: measureTrustStoreSize(benchmarkSize(100_000, 10)) },
   }
 }
 
@@ -54,12 +55,12 @@ export async function measureBehaviorTrackingMemory(log: ProgressLogger): Promis
   return {
     id: 'M-10',
     what: 'memory for the behavior of 1,000 partners',
-    value: await measurePartnerMemory(1000),
+    value: await measurePartnerMemory(benchmarkSize(1000, 10)),
     unit: 'MB',
     least: 100,
     aim: 50,
     better: 'lower',
     references: [],
-    control: { what: '20,000 partners', value: await measurePartnerMemory(20_000) },
+    control: { what: '20,000 partners', value: await measurePartnerMemory(benchmarkSize(20_000, 10)) },
   }
 }

@@ -6,13 +6,14 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type AuditEvent, systemClock, systemRandom, systemTimers } from '@askee/core'
+import { benchmarkSize } from '@askee/core/testing'
 import { createVault, type Database, openDatabase } from '@askee/store'
 import { AUDIT_MIGRATIONS, type AuditLog, createAuditLog } from '../src/index.ts'
 
-const EVENTS = 5_000
+const EVENTS = benchmarkSize(5_000, 500)
 /** Events per transaction, equal to the audit log's maximum batch size. */
 const BATCH = 500
-const SINGLE = 300
+const SINGLE = benchmarkSize(300, 2)
 /** Number of distinct subjects, each with its own key. */
 const SUBJECTS = 50
 const ENTRY = new Uint8Array(100).fill(7)
@@ -40,7 +41,7 @@ export interface LogAppendRates {
 }
 
 /** Measures append throughput and returns each variant's median over `rounds` rounds. */
-export async function measureLogAppendRates(rounds = 5): Promise<LogAppendRates> {
+export async function measureLogAppendRates(rounds = benchmarkSize(5, 1)): Promise<LogAppendRates> {
   const samples: LogAppendRates[] = []
   for (let i = 0; i < rounds; i++) {
     samples.push({

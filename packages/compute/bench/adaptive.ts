@@ -1,10 +1,10 @@
-import { seededRandom } from '@askee/core/testing'
+import { benchmarkSize, seededRandom } from '@askee/core/testing'
 import { type CrowdNodeBehavior, simulateCrowd } from '../test/support/crowd.ts'
 
 const NODES = 20
 /** Number of tasks in one simulated campaign. */
-const TASKS = 100 * NODES
-const SEEDS = 10
+const TASKS = benchmarkSize(100, 2) * NODES
+const SEEDS = benchmarkSize(10, 1)
 
 /** Replicas per task and wrong results, averaged over all random seeds. */
 export interface ReplicationMeasurements {

@@ -6,6 +6,7 @@
  */
 import { createPublicKey, type KeyObject, verify } from 'node:crypto'
 import { systemClock, systemRandom } from '@askee/core'
+import { benchmarkSize } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { openDatabase } from '@askee/store'
 import {
@@ -24,14 +25,16 @@ export interface TokenVerificationRates {
   readonly raw: number
 }
 
-const ROUNDS = 5
+const ROUNDS = benchmarkSize(5, 1)
 const ATTENUATIONS = 2
 /** The DER prefix that precedes the 32 key bytes in an Ed25519 SubjectPublicKeyInfo (RFC 8410). */
 const SPKI_PREFIX = Buffer.from('302a300506032b6570032100', 'hex')
 const STATUS = { list: 'askee://bench', index: 1 }
 
 /** Measures token verification rates. @param tokens number of tokens verified in each round */
-export async function benchTokenVerification(tokens = 500): Promise<TokenVerificationRates> {
+export async function benchTokenVerification(
+  tokens = benchmarkSize(500, 10),
+): Promise<TokenVerificationRates> {
   const [volunteer, node, requester] = [0, 1, 2].map(() => createIdentity(systemRandom)) as [
     ReturnType<typeof createIdentity>,
     ReturnType<typeof createIdentity>,

@@ -8,6 +8,7 @@ import {
   verify,
 } from 'node:crypto'
 import { systemClock, systemRandom } from '@askee/core'
+import { benchmarkSize } from '@askee/core/testing'
 import {
   computeKeyId,
   createEnvelopeOpener,
@@ -30,13 +31,13 @@ export interface EnvelopeBenchmarkResult {
 }
 
 const BODY_BYTES = 1024
-const ROUNDS = 5
+const ROUNDS = benchmarkSize(5, 1)
 
 /**
  * Measures sealing and opening envelopes.
  * @param messages the number of messages per round
  */
-export async function benchmarkEnvelopes(messages = 100): Promise<EnvelopeBenchmarkResult> {
+export async function benchmarkEnvelopes(messages = benchmarkSize(100, 4)): Promise<EnvelopeBenchmarkResult> {
   const [alice, bob] = [createIdentity(systemRandom), createIdentity(systemRandom)]
   const keys = new Map<string, Awaited<ReturnType<typeof deriveSealingKeyPair>>>()
   const recipients = new Map<string, { kid: string; publicKey: Uint8Array }>()

@@ -3,6 +3,7 @@
  * limits allow. Run `node --expose-gc packages/keys/bench/session-memory.ts`.
  */
 import { systemClock, systemRandom } from '@askee/core'
+import { benchmarkSize } from '@askee/core/testing'
 import { hashMessageDigests, signCheckpoint } from '../src/sessions/checkpoint.ts'
 import { encryptAllLayers } from '../src/sessions/cipher.ts'
 import { encodeFrameContent, type FrameContent } from '../src/sessions/content.ts'
@@ -10,7 +11,7 @@ import { encodeFrameHeader, FRAME_KINDS, joinHeaderAndCiphertext, parseFrame } f
 import type { Session } from '../src/sessions/session.ts'
 import { createSessionPair, type SessionPair } from '../test/support/session-pair.ts'
 
-const SESSIONS = 200
+const SESSIONS = benchmarkSize(200, 2)
 const WINDOW = 1024
 /** The maximum number of messages that a session checkpoint may cover before those messages have arrived. */
 const COVERED_IN_ADVANCE = 256

@@ -1,4 +1,5 @@
 import { systemClock, systemRandom } from '@askee/core'
+import { benchmarkSize } from '@askee/core/testing'
 import { createIdentity, type MessageEncoding, verifySignature } from '../src/index.ts'
 import { FRAME_KINDS, parseFrame } from '../src/sessions/frame.ts'
 import { createSessionPair } from '../test/support/session-pair.ts'
@@ -17,7 +18,7 @@ export interface SessionBenchmarkResult {
 }
 
 const BODY_BYTES = 1024
-const ROUNDS = 9
+const ROUNDS = benchmarkSize(9, 1)
 const TYPE = 'bench/1'
 const EXPECTED_REQUEST = { typ: TYPE, kinds: [FRAME_KINDS.request] }
 const EXPECTED_RESPONSE = { typ: TYPE, kinds: [FRAME_KINDS.answer] }
@@ -29,7 +30,7 @@ const EXPECTED_RESPONSE = { typ: TYPE, kinds: [FRAME_KINDS.answer] }
  */
 export function benchmarkSessions(
   forms?: readonly [MessageEncoding, MessageEncoding],
-  messages = 2000,
+  messages = benchmarkSize(2000, 100),
 ): SessionBenchmarkResult {
   const { a, b, alice } = createSessionPair(systemClock, {
     window: 1024,

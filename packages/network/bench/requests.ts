@@ -9,7 +9,7 @@ import {
   systemRandom,
   systemTimers,
 } from '@askee/core'
-import { createMemoryBlockStore } from '@askee/core/testing'
+import { benchmarkSize, createMemoryBlockStore } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { createLibp2pMesh, type Libp2pMesh } from '@askee/network'
 
@@ -59,7 +59,10 @@ function node(): Libp2pMesh {
 }
 
 /** Measures requests per second between this process and `processes` servers over TCP loopback. */
-export async function benchmarkRequests(processes = 7, requests = 10_000): Promise<RequestBenchmarkResult> {
+export async function benchmarkRequests(
+  processes = benchmarkSize(7, 1),
+  requests = benchmarkSize(10_000, 10),
+): Promise<RequestBenchmarkResult> {
   const before = performance.now()
   const asker = node()
   await asker.start()
@@ -78,9 +81,9 @@ export async function benchmarkRequests(processes = 7, requests = 10_000): Promi
     }
     const ask = (i: number): Promise<Uint8Array> =>
       asker.request(peers[i % peers.length] as NodeId, ECHO, new Uint8Array(BODY_BYTES))
-    for (let i = 0; i < 500; i++) await ask(i)
+    for (let i = 0; i < benchmarkSize(500, 2); i++) await ask(i)
     const trips: number[] = []
-    for (let i = 0; i < 500; i++) {
+    for (let i = 0; i < benchmarkSize(500, 2); i++) {
       const from = performance.now()
       await ask(i)
       trips.push(performance.now() - from)
@@ -137,9 +140,9 @@ async function idle(address: string): Promise<void> {
   const mesh = node()
   await mesh.start()
   await mesh.dial(address)
-  await systemTimers.sleep(10_000)
+  await systemTimers.sleep(benchmarkSize(10_000, 1))
   const cpu = process.cpuUsage()
-  await systemTimers.sleep(20_000)
+  await systemTimers.sleep(benchmarkSize(20_000, 1))
   const { user, system } = process.cpuUsage(cpu)
   process.send?.({ idleMegabytes: process.memoryUsage().rss / 1e6, idleCpu: (user + system) / 20e6 })
 }

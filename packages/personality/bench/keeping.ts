@@ -1,5 +1,5 @@
 import { type NodeId, silentLogger, systemRandom } from '@askee/core'
-import { VirtualTime } from '@askee/core/testing'
+import { benchmarkSize, VirtualTime } from '@askee/core/testing'
 import { openDatabase } from '@askee/store'
 import {
   createGenesis,
@@ -21,7 +21,7 @@ export interface RelationshipStoreFigures {
   readonly scattered: number
 }
 
-const INTERACTIONS = 50_000
+const INTERACTIONS = benchmarkSize(50_000, 100)
 /** On average, one interaction in this many is with a randomly chosen partner instead of an active partner. */
 const RANDOM_PARTNER_ONE_IN = 20
 

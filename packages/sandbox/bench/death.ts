@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
+import { benchmarkSize } from '@askee/core/testing'
 import { createNativeExecutor, locateNativeBinaries } from '../src/index.ts'
 import { buildTaskFromInstructions } from '../src/testing/index.ts'
 import { listDescendants, measureTimeUntilAllExit } from './processes.ts'
@@ -37,12 +38,12 @@ export interface ExitDelayResults {
 export const BUBBLEWRAP_PATH = '/usr/bin/bwrap'
 const AGENT = fileURLToPath(new URL('../test/agent-death.ts', import.meta.url))
 const STARTER = fileURLToPath(new URL('starter.cjs', import.meta.url))
-const GIVE_UP = 2000
+const GIVE_UP = benchmarkSize(2000, 200)
 const SPIN = 'process.stdin.on("end", () => process.exit()).resume(); setTimeout(() => { for (;;); }, 50)'
 const CONFINED = ['--unshare-all', '--die-with-parent', '--ro-bind', '/', '/', '--proc', '/proc']
 
 /** Measures how long child processes keep running after their parent is killed. Each kind of parent is killed `deaths` times. */
-export async function measureExitDelays(deaths = 20): Promise<ExitDelayResults> {
+export async function measureExitDelays(deaths = benchmarkSize(20, 1)): Promise<ExitDelayResults> {
   const hasNative = !('missing' in locateNativeBinaries())
   return {
     portable: await agentDeaths(deaths, AGENT, 'probe'),
@@ -51,7 +52,7 @@ export async function measureExitDelays(deaths = 20): Promise<ExitDelayResults> 
     bubblewrap: existsSync(BUBBLEWRAP_PATH)
       ? await agentDeaths(deaths, STARTER, BUBBLEWRAP_PATH, ...CONFINED, process.execPath, '-e', SPIN)
       : null,
-    bareNode: await agentDeaths(3, STARTER, process.execPath, '-e', SPIN),
+    bareNode: await agentDeaths(Math.min(3, deaths), STARTER, process.execPath, '-e', SPIN),
   }
 }
 
@@ -82,7 +83,8 @@ async function wardenDeaths(deaths: number): Promise<ProcessExitDelays> {
       const values = await collectSamples(deaths, async () => {
         const execution = await executor.execute(buildSmallExecutionRequest(module))
         await new Promise((resolve) => setTimeout(resolve, 300))
-        const [warden = 0, ...work] = listDescendants(process.pid)
+        const [warden, ...work] = listDescendants(process.pid)
+        if (warden === undefined) throw new Error('expected a running warden')
         const start = performance.now()
         process.kill(warden, 'SIGKILL')
         const span = await measureTimeUntilAllExit(work, start, GIVE_UP)

@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process'
+import { benchmarkSize } from '@askee/core/testing'
 import {
   createNativeExecutor,
   createPortableExecutor,
@@ -33,14 +34,14 @@ export interface TaskFreezeTimings {
   readonly cooperative: Quantiles
 }
 
-const TASKS = 4
+const TASKS = benchmarkSize(4, 1)
 const SPIN = '(loop $again (br $again))'
 const WARM_UP = 500
 /** CPU time in nanoseconds that a frozen process may still be charged, because the kernel's accounting lags. */
 const STILL = 500_000n
 /** Loop iterations that take several tenths of a second, so that the checkpoint request arrives early in the first step. */
 const STEP_TURNS = 300_000_000
-const COOPERATIVE_SAMPLES = 12
+const COOPERATIVE_SAMPLES = benchmarkSize(12, 1)
 const sleep = (span: number) => new Promise((resolve) => setTimeout(resolve, span))
 
 /**
@@ -48,7 +49,7 @@ const sleep = (span: number) => new Promise((resolve) => setTimeout(resolve, spa
  *
  * @throws Error if a frozen task kept running
  */
-export async function measureFreezeTimes(samples = 200): Promise<TaskFreezeTimings> {
+export async function measureFreezeTimes(samples = benchmarkSize(200, 1)): Promise<TaskFreezeTimings> {
   const binaries = locateNativeBinaries()
   return {
     bareNode: await stopBareNode(samples),

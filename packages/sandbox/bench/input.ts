@@ -1,4 +1,5 @@
 import { cpus } from 'node:os'
+import { benchmarkSize } from '@askee/core/testing'
 import { createFreezer, type Freezer } from '@askee/freezer'
 import { openTestDisplay, type TestDisplay } from '@askee/freezer/testing'
 import {
@@ -28,14 +29,14 @@ export interface InputFreezeResults {
   readonly byAgent: number
 }
 
-const TASKS = 4
+const TASKS = benchmarkSize(4, 1)
 const SPIN = '(loop $again (br $again))'
 /** Time for the input watcher to connect to the display and for the tasks to start. */
 const WARM_UP = 2000
 /** Time limit of the tasks, in milliseconds. They must run until the benchmark ends, which takes minutes on a busy machine. */
 const WALL_TIME = 1_800_000
 const GIVE_UP = 2000
-const STANDSTILL = 1000
+const STANDSTILL = benchmarkSize(1000, 10)
 const START_LIMIT = 300_000
 /** A process that has used more CPU time than this, in nanoseconds, is past start-up and is taken to be running a task. */
 const BUSY = 300_000_000n
@@ -52,7 +53,9 @@ const nap = new Int32Array(new SharedArrayBuffer(4))
  * Measures how quickly four running tasks are frozen after mouse input on a private display (Xvfb). This process acts as the
  * agent. It blocks its event loop after each input, so that only the watcher process can freeze the tasks.
  */
-export async function measureInputFreezeLatency(samples = 200): Promise<InputFreezeResults> {
+export async function measureInputFreezeLatency(
+  samples = benchmarkSize(200, 1),
+): Promise<InputFreezeResults> {
   const display = await openTestDisplay()
   process.env.DISPLAY = display.name
   const freezer = createFreezer(BENCHMARK_COMPONENTS)

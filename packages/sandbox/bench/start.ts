@@ -4,6 +4,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { systemTimers } from '@askee/core'
+import { benchmarkSize } from '@askee/core/testing'
 import {
   createNativeExecutor,
   createPortableExecutor,
@@ -48,12 +49,12 @@ export interface NativeStartupTimings {
 
 /** Pause between rounds, in milliseconds, during which a new spare runner starts. */
 const PAUSE = 200
-const MANY = 1_000
+const MANY = benchmarkSize(1_000, 10)
 /** Number of rounds with the large module; a rough figure is enough. */
-const FEW = 5
+const FEW = benchmarkSize(5, 1)
 
 /** Measures task start-up time, `rounds` times for each configuration. */
-export async function measureTaskStartTimes(rounds = 25): Promise<TaskStartupTimings> {
+export async function measureTaskStartTimes(rounds = benchmarkSize(25, 1)): Promise<TaskStartupTimings> {
   const module = await buildTaskFromInstructions(
     '(i32.store (i32.const 0) (i32.const 7)) (call $output_write (i32.const 0) (i32.const 4))',
   )

@@ -3,11 +3,12 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { systemClock, systemRandom } from '@askee/core'
+import { benchmarkSize } from '@askee/core/testing'
 import { createBlockStore } from '../src/index.ts'
 import { median } from './databases.ts'
 
 const BLOCK_BYTES = 8 * 1024 * 1024
-const BLOCKS = 6
+const BLOCKS = benchmarkSize(6, 1)
 const RANGE_BYTES = 1024 * 1024
 const KEY = new Uint8Array(32).fill(7)
 

@@ -5,6 +5,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { benchmarkSize } from '@askee/core/testing'
 import SQLite from 'better-sqlite3-multiple-ciphers'
 import { openDatabase } from '../src/index.ts'
 
@@ -20,8 +21,8 @@ export interface DatabaseOperationRates {
   readonly commit: number
 }
 
-const ROWS = 20_000
-const COMMITS = 200
+const ROWS = benchmarkSize(20_000, 1_000)
+const COMMITS = benchmarkSize(200, 2)
 const BATCH = 1_000
 const VALUE = new Uint8Array(200).fill(7)
 const KEY = new Uint8Array(32).fill(7)

@@ -1,10 +1,11 @@
+import { benchmarkSize } from '@askee/core/testing'
 import { compareDatabaseThroughputs, type DatabaseOperationRates } from './databases.ts'
 
 /**
  * Measures the cost of encryption (STO-1). `ratio` is the CPU time of an encrypted database divided by that of a plaintext
  * database. It is the geometric mean of the ratios for inserts and for uncached reads.
  */
-export function measureEncryption(rounds = 5): {
+export function measureEncryption(rounds = benchmarkSize(5, 1)): {
   readonly ratio: number
   /**
    * CPU time with ChaCha20-Poly1305, an alternative cipher that also authenticates pages, divided by CPU time without encryption.

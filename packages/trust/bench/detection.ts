@@ -1,7 +1,7 @@
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { type NodeId, silentLogger, type TaskId } from '@askee/core'
-import { VirtualTime } from '@askee/core/testing'
+import { benchmarkSize, VirtualTime } from '@askee/core/testing'
 import { type Database, openDatabase } from '@askee/store'
 import { createTrustStore, TRUST_MIGRATIONS, type TrustStore } from '@askee/trust'
 
@@ -56,12 +56,12 @@ export interface DetectionFigures {
 /** Measures the CPU cost of finding nodes that give wrong results (M-9). Takes about ten seconds. */
 export function measureDetectionCost(): DetectionFigures {
   // Warms up the compiler.
-  timeOf(5000)
+  timeOf(benchmarkSize(5000, 10))
   const best = (nodes: number): number => Math.min(timeOf(nodes), timeOf(nodes), timeOf(nodes))
   const [few = 0, many = 0] = [25, 100].map((nodes) => timeOf(nodes, (store) => store.list()))
   return {
     observation: best(500) / (500 * SEEN),
-    slope: Math.log(timeOf(100_000) / best(1000)) / Math.log(100),
+    slope: Math.log(timeOf(benchmarkSize(100_000, 10)) / best(1000)) / Math.log(100),
     anew: many / (100 * SEEN),
     anewSlope: Math.log(many / few) / Math.log(4),
   }

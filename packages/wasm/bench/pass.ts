@@ -2,6 +2,8 @@
  * Measures the overhead of instrumentation (M-4). Run as `node packages/wasm/bench/pass.ts`, it measures a few built-in modules.
  * The benchmark of the whole repository calls `measurePassOverhead` with the real workloads instead.
  */
+
+import { benchmarkSize } from '@askee/core/testing'
 import { checkAdmissible, instrument } from '../src/index.ts'
 import {
   type EngineExports,
@@ -31,7 +33,10 @@ export interface PassOverheadReport {
  * Measures the CPU time of every module with and without instrumentation. The two versions run in turns, after V8 has optimized
  * both. Short runs are repeated, so that each sample takes several milliseconds.
  */
-export function measurePassOverhead(cases: readonly PassBenchmarkCase[], rounds = 15): PassOverheadReport {
+export function measurePassOverhead(
+  cases: readonly PassBenchmarkCase[],
+  rounds = benchmarkSize(15, 1),
+): PassOverheadReport {
   const rows = cases.map((one) => measureCase(one, rounds))
   const logs = rows.map(({ ratio }) => Math.log(ratio))
   return { rows, ratio: Math.exp(logs.reduce((sum, log) => sum + log, 0) / logs.length) }

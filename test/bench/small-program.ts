@@ -1,0 +1,18 @@
+import { writeFileSync } from 'node:fs'
+import { compileNativeAndWasi } from '../../packages/wasi/test/programs/compile.ts'
+import type { BuiltProgram } from '../programs/build.ts'
+
+/** Builds the program that a smoke run uses instead of the third-party ones, which take minutes to download and build. */
+export function buildSmallProgram(): BuiltProgram {
+  const built = compileNativeAndWasi('mix.c')
+  if (built === undefined) throw new Error('a smoke run needs clang and wasi-libc')
+  process.once('exit', built.remove)
+  const wasm = `${built.native}.wasm`
+  writeFileSync(wasm, built.wasi)
+  return {
+    name: 'mix',
+    native: built.native,
+    wasm,
+    job: (scale) => ({ args: ['millions'], files: { millions: String(Math.ceil(2000 * scale)) } }),
+  }
+}
