@@ -1,0 +1,23 @@
+import { readFileSync } from 'node:fs'
+import { expect, it, onTestFinished } from 'vitest'
+import { listDescendants } from '../../../../../packages/sandbox/bench/processes.ts'
+import { AgentMeshFixture, TEST_CONSENT_PURPOSE } from '../../../../../test/e2e/mesh.ts'
+import { compileModules } from '../../../../../test/e2e/modules.ts'
+
+it.skipIf(process.platform !== 'linux')('DSH-1 a job from the window starts no second process', async () => {
+  const mesh = new AgentMeshFixture()
+  const modules = await compileModules(['echo'])
+  onTestFinished(() => mesh.stop())
+  onTestFinished(modules.remove)
+  const { client, pid } = await mesh.start('requester')
+  const before = listDescendants(pid)
+
+  const { id } = await client.createJob()
+  await client.addJobFile(id, 'program', 'echo.wasm', new Blob([readFileSync(modules.path('echo'))]))
+  await client.addJobFile(id, 'inputs', 'a.txt', new Blob(['a']))
+  await client.startJob(id, { args: [], purpose: TEST_CONSENT_PURPOSE, kind: 'scientific-compute', f: 0 })
+  // Without volunteers, the job keeps waiting for its results.
+  await expect.poll(() => client.job(id)).toMatchObject({ state: 'running', campaigns: [expect.any(String)] })
+
+  expect(listDescendants(pid).filter((child) => !before.includes(child))).toEqual([])
+})
