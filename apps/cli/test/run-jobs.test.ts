@@ -1,11 +1,12 @@
 import { createHash } from 'node:crypto'
-import { existsSync } from 'node:fs'
-import { digestOf, utf8 } from '@askee/core'
+import { existsSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { concat, digestOf, utf8 } from '@askee/core'
 import { encodeProgramInput } from '@askee/wasi'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { runProgramCommand } from '../src/commands/run.ts'
 import { printToStdout } from '../src/terminal/output.ts'
-import { encodeProgramOutput } from './mock-agent.ts'
+import { encodeOutputRecord, encodeProgramOutput } from './mock-agent.ts'
 import { ARGUMENT_PRINTER_PROGRAM, createResearcherFixture } from './run-command.ts'
 
 vi.mock('../src/terminal/output.ts', async (original) => ({
@@ -70,6 +71,7 @@ describe('the commands of askee run', () => {
     ['a,b\n1,2\n', '{c}', /\{c\} is no parameter; there are \{a\}, \{b\}/],
     ['a;b\n1;0,5\n', '{b}', /line 2, column b: 0,5 may have a decimal comma/],
     ['a\n"1,250.5"\n', '{a}', /line 2, column a: a program would misread 1,250.5/],
+    ['a\n/unmounted/x.fq\n', '{a}', /column a: there is no file .unmounted/],
     ['5,6\n1,2\n', '{1}', /starts with the value 5/],
     ['a\nx.fq\ny.fq\n', '{a}', /line 3, column a: there is no file y.fq/],
   ])(
@@ -197,4 +199,92 @@ describe('a run with parameters', () => {
       'results-2.csv': expect.stringContaining('1,ok'),
     })
   })
+})
+
+describe('a table or sweep', () => {
+  it.each(['1-100', '1:100', '0:0.1:1', '[1,2]', 'range(9)', 'a..z', '1 s=2'])(
+    'CMP-11 with s=%s needs --literal',
+    async (values) => {
+      const { commands } = await inFolder()
+      await expect(commands(`--sweep s=${values} -- {s}`)).rejects.toThrow(/Write a range as s=1..100/)
+      expect(await commands(`--literal --sweep s=${values} -- {s}`)).not.toEqual([])
+    },
+  )
+
+  it('CMP-11 finds all paths of a column in one folder, and warns if there are none', async () => {
+    const { commands, run } = await inFolder({
+      'a.fq': '',
+      'n/a.fq': '',
+      'n/b.fq': '',
+      'n/t.csv': 'f,g\na.fq,x.fq\nb.fq,y.fq\n',
+    })
+    expect(await commands('--params n/t.csv -- {f}')).toEqual([
+      'p a.fq  # with n/a.fq',
+      'p b.fq  # with n/b.fq',
+    ])
+    expect((await run('--params n/t.csv -- {g}')).notes).toContain('warning: column g: there is no file x.fq')
+    expect((await run('--params n/t.csv -- -o {g}')).notes).not.toContain('warning')
+  })
+
+  it.each([
+    ['a second row of a sample', 'id,k\nA,1\nB,1', '1', 'id,k\nA,2\nA,1\nB,1', '1', 1],
+    ['a file with a known base name', 'k\nx/r.fq\ny/r.fq', '1', 'k\nz/r.fq\nx/r.fq\ny/r.fq', '1', 1],
+    ['a finer step', 'k\nA', '0..1..0.5', 'k\nA', '0..1..0.25', 2],
+    ['another value for duplicate rows', 'k\nA\nA', '1..2', 'k\nA\nA', '1..3', 2],
+  ])('CMP-11 that gains %s computes only what is new', async (_, table, values, longer, more, added) => {
+    for (const recordsRows of [true, false]) {
+      const { run, write, agent, results } = await inFolder({
+        't.csv': table,
+        'x/r.fq': '',
+        'y/r.fq': '',
+        'z/r.fq': '',
+      })
+      let count = 0
+      agent.answer = () => ({ output: encodeProgramOutput(String(count++)) })
+      const sweep = (list: string) => run(`--params t.csv --sweep s=${list} --output-dir out -- {k} {s}`)
+      await sweep(values)
+      const { 'results.csv': _table, ...before } = results()
+      const log = 'out/.askee-run.jsonl'
+      if (!recordsRows) write(log, readFileSync(log, 'utf8').replace(/"row":"\w+",/g, ''))
+      write('t.csv', longer)
+      await sweep(more)
+      await sweep(more)
+      expect(agent.requests.slice(1).map(({ inputs }) => inputs.length)).toEqual([added])
+      expect(results()).toMatchObject(before)
+      expect(Object.keys(results())).toHaveLength(Object.keys(before).length + added + 1)
+    }
+  })
+})
+
+describe.skipIf(process.platform === 'win32')('a link', () => {
+  const files = { 'ref/a': 'A', 'private/b': 'SECRET', 't.csv': 'f\nref\n' }
+
+  it.each([
+    ['..', '--files ref'],
+    ['..', '--files ref/*'],
+    ['../private/b', '--each ref -- {}'],
+    ['../private', '--params t.csv -- {f}'],
+  ])('CMP-11 to %s is refused with %s, unless it is to be followed', async (target, line) => {
+    const { run, agent } = await inFolder(files)
+    symlinkSync(target, 'ref/link')
+    await expect(run(line)).rejects.toThrow(/link ref.link leads to .* outside what you named/)
+    expect(agent.requests).toEqual([])
+    expect((await run(`--dry-run --follow-links ${line}`)).notes).toMatch(/ 6 {2}ref.link\S* -> \S*private.b/)
+  })
+
+  it('CMP-11 that is an input gives a warning, unless its target was named too', async () => {
+    const { run } = await inFolder(files)
+    symlinkSync('../private/b', 'ref/link')
+    expect((await run('--input-dir ref')).notes).toMatch(/warning: ref.link leads to .*private.b/)
+    expect((await run('--input-dir ref --files ref private')).notes).not.toContain('warning')
+  })
+})
+
+it('CMP-9 the files that a task writes are kept and named without an output folder', async () => {
+  const { run, agent } = await inFolder()
+  const file = encodeOutputRecord(3, utf8('\x01\0\0\0f42'))
+  agent.answer = () => ({ output: concat(file, encodeProgramOutput('')) })
+  const [, folder = ''] = /wrote f to (.*askee-files-.*);/.exec((await run('--f 1')).notes) ?? []
+  expect(readFileSync(join(folder, 'f'), 'utf8')).toBe('42')
+  rmSync(dirname(folder), { recursive: true })
 })

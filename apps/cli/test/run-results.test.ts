@@ -102,7 +102,7 @@ describe('askee run with an existing output folder', () => {
     const whole = results()
     write('out/a.out', 'x')
     rmSync(at('out/b.files'), { recursive: true })
-    const notes = expect.stringMatching(/a\.out was changed.*\nb\.out has lost.*\n1 of 3 results/)
+    const notes = expect.stringMatching(/a\.out was changed.*\nb\.out has lost.*\n.*\n1 of 3 results/)
     expect([await run(['a', 'b', 'c']), results()['a.out']]).toEqual([{ code: 1, notes }, 'x'])
     for (const name of ['out/a.out', 'out/b.out']) rmSync(at(name))
     expect([(await run(['a', 'b', 'c'])).code, results(), agent.requests.length]).toEqual([0, whole, 1])

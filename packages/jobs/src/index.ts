@@ -52,7 +52,7 @@ export {
   type RunOptions,
 } from './options.ts'
 export { type ParameterSweep, parseSweep } from './parameters/sweep.ts'
-export { type PlannedJob, planJob } from './planning/plan.ts'
+export { listSentFiles, type PlannedJob, planJob } from './planning/plan.ts'
 export { readAndPrepareModule } from './program/prepare.ts'
 export { findRuntime, type InterpreterRuntime, listRuntimeContents } from './program/python-runtime.ts'
 export { readModule, TEMPLATE_BUILD_COMMANDS } from './program/read.ts'

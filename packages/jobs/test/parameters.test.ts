@@ -18,6 +18,8 @@ describe('the table of --params', () => {
     ['Windows-1252', Buffer.from(plain, 'latin1')],
     ['a title and empty rows', 'Samples of May;;\n;;\nid;site;\n\n007;Zürich;\n;;\n1e5;a, b;\n'],
     ["Excel's sep line", 'sep=|\nid|site\n007|Zürich\n1e5|a, b\n'],
+    ['comments', 'id,site\n# first batch\n007,Zürich\n#008,Bern\n1e5,"a, b"\n'],
+    ["R's write.table", '"id" "site"\n"007" "Zürich"\n"1e5" "a, b"\n'],
     ['padded cells', 'id , site\n 007 , Zürich\n1e5, "a, b"\n'],
   ])('CMP-9 is parsed to the same cells when saved with %s', (_, content) => {
     const expected = [
@@ -28,6 +30,37 @@ describe('the table of --params', () => {
     expect([cellsOf(content), cellsOf(content, ['site'])]).toEqual([expected, expected])
   })
 
+  it.each([
+    ['"id" "n"\n"1" "A" 0.5\n', 'column1|id|n / 1|A|0.5'],
+    ['"id","n"\n"1",7,5\n', 'column1|id|n / 1|7|5'],
+    ['id\tn\ng1\tA\t5\n', 'column1|id|n / g1|A|5'],
+    ['n\n0,5\n1\n', 'n / 0,5 / 1'],
+    ['id,note,n\nA,"two\nlines, ""quoted""",1\n', 'id|note|n / A|two\nlines, "quoted"|1'],
+    ['#color,n\n#ff0000,1\n', '#color|n / #ff0000|1'],
+    ['how,n\nmin,5\nmax,5\nmean,5\nsum,5\n', 'how|n / min|5 / max|5 / mean|5 / sum|5'],
+  ])('CMP-11 is read as its author meant %j', (content, expected) => {
+    for (const wanted of [[], ['n']])
+      expect(
+        cellsOf(content, wanted)
+          .map((cells) => cells.join('|'))
+          .join(' / '),
+      ).toBe(expected)
+  })
+
+  it('CMP-11 never loses a row to stray quotation marks', () => {
+    const notes = fc.array(fc.string({ unit: fc.constantFrom(...'"x '), maxLength: 3 }), { minLength: 1 })
+    const property = fc.property(notes, (cells) => {
+      let rows: (readonly string[])[]
+      try {
+        rows = cellsOf(`id,note,n\n${cells.map((cell, i) => `S${i},${cell},${i}\n`).join('')}`, ['id', 'n'])
+      } catch (error) {
+        return void expect(error).toMatchObject({ code: 'cli/usage' })
+      }
+      expect(rows.slice(1).map(([id, , n]) => [id, n])).toEqual(cells.map((_, i) => [`S${i}`, `${i}`]))
+    })
+    fc.assert(property, { seed: 1, numRuns: 300 })
+  })
+
   it('CMP-9 may start with a title row, because the header is recognized by the column names that the command uses', () => {
     expect(cellsOf('Samples\nid\n1\n', ['ID'])).toEqual([['id'], ['1']])
   })
@@ -36,6 +69,16 @@ describe('the table of --params', () => {
     ['a,b\n1,2\n\n3\n', /line 4: the row has 1 cell, but the header in line 1 has 2/],
     ['a,b\n1,2,3\n', /line 2: the row has 3 cells/],
     ['a,b\n1,"2\n3,4\n', /line 2: a quotation mark is not closed/],
+    ['a,b,c\n\nS1,"cut,1\nS2,ok,2\nS3,"fine",3\n', /line 3: a quotation mark is not closed/],
+    ['a,b,c\nS1,",1\nS2,",2\n', /line 2: a quotation mark is not closed/],
+    ['id,n\nA,1\nB,2\nTotal,3\n', /line 4: the row looks like a total/],
+    ['id,n\nA,1\nB,2\n,3\n', /line 4: the row looks like a total/],
+    ['id;n\nA;1\nB;2\nMean;1,5\n', /line 4: the row looks like a total/],
+    ['id,n\n,mg\nA,1\n', /line 2: the row looks like the units/],
+    ['id,n\nA,1\nSource: lab book,\n', /line 3: the row looks like a note/],
+    ['id,n\nA,1\nN,ID\n2,B\n', /line 3: the row looks like the header/],
+    ['|id|n|\n|---|---|\n|A|1|\n', /line 2: the row looks like a separator/],
+    ['"id","n"\n"A",0,5\n"B",1,5\n', /line 2: the row has 3 cells/],
     ['a,a\n1,2\n', /line 1: two columns are called a/],
     ['a,b\n', /no rows/],
     ['', /empty/],
@@ -62,12 +105,14 @@ describe('the table of --params', () => {
 describe('--sweep', () => {
   it.each([
     ['1..3,10', '1 2 3 10'],
+    ['{1..3}', '1 2 3'],
+    ['{a,b}', 'a b'],
     ['08..10', '08 09 10'],
     ['1..-3..2', '1 -1 -3'],
     ['0..0.3..0.1', '0.0 0.1 0.2 0.3'],
     ['0.10,1e-3,../a', '0.10 1e-3 ../a'],
   ])('CMP-9 expands %s', (list, values) => {
-    expect(parseSweep(`x=${list}`)).toEqual([{ name: 'x', values: values.split(' ') }])
+    expect(parseSweep(`x=${list}`)).toMatchObject([{ name: 'x', values: values.split(' ') }])
   })
 
   it.each(['x', 'x=1,,2', 'x=0.1..0.5', 'x=1..5..0', 'x=1..1e3', 'x=1..99999999999'])(

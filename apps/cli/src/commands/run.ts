@@ -5,6 +5,7 @@ import { MIB } from '@askee/core/units'
 import {
   DEFAULT_COMPARE_TIME,
   DEFAULT_RUN_OPTIONS,
+  listSentFiles,
   type ParameterSweep,
   type PlannedJob,
   parseSweep,
@@ -56,8 +57,13 @@ export function runProgramCommand(): Command {
     )
     .option('--decimal-comma', 'pass a cell such as 0,5 as 0.5')
     .option('--no-decimal-comma', 'pass such a cell as it is')
+    .option(
+      '--literal',
+      'take rows and sweep values as written, even if they look like comments, totals, ranges or missing files',
+    )
     .option('--env <setting>', 'NAME=VALUE: an environment variable; can be repeated', parseEnvOption)
     .option('--files <file...>', 'files and folders that every task can read; sent to each volunteer once')
+    .option('--follow-links', 'also send what links lead to outside the named files and folders')
     .option(
       '--output-dir <directory>',
       'writes NAME.out for each input as its result is accepted, and results.csv if there are parameters',
@@ -89,7 +95,7 @@ export function runProgramCommand(): Command {
     )
     .option('--local', 'run the first input here, in the same sandbox, and send nothing')
     .addOption(new Option('--all', 'with --local: run every input'))
-    .option('--dry-run', 'list the commands of the tasks, and run none')
+    .option('--dry-run', 'list the commands of the tasks and the files that would be sent, and run none')
     .addOption(createExecutorOption())
     .action(run)
   return addCampaignOptions(running, 'invitation')
@@ -134,7 +140,8 @@ async function run(program: string, args: readonly string[], options: RunCommand
 }
 
 /** `askee run --dry-run`: prints each task's command in shell syntax, with the files that would be sent with it. */
-function printTaskCommands({ invocation, definitions }: PlannedJob): void {
+function printTaskCommands(planned: PlannedJob): void {
+  const { invocation, definitions } = planned
   const quoted = (word: string): string => escapeTerminalText(shellQuote(word))
   for (const job of definitions) {
     const { args, env, isPiped, inputPaths, attached } = invocation.commandOf(job)
@@ -151,6 +158,11 @@ function printTaskCommands({ invocation, definitions }: PlannedJob): void {
     ]
     printToStdout(words.join(' '))
   }
+  printNote('Volunteers would receive these commands, and these files (bytes):')
+  for (const { source, target, size } of listSentFiles(planned))
+    printNote(
+      `${String(size).padStart(12)}  ${quoted(relative('.', source))}${target === source ? '' : ` -> ${quoted(target)}`}`,
+    )
   const { files, bytes } = invocation.common
   const shared =
     files.length === 0

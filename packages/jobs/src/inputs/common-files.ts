@@ -10,6 +10,7 @@ import { usageError } from '../errors.ts'
 import { type Emit, type JobContext, withProgress } from '../events.ts'
 import { tryStat } from './files.ts'
 import { createInputReader } from './find.ts'
+import { checkLinks } from './links.ts'
 import { expandInputs } from './patterns.ts'
 import { createDuplicatePathError, type MountedFile, toTaskPath, walkFiles } from './task-paths.ts'
 
@@ -30,6 +31,14 @@ export interface CommonFilesInit {
   /** The output folder. It is left out when a parent folder is sent to volunteers, because each run changes its content. */
   readonly outputDir?: string | undefined
   readonly inlineBytes?: number
+  /** The files and folders of single tasks. Their links are checked together with those of `names`. */
+  readonly inputs?: readonly string[]
+  readonly followLinks?: boolean | undefined
+}
+
+function createSkipFilter({ outputDir }: CommonFilesInit): (source: string) => boolean {
+  const output = outputDir && resolve(outputDir)
+  return (source) => source === output || PRIVATE_FOLDERS.includes(basename(source))
 }
 
 /** The files that are available to every task of a run. */
@@ -52,10 +61,13 @@ export class CommonFiles {
   readonly #moved: (readonly [typed: string, path: string])[] = []
   readonly #hasFolders: boolean
 
-  /** @throws AskeeError `cli/usage` for a missing file, or two files with one path */
+  /** @throws AskeeError `cli/usage` for a missing file, a link that leads outside, or two files with one path */
   static async find(init: CommonFilesInit, context: JobContext): Promise<CommonFiles> {
     const folders: string[] = []
     const files = await expandInputs(init.names, context.emit, (folder) => folders.push(folder))
+    const code = (init.code ?? []).map(({ source }) => source)
+    if (init.followLinks !== true)
+      checkLinks([...files, ...folders, ...code, ...(init.inputs ?? [])], createSkipFilter(init), context)
     return new CommonFiles(files, folders, init, context)
   }
 
@@ -65,8 +77,7 @@ export class CommonFiles {
     init: CommonFilesInit,
     { root, emit }: JobContext,
   ) {
-    const output = init.outputDir && resolve(init.outputDir)
-    this.skips = (source) => source === output || PRIVATE_FOLDERS.includes(basename(source))
+    this.skips = createSkipFilter(init)
     const files = (init.code ?? []).filter(({ path, source }) => this.#add(path, source))
     const piped: ProgramFile[] = []
     for (const typed of [...named, ...folders]) {

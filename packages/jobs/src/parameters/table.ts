@@ -3,7 +3,9 @@ import { escapeTerminalText, formatCount } from '@askee/core/text'
 import { CsvError, parse } from 'csv-parse/sync'
 import { usageError } from '../errors.ts'
 import { type Emit, note, warning } from '../events.ts'
+import { findStrayRow } from './rows.ts'
 
+export const DECIMAL_COMMA = /^[-+]?\d*,\d+(?:e[-+]?\d+)?$/i
 const DELIMITERS = [',', ';', '\t', '|']
 /** The number of leading records that are sampled to detect the delimiter and the header. */
 const SAMPLE_RECORDS = 100
@@ -11,12 +13,23 @@ const SAMPLE_RECORDS = 100
 const DELIMITER_LINE = /^"?sep=(.)"?(?=[\r\n])/i
 /** Magic bytes of xlsx and ods, and of xls. */
 const WORKBOOKS = ['504b0304', 'd0cf11e0']
+/** Matches the start of what R's `write.table` writes by default: quoted names, separated by spaces. */
+const SPACED_TABLE = /^"[^"\n]*"(?:(?: "[^"\n]*")+\r?\n|\r?\n"[^"\n]*" \S)/
+/** Matches a comment, but not a spreadsheet's error such as `#N/A`. */
+const COMMENT = /^ *#(?!N\/A|[A-Z/0]+[!?])/
 
 export interface ParameterTableRow {
   /** The line of the file on which the row ends, from 1. */
   readonly line: number
   readonly cells: readonly string[]
 }
+
+interface TableRecord extends ParameterTableRow {
+  /** The row as it is written in the file. */
+  readonly raw: string
+}
+
+type Refuse = (problem: string, line?: number) => Error
 
 /** A table with a header. Every row has one cell for each column; cells are trimmed text. */
 export interface ParameterTable {
@@ -32,10 +45,11 @@ export function normalizeColumnName(name: string): string {
 }
 
 /**
- * Parses a CSV-like table with any common delimiter and encoding. It skips empty rows, empty columns and title lines
- * above the header.
+ * Parses a CSV-like table with any common delimiter and encoding. It skips empty rows, empty columns, comments and title
+ * lines above the header.
  * @param name the file's name, for messages
  * @param wanted column names that the caller expects. They distinguish the header from a title
+ * @param isLiteral whether rows that look like comments, totals or mistakes are kept
  * @throws AskeeError `cli/usage` with the line at fault
  */
 export function parseTable(
@@ -43,14 +57,15 @@ export function parseTable(
   name: string,
   wanted: readonly string[],
   emit: Emit,
+  isLiteral = false,
 ): ParameterTable {
-  const refuse = (problem: string, line?: number): Error =>
+  const refuse: Refuse = (problem, line) =>
     usageError(`${escapeTerminalText(name)}${line === undefined ? '' : `, line ${line}`}: ${problem}`)
   const decoded = decode(Buffer.from(bytes), name, emit)
   const text = decoded.replace(DELIMITER_LINE, '')
   const names = new Set(wanted.map(normalizeColumnName))
   const delimiter = DELIMITER_LINE.exec(decoded)?.[1] ?? detectDelimiter(text, names)
-  let records: ParameterTableRow[]
+  let records: TableRecord[]
   try {
     records = parseRecords(text, delimiter)
   } catch (error) {
@@ -63,6 +78,7 @@ export function parseTable(
   const start = headerIndex(records.slice(0, SAMPLE_RECORDS), names)
   const [header, ...body] = records.slice(start)
   if (header === undefined) throw refuse('the table is empty')
+  if (!isLiteral) for (const record of records.slice(start)) assertQuotesClosed(record, delimiter, refuse)
   if (start > 0)
     emit(
       note(
@@ -70,10 +86,26 @@ export function parseTable(
         `${escapeTerminalText(name)}: the header is line ${header.line}; the lines above it are skipped`,
       ),
     )
-  const isHeader = ({ cells }: ParameterTableRow): boolean =>
-    header.cells.every((cell, i) => cell === cells[i])
-  const rows = body.filter((row) => !isHeader(row))
+  const isHeader = ({ cells }: TableRecord): boolean => header.cells.every((cell, i) => cell === cells[i])
+  const listed = body.filter((row) => !isHeader(row))
+  const rows = isLiteral ? listed : withoutComments(listed, name, emit)
   if (rows.length === 0) throw refuse('the header has no rows below it', header.line)
+  const isNamed = hasRowNames(header, rows, delimiter)
+  if (isNamed) {
+    const problem = 'every row has one more cell than the header. As in R, the first is its name, {column1}'
+    emit((rows.every(isQuoted) ? note : warning)('table-header', `${escapeTerminalText(name)}: ${problem}`))
+  }
+  const table = alignColumns(isNamed ? { ...header, cells: ['', ...header.cells] } : header, rows, refuse)
+  if (!isLiteral) assertOnlyTasks(table, refuse)
+  return { ...table, delimiter }
+}
+
+/** Gives every row one cell for each column, and leaves out the empty columns. */
+function alignColumns(
+  header: TableRecord,
+  rows: readonly TableRecord[],
+  refuse: Refuse,
+): Omit<ParameterTable, 'delimiter'> {
   const width = header.cells.findLastIndex((cell) => cell !== '') + 1
   for (const { line, cells } of rows) {
     if (cells.length >= width && cells.slice(header.cells.length).every((cell) => cell === '')) continue
@@ -85,11 +117,66 @@ export function parseTable(
   const repeated = columns.find((column, i) => columns.indexOf(column) < i)
   if (repeated !== undefined)
     throw refuse(`two columns are called ${escapeTerminalText(repeated)}`, header.line)
-  return {
-    columns,
-    rows: rows.map(({ line, cells }) => ({ line, cells: used.map((i) => cells[i] ?? '') })),
-    delimiter,
+  return { columns, rows: rows.map(({ line, cells }) => ({ line, cells: used.map((i) => cells[i] ?? '') })) }
+}
+
+function assertOnlyTasks({ columns, rows }: Omit<ParameterTable, 'delimiter'>, refuse: Refuse): void {
+  const names = new Set(columns.map(normalizeColumnName))
+  const index = names.size > 1 ? rows.findIndex((row) => matches(row, names) === names.size) : -1
+  const stray =
+    index >= 0 ? { index, kind: 'the header of another table' } : findStrayRow(rows.map(({ cells }) => cells))
+  if (stray === undefined) return
+  throw refuse(
+    `the row looks like ${stray.kind}. Remove it or start it with #. If it is a task, add --literal`,
+    rows[stray.index]?.line,
+  )
+}
+
+/** Refuses a cell of several lines if its quotes are malformed, or if its first and last line could each be a row. */
+function assertQuotesClosed({ raw, line, cells }: TableRecord, delimiter: string, refuse: Refuse): void {
+  const lines = raw.split('\n')
+  if (lines.length === 1) return
+  const isRow = (text = ''): boolean => text.split(delimiter).length >= cells.length
+  const isWellFormed = (): boolean => {
+    try {
+      return parse(raw, { delimiter, trim: delimiter.trim() !== '' }).length === 1
+    } catch {
+      return false
+    }
   }
+  if (!COMMENT.test(raw) && !(isRow(lines[0]) && isRow(lines.at(-1))) && isWellFormed()) return
+  throw refuse(
+    `a quotation mark is not closed in this line, so its cell would reach to line ${line}. If that is meant, add --literal`,
+    line - lines.length + 1,
+  )
+}
+
+/** Leaves out the rows that start with `#`, unless all are values such as `#1` or `#ff0000`. */
+function withoutComments(rows: readonly TableRecord[], name: string, emit: Emit): readonly TableRecord[] {
+  const comments = rows.filter(({ raw }) => COMMENT.test(raw))
+  if (comments.length === 0 || rows.every(({ cells }) => /^#(?:\d+|[\da-f]{6})$/i.test(cells[0] ?? '')))
+    return rows
+  const more = comments.length > 1 ? ` and ${comments.length - 1} more` : ''
+  const text = `skipped line ${comments[0]?.line}${more}, because # starts a comment. --literal runs such rows`
+  emit(warning('skipped-rows', `${escapeTerminalText(name)}: ${text}`))
+  return rows.filter(({ raw }) => !COMMENT.test(raw))
+}
+
+function isQuoted({ raw }: TableRecord): boolean {
+  return raw.startsWith('"')
+}
+
+/** Whether each row starts with a name that the header has no cell for. Between commas, an extra cell may be a decimal comma. */
+function hasRowNames(header: TableRecord, rows: readonly TableRecord[], delimiter: string): boolean {
+  const isNumbered = rows.every((row, i) => isQuoted(row) && row.cells[0] === String(i + 1))
+  return (
+    rows.every(({ cells }) => cells.length === header.cells.length + 1) &&
+    rows.some(({ cells }) => cells.at(-1) !== '') &&
+    new Set(rows.map(({ cells }) => cells[0])).size === rows.length &&
+    (delimiter !== ',' ||
+      isNumbered ||
+      (rows.some(({ raw }) => !/,-?\d+,\d+(?:,|$)/.test(raw)) && rows.every(isQuoted)))
+  )
 }
 
 function decode(bytes: Buffer, name: string, emit: Emit): string {
@@ -118,19 +205,23 @@ function detectEncoding(bytes: Buffer): string {
 }
 
 /** Parses the non-empty records of a table. With `limit`, only that many lines are read and parse errors are ignored. */
-function parseRecords(text: string, delimiter: string, limit?: number): ParameterTableRow[] {
-  const rows: ParameterTableRow[] = []
-  parse(text.replace(/\r\n?/g, '\n'), {
+function parseRecords(text: string, delimiter: string, limit?: number): TableRecord[] {
+  const rows: TableRecord[] = []
+  const source = Buffer.from(text.replace(/\r\n?/g, '\n'))
+  let start = 0
+  parse(source, {
     delimiter,
     record_delimiter: '\n',
-    ltrim: delimiter !== '\t',
+    ltrim: delimiter.trim() !== '',
     relax_column_count: true,
     relax_quotes: true,
     skip_empty_lines: true,
     ...(limit !== undefined && { to_line: limit, skip_records_with_error: true }),
-    on_record: (record: string[], { lines }) => {
+    on_record: (record: string[], { lines, bytes }) => {
+      const raw = source.toString('utf8', start, bytes).replace(/^\s*\n|\n$/g, '')
+      start = bytes
       const cells = record.map((cell) => cell.trim())
-      if (cells.some((cell) => cell !== '')) rows.push({ line: lines, cells })
+      if (cells.some((cell) => cell !== '')) rows.push({ line: lines, cells, raw })
       return null
     },
   })
@@ -139,6 +230,15 @@ function parseRecords(text: string, delimiter: string, limit?: number): Paramete
 
 /** Picks the delimiter that yields the most names from `wanted`, and then the most rows of equal width. */
 function detectDelimiter(text: string, wanted: ReadonlySet<string>): string {
+  if (SPACED_TABLE.test(text)) return ' '
+  // A single column shows no delimiter, so its decimal commas would be taken for one.
+  const lines = text
+    .trim()
+    .split(/[\r\n]+/)
+    .filter((line) => !COMMENT.test(line))
+  const split = lines.filter((line) => /[,;\t|]/.test(line))
+  if (split.length > 0 && split[0] !== lines[0] && split.every((line) => DECIMAL_COMMA.test(line.trim())))
+    return ';'
   const scored = DELIMITERS.map((delimiter) => {
     const records = parseRecords(text, delimiter, SAMPLE_RECORDS)
     const [header, ...rows] = records.slice(headerIndex(records, wanted))
@@ -155,12 +255,15 @@ function detectDelimiter(text: string, wanted: ReadonlySet<string>): string {
  * Finds the header: the first of the rows that contain the most names from `wanted`. A row counts as a title and is skipped
  * if it fills at most half as many cells as the fullest of these rows.
  */
-function headerIndex(records: readonly ParameterTableRow[], wanted: ReadonlySet<string>): number {
+function headerIndex(records: readonly TableRecord[], wanted: ReadonlySet<string>): number {
   const filled = ({ cells }: ParameterTableRow): number => cells.filter((cell) => cell !== '').length
   const maxMatches = Math.max(0, ...records.map((row) => matches(row, wanted)))
-  const candidates = records.filter((row) => matches(row, wanted) === maxMatches)
+  const best = records.filter((row) => matches(row, wanted) === maxMatches)
+  // A header may start with `#` too, unless another row has the same names.
+  const plain = best.filter(({ raw }) => !COMMENT.test(raw))
+  const candidates = maxMatches > 0 && plain.length > 0 ? plain : best
   const widest = Math.max(0, ...candidates.map(filled))
-  return Math.max(0, records.indexOf(candidates.find((row) => filled(row) * 2 > widest) as ParameterTableRow))
+  return Math.max(0, records.indexOf(candidates.find((row) => filled(row) * 2 > widest) as TableRecord))
 }
 
 function matches({ cells }: ParameterTableRow, wanted: ReadonlySet<string>): number {

@@ -98,6 +98,19 @@ export function listTemplateFields(templates: readonly ArgumentTemplate[]): Temp
   return templates.flat().filter((part) => typeof part !== 'string')
 }
 
+/** Returns the placeholders that may name a file to read: each is a whole argument or option value, and does not follow `-o`. */
+export function findPossibleInputs(templates: readonly ArgumentTemplate[]): Set<TemplateField['source']> {
+  const shapes = templates.map((parts) =>
+    parts.map((part) => (typeof part === 'string' ? part : `{${part.modifier}}`)).join(''),
+  )
+  const isOutput = (option = ''): boolean => /^--?(?:o|[\w-]*out(?:put|file)?|log)=?$/.test(option)
+  const whole = templates.filter((_, i) => {
+    const found = /^([\w-]+=)?\{\}$/.exec(shapes[i] ?? '')
+    return found !== null && !isOutput(found[1] ?? shapes[i - 1])
+  })
+  return new Set(listTemplateFields(whole).map(({ source }) => source))
+}
+
 export function fillTemplate(template: ArgumentTemplate, values: TemplateValues): string {
   const { input, number, parameters } = values
   const fill = ({ source, modifier }: TemplateField): string =>

@@ -1,16 +1,25 @@
-import { basename, dirname, join, resolve, sep } from 'node:path'
-import { escapeTerminalText, formatCount } from '@askee/core/text'
+import { basename, dirname } from 'node:path'
+import { escapeTerminalText } from '@askee/core/text'
 import { usageError } from '../errors.ts'
 import { type Emit, type JobContext, note, warning } from '../events.ts'
 import { readFileArgument, tryStat } from '../inputs/files.ts'
 import { findInputs, type InputFile, type InputOptions } from '../inputs/find.ts'
-import { MAX_JOBS, type ParameterSweep } from '../parameters/sweep.ts'
-import { normalizeColumnName, type ParameterTable, parseTable } from '../parameters/table.ts'
-import { findPlaceholderNames, listTemplateFields, parseTemplate } from '../parameters/template.ts'
+import {
+  findReferencedFile,
+  findReferencedFiles,
+  LIKE_A_PATH,
+  reportMissingFiles,
+} from '../parameters/files.ts'
+import { checkSweep, MAX_JOBS, type ParameterSweep, reuseSpellings } from '../parameters/sweep.ts'
+import { DECIMAL_COMMA, normalizeColumnName, type ParameterTable, parseTable } from '../parameters/table.ts'
+import {
+  findPlaceholderNames,
+  findPossibleInputs,
+  listTemplateFields,
+  parseTemplate,
+} from '../parameters/template.ts'
+import { RunRecord } from '../results/record.ts'
 
-/** Matches text that looks like a path: it has a separator or an extension, and is not a number. */
-const LIKE_A_PATH = /^(?![-+]?[\d.,]+(?:e[-+]?\d+)?$).*(?:[/\\]|\.\w{1,8}$)/i
-const DECIMAL_COMMA = /^[-+]?\d*,\d+(?:e[-+]?\d+)?$/i
 /** Matches numbers with thousands separators (1,250.5 or 1 250,5) and spreadsheet errors such as `#N/A`. */
 const FORMATTED =
   /^(?:[-+]?\d{1,3}(?:(?:[,'\s]\d{3})+\.|(?:[.'\s]\d{3})+,)\d+|#(?:DIV\/0!|N\/A|NAME\?|NUM!|REF!|VALUE!))$/
@@ -20,6 +29,8 @@ export interface JobOptions extends InputOptions {
   readonly sweep?: readonly ParameterSweep[]
   /** Whether a comma in a number such as 0,5 is a decimal separator. If undefined, ambiguous numbers are refused. */
   readonly decimalComma?: boolean
+  /** Whether rows and values that look like mistakes are taken as they are written. */
+  readonly literal?: boolean
   readonly placeholder: string
 }
 
@@ -35,8 +46,10 @@ interface Combination {
   readonly cells: readonly ParameterValue[]
   /** Text that identifies this combination in the result's name. It is empty if the run has no parameters. */
   readonly label: string
-  /** How many earlier combinations have the same parameter values. This count gives each duplicate a different random seed. */
-  readonly repeat: number
+  /** For the table and each sweep, how many earlier rows have the same values. This gives each duplicate another random seed. */
+  readonly repeats: readonly number[]
+  /** What version 0.1.0 used instead of `repeats`. It changes when rows or values are added. */
+  readonly legacyRepeat: number
 }
 
 /** The input and parameter values of one task. */
@@ -63,11 +76,14 @@ export async function generateJobs(
   context: JobContext,
 ): Promise<JobList> {
   const { emit } = context
-  const { params, sweep: sweeps = [], placeholder } = options
+  const { params, sweep: sweeps = [], placeholder, literal } = options
+  if (!literal) for (const sweep of sweeps) checkSweep(sweep, words, emit)
   const inputs = await findInputs(options, context)
   const wanted = findPlaceholderNames(words)
   const table =
-    params === undefined ? undefined : parseTable(await readFileArgument(params), params, wanted, emit)
+    params === undefined
+      ? undefined
+      : parseTable(await readFileArgument(params), params, wanted, emit, literal)
   const columns = table?.columns ?? []
   const isColumn = (name: string): boolean =>
     columns.map(normalizeColumnName).includes(normalizeColumnName(name))
@@ -75,14 +91,18 @@ export async function generateJobs(
   const clash = sweeps.find(({ name }) => columns.includes(name))
   if (clash !== undefined) throw usageError(`${clash.name} is both a column of the table and a --sweep`)
   const parameters = [...columns, ...sweeps.map(({ name }) => name)]
-  const fields = listTemplateFields(words.map((word) => parseTemplate(word, placeholder, parameters)))
+  const templates = words.map((word) => parseTemplate(word, placeholder, parameters))
+  const fields = listTemplateFields(templates)
   const used = new Set(fields.map(({ source }) => source))
   if (used.has('input') && isParameterUsedAsInput(options, parameters)) used.add(0)
   const total = sweeps.reduce((n, { values }) => n * values.length, inputs.length * (table?.rows.length ?? 1))
   if (parameters.length > 0 && total > MAX_JOBS)
     throw usageError(`that would be ${total} tasks; one run with parameters has at most ${MAX_JOBS}`)
 
-  const factors = sweeps.map(({ name, values }, i) => {
+  const labels = sweeps.some(({ fractions }) => fractions) ? readEarlierLabels(options.outputDir) : []
+  const factors = sweeps.map((sweep, i) => {
+    const { name } = sweep
+    const values = reuseSpellings(sweep, labels, emit)
     const isUsed = used.has(columns.length + i)
     if (!isUsed)
       emit(
@@ -96,11 +116,26 @@ export async function generateJobs(
     return assignLabels(rows, ([cell]) => `${name}=${labelText(cell)}`)
   })
   if (table !== undefined) factors.unshift(choicesOf(table, options, used, emit))
-  const choices = factors.reduce(product, [{ cells: [], label: '', repeat: 0 }])
+  const choices = factors.reduce(product, [{ cells: [], label: '', repeats: [], legacyRepeat: 0 }])
+  for (const source of literal ? [] : findPossibleInputs(templates)) {
+    const i = source === 'input' && isParameterUsedAsInput(options, parameters) ? 0 : source
+    if (typeof i !== 'number') continue
+    const texts = new Set(
+      choices.flatMap(({ cells }) => (cells[i]?.file === undefined ? (cells[i]?.text ?? []) : [])),
+    )
+    const parameter = `${i < columns.length ? 'column' : '--sweep'} ${escapeTerminalText(parameters[i] ?? '')}`
+    reportMissingFiles(parameter, [...texts], options.files ?? [], emit)
+  }
   const jobs = inputs.flatMap((input, i) =>
     choices.map((choice, k) => ({ ...choice, input, number: i * choices.length + k + 1 })),
   )
   return { parameters, jobs }
+}
+
+/** Returns the labels of the tasks that earlier runs submitted for this output folder. */
+function readEarlierLabels(outputDir: string | undefined): string[] {
+  const entries = outputDir === undefined ? [] : [...RunRecord.read(outputDir).values()]
+  return entries.map(({ source = '' }) => basename(source))
 }
 
 /** Whether `{}` stands for the parameter's value, as in GNU parallel. True if the run has one parameter and no input files. */
@@ -113,7 +148,8 @@ function product(outer: readonly Combination[], inner: readonly Combination[]): 
     inner.map((b) => ({
       cells: [...a.cells, ...b.cells],
       label: a.label === '' ? b.label : `${a.label},${b.label}`,
-      repeat: a.repeat * inner.length + b.repeat,
+      repeats: [...a.repeats, ...b.repeats],
+      legacyRepeat: a.legacyRepeat * inner.length + b.legacyRepeat,
     })),
   )
 }
@@ -140,7 +176,7 @@ function choicesOf(
       : table.rows.map(({ cells }) => ({ text: cells[i] ?? '' })),
   )
   const rows = table.rows.map((_, row) => byColumn.map((cells) => cells[row] as ParameterValue))
-  // Results are named by the fewest leading columns that identify a row, so that a new row renames no other.
+  // Results are named by the fewest leading columns that identify a row. An existing result keeps its name.
   const distinct = (width: number): number =>
     new Set(rows.map((cells) => cells.slice(0, width).map(labelText).join('\0'))).size
   const all = distinct(columns.length)
@@ -184,17 +220,22 @@ function usedColumn(table: ParameterTable, index: number, options: JobOptions, e
   const missing = cells.findIndex(({ text, file }) => file === undefined && LIKE_A_PATH.test(text))
   if (missing >= 0 && cells.some(({ text, file }) => file !== undefined && LIKE_A_PATH.test(text))) {
     const name = escapeTerminalText(texts[missing] ?? '')
-    throw usageError(`${where(missing)}: there is no file ${name}, but other cells of the column name files`)
+    throw usageError(
+      `${where(missing)}: there is no file ${name}, but other cells of the column name files. All its paths must start at one folder`,
+    )
   }
   const empty = texts.indexOf('')
   if (empty >= 0) emit(warning('empty-cell', `${where(empty)}: the cell is empty`))
+  const absent = texts.findIndex((text) => /^(?:NA|N\/A|n\.[ad]\.|NULL|[-?])$/i.test(text))
+  if (absent >= 0 && !options.literal && cells.some(({ text }) => Number(text)))
+    emit(warning('empty-cell', `${where(absent)}: a program may read ${texts[absent]} as 0`))
   return cells
 }
 
 /** Refuses a table whose first row looks like data, because that row would silently be taken as the header. */
 function checkHeader(params: string, columns: readonly string[], emit: Emit): void {
   const isFile = (cell: string): boolean =>
-    tryStat(findReferencedFile(cell, ['.', dirname(params)]) ?? '')?.isFile() === true
+    ['.', dirname(params)].some((folder) => tryStat(findReferencedFile(cell, folder) ?? '')?.isFile())
   const value = columns.find((cell) => !Number.isNaN(Number(cell)) || isFile(cell))
   if (value !== undefined)
     throw usageError(
@@ -208,58 +249,6 @@ function checkHeader(params: string, columns: readonly string[], emit: Emit): vo
   )
 }
 
-/**
- * Returns the local file or folder that each value of a parameter names. Emits a note about these files, because volunteers
- * will be able to read them. A plain word such as `test` counts as a path only if every value of the parameter names an
- * existing path. A folder counts only if it is inside one of `folders`.
- */
-function findReferencedFiles(
-  parameter: string,
-  texts: readonly string[],
-  folders: readonly string[],
-  emit: Emit,
-): (string | undefined)[] {
-  const found = texts.map((text) => findReferencedFile(text, folders))
-  const isEach = found.every((path, i) => path !== undefined || texts[i] === '')
-  const isOutside = (path: string): boolean =>
-    !folders.some((folder) => path.startsWith(join(resolve(folder), sep)))
-  const outerFolders = new Set(
-    found.filter((path) => path !== undefined && isOutside(path) && tryStat(path)?.isDirectory()),
-  )
-  const files = found.map((path, i) =>
-    (isEach || LIKE_A_PATH.test(texts[i] ?? '')) && !outerFolders.has(path) ? path : undefined,
-  )
-  const [folder] = outerFolders
-  if (folder !== undefined)
-    emit(
-      warning(
-        'unsent-folder',
-        `${parameter} names the folder ${escapeTerminalText(folder)}, which is not below the current one and is not sent. --files would send it`,
-      ),
-    )
-  const brought = [...new Set(files.filter((path) => path !== undefined))]
-  const example = brought.find(isOutside) ?? brought[0]
-  if (example !== undefined)
-    emit(
-      note(
-        'attached-files',
-        `${parameter} brings ${formatCount(brought.length, 'path')} along, such as ${escapeTerminalText(example)}`,
-      ),
-    )
-  return files
-}
-
-/** Looks up a parameter value as a path in each of `folders`. Values such as `.` and `/` are never treated as paths. */
-function findReferencedFile(text: string, folders: readonly string[]): string | undefined {
-  if (!/[^./\\]/.test(text)) return undefined
-  return folders
-    .map((folder) => resolve(folder, text))
-    .find((path) => {
-      const found = tryStat(path)
-      return found?.isFile() === true || found?.isDirectory() === true
-    })
-}
-
 function labelText(cell: ParameterValue | undefined): string {
   const text = cell?.file === undefined ? (cell?.text ?? '') : basename(cell.file)
   return text.replace(/[/\\\p{Cc}]/gu, '_')
@@ -271,13 +260,17 @@ function assignLabels(
   labelOf: (cells: readonly ParameterValue[]) => string,
 ): Combination[] {
   const counts = new Map<string, number>()
+  const duplicates = new Map<string, number>()
   return rows.map((cells) => {
+    const values = cells.map(({ text }) => text).join('\0')
+    const repeat = duplicates.get(values) ?? 0
+    duplicates.set(values, repeat + 1)
     const baseLabel = labelOf(cells)
-    const repeat = counts.get(baseLabel) ?? 0
-    let n = repeat
+    const legacyRepeat = counts.get(baseLabel) ?? 0
+    let n = legacyRepeat
     while (n > 0 && counts.has(`${baseLabel}~${n + 1}`)) n++
     const label = n === 0 ? baseLabel : `${baseLabel}~${n + 1}`
     counts.set(label, 1).set(baseLabel, n + 1)
-    return { cells, label, repeat }
+    return { cells, label, repeats: [repeat], legacyRepeat }
   })
 }

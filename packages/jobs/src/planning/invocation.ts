@@ -128,7 +128,7 @@ export class TaskCommandBuilder {
     const shared = this.common.pathOf(file)
     if (shared !== undefined) return shared
     const typed = posix.normalize(text.replaceAll(sep, '/')).replace(/\/$/, '')
-    const isInner = !isAbsolute(text) && !typed.startsWith('../')
+    const isInner = !isAbsolute(text) && !/^(?:\.\.|~)\//.test(typed)
     const defaultPath = isInner ? typed : toTaskPath(file, this.#init.context.root)
     const isTaken =
       (attached.get(defaultPath) ?? file) !== file ||
@@ -163,7 +163,7 @@ export class TaskCommandBuilder {
       ...brought.map(({ path, source: from }) => ({ path, bytes: createInputReader(from)() })),
     ]
     const seed = createHash('sha256').update(bytes)
-    if (job.cells.length > 0) seed.update(JSON.stringify([job.cells.map(({ text }) => text), job.repeat]))
+    if (job.cells.length > 0) seed.update(identifyValues(job))
     if (isFolder === true) for (const file of own) seed.update(file.bytes)
     const files = [...new Map([...own, ...common].map((file) => [file.path, file])).values()]
     const { program } = this.#init
@@ -193,6 +193,13 @@ export class TaskCommandBuilder {
       )
     }
   }
+}
+
+/** Returns text that differs between any two combinations of a run's parameters, and does not depend on the others. */
+export function identifyValues({ cells, repeats }: JobDefinition): string {
+  // A single number keeps the random seeds of version 0.1.0.
+  const repeat = repeats.slice(0, -1).some(Boolean) ? repeats : repeats.at(-1)
+  return JSON.stringify([cells.map(({ text }) => text), repeat])
 }
 
 /** Returns the function that encodes a task's input. For a module that is not a WASI program, the input is passed unchanged. */

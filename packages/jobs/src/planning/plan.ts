@@ -1,9 +1,13 @@
+import { resolve } from 'node:path'
 import { escapeTerminalText } from '@askee/core/text'
 import type { SharedImageReader } from '@askee/sandbox'
 import { MAX_INLINE_INPUT_BYTES } from '../campaign/inputs.ts'
 import { usageError } from '../errors.ts'
 import type { JobContext } from '../events.ts'
 import { CommonFiles, MAX_INLINE_FILE_BYTES } from '../inputs/common-files.ts'
+import { tryStat } from '../inputs/files.ts'
+import { tryRealPath } from '../inputs/links.ts'
+import { walkFiles } from '../inputs/task-paths.ts'
 import type { RunOptions } from '../options.ts'
 import { findProgram } from '../program/find.ts'
 import { readModule } from '../program/read.ts'
@@ -57,6 +61,8 @@ export async function planJob(
     code: started.code,
     library: started.library,
     outputDir,
+    inputs: listOwnPaths(jobs),
+    followLinks: options.followLinks,
     // The many tasks of a sweep are sent fastest while their inputs fit into the request.
     inlineBytes: parameters.length > 0 ? MAX_INLINE_INPUT_BYTES / 2 : MAX_INLINE_FILE_BYTES,
   }
@@ -78,4 +84,48 @@ export async function planJob(
     parameters.length === 0
   const source = { path: started.module, module, isPlain, isInterpreter: started.code.length > 0 }
   return { program, source, shared: await common.image(), invocation, definitions: jobs, options, context }
+}
+
+/** Returns the files and folders that are inputs or values of single tasks. */
+function listOwnPaths(jobs: readonly JobDefinition[]): string[] {
+  const paths = new Set(jobs.flatMap(({ input, cells }) => [input.path, ...cells.map(({ file }) => file)]))
+  return [...paths].filter((path) => typeof path === 'string')
+}
+
+export interface SentFile {
+  readonly source: string
+  /** The real path, which differs from `source` behind a link. */
+  readonly target: string
+  readonly size: number
+}
+
+/** Lists every file of the user that a job sends to volunteers. */
+export function listSentFiles({
+  program,
+  invocation: { common },
+  definitions,
+  options,
+  context,
+}: PlannedJob): SentFile[] {
+  const own = listOwnPaths(definitions).flatMap((path) =>
+    tryStat(path)?.isDirectory()
+      ? [...walkFiles(path, '', context.emit, common.skips)].map(({ source }) => source)
+      : path,
+  )
+  const inline = common.inline.flatMap(({ path }) => common.sourceOf(path) ?? [])
+  const input = definitions[0]?.input
+  const stdin = input?.path === null && input.read().byteLength > 0 ? ['/dev/stdin'] : []
+  const paths = [
+    program,
+    options.runtime ?? [],
+    common.files.map(({ source }) => source),
+    inline,
+    own,
+    stdin,
+  ].flat()
+  return [...new Set(paths.map((path) => resolve(path)))].map((source) => ({
+    source,
+    target: tryRealPath(source) ?? source,
+    size: tryStat(source)?.size ?? 0,
+  }))
 }

@@ -14,24 +14,31 @@ import { usageError } from '../errors.ts'
 import { type Emit, note, warning, withProgress } from '../events.ts'
 import { hashSharedImage } from '../inputs/common-files.ts'
 import { tryStat } from '../inputs/files.ts'
-import { assignResultNames, commonParentFolder, probeNameRules } from '../results/names.ts'
+import type { RunOptions } from '../options.ts'
+import {
+  assignResultNames,
+  commonParentFolder,
+  probeNameRules,
+  type ResultNamingInput,
+} from '../results/names.ts'
 import { existingResultPaths, findConflictingUserPath, removeOutput } from '../results/outputs.ts'
 import type { RunRecord, RunRecordEntry } from '../results/record.ts'
 import type { JobDefinition } from './combinations.ts'
-import { createInputEncoder, type TaskCommandBuilder } from './invocation.ts'
+import { createInputEncoder, identifyValues, type TaskCommandBuilder } from './invocation.ts'
 
 /** The result name that is used for a run without input files. */
 const UNNAMED = 'output'
 
-type TaskPlan = Pick<CampaignPlan, 'task' | 'checker' | 'shared' | 'options'>
+type TaskPlan = Pick<CampaignPlan, 'task' | 'checker' | 'shared'> & { readonly options: RunOptions }
 
 /** One task of a run. */
 export interface PlannedTask extends TaskInput {
   readonly job: JobDefinition
   readonly name: string
-  /** The input's path, relative to the output folder. The next three fields are described in {@link RunRecordEntry}. */
+  /** The input's path, relative to the output folder. The next four fields are described in {@link RunRecordEntry}. */
   readonly source: string
   readonly sourceDigest: string
+  readonly row?: string | undefined
   readonly insteadOf?: string | undefined
   readonly key: string
   /** Whether a record entry has the same program, arguments, input and assurance as this task. */
@@ -50,6 +57,8 @@ export async function buildPlannedTasks(
   const encode = await createInputEncoder(plan.task.kind, invocation)
   const keysOf = keyMaker(plan)
   const image = plan.shared && (await hashSharedImage(plan.shared, emit))
+  const keysOfInput = (digest: string): TaskKeys =>
+    keysOf(image === undefined ? digest : `${digest},${image}`)
   const isLegacy = ({ key, keepsPaths }: RunRecordEntry): boolean => key !== '' && keepsPaths !== true
   const hasHistory = record.entries.values().some(isLegacy) && invocation.parameters.length === 0
   const legacyFiles = hasHistory ? invocation.common.legacyInline() : undefined
@@ -69,7 +78,7 @@ export async function buildPlannedTasks(
       if (length <= MAX_INLINE_INPUT_BYTES) cachedBytes += length
       const content =
         length <= MAX_INLINE_INPUT_BYTES && cachedBytes <= MAX_INLINE_TOTAL_BYTES ? bytes : readAgain
-      const { key, isTaskOf } = keysOf(image === undefined ? digest : `${digest},${image}`)
+      const { key, isTaskOf } = keysOfInput(digest)
       let legacy: TaskKeys | undefined
       const isLegacyTaskOf = (entry: RunRecordEntry): boolean => {
         if (legacyFiles === undefined || !isLegacy(entry)) return false
@@ -78,7 +87,12 @@ export async function buildPlannedTasks(
       }
       const isPlain = job.label === '' && job.input.isFolder !== true
       const sourceDigest = isPlain ? digestOf(source) : digest
-      const matches = (entry: RunRecordEntry): boolean => isTaskOf(entry) || isLegacyTaskOf(entry)
+      const reseeded =
+        job.legacyRepeat > 0 && record.entries.size > 0
+          ? keysOfInput(digestOf(encode({ ...job, repeats: [job.legacyRepeat] }, source)))
+          : undefined
+      const matches = (entry: RunRecordEntry): boolean =>
+        isTaskOf(entry) || isLegacyTaskOf(entry) || entry.key === reseeded?.key
       return { job, sourceDigest, digest, length, content, key, isTaskOf: matches }
     }),
   )
@@ -88,7 +102,17 @@ export async function buildPlannedTasks(
     return tasks.map((task, i) => ({ ...task, source: '', name: relative(common, paths[i] ?? '') }))
   }
   const directory = realpathSync(outputDir)
-  const unnamed = tasks.map((task) => ({ ...task, path: namingPathOf(task.job, directory) }))
+  const rowOf = (job: JobDefinition): ResultNamingInput['row'] => {
+    if (plan.options.params === undefined) return undefined
+    const input = job.input.path
+    const identity = [input && relative(directory, input), invocation.parameters, identifyValues(job)]
+    return { input, id: digestOf(Buffer.from(JSON.stringify(identity))) }
+  }
+  const unnamed = tasks.map((task) => ({
+    ...task,
+    path: namingPathOf(task.job, directory),
+    row: rowOf(task.job),
+  }))
   const names = assignResultNames(unnamed, directory, record.entries, probeNameRules(directory))
   const renamed = names.filter(({ insteadOf }) => insteadOf !== undefined)
   for (const { name, insteadOf, owner } of renamed.slice(0, 10)) {
@@ -105,6 +129,7 @@ export async function buildPlannedTasks(
   return tasks.map((task, i) => ({
     ...task,
     name: names[i]?.name ?? '',
+    row: unnamed[i]?.row?.id,
     insteadOf: names[i]?.insteadOf,
     source: relative(directory, unnamed[i]?.path ?? ''),
   }))
@@ -182,8 +207,9 @@ export function reserveResultNames(
   }
   const directory = realpathSync(outputDir)
   const unattributed = known.filter((task) => {
-    const { source, sourceDigest } = record.entries.get(task.name) ?? {}
+    const { source, sourceDigest, row } = record.entries.get(task.name) ?? {}
     if (source === undefined) return true
+    if (row !== undefined && row === task.row) return false
     return (
       source !== task.source && sourceDigest !== task.sourceDigest && !existsSync(resolve(directory, source))
     )
@@ -192,9 +218,9 @@ export function reserveResultNames(
   setAside(doubtful, outputDir, emit)
   for (const { name } of known) removeOutput(outputDir, name)
   record.save(
-    tasks.map(({ name, source, sourceDigest, insteadOf }) => [
+    tasks.map(({ name, source, sourceDigest, row, insteadOf }) => [
       name,
-      { source, sourceDigest, insteadOf, key: '', campaign: '', index: 0 },
+      { source, sourceDigest, row, insteadOf, key: '', campaign: '', index: 0 },
     ]),
   )
 }

@@ -1,6 +1,6 @@
 import { buffer } from 'node:stream/consumers'
 import type { ControlClient } from '@askee/client'
-import { digestOf, errorCode, systemClock, systemTimers } from '@askee/core'
+import { type AskeeError, digestOf, errorCode, systemClock, systemTimers } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import type { PreparedTask } from '@askee/wasi'
 import { type AcceptedResult, collectCampaignResults, type OutputChunks } from '../campaign/collect.ts'
@@ -142,12 +142,12 @@ export async function retryAcrossAgentRestarts(
       return await follow()
     } catch (error) {
       if (!GONE.includes(errorCode(error) ?? '')) throw error
-      emit(
-        note(
-          'agent-stopped',
-          'The agent has stopped. This command continues if you restart it within five minutes: askee agent',
-        ),
-      )
+      const { host } = (error as AskeeError).details as { host?: string }
+      const text =
+        host === undefined
+          ? 'The agent has stopped. This command continues if you restart it within five minutes: askee agent'
+          : `The connection to ${escapeTerminalText(host)} is lost. The job continues there. This command retries for five minutes; after that, repeat it.`
+      emit(note('agent-stopped', text))
       await untilBack(client)
     }
   }

@@ -13,6 +13,8 @@ export interface ResultNamingInput {
   /** The absolute path of the input. */
   readonly path: string
   readonly sourceDigest?: string
+  /** For a task of a table: the record's `row`, and the absolute path of its input file. */
+  readonly row?: { readonly id: string; readonly input: string | null } | undefined
   /** Whether a record entry has the same program, arguments and input content as this task. */
   readonly isTaskOf: (entry: RunRecordEntry) => boolean
 }
@@ -39,10 +41,11 @@ export function assignResultNames(
 ): ResultName[] {
   const table = new NameTable(directory, entries, rules)
   const common = commonParentFolder(inputs.map(({ path }) => path))
-  const names = inputs.map(({ path }) => table.recorded(path))
+  const names = inputs.map((input) => table.recordedRow(input))
   const fill = (find: (input: ResultNamingInput) => ResultName | undefined): void => {
     for (const [i, input] of inputs.entries()) names[i] ??= find(input)
   }
+  fill(({ path }) => table.recorded(path))
   // The same file under another path, or the same content after the file or the output folder was moved.
   fill(({ path, sourceDigest, isTaskOf }) =>
     table.adopt(path, (entry, source) => {
@@ -53,7 +56,7 @@ export function assignResultNames(
   )
   // The recorded input is gone, or an earlier version recorded none: the longest matching name is the best evidence.
   fill(({ path }) => table.adopt(path, (_, source) => source === undefined || !existsSync(source)))
-  fill(({ path }) => table.create(path, common))
+  fill((input) => table.create(input, common))
   return (names as ResultName[]).map((one) =>
     one.insteadOf === undefined ? one : { ...one, owner: table.ownerOf(one.insteadOf) },
   )
@@ -73,6 +76,8 @@ class NameTable {
   /** The entries of earlier runs that have not yet been matched to an input of this run, by normalized result name. */
   readonly #unclaimed = new Map<string, { name: string; entry: RunRecordEntry; source: string | undefined }>()
   readonly #bySource = new Map<string, ResultName>()
+  /** Normalized result names by `row`, or for entries without one by `sourceDigest` and the input's path. */
+  readonly #byRow = new Map<string, string>()
   /** The input path of each result, by normalized name. */
   readonly #sources = new Map<string, string>()
   /** The normalized paths that results occupy in the output folder. `#folders` has their parent folders. */
@@ -95,6 +100,12 @@ class NameTable {
       if (source === undefined) continue
       this.#bySource.set(source, { name, insteadOf: entry.insteadOf })
       this.#sources.set(folded, source)
+      if (entry.row !== undefined) this.#byRow.set(entry.row, folded)
+      else {
+        // The label follows one of the commas in the source, or is all of it.
+        const inputs = [...source.matchAll(/,/g)].map(({ index }) => source.slice(0, index))
+        for (const input of ['', ...inputs]) this.#byRow.set(entry.sourceDigest + input, folded)
+      }
       if (!source.endsWith(sep + name)) continue
       const base = dirname(`${source.slice(0, -name.length)}x`)
       this.#bases.set(dirname(source), base)
@@ -102,9 +113,17 @@ class NameTable {
     }
   }
 
+  recordedRow({ path, row, sourceDigest }: ResultNamingInput): ResultName | undefined {
+    if (row === undefined) return undefined
+    const folded = this.#byRow.get(row.id) ?? this.#byRow.get(sourceDigest + (row.input ?? ''))
+    const found = this.#unclaimed.get(folded ?? '')
+    return found && this.#claim(path, found.name, found.entry.insteadOf)
+  }
+
   recorded(path: string): ResultName | undefined {
     const found = this.#bySource.get(path)
-    return found && this.#claim(path, found.name, found.insteadOf)
+    if (found === undefined || !this.#unclaimed.has(this.#fold(found.name))) return undefined
+    return this.#claim(path, found.name, found.insteadOf)
   }
 
   ownerOf(name: string): string | undefined {
@@ -129,10 +148,12 @@ class NameTable {
     return undefined
   }
 
-  create(path: string, common: string): ResultName {
+  create({ path, row }: ResultNamingInput, common: string): ResultName {
     const defaultName = relative(this.#baseOf(path) ?? common, path)
     const name = this.#legal(defaultName)
     if (this.#isFree(name)) return this.#claim(path, name, name === defaultName ? undefined : defaultName)
+    if (row !== undefined)
+      return this.#claim(path, this.#legal(`${basename(path)}~${shortDigest(row.id)}`), defaultName)
     // Add one more parent folder to distinguish inputs with the same name. If that is taken too, add a digest.
     const longer = pathSuffixes(path).find((tail) => tail.length > defaultName.length)
     const other = [longer && this.#legal(longer)].find(

@@ -16,6 +16,8 @@ const entrySchema = z.object({
   source: z.string().optional(),
   /** The digest of the input's content. It lets a later run recognize the input file even if the file has been moved. */
   sourceDigest: z.string().optional(),
+  /** Identifies a task of a table by its input's path and its values, because a new row can change the label in `source`. */
+  row: z.string().optional(),
   /** The name that the result would have had by default. Set only if that name could not be used. */
   insteadOf: z.string().optional(),
   /** The digest of everything that determines the result: the program, its input and the verification options. */

@@ -186,7 +186,7 @@ class MeshRun {
 
   /** Updates a task's entry in the run record to match the files in the output folder. Returns the entry if it has changed. */
   #reconcile(task: PlannedTask, outputDir: string): [string, RunRecordEntry][] {
-    const { name, source, sourceDigest } = task
+    const { name, source, sourceDigest, row } = task
     const entry = this.entryOf(task)
     if (entry === undefined) return []
     const { failure, ...unfinished } = entry
@@ -200,11 +200,12 @@ class MeshRun {
         moveOutputToFailed(outputDir, name)
       }
     }
+    // A key of version 0.1.0 that depends on the other rows is replaced by one that does not.
+    const current = { source, sourceDigest, row, key: task.job.legacyRepeat > 0 ? task.key : entry.key }
     // A deleted result is fetched again.
-    if (failure !== undefined && !hasOutput(outputDir, name))
-      return [[name, { ...unfinished, source, sourceDigest }]]
-    const isCurrent = entry.source === source && entry.sourceDigest === sourceDigest
-    return isCurrent ? [] : [[name, { ...entry, source, sourceDigest }]]
+    if (failure !== undefined && !hasOutput(outputDir, name)) return [[name, { ...unfinished, ...current }]]
+    const isCurrent = entry.source === source && entry.sourceDigest === sourceDigest && entry.row === row
+    return isCurrent ? [] : [[name, { ...entry, ...current }]]
   }
 
   /** Submits the unsent tasks. `assertUnchanged` throws if a shared file has changed since its digest was computed. */
@@ -224,9 +225,9 @@ class MeshRun {
         throw error
       }
       this.#record.save(
-        batch.map(({ name, source, sourceDigest, insteadOf, key }, index) => [
+        batch.map(({ name, source, sourceDigest, row, insteadOf, key }, index) => [
           name,
-          { source, sourceDigest, insteadOf, key, campaign, index, limits: recorded, keepsPaths: true },
+          { source, sourceDigest, row, insteadOf, key, campaign, index, limits: recorded, keepsPaths: true },
         ]),
       )
       this.#awaited.set(campaign, new Map(batch.map(({ name }, index) => [index, name])))
