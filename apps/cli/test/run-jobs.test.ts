@@ -272,6 +272,13 @@ describe.skipIf(process.platform === 'win32')('a link', () => {
     expect((await run(`--dry-run --follow-links ${line}`)).notes).toMatch(/ 6 {2}ref.link\S* -> \S*private.b/)
   })
 
+  it('CMP-11 is followed in the staging folder of the released Python client', async () => {
+    const { run, at } = await inFolder({ 'guest.py': '', 'askee-x1/task/.askee/askee/__init__.py': '' })
+    process.chdir('askee-x1/task')
+    symlinkSync(at('guest.py'), '.askee/askee/_guest.py')
+    expect((await run('--files .')).code).toBe(0)
+  })
+
   it('CMP-11 that is an input gives a warning, unless its target was named too', async () => {
     const { run } = await inFolder(files)
     symlinkSync('../private/b', 'ref/link')

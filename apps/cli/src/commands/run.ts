@@ -22,6 +22,7 @@ import { type ClientOptions, createClient } from './client.ts'
 import { createTerminalContext } from './job-events.ts'
 import { parseTaskTime } from './limits.ts'
 import { collectOptionValues, createExecutorOption } from './options.ts'
+import { legacyPythonOptions } from './python-staging.ts'
 import { reportWhileWaiting } from './waiting.ts'
 
 interface RunCommandOptions extends RunOptions, ClientOptions {
@@ -133,7 +134,7 @@ async function run(program: string, args: readonly string[], options: RunCommand
   const context = createTerminalContext((awaited) =>
     reportWhileWaiting(createClient(options), { ...awaited, again }),
   )
-  const job = await planJob(program, args, options, context)
+  const job = await planJob(program, args, { ...options, ...legacyPythonOptions(options.files) }, context)
   if (options.dryRun === true) printTaskCommands(job)
   else if (options.local === true) process.exitCode ||= await runJobLocally(job)
   else if (!(await runJobOnMesh(job, createClient(options)))) process.exitCode = EXIT_CODES.failure

@@ -16,11 +16,13 @@ import { formatTable } from '../terminal/table.ts'
 import { type ClientOptions, createClient } from './client.ts'
 import { createTerminalContext } from './job-events.ts'
 import { createIntegerParser } from './options.ts'
+import { legacyPythonOptions } from './python-staging.ts'
 
 interface RuntimeOptions extends ClientOptions {
   readonly runtime?: string
   readonly store?: boolean
   readonly files?: readonly string[]
+  readonly followLinks?: boolean
   readonly memoryMb: number
 }
 
@@ -35,6 +37,7 @@ export function createRuntimeCommand(): Command {
       }),
     )
     .option('--files <file...>', 'with --store: files and folders to share beside its library')
+    .option('--follow-links', 'with --files: also share what links lead to outside them')
     .option(
       '--memory-mb <MiB>',
       'with --store: memory allowed per task',
@@ -65,7 +68,13 @@ async function store(
 ): Promise<object> {
   const client = createClient(options)
   const { emit } = context
-  const files = { names: options.files ?? [], library: runtime.library, inlineBytes: 0 }
+  const files = {
+    names: options.files ?? [],
+    library: runtime.library,
+    inlineBytes: 0,
+    followLinks: options.followLinks,
+    ...legacyPythonOptions(options.files),
+  }
   const common = await CommonFiles.find(files, context)
   const image = await common.image()
   const form = { input: 'described', stack: 'deep', shared: image !== undefined } as const
