@@ -8,6 +8,8 @@ import { fileURLToPath } from 'node:url'
 const RELEASED = 'a6873c7'
 /** Commit of the second release, the first to run WASI programs. */
 export const SECOND_RELEASE_COMMIT = 'e031970'
+/** Commit of the third release, the last that is numbered 0.1.0. */
+export const THIRD_RELEASE_COMMIT = '5ffb351b'
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))
 
 export interface ReleasedVersion {
@@ -27,8 +29,12 @@ export function releasedVersionSkipReason(): string | undefined {
 /**
  * Extracts a released commit and builds it with this checkout's dependencies. Agents start three times faster from a build than
  * from the sources.
+ * @param buildScripts further scripts of that commit to run
  */
-export function buildReleasedVersion(commit: string = RELEASED): ReleasedVersion {
+export function buildReleasedVersion(
+  commit: string = RELEASED,
+  buildScripts: readonly string[] = [],
+): ReleasedVersion {
   const folder = mkdtempSync(join(tmpdir(), 'askee-released-'))
   const parts = ['apps', 'packages', 'scripts', 'package.json']
   const archive = execFileSync('git', ['-C', ROOT, 'archive', commit, ...parts], {
@@ -47,7 +53,8 @@ export function buildReleasedVersion(commit: string = RELEASED): ReleasedVersion
       symlinkSync(join(folder, place, name), join(modules, '@askee', name))
     }
   }
-  execFileSync(process.execPath, [join(folder, 'scripts/bundle.ts')], { stdio: ['ignore', 'ignore', 'pipe'] })
+  for (const script of [...buildScripts, 'scripts/bundle.ts'])
+    execFileSync(process.execPath, [join(folder, script)], { stdio: ['ignore', 'ignore', 'pipe'] })
   return {
     main: join(folder, 'apps/cli/bin/askee.js'),
     remove: () => rmSync(folder, { recursive: true, force: true }),
