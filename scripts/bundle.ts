@@ -4,10 +4,11 @@
  */
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, rmSync, statSync } from 'node:fs'
-import { open, rename, rm } from 'node:fs/promises'
+import { open, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { bundled, cache, freshBundle, stampOf } from '../apps/cli/bin/bundle.js'
+import { renameWithRetry } from '../packages/core/src/adapters/rename.ts'
 
 const ROOT = fileURLToPath(new URL('../', import.meta.url))
 /** How many bundles to keep. An agent started from an older bundle may still load chunks from it. */
@@ -67,7 +68,7 @@ async function write(path: string, content: string | Uint8Array): Promise<void> 
   } finally {
     await file.close()
   }
-  await rename(temporary, path)
+  await renameWithRetry(temporary, path)
 }
 
 function removeOld(): void {

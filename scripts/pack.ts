@@ -5,8 +5,9 @@
  * `ASKEE_RELEASE_ROOT` names the root of trust for updates (docs/operators/updates.md). If the variable is not set, `askee
  * update` asks the user for a root of trust.
  */
-import { cpSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { renameWithRetrySync } from '@askee/core'
 import { ROOT } from './bundling.ts'
 import { runNpm } from './npm.ts'
 import { createShrinkwrap, PLATFORM_DEPENDENCIES } from './third-party.ts'
@@ -37,7 +38,7 @@ for (const file of ['README.md', 'LICENSE-APACHE', 'LICENSE-MIT'])
 
 const name = runNpm(ROOT, 'pack', FOLDER, '--silent', '--pack-destination', STAGING_FOLDER).trim()
 const [path = join(ROOT, 'dist', name)] = process.argv.slice(2)
-renameSync(join(STAGING_FOLDER, name), path)
+renameWithRetrySync(join(STAGING_FOLDER, name), path)
 process.stdout.write(`${path}\n`)
 
 function manifestOf(folder: string): Record<string, unknown> {

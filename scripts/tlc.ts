@@ -1,11 +1,12 @@
 /** Runs TLC, the TLA+ model checker, which is a Java program from Maven Central. */
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import { renameWithRetrySync } from '@askee/core'
 
 const run = promisify(execFile)
 
@@ -43,7 +44,7 @@ export async function prepareTlc(): Promise<string | null> {
       .update(readFileSync(join(staging, JAR)))
       .digest('hex')
     if (digest !== SHA256) throw new Error(`${ARTIFACT} has the SHA-256 ${digest}, expected ${SHA256}`)
-    renameSync(join(staging, JAR), join(CACHE, JAR))
+    renameWithRetrySync(join(staging, JAR), join(CACHE, JAR))
     return null
   } finally {
     rmSync(staging, { recursive: true, force: true })

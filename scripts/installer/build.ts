@@ -1,8 +1,9 @@
 /** Types and build steps shared by the installers for all operating systems. */
 import { execFileSync } from 'node:child_process'
-import { cpSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
+import { cpSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { renameWithRetrySync } from '@askee/core'
 import { FuseV1Options, FuseVersion, flipFuses } from '@electron/fuses'
 import type { BuildTarget, ElectronBuild } from '../../apps/desktop/scripts/electron.ts'
 
@@ -55,7 +56,7 @@ export function addAppToResources(resources: string, agent?: string): void {
   mkdirSync(resources, { recursive: true })
   rmSync(join(resources, 'default_app.asar'), { force: true })
   cpSync(join(ROOT, 'apps/desktop/build'), join(resources, 'app'), { recursive: true })
-  if (agent !== undefined) renameSync(agent, join(resources, 'askee'))
+  if (agent !== undefined) renameWithRetrySync(agent, join(resources, 'askee'))
 }
 
 /** Copies Electron and disables its run-as-Node mode, so that other programs cannot run code with the app's permissions. */

@@ -1,7 +1,7 @@
-import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, rmSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join, resolve } from 'node:path'
-import { errorText } from '@askee/core'
+import { errorText, renameWithRetrySync } from '@askee/core'
 import { cache } from '../../cli/bin/bundle.js'
 
 /** The operating system and CPU to build for, with the values of `process.platform` and `process.arch`. */
@@ -43,7 +43,7 @@ export async function getElectronBuild({ platform, arch }: BuildTarget): Promise
     const { extract } = await import('@electron-internal/extract-zip')
     mkdirSync(draft, { recursive: true })
     await extract(zip, { dir: draft })
-    renameSync(draft, folder)
+    renameWithRetrySync(draft, folder)
     return { folder, program }
   } catch (error) {
     rmSync(draft, { recursive: true, force: true })

@@ -1,6 +1,6 @@
-import { mkdir, open, readdir, readFile, rename, stat, unlink } from 'node:fs/promises'
+import { mkdir, open, readdir, readFile, stat, unlink } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { fileErrorReason, type NodeId } from '@askee/core'
+import { fileErrorReason, type NodeId, renameWithRetry } from '@askee/core'
 import {
   type BackupTarget,
   backupTargetError,
@@ -93,7 +93,7 @@ async function write(path: string, bytes: Uint8Array): Promise<void> {
   } finally {
     await file.close()
   }
-  await rename(temporary, path)
+  await renameWithRetry(temporary, path)
 }
 
 function ignoreMissing(error: NodeJS.ErrnoException): undefined {

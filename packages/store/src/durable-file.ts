@@ -1,6 +1,6 @@
-import { closeSync, fsyncSync, mkdirSync, openSync, renameSync, rmSync, writeSync } from 'node:fs'
+import { closeSync, fsyncSync, mkdirSync, openSync, rmSync, writeSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { toFileError } from '@askee/core'
+import { renameWithRetrySync, toFileError } from '@askee/core'
 
 /**
  * Replaces a file atomically and durably: a crash leaves either the old or the new contents. Unlike `replaceFile` of
@@ -16,7 +16,7 @@ export function writeDurably(path: string, bytes: Uint8Array): void {
       for (let at = 0; at < bytes.byteLength; ) at += writeSync(file, bytes, at)
       fsyncSync(file)
     })
-    renameSync(temporary, path)
+    renameWithRetrySync(temporary, path)
     syncDirectory(dirname(path))
   } catch (error) {
     throw toFileError(error, path) ?? error

@@ -1,6 +1,6 @@
 import { createHmac, timingSafeEqual } from 'node:crypto'
-import { chmodSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { type Milliseconds, toHex } from '@askee/core'
+import { chmodSync, rmSync, writeFileSync } from 'node:fs'
+import { type Milliseconds, renameWithRetrySync, toHex } from '@askee/core'
 import { z } from 'zod'
 import type { SystemPorts } from '../runtime/context.ts'
 import { readJsonFile } from '../runtime/state-files.ts'
@@ -134,5 +134,5 @@ function write(file: string, runtime: Runtime): void {
   rmSync(next, { force: true })
   writeFileSync(next, JSON.stringify(runtime), { mode: 0o600, flag: 'wx' })
   chmodSync(next, 0o600)
-  renameSync(next, file)
+  renameWithRetrySync(next, file)
 }

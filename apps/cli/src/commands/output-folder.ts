@@ -1,8 +1,8 @@
 import { createHash, randomUUID } from 'node:crypto'
 import { constants, createReadStream } from 'node:fs'
-import { access, mkdir, open, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { access, mkdir, open, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { AskeeError, fileErrorReason, type Milliseconds, systemClock } from '@askee/core'
+import { AskeeError, fileErrorReason, type Milliseconds, renameWithRetry, systemClock } from '@askee/core'
 import { usageError } from '../exit.ts'
 
 /** The marker file that records which campaign an output folder belongs to. */
@@ -69,7 +69,7 @@ export class OutputFolder {
     try {
       await writeFile(part, `${campaign}\n`)
       // Atomic, so that another command never reads an empty marker.
-      await rename(part, join(this.path, MARKER_FILE))
+      await renameWithRetry(part, join(this.path, MARKER_FILE))
     } catch (cause) {
       await rm(part, { force: true }).catch(() => undefined)
       throw this.#failure(MARKER_FILE, fileErrorReason(cause))
@@ -110,7 +110,7 @@ export class OutputFolder {
       }
       if ((await ownerOf(this.path)) !== this.#campaign)
         throw this.#failure(name, 'another campaign now uses the folder')
-      await rename(part, path).catch((error: unknown) =>
+      await renameWithRetry(part, path).catch((error: unknown) =>
         // Another command wrote the same result, and removed this part.
         access(path).catch(() => {
           throw error

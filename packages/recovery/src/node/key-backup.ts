@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
-import { mkdir, readdir, rename, rm } from 'node:fs/promises'
+import { mkdir, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { AskeeError, type NodeId, systemClock, systemRandom } from '@askee/core'
+import { AskeeError, type NodeId, renameWithRetry, systemClock, systemRandom } from '@askee/core'
 import {
   agentPaths,
   type DeviceKeyChoice,
@@ -87,7 +87,7 @@ export async function restoreKeyBackup(init: KeyRestoreInit): Promise<NodeId> {
     const node = await restoreInto(draft, init)
     // `assertEmpty` has checked that this is at most an empty folder.
     await rm(final.keys, { recursive: true, force: true })
-    await rename(draft, final.keys)
+    await renameWithRetry(draft, final.keys)
     return node
   } finally {
     await rm(draft, { recursive: true, force: true })

@@ -1,5 +1,4 @@
 import { createHash } from 'node:crypto'
-import { renameSync } from 'node:fs'
 import { mkdir, open, readdir, readFile, stat, unlink, utimes } from 'node:fs/promises'
 import { join } from 'node:path'
 import {
@@ -12,6 +11,7 @@ import {
   errorText,
   isDigest,
   type Random,
+  renameWithRetrySync,
   SerialQueue,
 } from '@askee/core'
 import { measureAllocationUnit } from '../disk-usage.ts'
@@ -170,7 +170,7 @@ export async function createBlockStore(
     try {
       const temporary = await files.writeTemporary(name, format.encode(digest, length, pieces))
       const { synced } = await exclusive.run(async () => {
-        renameSync(temporary, files.path(name))
+        renameWithRetrySync(temporary, files.path(name))
         // Another writer may have stored the same block meanwhile.
         isIndexed = index.get(name) === undefined
         if (isIndexed) index.add(name, { length, pins: 0, verified: durable.promise })

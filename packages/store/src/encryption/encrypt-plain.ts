@@ -1,16 +1,7 @@
 import { createHash } from 'node:crypto'
-import {
-  closeSync,
-  copyFileSync,
-  fstatSync,
-  fsyncSync,
-  openSync,
-  renameSync,
-  rmSync,
-  writeSync,
-} from 'node:fs'
+import { closeSync, copyFileSync, fstatSync, fsyncSync, openSync, rmSync, writeSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { AskeeError } from '@askee/core'
+import { AskeeError, renameWithRetrySync } from '@askee/core'
 import SQLite from 'better-sqlite3-multiple-ciphers'
 import { syncDirectory, withDescriptor } from '../durable-file.ts'
 import { checkIntegrity } from '../pragmas.ts'
@@ -92,7 +83,7 @@ function replace(path: string, copy: string): void {
   // Windows cannot rename over an open file, so there the plaintext is only unlinked.
   const plain = process.platform === 'win32' ? undefined : openSync(path, 'r+')
   try {
-    renameSync(copy, path)
+    renameWithRetrySync(copy, path)
     syncDirectory(dirname(path))
     if (plain !== undefined) overwrite(plain)
   } finally {
