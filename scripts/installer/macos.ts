@@ -1,6 +1,7 @@
 /** The macOS app: a signed disk image when built on a Mac, and an unsigned archive elsewhere. */
 import { cpSync, mkdirSync, readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { create } from 'tar'
 import { locateBundledCommand } from '../../apps/desktop/src/agent/command.ts'
 import { APP_ID } from '../../apps/desktop/src/identity.ts'
@@ -15,9 +16,11 @@ import {
   ROOT,
   runTool,
 } from './build.ts'
+import { replaceMachOUuid } from './mach-o.ts'
 
 type PlistValue = string | boolean | readonly PlistValue[] | { readonly [key: string]: PlistValue }
 
+const DISK_IMAGE_ATTEMPTS = 10
 const INFO = {
   CFBundleIdentifier: APP_ID,
   CFBundleName: 'Askee',
@@ -64,24 +67,26 @@ async function pack(build: InstallerBuildContext): Promise<string[]> {
     await create({ file: `${name}.app.tar.gz`, cwd: dirname(app), gzip, portable: true }, ['Askee.app'])
     return [`${name}.app.tar.gz`]
   }
-  // Changing the fuses and Info.plist broke Electron's signature, and Apple silicon runs no code without one.
+  // Changing the fuses, the UUID and Info.plist broke Electron's signature, and Apple silicon runs no code without one.
   const entitlements = join(ROOT, 'installers/macos/entitlements.plist')
   runTool('codesign', '--force', '--deep', '--sign', '-', '--entitlements', entitlements, app)
   symlinkSync('/Applications', join(dirname(app), 'Applications'))
   const format = build.compress ? 'UDZO' : 'UDRO'
-  runTool(
-    'hdiutil',
-    'create',
-    '-ov',
-    '-volname',
-    'Askee',
-    '-format',
-    format,
-    '-srcfolder',
-    dirname(app),
-    `${name}.dmg`,
-  )
+  await createDiskImage('-volname', 'Askee', '-format', format, '-srcfolder', dirname(app), `${name}.dmg`)
   return [`${name}.dmg`]
+}
+
+/** Runs `hdiutil create`, which fails with "Resource busy" while the system scans the new volume. */
+export async function createDiskImage(...args: readonly string[]): Promise<void> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return runTool('hdiutil', 'create', '-ov', ...args)
+    } catch (error) {
+      if (attempt === DISK_IMAGE_ATTEMPTS) throw error
+    }
+    process.stderr.write(`hdiutil failed; trying again in ${attempt} s\n`)
+    await sleep(attempt * 1000)
+  }
 }
 
 /** Builds `Askee.app` in a directory of its own, and returns its path. */
@@ -104,6 +109,8 @@ export async function assembleMacosAppBundle({
     const copy = join(stage, 'electron')
     renameSync(await copyElectron(electron, copy), join(copy, 'Electron.app/Contents/MacOS/Askee'))
     renameSync(join(copy, 'Electron.app'), app)
+    // macOS ties the local network permission to this UUID, which all apps on one Electron version would share.
+    replaceMachOUuid(program, APP_ID)
     for (const name of ['LICENSE', 'LICENSES.chromium.html']) cpSync(join(copy, name), join(resources, name))
   }
   addAppToResources(resources, agent)

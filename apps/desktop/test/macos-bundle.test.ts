@@ -11,8 +11,8 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { assembleMacosAppBundle } from '../../../scripts/installer/macos.ts'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { assembleMacosAppBundle, createDiskImage } from '../../../scripts/installer/macos.ts'
 import { detectInstallation } from '../../cli/src/update/installation.ts'
 import { locateBundledCommand } from '../src/agent/command.ts'
 
@@ -23,10 +23,14 @@ const FRAMEWORK = 'Contents/Frameworks/Electron Framework.framework'
  * count.
  */
 const FUSES = 'dL7pKGdnNz796PbbjQWNKmHXBZaB9tsX\x01\x04'
+/** A Mach-O header, a load command for the source version, and one for the UUID, which is the last 16 bytes. */
+const EXECUTABLE = Buffer.from(
+  Uint32Array.of(0xfeedfacf, 0x100000c, 0, 2, 2, 40, 0, 0, 0x2a, 16, 0, 0, 0x1b, 24, 1, 2, 3, 4).buffer,
+)
 
 describe.skipIf(process.platform === 'win32')('the macOS bundle, with stubs for Electron and Node', () => {
   let stage: string
-  const write = (path: string, content = ''): void => {
+  const write = (path: string, content: string | Buffer = ''): void => {
     mkdirSync(dirname(join(stage, path)), { recursive: true })
     writeFileSync(join(stage, path), content, { mode: 0o755 })
   }
@@ -39,13 +43,16 @@ describe.skipIf(process.platform === 'win32')('the macOS bundle, with stubs for 
       '#!/bin/sh\ntest -f "$1" && echo "$(/usr/bin/basename "$1") $2"',
     )
   })
-  afterEach(() => rmSync(stage, { recursive: true }))
+  afterEach(() => {
+    vi.unstubAllEnvs()
+    rmSync(stage, { recursive: true })
+  })
 
-  it('DSK-2 has the file layout and Info.plist entries that the app needs', async () => {
+  it('DSK-2 has the file layout, UUID and Info.plist entries that the app needs', async () => {
     const folder = join(stage, 'dist')
     for (const file of ['LICENSE', 'LICENSES.chromium.html']) write(`dist/${file}`)
     write('dist/version', '45.8.2')
-    write('dist/Electron.app/Contents/MacOS/Electron')
+    write('dist/Electron.app/Contents/MacOS/Electron', EXECUTABLE)
     write('dist/Electron.app/Contents/Resources/default_app.asar')
     write(`dist/Electron.app/${FRAMEWORK}/Versions/A/Electron Framework`, `${FUSES}1011`)
     symlinkSync(
@@ -69,6 +76,16 @@ describe.skipIf(process.platform === 'win32')('the macOS bundle, with stubs for 
     expect(info).toContain('<key>CFBundleExecutable</key><string>Askee</string>')
     expect(info).toContain('<key>CFBundleURLSchemes</key><array><string>askee</string></array>')
     expect(info).toContain('<key>NSCameraUsageDescription</key>')
+    const executable = readFileSync(join(app, 'Contents/MacOS/Askee'))
+    expect(executable.subarray(0, -16)).toEqual(EXECUTABLE.subarray(0, -16))
+    expect(executable.subarray(-16)).not.toEqual(EXECUTABLE.subarray(-16))
+  })
+
+  it('DSK-2 tries again when hdiutil fails', async () => {
+    write('bin/hdiutil', '#!/bin/sh\ntest -f "$0.failed" || { : > "$0.failed"; exit 1; }\n: > "$3"')
+    vi.stubEnv('PATH', join(stage, 'bin'))
+    await createDiskImage(join(stage, 'Askee.dmg'))
+    expect(existsSync(join(stage, 'Askee.dmg'))).toBe(true)
   })
 
   it('DSK-2 falls back to the bundled Node without relying on PATH when Electron is missing', async () => {

@@ -32,7 +32,7 @@ export const machineMessages: typeof english = {
         'name-not-found':
           'Prüfen Sie den Namen und Ihre Verbindung. Verlangt das Netz einen Proxy, setzen Sie HTTPS_PROXY.',
         'no-route':
-          'Prüfen Sie die Adresse und Ihre Verbindung. Verlangt das Netz einen Proxy, setzen Sie HTTPS_PROXY.',
+          'Prüfen Sie die Adresse und Ihre Verbindung. Verlangt das Netz einen Proxy, setzen Sie HTTPS_PROXY. Auf einem Mac erlauben Sie Askee unter Systemeinstellungen > Datenschutz & Sicherheit > Lokales Netzwerk.',
         refused:
           'Prüfen Sie, ob Askee dort auf diesem Port läuft. Hinter einer Firewall brauchen Sie ein Relay auf Port 443.',
         timeout:
