@@ -136,8 +136,8 @@ Section
   SetOutPath "$INSTDIR"
   File /r "${APP}\*"
   WriteUninstaller "$INSTDIR\Uninstall.exe"
-  ; The runner starts in a restricted AppContainer, which may otherwise read nothing in the user's profile.
-  nsExec::Exec '"$SYSDIR\icacls.exe" "$INSTDIR\resources\askee\node_modules\askee\lib\native" /grant *S-1-15-2-2:(OI)(CI)(RX)'
+  ; The runner and Chromium's sandboxed processes run with restricted tokens, which may otherwise read nothing in the user's profile.
+  nsExec::Exec '"$SYSDIR\icacls.exe" "$INSTDIR" /grant *S-1-15-2-2:(OI)(CI)(RX)'
   Pop $0
 
   CreateShortcut "${SHORTCUT}" "${PROGRAM}" '${ARGUMENTS}' "$INSTDIR\askee.ico"

@@ -84,6 +84,11 @@ async function load(window: Window, url: string): Promise<void> {
   try {
     await window.loadURL(url)
   } catch (error) {
+    // A renderer that dies at launch gives ERR_FAILED too. Closing the blank window lets the next attempt start afresh.
+    if (!window.isDestroyed() && window.webContents.isCrashed()) {
+      window.destroy()
+      throw new Error('The window crashed. Install Askee again, or open it in your browser with: askee ui')
+    }
     // The code can be empty.
     const { code, errno } = error as { code?: string; errno?: number }
     if (IGNORED_LOAD_ERRORS.includes(code || errno)) return

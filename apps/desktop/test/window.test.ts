@@ -8,9 +8,10 @@ import { createAgentWindow } from '../src/window.ts'
 
 const failure = (code: string, url: string) => Object.assign(new Error(`${code} loading '${url}'`), { code })
 
-it('DSK-1 reuses the open window for an invitation link, and omits the login code from load errors', async () => {
+it('DSK-1 reuses the open window for an invitation link, and reports crashes and load errors without the login code', async () => {
   let shown = ''
   const focus = vi.fn()
+  const destroy = vi.fn()
   class BrowserWindow {
     constructor({ webPreferences }: BrowserWindowConstructorOptions) {
       // Other partitions live in memory, and would lose the language and theme at each start.
@@ -20,10 +21,13 @@ it('DSK-1 reuses the open window for an invitation link, and omits the login cod
       on: vi.fn(),
       session: { setPermissionRequestHandler: vi.fn() },
       getURL: () => shown,
+      isCrashed: () => shown.includes('crashing'),
     }
     readonly on = vi.fn()
     readonly show = vi.fn()
     readonly focus = focus
+    readonly destroy = destroy
+    readonly isDestroyed = () => false
     readonly isMinimized = () => false
     /** Like Electron, navigates and still rejects with `ERR_FAILED` if the window already shows the page. */
     async loadURL(url: string) {
@@ -44,6 +48,8 @@ it('DSK-1 reuses the open window for an invitation link, and omits the login cod
   await window.open('join/askee')
   expect([shown, focus.mock.calls.length]).toEqual(['http://127.0.0.1:4711/#login=secret&to=join/askee', 2])
   await expect(window.open('replaced')).resolves.toBeUndefined()
+  await expect(window.open('crashing')).rejects.toThrow(/crashed.*askee ui/)
+  expect(destroy).toHaveBeenCalledOnce()
   shown = ''
   const refused = await make().open('broken').catch(String)
   expect(refused).toMatch(/cannot open the page.*ERR_CONNECTION_REFUSED/)
