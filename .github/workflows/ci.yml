@@ -71,10 +71,11 @@ jobs:
         run: |
           sudo apt-get update
           sudo apt-get install --yes ./dist/askee_*.deb ./dist/askee-desktop_*.deb
-          askee doctor --json | jq --exit-status '.executor.tier == "contained"'
+          askee doctor
+          askee doctor --json | jq --exit-status '.executor | .tier == "contained" and .engine == "wasmtime"'
           askee simulate --nodes 3 --workload primes
           sudo DEBIAN_FRONTEND=noninteractive apt-get purge --yes askee askee-desktop
-      - name: Install, compute, and remove
+      - name: Install, compute with kernel containment, and remove
         if: matrix.system == 'windows'
         shell: pwsh
         run: |
@@ -82,16 +83,19 @@ jobs:
           Start-Process -Wait (Get-Item dist/*-x64-setup.exe) /S
           $askee = "$env:LOCALAPPDATA/Microsoft/WindowsApps/askee.cmd"
           & $askee doctor
+          $executor = (& $askee doctor --json | ConvertFrom-Json).executor
+          if ($executor.tier -ne 'contained' -or $executor.engine -ne 'wasmtime') { throw 'wasmtime is not contained' }
           & $askee simulate --nodes 3 --workload primes
           Start-Process -Wait "$env:LOCALAPPDATA/Programs/Askee/Uninstall.exe" /S
           if (Test-Path "$env:LOCALAPPDATA/Programs/Askee") { throw 'Askee was not removed' }
-      - name: Verify the signature, and compute
+      - name: Verify the signature, and compute with kernel containment
         if: matrix.system == 'macos'
         run: |
           hdiutil attach dist/*-arm64.dmg
           codesign --verify --deep /Volumes/Askee/Askee.app
           askee=/Volumes/Askee/Askee.app/Contents/Resources/askee/node_modules/askee/lib/apps/cli/bin/askee.js
           "$askee" doctor
+          "$askee" doctor --json | jq --exit-status '.executor | .tier == "contained" and .engine == "wasmtime"'
           "$askee" simulate --nodes 3 --workload primes
 
       - uses: actions/upload-artifact@v5
