@@ -26,10 +26,12 @@ import { createResultsCommand } from './commands/results.ts'
 import { createRulesCommand } from './commands/rules.ts'
 import { runProgramCommand } from './commands/run.ts'
 import { createRuntimeCommand } from './commands/runtime.ts'
+import { createServeCommand } from './commands/serve/index.ts'
 import { createSimulateCommand } from './commands/simulate.ts'
 import { createStatusCommand } from './commands/status.ts'
 import { createSubmitCommand } from './commands/submit.ts'
 import { createTrustCommand } from './commands/trust.ts'
+import { createDialStdioCommand, createTunnelCommand } from './commands/tunnel.ts'
 import { createUiCommand } from './commands/ui.ts'
 import { createUpdateCommand } from './commands/update.ts'
 import { createVolunteersCommand } from './commands/volunteers.ts'
@@ -41,6 +43,7 @@ import {
   createWhyCommand,
 } from './commands/work-state.ts'
 import { normalizePathArguments } from './paths.ts'
+import { addHostOptions } from './remote/host.ts'
 import { withNpxPrefix } from './terminal/hints.ts'
 
 /** The `askee` command. Heavy packages are loaded by the command that needs them. */
@@ -70,6 +73,7 @@ export function createProgram(): Command {
       createLeaveCommand(),
     ],
     'For researchers, who send work:': [
+      createServeCommand(),
       createInviteCommand(),
       createAnnounceCommand(),
       createNewTaskCommand(),
@@ -99,6 +103,9 @@ export function createProgram(): Command {
     for (const command of commands) program.addCommand(command.helpGroup(heading))
   }
   program.commandsGroup('For everybody:').helpCommand('help [command]', 'show how a command is used')
+  for (const command of [createDialStdioCommand(), createTunnelCommand()])
+    program.addCommand(command, { hidden: true })
+  addHostOptions(program)
   prepare(program, 'askee')
   program.hook('preAction', (_program, command) => normalizePathArguments(command))
   return program

@@ -14,12 +14,12 @@ function leaves(command: Command, path: string[] = []): [string, Command][] {
   return command.commands.flatMap((inner) => leaves(inner, [...path, inner.name()]))
 }
 
-it('CLI-1 every suggested command inherits --data and --control if and only if it accepts them', () => {
-  const argv = ['--data', 'D', '--control', 'C']
+it('CLI-1 every suggested command inherits --data, --control and --host if and only if it accepts them', () => {
+  const argv = ['--data', 'D', '--control', 'C', '--host', 'H']
   const commands = leaves(createProgram()).filter(([name]) => !INHERIT_NOTHING.includes(name))
   const expected = commands.map(([name, { options }]) => {
     const has = (flag: string): boolean => options.some(({ long }) => long === flag)
-    return `askee ${name}${has('--data') ? ' --data D' : ''}${has('--control') ? ' --control C' : ''}`
+    return `askee ${name}${has('--data') ? ' --data D' : ''}${has('--control') ? ' --control C' : ''}${has('--host') ? ' --host H' : ''}`
   })
   expect(commands.map(([name]) => withInheritedOptions(`askee ${name}`, argv))).toEqual(expected)
 })

@@ -1,5 +1,6 @@
 import { lstat } from 'node:fs/promises'
-import { type IncomingMessage, request } from 'node:http'
+import { type IncomingMessage, type RequestOptions, request } from 'node:http'
+import type { Duplex } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { AskeeError } from '@askee/core'
 import { type HttpCall, type Transport, toAskeeError } from './transport.ts'
@@ -7,27 +8,55 @@ import { type HttpCall, type Transport, toAskeeError } from './transport.ts'
 /** The largest response that is read into memory. */
 const MAX_RESPONSE_BYTES = 512 * 1024 * 1024
 
+/** How a transport reaches its agent, and how it reports failures. */
+interface Endpoint {
+  connect(): Promise<RequestOptions>
+  /** The error for a request that got no response. */
+  unreachable(cause: unknown): AskeeError
+  /** The error for an incomplete response. */
+  cut(cause: unknown): AskeeError
+}
+
 /** Creates a transport over the agent's Unix socket. Requests throw `client/foreign-socket` if another user owns it. */
 export function createSocketTransport(socket: string): Transport {
+  return createTransport({
+    connect: () => assertTrusted(socket).then(() => ({ socketPath: socket })),
+    unreachable: (cause) => unreachable(socket, cause),
+    cut: (cause) => new AskeeError('client/cut', 'the agent stopped before it answered', {}, { cause }),
+  })
+}
+
+/** Creates a transport that sends each request on a new connection from `connect`. */
+export function createRemoteTransport(host: string, connect: () => Promise<Duplex>): Transport {
+  const text = `the connection to the agent on ${host} was lost`
+  return createTransport({
+    connect: () => connect().then((stream) => ({ createConnection: () => stream })),
+    unreachable: (cause) => new AskeeError('client/unreachable', text, { host }, { cause }),
+    cut: (cause) => new AskeeError('client/cut', text, { host }, { cause }),
+  })
+}
+
+function createTransport(endpoint: Endpoint): Transport {
   return async (call) => {
-    const response = await exchange(socket, call)
+    const response = await exchange(endpoint, call)
+    const parts = (): AsyncGenerator<Uint8Array> => readChunks(response, endpoint)
     const status = response.statusCode ?? 500
-    if (status >= 400) throw toAskeeError(await readAll(response), status)
-    return { bytes: () => readAll(response), parts: () => readChunks(response) }
+    if (status >= 400) throw toAskeeError(await readAll(parts()), status)
+    return { bytes: () => readAll(parts()), parts }
   }
 }
 
-async function exchange(socket: string, call: HttpCall): Promise<IncomingMessage> {
+async function exchange(endpoint: Endpoint, call: HttpCall): Promise<IncomingMessage> {
   const { method, path, body, contentType = 'application/json', signal } = call
-  await assertTrusted(socket)
+  const connection = await endpoint.connect()
   const content = body && {
     'content-type': contentType,
     'content-length': 'pieces' in body ? body.length : body.byteLength,
   }
   return new Promise<IncomingMessage>((resolve, reject) => {
     const headers = { host: 'askee', ...content }
-    const outgoing = request({ socketPath: socket, method, path, headers, signal }, resolve)
-    outgoing.on('error', (cause) => reject(signal?.aborted ? signal.reason : unreachable(socket, cause)))
+    const outgoing = request({ ...connection, method, path, headers, signal }, resolve)
+    outgoing.on('error', (cause) => reject(signal?.aborted ? signal.reason : endpoint.unreachable(cause)))
     if (body === undefined) outgoing.end()
     // The Node of old Electron versions accepts only a Buffer.
     else if (!('pieces' in body)) outgoing.end(Buffer.from(body))
@@ -62,19 +91,19 @@ function unreachable(path: string, cause: unknown): AskeeError {
   return new AskeeError('client/unreachable', text, {}, { cause })
 }
 
-async function* readChunks(response: IncomingMessage): AsyncGenerator<Uint8Array> {
+async function* readChunks(response: IncomingMessage, endpoint: Endpoint): AsyncGenerator<Uint8Array> {
   try {
     yield* response as AsyncIterable<Uint8Array>
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code !== 'ECONNRESET') throw cause
-    throw new AskeeError('client/cut', 'the agent stopped before it answered', {}, { cause })
+    throw endpoint.cut(cause)
   }
 }
 
-async function readAll(response: IncomingMessage): Promise<Uint8Array> {
+async function readAll(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
   const parts: Uint8Array[] = []
   let length = 0
-  for await (const part of readChunks(response)) {
+  for await (const part of chunks) {
     length += part.byteLength
     if (length > MAX_RESPONSE_BYTES)
       throw new AskeeError('client/too-large', "the agent's answer is too large")

@@ -2,9 +2,11 @@
  * The route table of the agent's control API, and the typed client derived from it. Bundlers for a browser resolve
  * this package to `browser.ts` instead.
  */
+
+import type { Duplex } from 'node:stream'
 import { type ControlClient, createClient } from './client.ts'
 import { controlAddress } from './control-address.ts'
-import { createSocketTransport } from './http.ts'
+import { createRemoteTransport, createSocketTransport } from './http.ts'
 
 export * from './browser.ts'
 export { controlAddress } from './control-address.ts'
@@ -12,4 +14,9 @@ export { controlAddress } from './control-address.ts'
 /** Creates a client for the agent's control socket at this path. On Windows it uses the corresponding named pipe. */
 export function createControlClient(socket: string): ControlClient {
   return createClient(createSocketTransport(controlAddress(socket)))
+}
+
+/** Creates a client for the agent on `host`. `connect` opens a connection to that agent's control socket. */
+export function createRemoteClient(host: string, connect: () => Promise<Duplex>): ControlClient {
+  return createClient(createRemoteTransport(host, connect))
 }

@@ -52,8 +52,13 @@ export interface AgentCommandOptions extends DeviceKeyOptions, NetworkOptions, J
 }
 
 export function createAgentCommand(): Command {
-  return addNetworkOptions(addDeviceKeyOptions(new Command('agent')))
+  return addAgentOptions(new Command('agent'))
     .description('run a node; it computes for nobody until you grant a consent')
+    .action((options: AgentCommandOptions) => runAgent(options))
+}
+
+export function addAgentOptions(command: Command): Command {
+  return addNetworkOptions(addDeviceKeyOptions(command))
     .option('--data <directory>', 'keys, consents, journal and blocks', defaultDataDirectory())
     .option(
       '--listen <multiaddr>',
@@ -118,7 +123,6 @@ export function createAgentCommand(): Command {
     .addOption(new Option('--lifeline', 'stop when standard input closes').hideHelp())
     .addOption(new Option('--try <copy>', 'only open a copy of the data directory, then exit').hideHelp())
     .option('--json', 'when ready, print one object with node id, addresses and socket')
-    .action(runAgent)
 }
 
 /** How the agent starts `askee simulate` and `update`. `update` needs a build with the keys that verify releases. */
@@ -161,7 +165,14 @@ function tuneGarbageCollectionForCrowd({ mesh }: Agent): void {
   })
 }
 
-async function runAgent(options: AgentCommandOptions): Promise<void> {
+/** The website that `askee serve` puts in front of its agent. */
+interface Website {
+  readonly domain: string
+  /** Returns a function that stops the website. */
+  start(agent: Agent): Promise<() => void>
+}
+
+export async function runAgent(options: AgentCommandOptions, website?: Website): Promise<void> {
   tuneGarbageCollection()
   ignoreStdoutFailures()
   // Files of the agent are private to its user.
@@ -176,6 +187,7 @@ async function runAgent(options: AgentCommandOptions): Promise<void> {
     dataDirectory: options.data,
     listen: options.listen ?? DEFAULT_AGENT_INIT.listen,
     ...(await loadNetworkConfig(options)),
+    ...(website && { domain: website.domain }),
     bootstrap: options.bootstrap ?? [],
     ...(options.control === undefined ? {} : { controlSocket: options.control }),
     network: options.network,
@@ -205,6 +217,10 @@ async function runAgent(options: AgentCommandOptions): Promise<void> {
     // The stop was requested, so this is a success.
     process.exit(EXIT_CODES.ok)
   }
+  const stopWebsite = await website?.start(agent).catch(async (error: unknown) => {
+    await agent.stop().catch(() => undefined)
+    return rethrowAndExit(error)
+  })
   tuneGarbageCollectionForCrowd(agent)
   // Node writes its compile cache only at exit, but agents that start beside this one can use it now.
   flushCompileCache()
@@ -224,6 +240,7 @@ async function runAgent(options: AgentCommandOptions): Promise<void> {
   }
   const request = await waitForStop(agent.stopRequested, lifeline, stopping)
   await agent.stop().catch(rethrowAndExit)
+  stopWebsite?.()
   if (request === 'restart') await restartAgent(options.data)
   // libp2p leaves timers that would keep the process alive for two more seconds.
   process.exit()

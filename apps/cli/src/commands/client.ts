@@ -1,7 +1,10 @@
 import { join } from 'node:path'
-import { type ControlClient, createControlClient } from '@askee/client'
+import type { Duplex } from 'node:stream'
+import { type ControlClient, createControlClient, createRemoteClient } from '@askee/client'
 import { Command } from 'commander'
 import { normalizePath } from '../paths.ts'
+import { parseHost } from '../remote/host.ts'
+import type { RemoteDialer } from '../remote/ssh.ts'
 import type { JsonOption } from '../terminal/output.ts'
 import { defaultDataDirectory, JSON_OPTION } from './options.ts'
 
@@ -9,6 +12,7 @@ import { defaultDataDirectory, JSON_OPTION } from './options.ts'
 export interface ClientOptions extends JsonOption {
   readonly data?: string
   readonly control?: string
+  readonly host?: string
 }
 
 /** Creates a command with the options `--data`, `--control` and `--json`. */
@@ -19,7 +23,22 @@ export function createClientCommand(name: string): Command {
     .option(...JSON_OPTION)
 }
 
-/** A client for the agent that `--control` or `--data` selects, or else for the default agent. */
-export function createClient({ control, data }: ClientOptions): ControlClient {
-  return createControlClient(control ?? join(data ?? normalizePath(defaultDataDirectory()), 'control.sock'))
+/** A client for the agent that `--host`, `--control` or `--data` selects, or else for the default agent. */
+export function createClient({ host, control, data }: ClientOptions): ControlClient {
+  if (host === undefined) return createControlClient(control ?? controlSocketIn(data))
+  return createRemoteClient(parseHost(host).destination, () => dialRemote(host, 'control'))
+}
+
+export function controlSocketIn(data: string = normalizePath(defaultDataDirectory())): string {
+  return join(data, 'control.sock')
+}
+
+const dialers = new Map<string, RemoteDialer>()
+
+/** Opens a connection on the machine that `--host` names. All connections of this process share one ssh login. */
+export async function dialRemote(host: string, target: 'control' | number): Promise<Duplex> {
+  const { createSshDialer } = await import('../remote/ssh.ts')
+  const dial = dialers.get(host) ?? createSshDialer(parseHost(host))
+  dialers.set(host, dial)
+  return dial(target)
 }

@@ -78,7 +78,7 @@ async function report(
 }
 
 function howToLeave(id: string, { again }: AwaitedCampaigns): string {
-  const options = extractAgentOptions(process.argv, ['--data', '--control', '--output-dir'])
+  const options = extractAgentOptions(process.argv, ['--data', '--control', '--host', '--output-dir'])
   const resume = again ?? `: askee results ${shortId(id)}${options}`
   return `Still waiting. Ctrl-C leaves the campaign running${resume}; to end it: askee campaigns cancel ${shortId(id)}${extractAgentOptions(process.argv)}`
 }

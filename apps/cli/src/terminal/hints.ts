@@ -2,6 +2,7 @@ import { shellQuote } from '@askee/core'
 import { printNote } from './output.ts'
 
 const AGENT_OPTIONS = ['--data', '--control']
+const REMOTE_OPTIONS = [...AGENT_OPTIONS, '--host']
 export const TOKEN_OPTIONS = ['--device-key', '--pkcs11-module', '--pkcs11-token', '--pin-file']
 const AUTHORITY_OPTIONS = [...TOKEN_OPTIONS, '--device-passphrase-file']
 
@@ -11,22 +12,21 @@ const AUTHORITY_OPTIONS = [...TOKEN_OPTIONS, '--device-passphrase-file']
  * keep-for`, `status --id`).
  */
 const INHERITED_OPTIONS: readonly (readonly [commands: string, options: readonly string[]])[] = [
-  [
-    'agent|announce|discover|doctor|finish|join|leave|pause|profile|results|resume|runtime|status(?! --id)|submit|ui|update|volunteers|why',
-    AGENT_OPTIONS,
-  ],
+  ['agent|discover|doctor|finish|join|leave|pause|profile|resume|serve|update|why', AGENT_OPTIONS],
+  ['announce|results|runtime|status(?! --id)|submit|ui|volunteers', REMOTE_OPTIONS],
+  ['invite (?:create|list|withdraw)|trust (?:history|list|proof|show)', REMOTE_OPTIONS],
   ['audit (?:accept|compliance|erase|export|hold|log|prove|purge|release|removals|verify)', AGENT_OPTIONS],
-  ['campaigns(?: cancel| list)?', AGENT_OPTIONS],
+  ['campaigns(?: cancel| list)?', REMOTE_OPTIONS],
   [
     'consent (?:list(?: --all)?|grant|history|offer|refuse|renew|resume|revoke|show|suspend|verify)',
     AGENT_OPTIONS,
   ],
-  ['fleet (?:leave|show|sync)|invite (?:create|list)|monitor (?:accept|partners)', AGENT_OPTIONS],
+  ['fleet (?:leave|show|sync)|monitor (?:accept|partners)', AGENT_OPTIONS],
   ['keys (?:backup|emergency|list|paranoid(?: enter| leave)?|request|rotate)', AGENT_OPTIONS],
   ['keys root (?:certify|create|publish)', AGENT_OPTIONS],
   ['personality(?: (?:fragments|partners|place|restore|shares|show))?', AGENT_OPTIONS],
   ['recovery (?:appoint|backup|dismiss|drill|forget|key|status|use)', AGENT_OPTIONS],
-  ['rules (?:set|show|test)|trust (?:history|list|proof|show)', AGENT_OPTIONS],
+  ['rules (?:set|show|test)', AGENT_OPTIONS],
   ['keys (?:restore|passphrase(?! --backup))', ['--data']],
   ['data accept-restored', ['--data', ...TOKEN_OPTIONS, '--passphrase-file']],
   ['authority (?:init|issue|lists|recover|renew-intermediate|revoke)', AUTHORITY_OPTIONS],
@@ -42,7 +42,7 @@ const SUGGESTION = new RegExp(
 )
 
 const ANY_COMMAND = new RegExp(
-  `(?<!npx )${PROGRAM}(?=(?:agent|announce|audit|authority|campaigns|completion|consent|data|discover|doctor|finish|fleet|help|interference|invite|join|keys|leave|monitor|new|pause|personality|profile|recovery|results|resume|rules|run|runtime|simulate|status|submit|trust|ui|update|volunteers|wasm|why)\\b)`,
+  `(?<!npx )${PROGRAM}(?=(?:agent|announce|audit|authority|campaigns|completion|consent|data|discover|doctor|finish|fleet|help|interference|invite|join|keys|leave|monitor|new|pause|personality|profile|recovery|results|resume|rules|run|runtime|serve|simulate|status|submit|trust|ui|update|volunteers|wasm|why)\\b)`,
   'g',
 )
 
@@ -54,11 +54,11 @@ export function withNpxPrefix(text: string, script = process.env.npm_lifecycle_s
 
 /**
  * Returns the given options of `argv` with their shell-quoted values, ready to be appended to a suggested command. By default
- * the options are `--data` and `--control`.
+ * the options are `--data`, `--control` and `--host`.
  */
 export function extractAgentOptions(
   argv: readonly string[],
-  options: readonly string[] = AGENT_OPTIONS,
+  options: readonly string[] = REMOTE_OPTIONS,
 ): string {
   const own = argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv
   return options

@@ -48,7 +48,7 @@ export async function preparePageFolder({ page, url, installer = [] }: PageOptio
     throw usageError(
       'a page needs both --page, the folder to write, and --url, the https address it will have',
     )
-  if (!existsSync(ASSETS)) throw new AskeeError('cli/not-built', 'the page is not built yet: npm run build')
+  findPageAssets()
   installer.forEach(assertValidInstallerSource)
   await mkdir(page, { recursive: true }).catch((error: unknown) => {
     throw usageError(`cannot create ${page}: ${fileErrorReason(error)}`)
@@ -64,33 +64,51 @@ export async function preparePageFolder({ page, url, installer = [] }: PageOptio
     )
 }
 
+/** Returns the folder of the page's assets. @throws AskeeError `cli/not-built` */
+export function findPageAssets(): string {
+  if (existsSync(ASSETS)) return ASSETS
+  throw new AskeeError('cli/not-built', 'the page is not built yet: npm run build')
+}
+
 /**
- * Writes the invitation page, its poster and its QR code.
- *
  * The QR code holds the page's URL, followed by `#` and the invitation's short link. Browsers do not send the part after `#` to
  * the server. With the short link, Askee can open the invitation without loading the page, and the page can check that it shows
  * the same invitation as the QR code.
  */
+function pageCode(invitation: OwnInvitationView, url: string): string {
+  return `${url}#${invitation.code.toLowerCase()}`
+}
+
+/** The poster and the QR code of the page at `url`, by file name. */
+export async function renderPosterFiles(
+  invitation: OwnInvitationView,
+  url: string,
+): Promise<Map<string, string | Uint8Array>> {
+  const { renderQrPng, renderQrSvg } = await import('@askee/discovery/pictures')
+  const code = pageCode(invitation, url)
+  const svg = renderQrSvg(code)
+  return new Map<string, string | Uint8Array>([
+    ['poster.html', renderPosterHtml(invitation, url, svg)],
+    ['code.svg', svg],
+    ['code.png', renderQrPng(code)],
+  ])
+}
+
+/** Writes the invitation page, its poster and its QR code. */
 export async function writeInvitationPage(
   invitation: OwnInvitationView,
   { page, url, installer }: PageOptions & { page: string; url: string },
 ): Promise<{ url: string; page: string; poster: string }> {
-  const { renderQrPng, renderQrSvg } = await import('@askee/discovery/pictures')
-  const code = `${url}#${invitation.code.toLowerCase()}`
   const installers = await collectInstallers(page, installer)
-  const files = {
-    'index.html': renderPageHtml(invitation.link, installers),
-    'poster.html': renderPosterHtml(invitation, url, renderQrSvg(code)),
-    'code.svg': renderQrSvg(code),
-    'code.png': renderQrPng(code),
-  }
+  const files = await renderPosterFiles(invitation, url)
+  files.set('index.html', renderPageHtml(invitation.link, installers))
   for (const name of await readdir(ASSETS))
     await writeFileArgument(join(page, name), await readFile(join(ASSETS, name)))
-  for (const [name, content] of Object.entries(files)) await writeFileArgument(join(page, name), content)
+  for (const [name, content] of files) await writeFileArgument(join(page, name), content)
   if (installers.length === 0) {
     printNote(
       'warning: the page has no installer to offer, so visitors must ask you for one. Add one for each system with --installer FILE or --installer URL.',
     )
   }
-  return { url: code, page: join(page, 'index.html'), poster: join(page, 'poster.html') }
+  return { url: pageCode(invitation, url), page: join(page, 'index.html'), poster: join(page, 'poster.html') }
 }

@@ -23,7 +23,7 @@ const SYSTEMS: Readonly<Record<string, InstallerDownload['system']>> = {
   '.tgz': 'node',
 }
 
-const isUrl = (source: string): boolean => /^https:\/\//i.test(source)
+export const isUrl = (source: string): boolean => /^https:\/\//i.test(source)
 const nameOf = (source: string): string =>
   basename(isUrl(source) ? (URL.parse(source)?.pathname ?? '') : source)
 const systemOf = (name: string): InstallerDownload['system'] | undefined =>

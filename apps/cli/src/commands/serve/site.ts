@@ -1,0 +1,76 @@
+import { readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import type { ControlClient, OwnInvitationView } from '@askee/client'
+import { BoundedMap, systemClock } from '@askee/core'
+import { WELL_KNOWN_PATH } from '@askee/discovery'
+import type { SiteFile } from '@askee/server'
+import { renderPageHtml } from '../invitation-page/html.ts'
+import { findPageAssets, renderPosterFiles } from '../invitation-page/index.ts'
+import { collectInstallers, isUrl } from '../invitation-page/installers.ts'
+import { type ServeOptions, serverPath } from './settings.ts'
+
+/** However many visitors there are, the agent is queried at most once in this period. */
+const CACHE_MS = 1000
+const MAX_CACHED_POSTERS = 256
+const PATH = /^(?:\/([0-9a-f]{8}))?(?:\/(.*))?$/
+
+const text = (content: string, status = 200): SiteFile => ({
+  name: 'message.txt',
+  content: `${content}\n`,
+  status,
+})
+
+/**
+ * The server's website. Each open invitation for the domain has the folder `/ID/`, and the newest is also at `/`. A request's path
+ * is only compared with lists of names, and never used as a file path.
+ */
+export function createSite(
+  client: Pick<ControlClient, 'invitations' | 'announce'>,
+  options: Pick<ServeOptions, 'domain' | 'data' | 'installer'>,
+): (path: string) => Promise<SiteFile> {
+  const { domain, installer = [] } = options
+  const assetFolder = findPageAssets()
+  const assets = readdirSync(assetFolder)
+  const invitations = cached(async () => (await client.invitations()).filter((one) => one.domain === domain))
+  const announcement = cached(() => client.announce({ domain, peers: [] }))
+  const installers = cached(() => collectInstallers(serverPath(options), installer.filter(isUrl)))
+  const posters = new BoundedMap<string, ReturnType<typeof renderPosterFiles>>(MAX_CACHED_POSTERS)
+  const posterFiles = (invitation: OwnInvitationView): ReturnType<typeof renderPosterFiles> => {
+    const files =
+      posters.get(invitation.code) ??
+      renderPosterFiles(invitation, `https://${domain}/${invitation.id.slice(0, 8)}/`)
+    posters.set(invitation.code, files)
+    return files
+  }
+
+  return async (path) => {
+    if (path === WELL_KNOWN_PATH) return text((await announcement()).file.line)
+    const [, id = '', name] = PATH.exec(path) ?? []
+    if (name === undefined) return { ...text('Moved', 302), location: id === '' ? '/' : `/${id}/` }
+    const asset = assets.find((one) => one === name)
+    if (asset !== undefined) return { name: join(assetFolder, asset) }
+    const download = (await installers()).find(({ href }) => href === name && !isUrl(href))
+    if (download !== undefined) return { name: serverPath(options, join('installers', download.name)) }
+    const invitation = (await invitations()).find((one) => one.id.startsWith(id))
+    if (invitation === undefined)
+      return text(
+        id === ''
+          ? `${domain} has no open invitation to Askee.`
+          : `This invitation is no longer open. See https://${domain}/`,
+        404,
+      )
+    if (name === '' || name === 'index.html')
+      return { name: 'index.html', content: renderPageHtml(invitation.link, await installers()) }
+    const content = (await posterFiles(invitation)).get(name)
+    return content === undefined ? text('There is no such page.', 404) : { name, content }
+  }
+}
+
+function cached<T>(load: () => Promise<T>): () => Promise<T> {
+  let entry: { value: Promise<T>; until: number } | undefined
+  return () => {
+    const now = systemClock.monotonic()
+    if (entry === undefined || now >= entry.until) entry = { value: load(), until: now + CACHE_MS }
+    return entry.value
+  }
+}

@@ -1,0 +1,142 @@
+import { once } from 'node:events'
+import { createReadStream } from 'node:fs'
+import { stat } from 'node:fs/promises'
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
+import { Server as HttpsServer } from 'node:https'
+import { type AddressInfo, connect, type Socket } from 'node:net'
+import { extname } from 'node:path'
+import { pipeline } from 'node:stream/promises'
+import type { TLSSocket } from 'node:tls'
+import { AskeeError, errorText, type Logger } from '@askee/core'
+import type { TlsCertificate } from '@askee/network'
+
+const ACME_PROTOCOL = 'acme-tls/1'
+const HANDSHAKE_TIMEOUT_MS = 15_000
+/** Agents ping far more often. */
+const IDLE_TIMEOUT_MS = 120_000
+const CONTENT_TYPES: Readonly<Record<string, string>> = {
+  '.html': 'text/html; charset=utf-8',
+  '.css': 'text/css; charset=utf-8',
+  '.js': 'text/javascript; charset=utf-8',
+  '.txt': 'text/plain; charset=utf-8',
+  '.svg': 'image/svg+xml',
+  '.png': 'image/png',
+}
+const LISTEN_REMEDIES: Readonly<Record<string, string>> = {
+  EACCES:
+    'it needs privileges. Add --install-service, which grants only that privilege, or use --behind-proxy',
+  EADDRINUSE: 'another program uses it. If that is your web server, use --behind-proxy with a free port',
+}
+
+/** A response. The extension of `name` gives its type. Without `content`, `name` is the path of a file. */
+export interface SiteFile {
+  readonly name: string
+  readonly content?: string | Uint8Array
+  readonly status?: number
+  readonly location?: string
+}
+
+interface WebServerInit {
+  /** If true, a reverse proxy terminates TLS, and its X-Forwarded-For is trusted. */
+  readonly isBehindProxy: boolean
+  /** The loopback port of the agent's WebSocket listener. */
+  readonly agentPort: number
+  readonly site: (path: string) => Promise<SiteFile>
+  readonly logger: Logger
+}
+
+/** The public port of a project's server. It serves the site, and forwards WebSockets to the agent. */
+export class WebServer {
+  readonly #init: WebServerInit
+  readonly #server: Server
+  readonly #sockets = new Set<Socket>()
+  /** The answer to a pending ACME challenge. */
+  challenge: TlsCertificate | undefined
+
+  constructor(init: WebServerInit) {
+    this.#init = init
+    const server: Server = init.isBehindProxy ? createServer() : createTlsServer(() => this.challenge)
+    this.#server = server
+    server.headersTimeout = HANDSHAKE_TIMEOUT_MS
+    server.timeout = IDLE_TIMEOUT_MS
+    server.on('connection', (socket) =>
+      this.#sockets.add(socket.once('close', () => this.#sockets.delete(socket))),
+    )
+    server.on('upgrade', (request, socket, head) => this.#forward(request, socket as Socket, head))
+    server.on('request', (request, response) => {
+      this.#respond(request, response).catch((error: unknown) => {
+        if (response.headersSent) return void response.destroy()
+        init.logger.warn({ error: errorText(error) }, 'a web request failed')
+        response.writeHead(500).end()
+      })
+    })
+  }
+
+  /** Returns the bound port. @throws AskeeError `server/listen` */
+  async listen(port: number, host?: string): Promise<number> {
+    await once(this.#server.listen(port, host), 'listening').catch((cause: NodeJS.ErrnoException) => {
+      const text = `cannot listen on port ${port}: ${LISTEN_REMEDIES[cause.code ?? ''] ?? cause.message}`
+      throw new AskeeError('server/listen', text, { port }, { cause })
+    })
+    this.#server.on('error', (error) => this.#init.logger.warn({ error: errorText(error) }, 'accept failed'))
+    return (this.#server.address() as AddressInfo).port
+  }
+
+  /** Open connections are not affected. */
+  setCertificate(certificate: TlsCertificate): void {
+    if (this.#server instanceof HttpsServer) this.#server.setSecureContext(certificate)
+  }
+
+  close(): void {
+    this.#server.close()
+    for (const socket of this.#sockets) socket.destroy()
+  }
+
+  async #respond({ method, url = '/' }: IncomingMessage, response: ServerResponse): Promise<void> {
+    if (method !== 'GET' && method !== 'HEAD')
+      return void response.writeHead(405, { allow: 'GET, HEAD', connection: 'close' }).end()
+    const { name, content, status = 200, location } = await this.#init.site(url.replace(/\?.*/s, ''))
+    response.writeHead(status, {
+      'content-type': CONTENT_TYPES[extname(name)] ?? 'application/octet-stream',
+      'content-length': content === undefined ? (await stat(name)).size : Buffer.byteLength(content),
+      'cache-control': 'no-cache',
+      'content-security-policy': "frame-ancestors 'none'",
+      'x-content-type-options': 'nosniff',
+      ...(location === undefined ? {} : { location }),
+    })
+    if (content !== undefined || method === 'HEAD') response.end(content)
+    else await pipeline(createReadStream(name), response)
+  }
+
+  /** The agent limits new connections per client, and takes the client's address from X-Forwarded-For. */
+  #forward({ headers }: IncomingMessage, socket: Socket, head: Buffer): void {
+    const { isBehindProxy, agentPort } = this.#init
+    const client =
+      (isBehindProxy && headers['x-forwarded-for']) || socket.remoteAddress?.replace(/^::ffff:/, '')
+    const lines = Object.entries({ ...headers, 'x-forwarded-for': client }).map(
+      ([name, value]) => `${name}: ${value}\r\n`,
+    )
+    const agent = connect({ host: '127.0.0.1', port: agentPort, noDelay: true })
+    agent.write(Buffer.concat([Buffer.from(`GET / HTTP/1.1\r\n${lines.join('')}\r\n`, 'latin1'), head]))
+    const destroy = (): void => {
+      socket.destroy()
+      agent.destroy()
+    }
+    socket.setTimeout(IDLE_TIMEOUT_MS, destroy).on('error', destroy).once('close', destroy)
+    agent.on('error', destroy).once('close', () => socket.destroySoon())
+    socket.pipe(agent).pipe(socket)
+  }
+}
+
+function createTlsServer(getChallenge: () => TlsCertificate | undefined): HttpsServer {
+  return new HttpsServer({
+    handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
+    ALPNCallback(this: TLSSocket, { protocols }) {
+      const challenge = getChallenge()
+      if (challenge === undefined || !protocols.includes(ACME_PROTOCOL))
+        return protocols.find((protocol) => protocol.startsWith('http/1.'))
+      this.setKeyCert(challenge)
+      return ACME_PROTOCOL
+    },
+  })
+}
