@@ -16,8 +16,8 @@ const COMMANDS = blocks('sh').flatMap((block) => block.split('\n'))
 const [install = '', serve = '', invite = '', agent = '', joinProject = '', run = ''] = COMMANDS
 
 const TASKS = 12
-/** There are 216,816 primes below 3,000,000, and the next is 3,000,017. */
-const [LIMIT, PRIMES] = [3_000_000, '216816\n']
+/** There are 148,933 primes below 2,000,000. */
+const [LIMIT, PRIMES] = [2_000_000, '148933\n']
 const CERTIFICATE_SECONDS = 150
 const LIMIT_SECONDS = 400
 const skipReason = ProjectMachines.skipReason()
@@ -50,7 +50,7 @@ describe.skipIf(skipReason !== undefined)(`a project's server${skipReason ? ` ($
     rmSync(tarball)
     const source = join(import.meta.dirname, 'server/primes.c')
     execFileSync('clang', ['--target=wasm32-wasi', '-O2', source, '-o', at.path('laptop/primes.wasm')])
-    for (let i = 0; i < TASKS; i++) at.write(`laptop/inputs/${i}`, `${LIMIT + i}\n`)
+    for (let i = 0; i < TASKS; i++) at.write(`laptop/inputs/${i}`, `${LIMIT} task ${i}\n`)
   }, 600_000)
   afterAll(() => at?.remove())
 
@@ -65,7 +65,7 @@ describe.skipIf(skipReason !== undefined)(`a project's server${skipReason ? ` ($
     expect(firstCertificate).toContain('Pebble')
     expect(await at.run('laptop', invite)).toContain(`https://${DOMAIN}/`)
 
-    await at.start('volunteer', agent).prints(/control socket/)
+    await at.start('volunteer', `${agent} wait`).prints(/control socket/)
     const joining = at.start('volunteer', `script -qec '${joinProject}' /dev/null`)
     await joining.prints(/Type yes/)
     joining.child.stdin?.write('yes\n')

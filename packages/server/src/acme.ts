@@ -22,8 +22,12 @@ export interface CertificateOrder {
 export async function orderCertificate(order: CertificateOrder): Promise<TlsCertificate> {
   const { domain, directoryUrl, email, accountKeyFile, setChallenge } = order
   const { Client, crypto } = await loadLibrary()
-  if (!existsSync(accountKeyFile)) writeDurably(accountKeyFile, await crypto.createPrivateEcdsaKey())
+  const hasKey = existsSync(accountKeyFile)
+  if (!hasKey) writeDurably(accountKeyFile, await crypto.createPrivateEcdsaKey())
   const client = new Client({ directoryUrl, accountKey: readFileSync(accountKeyFile), backoffMin: 1000 })
+  // For an existing account `auto` would send an empty update, which some authorities refuse. If none is found, it creates one.
+  const contact = email === undefined ? {} : { contact: [`mailto:${email}`] }
+  if (hasKey) await client.createAccount({ onlyReturnExisting: true, ...contact }).catch(() => undefined)
   const [key, csr] = await crypto.createCsr({ altNames: [domain] }, await crypto.createPrivateEcdsaKey())
   const cert = await client.auto({
     csr,

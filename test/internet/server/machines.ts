@@ -65,7 +65,9 @@ export class ProjectMachines {
 
   /** Starts a shell command in a machine's home folder. */
   start(machine: Machine, command: string): Running {
-    const [program = '', ...args] = [...this.net.on(HOSTS[machine]), 'bash', '--norc', '-c', command]
+    // The timeout ends the command even if the test is killed.
+    const shell = ['timeout', '--signal=KILL', '30m', 'bash', '--norc', '-c', command]
+    const [program = '', ...args] = [...this.net.on(HOSTS[machine]), ...shell]
     const env = {
       PATH: `${this.path('bin')}:${this.path('prefix/bin')}:${SYSTEM_PATH}`,
       HOME: this.path(machine),
