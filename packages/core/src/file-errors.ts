@@ -46,7 +46,15 @@ export function fileErrorReason(error: unknown): string {
 }
 
 function classify(error: unknown): (typeof FILE_ERRORS)[number] | undefined {
-  const { code, syscall } = (error ?? {}) as { code?: unknown; syscall?: unknown }
+  const { code, syscall, path } = (error ?? {}) as { code?: unknown; syscall?: unknown; path?: unknown }
+  const target =
+    NOT_FOUND.test(String(code)) && typeof path === 'string' ? findMissingLinkTarget(path) : undefined
+  if (target !== undefined)
+    return [
+      NOT_FOUND,
+      'missing',
+      `a symbolic link leads to ${target}, which does not exist. Mount its disk, or correct the link`,
+    ]
   const meaning = CODES_BY_CALL[`${syscall} ${code}`] ?? String(code)
   return FILE_ERRORS.find(([codes]) => codes.test(meaning))
 }
@@ -59,3 +67,23 @@ const CODES_BY_CALL: Readonly<Record<string, string>> = {
   // Windows reports an open target as a lack of permission.
   'rename EPERM': 'EPERM_RENAME',
 }
+
+/** Returns the target of a dangling symbolic link in `path`, if there is one. */
+function findMissingLinkTarget(path: string): string | undefined {
+  // Not imported, because browser bundles include this file.
+  const fs = globalThis.process?.getBuiltinModule?.('node:fs')
+  for (
+    let part = path;
+    part !== '' && fs?.existsSync(part) === false;
+    part = part.replace(/[/\\]?[^/\\]*$/, '')
+  ) {
+    try {
+      return fs.readlinkSync(part)
+    } catch {
+      // This part is missing, so the link may be a parent.
+    }
+  }
+  return undefined
+}
+
+const NOT_FOUND = /^(ENOENT|ENOTDIR)$/

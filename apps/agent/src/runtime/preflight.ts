@@ -1,4 +1,4 @@
-import { accessSync, constants, existsSync, statfsSync, statSync } from 'node:fs'
+import { accessSync, constants, existsSync, lstatSync, statfsSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { AskeeError, errorCode, toFileError } from '@askee/core'
 import { agentPaths } from '@askee/data-directory'
@@ -65,5 +65,11 @@ function assertFreeSpace(existing: string): void {
 
 /** The path itself, or its nearest ancestor that exists. */
 function nearestExisting(path: string): string {
-  return existsSync(path) || dirname(path) === path ? path : nearestExisting(dirname(path))
+  try {
+    // A dangling symbolic link counts, so that the checks report it.
+    lstatSync(path)
+    return path
+  } catch {
+    return dirname(path) === path ? path : nearestExisting(dirname(path))
+  }
 }
