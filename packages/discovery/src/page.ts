@@ -1,6 +1,4 @@
-import { once } from 'node:events'
-import { type IncomingMessage, request } from 'node:http'
-import { connectTls, explainDialFailure, proxyFromEnvironment } from '@askee/network'
+import { explainDialFailure, httpGet } from '@askee/network'
 import { invitationError } from './errors.ts'
 
 /** Maximum size of an invitation page. The generated page has only a few kilobytes, but may be embedded in a larger web page. */
@@ -35,25 +33,12 @@ export async function downloadPage(address: string, signal: AbortSignal): Promis
 }
 
 async function get(url: URL, signal: AbortSignal) {
-  const socket = await connectTls({
-    host: url.hostname.replace(/^\[|\]$/g, ''),
-    port: Number(url.port || 443),
-    // The user opened this address, as in a browser, and a university may host the page on its intranet.
-    allowPrivate: true,
-    proxy: proxyFromEnvironment(),
-    signal,
-  })
-  try {
-    const headers = { host: url.host, accept: 'text/html', 'user-agent': 'askee' }
-    const sent = request({ createConnection: () => socket, path: url.pathname + url.search, headers, signal })
-    const [response] = (await once(sent.on('error', () => {}).end(), 'response')) as [IncomingMessage]
-    let text = ''
-    for await (const chunk of response.setEncoding('latin1')) {
-      text += chunk
-      if (text.length > MAX_PAGE_BYTES) break
-    }
-    return { status: response.statusCode, location: response.headers.location, text }
-  } finally {
-    socket.destroy()
+  // The user opened this address, as in a browser, and a university may host the page on its intranet.
+  const response = await httpGet(url, { accept: 'text/html', allowPrivate: true, signal })
+  let text = ''
+  for await (const chunk of response.setEncoding('latin1')) {
+    text += chunk
+    if (text.length > MAX_PAGE_BYTES) break
   }
+  return { status: response.statusCode, location: response.headers.location, text }
 }

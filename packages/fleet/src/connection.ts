@@ -1,7 +1,8 @@
 import { request as httpRequest, type IncomingMessage } from 'node:http'
-import { connect, type TLSSocket } from 'node:tls'
+import { connect, createSecureContext, type TLSSocket } from 'node:tls'
 import { AskeeError, errorText, type Milliseconds, type NodeId, parse, utf8 } from '@askee/core'
 import { type Identity, nodeIdFromPublicKey } from '@askee/keys'
+import { connectTcpWithFallback, proxyFromEnvironment } from '@askee/network'
 import { z } from 'zod'
 import { MAX_POLICY_BYTES } from './documents.ts'
 
@@ -75,15 +76,18 @@ async function exchange(to: FleetServerConnection, path: string, body: string, s
 async function open(to: FleetServerConnection, signal: AbortSignal): Promise<TLSSocket> {
   const { at, service, identity, certificate } = to
   const credentials = certificate === null ? {} : { key: await privateKeyPem(identity), cert: certificate }
+  // Before connecting, because invalid credentials throw and would leave the connection open.
+  const secureContext = createSecureContext({ minVersion: 'TLSv1.3', ...credentials })
   signal.throwIfAborted()
   const end = at.lastIndexOf(':')
-  const socket = connect({
+  const transport = await connectTcpWithFallback({
     host: at.slice(0, end).replace(/^\[|\]$/g, ''),
     port: Number(at.slice(end + 1)),
-    minVersion: 'TLSv1.3',
-    rejectUnauthorized: false,
-    ...credentials,
+    allowPrivate: true,
+    proxy: proxyFromEnvironment(),
+    signal,
   })
+  const socket = connect({ socket: transport, secureContext, rejectUnauthorized: false })
   signal.addEventListener('abort', () => socket.destroy(new Error('no answer in time')), { once: true })
   await new Promise<void>((resolve, reject) => {
     socket.once('secureConnect', resolve).once('error', reject)

@@ -33,6 +33,7 @@ import { multicastDiscovery } from './multicast.ts'
 import { quietLogger } from './quiet-logger.ts'
 import { createDialComparator, isRelayed, lacksRelayHost } from './reach/addresses.ts'
 import { withNewConnectionPerProbe, withoutDhtPings } from './reach/libp2p-workarounds.ts'
+import { createPrivateRelayFilter } from './reach/private-relays.ts'
 import { createRelayServer } from './reach/relay-server.ts'
 import { createRelayTransport } from './reach/relay-transport.ts'
 import { createRecordValidators } from './records/validator.ts'
@@ -66,6 +67,8 @@ export interface Libp2pNodeComponents {
   readonly gater: ConnectionGater
   /** How addresses are dialled. Default: no proxy, and DNS names must not resolve to private addresses. */
   readonly dialPolicy?: DialOptionsResolver
+  /** Whether the user supplied this address, or that of its relay. */
+  readonly isTrusted?: (address: Multiaddr) => boolean
   readonly topics: ReadonlyMap<TopicName, TopicRules>
   /** The WebRTC transport for NAT traversal, if the system and the network mode support it. */
   readonly direct?: TransportFactory | undefined
@@ -98,6 +101,7 @@ export async function buildLibp2pOptions(
   const { dialPolicy = () => ({ proxy: undefined, allowPrivate: false }) } = components
   const { limit: maxConnections } = resolveConnectionLimit(init.maxConnections)
   const maxStreams = maxConnections + MAX_PROTOCOL_STREAMS
+  const filterPrivateRelays = createPrivateRelayFilter(init.bootstrap ?? [], components.isTrusted)
   const announce = init.announce ?? []
   // A certificate names a host, so a TLS listener is announced by that name if there is one.
   const isReplaced = (address: Multiaddr): boolean =>
@@ -110,12 +114,10 @@ export async function buildLibp2pOptions(
     nodeInfo: { name: 'askee', version: '1' },
     addresses: {
       listen: [...(init.listen ?? DEFAULT_LISTEN_ADDRESSES), ...(direct === undefined ? [] : ['/webrtc'])],
-      announceFilter: (addresses) =>
-        addresses.filter((address) =>
-          isRelayed(address)
-            ? !(lacksRelayHost(address) || (open && mayBePrivate(address)))
-            : !isReplaced(address),
-        ),
+      announceFilter(addresses) {
+        const usable = addresses.filter((one) => !(isRelayed(one) ? lacksRelayHost(one) : isReplaced(one)))
+        return open ? filterPrivateRelays(usable) : usable
+      },
       appendAnnounce: [...announce],
     },
     transports: [

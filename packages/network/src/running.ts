@@ -134,6 +134,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
           proxy: trusted.isNeighbor(getTargetPeerId(address)) ? undefined : init.proxy,
           allowPrivate: init.network === 'local' || trusted.allows(address, getTargetPeerId(address)),
         }),
+        isTrusted: (address) => trusted.allows(address, undefined),
         topics: init.topics,
         direct: webRTC,
         onListenError: (address, error) => {
@@ -197,7 +198,8 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       { bootstrap, minimumPeers, period },
     )
     const named = new Set(bootstrap.map(getTargetPeerId))
-    const refreshRelays = createRelayRefresher({ ...parts, ...listening, choose, named })
+    const isDeclaredReachable = init.relayServer === 'on' || (init.announce ?? []).length > 0
+    const refreshRelays = createRelayRefresher({ ...parts, ...listening, choose, named, isDeclaredReachable })
     const direct = new DirectConnectionUpgrader({
       ...parts,
       onDirect: onSwitch,

@@ -1,6 +1,7 @@
 import { type FileHandle, open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { AskeeError, type Timers, toFileError } from '@askee/core'
+import { httpGet } from '@askee/network'
 import { createUpdateError } from './errors.ts'
 
 /** A download is aborted if it gets fewer bytes in `PROGRESS_INTERVAL_MS`. At that speed, a release would take over a day. */
@@ -59,9 +60,10 @@ export function openRepository(from: string, timers: Pick<Timers, 'every'>): Rel
 }
 
 async function download(url: string, signal: AbortSignal): Promise<AsyncIterable<Uint8Array> | undefined> {
-  const { status, body } = await fetch(url, { signal, redirect: 'manual' })
-  if (status === 200 && body !== null) return body
-  await body?.cancel()
+  const response = await httpGet(new URL(url), { accept: '*/*', allowPrivate: true, signal })
+  const { statusCode: status = 0 } = response
+  if (status === 200) return response
+  response.destroy()
   if (status === 404 || status === 403 || status === 410) return undefined
   const hint = status >= 300 && status < 400 ? ': it redirects. Name the address that it redirects to' : ''
   throw createUpdateError('update/unreachable', `${url} answers with status ${status}${hint}.`)
@@ -85,8 +87,7 @@ async function* chunksOf(file: FileHandle): AsyncIterable<Uint8Array> {
   }
 }
 
-/** The underlying cause of a `fetch failed` error. */
 function reasonOf(error: unknown): string {
-  const { cause } = error as { cause?: { code?: string } }
-  return cause?.code ?? (error as Error).message
+  const { code, message } = error as NodeJS.ErrnoException
+  return code ?? message
 }

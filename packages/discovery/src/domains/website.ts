@@ -1,8 +1,5 @@
-import { type LookupAddress, type LookupAllOptions, lookup } from 'node:dns'
 import type { IncomingMessage } from 'node:http'
-import { request } from 'node:https'
-import type { LookupFunction } from 'node:net'
-import { connectTls, isPrivateHost, proxyFromEnvironment } from '@askee/network'
+import { explainDialFailure, httpGet } from '@askee/network'
 import { domainError } from './errors.ts'
 
 export const WELL_KNOWN_PATH = '/.well-known/askee-participation'
@@ -17,7 +14,8 @@ const MAX_FILE_BYTES = 64 * 1024
  */
 export async function fetchWellKnownFile(domain: string, signal: AbortSignal): Promise<string> {
   try {
-    const response = await get(domain, signal)
+    const options = { accept: 'text/plain', allowPrivate: false, isAbsoluteName: true, signal }
+    const response = await httpGet(new URL(`https://${domain}${WELL_KNOWN_PATH}`), options)
     const { statusCode: status = 0, headers } = response
     if (status === 200) return await textOf(response, domain)
     response.destroy()
@@ -34,36 +32,6 @@ export async function fetchWellKnownFile(domain: string, signal: AbortSignal): P
     signal.throwIfAborted()
     throw toDomainError(error, domain)
   }
-}
-
-async function get(domain: string, signal: AbortSignal): Promise<IncomingMessage> {
-  const proxy = proxyFromEnvironment()
-  const tunnel = proxy && (await connectTls({ host: domain, port: 443, allowPrivate: false, proxy, signal }))
-  const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>()
-  const headers = { accept: 'text/plain', 'user-agent': 'askee' }
-  const route =
-    tunnel === undefined
-      ? { lookup: publicAddresses, agent: false }
-      : { createConnection: () => tunnel, defaultPort: 443 }
-  const options = { host: domain, path: WELL_KNOWN_PATH, headers, signal, ...route }
-  request(options, resolve).once('error', reject).end()
-  return promise
-}
-
-/** A DNS lookup that returns only public addresses. It runs at connect time, so DNS rebinding cannot bypass it. */
-const publicAddresses: LookupFunction = (host, options, done) => {
-  const all: LookupAllOptions = { ...options, all: true }
-  // The trailing dot disables the resolver's search domains.
-  lookup(`${host}.`, all, (error, found: LookupAddress[] = []) => {
-    const open = found.filter(({ address }) => !isPrivateHost(address))
-    const [first] = open
-    if (error !== null) done(error, [])
-    else if (first === undefined) {
-      const text = `${host} leads into a private network or to this computer (${found.map(({ address }) => address).join(', ')}). Askee connects to websites on the open internet only.`
-      done(domainError('domain/private-address', text), [])
-    } else if (options.all === true) done(null, open)
-    else done(null, first.address, first.family)
-  })
 }
 
 async function textOf(response: IncomingMessage, domain: string): Promise<string> {
@@ -89,6 +57,10 @@ const CERTIFICATE = /^(ERR_TLS_CERT|CERT_|DEPTH_ZERO|SELF_SIGNED|UNABLE_TO_(GET|
 function toDomainError(error: unknown, domain: string): Error {
   const { message, code = message } = error as NodeJS.ErrnoException
   if (code.startsWith('domain/')) return error as Error
+  if (explainDialFailure(error).cause === 'private-address') {
+    const text = `${domain} leads into a private network or to this computer. Askee connects to websites on the open internet only.`
+    return domainError('domain/private-address', text, error)
+  }
   if (CERTIFICATE.test(code)) {
     const text = `The website of ${domain} cannot be verified: its certificate is invalid (${code}). Its owner has to fix it.`
     return domainError('domain/certificate', text, error)

@@ -4,6 +4,7 @@ import { multiaddr } from '@multiformats/multiaddr'
 import type { GossipTopicService } from '../gossip.ts'
 import type { MeshParts } from '../parts.ts'
 import { mayBePrivate } from '../special-addresses.ts'
+import { isRelayed } from './addresses.ts'
 import {
   ADDRESSES_TOPIC,
   addressAnnouncementSchema,
@@ -28,7 +29,7 @@ export function startAddressAnnouncer(
   const announce = async (): Promise<void> => {
     const addresses = libp2p
       .getMultiaddrs()
-      .filter((address) => network === 'local' || !mayBePrivate(address))
+      .filter((address) => network === 'local' || isRelayed(address) || !mayBePrivate(address))
       .map(String)
       // Peers can derive the WebRTC addresses from the relayed ones.
       .filter((address) => !address.includes('/webrtc'))

@@ -1,10 +1,11 @@
 import { errorText } from '@askee/core'
 import type { Connection, PeerId } from '@libp2p/interface'
-import { multiaddr } from '@multiformats/multiaddr'
+import { CODE_P2P, multiaddr } from '@multiformats/multiaddr'
 import { withDeadline } from '../deadline.ts'
 import { DIRECT_DIAL_TIMEOUT_MS } from '../defaults.ts'
 import type { MeshParts } from '../parts.ts'
-import { CIRCUIT_SUFFIX_PATTERN, isDirect } from './addresses.ts'
+import { mayBePrivate } from '../special-addresses.ts'
+import { CIRCUIT_SUFFIX_PATTERN, isDirect, isRelayed } from './addresses.ts'
 
 /** The protocol over which two peers negotiate a WebRTC connection. */
 const SIGNALING_PROTOCOL = '/webrtc-signaling/0.0.1'
@@ -65,6 +66,7 @@ export class DirectConnectionUpgrader {
     if (next === undefined || clock.monotonic() < next.after) return
     if (libp2p.getConnections(peer).some(isOpenDirect)) return
     this.#tries.set(connection, { after: clock.monotonic() + next.wait, wait: 2 * next.wait })
+    if (await this.#dialPublicAddresses(peer)) return
     const address = connection.remoteAddr.toString().replace(CIRCUIT_SUFFIX_PATTERN, '')
     try {
       const directAddress = multiaddr(`${address}/p2p-circuit/webrtc/p2p/${peer}`)
@@ -76,6 +78,22 @@ export class DirectConnectionUpgrader {
     } catch (error) {
       const details = { peer: peer.toString(), error: errorText(error) }
       logger.debug(details, 'no direct connection; staying on the relay')
+    }
+  }
+
+  /** Tries the peer's own public addresses, which a QR code omits in favor of the relay. Returns whether one was reached. */
+  async #dialPublicAddresses(peer: PeerId): Promise<boolean> {
+    const { libp2p, timers } = this.#components
+    try {
+      const addresses = (await libp2p.peerStore.get(peer)).addresses
+        .map((known) => known.multiaddr)
+        .filter((address) => !isRelayed(address) && !mayBePrivate(address))
+        .map((address) => address.decapsulateCode(CODE_P2P).encapsulate(`/p2p/${peer}`))
+      if (addresses.length === 0) return false
+      const dial = (signal: AbortSignal): Promise<Connection> => libp2p.dial(addresses, { signal })
+      return isDirect(await withDeadline(timers, DIRECT_DIAL_TIMEOUT_MS, undefined, dial))
+    } catch {
+      return false
     }
   }
 

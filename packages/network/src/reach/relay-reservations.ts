@@ -16,6 +16,8 @@ export interface RelayReservationsComponents extends MeshParts<'libp2p' | 'logge
   readonly choose: RelaySelector
   /** The ids of the bootstrap peers. If more than two of them are relays, the node listens at all of those. */
   readonly named?: ReadonlySet<string | undefined>
+  /** Whether the operator declared that peers can reach this node directly, by announcing an address or making it a relay. */
+  readonly isDeclaredReachable?: boolean
 }
 
 /**
@@ -24,7 +26,7 @@ export interface RelayReservationsComponents extends MeshParts<'libp2p' | 'logge
  * @returns a function to call periodically, after a peer is identified, and when the relay selection may have changed
  */
 export function createRelayRefresher(components: RelayReservationsComponents): () => Promise<void> {
-  const { libp2p, listen, listeners, choose, named, logger } = components
+  const { libp2p, listen, listeners, choose, named, isDeclaredReachable = false, logger } = components
   /** The listener for each relay. It is reused after a lost reservation, because new listeners would accumulate. */
   const relayListeners = new Map<string, Listener>()
   let refreshing: Promise<void> | undefined
@@ -58,8 +60,9 @@ export function createRelayRefresher(components: RelayReservationsComponents): (
   }
 
   const refreshOnce = async (): Promise<void> => {
-    // A node with a public address needs no relay.
-    if (libp2p.getMultiaddrs().some((address) => !isRelayed(address) && !mayBePrivate(address))) return
+    // A probe does not replace the declaration: the probing peer may be behind the same firewall.
+    const isPublic = (address: Multiaddr): boolean => !isRelayed(address) && !mayBePrivate(address)
+    if (isDeclaredReachable && libp2p.getMultiaddrs().some(isPublic)) return
     const relays = new Map<NodeId, Connection>()
     for (const [relay, peer] of candidates) {
       const connection = libp2p.getConnections(peer).find(isDirect)

@@ -8,11 +8,15 @@ import tls from 'node:tls'
 import { systemTimers } from '@askee/core'
 import { isLocalHost, isPrivateHost } from '../special-addresses.ts'
 import { ConnectError } from './connect-error.ts'
-import { type ProxySettings, parseProxyUrl, usesProxy } from './proxy-settings.ts'
+import { type ProxySettings, parseProxyUrl, trustedCertificates, usesProxy } from './proxy-settings.ts'
 
 /** Timeout of the local DNS lookup, after which the proxy resolves the name. Behind a proxy, local DNS often hangs. */
 const LOCAL_LOOKUP_MS = 500
 const HTTPS_PORT = 443
+/** How long a connection through the proxy is tried before a direct one is tried too. Must be well below the dial timeout. */
+const PROXY_HEAD_START_MS = 1000
+
+type Connect = (signal: AbortSignal) => Promise<Socket>
 
 export interface ConnectOptions {
   readonly host: string
@@ -42,6 +46,41 @@ export async function connectTcp(options: ConnectOptions): Promise<Socket> {
   return opened(socket, 'connect', signal)
 }
 
+/** Like `connectTcp`, but connects directly if the proxy fails or is silent, because most proxies tunnel only to port 443. */
+export function connectTcpWithFallback(options: ConnectOptions): Promise<Socket> {
+  const { proxy, host, port } = options
+  if (proxy === undefined || !usesProxy(proxy, host, port)) return connectTcp(options)
+  return connectEither(
+    (signal) => connectTcp({ ...options, signal }),
+    (signal) => connectTcp({ ...options, signal, proxy: undefined }),
+    options.signal,
+  )
+}
+
+/** Returns the socket that opens first, and aborts the other attempt. If both fail, it throws the proxy's error. */
+export async function connectEither(
+  viaProxy: Connect,
+  directly: Connect,
+  signal: AbortSignal,
+): Promise<Socket> {
+  const [stopTunnel, stopDirect] = [new AbortController(), new AbortController()]
+  const headStart = Promise.withResolvers<void>()
+  const cancel = systemTimers.after(PROXY_HEAD_START_MS, headStart.resolve)
+  const tunnel = viaProxy(AbortSignal.any([signal, stopTunnel.signal]))
+  const direct = headStart.promise.then(() => directly(AbortSignal.any([signal, stopDirect.signal])))
+  tunnel.then(
+    () => stopDirect.abort(),
+    () => headStart.resolve(),
+  )
+  direct.then(
+    () => stopTunnel.abort(),
+    () => {},
+  )
+  return Promise.any([tunnel, direct])
+    .catch(() => tunnel)
+    .finally(cancel)
+}
+
 /** Like `connectTcp`, with TLS. The server's certificate must be valid for `servername`, which defaults to the host. */
 export async function connectTls(options: ConnectOptions, servername = options.host): Promise<Socket> {
   const socket = tls.connect({
@@ -55,11 +94,8 @@ export async function connectTls(options: ConnectOptions, servername = options.h
 
 let secureContext: tls.SecureContext | undefined
 
-/** Trusts Node's certificate authorities and the operating system's, which may include that of a TLS-inspecting proxy. */
 function trustedAuthorities(): tls.SecureContext {
-  secureContext ??= tls.createSecureContext({
-    ca: [...new Set([...tls.getCACertificates('default'), ...tls.getCACertificates('system')])],
-  })
+  secureContext ??= tls.createSecureContext({ ca: trustedCertificates() })
   return secureContext
 }
 

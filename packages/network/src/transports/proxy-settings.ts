@@ -1,5 +1,6 @@
 import http from 'node:http'
 import { BlockList, isIP } from 'node:net'
+import tls from 'node:tls'
 import { isLocalHost } from '../special-addresses.ts'
 
 /** The values of `HTTPS_PROXY` and `NO_PROXY`. The URL may contain a password, so it must not be logged. */
@@ -25,8 +26,14 @@ export function parseProxyUrl({ url }: ProxySettings): URL | undefined {
   return parsed?.protocol === 'http:' || parsed?.protocol === 'https:' ? parsed : undefined
 }
 
-/** Routes this process's HTTPS `fetch` requests through the HTTP proxy set in the environment, if any. */
+/** Node's certificate authorities and the operating system's, which may include that of a TLS-inspecting proxy. */
+export function trustedCertificates(): string[] {
+  return [...new Set([...tls.getCACertificates('default'), ...tls.getCACertificates('system')])]
+}
+
+/** Gives this process's `fetch` the environment's proxy and the trusted authorities. It is for libraries; our code uses `httpGet`. */
 export function applyProxyToFetch(): void {
+  tls.setDefaultCACertificates(trustedCertificates())
   const proxy = proxyFromEnvironment()
   const url = proxy && parseProxyUrl(proxy)
   if (proxy === undefined || url === undefined) return
