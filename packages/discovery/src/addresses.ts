@@ -21,3 +21,30 @@ export function sortByAddressScope(addresses: readonly string[]): string[] {
     isPublicWssAddress(address) && !address.includes('/webrtc') ? -1 : ORDER.indexOf(getAddressScope(address))
   return addresses.toSorted((a, b) => rank(a) - rank(b) || a.length - b.length)
 }
+
+/** Returns the ID of the relay that an address leads through, or undefined for a direct address. */
+export function getRelayId(address: string): string | undefined {
+  return /\/p2p\/([^/]+)\/p2p-circuit/.exec(address)?.[1]
+}
+
+/** Orders addresses for a QR code, which holds only one. A relay comes first, because a firewall may block the direct address. */
+export function sortForCode(addresses: readonly string[]): string[] {
+  const rank = (address: string): number =>
+    2 * ORDER.indexOf(getAddressScope(address)) + (getRelayId(address) === undefined ? 1 : 0)
+  return sortByAddressScope(addresses)
+    .filter((address) => !address.includes('/webrtc'))
+    .sort((a, b) => rank(a) - rank(b))
+}
+
+/** Orders addresses for a full link, which holds a few. Each relay's best address comes before any second one of that scope. */
+export function sortForLink(addresses: readonly string[]): string[] {
+  const sorted = sortByAddressScope(addresses)
+  const best = new Set(
+    Map.groupBy(sorted, getRelayId)
+      .values()
+      .map(([first]) => first),
+  )
+  const rank = (address: string): number =>
+    2 * ORDER.indexOf(getAddressScope(address)) + (best.has(address) ? 0 : 1)
+  return sorted.sort((a, b) => rank(a) - rank(b))
+}

@@ -17,7 +17,7 @@ export type InvitationErrorCode =
   | 'invitation/expired'
   /** The inviting node does not respond. */
   | 'invitation/unreachable'
-  /** The inviting node does not know the invitation, or has dropped it because it expired. */
+  /** The inviting node does not know the invitation, or has dropped it because it expired or was withdrawn. */
   | 'invitation/unknown'
   /** This node has no address that others could reach. */
   | 'invitation/no-address'

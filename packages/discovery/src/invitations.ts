@@ -9,6 +9,7 @@ import {
   fromUtf8,
   type Logger,
   type Mesh,
+  type NodeId,
   type ProtocolLimits,
   type ProtocolName,
   type Startable,
@@ -17,7 +18,7 @@ import {
   utf8,
 } from '@askee/core'
 import { z } from 'zod'
-import { type AddressScope, getAddressScope, sortByAddressScope } from './addresses.ts'
+import { type AddressScope, getAddressScope, getRelayId, sortForCode, sortForLink } from './addresses.ts'
 import { invitationError } from './errors.ts'
 import { findInvitationLink } from './find-link.ts'
 import {
@@ -31,6 +32,8 @@ import { downloadPage, findInvitationPageUrl } from './page.ts'
 
 /** Protocol that returns an invitation's manifest, given a prefix of the manifest's digest. */
 const INVITATION_PROTOCOL: ProtocolName = '/askee/discovery/invitation/1'
+/** Protocol that takes the same prefix, and returns one byte: 1 if the invitation was withdrawn, otherwise 0. */
+const WITHDRAWN_PROTOCOL: ProtocolName = '/askee/discovery/withdrawn/1'
 const MAX_MANIFEST_BYTES = 6144
 const LIMITS: ProtocolLimits = {
   maxRequestBytes: SHORT_LINK_DIGEST_BYTES,
@@ -45,12 +48,15 @@ const MAX_OWN = 256
 const MAX_PENDING_PEERS = 64
 const REDIAL_PERIOD_MS = 60_000
 const PAGE_TIMEOUT_MS = 10_000
+/** How long an agreement waits for the requester to report a withdrawal. It covers one blocked address before the relay's. */
+const WITHDRAWN_TIMEOUT_MS = 5000
 
 const ownSchema = z.strictObject({
   id: z.string().max(64),
   manifest: z.string().max(MAX_MANIFEST_BYTES),
   created: z.number(),
   until: z.number(),
+  isWithdrawn: z.literal(true).optional(),
 })
 const pendingPeerSchema = z.strictObject({
   address: z.string().max(512),
@@ -76,6 +82,8 @@ export interface InvitationServiceComponents {
   readonly memory: { read(): InvitationsState | undefined; write(all: InvitationsState): void }
   /** Returns the user's decision on an invitation. Its bootstrap peers are dialed only while the decision is `yes`. */
   readonly answerTo: (invitation: string) => 'none' | 'yes' | 'no'
+  /** Whether the operator declared that peers can reach this node directly. */
+  readonly isDeclaredReachable?: boolean
   /** Downloads an invitation page. Tests pass a fake here. */
   readonly download?: typeof downloadPage
 }
@@ -96,6 +104,8 @@ export interface OwnInvitation {
   readonly code: string
   /** How widely the address in the short link is reachable. */
   readonly reach: AddressScope
+  /** Whether that address is a relay's, one that the operator declared reachable, or one that a firewall may block. */
+  readonly route: 'relay' | 'declared' | 'direct'
 }
 
 /** Issues this node's invitations and opens those of other nodes. */
@@ -108,6 +118,17 @@ export interface InvitationService extends Startable {
   /** This node's unexpired invitations, newest first. */
   own(): readonly OwnInvitation[]
   /**
+   * Withdraws the invitation whose ID begins with `prefix`, and returns its ID. Consents that were granted remain.
+   * @throws AskeeError `invitation/unknown` unless exactly one matches
+   */
+  withdraw(prefix: string): string
+  /**
+   * Asks the requester whether it has withdrawn a remembered invitation. This dials the invitation's peers, so call it only after
+   * the user has agreed. The check passes if the requester does not respond.
+   * @throws AskeeError `invitation/unknown`
+   */
+  assertNotWithdrawn(invitation: string, manifest: string, requester: NodeId): Promise<void>
+  /**
    * Returns the manifest of an invitation. `link` is an invitation link, or a web address that ends in `#askee`. The caller
    * must verify the manifest's signature and author.
    * @throws AskeeError with an InvitationErrorCode
@@ -115,6 +136,8 @@ export interface InvitationService extends Startable {
   open(link: string, signal?: AbortSignal): Promise<Opened>
   /** Stores the bootstrap peers of an invitation, to be dialed once the user has accepted it. */
   remember(invitation: string, peers: readonly string[], until: Timestamp): void
+  /** The remembered bootstrap peers of an invitation that were not reached yet. */
+  peersOf(invitation: string): string[]
   /** Dials the bootstrap peers of accepted invitations. Unreachable peers are retried every minute. */
   meet(): Promise<void>
 }
@@ -130,14 +153,18 @@ export function createInvitationService(components: InvitationServiceComponents)
     memory.write(state)
   }
   const unexpired = (now = clock.now()) => state.own.filter(({ until }) => now < until)
+  const offered = () => unexpired().filter(({ isWithdrawn }) => isWithdrawn !== true)
+  const directRoute = components.isDeclaredReachable === true ? 'declared' : 'direct'
 
   const withLinks = (one: InvitationsState['own'][number]): OwnInvitation => {
-    const addresses = sortByAddressScope(mesh.addresses())
+    const addresses = mesh.addresses()
     const digest = sha256(utf8(one.manifest))
-    for (const address of addresses) {
+    for (const address of sortForCode(addresses)) {
       const code = buildShortLink(digest, address)
       if (code === undefined) continue
-      return { ...one, link: buildFullLink(one.manifest, addresses), code, reach: getAddressScope(address) }
+      const link = buildFullLink(one.manifest, sortForLink(addresses))
+      const route = getRelayId(address) === undefined ? directRoute : 'relay'
+      return { ...one, link, code, reach: getAddressScope(address), route }
     }
     const text =
       'This computer has no address at which volunteers could reach it. Connect it to a network, and try again.'
@@ -145,7 +172,7 @@ export function createInvitationService(components: InvitationServiceComponents)
   }
 
   const findManifest = (digest: Uint8Array): Uint8Array => {
-    const found = unexpired().find(({ manifest }) => hasDigest(utf8(manifest), digest))
+    const found = offered().find(({ manifest }) => hasDigest(utf8(manifest), digest))
     if (found !== undefined) return utf8(found.manifest)
     throw new AskeeError('invitation/unknown', 'this node has no such open invitation')
   }
@@ -185,18 +212,46 @@ export function createInvitationService(components: InvitationServiceComponents)
     return link.form === 'whole' ? link : fetchManifest(link, signal)
   }
 
-  /** Dials the bootstrap peers of accepted invitations. One that answers leaves the list, since the peer store keeps it. */
+  const peersOf = (invitation: string): string[] =>
+    state.awaited.filter((one) => one.invitation === invitation).map(({ address }) => address)
+
+  const askIfWithdrawn = async (
+    invitation: string,
+    manifest: string,
+    requester: NodeId,
+  ): Promise<boolean> => {
+    const { signal } = abort
+    const isConnected = (): boolean => mesh.peers().includes(requester)
+    for (const address of peersOf(invitation))
+      if (!isConnected()) await mesh.dial(address, signal).catch(() => undefined)
+    if (!isConnected()) return false
+    const digest = sha256(utf8(manifest)).subarray(0, SHORT_LINK_DIGEST_BYTES)
+    const [answer] = await mesh.request(requester, WITHDRAWN_PROTOCOL, digest, {
+      maxResponseBytes: 1,
+      signal,
+    })
+    return answer === 1
+  }
+
+  /**
+   * Dials the bootstrap peers of accepted invitations. One that answers leaves the list, since the peer store keeps it. A relay
+   * with a private address stays while the consent lasts, because after a restart the mesh dials no such address by itself.
+   */
   const meet = async (): Promise<void> => {
     const { signal } = abort
     const settled = new Set<InvitationsState['awaited'][number]>()
     for (const one of state.awaited) {
       if (signal.aborted) return
-      const answer = clock.now() < one.until ? answerTo(one.invitation) : 'no'
-      if (answer === 'no') settled.add(one)
-      if (answer !== 'yes') continue
+      const answer = answerTo(one.invitation)
+      const stays =
+        answer === 'yes' &&
+        getRelayId(one.address) !== undefined &&
+        getAddressScope(one.address) === 'network'
+      if (answer === 'no' || (!stays && one.until <= clock.now())) settled.add(one)
+      if (answer !== 'yes' || settled.has(one)) continue
       try {
         await mesh.dial(one.address, signal)
-        settled.add(one)
+        if (!stays) settled.add(one)
       } catch (error) {
         const { address } = one
         logger.debug({ address, error: errorText(error) }, 'a peer of an invitation does not answer yet')
@@ -216,6 +271,12 @@ export function createInvitationService(components: InvitationServiceComponents)
       abort = new AbortController()
       cleanup.push(
         mesh.handle(INVITATION_PROTOCOL, LIMITS, async ({ body }) => findManifest(body)),
+        // A fleet's machine may ask about all invitations of its policy at once.
+        mesh.handle(WITHDRAWN_PROTOCOL, { ...LIMITS, burst: MAX_OWN }, async ({ body }) =>
+          Uint8Array.of(
+            state.own.some((one) => one.isWithdrawn && hasDigest(utf8(one.manifest), body)) ? 1 : 0,
+          ),
+        ),
         timers.every(REDIAL_PERIOD_MS, () => void meet()),
       )
       void meet()
@@ -231,7 +292,26 @@ export function createInvitationService(components: InvitationServiceComponents)
       persist({ own: [...unexpired(), one].slice(-MAX_OWN) })
       return shown
     },
-    own: () => unexpired().toReversed().map(withLinks),
+    own: () => offered().toReversed().map(withLinks),
+    withdraw(prefix) {
+      const [found, ...others] = offered().filter(({ id }) => prefix !== '' && id.startsWith(prefix))
+      if (found === undefined || others.length > 0) {
+        const text = `${found === undefined ? 'No' : 'More than one'} valid invitation has the id ${prefix}. To list them: askee invite list`
+        throw invitationError('invitation/unknown', text)
+      }
+      persist({ own: state.own.map((one) => (one === found ? { ...one, isWithdrawn: true } : one)) })
+      return found.id
+    },
+    async assertNotWithdrawn(invitation, manifest, requester) {
+      const { promise, resolve } = Promise.withResolvers<boolean>()
+      const cancel = timers.after(WITHDRAWN_TIMEOUT_MS, () => resolve(false))
+      askIfWithdrawn(invitation, manifest, requester).then(resolve, () => resolve(false))
+      if (!(await promise.finally(cancel))) return
+      throw invitationError(
+        'invitation/unknown',
+        'This invitation was withdrawn. Ask its sender for a new one.',
+      )
+    },
     async open(text, signal) {
       const page = findInvitationPageUrl(text)
       // Some scanners and messengers percent-encode the fragment. Its digest must still be checked.
@@ -252,13 +332,14 @@ export function createInvitationService(components: InvitationServiceComponents)
       })
     },
     remember(invitation, peers, until) {
-      const known = state.awaited.filter((one) => one.invitation === invitation)
+      const known = peersOf(invitation)
       const fresh = peers
         .slice(0, MAX_LINK_BOOTSTRAP_PEERS)
-        .filter((address) => !known.some((one) => one.address === address) && !address.endsWith(mesh.self))
+        .filter((address) => !known.includes(address) && !address.endsWith(mesh.self))
         .map((address) => ({ address, until, invitation }))
       if (fresh.length > 0) persist({ awaited: [...state.awaited, ...fresh].slice(-MAX_PENDING_PEERS) })
     },
+    peersOf,
     meet,
   }
 }

@@ -2,6 +2,7 @@ import { bytesEqual, concat } from '@askee/core'
 import { isPublicWssAddress } from '@askee/network'
 import { multiaddr } from '@multiformats/multiaddr'
 import { base32upper } from 'multiformats/bases/base32'
+import { getRelayId } from './addresses.ts'
 import { invitationError } from './errors.ts'
 
 /**
@@ -18,9 +19,9 @@ import { invitationError } from './errors.ts'
 const VERSION = '1'
 const LINK = /^askee:\/\/join\/([^/?#]*)\/?([^?#]*)(?:\?(.*))?$/i
 export const SHORT_LINK_DIGEST_BYTES = 16
-/** Maximum length of a short link, except with a secure WebSocket address. A larger QR code is hard to scan from a photograph. */
+/** Maximum length of a short link with a plain direct address. A larger QR code is hard to scan from a photograph. */
 const USUAL_CODE_LENGTH = 200
-/** Maximum length of a short link with a secure WebSocket address. Such an address passes firewalls, so it may be longer. */
+/** Maximum length of a short link with a relay or a secure WebSocket. Such an address passes firewalls, so it may be longer. */
 export const MAX_SHORT_LINK_LENGTH = 320
 /** Maximum length of the text that `parseInvitationLink` parses. */
 export const MAX_LINK_LENGTH = 16_384
@@ -50,7 +51,8 @@ export function buildFullLink(manifest: string, peers: readonly string[]): strin
 export function buildShortLink(digest: Uint8Array, peer: string): string | undefined {
   const bytes = concat(digest.subarray(0, SHORT_LINK_DIGEST_BYTES), multiaddr(peer).bytes)
   const link = `ASKEE://JOIN/${VERSION}/${base32upper.baseEncode(bytes)}`
-  const maxLength = isPublicWssAddress(peer) ? MAX_SHORT_LINK_LENGTH : USUAL_CODE_LENGTH
+  const maxLength =
+    isPublicWssAddress(peer) || getRelayId(peer) !== undefined ? MAX_SHORT_LINK_LENGTH : USUAL_CODE_LENGTH
   return link.length > maxLength ? undefined : link
 }
 

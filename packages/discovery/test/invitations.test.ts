@@ -17,7 +17,7 @@ afterEach(async () => {
 })
 
 /** Starts a requester and a volunteer on an in-memory mesh with realistic addresses. */
-async function setUp() {
+async function setUp(addresses?: string[]) {
   const time = new VirtualTime()
   const network = createMemoryMeshNetwork()
   const dialled: string[] = []
@@ -32,7 +32,7 @@ async function setUp() {
       peers: () => mesh.peers(),
       request: mesh.request.bind(mesh),
       handle: mesh.handle.bind(mesh),
-      addresses: () => [`/ip4/9.9.9.${IDS.indexOf(id)}/tcp/4001/p2p/${id}`],
+      addresses: () => addresses ?? [`/ip4/9.9.9.${IDS.indexOf(id)}/tcp/4001/p2p/${id}`],
       dial: async (address: string) => {
         dialled.push(address)
         const to = multiaddr(address).getComponents().at(-1)?.value as string
@@ -88,6 +88,49 @@ describe('invitations', () => {
     expect(await codeOf(reader.open(code))).toBe('invitation/unknown')
     await requester.mesh.stop()
     expect(await codeOf(reader.open(code))).toBe('invitation/unreachable')
+  })
+
+  it('NET-4 names the relay in the code and the link, however many direct addresses there are', async () => {
+    const addresses = [1, 2, 3, 4].map((port) => `/ip4/9.9.9.9/tcp/${port}/p2p/${IDS[0]}`)
+    const { time, requester, volunteer } = await setUp(addresses)
+    const [own, reader] = [await requester.open(), await volunteer.open()]
+    const add = () => own.add({ id: 'a', manifest: MANIFEST, until: time.now() + DAY })
+    expect(add().route).toBe('direct')
+    const relayed = `/ip6/2a10::1/tcp/4001/p2p/${IDS[1]}/p2p-circuit/p2p/${IDS[0]}`
+    addresses.push(relayed)
+    const { code, link, route } = add()
+    expect([route, (await reader.open(code)).peers]).toEqual(['relay', [relayed]])
+    expect((await reader.open(link)).peers.slice(0, 2)).toEqual([addresses[0], relayed])
+  })
+
+  it('NET-4 keeps dialing over a private relay while the consent lasts', async () => {
+    const { time, dialled, answers, volunteer } = await setUp()
+    const reader = await volunteer.open()
+    answers.set('a', 'yes')
+    reader.remember('a', [`/ip4/10.0.0.1/tcp/1/p2p/${IDS[1]}/p2p-circuit/p2p/${IDS[0]}`], time.now())
+    await reader.meet()
+    await reader.meet()
+    answers.set('a', 'no')
+    await reader.meet()
+    expect([dialled.length, reader.peersOf('a')]).toEqual([2, []])
+  })
+
+  it('DIS-4 refuses the code and the link of a withdrawn invitation, also after a restart', async () => {
+    const { time, requester, volunteer } = await setUp()
+    const [own, reader] = [await requester.open(), await volunteer.open()]
+    const { code, link, until } = own.add({ id: 'ab', manifest: MANIFEST, until: time.now() + DAY })
+    own.add({ id: 'ac', manifest: 'other', until })
+    reader.remember('ab', (await reader.open(link)).peers, until)
+    const agree = () => codeOf(reader.assertNotWithdrawn('ab', MANIFEST, requester.mesh.self))
+    expect(await agree()).toBe('nothing')
+    expect(() => own.withdraw('a')).toThrow('More than one')
+    own.withdraw('ab')
+    await own.stop()
+    expect((await requester.open()).own()).toMatchObject([{ id: 'ac' }])
+    expect([await codeOf(reader.open(code)), await agree()]).toEqual([
+      'invitation/unknown',
+      'invitation/unknown',
+    ])
   })
 
   it('DIS-4 falls back to the invitation’s web page when the inviting node is offline', async () => {

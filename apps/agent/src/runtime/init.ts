@@ -10,6 +10,8 @@ export interface AgentInit {
   readonly listen: readonly string[]
   /** Public multiaddrs that lead to this node, such as that of a reverse proxy or a forwarded port. */
   readonly announce?: readonly string[]
+  /** The domain at which this node's website publishes its invitations (`askee serve`). */
+  readonly domain?: string
   /** The certificate for listen addresses that end in `/tls/ws`. */
   readonly tls?: TlsCertificate
   /** Multiaddrs of bootstrap peers, each ending in `/p2p/<id>`. */

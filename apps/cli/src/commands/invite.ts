@@ -5,7 +5,14 @@ import { fileErrorReason } from '@askee/core'
 import { Command } from 'commander'
 import { usageError } from '../exit.ts'
 import { makeCommandsPasteable, withNpxPrefix } from '../terminal/hints.ts'
-import { escapeTerminalText, printJson, printNote, printToStdout, supportsAnsi } from '../terminal/output.ts'
+import {
+  escapeTerminalText,
+  printJson,
+  printNote,
+  printResult,
+  printToStdout,
+  supportsAnsi,
+} from '../terminal/output.ts'
 import { ask } from '../terminal/prompt.ts'
 import { formatTable } from '../terminal/table.ts'
 import { formatUtcMinute } from '../terminal/time.ts'
@@ -44,6 +51,7 @@ export function createInviteCommand(): Command {
     .description('invite volunteers with a link or a QR code')
     .addCommand(createCommand())
     .addCommand(listCommand())
+    .addCommand(withdrawCommand())
 }
 
 function createCommand(): Command {
@@ -97,14 +105,15 @@ async function create(options: CreateOptions): Promise<void> {
     page === undefined || url === undefined
       ? undefined
       : await writeInvitationPage(invitation, { ...options, page, url })
-  const code = site?.url ?? invitation.code
+  const pageUrl = site?.url ?? (invitation.page && `${invitation.page}#${invitation.code.toLowerCase()}`)
+  const code = pageUrl ?? invitation.code
   if (png !== undefined) await write(png, renderQrPng(code))
   if (svg !== undefined) await write(svg, renderQrSvg(code))
   const files = { ...(png === undefined ? {} : { png }), ...(svg === undefined ? {} : { svg }) }
-  const warnings = [...reachWarning(invitation.reach, status), ...(name === undefined ? [NO_NAME] : [])]
+  const warnings = [...reachWarning(invitation, status), ...(name === undefined ? [NO_NAME] : [])]
   if (options.json === true) {
     for (const warning of warnings) printNote(warning)
-    return printJson({ link: invitation.link, expires: invitation.expires, ...files, ...site })
+    return printJson({ link: invitation.link, expires: invitation.expires, ...files, ...site, url: pageUrl })
   }
   printNote(renderQrText(code, supportsAnsi(process.stderr) ? 'colours' : 'plain'))
   printNote(
@@ -113,9 +122,12 @@ async function create(options: CreateOptions): Promise<void> {
   for (const file of Object.values(files)) printNote(`The code is in ${file}.`)
   if (site !== undefined) printNote(`Publish the folder ${page} at ${url}, and print ${site.poster}.`)
   for (const warning of warnings) printNote(warning)
-  const next = 'Keep this agent running: the code leads to it. Send work for it with: askee run'
+  const next =
+    site === undefined && invitation.page !== undefined
+      ? `It is published at https://${invitation.domain}/. Print its poster from ${invitation.page}poster.html`
+      : 'Keep this agent running: the code leads to it. Send work for it with: askee run'
   printNote(`${makeCommandsPasteable(next)}\n`)
-  printToStdout(site?.url ?? invitation.link)
+  printToStdout(pageUrl ?? invitation.link)
 }
 
 const NO_NAME = 'Without --name, volunteers read "Somebody who gives no name asks for your idle computer".'
@@ -134,16 +146,24 @@ async function askForName({ json }: CreateOptions): Promise<string | undefined> 
 }
 
 const REACH_NOTES = {
+  internet:
+    'The code names no relay, so it fails for volunteers outside a firewall. If this port is open to all, name it with --announce.',
   network: 'Only computers in your own network can reach this one. Volunteers elsewhere cannot use the code.',
   machine: 'Only this computer can reach the address in the code. Volunteers elsewhere cannot use it.',
 }
 
 /** Explains how to become reachable from the internet, if this node is not. */
 function reachWarning(
-  reach: OwnInvitationView['reach'],
+  { reach, route }: OwnInvitationView,
   { firstPeers = [], peers }: NodeStatusView,
 ): string[] {
-  if (reach === 'internet') return []
+  if (reach === 'internet' && route !== 'direct') return []
+  if (reach === 'network' && route === 'relay') {
+    return [
+      'warning: Your relay has only a private address. Volunteers outside its network cannot use the code.',
+      '  If a public address leads to the relay, start the relay with --announce and that address.',
+    ]
+  }
   const failed = firstPeers.filter(({ state }) => state === 'failed')
   return [
     `warning: ${REACH_NOTES[reach]}`,
@@ -162,6 +182,19 @@ function listCommand(): Command {
       const invitations = await createClient(options).invitations()
       if (options.json === true) return printJson(invitations)
       printToStdout(invitations.length === 0 ? 'no valid invitations' : invitationTable(invitations))
+    })
+}
+
+function withdrawCommand(): Command {
+  return createClientCommand('withdraw')
+    .description('withdraw an invitation; volunteers who have agreed keep working')
+    .argument('<id>', 'its id from askee invite list, or a prefix of it')
+    .action(async (prefix: string, options: ClientOptions) => {
+      const { id } = await createClient(options).withdrawInvitation(prefix)
+      printResult(options, { id }, `invitation ${id.slice(0, 8)} is withdrawn`)
+      printNote(
+        'Its link can still be accepted while this agent is unreachable, so remove it wherever you published it.',
+      )
     })
 }
 

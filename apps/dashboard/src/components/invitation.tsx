@@ -37,7 +37,8 @@ export function InvitationCard({ invitation }: { invitation: OwnInvitationView }
         <Button text={text.save} class="link small" onClick={() => savePicture(modules)} />
       </p>
       <p class="quiet small">
-        {text.until(invitation.expires)} {text.reach[invitation.reach]}
+        {text.until(invitation.expires)}{' '}
+        {text.reach[invitation.reach] ?? (invitation.route === 'direct' && text.noRelay)}
       </p>
     </div>
   )

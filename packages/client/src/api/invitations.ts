@@ -30,6 +30,10 @@ export const ownInvitationSchema = z.object({
   code: z.string(),
   /** From where the address in `code` can be reached. Volunteers elsewhere cannot use the short link. */
   reach: z.enum(['internet', 'network', 'machine']),
+  /** Whether that address is a relay's, declared by `--announce` or `--relay`, or neither. Older agents omit it. */
+  route: z.enum(['relay', 'declared', 'direct']).optional(),
+  /** The invitation's web page, if this node serves one. */
+  page: z.string().optional(),
   /** The deadline for accepting the invitation. */
   expires: z.number(),
   purpose: z.string(),
@@ -63,6 +67,15 @@ export const invitationRoutes = {
   invitations: get('/v1/invitations', {
     summary: "This node's invitations that are still valid",
     response: z.array(ownInvitationSchema),
+  }),
+  /** @throws AskeeError `invitation/unknown` */
+  withdrawInvitation: post('/v1/invitations/:id/withdraw', {
+    summary: 'Withdraws an invitation; consents that were granted remain',
+    response: z.object({ id: z.string() }),
+  }),
+  invitationLink: get('/v1/consents/:id/link', {
+    summary: 'The link of an invitation that this node has opened',
+    response: z.object({ link: z.string() }),
   }),
   /**
    * Opens an invitation without granting consent. `link` may also be a domain that publishes an invitation.

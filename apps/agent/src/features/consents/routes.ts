@@ -51,7 +51,9 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
     signManifest: ({ body }) => ({ manifest: signOwnManifest(components, body) }),
     invite: ({ body }) => toConsentView(consents.invite(body.manifest)),
     review: ({ params, body }) => review(params.id, checkedChoices(params.id, body)),
-    agree: (request) => {
+    agree: async (request) => {
+      const { id, phase, signed, manifest } = consents.show(request.params.id)
+      if (phase === 'reviewed') await invitations.assertNotWithdrawn(id, signed, manifest.requester)
       assertMayGrant()
       const entry = consents.grant(request.params.id, request.body.textDigest)
       void invitations.meet()

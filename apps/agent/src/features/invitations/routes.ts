@@ -3,6 +3,7 @@ import { type ConsentRegistry, verifyConsentManifest } from '@askee/consent'
 import { flattenLimits } from '@askee/consent/terms'
 import { AskeeError } from '@askee/core'
 import {
+  buildFullLink,
   type InvitationErrorCode,
   isDomainLike,
   type OwnInvitation,
@@ -15,15 +16,26 @@ import { signOwnManifest } from '../consents/terms.ts'
 
 /** Handlers that create and open invitations. None of them grants consent. */
 export function createInvitationHandlers(components: Components): RouteHandlers<typeof invitationRoutes> {
-  const { invitations, domains, consents } = components
+  const { invitations, domains, consents, init } = components
+  const view = (invitation: OwnInvitation): OwnInvitationView => {
+    const shown = invitationView(invitation)
+    return shown.domain === init.domain
+      ? { ...shown, page: `https://${shown.domain}/${shown.id.slice(0, 8)}/` }
+      : shown
+  }
 
   return {
     createInvitation: ({ body }) => {
-      const manifest = signOwnManifest(components, body)
+      const manifest = signOwnManifest(components, { ...body, domain: body.domain ?? init.domain })
       const { id, until } = verifyConsentManifest(manifest).manifest
-      return invitationView(invitations.add({ id, manifest, until }))
+      return view(invitations.add({ id, manifest, until }))
     },
-    invitations: () => invitations.own().map(invitationView),
+    invitations: () => invitations.own().map(view),
+    withdrawInvitation: ({ params }) => ({ id: invitations.withdraw(params.id) }),
+    invitationLink: ({ params }) => {
+      const { id, signed } = consents.show(params.id)
+      return { link: buildFullLink(signed, invitations.peersOf(id)) }
+    },
     join: async ({ body: { link } }, reply) => {
       const signal = createDisconnectSignal(reply)
       const found = isDomainLike(link) ? await domains.invitation(link, signal) : { link, peers: [] }
@@ -40,6 +52,7 @@ function invitationView({
   link,
   code,
   reach,
+  route,
   created,
   manifest,
   until,
@@ -50,7 +63,7 @@ function invitationView({
     kinds: [...terms.permissions.tasks.kinds],
     limits: flattenLimits(terms.permissions),
   }
-  return { id, link, code, reach, created, expires: until, ...asked, name, domain }
+  return { id, link, code, reach, route, created, expires: until, ...asked, name, domain }
 }
 
 /** Maps the error code of an invalid consent manifest to the code and message shown to a user who opens the invitation. */

@@ -10,7 +10,7 @@ export function openInvitationStore(
   mesh: Mesh,
   consents: Pick<ConsentRegistry, 'list'>,
 ): InvitationService {
-  const { clock, timers, logger } = base
+  const { clock, timers, logger, init } = base
   // If the file is damaged, the codes that were handed out stop working. New ones can be created.
   const memory = openDisposableStateFile(base, 'invitations', invitationsStateSchema)
   const answerTo = (invitation: string): 'none' | 'yes' | 'no' => {
@@ -18,5 +18,6 @@ export function openInvitationStore(
     if (phase === 'invited' || phase === 'reviewed') return 'none'
     return phase === 'granted' || phase === 'renewed' || phase === 'suspended' ? 'yes' : 'no'
   }
-  return createInvitationService({ mesh, clock, timers, logger, memory, answerTo })
+  const isDeclaredReachable = init.relay === 'on' || (init.announce ?? []).length > 0
+  return createInvitationService({ mesh, clock, timers, logger, memory, answerTo, isDeclaredReachable })
 }

@@ -163,6 +163,7 @@ export const researcherMessages: typeof english = {
         'Nur Computer in Ihrem eigenen Netz können sie nutzen. Für andere starten Sie Askee mit --bootstrap und der Adresse eines Relays.',
       machine: 'Nur dieser Computer kann sie nutzen.',
     } as Record<string, string>,
+    noRelay: 'Sie nennt kein Relay. Eine Firewall kann Freiwillige deshalb aussperren.',
     copy: 'Link kopieren',
     copied: 'Kopiert',
     save: 'Bild sichern',

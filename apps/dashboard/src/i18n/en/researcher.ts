@@ -137,6 +137,7 @@ export const researcherMessages = {
         'Only computers in your own network can use it. For others, start Askee with --bootstrap and the address of a relay.',
       machine: 'Only this computer can use it.',
     } as Record<string, string>,
+    noRelay: 'It names no relay, so a firewall may keep volunteers out.',
     copy: 'Copy link',
     copied: 'Copied',
     save: 'Save picture',
