@@ -3,6 +3,7 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, wri
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import { AGENT_VERSION } from '@askee/agent'
 import { systemClock, systemRandom } from '@askee/core'
 import {
   generateReleaseKeyFiles,
@@ -26,6 +27,10 @@ const run = promisify(execFile)
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))
 const TIMEOUT_MS = 600_000
 const missing = releasedVersionSkipReason()
+const QUOTED_VERSION = new RegExp(`(["'\`])${AGENT_VERSION.replaceAll('.', '[.]')}\\1`, 'g')
+
+/** A version number above this checkout's. */
+const newer = (step: number): string => `${Number.parseInt(AGENT_VERSION, 10) + 1}.0.${step}`
 
 /** Submits about 30 seconds of tasks, each with a known answer. */
 async function submit(requester: RunningAgent, times: number): Promise<string> {
@@ -69,7 +74,7 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
       const named = ['package.json', 'lib/apps/agent/package.json'].map((file) => join(folder, file))
       for (const file of [...named, ...readdirSync(programs).map((name) => join(programs, name))])
         if (/\.(mjs|json)$/.test(file))
-          writeFileSync(file, readFileSync(file, 'utf8').replace(/(["'`])0\.1\.0\1/g, `$1${version}$1`))
+          writeFileSync(file, readFileSync(file, 'utf8').replace(QUOTED_VERSION, `$1${version}$1`))
       change(folder)
       const file = join(home, `askee-${version}.tgz`)
       await run('tar', ['-czf', file, '-C', dirname(folder), 'package'])
@@ -114,17 +119,17 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
         const worker = await mesh.start('worker', requester.addresses, [], program)
         const other = await mesh.start('other', requester.addresses)
         await grantTestConsent(other, requester)
-        await publish('0.2.0')
+        await publish(newer(0))
         const campaign = await submit(requester, 20)
         const accepted = async () =>
           (await requester.client.campaign(campaign)).tasks.filter(({ state }) => state === 'accepted').length
         await waitForCondition('begun', async () => (await accepted()) > 0)
 
         expect((await requester.client.campaign(campaign)).state).toBe('running')
-        expect(await update('worker')).toMatchObject({ installed: '0.2.0' })
-        expect(await update('requester')).toMatchObject({ installed: '0.2.0' })
+        expect(await update('worker')).toMatchObject({ installed: newer(0) })
+        expect(await update('requester')).toMatchObject({ installed: newer(0) })
         for (const { client, node } of [worker, requester])
-          expect(await client.status()).toMatchObject({ version: '0.2.0', node })
+          expect(await client.status()).toMatchObject({ version: newer(0), node })
 
         const { tasks, accused } = await requester.client.wait(campaign)
         const first = tasks.slice(0, tasks.length / 20).map(({ result }) => result)
@@ -138,7 +143,7 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
     it(
       'UPD-1 an interrupted update leaves the old version intact and can be retried',
       async () => {
-        await publish('0.2.1')
+        await publish(newer(1))
         const agent = await mesh.start('killed', [], ['--control', join(home, 'killed.sock')], program)
         const before = (await agent.client.status()).version
         const killed = spawn(program, ['update', '--data', join(home, 'killed')], { stdio: 'ignore' })
@@ -160,7 +165,7 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
         await waitForCondition('found', async () => (await agent.client.updates()).newest?.installs === true)
         await agent.client.installUpdate()
         const version = () => agent.client.status().then((status) => status.version, String)
-        await waitForCondition('installed', async () => (await version()) === '0.2.1')
+        await waitForCondition('installed', async () => (await version()) === newer(1))
         // The agent's files are private to its user, but the installed program must be readable by all.
         expect(statSync(join(modules, 'askee')).mode & 0o777).toBe(0o755)
       },
@@ -172,7 +177,7 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
       async () => {
         const agent = await mesh.start('foreign')
         const { version } = await agent.client.status()
-        await publish('0.2.2')
+        await publish(newer(2))
         await expect(update('foreign')).rejects.toMatchObject({
           stdout: expect.stringContaining('update/other-agent'),
         })
@@ -187,7 +192,7 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
       async () => {
         const agent = await mesh.start('careful', [], [], program)
         const { version } = await agent.client.status()
-        await publish('0.3.0', (folder) => {
+        await publish(newer(3), (folder) => {
           const main = join(folder, 'lib/apps/cli/bin/askee.js')
           const broken = "if (process.argv.includes('--try')) throw new Error('compute.db is too old')\n"
           writeFileSync(main, readFileSync(main, 'utf8').replace('*/\n', `*/\n${broken}`))
@@ -197,6 +202,36 @@ describe.skipIf(missing !== undefined || process.platform === 'win32')(
         })
         expect(await agent.client.status()).toMatchObject({ version, node: agent.node })
         expect((await askee('--version')).stdout).toBe(`${version}\n`)
+      },
+      TIMEOUT_MS,
+    )
+
+    it(
+      'UPD-1 restores the old version and its data if the new one migrates the data and then fails to start',
+      async () => {
+        const agent = await mesh.start('restored', [], [], program)
+        const { version } = await agent.client.status()
+        const { id } = await agent.client.createInvitation({
+          purpose: 'primes',
+          kinds: ['scientific-compute'],
+        })
+        const data = JSON.stringify(join(home, 'restored'))
+        await publish(newer(4), (folder) => {
+          const main = join(folder, 'lib/apps/cli/bin/askee.js')
+          const broken = `if (process.argv.includes(${data}) && !process.argv.includes('--try')) {
+            process.getBuiltinModule('fs').writeFileSync(${data} + '/consents.db', 'a newer format')
+            throw new Error('a bug at start')
+          }\n`
+          writeFileSync(main, readFileSync(main, 'utf8').replace('*/\n', `*/\n${broken}`))
+        })
+        await expect(update('restored')).rejects.toMatchObject({
+          stdout: expect.stringMatching(/update\/does-not-run.*a bug at start/),
+          stderr: expect.stringContaining('restarting the agent'),
+        })
+        expect(await agent.client.status()).toMatchObject({ version, node: agent.node })
+        expect(await agent.client.invitations()).toMatchObject([{ id }])
+        expect(readdirSync(modules)).toEqual(['askee'])
+        expect(readdirSync(join(home, 'restored/updates'))).not.toContain('before')
       },
       TIMEOUT_MS,
     )

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
-import { replaceFolder } from '../src/update/replace-folder.ts'
+import { removeOldVersions, replaceFolder } from '../src/update/replace-folder.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-restart-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -32,6 +32,7 @@ it('UPD-1 keeps the installed version if the new one cannot be moved into place'
   expect(replace).toThrow(/ENOENT/)
   expect(readdirSync(join(modules, 'askee'))).toEqual(['old'])
   mkdirSync(join(modules, 'next/new'), { recursive: true })
-  replace()
+  expect(readdirSync(replace())).toEqual(['old'])
+  removeOldVersions(join(modules, '.before'))
   expect(readdirSync(modules, { recursive: true })).toEqual(['askee', join('askee', 'new')])
 })

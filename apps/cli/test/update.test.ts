@@ -44,6 +44,9 @@ describe('askee update', () => {
       notes: 'It is faster',
     })
     expect(update('--from', home, ...root)).toMatchObject({ error: { code: 'update/unreachable' } })
+    // The root is remembered, and a file that verifies nothing does not replace it.
+    expect(update('--check', '--root', file)).toHaveProperty('error')
+    expect(update('--check')).toMatchObject({ newest: '99.0.0' })
 
     const passphraseFile = join(home, 'passphrase')
     writeFileSync(passphraseFile, 'secret', { mode: 0o600 })

@@ -15,7 +15,7 @@ import {
   printNote,
   printToStdout,
 } from '../terminal/output.ts'
-import { bundledTufRootPath, detectInstallation } from '../update/installation.ts'
+import { detectInstallation, findTufRoot } from '../update/installation.ts'
 import { restartAgent } from '../update/restart.ts'
 import {
   addDeviceKeyOptions,
@@ -125,11 +125,11 @@ export function addAgentOptions(command: Command): Command {
     .option('--json', 'when ready, print one object with node id, addresses and socket')
 }
 
-/** How the agent starts `askee simulate` and `update`. `update` needs a build with the keys that verify releases. */
-function helperCommands(program?: string): Pick<AgentInit, 'simulator' | 'updater'> {
+/** How the agent starts `askee simulate` and `update`. `update` needs the keys that verify releases. */
+function helperCommands(data: string, program?: string): Pick<AgentInit, 'simulator' | 'updater'> {
   if (program === undefined) return {}
   const command = (name: string): [string, string, string] => [process.execPath, program, name]
-  const hasRoot = program !== '' && bundledTufRootPath(detectInstallation(program).command) !== undefined
+  const hasRoot = program !== '' && findTufRoot(detectInstallation(program).command, data) !== undefined
   return {
     simulator: command('simulate'),
     ...(hasRoot && { updater: command('update') }),
@@ -202,7 +202,7 @@ export async function runAgent(options: AgentCommandOptions, website?: Website):
     deviceKey: toDeviceKeyChoice(options, '--passphrase-file'),
     logLevel: options.logLevel ?? (process.stderr.isTTY ? 'warn' : 'info'),
     ...(options.fleetCodeFile === undefined ? {} : { fleetCodeFile: options.fleetCodeFile }),
-    ...helperCommands(process.argv[1]),
+    ...helperCommands(options.data, process.argv[1]),
   }
   if (options.try !== undefined) {
     await checkDataCompatibility(init, options.try)

@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { AskeeError, systemClock, systemTimers } from '@askee/core'
 import { Command } from 'commander'
@@ -10,10 +9,11 @@ import {
   restartOutdatedAgent,
 } from '../update/install.ts'
 import {
-  bundledTufRootPath,
   detectInstallation,
+  findTufRoot,
   manualInstallCommand,
   releaseFileName,
+  storedTufRootPath,
 } from '../update/installation.ts'
 import { type ClientOptions, createClient } from './client.ts'
 import { readFileArgument } from './files.ts'
@@ -31,7 +31,7 @@ export function createUpdateCommand(): Command {
     .description('get the newest version of Askee, verified by the signatures of its maintainers')
     .option('--check', 'only check for a newer version')
     .option('--from <place>', 'folder or address with the releases (default: the one that the root names)')
-    .option('--root <file>', 'root to trust, if this Askee was built without one')
+    .option('--root <file>', 'root to trust from now on, if this Askee was built without one')
     .option('--data <directory>', 'data directory of the agent', defaultDataDirectory())
     .option('--control <socket>', 'control socket of the agent')
     .option(...JSON_OPTION)
@@ -39,21 +39,20 @@ export function createUpdateCommand(): Command {
 }
 
 async function update(options: UpdateOptions): Promise<void> {
-  const { AGENT_VERSION, agentPaths, applyProxyToFetch } = await import('@askee/agent')
+  const { AGENT_VERSION, agentPaths } = await import('@askee/agent')
   const { compareVersions, openReleaseClient } = await import('@askee/updates')
   const { writeDurably } = await import('@askee/store')
-  applyProxyToFetch()
   const installation = detectInstallation(process.argv[1] ?? '')
   const { deviceKey } = agentPaths(options.data, options.control)
   // Another user's agent could not read files that root wrote into its directory, so root uses its own.
-  const { updates } = agentPaths(
-    isRootUpdatingOtherUser(options.data) ? defaultDataDirectory() : options.data,
-    'control.sock',
-  )
-  const root = await trustedRoot(installation.command, options.root)
+  const ownData = isRootUpdatingOtherUser(options.data) ? defaultDataDirectory() : options.data
+  const { updates } = agentPaths(ownData, 'control.sock')
+  const root = await trustedRoot(options.root ?? findTufRoot(installation.command, ownData))
   const source = { root, place: options.from, memory: join(updates, 'trusted.json') }
   const releases = openReleaseClient(source, { clock: systemClock, timers: systemTimers })
   const release = await releases.newest()
+  // Stored only now that it has verified a release, so that a wrong file cannot replace a working root.
+  if (options.root !== undefined) writeDurably(storedTufRootPath(ownData), Buffer.from(root))
   const { version, notes } = release
   const agent = { client: createClient(options), data: options.data, deviceKey }
   const isNewer = compareVersions(version, AGENT_VERSION) > 0
@@ -96,15 +95,9 @@ function newVersion(found: { newest: string; bytes: number | null; notes: string
   return [`Askee ${newest} is ready${size}`, ...(notes === '' ? [] : lines)].join('\n')
 }
 
-/**
- * Reads the root metadata of The Update Framework (TUF), against which releases are verified. It comes from the file given
- * with `--root`, or else from this installation.
- * @param command the folder of `apps/cli`
- */
-async function trustedRoot(command: string, named: string | undefined): Promise<string> {
-  if (named !== undefined) return Buffer.from(await readFileArgument(named)).toString()
-  const path = bundledTufRootPath(command)
-  if (path !== undefined) return readFileSync(path, 'utf8')
+/** Reads the root metadata of The Update Framework (TUF), against which releases are verified. */
+async function trustedRoot(path: string | undefined): Promise<string> {
+  if (path !== undefined) return Buffer.from(await readFileArgument(path)).toString()
   throw new AskeeError(
     'update/no-root',
     'This Askee was built without the root that releases are signed under. If its maintainers gave you one: askee update --root FILE',

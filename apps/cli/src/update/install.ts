@@ -5,7 +5,7 @@ import { formatCount } from '../terminal/count.ts'
 import { printNote } from '../terminal/output.ts'
 import type { AskeeInstallation } from './installation.ts'
 import {
-  activateNextVersion,
+  activateWithoutAgent,
   resolveVersionFolders,
   stageNextVersion,
   updateFailureReportFile,
@@ -13,8 +13,9 @@ import {
 } from './next.ts'
 
 const POLL_INTERVAL_MS = 500
-/** How long to wait for the agent to restart. This includes the new version's trial run of up to five minutes. */
-const RESTART_TIMEOUT_MS = 600_000
+const PROGRESS_INTERVAL_MS = 15_000
+/** How long to wait for the agent to restart. This includes three trial runs of up to five minutes each. */
+const RESTART_TIMEOUT_MS = 960_000
 
 interface UpdatedAgent {
   readonly client: ControlClient
@@ -50,7 +51,7 @@ export async function installVerifiedUpdate(
   const folders = resolveVersionFolders(command)
   // An update started from the dashboard inherits the agent's private umask, but all users must be able to run the program.
   process.umask(0o022)
-  printNote('preparing it')
+  printNote('preparing it: unpacking, and a trial run without your data')
   try {
     await stageNextVersion(folders, next.file, next.version)
   } finally {
@@ -65,6 +66,7 @@ export async function installVerifiedUpdate(
     rmSync(folders.next, { recursive: true, force: true })
     throw errorCode(error) === 'control/not-found' ? olderAgent() : error
   }
+  printNote(`restarting the agent; the previous version comes back if ${next.version} does not start`)
   try {
     await waitForRestart(agent, next.version)
   } catch (error) {
@@ -113,10 +115,10 @@ function olderAgent(): AskeeError {
 async function withoutAgent(folders: VersionFolders, data: string, deviceKey: string): Promise<void> {
   const { lockDirectory } = await import('@askee/store')
   // Without a device key file, only the user can unlock the data, so the trial run is skipped.
-  if (!existsSync(deviceKey)) return await activateNextVersion(folders, data, null)
+  if (!existsSync(deviceKey)) return await activateWithoutAgent(folders, null)
   const release = lockDirectory(data)
   try {
-    await activateNextVersion(folders, data, ['--data', data])
+    await activateWithoutAgent(folders, data)
   } finally {
     release()
   }
@@ -125,6 +127,7 @@ async function withoutAgent(folders: VersionFolders, data: string, deviceKey: st
 async function waitForRestart({ client, data }: UpdatedAgent, version: string): Promise<void> {
   let lastResponse = systemClock.monotonic()
   let reportedTasks = 0
+  let reportedAt = lastResponse
   while (systemClock.monotonic() - lastResponse < RESTART_TIMEOUT_MS) {
     await systemTimers.sleep(POLL_INTERVAL_MS)
     try {
@@ -146,6 +149,10 @@ async function waitForRestart({ client, data }: UpdatedAgent, version: string): 
       reportedTasks = running
     } catch (error) {
       if (errorCode(error) !== 'client/unreachable') throw error
+      const now = systemClock.monotonic()
+      if (now - Math.max(reportedAt, lastResponse) < PROGRESS_INTERVAL_MS) continue
+      reportedAt = now
+      printNote(`waiting for the agent to start (${Math.round((now - lastResponse) / 1000)} s)`)
     }
   }
   throw new AskeeError('update/no-agent', 'The agent has not come back. Start it again: askee agent')

@@ -2,10 +2,17 @@ import { existsSync, realpathSync } from 'node:fs'
 import { join, sep } from 'node:path'
 import { shellQuote } from '@askee/core'
 
-/** The path of this build's trusted keys for verifying releases (root metadata of The Update Framework), if it has any. */
-export function bundledTufRootPath(command: string): string | undefined {
-  const path = join(command, 'release-root.json')
-  return existsSync(path) ? path : undefined
+/** The file in which `askee update --root` stores its root. */
+export function storedTufRootPath(data: string): string {
+  return join(data, 'updates/root.json')
+}
+
+/**
+ * The path of the trusted keys for verifying releases (root metadata of The Update Framework), if there are any. A root that the
+ * user gave overrides that of the build.
+ */
+export function findTufRoot(command: string, data: string): string | undefined {
+  return [storedTufRootPath(data), join(command, 'release-root.json')].find((path) => existsSync(path))
 }
 
 /** How Askee was installed, which determines how it is updated. */

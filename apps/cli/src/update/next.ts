@@ -1,33 +1,12 @@
-import { exec, execFile } from 'node:child_process'
-import {
-  constants,
-  cpSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  realpathSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs'
-import { dirname, join, relative, sep } from 'node:path'
+import { exec } from 'node:child_process'
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { AskeeError, parse } from '@askee/core'
 import { z } from 'zod'
-import { nodePackage } from '../../bin/node-package.js'
-import { replaceFolder } from './replace-folder.ts'
-
-const run = promisify(execFile)
-
-/** How long a new version may take to print its version number or to open the data. Opening may migrate large databases. */
-const TRIAL_MS = 300_000
-/**
- * Matches the data directory entries that are not copied for the trial run. In `blocks` and `results` only the `key-check`
- * files are copied, so that the trial run can verify the encryption keys of these stores.
- */
-const NOT_COPIED =
-  /^(?:blocks|results)\/(?!key-check$)|^(?:compiled|kept|drill|updates|lock|control\.sock)(?:\/|$)/
+import { copyData, copyTree, restoreData } from './data-copy.ts'
+import { removeOldVersions, replaceFolder } from './replace-folder.ts'
+import { tryAgent, tryCopyOfData, tryWithoutData } from './trial.ts'
 
 /** The folders of an update. They are siblings, so that switching versions is a rename. */
 export interface VersionFolders {
@@ -71,10 +50,9 @@ export async function stageNextVersion(
     // The dependencies (Node, keychain, WebRTC) are copied if unchanged, and otherwise fetched by their digests.
     const dependencies = join(installed, 'node_modules')
     if (pins(draft) === pins(installed) && existsSync(dependencies))
-      copy(dependencies, join(draft, 'node_modules'))
+      copyTree(dependencies, join(draft, 'node_modules'))
     else await fetchDependencies(draft, version)
-    const reported = await runNext(draft, ['--version'])
-    if (reported.trim() !== version) throw doesNotRun(`it reports version ${reported.trim()}`)
+    await tryWithoutData(draft, version)
     renameSync(draft, next)
   } catch (error) {
     rmSync(draft, { recursive: true, force: true })
@@ -85,9 +63,10 @@ export async function stageNextVersion(
 async function fetchDependencies(draft: string, version: string): Promise<void> {
   const command =
     'npm ci --omit=dev --ignore-scripts --prefer-offline --no-audit --no-fund --no-update-notifier'
+  const env = { NODE_USE_SYSTEM_CA: '1', ...process.env }
   try {
     // Through a shell, because on Windows npm is a batch file.
-    await promisify(exec)(command, { cwd: draft, windowsHide: true })
+    await promisify(exec)(command, { cwd: draft, env, windowsHide: true })
   } catch (cause) {
     const { stderr = '', message } = cause as { stderr?: string; message: string }
     const why = /^npm error (?!code|errno|syscall)(.+)/m.exec(stderr)?.[1] ?? message
@@ -97,69 +76,65 @@ async function fetchDependencies(draft: string, version: string): Promise<void> 
 }
 
 /**
- * Replaces the installed version with the next one, after a trial run on a copy of the data. The caller ensures that no
- * agent uses the data directory.
- * @param args the arguments of `askee agent`; null skips the trial run
+ * Installs the next version while no agent runs. The caller holds the lock of the data directory.
+ * @param data the data that the next version must be able to open; null skips that trial
  * @throws AskeeError `update/does-not-run`; the installed version and the data are unchanged
+ */
+export async function activateWithoutAgent(
+  { installed, next, before }: VersionFolders,
+  data: string | null,
+): Promise<void> {
+  try {
+    if (data !== null) await tryCopyOfData(next, data, ['agent', '--data', data])
+    replaceFolder(installed, next, before)
+    removeOldVersions(before)
+  } finally {
+    rmSync(next, { recursive: true, force: true })
+  }
+}
+
+/**
+ * Installs the next version for an agent that has just stopped. The previous version is deleted only after the next one has run
+ * with the agent's own data and options.
+ * @param args the agent's command line
+ * @throws AskeeError `update/does-not-run`; the previous version is installed again and can open the data
  */
 export async function activateNextVersion(
   { installed, next, before }: VersionFolders,
   data: string,
-  args: readonly string[] | null,
+  args: readonly string[],
 ): Promise<void> {
-  if (args !== null) {
-    const trial = join(data, 'updates/trial')
-    rmSync(trial, { recursive: true, force: true })
-    try {
-      // Entry by entry, because Node refuses to copy a folder into itself.
-      for (const name of readdirSync(data).filter((entry) => existsSync(join(data, entry)))) {
-        const isWanted = (path: string): boolean => !NOT_COPIED.test(join(name, path).replaceAll(sep, '/'))
-        // Through a copied symbolic link, the trial would upgrade the real data.
-        copy(realpathSync(join(data, name)), join(trial, name), isWanted)
-      }
-      await runNext(next, ['agent', ...args, '--try', trial])
-    } catch (error) {
-      rmSync(next, { recursive: true, force: true })
-      throw error
-    } finally {
-      rmSync(trial, { recursive: true, force: true })
-    }
+  const { lockDirectory } = await import('@askee/store')
+  const snapshot = join(data, 'updates/before')
+  const cleanUp = (): void => {
+    for (const path of [next, snapshot]) rmSync(path, { recursive: true, force: true })
   }
-  replaceFolder(installed, next, before)
-}
-
-function copy(from: string, to: string, isWanted: (path: string) => boolean = () => true): void {
-  cpSync(from, to, {
-    recursive: true,
-    verbatimSymlinks: true,
-    mode: constants.COPYFILE_FICLONE,
-    filter: (path) => isWanted(relative(from, path)),
-  })
-}
-
-async function runNext(next: string, args: readonly string[]): Promise<string> {
+  let previous: string
   try {
-    const [file = '', ...first] = commandOf(next)
-    const { stdout } = await run(file, [...first, ...args], { timeout: TRIAL_MS, windowsHide: true })
-    return stdout
+    await tryCopyOfData(next, data, args)
+    copyData(data, snapshot)
+    // Before the start, so that a power failure cannot leave migrated data with the previous version.
+    previous = replaceFolder(installed, next, before)
   } catch (error) {
-    const { stderr = '', message } = error as { stderr?: string; message: string }
-    throw doesNotRun(stderr.split('\n').find((line) => /^askee: |Error: /.test(line)) ?? message)
+    cleanUp()
+    throw error
   }
-}
-
-/** Returns the command line that runs the package in `folder` with the Node version that it bundles. */
-function commandOf(folder: string): readonly string[] {
-  const script = join(folder, 'lib/apps/cli/bin/askee.js')
-  if (process.platform !== 'win32') return [script]
-  const { name, program } = nodePackage(process.platform, process.arch)
-  const node = join(folder, 'node_modules', name, program)
-  return [existsSync(node) ? node : process.execPath, script]
-}
-
-function doesNotRun(why: string): AskeeError {
-  const message = `The new version does not run here, so the previous one stays: ${why.slice(0, 500)}`
-  return new AskeeError('update/does-not-run', message)
+  const [trial] = await Promise.allSettled([tryAgent(installed, args)])
+  if (trial.status === 'rejected') {
+    replaceFolder(installed, previous, before)
+    // Data that still opens is kept, because witnesses may have seen the log entries that the failed start added.
+    await tryCopyOfData(installed, data, args).catch(() => {
+      const release = lockDirectory(data)
+      try {
+        restoreData(snapshot, data)
+      } finally {
+        release()
+      }
+    })
+  }
+  cleanUp()
+  removeOldVersions(before)
+  if (trial.status === 'rejected') throw trial.reason
 }
 
 const failureSchema = z.strictObject({ message: z.string().max(2000) })

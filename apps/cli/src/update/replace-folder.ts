@@ -3,10 +3,10 @@ import { basename, dirname, join } from 'node:path'
 
 /**
  * Replaces the folder `installed` with `next`, and rolls back on failure. This works even while programs run from the folder.
- * @param before the start of the path to which the old version is moved. Windows cannot delete the old version while it is
- * running, so a later update deletes it
+ * @param before the start of the path to which the old version is moved
+ * @returns the folder of the old version, which remains until `removeOldVersions`
  */
-export function replaceFolder(installed: string, next: string, before: string): void {
+export function replaceFolder(installed: string, next: string, before: string): string {
   const old = join(mkdtempSync(`${before}-`), 'askee')
   let isMovedAway = false
   try {
@@ -18,6 +18,11 @@ export function replaceFolder(installed: string, next: string, before: string): 
     if (lstatSync(old, { throwIfNoEntry: false })) move(old, installed)
     throw error
   }
+  return old
+}
+
+/** Deletes the versions that `replaceFolder` moved away. Windows cannot delete one that is running, so a later update does. */
+export function removeOldVersions(before: string): void {
   for (const name of readdirSync(dirname(before)))
     if (name.startsWith(basename(before))) remove(join(dirname(before), name))
 }

@@ -15,12 +15,19 @@ export async function restartAgent(data: string): Promise<void> {
   const installation = detectInstallation(program)
   const folders = resolveVersionFolders(installation.command)
   if (installation.kind === 'npm' && existsSync(folders.next)) {
+    printNote('trying the new version; the previous one is kept until it has run')
+    let isStopped = false
+    const stop = (): void => {
+      isStopped = true
+    }
+    process.once('SIGINT', stop).once('SIGTERM', stop)
     try {
-      await activateNextVersion(folders, data, args.slice(1))
+      await activateNextVersion(folders, data, args)
     } catch (error) {
       printNote(errorText(error))
       recordFailure(data, error)
     }
+    if (isStopped) return
   }
   execAskeeCommand(args)
 }

@@ -73,6 +73,14 @@ export function openUpdateService(base: AgentContext): UpdateService {
       else newest = null
     })
   }
+  /** An interrupted update leaves copies of the keys, including those that were destroyed since. */
+  const removeCopy = (name: 'trial' | 'before'): void => {
+    try {
+      rmSync(join(paths.updates, name), { recursive: true, force: true })
+    } catch (error) {
+      logger.warn({ error: errorText(error) }, 'a copy of the data could not be removed')
+    }
+  }
   return {
     view: () => ({ look: init.updater === undefined ? null : schedule, newest, isInstalling, problem }),
     set(next) {
@@ -92,14 +100,12 @@ export function openUpdateService(base: AgentContext): UpdateService {
       })
     },
     async start() {
-      try {
-        // An interrupted trial leaves a copy of the keys, including those that were destroyed since.
-        rmSync(join(paths.updates, 'trial'), { recursive: true, force: true })
-      } catch (error) {
-        logger.warn({ error: errorText(error) }, 'a copy of the data could not be removed')
-      }
+      removeCopy('trial')
+      // Delayed, because this start may be the trial whose failure needs that copy.
+      const cleanup = timers.after(HOUR, () => removeCopy('before'))
+      subscriptions = [cleanup]
       if (init.updater === undefined) return
-      subscriptions = [timers.after(FIRST_CHECK_DELAY, checkIfDue), timers.every(HOUR, checkIfDue)]
+      subscriptions = [cleanup, timers.after(FIRST_CHECK_DELAY, checkIfDue), timers.every(HOUR, checkIfDue)]
     },
     async stop() {
       for (const cancel of subscriptions) cancel()
