@@ -2,7 +2,13 @@ import { activitySchema } from '@askee/client'
 import { createTrustBasedRouter, type Requester, type Worker } from '@askee/compute'
 import type { Mesh, NodeId, Startable } from '@askee/core'
 import { errorCode, startAll, toFileError } from '@askee/core'
-import { type AgentPaths, agentPaths, type Closable, openStateFile } from '@askee/data-directory'
+import {
+  type AgentPaths,
+  agentPaths,
+  type Closable,
+  openStateFile,
+  setAsideClonedData,
+} from '@askee/data-directory'
 import { createDomainDiscovery } from '@askee/discovery'
 import { createFleetMembership } from '@askee/fleet/membership'
 import { openPersonalityService } from '@askee/personality/node'
@@ -73,6 +79,7 @@ export async function startAgent(
   const release = lockDataDirectory(init.dataDirectory)
   const opened: Closable[] = []
   try {
+    setAsideClonedData(paths)
     const acquireLease = (leaderLease: LeaderLease) => leaderLease.begin(signal)
     const composed = await compose(environment, init, paths, decorators, opened, acquireLease, signal)
     const { parts, executor, logger, ...agent } = composed
@@ -225,6 +232,7 @@ async function compose(
     executor,
     governorService,
     revoke: (consent, reason) => consentService.revoke(consent, reason),
+    restart: () => requestStop('restart'),
     assertMayGrant: () => watch.standing.assertGood(),
   })
   const releases = openUpdateService(context)

@@ -26,6 +26,11 @@ export function isDataDirectory(directory: string): boolean {
   return markers.filter((path) => isFile(join(directory, path))).length >= 2
 }
 
+/** Whether an agent creates an entry of this name in its data directory. */
+export function isAgentFile(name: string): boolean {
+  return OWN_NAMES.has(name.replace(AUXILIARY_SUFFIX, ''))
+}
+
 function isFile(path: string): boolean {
   return existsSync(path) && statSync(path).isFile()
 }
@@ -55,7 +60,7 @@ export function eraseData(directory: string): string[] {
   const release = lockDirectory(directory)
   try {
     for (const name of readdirSync(directory)) {
-      if (!OWN_NAMES.has(name.replace(AUXILIARY_SUFFIX, ''))) continue
+      if (!isAgentFile(name)) continue
       const path = join(directory, name)
       if (lstatSync(path).isSymbolicLink() && holdsData(path)) links.push(path)
       else rmSync(path, { recursive: true, force: true })

@@ -1,3 +1,4 @@
+export * from './cloned-data.ts'
 export * from './context.ts'
 export * from './device-key.ts'
 export * from './erase-data.ts'

@@ -38,6 +38,10 @@ export function agentPaths(dataDirectory: string, controlSocket?: string) {
     alone: join(dataDirectory, 'alone'),
     // Exists while the agent waits to learn whether its standby has taken over.
     unsure: join(dataDirectory, 'unsure'),
+    // The data of a node that this machine shared with others from the same disk image.
+    cloned: join(dataDirectory, 'cloned'),
+    // The settings, TLS keys and installers of `askee serve`.
+    server: join(dataDirectory, 'server'),
     runtime: join(dataDirectory, 'runtime.json'),
     socket,
   }

@@ -9,6 +9,7 @@ const MAX_CODE_BYTES = 512
 const POLICY_DOMAIN = 'askee/fleet-policy/1'
 export const MAX_POLICY_BYTES = 512 * 1024
 const MAX_INVITATIONS = 64
+export const MAX_PROBLEMS = 100
 const MAX_PEERS = 16
 export const JOIN_SECRET_BYTES = 16
 
@@ -90,6 +91,8 @@ export const certificateRequestSchema = z.object({
   request: base64,
   secret: hexId.optional(),
 })
+/** Asks whether a join code is valid, without using it. */
+export const codeCheckSchema = z.object({ secret: hexId })
 export const certificateResponseSchema = z.object({ certificate: z.string().max(16_384) })
 
 /** A machine's status report. Newer versions may add fields. */
@@ -99,14 +102,22 @@ export const machineReportSchema = z.object({
   /** The machine's work state, as `askee why --json` reports it. */
   state: z.string().max(32),
   reason: z.string().max(64).nullable(),
-  /** Messages about parts of the policy that could not be applied. */
-  problems: z.array(z.string().max(1000)).max(100),
+  /** Messages about the machine's departures from the policy. */
+  problems: z.array(z.string().max(1000)).max(MAX_PROBLEMS),
   /** The number of the policy that the machine has applied, or 0 if it has none. */
   policy: z.number().int().min(0),
+  /** That policy's signing time. It identifies the policy, whose number may repeat after the fleet's folder is restored. */
+  policyAt: z.number().optional(),
+  /** The number of running tasks. */
+  tasks: z.number().int().min(0).optional(),
+  /** The agent's process: a random ID, and the time since its first successful report, or null before that. */
+  process: z.object({ id: hexId, reportingForMs: z.number().min(0).nullable() }).optional(),
 })
 export type MachineReport = z.output<typeof machineReportSchema>
 export const checkInResponseSchema = z.object({
   policy: base64.nullable(),
   /** The server's new address, if it has moved. */
   at: addressSchema.optional(),
+  /** The host name of another machine that is running with the same key. */
+  copyOn: z.string().max(255).optional(),
 })

@@ -34,6 +34,7 @@ import {
   JOIN_SECRET_BYTES,
   type MachineReport,
   machineReportSchema,
+  parseJoinCode,
   signPolicy,
   verifyFleetPolicy,
 } from './documents.ts'
@@ -42,6 +43,7 @@ import {
 const LOCK_TIMEOUT = 20_000
 const LOCK_RETRY_INTERVAL = 100
 const MAX_NAME_LENGTH = 40
+const SHORT_ID_LENGTH = 8
 
 const settingsSchema = z.strictObject({
   name: z.string(),
@@ -55,6 +57,8 @@ const lastReport = {
   /** When the machine last reported, or null if it has not reported yet. */
   seen: z.number().nullable(),
   report: machineReportSchema.nullable(),
+  /** The last time that two hosts were found to run with this machine's key. */
+  copy: z.object({ hosts: z.array(z.string()), at: z.number() }).optional(),
 }
 /** A machine's registration file. Earlier versions also stored its last status report here, so those fields are accepted. */
 const machineSchema = z.strictObject({ node: z.string(), joined: z.number(), ...lastReport })
@@ -78,7 +82,7 @@ export interface FleetFolder {
   /** The address to which machines should switch, or undefined if the server has not moved. */
   movedTo(): string | undefined
   /** Stores a machine's status report. This cannot undo a removal, which is recorded in a separate file. */
-  keepReport(node: string, report: MachineReport): void
+  keepReport(node: string, report: MachineReport, copy?: FleetMachine['copy']): void
   /** Registers a machine that joined with a join code, even if that machine was removed from the fleet earlier. */
   letIn(node: NodeId): void
   /**
@@ -175,28 +179,26 @@ export function openFleetFolder(directory: string): FleetFolder {
       const bytes = new Uint8Array(readFileSync(paths.policy))
       return { bytes, policy: verifyFleetPolicy(bytes, service) }
     },
-    machines: () =>
-      (existsSync(paths.machines) ? readdirSync(paths.machines) : [])
-        .filter((file) => file.endsWith('.json'))
-        .flatMap((file) => machine(file.slice(0, -5)) ?? []),
+    machines: () => listJsonFiles(paths.machines).flatMap((node) => machine(node) ?? []),
     machine,
-    keepReport: (node, report) => writeReport(paths.report(node), { seen: systemClock.now(), report }),
+    keepReport: (node, report, copy) =>
+      writeReport(paths.report(node), { seen: systemClock.now(), report, copy }),
     letIn(node) {
       writeJson(paths.machine(node), { node, joined: systemClock.now(), seen: null, report: null })
       rmSync(paths.report(node), { force: true })
       rmSync(paths.removal(node), { force: true })
     },
     useCode(secret, use) {
-      const path = paths.code(secret)
-      const code = readJson(path, codeSchema)
-      if (code === undefined || code.until <= systemClock.now()) {
+      const path = paths.code(joinCodeId(secret))
+      const code = readValidCode(directory, joinCodeId(secret))
+      if (code === undefined) {
         throw new AskeeError(
           'fleet/code',
-          'This code is used up or too old. Ask for a new one: askee fleet code',
+          'This code is revoked, used up or too old. Ask for a new one: askee fleet code',
         )
       }
       if (use === 'look') return
-      if (code.left > 1) writeJson(path, { ...code, left: code.left - 1 })
+      if (code.left > 1) writeJson(path, { until: code.until, left: code.left - 1 })
       else rmSync(path)
     },
   }
@@ -221,8 +223,51 @@ function assertAddress(at: string): void {
 export function createJoinCode(directory: string, machines: number, hours: number): string {
   const { name, at, service } = openFleetFolder(directory)
   const secret = systemRandom.bytes(JOIN_SECRET_BYTES)
-  writeJson(fleetPaths(directory).code(secret), { left: machines, until: systemClock.now() + hours * HOUR })
+  writeJson(fleetPaths(directory).code(joinCodeId(secret)), {
+    left: machines,
+    until: systemClock.now() + hours * HOUR,
+  })
   return encodeJoinCode({ name, at, service, secret })
+}
+
+/** A join code's ID is the hash of its secret, so that a list of IDs reveals no code. */
+export function joinCodeId(secret: Uint8Array): string {
+  return createHash('sha256').update(secret).digest('hex').slice(0, 32)
+}
+
+export interface StoredJoinCode extends z.output<typeof codeSchema> {
+  readonly id: string
+}
+
+/** Lists the join codes that still admit machines, in the order of their expiry. */
+export function listJoinCodes(directory: string): StoredJoinCode[] {
+  openFleetFolder(directory)
+  return listJsonFiles(fleetPaths(directory).codes)
+    .flatMap((id) => readValidCode(directory, id) ?? [])
+    .sort((a, b) => a.until - b.until)
+}
+
+function readValidCode(directory: string, id: string): StoredJoinCode | undefined {
+  const paths = fleetPaths(directory)
+  const code = existsSync(paths.removal(id)) ? undefined : readJson(paths.code(id), codeSchema)
+  return code !== undefined && code.until > systemClock.now() ? { id, ...code } : undefined
+}
+
+/**
+ * Revokes a join code. Machines that joined with it stay.
+ * @param given the code, or a prefix of its ID
+ * @throws AskeeError `fleet/code`
+ */
+export function revokeJoinCode(directory: string, given: string): StoredJoinCode {
+  const prefix = /^[0-9a-f]+$/i.test(given) ? given.toLowerCase() : joinCodeId(parseJoinCode(given).secret)
+  const [code, ...others] = listJoinCodes(directory).filter(({ id }) => id.startsWith(prefix))
+  if (code === undefined || others.length > 0) {
+    const text = `${code === undefined ? 'No' : 'More than one'} valid code has the id ${prefix}. To list them: askee fleet codes ${shellQuote(directory)}`
+    throw new AskeeError('fleet/code', text)
+  }
+  // A separate file, because the server may be rewriting the code's own.
+  writeJson(fleetPaths(directory).removal(code.id), { at: systemClock.now() })
+  return code
 }
 
 /** Signs and stores the next policy, which the server then distributes. */
@@ -251,16 +296,26 @@ export async function publishPolicy(
 
 /**
  * Removes a machine. It receives no more policies or certificates, and leaves the fleet at its next check-in.
+ * @param node the machine's host name, or a suffix of its ID
  * @throws AskeeError `fleet/unknown-machine`
  */
 export function removeMachine(directory: string, node: string): FleetMachine {
   const machines = openFleetFolder(directory).machines()
-  const found = machines.filter((one) => one.node.endsWith(node))
+  const named = machines.filter(
+    ({ removed, report }) =>
+      !removed && report?.state !== 'cloned' && report?.host.toLowerCase() === node.toLowerCase(),
+  )
+  const identified = machines.filter((one) => node !== '' && one.node.endsWith(node))
+  // A machine chooses its own name, so a name must not hide another machine's ID as the list shows it.
+  const found =
+    identified.length > 0 && node.length >= SHORT_ID_LENGTH
+      ? identified
+      : [...new Set([...named, ...identified])]
   const [machine] = found
   if (machine === undefined || found.length > 1) {
     throw new AskeeError(
       'fleet/unknown-machine',
-      `${found.length === 0 ? 'No machine' : 'More than one machine'} of this fleet has the id ${node}. To list them: askee fleet machines ${shellQuote(directory)}`,
+      `${found.length === 0 ? 'No machine' : 'More than one machine'} of this fleet has the name or id ${node}. To list them: askee fleet machines ${shellQuote(directory)}`,
     )
   }
   writeJson(fleetPaths(directory).removal(machine.node), { at: systemClock.now() })
@@ -276,10 +331,15 @@ function fleetPaths(directory: string) {
     machine: (node: string) => path('machines', `${node}.json`),
     report: (node: string) => path('reports', `${node}.json`),
     removal: (node: string) => path('removed', `${node}.json`),
-    /** A join code's file is named after the hash of its secret, so that a directory listing reveals no code. */
-    code: (secret: Uint8Array) =>
-      path('codes', `${createHash('sha256').update(secret).digest('hex').slice(0, 32)}.json`),
+    codes: path('codes'),
+    code: (id: string) => path('codes', `${id}.json`),
   }
+}
+
+/** The names of a folder's JSON files, without the extension. */
+function listJsonFiles(folder: string): string[] {
+  const files = existsSync(folder) ? readdirSync(folder) : []
+  return files.filter((file) => file.endsWith('.json')).map((file) => file.slice(0, -5))
 }
 
 function readJson<S extends z.ZodType>(path: string, schema: S): z.output<S> | undefined {

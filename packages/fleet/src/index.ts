@@ -1,12 +1,17 @@
 /** The operator's side of a fleet: its folder and its server. The machine's side is in `membership.ts`. */
 export { type FleetPolicy, parseJoinCode } from './documents.ts'
+export { fetchInvitation } from './fetch-invitation.ts'
 export {
   changeFleetAddress,
   createJoinCode,
   type FleetMachine,
   initFleet,
+  joinCodeId,
+  listJoinCodes,
   openFleetFolder,
   publishPolicy,
   removeMachine,
+  revokeJoinCode,
 } from './folder.ts'
+export { assessMachine, type MachineStatus } from './machine-status.ts'
 export { type RunningFleetServer, serveFleet } from './server.ts'

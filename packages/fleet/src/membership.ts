@@ -2,7 +2,6 @@ import { readFile } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import type { AuditLog } from '@askee/audit'
 import type { FleetView, WorkStateView } from '@askee/client'
-import { type ConsentEntry, type ConsentRegistry, verifyConsentManifest } from '@askee/consent'
 import {
   AskeeError,
   errorCode,
@@ -15,59 +14,33 @@ import {
   toHex,
 } from '@askee/core'
 import { HOUR } from '@askee/core/units'
-import { type NodeContext, openStateFile } from '@askee/data-directory'
-import type { InvitationService } from '@askee/discovery'
-import { parseRulesFile, type Rules } from '@askee/governor/rules'
+import { markAsCloned, type NodeContext, openStateFile } from '@askee/data-directory'
+import { formatRulesFile, parseRulesFile, type Rules } from '@askee/governor/rules'
 import { decodeTextFile } from '@askee/keys'
-import { type Executor, enforcesCpuLimit } from '@askee/sandbox'
 import { z } from 'zod'
 import { callFleetServer } from './connection.ts'
 import {
   certificateResponseSchema,
   checkInResponseSchema,
   type FleetPolicy,
+  MAX_PROBLEMS,
   type MachineReport,
   parseJoinCode,
   verifyFleetPolicy,
 } from './documents.ts'
+import { type Membership, membershipSchema } from './membership-state.ts'
+import { openPolicyConsents, type PolicyConsentComponents } from './policy-consents.ts'
 
 const CHECK_IN_INTERVAL: Milliseconds = 60_000
 const CERTIFICATE_HOURS = 72
-/** How long before its expiry a renewable consent that the fleet's policy granted is renewed. */
-const RENEW_BEFORE: Milliseconds = 24 * HOUR
 
-const stateSchema = z.strictObject({
-  name: z.string(),
-  at: z.string(),
-  service: z.string(),
-  certificate: z.strictObject({ pem: z.string(), renew: z.number() }).nullable(),
-  policy: z
-    .strictObject({
-      number: z.number(),
-      at: z.number(),
-      invitations: z.array(z.string()),
-      peers: z.array(z.string()),
-      /** Errors from applying the policy's rules. */
-      problems: z.array(z.string()),
-    })
-    .nullable(),
-  /** The consent that was granted for each invitation of the policy. */
-  given: z.array(z.strictObject({ link: z.string(), consent: z.string() })),
-  seen: z.number().nullable(),
-  problems: z.array(z.string()),
-})
-type Membership = z.output<typeof stateSchema>
-
-/** The state that this machine keeps after it leaves a fleet. */
-const historySchema = z.strictObject({
-  /** The join code that was in `codeFile` when this machine left its fleet. It does not rejoin with it automatically. */
-  left: z.string().nullable(),
-  /** The IDs of consents that a fleet, not the user, revoked. A later policy may grant them again. */
-  ended: z.array(z.string()),
-  /** The IDs of consents that a policy, not the user, granted. A policy can revoke only these. Absent in older files. */
-  given: z.array(z.string()).optional(),
-})
-const MAX_HISTORY = 1000
+/** The departures that a user's override causes, by the code of the governor's reason. */
+const OVERRIDES: Readonly<Record<string, string>> = {
+  'person/paused': 'Somebody paused it. At the machine: askee resume',
+  'person/finishing': 'Somebody told it to take no more tasks. At the machine: askee resume',
+  'person/finished': 'Somebody told it to take no more tasks. At the machine: askee resume',
+  'person/run-anyway': 'Somebody told it to work regardless of the rules.',
+}
 
 /** This machine's membership in a fleet, whose operator sets its rules and grants its consents. */
 export interface FleetMembership extends Startable {
@@ -86,40 +59,30 @@ export interface FleetMembership extends Startable {
   leave(): Promise<void>
 }
 
-export interface FleetMembershipComponents {
-  readonly consents: ConsentRegistry
+export interface FleetMembershipComponents extends PolicyConsentComponents {
   readonly audit: AuditLog
   readonly mesh: Pick<Mesh, 'dial' | 'peers'>
-  readonly invitations: InvitationService
-  readonly executor: Executor
   readonly version: string
   /** The path of a file with a join code. A machine that is in no fleet automatically joins with that code. */
   readonly codeFile: string | undefined
   readonly governorService: {
-    readonly rulesService: { set(rules: Rules): unknown }
-    state(): Pick<WorkStateView, 'state' | 'reasons'>
+    readonly rulesService: { set(rules: Rules): unknown; view(): { readonly text: string } }
+    state(): Pick<WorkStateView, 'state' | 'reasons' | 'running'>
   }
-  readonly revoke: (consent: string, reason: string) => Promise<unknown>
-  /**
-   * Called before a consent is granted.
-   * @throws AskeeError if this node's data is known to have been rolled back
-   */
-  readonly assertMayGrant: () => void
+  /** Restarts the agent, which a cloned machine needs to become a new node. */
+  readonly restart: () => void
 }
 
 export function createFleetMembership(base: NodeContext, parts: FleetMembershipComponents): FleetMembership {
   const { clock, timers, logger, secrets } = base
-  const { consents, audit, mesh, invitations, executor, governorService, version, codeFile } = parts
-  const file = openStateFile(base, 'fleet', stateSchema.nullable())
+  const { consents, audit, mesh, governorService, version, codeFile } = parts
+  const file = openStateFile(base, 'fleet', membershipSchema.nullable())
   const stored = file.read()
   let current = stored === 'damaged' ? null : (stored ?? null)
-  const historyFile = openStateFile(base, 'fleet-past', historySchema)
-  const storedHistory = historyFile.read()
-  const givenBefore = current?.given.map(({ consent }) => consent) ?? []
-  let history =
-    storedHistory === undefined || storedHistory === 'damaged'
-      ? { left: null, ended: [], given: givenBefore }
-      : { ...storedHistory, given: storedHistory.given ?? givenBefore }
+  const policyConsents = openPolicyConsents(base, parts, current)
+  const processId = toHex(base.random.bytes(16))
+  let firstReportAt: number | undefined
+  const unreachablePeers = new Set<string>()
   let stopping = new AbortController()
   const queue = new SerialQueue()
   let stopPolling = (): void => {}
@@ -128,22 +91,10 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
     current = next
     file.write(next)
   }
-  const saveHistory = (next: typeof history): void => {
-    history = next
-    historyFile.write(next)
-  }
   const record = (
     action: 'fleet.joined' | 'fleet.left' | 'fleet.policy',
     content: Record<string, string | number>,
   ) => audit.append({ action, subject: 'system', outcome: 'done', content })
-
-  const revokeGranted = async (consent: string, reason: string): Promise<void> => {
-    if (!history.given.includes(consent)) return
-    const phase = consents.list().find(({ id }) => id === consent)?.phase
-    if (phase !== 'granted' && phase !== 'renewed' && phase !== 'suspended') return
-    saveHistory({ ...history, ended: [...history.ended, consent].slice(-MAX_HISTORY) })
-    await parts.revoke(consent, reason)
-  }
 
   const call = <S extends z.ZodType>(fleet: Membership, path: string, body: unknown, schema: S) => {
     const certificate = fleet.certificate?.pem ?? null
@@ -164,78 +115,16 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
     return { ...fleet, certificate: { pem, renew: now + (CERTIFICATE_HOURS / 2) * HOUR } }
   }
 
-  /**
-   * Grants the consent that an invitation asks for, unless the user has already decided about that invitation. A consent that
-   * expired, or that a fleet revoked, is granted again.
-   */
-  const accept = async (link: string): Promise<ConsentEntry> => {
-    const { manifest, peers } = await invitations.open(link, stopping.signal)
-    const { id: invitation } = verifyConsentManifest(manifest).manifest
-    const all = consents.list().filter((one) => one.manifest.id === invitation)
-    const known =
-      all.find(({ live }) => live) ??
-      all.find(({ id, phase }) => phase !== 'expired' && !history.ended.includes(id))
-    const entry = known ?? consents.invite(manifest)
-    if (entry.phase !== 'invited' && entry.phase !== 'reviewed') return entry
-    parts.assertMayGrant()
-    const sandbox = executor.describe()
-    const processor = enforcesCpuLimit(sandbox) ? 'held' : 'not-held'
-    const { textDigest } = consents.review(entry.id, {}, sandbox.tier, processor)
-    invitations.remember(entry.id, peers, entry.manifest.until)
-    // Record it before granting, so that after a crash it is not mistaken for the user's own consent.
-    saveHistory({ ...history, given: [...history.given, entry.id].slice(-MAX_HISTORY) })
-    const granted = consents.grant(entry.id, textDigest)
-    void invitations.meet()
-    return granted
-  }
-  const renew = ({ id, claims }: ConsentEntry): void => {
-    if (claims === null || claims.expires > clock.now() + RENEW_BEFORE || !history.given.includes(id)) return
-    try {
-      consents.renew(id)
-    } catch (error) {
-      logger.debug({ consent: id, error: errorText(error) }, 'a consent of the fleet cannot be renewed')
-    }
-  }
-
   const dialPeers = async (peers: readonly string[]): Promise<void> => {
     const connected = new Set<string>(mesh.peers())
     for (const peer of peers) {
-      if (connected.has(peer.slice(peer.lastIndexOf('/') + 1))) continue
-      await mesh.dial(peer).catch((error: unknown) => {
-        logger.info({ peer, error: errorText(error) }, 'a peer that the fleet names does not answer')
-      })
-    }
-  }
-
-  /** Grants, renews and revokes consents to match the policy. */
-  const reconcileConsents = async (fleet: Membership): Promise<Membership> => {
-    const { number = 0, invitations: links = [], peers = [] } = fleet.policy ?? {}
-    void dialPeers(peers)
-    const problems: string[] = []
-    const given = new Map<string, string>()
-    for (const { link, consent } of fleet.given) {
-      if (links.includes(link)) given.set(link, consent)
-      else await revokeGranted(consent, `policy ${number} of ${fleet.name}`)
-    }
-    for (const link of links) {
       try {
-        // The requester may be offline, so it is not contacted while the consent is live.
-        const active = consents.list().find(({ id, live }) => live && id === given.get(link))
-        const entry = active ?? (await accept(link))
-        given.set(link, entry.id)
-        if (entry.live) renew(entry)
-        else problems.push(inactiveConsentMessage(entry))
+        if (!connected.has(peer.slice(peer.lastIndexOf('/') + 1))) await mesh.dial(peer)
+        unreachablePeers.delete(peer)
       } catch (error) {
-        problems.push(
-          error instanceof AskeeError ? error.message : 'An invitation cannot be used: see the log.',
-        )
-        logger.warn({ error: errorText(error) }, 'an invitation of the fleet cannot be used')
+        unreachablePeers.add(peer)
+        logger.info({ peer, error: errorText(error) }, 'a peer that the fleet names does not answer')
       }
-    }
-    return {
-      ...fleet,
-      given: [...given].map(([link, consent]) => ({ link, consent })),
-      problems: [...(fleet.policy?.problems ?? []), ...problems],
     }
   }
 
@@ -249,18 +138,42 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
       problems.push(`The rules do not hold: ${errorText(error)}`)
     }
     await record('fleet.policy', { fleet: fleet.service, number: policy.number })
-    return { ...fleet, policy: { ...policy, problems } }
+    return { ...fleet, policy: { ...policy, rules, problems } }
   }
 
+  const hasOwnRules = ({ policy }: Membership): boolean =>
+    typeof policy?.rules === 'string' &&
+    policy.problems.length === 0 &&
+    formatRulesFile(parseRulesFile(policy.rules, 'read-literally')) !==
+      governorService.rulesService.view().text
+
+  const departures = (fleet: Membership): string[] => [
+    ...fleet.problems,
+    ...(hasOwnRules(fleet) ? ["Somebody replaced the policy's rules. The next policy restores them."] : []),
+    ...governorService.state().reasons.flatMap(({ code }) => OVERRIDES[code] ?? []),
+    ...(fleet.policy?.peers ?? [])
+      .filter((peer) => unreachablePeers.has(peer))
+      .map((peer) => `It cannot reach the peer ${peer}.`),
+  ]
+
   const report = (fleet: Membership): MachineReport => {
-    const { state, reasons } = governorService.state()
+    const { state, reasons, running } = governorService.state()
     return {
       host: hostname().slice(0, 255),
       version,
       state,
       reason: reasons[0]?.code ?? null,
-      problems: fleet.problems.map((one) => one.slice(0, 1000)),
+      problems: departures(fleet)
+        .slice(0, MAX_PROBLEMS)
+        .map((one) => one.slice(0, 1000)),
       policy: fleet.policy?.number ?? 0,
+      // A policy that was stored without its rules is requested again.
+      policyAt: fleet.policy?.rules === undefined ? 0 : fleet.policy.at,
+      tasks: running.length,
+      process: {
+        id: processId,
+        reportingForMs: firstReportAt === undefined ? null : clock.monotonic() - firstReportAt,
+      },
     }
   }
 
@@ -281,15 +194,20 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
 
   const checkIn = async (start: Membership, secret?: Uint8Array): Promise<void> => {
     let fleet = await ensureCertificate(start, secret)
-    const { policy: bytes, at } = await sendReport(fleet)
+    const { policy: bytes, at, copyOn } = await sendReport(fleet)
+    firstReportAt ??= clock.monotonic()
+    if (copyOn !== undefined && (await shouldSeparate(fleet, copyOn))) return separate(fleet)
     const policy = bytes === null ? null : verifyFleetPolicy(bytes, fleet.service as NodeId)
     // Compare times, because numbers repeat after the operator restores an old copy of the folder.
     const isNew = policy !== null && policy.at > (fleet.policy?.at ?? 0)
     if (isNew) fleet = await applyPolicy(fleet, policy)
-    fleet = { ...(await reconcileConsents(fleet)), seen: clock.now() }
+    else if (policy !== null && policy.at === fleet.policy?.at)
+      fleet = { ...fleet, policy: { ...fleet.policy, rules: policy.rules } }
+    void dialPeers(fleet.policy?.peers ?? [])
+    fleet = { ...(await policyConsents.reconcile(fleet, stopping.signal)), seen: clock.now() }
     if (at !== undefined && at !== fleet.at) fleet = await followMove(fleet, at)
     save(fleet)
-    if (!isNew) return
+    if (policy === null && fleet.problems.join() === start.problems.join()) return
     // Report again, so that the operator sees the outcome at once.
     await sendReport(fleet).catch((error: unknown) => {
       logger.info({ error: errorText(error) }, 'the fleet hears in a minute what came of its policy')
@@ -299,9 +217,44 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
   const codeInFile = async (): Promise<string | null> =>
     codeFile === undefined ? null : decodeTextFile(await readFile(codeFile)).trim()
 
+  /** Whether this machine, of which a copy runs on the host `copyOn`, should become a new node and can then join again. */
+  const shouldSeparate = async (fleet: Membership, copyOn: string): Promise<boolean> => {
+    const isOriginal = hostname() === fleet.host && copyOn !== fleet.host
+    // A new node would forget the user's overrides and revocations.
+    const isOverridden =
+      governorService.state().reasons.some(({ code }) => code in OVERRIDES) ||
+      consents
+        .list()
+        .some(
+          ({ id, live, phase }) =>
+            !live && phase !== 'expired' && fleet.given.some(({ consent }) => consent === id),
+        )
+    if (isOriginal || isOverridden) return false
+    try {
+      const { secret } = parseJoinCode((await codeInFile()) ?? '')
+      await call(fleet, '/v1/code', { secret: toHex(secret) }, z.unknown())
+      return true
+    } catch {
+      logger.warn(
+        { copyOn },
+        'a copy of this node is running; a valid code in --fleet-code-file separates them',
+      )
+      return false
+    }
+  }
+
+  const separate = async (fleet: Membership): Promise<void> => {
+    logger.warn(
+      { folder: base.paths.cloned },
+      'this machine is a clone; it sets its data aside and becomes a new node',
+    )
+    await sendReport(fleet, { ...report(fleet), state: 'cloned' })
+    markAsCloned(base.paths)
+    parts.restart()
+  }
+
   const leave = async (fleet: Membership): Promise<void> => {
-    for (const { consent } of fleet.given) await revokeGranted(consent, `left ${fleet.name}`)
-    saveHistory({ ...history, left: await codeInFile().catch(() => null) })
+    await policyConsents.leave(fleet, await codeInFile().catch(() => null))
     save(null)
     await sendReport(fleet, { ...report(fleet), state: 'left' }).catch((error: unknown) => {
       logger.info({ error: errorText(error) }, 'the fleet was not told that this machine has left')
@@ -331,7 +284,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
         `This machine belongs to the fleet ${current.name}. Leave it first: askee fleet leave`,
       )
     }
-    const rest = { policy: null, given: [], seen: null, problems: [] }
+    const rest = { host: hostname(), policy: null, given: [], seen: null, problems: [] }
     // Drop the old certificate, so that a server that no longer knows this machine admits it by the code.
     await checkIn({ ...rest, ...current, ...fleet, certificate: null }, secret)
     await record('fleet.joined', { fleet: fleet.service, name: fleet.name })
@@ -341,7 +294,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
       .run(async () => {
         if (current !== null) return sync()
         const code = await codeInFile()
-        if (code !== null && code !== history.left) await join(code)
+        if (code !== null && !policyConsents.hasLeftWith(code)) await join(code)
       })
       .catch((error: unknown) => logger.warn({ error: errorText(error) }, 'no fleet was joined'))
   }
@@ -349,9 +302,9 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
   return {
     view() {
       if (current === null) return { fleet: null }
-      const { name, at, service, policy, seen, problems } = current
+      const { name, at, service, policy, seen } = current
       const applied = policy === null ? null : { number: policy.number, at: policy.at }
-      return { fleet: { name, at, service, policy: applied, seen, problems } }
+      return { fleet: { name, at, service, policy: applied, seen, problems: departures(current) } }
     },
     join: (code) => queue.run(() => join(code)),
     sync: () =>
@@ -372,11 +325,4 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
       await queue.settled()
     },
   }
-}
-
-/** Explains to the fleet's operator why a consent is inactive on this machine. */
-function inactiveConsentMessage({ id, phase }: ConsentEntry): string {
-  const name = id.slice(0, 8)
-  const remedy = phase === 'suspended' ? ` At the machine: askee consent resume ${name}` : ''
-  return `The consent ${name} does not hold here: it is ${phase}.${remedy}`
 }

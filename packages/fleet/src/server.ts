@@ -19,8 +19,14 @@ import { HOUR } from '@askee/core/units'
 import { type Identity, readDocumentSigner } from '@askee/keys'
 import { createCertificateRequest, identityToPem, toPem } from '@askee/keys/authority'
 import fastify, { type FastifyReply } from 'fastify'
-import { certificateRequestSchema, MAX_POLICY_BYTES, machineReportSchema } from './documents.ts'
+import {
+  certificateRequestSchema,
+  codeCheckSchema,
+  MAX_POLICY_BYTES,
+  machineReportSchema,
+} from './documents.ts'
 import { openFleetFolder, retryWhileLocked, withServerIdentity } from './folder.ts'
+import { findRunningCopy, hasApplied } from './machine-status.ts'
 
 /** How often the server renews its revocation lists (valid for one day) and its certificate (valid for three days). */
 const RENEWAL_INTERVAL = 8 * HOUR
@@ -96,10 +102,21 @@ export async function serveFleet(
     const machine = fleet.machine(node)
     if (machine === undefined) throw unknownMachine()
     if (machine.removed) throw removedMachine()
-    fleet.keepReport(node, report)
+    const copyOn = findRunningCopy(machine, report, systemClock.now())
+    const copy = copyOn === undefined ? machine.copy : { hosts: [report.host, copyOn], at: systemClock.now() }
+    fleet.keepReport(node, report, copy)
     const policy = fleet.policy()
-    const isNewPolicy = policy !== undefined && policy.policy.number !== report.policy
-    return { policy: isNewPolicy ? Buffer.from(policy.bytes).toString('base64') : null, at: fleet.movedTo() }
+    const isNewPolicy = policy !== undefined && !hasApplied(report, policy.policy)
+    return {
+      policy: isNewPolicy ? Buffer.from(policy.bytes).toString('base64') : null,
+      at: fleet.movedTo(),
+      copyOn,
+    }
+  })
+
+  server.post('/v1/code', async ({ body }) => {
+    fleet.useCode(Buffer.from(parse(body, codeCheckSchema).secret, 'hex'), 'look')
+    return {}
   })
 
   const { host, port } = init

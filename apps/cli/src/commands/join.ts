@@ -34,7 +34,7 @@ export function createJoinCommand(): Command {
 
 async function join(invitation: string, options: JoinOptions): Promise<void> {
   const client = createClient(options)
-  const { id } = await (CONSENT_ID.test(invitation) && !existsSync(invitation)
+  const { id } = await (isConsentId(invitation)
     ? client.consent(invitation)
     : client.join(await resolveInvitation(invitation)))
   const prompt = await buildConsentPrompt(client, id, consentChoicesFromOptions(options))
@@ -44,13 +44,16 @@ async function join(invitation: string, options: JoinOptions): Promise<void> {
   printResult(options, { consent: id, until: expires }, makeCommandsPasteable(agreed))
 }
 
-/** Matches a consent ID or a prefix of one, as `askee consent list --all` shows them. */
-const CONSENT_ID = /^[0-9a-f]{4,32}$/
+/** Whether the argument is a consent ID or a prefix of one, as `askee consent list --all` shows them. */
+export function isConsentId(invitation: string): boolean {
+  return /^[0-9a-f]{4,32}$/.test(invitation) && !existsSync(invitation)
+}
+
 /** File extensions of saved invitations. An argument with one of them is never treated as a domain. */
 const INVITATION_FILE = /\.(png|jpe?g|svg|txt)$/i
 
 /** Resolves the argument of `askee join` to a link or domain, decoding the QR code if it names an image file. */
-async function resolveInvitation(invitation: string): Promise<string> {
+export async function resolveInvitation(invitation: string): Promise<string> {
   // The fragment asks the agent to read the page, whose bare address is printed on its poster.
   if (/^https:\/\/[^\s?#]+$/i.test(invitation)) return `${invitation}#askee`
   if (/^\s*[a-z][a-z0-9+.-]+:\/\//i.test(invitation)) return invitation

@@ -1,17 +1,19 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createControlClient, invitationRequestSchema } from '@askee/client'
 import { signConsentManifest } from '@askee/consent'
 import { silentLogger, systemRandom, toHex } from '@askee/core'
+import { parseRulesFile } from '@askee/governor/rules'
 import { createIdentity } from '@askee/keys'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { createNullExecutor } from '../../../../../packages/compute/bench/coordination.ts'
 import { encodeJoinCode, parseJoinCode } from '../../../../../packages/fleet/src/documents.ts'
 import {
   changeFleetAddress,
   createJoinCode,
   initFleet,
+  openFleetFolder,
   publishPolicy,
   removeMachine,
 } from '../../../../../packages/fleet/src/folder.ts'
@@ -25,7 +27,7 @@ const directory = join(folder, 'fleet')
 const codeFile = join(folder, 'code')
 const operator = { directory, deviceKey: { provider: 'software' } } as const
 
-function invitationLink(): string {
+function invitationLink(now = Date.now()): string {
   const researcher = createIdentity(systemRandom)
   const { validForMs, ...terms } = invitationRequestSchema.parse({
     purpose: 'primes',
@@ -34,7 +36,7 @@ function invitationLink(): string {
   const id = toHex(systemRandom.bytes(16))
   const asked = {
     id,
-    now: Date.now(),
+    now,
     requester: researcher.id,
     terms: toConsentTerms(terms),
     validFor: validForMs,
@@ -46,11 +48,11 @@ describe('a machine of a fleet', () => {
   let service: RunningFleetServer
   let agent: Agent
   const client = () => createControlClient(agent.socket)
-  const start = async (): Promise<void> => {
-    agent = await startAgent(
+  const startIn = (name: string): Promise<Agent> =>
+    startAgent(
       {
         ...DEFAULT_AGENT_INIT,
-        dataDirectory: join(folder, 'agent'),
+        dataDirectory: join(folder, name),
         listen: ['/ip4/127.0.0.1/tcp/0'],
         network: 'local',
         localDiscovery: 'off',
@@ -60,6 +62,15 @@ describe('a machine of a fleet', () => {
       },
       { executor: createNullExecutor },
     )
+  const start = async (): Promise<void> => {
+    agent = await startIn('agent')
+  }
+  const fleet = (command: string, ...args: string[]) =>
+    runAskeeInReusedProcess(['fleet', command, directory, ...args])
+  const policy = () => openFleetFolder(directory).policy()?.policy
+  const departures = async (): Promise<string> => {
+    await client().syncFleet()
+    return (await fleet('machines')).stderr
   }
   const newCode = (): string => {
     const code = encodeJoinCode({
@@ -111,6 +122,101 @@ describe('a machine of a fleet', () => {
     expect(await liveUnder(link)).toBe(0)
   })
 
+  it('OPS-1 reports its own rules and a pause as departures, until they end', async () => {
+    const content = { rules: 'Mon-Fri: 22:00-6:00', invitations: [], peers: [] }
+    await publishPolicy(operator, content)
+    expect(await departures()).toContain('0 depart')
+    await client().setRules({ rules: parseRulesFile('Mon-Sun: all day') })
+    await runAskeeInReusedProcess(['pause', '--control', agent.socket])
+    expect(await departures()).toMatch(/replaced the policy's rules.*paused it.*1 departs/s)
+    await runAskeeInReusedProcess(['resume', '--control', agent.socket])
+    await publishPolicy(operator, content)
+    expect(await departures()).toContain('0 depart')
+  })
+
+  it('OPS-1 gets a policy of which the operator changed one part, after seeing the terms', async () => {
+    const [link, peer] = [invitationLink(), agent.mesh.addresses()[0] as string]
+    const rules = 'away: full'
+    await publishPolicy(operator, { rules, invitations: [], peers: [] })
+    const { stderr } = await fleet('policy', '--add-invitation', link)
+    expect(stderr).toMatch(/purpose +primes.*each task .* MiB/s)
+    await fleet('policy', '--peer', peer)
+    expect(policy()).toMatchObject({ rules, invitations: [link], peers: [peer] })
+    await fleet('policy', '--no-peer', '--remove-invitation', /invitation (\w+):/.exec(stderr)?.[1] ?? '')
+    expect(policy()).toMatchObject({ rules, invitations: [], peers: [] })
+  })
+
+  it('OPS-1 gets no policy with an expired, forged or withdrawn invitation', async () => {
+    const before = policy()
+    const { id, code } = await client().createInvitation({ purpose: 'primes', kinds: ['scientific-compute'] })
+    await runAskeeInReusedProcess(['invite', 'withdraw', id.slice(0, 8), '--control', agent.socket])
+    const forged = invitationLink().slice(0, -86) + invitationLink().slice(-86)
+    for (const [error, link] of Object.entries({ expired: invitationLink(1e12), forged, unknown: code }))
+      expect((await fleet('policy', '--invitation', link)).stderr).toContain(`invitation/${error}`)
+    expect(policy()).toEqual(before)
+  })
+
+  it('OPS-1 gets the full link of an invitation that the operator gave as a picture or an id', async () => {
+    const [picture, link] = [join(folder, 'code.png'), invitationLink()]
+    const { stdout } = await runAskeeInReusedProcess([
+      'invite',
+      'create',
+      '--purpose',
+      'p',
+      '--png',
+      picture,
+      '--control',
+      agent.socket,
+    ])
+    const { id } = await client().join(link)
+    const { stderr } = await fleet(
+      'policy',
+      '--invitation',
+      picture,
+      '--invitation',
+      id,
+      '--data',
+      join(folder, 'agent'),
+    )
+    expect(policy()?.invitations, stderr).toEqual([stdout.trim(), link])
+    await liveUnder()
+  })
+
+  it('OPS-1 becomes a separate machine if it is a clone, once it has a code that was not revoked', async () => {
+    await agent.stop()
+    cpSync(join(folder, 'agent'), join(folder, 'clone'), { recursive: true })
+    await start()
+    expect(await departures()).not.toContain('Copies')
+    const codes = async () => JSON.parse((await fleet('codes', '--json')).stdout)
+    const [{ id, left }] = await codes()
+    await fleet('revoke', id.slice(0, 8))
+    expect([left, await codes()]).toEqual([4, []])
+    let clone = await startIn('clone')
+    onTestFinished(() => clone.stop())
+    const sync = () => createControlClient(clone.socket).syncFleet()
+    await sync()
+    expect(await departures()).toContain('Copies of it run on')
+
+    newCode()
+    await sync()
+    expect(await clone.stopRequested).toBe('restart')
+    await clone.stop()
+    clone = await startIn('clone')
+    await sync()
+    expect(
+      openFleetFolder(directory)
+        .machines()
+        .map(({ node }) => node)
+        .sort(),
+    ).toEqual([agent.node, clone.node].sort())
+    expect(existsSync(join(folder, 'clone/cloned/1/keys'))).toBe(true)
+    // The last copy keeps the node.
+    await client().syncFleet()
+    expect(existsSync(join(folder, 'agent/cloned'))).toBe(false)
+    expect(() => removeMachine(directory, hostname())).toThrow('More than one')
+    removeMachine(directory, clone.node)
+  })
+
   it('OPS-1 switches to the fleet’s new address once the server responds there', async () => {
     // Below the ephemeral range, so that nothing takes the port before the server does.
     const port = 20_000 + (process.pid % 10_000)
@@ -129,7 +235,7 @@ describe('a machine of a fleet', () => {
   })
 
   it('OPS-1 rejoins after a removal only with a new join code', async () => {
-    removeMachine(directory, agent.node)
+    removeMachine(directory, hostname())
     expect(await client().syncFleet()).toEqual({ fleet: null })
     await agent.stop()
     await start()

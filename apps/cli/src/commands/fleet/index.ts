@@ -1,7 +1,5 @@
-import type { FleetMachine, FleetPolicy } from '@askee/agent/fleet'
 import { createLogger, shellQuote } from '@askee/core'
 import { Command, InvalidArgumentError } from 'commander'
-import { usageError } from '../../exit.ts'
 import { extractKeyUnlockOptions, printNpxHint } from '../../terminal/hints.ts'
 import {
   escapeTerminalText,
@@ -16,20 +14,15 @@ import { formatTable } from '../../terminal/table.ts'
 import { formatLocalTime } from '../../terminal/time.ts'
 import { waitForStop } from '../agent.ts'
 import { type AuthorityOptions, createAuthoritySubcommand, toAuthorityInit } from '../authority.ts'
-import {
-  collectOptionValues,
-  createCommandGroup,
-  createIntegerParser,
-  createMultiaddrParser,
-  JSON_OPTION,
-} from '../options.ts'
-import { readRulesFile } from '../rules.ts'
+import { createCommandGroup, createIntegerParser, JSON_OPTION } from '../options.ts'
 import {
   createFleetJoinCommand,
   createFleetLeaveCommand,
   createFleetShowCommand,
   createFleetSyncCommand,
 } from './machine.ts'
+import { createFleetMachinesCommand } from './overview.ts'
+import { createFleetPolicyCommand } from './policy.ts'
 
 export function fleetCommand(): Command {
   const description = 'manage many machines of one organisation: one policy says when they work, and for whom'
@@ -37,6 +30,8 @@ export function fleetCommand(): Command {
     createFleetInitCommand(),
     createFleetServeCommand(),
     createJoinCodeCommand(),
+    createListCodesCommand(),
+    createRevokeCodeCommand(),
     createFleetPolicyCommand(),
     createFleetMachinesCommand(),
     createFleetRemoveCommand(),
@@ -49,14 +44,6 @@ export function fleetCommand(): Command {
 }
 
 const DEFAULT_PORT = 7443
-
-interface PolicyOptions extends AuthorityOptions {
-  rules?: string
-  invitation?: string[]
-  peer?: string[]
-  nobody?: boolean
-  show?: boolean
-}
 
 function createFleetInitCommand(): Command {
   return createAuthoritySubcommand('init')
@@ -109,91 +96,44 @@ function createJoinCodeCommand(): Command {
     .option('--hours <count>', 'how long it is valid', createIntegerParser(1, 720), 24)
     .option(...JSON_OPTION)
     .action(async (directory: string, options: { machines: number; hours: number; json?: true }) => {
-      const { createJoinCode } = await import('@askee/agent/fleet')
+      const { createJoinCode, joinCodeId, parseJoinCode } = await import('@askee/agent/fleet')
       const code = createJoinCode(directory, options.machines, options.hours)
-      if (options.json === true) return printJson({ code })
+      const id = joinCodeId(parseJoinCode(code).secret)
+      if (options.json === true) return printJson({ code, id })
       printToStdout(code)
-      printNote('On each machine: askee fleet join CODE')
+      printNote(
+        `On each machine: askee fleet join CODE\nTo revoke it: askee fleet revoke ${shellQuote(directory)} ${id.slice(0, 8)}`,
+      )
     })
 }
 
-function createFleetPolicyCommand(): Command {
-  return createAuthoritySubcommand('policy')
-    .description('sign a new policy for all machines; it replaces the previous one')
-    .option(
-      '--rules <file>',
-      'when and how hard the machines work, as for askee rules set; without it they keep their rules',
-    )
-    .option(
-      '--invitation <link>',
-      'the machines work for the requester that signed it; repeatable',
-      collectOptionValues,
-    )
-    .option(
-      '--peer <multiaddr>',
-      'the machines stay connected to this node, for example a relay; repeatable',
-      createMultiaddrParser('/dns4/relay.example.org/tcp/4001/p2p/12D3KooW…'),
-    )
-    .option('--nobody', 'the machines work for nobody')
-    .option('--show', 'print the current policy, and sign nothing')
-    .action(async (directory: string, options: PolicyOptions) => {
-      if (options.show === true) return showPolicy(directory, options)
-      const { findInvitationLink, parseInvitationLink } = await import('@askee/discovery')
-      const links = (options.invitation ?? []).map((text) => findInvitationLink(text) ?? text)
-      if ((links.length === 0) !== (options.nobody === true)) {
-        throw usageError(
-          'say who the machines work for: --invitation LINK for each requester, or --nobody. To see the current policy: --show',
-        )
-      }
-      const { publishPolicy } = await import('@askee/agent/fleet')
-      for (const link of links) parseInvitationLink(link)
-      const { parseRulesFile } = await import('@askee/governor/rules')
-      const rules = options.rules === undefined ? null : await readRulesFile(options.rules)
-      const { formatRuleWarnings } = await import('../rules-lines.ts')
-      if (rules !== null) for (const warning of formatRuleWarnings(parseRulesFile(rules))) printNote(warning)
-      const policy = { rules, invitations: links, peers: options.peer ?? [] }
-      const { number } = await publishPolicy(toAuthorityInit(directory, options), policy)
-      if (options.json === true) return printJson({ number })
-      printToStdout(`policy ${number} is signed`)
-      printNpxHint(`Machines have it within a minute: askee fleet machines ${shellQuote(directory)}`)
-    })
-}
-
-/** Prints the current policy as command-line options to copy, because a new policy keeps only the options that it repeats. */
-async function showPolicy(directory: string, options: JsonOption): Promise<void> {
-  const { openFleetFolder } = await import('@askee/agent/fleet')
-  const policy = openFleetFolder(directory).policy()?.policy ?? null
-  printResult(options, policy, policy === null ? 'No policy is signed yet.' : formatPolicy(policy).join('\n'))
-}
-
-export function formatPolicy({ number, at, rules, invitations, peers }: FleetPolicy): string[] {
-  return [
-    `policy ${number}, signed ${formatLocalTime(at)}`,
-    ...(invitations.length === 0
-      ? ['--nobody']
-      : invitations.map((link) => `--invitation ${shellQuote(link)}`)),
-    ...peers.map((peer) => `--peer ${shellQuote(peer)}`),
-    ...(rules === null
-      ? []
-      : ['--rules, a file with:', ...rules.trimEnd().split('\n').map(escapeTerminalText)]),
-  ]
-}
-
-function createFleetMachinesCommand(): Command {
-  return new Command('machines')
-    .description('list the machines with their latest reports')
+function createListCodesCommand(): Command {
+  return new Command('codes')
+    .description('list the join codes that are still valid')
     .argument('<directory>', 'directory of the fleet')
     .option(...JSON_OPTION)
     .action(async (directory: string, options: JsonOption) => {
-      const { openFleetFolder } = await import('@askee/agent/fleet')
-      const machines = openFleetFolder(directory).machines()
-      if (options.json === true) return printJson(machines)
-      if (machines.length === 0) return printToStdout('No machine has joined yet.')
-      printToStdout(formatMachines(machines))
-      for (const { node, report } of machines) {
-        for (const problem of report?.problems ?? [])
-          printNote(`${node.slice(-8)}: ${escapeTerminalText(problem)}`)
-      }
+      const { listJoinCodes } = await import('@askee/agent/fleet')
+      const codes = listJoinCodes(directory)
+      const rows = codes.map(({ id, left, until }) => [id.slice(0, 8), String(left), formatLocalTime(until)])
+      printResult(
+        options,
+        codes,
+        codes.length === 0 ? 'No code is valid.' : formatTable(['id', 'machines left', 'until'], rows),
+      )
+    })
+}
+
+function createRevokeCodeCommand(): Command {
+  return new Command('revoke')
+    .description('revoke a join code; machines that joined with it stay')
+    .argument('<directory>', 'directory of the fleet')
+    .argument('<code>', 'the code, or its id from askee fleet codes')
+    .option(...JSON_OPTION)
+    .action(async (directory: string, code: string, options: JsonOption) => {
+      const { revokeJoinCode } = await import('@askee/agent/fleet')
+      const revoked = revokeJoinCode(directory, code)
+      printResult(options, revoked, `code ${revoked.id.slice(0, 8)} is revoked`)
     })
 }
 
@@ -201,7 +141,7 @@ function createFleetRemoveCommand(): Command {
   return new Command('remove')
     .description('remove a machine: at its next sync it ends the consents that the policy gave')
     .argument('<directory>', 'directory of the fleet')
-    .argument('<node>', 'its id, or a suffix of it')
+    .argument('<node>', 'its name, its id, or a suffix of the id')
     .option(...JSON_OPTION)
     .action(async (directory: string, node: string, options: JsonOption) => {
       const { removeMachine } = await import('@askee/agent/fleet')
@@ -227,21 +167,6 @@ function createChangeAddressCommand(): Command {
         'Keep the service running at the old address too, until all machines have reached the new one.',
       )
     })
-}
-
-export function formatMachines(machines: readonly FleetMachine[]): string {
-  return formatTable(
-    ['machine', 'id', 'seen', 'version', 'state', 'why', 'policy'],
-    machines.map(({ node, seen, report, removed }) => [
-      escapeTerminalText(report?.host ?? '?'),
-      node.slice(-8),
-      seen === null ? 'never' : formatLocalTime(seen),
-      escapeTerminalText(report?.version ?? '?'),
-      removed ? 'removed' : escapeTerminalText(report?.state ?? '?'),
-      removed ? '' : escapeTerminalText(report?.reason ?? ''),
-      String(report?.policy ?? 0),
-    ]),
-  )
 }
 
 function hostAndPort(text: string): string {

@@ -30,7 +30,7 @@ async function confirmJoin(name: string, at: string): Promise<void> {
     `The fleet "${escapeTerminalText(name)}" (${escapeTerminalText(at)}) will decide for this machine:
 - when and how hard it works: its rules replace yours;
 - for whom it works: it accepts invitations in your name, as they are offered.
-It learns this machine's name and id, the version of Askee, and whether it works.
+It learns this machine's name and id, the version of Askee, whether it works, and where it departs from the policy.
 You can still pause the work, end each consent, and leave: ${makeCommandsPasteable('askee fleet leave')}
 `,
   )
