@@ -15,7 +15,7 @@ const REMEDIES: Readonly<Record<DialFailureCause, string>> = {
   'name-not-found':
     'Check the spelling and your connection. If this network requires a proxy, start the agent with HTTPS_PROXY set.',
   'no-route':
-    'Check that this computer is online and the address is right. If this network requires a proxy, start the agent with HTTPS_PROXY set.',
+    'Check that this computer is online and the address is right. If this network requires a proxy, start the agent with HTTPS_PROXY set. On a Mac, allow Askee (or your terminal) in System Settings > Privacy & Security > Local Network.',
   refused: `Check that the agent there runs and listens on this port. If a firewall rejects the port, ${PORT_443}.`,
   timeout: `The computer is off, or a firewall blocks the port. Behind a firewall, ${PORT_443}, and set HTTPS_PROXY if this network requires a proxy.`,
   'private-address': 'If you trust this address, pass it to the agent with --bootstrap.',
