@@ -1,6 +1,7 @@
 /** A process that hosts many volunteers. `crowd.ts` starts it, and sends the messages `sample` and `finish`. */
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { DEFAULT_AGENT_INIT, startAgent } from '@askee/agent'
 import { createControlClient } from '@askee/client'
 import { digestOfConsentText } from '@askee/consent'
@@ -12,6 +13,8 @@ import { PretendedCpus } from './pretended-cpus.ts'
 
 /** A start waits for the disk several times. */
 const CONCURRENT_STARTS = 4
+const LOAD_SAMPLE_MS = 50
+const MAX_UTILIZATION = 0.9
 
 const init = JSON.parse(process.argv[2] as string) as CrowdInit
 const cpus = new PretendedCpus(init.taskSeconds * 1000)
@@ -42,6 +45,15 @@ function startLight(directory: string): Promise<Mesh> {
   return startLightVolunteer(directory, init.link, cpus.wrap(chooseExecutor(ports, { policy: 'portable' })))
 }
 
+/** Waits until this thread has time to spare. Real volunteers do not delay each other's handshakes until they time out. */
+async function spareTime(): Promise<void> {
+  for (;;) {
+    const before = performance.eventLoopUtilization()
+    await sleep(LOAD_SAMPLE_MS)
+    if (performance.eventLoopUtilization(before).utilization < MAX_UTILIZATION) return
+  }
+}
+
 process.on('disconnect', () => process.exit())
 process.on('message', (message) => {
   if (message === 'finish') return cpus.finishTasks()
@@ -53,6 +65,9 @@ const start = init.kind === 'whole' ? startWholeAgent : startLight
 const indices = Array.from({ length: init.count }).keys()
 await Promise.all(
   Array.from({ length: CONCURRENT_STARTS }, async () => {
-    for (const index of indices) meshes.push(await start(join(init.directory, String(index))))
+    for (const index of indices) {
+      await spareTime()
+      meshes.push(await start(join(init.directory, String(index))))
+    }
   }),
 )

@@ -88,6 +88,6 @@ export async function startLightVolunteer(
   const { id, manifest: terms } = consents.invite(manifest)
   consents.grant(id, consents.review(id, {}, executor.describe().tier).textDigest)
   invitations.remember(id, peers, terms.until)
-  void invitations.meet()
+  await invitations.meet()
   return mesh
 }

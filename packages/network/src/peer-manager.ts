@@ -40,8 +40,8 @@ export interface PeerManagerComponents
 
 /** Maximum peer store entries examined per redial round. The order is random, so later rounds reach the others. */
 const LOOKUPS_PER_ROUND = 100
-/** Rounds to wait after a search found only peers that exceed the budget for relays, unless the peers change. */
-const SEARCH_PAUSE_ROUNDS = 24
+/** Rounds to wait after a search found peers behind relays, unless the peers change. Failed dials would add to a relay's congestion. */
+const SEARCH_PAUSE_ROUNDS = 60
 
 interface Backoff {
   failures: number
@@ -201,7 +201,7 @@ export class PeerManager {
     const isAffordable = (addresses: readonly Address[]): boolean =>
       !needsRelay(addresses) || ++relayed <= budget
     const found = await this.#dialable(candidates, Math.min(missing, REDIALS_PER_ROUND), isAffordable)
-    if (found.length === 0 && relayed > 0) this.#searchPause = { state, rounds: SEARCH_PAUSE_ROUNDS }
+    if (relayed > 0 && connections.length > 0) this.#searchPause = { state, rounds: SEARCH_PAUSE_ROUNDS }
     return found
   }
 
