@@ -18,7 +18,7 @@ export async function readFileArgument(path: string): Promise<Uint8Array> {
 /** Like `statSync`, but returns undefined for a path that is missing or inaccessible. */
 export function tryStat(path: string): Stats | undefined {
   try {
-    return statSync(path)
+    return statSync(path, { throwIfNoEntry: false })
   } catch {
     return undefined
   }

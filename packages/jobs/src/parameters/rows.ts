@@ -38,11 +38,14 @@ export function findStrayRow(rows: readonly Row[]): { index: number; kind: strin
   return undefined
 }
 
-/** Whether the first row has no number, and has a unit above a column of numbers. */
+/** Whether the first row has no number, and has a unit above a column of numbers. Without a name, any text is a unit. */
 function isUnitRow([first = [], ...others]: readonly Row[]): boolean {
   const isNumber = (cell?: string): boolean => !Number.isNaN(numberOf(cell))
   return (
     !first.some(isNumber) &&
-    first.some((cell, i) => UNIT.test(cell) && others.every((cells) => isNumber(cells[i])))
+    first.some(
+      (cell, i) =>
+        (UNIT.test(cell) || (cell !== '' && first[0] === '')) && others.every((cells) => isNumber(cells[i])),
+    )
   )
 }

@@ -23,6 +23,8 @@ import { RunRecord } from '../results/record.ts'
 /** Matches numbers with thousands separators (1,250.5 or 1 250,5) and spreadsheet errors such as `#N/A`. */
 const FORMATTED =
   /^(?:[-+]?\d{1,3}(?:(?:[,'\s]\d{3})+\.|(?:[.'\s]\d{3})+,)\d+|#(?:DIV\/0!|N\/A|NAME\?|NUM!|REF!|VALUE!))$/
+/** Matches numbers with a typographic minus or full-width digits, which C reads as 0. */
+const TYPOGRAPHIC = /^(?:[−–][\d.,]+|[－．]?[０-９][０-９．]*)$/
 
 export interface JobOptions extends InputOptions {
   readonly params?: string
@@ -206,7 +208,7 @@ function usedColumn(table: ParameterTable, index: number, options: JobOptions, e
     if (delimiter !== ',') throw usageError(problem)
     emit(warning('decimal-comma', problem))
   }
-  const formatted = texts.findIndex((text) => FORMATTED.test(text))
+  const formatted = texts.findIndex((text) => FORMATTED.test(text) || TYPOGRAPHIC.test(text))
   if (formatted >= 0 && decimalComma !== false) {
     throw usageError(
       `${where(formatted)}: a program would misread ${escapeTerminalText(texts[formatted] ?? '')} as a number. Write a plain number, or pass the cell as it is with --no-decimal-comma`,

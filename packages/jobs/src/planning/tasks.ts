@@ -1,6 +1,6 @@
-import { existsSync, mkdirSync, mkdtempSync, realpathSync, renameSync, utimesSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, realpathSync, utimesSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
-import { digestOf, systemClock } from '@askee/core'
+import { digestOf, renameWithRetrySync, systemClock } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import {
   createFileChangedError,
@@ -245,7 +245,7 @@ function setAside(paths: readonly string[], outputDir: string, emit: Emit): void
   for (const path of paths) {
     const target = join(folder, relative(outputDir, path))
     mkdirSync(dirname(target), { recursive: true })
-    renameSync(path, target)
+    renameWithRetrySync(path, target)
   }
   const others = paths.length > 1 ? ` and ${paths.length - 1} more` : ''
   emit(

@@ -1,16 +1,7 @@
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { digestOf, fileErrorReason } from '@askee/core'
+import { digestOf, fileErrorReason, renameWithRetrySync } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import type { PreparedTask, ProgramFile, ProgramOutput } from '@askee/wasi'
 import { type Emit, note, warning } from '../events.ts'
@@ -110,7 +101,7 @@ export function writeOutcome(
   const part = join(dirname(path), `.askee-${process.pid}.part`)
   try {
     writeFileSync(part, stdout)
-    if (ignoreAcceptedExitCode(failure, okExit) === null) renameSync(part, `${path}.out`)
+    if (ignoreAcceptedExitCode(failure, okExit) === null) renameWithRetrySync(part, `${path}.out`)
     else moveOutputToFailed(directory, name, part)
   } catch (error) {
     rmSync(part, { force: true })
@@ -123,8 +114,8 @@ export function writeOutcome(
 export function moveOutputToFailed(folder: string, name: string, stdout = join(folder, `${name}.out`)): void {
   const path = join(folder, name)
   mkdirSync(`${path}.failed`, { recursive: true })
-  if (existsSync(`${path}.files`)) renameSync(`${path}.files`, join(`${path}.failed`, 'files'))
-  renameSync(stdout, join(`${path}.failed`, 'stdout'))
+  if (existsSync(`${path}.files`)) renameWithRetrySync(`${path}.files`, join(`${path}.failed`, 'files'))
+  renameWithRetrySync(stdout, join(`${path}.failed`, 'stdout'))
 }
 
 /** Undoes {@link moveOutputToFailed}, if the task's output is in `NAME.failed`. */
@@ -132,8 +123,8 @@ export function restoreOutputFromFailed(directory: string, name: string): void {
   const path = join(directory, name)
   const [stdout, files] = [join(`${path}.failed`, 'stdout'), join(`${path}.failed`, 'files')]
   if (!existsSync(stdout)) return
-  if (existsSync(files)) renameSync(files, `${path}.files`)
-  renameSync(stdout, `${path}.out`)
+  if (existsSync(files)) renameWithRetrySync(files, `${path}.files`)
+  renameWithRetrySync(stdout, `${path}.out`)
   if (isFailedFolder(`${path}.failed`)) rmSync(`${path}.failed`, { recursive: true })
 }
 

@@ -1,6 +1,6 @@
-import { appendFileSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { appendFileSync, closeSync, existsSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, sep } from 'node:path'
-import { digestOf } from '@askee/core'
+import { digestOf, renameWithRetrySync } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import { type JobContext, warning } from '../events.ts'
 import { toTaskPath } from '../inputs/task-paths.ts'
@@ -57,18 +57,29 @@ export function writeResultsTable(
   const bytes = Buffer.from(/\P{ASCII}/u.test(text) ? `\ufeff${text}` : text)
   const defaultPath = join(directory, 'results.csv')
   let path = defaultPath
-  for (let n = 2; existsSync(path) && !isResultsTable(path); n++) path = join(directory, `results-${n}.csv`)
+  for (let n = 2; existsSync(path) && !(isResultsTable(path) && isWritable(path)); n++)
+    path = join(directory, `results-${n}.csv`)
   if (path !== defaultPath)
     emit(
       warning(
         'renamed-table',
-        `${escapeTerminalText(defaultPath)} is yours or was edited, so the table is ${escapeTerminalText(path)}`,
+        `${escapeTerminalText(defaultPath)} is yours, was edited or is open in another program, so the table is ${escapeTerminalText(path)}`,
       ),
     )
   const part = join(directory, `.askee-${process.pid}.part`)
   appendFileSync(join(directory, WRITTEN), `${digestOf(bytes)}\n`)
   writeFileSync(part, bytes)
-  renameSync(part, path)
+  renameWithRetrySync(part, path)
+}
+
+/** False on Windows while a spreadsheet has the file open. */
+function isWritable(path: string): boolean {
+  try {
+    closeSync(openSync(path, 'r+'))
+    return true
+  } catch {
+    return false
+  }
 }
 
 function outcomeCells(

@@ -1,10 +1,10 @@
 import { createWriteStream, existsSync } from 'node:fs'
-import { mkdir, readdir, rename, rm } from 'node:fs/promises'
+import { mkdir, readdir, rm } from 'node:fs/promises'
 import { dirname, join, relative, sep } from 'node:path'
 import type { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import type { JobFileRole } from '@askee/client'
-import { AskeeError } from '@askee/core'
+import { AskeeError, renameWithRetry } from '@askee/core'
 import { ZipFile } from 'yazl'
 
 /** File names that Windows treats specially: devices, alternate data streams, and names that it would trim. */
@@ -41,7 +41,7 @@ export class JobFolder {
     try {
       await pipeline(content, createWriteStream(part))
       await mkdir(dirname(target), { recursive: true })
-      await rename(part, target)
+      await renameWithRetry(part, target)
     } finally {
       await rm(part, { force: true })
     }
