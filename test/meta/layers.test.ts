@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, posix } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { listProjectFiles } from '../../scripts/test-names.ts'
 
-/** Each package's layer in docs/internals/architecture.md. A package may import only from lower layers. */
+/** Each package's layer in docs/internals/architecture.md. A package may depend only on lower layers. */
 const LAYERS: Readonly<Record<string, number>> = {
   core: 0,
   keys: 1,
@@ -19,6 +19,7 @@ const LAYERS: Readonly<Record<string, number>> = {
   updates: 3,
   toolchain: 3,
   proofs: 4,
+  server: 4,
   consent: 4,
   fragments: 4,
   governor: 5,
@@ -36,21 +37,47 @@ const LAYERS: Readonly<Record<string, number>> = {
   recovery: 10,
   authority: 10,
   fleet: 11,
-  agent: 12,
-  cli: 12,
   dashboard: 12,
-  desktop: 13,
+  agent: 13,
+  cli: 14,
+  desktop: 15,
 }
-/** The apps are exempt from one layer rule: the command line may import the agent, which it starts. */
-const APPS = new Set(['agent', 'cli'])
 
 // Only single quotes, because WebAssembly text contains import "askee" too.
 const IMPORT = /(?:from|import)\s*\(?\s*'(@askee\/[\w-]+|askee)(\/[\w/.-]+)?'/g
+/** A string that is a path, relative to its file or to the checkout: in an import, a URL or a command line. */
+const PATH = /['"`]((?:\.\.|apps|packages)\/[\w/.-]*)/g
+const COMMENT = /^\s*(?:\/\/|\/?\*).*$/gm
 
-const sources = listProjectFiles().filter((file) => /^(packages|apps)\/[\w-]+\/src\/.*\.tsx?$/.test(file))
+const sources = listProjectFiles().filter((file) =>
+  /^(packages|apps)\/[\w-]+\/(src|bin|child)\/.*\.(tsx?|[cm]?js)$/.test(file),
+)
 
 function packageOf(file: string): string {
   return file.split('/')[1] as string
+}
+
+/** The packages that a source file imports, or names in a path. */
+function dependenciesOf(file: string): string[] {
+  const code = readFileSync(file, 'utf8').replace(COMMENT, '')
+  const paths = [...code.matchAll(PATH)].map(([, path = '']) =>
+    path.startsWith('.') ? posix.join(file, '..', path) : path,
+  )
+  return [
+    ...[...code.matchAll(IMPORT)].map(([, name = '']) => folderOf(name)),
+    ...paths.filter((path) => /^(apps|packages)\//.test(path) && packageOf(path) in LAYERS).map(packageOf),
+  ]
+}
+
+function folderOf(packageName: string): string {
+  return packageName === 'askee' ? 'cli' : packageName.replace('@askee/', '')
+}
+
+function findUpward(file: string, dependencies: readonly string[]): string[] {
+  const own = packageOf(file)
+  return dependencies
+    .filter((other) => other !== own && !((LAYERS[other] ?? 99) < (LAYERS[own] ?? -1)))
+    .map((other) => `${file} depends on ${other}`)
 }
 
 describe('the architecture layers', () => {
@@ -58,16 +85,16 @@ describe('the architecture layers', () => {
     expect([...new Set(sources.map(packageOf))].filter((name) => !(name in LAYERS))).toEqual([])
   })
 
-  it('allow imports only from lower layers', () => {
-    const upward: string[] = []
-    for (const file of sources) {
-      const own = packageOf(file)
-      for (const [, name] of readFileSync(file, 'utf8').matchAll(IMPORT)) {
-        const other = (name as string).replace('@askee/', '').replace(/^askee$/, 'cli')
-        if (other === own || (APPS.has(own) && APPS.has(other))) continue
-        if (!((LAYERS[other] ?? 99) < (LAYERS[own] ?? -1))) upward.push(`${file} imports ${name}`)
-      }
-    }
+  it('allow imports and paths only into lower layers', () => {
+    expect(sources.flatMap((file) => findUpward(file, dependenciesOf(file)))).toEqual([])
+  })
+
+  it('allow declared dependencies only on lower layers', () => {
+    const manifests = new Set(sources.map((file) => `${file.split('/', 2).join('/')}/package.json`))
+    const upward = [...manifests].flatMap((file) => {
+      const names = Object.keys(JSON.parse(readFileSync(file, 'utf8')).dependencies ?? {})
+      return findUpward(file, names.filter((name) => /^@?askee\b/.test(name)).map(folderOf))
+    })
     expect(upward).toEqual([])
   })
 
@@ -84,9 +111,12 @@ describe('the architecture layers', () => {
     expect([...missing]).toEqual([])
   })
 
-  it('allow imports only through package exports', () => {
+  it('allow imports only through package exports and programs', () => {
     const deep = sources.filter((file) =>
-      /from\s+['"](\.\.\/)+(packages|apps)\//.test(readFileSync(file, 'utf8')),
+      [...readFileSync(file, 'utf8').matchAll(/(?:from|import)\s*\(?'(\.\.\/[^']+)'/g)].some(
+        ([, path = '']) =>
+          !path.includes('/bin/') && packageOf(posix.join(file, '..', path)) !== packageOf(file),
+      ),
     )
     expect(deep).toEqual([])
   })

@@ -25,6 +25,8 @@ export interface FreezerComponents {
 export interface FreezerInit {
   /** How long the watcher process stays alive after the last task ends. Default: 30 s. */
   readonly idle?: Milliseconds
+  /** Path of a script that runs `process/main.ts`, such as a bundle that starts faster. Default: that file. */
+  readonly program?: string | undefined
 }
 
 /** Freezes all tasks on user input, and thaws them on request. */
@@ -45,7 +47,7 @@ export interface Freezer extends Startable {
   sights(): readonly InputSourceStatus[] | null
 }
 
-const PROGRAM = fileURLToPath(new URL('../../../apps/cli/bin/freezer.js', import.meta.url))
+const PROGRAM = fileURLToPath(new URL('./process/main.ts', import.meta.url))
 /** Node flags for the watcher process, which needs only a small heap. */
 const FLAGS = ['--max-semi-space-size=1', '--max-old-space-size=32', '--no-warnings']
 const IDLE: Milliseconds = 30_000
@@ -95,7 +97,7 @@ export function createFreezer({ timers, logger }: FreezerComponents, init: Freez
   }
 
   function startWatcher(): void {
-    const child = spawnWatcher()
+    const child = spawnWatcher(init.program ?? PROGRAM)
     const gone = (why: string): void => {
       if (watcher !== child) return
       watcher = null
@@ -172,9 +174,9 @@ export function createFreezer({ timers, logger }: FreezerComponents, init: Freez
   }
 }
 
-function spawnWatcher(): ChildProcess {
+function spawnWatcher(program: string): ChildProcess {
   const display = DISPLAY_VARIABLES.flatMap((name) => (process.env[name] ? [[name, process.env[name]]] : []))
-  return spawn(process.execPath, [...FLAGS, PROGRAM], {
+  return spawn(process.execPath, [...FLAGS, program], {
     env: { UV_THREADPOOL_SIZE: THREADS, ...Object.fromEntries(display) },
     cwd: '/',
     // A separate session has its own scheduling group, so load in the agent's session cannot delay freezing.

@@ -52,6 +52,8 @@ export interface AgentInit {
   readonly runner?: readonly string[]
   /** The command line of `askee update`. Without it the agent does not check for updates. */
   readonly updater?: readonly string[]
+  /** Path of the script that watches for user input. It must stay valid when an update replaces the running version. */
+  readonly inputWatcher?: string
   readonly logLevel: 'debug' | 'info' | 'warn' | 'error' | 'silent'
 }
 

@@ -1,6 +1,6 @@
 /**
  * The watcher process, which detects user input and freezes tasks. It does nothing else, because other work would delay
- * freezing. `freezer.ts` starts it through `apps/cli/bin/freezer.js`, and it exits with the agent.
+ * freezing. `freezer.ts` starts it, and it exits with the agent.
  */
 import { systemClock, systemTimers } from '@askee/core/system'
 import { openDesktopInputSource } from '../input/desktop.ts'

@@ -171,7 +171,8 @@ export function createExecutors(
   { init, paths, secrets, clock, timers, logger }: AgentContext,
   decorators: FaultInjectionWrappers,
 ): NodeExecutors {
-  const freezer = init.signals === 'watch' ? createFreezer({ timers, logger }) : null
+  const freezer =
+    init.signals === 'watch' ? createFreezer({ timers, logger }, { program: init.inputWatcher }) : null
   const executor = chooseExecutor(
     { clock, timers, logger, ...(freezer && { freezer }) },
     { policy: init.executor, cache: { directory: paths.compiled, key: secrets.compiledKey } },
