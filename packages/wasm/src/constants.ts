@@ -1,4 +1,4 @@
-/** Version of the instrumentation pass. It is part of every result digest. */
+/** The results of this version never change: see "Changing the pass" in docs/reference/determinism.md. */
 export const INSTRUMENTATION_PASS_VERSION = 1
 
 /** Increment this whenever the bytes that `instrument` produces change, so that cached instrumented modules are not reused. */

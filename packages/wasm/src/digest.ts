@@ -14,8 +14,9 @@ export interface ResultDigestFields {
 }
 
 /**
- * The digest that replicas vote on. Two results have the same digest if and only if their module, input, output, trap, fuel and
+ * Hashes a result. Two results have the same digest if and only if their module, input, output, trap, fuel and
  * `INSTRUMENTATION_PASS_VERSION` are all equal.
+ * @deprecated Not part of the protocol: replicas commit to `digestOfResultClaim` of @askee/compute.
  */
 export function resultDigest({ module, input, output, trap, fuel }: ResultDigestFields): Digest {
   const version = new Uint8Array(4)
