@@ -16,7 +16,7 @@ const LONG = [
   'test/cgroup/cgroup.heavy.test.ts',
   'test/crowd/whole-agents.heavy.test.ts',
   'test/e2e/{interpreters,proofs,released-relay,run-languages,sleep,snakemake}.heavy.test.ts',
-  'test/internet/own-traffic.heavy.test.ts',
+  'test/internet/{own-traffic,server}.heavy.test.ts',
   'test/python/python.heavy.test.ts',
 ]
 const LONG_ALONE = ['test/e2e/{interference,standby}.heavy.test.ts']

@@ -72,6 +72,7 @@ const nodes = positiveNumber('nodes')
 const tasks = positiveNumber('tasks')
 const rounds = positiveNumber('rounds')
 const minutes = positiveNumber('minutes')
+const runs = values.runs?.split(',') ?? benchmarkSize(undefined, ['direct'])
 const programs = values.programs?.split(',') ?? []
 
 /** The benchmarks by measure id, in running order. A benchmark that is listed under two ids runs once. */
@@ -99,7 +100,7 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-21': [(log) => measureTransfers(log, positiveNumber('megabytes'))],
   'M-22': [(log) => measureCollusion(log, nodes)],
   'M-23': [(log) => measurePythonTasks(log, rounds)],
-  'M-24': [(log) => measureCrowd(log, positiveNumber('volunteers'), values.runs?.split(','))],
+  'M-24': [(log) => measureCrowd(log, positiveNumber('volunteers'), runs, { smoke: IS_SMOKE_RUN })],
   'NET-7': [measureSharedCrowd, measureCrowdViews, measureCrowdRecords],
   'CMP-10': [(log) => measureLargeInputs(log, tasks)],
   'STO-1': [measureDatabaseEncryption],

@@ -28,7 +28,7 @@ def job(seed):
 for line in sys.stdin:
     place, name, seed = line.split()
     if place == "askee":
-        print(askee.map(globals()[name], [int(seed)], f=0).values()[0], flush=True)
+        print(askee.map(globals()[name], [int(seed)], f=0, compare="off").values()[0], flush=True)
     else:
         print(joblib.Parallel(n_jobs=2)([joblib.delayed(globals()[name])(int(seed))])[0], flush=True)
         joblib.externals.loky.get_reusable_executor().shutdown()

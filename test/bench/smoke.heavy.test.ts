@@ -29,8 +29,9 @@ describe.skipIf(process.platform !== 'linux' || 'missing' in locateNativeBinarie
   'at its smallest size',
   { timeout: TIMEOUT_MS },
   () => {
-    it('every benchmark of npm run bench ends without an error', () =>
-      expectSmokeRun('test/bench/main.ts', '--skip', 'M-23,M-24'))
+    // Even one Python task needs the runtime, which is slow to download and prepare.
+    it('every benchmark of npm run bench except M-23 ends without an error', () =>
+      expectSmokeRun('test/bench/main.ts', '--skip', 'M-23'))
 
     it.each(STANDALONE)('%s ends without an error', (command) => expectSmokeRun(...command.split(' ')))
 
