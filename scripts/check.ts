@@ -21,6 +21,7 @@ const CHECKS: readonly Step[] = [
   ['types', 'tsc', '--noEmit', '-p', 'tsconfig.json'],
   ['types of the window', 'tsc', '--noEmit', '-p', 'apps/dashboard/tsconfig.json'],
   ['unused code', 'knip', '--no-progress', '--no-config-hints'],
+  ['code that only tests use', 'knip', '--production', '--config', 'knip.production.config.ts'],
   ['requirements page', 'node', 'scripts/requirements.ts'],
 ]
 const TESTS: Step = ['tests', ...vitest()]

@@ -1,6 +1,6 @@
-import { chmod, link, mkdir, open, readFile, rename, stat, unlink } from 'node:fs/promises'
+import { chmod, link, mkdir, open, readFile, stat, unlink } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { type Random, toHex } from '@askee/core'
+import { type Random, renameWithRetry, toHex } from '@askee/core'
 
 /** Suffix of temporary files, which a crash may leave behind. */
 export const TEMPORARY_SUFFIX = '.partial'
@@ -68,7 +68,7 @@ async function writeTemporary(path: string, bytes: Uint8Array, random: Random): 
 export async function replaceFile(path: string, bytes: Uint8Array, random: Random): Promise<void> {
   const temporary = await writeTemporary(path, bytes, random)
   try {
-    await rename(temporary, path)
+    await renameWithRetry(temporary, path)
   } catch (error) {
     await unlink(temporary).catch(() => undefined)
     throw error

@@ -59,7 +59,10 @@ export function purgeRows(
   })()
 }
 
-/** All purges of a database, oldest first. */
+/**
+ * All purges of a database, oldest first.
+ * @internal
+ */
 export function listPurges(database: Database): PurgeLogEntry[] {
   const sql = 'SELECT sequence, table_name AS "table", reason, rows, at FROM store_purges ORDER BY sequence'
   return database.prepare(sql).all() as PurgeLogEntry[]

@@ -73,6 +73,7 @@ export function getDatabaseFingerprint(database: Database): DatabaseFingerprint 
 /**
  * Increments the generation of an encrypted database, so that earlier copies are detected as rollbacks. Costs two synced writes.
  * @throws AskeeError `store/not-sealed`, `store/in-transaction`
+ * @internal
  */
 export function advanceGeneration(database: Database): DatabaseFingerprint {
   return sealed(database).advance()

@@ -15,6 +15,7 @@ export interface ObserverReportMatrix {
  * How many observers report on each node in a mesh of n nodes: about 3·log₂ n. With that many, liars are rarely the majority of a
  * node's observers, and the total cost is O(n log n). The count is rounded up to an even number, so that liars need more than
  * half of the observers to decide the median.
+ * @deprecated Unused: every requester reports on its own volunteers.
  */
 export function observersPerNode(nodes: number): number {
   return Math.min(nodes - 1, 2 * Math.ceil(1.5 * Math.log2(nodes)))
@@ -26,6 +27,7 @@ const OUTLIER_THRESHOLD = 4.6
 /**
  * Computes each node's anomaly score, from 0 to 1. The score is based on medians, so a minority of false reports has no effect.
  * An error rate that is typical of the whole mesh is not anomalous. Takes O(n log n) with `observersPerNode` observers per node.
+ * @deprecated Unused: `TrustStore` scores each node when it is observed.
  */
 export function computeAnomalyScores({ from, good, bad }: ObserverReportMatrix): Float64Array {
   const nodes = from.length - 1

@@ -263,7 +263,7 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
     try {
       write()
     } catch (error) {
-      logger.warn({ error: errorText(error) }, 'the trust book could not be written')
+      logger.warn({ error: errorText(error) }, 'the trust store could not be written')
     }
   }
 

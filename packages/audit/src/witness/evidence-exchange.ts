@@ -35,7 +35,7 @@ export interface EvidenceExchangeComponents {
  * other data. New evidence is forwarded, so that it reaches the log's other witnesses.
  */
 export function createEvidenceExchange(
-  { mesh, book, timers, logger }: EvidenceExchangeComponents,
+  { mesh, book: store, timers, logger }: EvidenceExchangeComponents,
   { retryPeriod = RETRY_MS }: { readonly retryPeriod?: Milliseconds } = {},
 ): Startable {
   const sent = new BoundedMap<string, true>(MAX_SENT)
@@ -57,7 +57,7 @@ export function createEvidenceExchange(
     }
   }
   const sendNewest = async (peers: readonly NodeId[]): Promise<void> => {
-    const newest = peers.length === 0 ? [] : book.list(PROOFS_PER_PEER)
+    const newest = peers.length === 0 ? [] : store.list(PROOFS_PER_PEER)
     for (const evidence of newest) for (const peer of peers) await send(peer, evidence)
   }
 
@@ -68,9 +68,9 @@ export function createEvidenceExchange(
           if (body.byteLength > MAX_EVIDENCE_BYTES) {
             throw new AskeeError('audit/evidence', `evidence has at most ${MAX_EVIDENCE_BYTES} bytes`)
           }
-          return encode({ state: book.add(verifyForkEvidence(body), from) })
+          return encode({ state: store.add(verifyForkEvidence(body), from) })
         }),
-        book.onNew((evidence) => {
+        store.onNew((evidence) => {
           for (const peer of mesh.peers()) if (peer !== evidence.source) track(send(peer, evidence))
         }),
         mesh.onPeer((peer, state) => {

@@ -87,7 +87,7 @@ export function createRevocationExchange(
   components: RevocationExchangeComponents,
   init: RevocationExchangeInit = {},
 ): RevocationExchange {
-  const { mesh, clock, timers, logger, registry, statusKey, book } = components
+  const { mesh, clock, timers, logger, registry, statusKey, book: store } = components
   const {
     retellFirst: firstDelay = 1000,
     retellLongest: maxDelay = 300_000,
@@ -102,7 +102,7 @@ export function createRevocationExchange(
 
   /** Stores a peer's certificate. The registry gets it too: it may revoke a consent that a database restore brought back. */
   function receive(text: string): Verdict {
-    const verdict = book.take(text)
+    const verdict = store.take(text)
     try {
       registry.learn(text)
     } catch (error) {
@@ -167,7 +167,7 @@ export function createRevocationExchange(
   /** Stores a revocation locally and gossips it, even if the write fails. */
   function gossip({ certificate }: OwnRevocation): void {
     try {
-      book.take(certificate)
+      store.take(certificate)
     } catch (error) {
       logger.error({ error: errorText(error) }, 'a revocation of this node was not recorded')
     }

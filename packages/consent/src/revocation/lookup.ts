@@ -68,7 +68,7 @@ export function paceRevocationSource(
 }
 
 export function createRevocationLookup(components: RevocationLookupComponents): RevocationLookup {
-  const { clock, book, records, logger } = components
+  const { clock, book: store, records, logger } = components
   /** Monotonic time of each token's last lookup. Each node has its own quota and cannot evict another node's entries. */
   const lookupTimes = new BoundedMap<NodeId, Map<string, Milliseconds>>(MAX_NODES)
   const semaphore = new FairSemaphore(MAX_CONCURRENT_LOOKUPS)
@@ -77,7 +77,7 @@ export function createRevocationLookup(components: RevocationLookupComponents): 
       // A record's owner controls its content. Accept only this issuer's certificates, and skip invalid ones.
       try {
         if (verifyCertificate(text).issuer !== issuer) continue
-        if (book.take(text) === 'new')
+        if (store.take(text) === 'new')
           logger.info({ token: id }, 'a lookup found a revocation that gossip had missed')
       } catch (error) {
         logger.debug({ token: id, error: errorText(error) }, 'a revocation record is invalid')

@@ -71,6 +71,7 @@ export function renewConsent(
  * Derives a narrower token from one that `holder` holds, for the same node and requester.
  * @param until when the new token expires; it never outlasts its parent
  * @throws AskeeError `consent/chain` if `holder` does not hold the token, `consent/depth`, `consent/malformed`
+ * @deprecated Agents verify derived tokens, but issue none.
  */
 export function deriveNarrowerToken(
   holder: Identity,

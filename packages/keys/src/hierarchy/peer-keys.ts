@@ -95,11 +95,11 @@ export function createPeerKeyCache(
   isKnown: (id: NodeId) => boolean = () => false,
 ): PeerKeyCache {
   const peers = new Map<NodeId, Peer>()
-  const voids = createRevokedIdentitySet({ known: MAX_REVOKED_KNOWN_NODES, strangers: maxNodes })
+  const revokedIdentities = createRevokedIdentitySet({ known: MAX_REVOKED_KNOWN_NODES, strangers: maxNodes })
   const listeners = new ListenerSet<[node: NodeId, use: KeyUse, sequence: number]>()
 
   const assertIdentity = (node: NodeId): void => {
-    if (!voids.has(node)) return
+    if (!revokedIdentities.has(node)) return
     throw new AskeeError(
       'keys/identity-revoked',
       `${node} or its owner declared its identity void; nothing it signs counts`,
@@ -115,7 +115,7 @@ export function createPeerKeyCache(
 
   const markRevoked = (node: NodeId, as: RevokedIdentityCategory | 'told'): boolean => {
     peers.delete(node)
-    return voids.add(node, as)
+    return revokedIdentities.add(node, as)
   }
   const tierOf = (node: NodeId, root?: NodeId): RevokedIdentityCategory =>
     isKnown(node) || (root !== undefined && isKnown(root)) ? 'known' : 'strangers'
@@ -165,7 +165,7 @@ export function createPeerKeyCache(
     recallVoid(nodes, as) {
       for (const node of nodes) markRevoked(node, as ?? tierOf(node))
     },
-    voids,
+    voids: revokedIdentities,
     onVoid: listeners.add,
     current(node, use) {
       assertIdentity(node)

@@ -162,6 +162,7 @@ async function namesIn(directory: string): Promise<string[]> {
  * Re-encrypts every secret with another device key, to change the device key's provider or after a suspected leak. An interrupted
  * call can be repeated, because secrets that are already encrypted with the new key, `to`, are skipped.
  * @returns the number of re-encrypted secrets
+ * @deprecated No command replaces a device key, and the key also wraps secrets outside this store.
  */
 export async function rewrapKeyStore(
   init: Omit<KeyStoreInit, 'deviceKey'> & { readonly from: DeviceKey; readonly to: DeviceKey },

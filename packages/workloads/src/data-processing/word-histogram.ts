@@ -30,7 +30,10 @@ export const wordHistogram = defineWorkload({
   },
 })
 
-/** The text that a campaign of this size counts. */
+/**
+ * The text that a campaign of this size counts.
+ * @internal
+ */
 export function generateCampaignText(size: WorkloadSize): string {
   return syntheticText(SIZES[size].bytes, SEED)
 }

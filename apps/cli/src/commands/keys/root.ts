@@ -128,12 +128,15 @@ function createRevokeIdentityCommand(): Command {
     )
     .option(...JSON_OPTION)
     .action(async (file: string, options: VoidOptions) => {
-      const { signIdentityVoid } = await import('@askee/keys')
+      const { signIdentityRevocation } = await import('@askee/keys')
       const { root, adoptions } = await recoverRootFromShares(options)
       const named = (await Promise.all(options.adoption.map(readRootAdoptions))).flat()
       const { node, adoption } = await choose(root.id, [...adoptions, ...named], options.node)
       const { reason } = options
-      await writeNewPrivateFile(file, signIdentityVoid(root, adoption, { at: systemClock.now(), reason }))
+      await writeNewPrivateFile(
+        file,
+        signIdentityRevocation(root, adoption, { at: systemClock.now(), reason }),
+      )
       if (options.json === true) return printJson({ node, root: root.id, reason, file })
       printToStdout(`${node} is declared void in ${file}`)
       printNote(

@@ -37,8 +37,8 @@ const NEEDS_KEY =
 
 /** Converts a typed backup target to the agent's name for it. A target's `askee-…` subfolder stands for the target itself. */
 async function resolveAgentTarget(name: string, client: ControlClient): Promise<string> {
-  const { nodeOfPlace } = await import('@askee/recovery')
-  if (nodeOfPlace(name) !== undefined) return name
+  const { getTargetNodeId } = await import('@askee/recovery')
+  if (getTargetNodeId(name) !== undefined) return name
   const path = resolve(name)
   if (!/^askee-12D3KooW\w{44}$/.test(basename(path))) return path
   // Earlier versions accepted the inner folder as a target of its own.

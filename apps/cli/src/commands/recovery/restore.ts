@@ -87,8 +87,8 @@ export function formatResumeInstructions(ids: readonly string[]): string[] {
 
 /** Resolves the argument that names a backup target. For a folder, returns the subfolder with the backups of `key`. */
 async function resolveRestoreTarget(name: string, key: Identity): Promise<string> {
-  const { locateBackupFolder, nodeOfPlace } = await import('@askee/recovery')
-  return nodeOfPlace(name) === undefined ? locateBackupFolder(resolve(name), key.id) : name
+  const { locateBackupFolder, getTargetNodeId } = await import('@askee/recovery')
+  return getTargetNodeId(name) === undefined ? locateBackupFolder(resolve(name), key.id) : name
 }
 
 async function readRecoveryKey(keyFile?: string, share: readonly string[] = []): Promise<Identity> {

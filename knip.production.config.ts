@@ -1,0 +1,17 @@
+/** For `knip --production`: finds code that only tests use, even if its package exports it. */
+import base from './knip.json' with { type: 'json' }
+
+export default {
+  ...base,
+  includeEntryExports: true,
+  include: ['files', 'exports'],
+  // Released names stay. `@internal` marks an export that exists for tests.
+  tags: ['-deprecated'],
+  ignoreIssues: {
+    // An unused re-export is reported where it is defined.
+    '**/{index,browser,machines,all,deprecated,testing}.ts': ['exports'],
+    '**/{deprecated,testing}/**': ['exports'],
+    // Only the maintainers' scripts use these.
+    '{scripts,packages/updates/src/maintain}/**': ['exports'],
+  },
+}
