@@ -1,41 +1,46 @@
 // Functions whose results the C standard leaves open. These versions give the results that programs get on Linux.
+#include <errno.h>
 #include <stdarg.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define WEAK __attribute__((weak))
 
-// The additive feedback generator of random(3): r[i] = r[i - 3] + r[i - 31].
-enum { DEGREE = 31, SEPARATION = 3 };
-static uint32_t state[DEGREE];
-static int position = -1;
-
-static void seed_state(unsigned seed);
-
-static int next_random(void) {
-  if (position < 0) seed_state(1);
-  uint32_t sum = state[(position + SEPARATION) % DEGREE] += state[position];
-  position = (position + 1) % DEGREE;
-  return sum >> 1;
-}
-
-static void seed_state(unsigned seed) {
-  int64_t value = (int32_t)(seed ? seed : 1);
-  for (int i = 0; i < DEGREE; i++) {
-    state[i] = value;
-    value = value * 16807 % INT32_MAX;
-    if (value < 0) value += INT32_MAX;
+/** Returns strerror's text on Linux where wasi-libc has another one, and NULL otherwise. */
+const char *__askee_error_text(int number) {
+  switch (number) {
+    case EIO: return "Input/output error";
+    case ECHILD: return "No child processes";
+    case ENOMEM: return "Cannot allocate memory";
+    case EBUSY: return "Device or resource busy";
+    case EXDEV: return "Invalid cross-device link";
+    case EMFILE: return "Too many open files";
+    case ENOTTY: return "Inappropriate ioctl for device";
+    case ESPIPE: return "Illegal seek";
+    case EDOM: return "Numerical argument out of domain";
+    case ERANGE: return "Numerical result out of range";
+    case EDEADLK: return "Resource deadlock avoided";
+    case ENAMETOOLONG: return "File name too long";
+    case ELOOP: return "Too many levels of symbolic links";
+    case EOVERFLOW: return "Value too large for defined data type";
+    case EILSEQ: return "Invalid or incomplete multibyte or wide character";
+    case ENOTSUP: return "Operation not supported";
+    case ETIMEDOUT: return "Connection timed out";
   }
-  position = 0;
-  for (int i = 0; i < 10 * DEGREE; i++) next_random();
+  if (number >= 0 && number <= ENOTCAPABLE) return NULL;
+  static char unknown[32];
+  snprintf(unknown, sizeof unknown, "Unknown error %d", number);
+  return unknown;
 }
 
-WEAK int rand(void) { return next_random(); }
-WEAK long random(void) { return next_random(); }
-WEAK void srand(unsigned seed) { seed_state(seed); }
-WEAK void srandom(unsigned seed) { seed_state(seed); }
+// Programs take a result of 0 from these two for a failure.
+WEAK int fputs(const char *text, FILE *file) {
+  size_t length = strlen(text);
+  return fwrite(text, 1, length, file) == length ? 1 : EOF;
+}
+
+WEAK int puts(const char *text) { return fputs(text, stdout) < 0 || putchar('\n') < 0 ? EOF : strlen(text) + 1; }
 
 struct sort {
   size_t size;

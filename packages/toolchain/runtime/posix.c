@@ -126,15 +126,10 @@ WEAK int fchown(int fd, uid_t user, gid_t group) { return 0; }
 int __wrap_chmod(const char *path, mode_t mode) { return access(path, F_OK); }
 int __wrap_fchmod(int fd, mode_t mode) { return 0; }
 
-/** Reports the task's clock as user time, and the size of its memory. */
-WEAK int getrusage(int who, struct rusage *usage) {
-  *usage = (struct rusage){0};
-  if (who == RUSAGE_CHILDREN) return 0;
-  clock_t time = clock();
-  usage->ru_utime.tv_sec = time / CLOCKS_PER_SEC;
-  usage->ru_utime.tv_usec = time % CLOCKS_PER_SEC / (CLOCKS_PER_SEC / 1000000);
-  usage->ru_maxrss = __builtin_wasm_memory_size(0) * 64;
-  return 0;
+/** Every volunteer must give the same answer, and its real name is private. */
+WEAK int gethostname(char *name, size_t size) {
+  strncpy(name, "localhost", size);
+  return result_of(size < sizeof "localhost" ? ENAMETOOLONG : 0, 0);
 }
 
 WEAK int getrlimit(int resource, struct rlimit *limit) {
@@ -148,6 +143,10 @@ WEAK int nice(int increment) { return 0; }
 WEAK int madvise(void *address, size_t length, int advice) { return 0; }
 WEAK int posix_madvise(void *address, size_t length, int advice) { return 0; }
 WEAK int get_nprocs(void) { return 1; }
+WEAK int get_nprocs_conf(void) { return 1; }
+WEAK int getpriority(int which, id_t who) { return 0; }
+WEAK int getdtablesize(void) { return MAX_DESCRIPTORS; }
+WEAK char *ttyname(int fd) { return errno = ENOTTY, NULL; }
 WEAK void sync(void) {}
 WEAK void openlog(const char *name, int options, int facility) {}
 WEAK void syslog(int priority, const char *format, ...) {}

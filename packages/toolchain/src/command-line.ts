@@ -20,6 +20,8 @@ const STOPS_BEFORE_LINKING = /^-(?:[cSEM]|MM|fsyntax-only)$/
 const TAKES_VALUE =
   /^-(?:[DUIoxLluz]|M[FTQ]|include|imacros|isystem|iquote|idirafter|isysroot|arch|mllvm|X(?:linker|clang|preprocessor)|-param)$/
 const SOURCE = /\.(?:c|i|cc|cp|cpp|cxx|c\+\+|C|CPP|ii|s|S|h|hh|hpp)$|^-$/
+const FORTRAN_77 = /\.(?:f|for|ftn|f77)$/i
+const NEWER_FORTRAN = /\.f(?:90|95|03|08|18)$/i
 
 /** Flags to drop because they do not affect results: those for a particular CPU, hardening, dynamic linking or parallelism. */
 const IGNORED_FLAGS = new RegExp(
@@ -27,6 +29,8 @@ const IGNORED_FLAGS = new RegExp(
     'm(?:arch|tune|cpu|fpmath|fpu|float-abi|cmodel|branch-protection|macosx-version-min)=.*',
     'm(?:no-)?(?:32|64|mmx|s?sse.*|avx.*|fma|f16c|bmi2?|popcnt|lzcnt|aes|pclmul|cx16|omit-leaf-frame-pointer)',
     'f(?:no-)?(?:pic|PIC|pie|PIE|plt|common|openmp(?:=.*)?|lto(?:=.*)?|fat-lto-objects|stack-clash-protection|cf-protection.*)',
+    // Optimizations that only gcc has.
+    'f(?:no-)?(?:(?:tree|ipa|loop|graphite|sched|opt-info|vect-cost)\\b.*|predictive-commoning|aggressive-loop-optimizations)|mieee(?:-fp)?',
     'pthreads?|(?:no-)?pie|rdynamic|s|static(?:-.*)?|pg|arch|isysroot|stdlib=.*',
   ].join('|')})$`,
 )
@@ -41,7 +45,7 @@ const SSE_LEVELS = ['sse', 'sse2', 'sse3', 'ssse3', 'sse4.1']
 
 /**
  * Splits a gcc command line into compiler flags, inputs and output, and drops the flags that do not apply to a task.
- * @throws AskeeError `cli/usage` for a missing value, or a request for a shared library
+ * @throws AskeeError `cli/usage` for a missing value, a source in Fortran 90 or later, or a request for a shared library
  */
 export function parseCommandLine(args: readonly string[]): CompilerCommandLine {
   const compilerFlags: string[] = []
@@ -61,8 +65,14 @@ export function parseCommandLine(args: readonly string[]): CompilerCommandLine {
         'a task cannot load shared libraries. Build a static one, for example with --disable-shared or -DBUILD_SHARED_LIBS=OFF',
       )
     if (word === '-' || !word.startsWith('-')) {
+      if (NEWER_FORTRAN.test(word))
+        throw new AskeeError(
+          'cli/usage',
+          `cannot compile ${word}: Fortran 90 and later are not supported, only Fortran 77 in fixed form (.f)`,
+        )
       hasFiles = true
-      inputs.push(language !== undefined || SOURCE.test(word) ? { path: word, language } : word)
+      const isSource = language !== undefined || SOURCE.test(word) || FORTRAN_77.test(word)
+      inputs.push(isSource ? { path: word, language } : word)
     } else if (word.startsWith('-o')) output = joined.slice(2)
     else if (word.startsWith('-x')) language = joined === '-xnone' ? undefined : joined.slice(2)
     else if (word.startsWith('-Wl,')) inputs.push(...filterLinkerFlags(word.split(',').slice(1)))
@@ -96,6 +106,10 @@ function sseMacros(args: readonly string[]): string[] {
     if (level >= 0) count = negated ? Math.min(count, level) : Math.max(count, level + 1)
   }
   return SSE_LEVELS.slice(0, count).map((name) => `-D__${name.toUpperCase().replace('.', '_')}__`)
+}
+
+export function isFortranSource({ path, language }: SourceFile): boolean {
+  return language === undefined ? FORTRAN_77.test(path) : language.startsWith('f77')
 }
 
 export function isCxxSource({ path, language }: SourceFile, driverIsCxx: boolean): boolean {

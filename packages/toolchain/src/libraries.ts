@@ -6,17 +6,18 @@ import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { ensureCachedFolder } from './cache.ts'
 import { libcIncludeFolders, writeHeaders } from './headers.ts'
+import { LIBC_EDITS, writeEditedLibc } from './libc-edits.ts'
 import type { ToolchainOutput } from './output.ts'
 import { buildLibrary, runSetupCommand, ZIG_WHEEL, type ZigInstallation } from './zig.ts'
 import { downloadZlib } from './zlib.ts'
 
 /** The sources of the functions that wasi-libc lacks. */
-const RUNTIME = fileURLToPath(new URL('../runtime/', import.meta.url))
+export const RUNTIME: string = fileURLToPath(new URL('../runtime/', import.meta.url))
 /**
  * The version that is part of each cached library's name. Increase it after changing a compiler flag in this file, the code in
- * headers.ts, or a header of libc++.
+ * headers.ts, the build of libf2c, or a header of libc++.
  */
-const REVISION = `${ZIG_WHEEL.version}-1`
+export const REVISION: string = `${ZIG_WHEEL.version}-1`
 
 /** The files that Zig builds for a C program, in link order. */
 export const LIBC_FILES: readonly string[] = ['crt1-command.o', 'libc.a', 'libzigc.a', 'libcompiler_rt.a']
@@ -39,7 +40,9 @@ const LIBCXX_CONFIGURATION = [
 /** The flags that every compilation for a task needs. */
 export async function resolveCompilerFlags(zig: ZigInstallation, isCxx: boolean): Promise<string[]> {
   const headers = await ensureCachedFolder(`headers-${REVISION}`, (folder) => writeHeaders(zig, folder))
-  const cxx = isCxx ? [join(zig.lib, 'libcxx/include'), join(zig.lib, 'libcxxabi/include')] : []
+  const cxx = isCxx
+    ? [join(RUNTIME, 'include-c++'), join(zig.lib, 'libcxx/include'), join(zig.lib, 'libcxxabi/include')]
+    : []
   const c = [join(RUNTIME, 'include'), join(zig.lib, 'include'), headers, ...libcIncludeFolders(zig)]
   return [
     ...TARGET_FLAGS,
@@ -66,12 +69,16 @@ export function buildLibc(zig: ZigInstallation, report: ToolchainOutput): Promis
 
 /** Returns the folder with `libaskee.a`, and with `exceptions.cpp.o` for C++. */
 export function buildRuntimeLibrary(zig: ZigInstallation): Promise<string> {
-  const hash = createHash('sha256')
+  const hash = createHash('sha256').update(Object.entries(LIBC_EDITS).join())
   for (const path of filesIn(RUNTIME, '**/*.{c,cpp,h}')) hash.update(readFileSync(path))
   return ensureCachedFolder(`runtime-${REVISION}-${hash.digest('hex').slice(0, 12)}`, async (folder) => {
     const [c, cxx] = [await resolveCompilerFlags(zig, false), await resolveCompilerFlags(zig, true)]
     const cFlags = [...c, '-O2', '-std=gnu23', '-D_GNU_SOURCE']
-    await buildLibrary(zig, folder, 'askee', filesIn(RUNTIME, '*.c'), () => cFlags)
+    const edited = await writeEditedLibc(zig, folder)
+    await buildLibrary(zig, folder, 'askee', [...filesIn(RUNTIME, '*.c'), ...edited.keys()], (source) => {
+      const flags = edited.get(source)
+      return flags === undefined ? cFlags : [...TARGET_FLAGS, '-O2', ...flags]
+    })
     await buildLibrary(zig, folder, 'askee++', filesIn(RUNTIME, '*.cpp'), () => [...cxx, '-O2'])
   })
 }
@@ -116,7 +123,7 @@ export function buildZlib(zig: ZigInstallation): Promise<string> {
   })
 }
 
-function filesIn(folder: string, pattern: string): string[] {
+export function filesIn(folder: string, pattern: string): string[] {
   return globSync(pattern, { cwd: folder })
     .sort()
     .map((path) => join(folder, path))

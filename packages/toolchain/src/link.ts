@@ -4,9 +4,10 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type FiberPlan, repairCallSignatures, withFibers } from '@askee/wasm'
 import { extractBitcode, replaceObjectsWithBitcode } from './bitcode.ts'
-import { buildLibc, buildLibcxx, buildRuntimeLibrary, LIBC_FILES } from './libraries.ts'
+import { defineLargestCommonBlocks } from './fortran.ts'
+import { buildLibc, buildLibcxx, buildRuntimeLibrary, LIBC_FILES, resolveCompilerFlags } from './libraries.ts'
 import type { ToolchainOutput } from './output.ts'
-import type { ZigInstallation } from './zig.ts'
+import { runSetupCommand, type ZigInstallation } from './zig.ts'
 
 const LINKER_FLAGS = [
   // 8 MiB of stack as on Linux, below the data so that an overflow traps.
@@ -40,6 +41,14 @@ const LINK_HINTS: readonly (readonly [RegExp, string])[] = [
   [
     /duplicate symbol/,
     'old C programs that define a variable in a header need -fcommon among their compiler flags.',
+  ],
+  [
+    /undefined symbol: (?:__f2c_main|do_[fl]io|s_stop|s_copy)$/m,
+    'link Fortran with askee f77, or add -lf2c.',
+  ],
+  [
+    /undefined symbol: [a-z]\w*_$/m,
+    'a name that ends in _ is a Fortran routine. The intrinsics of Fortran 90 and of gfortran are not available.',
   ],
   [
     /undefined symbol/,
@@ -94,8 +103,16 @@ export async function linkProgram(
     result = linkWith(join(runtime, 'main-with-environment.c.o'))
   const linkExporting = (names: readonly string[]) =>
     linkWith(...names.map((name) => `--export-if-defined=${name}`))
-  // The linker also warns about calls in code that it has dropped.
   const first = await readFile(linked).catch(() => Buffer.alloc(0))
+  const commonBlocks = defineLargestCommonBlocks(first)
+  if (commonBlocks !== '') {
+    await writeFile(join(scratch, 'blocks.c'), commonBlocks)
+    const flags = await resolveCompilerFlags(zig, false)
+    await runSetupCommand(zig.command, ['clang', ...flags, '-c', 'blocks.c'], scratch)
+    args.unshift(join(scratch, 'blocks.o'))
+    result = linkWith()
+  }
+  // The linker also warns about calls in code that it has dropped.
   const warned = Array.from(result.stderr.matchAll(MISMATCH_WARNING), ([, name]) => name as string)
   const mismatched = warned.filter((name) => first.includes(`signature_mismatch:${name}`))
   if (mismatched.length > 0) result = linkExporting(mismatched)
@@ -118,6 +135,8 @@ export async function linkProgram(
     Array.from(map.matchAll(/\(unsupported\.c\.o\):\((\w+)\)/g), ([, name]) => name as string),
     'Such calls will fail, because a task has no other processes, timers, network or shared libraries.',
   )
+  if (map.includes('__rs_default'))
+    warn(['std::random_shuffle'], 'In a task it ignores srand, and gives another order than with g++.')
   let { module, records: bitcode } = extractBitcode(await readFile(linked))
   if (mismatched.length > 0) {
     const repaired = repairCallSignatures(module)

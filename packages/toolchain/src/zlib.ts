@@ -24,7 +24,8 @@ export async function downloadZlib(folder: string): Promise<void> {
   const { name, version, sha256 } = CARRIER
   // A shell finds npm.cmd on Windows.
   const command = `npm pack --ignore-scripts --loglevel=error ${name}@${version}`
-  const { status, stderr } = spawnSync(command, { cwd: folder, shell: true, encoding: 'utf8' })
+  const env = { NODE_USE_SYSTEM_CA: '1', ...process.env }
+  const { status, stderr } = spawnSync(command, { cwd: folder, env, shell: true, encoding: 'utf8' })
   if (status !== 0) throw new AskeeError('cli/download', `cannot download zlib with npm: ${stderr.trim()}`)
   const archive = `${name}-${version}.tgz`
   const found = createHash('sha256')

@@ -1,21 +1,19 @@
 import { Command } from 'commander'
 import { printNote, writeStderr, writeStdout } from '../terminal/output.ts'
 
-const COMPILERS = { cc: 'C', 'c++': 'C++' } as const
+const COMPILERS = { cc: ['C', 'CC'], 'c++': ['C++', 'CXX'], f77: ['Fortran 77', 'FC'] } as const
 
-/** The entries for `askee cc` and `askee c++` in the help text. The commands themselves are run by {@link runCompiler}. */
+/** The entries for the compilers in the help text. The commands themselves are run by {@link runCompiler}. */
 export function createCompilerCommands(): Command[] {
-  return Object.entries(COMPILERS).map(([name, language]) =>
+  return Object.entries(COMPILERS).map(([name, [language, variable]]) =>
     new Command(name)
-      .description(
-        `compile a ${language} program as a task: make ${name === 'cc' ? 'CC' : 'CXX'}="askee ${name}"`,
-      )
+      .description(`compile a ${language} program as a task: make ${variable}="askee ${name}"`)
       .argument('<arguments...>', 'files and options, as for gcc or clang'),
   )
 }
 
 /**
- * Runs `askee cc` or `askee c++`, and returns false for any other command. The arguments bypass the parser (commander), which
+ * Runs one of the compilers, and returns false for any other command. The arguments bypass the parser (commander), which
  * would otherwise handle compiler options such as `--version` itself.
  */
 export async function runCompiler([name = '', ...args]: readonly string[]): Promise<boolean> {
@@ -23,6 +21,7 @@ export async function runCompiler([name = '', ...args]: readonly string[]): Prom
   if (!Object.hasOwn(COMPILERS, name) || wantsHelp) return false
   const { runCompilerCommand } = await import('@askee/toolchain')
   const output = { note: printNote, stdout: writeStdout, stderr: writeStderr }
-  process.exitCode = await runCompilerCommand(args, name === 'c++', output)
+  const libraries = name === 'f77' ? ['-lf2c'] : []
+  process.exitCode = await runCompilerCommand([...libraries, ...args], name === 'c++', output)
   return true
 }

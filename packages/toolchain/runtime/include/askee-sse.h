@@ -218,6 +218,18 @@ __SSE_2(__m128d, hadd_pd, wasm_f64x2_add(wasm_i64x2_shuffle(a, b, 0, 2), wasm_i6
 #define _mm_mfence() ((void)0)
 #define _MM_SET_FLUSH_ZERO_MODE(mode) ((void)0)
 #define _MM_SET_DENORMALS_ZERO_MODE(mode) ((void)0)
+#define _MM_FLUSH_ZERO_ON 0x8000
+#define _MM_FLUSH_ZERO_OFF 0
+#define _MM_FLUSH_ZERO_MASK 0x8000
+#define _MM_DENORMALS_ZERO_ON 0x40
+#define _MM_DENORMALS_ZERO_OFF 0
+#define _MM_DENORMALS_ZERO_MASK 0x40
+#define _MM_GET_FLUSH_ZERO_MODE() _MM_FLUSH_ZERO_OFF
+#define _MM_GET_DENORMALS_ZERO_MODE() _MM_DENORMALS_ZERO_OFF
+/* The control register keeps its initial value: all exceptions masked, rounding to nearest. */
+#define _mm_getcsr() 0x1f80u
+#define _mm_setcsr(value) ((void)(value))
+#pragma clang deprecated(_mm_setcsr, "in a task, this has no effect: numbers are rounded to nearest, and denormals are kept")
 #define _mm_free free
 __SSE_INLINE void *_mm_malloc(size_t bytes, size_t alignment) {
   return aligned_alloc(alignment, (bytes + alignment - 1) / alignment * alignment);

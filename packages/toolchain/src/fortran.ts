@@ -1,0 +1,140 @@
+/** Fortran 77: the user's f2c translates it to C, and the program is linked with f2c's library. */
+import { spawnSync } from 'node:child_process'
+import { cp, mkdir, readFile, writeFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { AskeeError } from '@askee/core'
+import { ensureCachedFolder } from './cache.ts'
+import { filesIn, REVISION, RUNTIME, resolveCompilerFlags } from './libraries.ts'
+import type { ToolchainOutput } from './output.ts'
+import { buildLibrary, runSetupCommand, type ZigInstallation } from './zig.ts'
+
+/** The authors' sources of libf2c, as Debian and Ubuntu distribute them. */
+const LIBF2C = {
+  debianPackage: 'libf2c2',
+  archive: 'libf2c2_20140711.orig.tar.xz',
+  sha256: '348c21e93752fd93d80ac5cc75f2e34e09bd7de3ae1aa3539eb8005c5a7e61d6',
+}
+
+const F2C_FLAGS = [
+  // As with gfortran, intrinsic functions of REAL values have single precision, and a backslash is an ordinary character.
+  ...['-r', '-!bs'],
+  // Tables for large programs.
+  ...['-Nn10007', '-Nx5000', '-Nq2000', '-Nc200', '-NC999'],
+]
+
+/** f2c's equivalents of gfortran's options. */
+const F2C_OPTIONS: readonly (readonly [RegExp, string])[] = [
+  [/^-ffixed-line-length-(?!72$)/, '-f'],
+  [/^-f(?:default-real-8|real-4-real-8)$/, '-r8'],
+  [/^-fimplicit-none$/, '-u'],
+  [/^-f(?:bounds-check|check=(?:all|bounds))$/, '-C'],
+  [/^-frecursive$/, '-a'],
+  [/^-w$/, '-w'],
+]
+/** Options that change a program's meaning, and that f2c lacks. */
+const UNSUPPORTED_OPTIONS =
+  /^-f(?:free-form|default-integer-8|integer-4-.*|convert=(?:big-endian|swap)|backslash|d-lines-as-code|no-underscoring)$/
+
+/** Marks the record of a COMMON block's name and size that each object file contains. */
+const COMMON_TAG = 'askee-common:'
+
+/**
+ * Translates Fortran to C, which needs `-fcommon` and the headers of {@link buildLibf2c}.
+ * @param path names the source in messages, and its folder is searched for included files
+ * @throws AskeeError if f2c is missing, or refuses the source or an option
+ */
+export function translateFortran(
+  path: string,
+  text: Uint8Array,
+  flags: readonly string[],
+  report: ToolchainOutput,
+): string {
+  const options = flags.flatMap((flag, index) => {
+    if (UNSUPPORTED_OPTIONS.test(flag))
+      throw new AskeeError('cli/usage', `${flag} is not supported: Askee compiles Fortran 77 with f2c`)
+    if (flag.startsWith('-I')) return [flag === '-I' ? `-I${flags[index + 1]}` : flag]
+    return F2C_OPTIONS.filter(([pattern]) => pattern.test(flag)).map(([, option]) => option)
+  })
+  const args = [...F2C_FLAGS, `-I${dirname(path)}/`, ...options]
+  const { status, stdout, stderr } = spawnSync('f2c', args, { input: text, maxBuffer: 1 << 28 })
+  if (!stderr) {
+    const remedy = 'Debian, Ubuntu: sudo apt-get install f2c'
+    throw new AskeeError('cli/toolchain', `cannot compile ${path}: Fortran needs the program f2c (${remedy})`)
+  }
+  // f2c also lists the name of each routine.
+  report.stderr(
+    String(stderr)
+      .replace(/^ {3}\S.*:\r?\n/gm, '')
+      .replace(/^(?=Error|Warning)/gm, () => `${path}: `),
+  )
+  if (status !== 0)
+    throw new AskeeError(
+      'cli/toolchain',
+      `f2c cannot translate ${path}. It knows Fortran 77, but not modules, array expressions and other parts of Fortran 90`,
+    )
+  const code = stdout.toString('latin1')
+  const records = Array.from(code.matchAll(/^\} (\w+_);/gm), ([, name]) => {
+    const type = '__attribute__((used)) static const struct { int size; char name[80]; }'
+    return `${type} askee_${name} = {sizeof ${name}, "${COMMON_TAG}${name}"};\n`
+  })
+  const main =
+    'int __f2c_main(int, char **);\nint main(int count, char **words) { return __f2c_main(count, words); }\n'
+  return [code, ...records, code.includes('int MAIN__(') ? main : ''].join('')
+}
+
+/**
+ * Returns C definitions of the COMMON blocks whose size differs between a linked program's files, each with its largest size.
+ * The linker takes the first definition that it finds, so these must be linked first.
+ */
+export function defineLargestCommonBlocks(program: Buffer): string {
+  const records = program.toString('latin1').matchAll(new RegExp(`${COMMON_TAG}(\\w+)`, 'g'))
+  return Array.from(
+    Map.groupBy(records, ([, name]) => name),
+    ([name, group]) => {
+      const sizes = new Set(group.map(({ index }) => program.readUInt32LE(index - 4)))
+      return sizes.size > 1 ? `__attribute__((weak, aligned(16))) char ${name}[${Math.max(...sizes)}];\n` : ''
+    },
+  ).join('')
+}
+
+/** Returns the folder with `libf2c.a` and `include/f2c.h`. */
+export function buildLibf2c(zig: ZigInstallation, report: ToolchainOutput): Promise<string> {
+  return ensureCachedFolder(`libf2c-${REVISION}`, async (folder) => {
+    report.note('Building the Fortran library. This happens only once, and takes up to a minute.')
+    if (process.env.ASKEE_LIBF2C) await cp(process.env.ASKEE_LIBF2C, folder, { recursive: true })
+    else await downloadLibf2c(folder)
+    await cp(join(RUNTIME, 'fortran'), folder, { recursive: true })
+    await mkdir(join(folder, 'include'))
+    for (const name of ['f2c.h', 'signal1.h', 'sysdep1.h']) {
+      const template = await readFile(join(folder, `${name}0`), 'utf8')
+      await writeFile(join(folder, 'include', name), `#define INTEGER_STAR_8\n${template}`)
+    }
+    await writeFile(join(folder, 'arith.h'), '#define IEEE_8087\n')
+    const flags = [
+      ...(await resolveCompilerFlags(zig, false)),
+      ...['-O2', '-std=gnu89', '-Iinclude', '-Dmain=__f2c_main', '-DAllow_TYQUAD', '-DUSE_CLOCK'],
+      // 0.5 is printed with its zero, and dividing a complex number by zero is no error, as with gfortran.
+      ...['-DWANT_LEAD_0', '-DIEEE_COMPLEX_DIVIDE'],
+    ]
+    // These two examine and configure the CPU.
+    const sources = filesIn(folder, '*.c').filter((path) => !/(?:arithchk|uninit)\.c$/.test(path))
+    await buildLibrary(zig, folder, 'f2c', sources, () => flags)
+  })
+}
+
+/** Downloads and unpacks libf2c's sources, with the user's apt mirror and proxy. Needs no root. */
+async function downloadLibf2c(folder: string): Promise<void> {
+  const run = (command: string, ...args: string[]) =>
+    spawnSync(command, args, { cwd: folder, encoding: 'utf8' })
+  const listed = run('apt-get', 'download', '--print-uris', LIBF2C.debianPackage)
+  const pool = /^'(\S+\/)/.exec(listed.stdout ?? '')?.[1]
+  const file = [`${pool}${LIBF2C.archive}`, join(folder, LIBF2C.archive), `SHA256:${LIBF2C.sha256}`]
+  const { status, stderr } =
+    pool === undefined ? listed : run('/usr/lib/apt/apt-helper', 'download-file', ...file)
+  if (pool === undefined || status !== 0)
+    throw new AskeeError(
+      'cli/download',
+      `cannot download the Fortran library with apt (${stderr?.trim() || 'apt is missing'}). Unpack libf2c.zip from netlib.org/f2c, and set ASKEE_LIBF2C to its folder`,
+    )
+  await runSetupCommand('tar', ['-xf', LIBF2C.archive, '--strip-components=1'], folder)
+}
