@@ -9,9 +9,10 @@ import type { CompilerCommands, ProgramJob, ThirdPartyProgram } from './catalog.
 import { BUILD_FOLDER, downloadBinaryPackage, downloadSourcePackage, runTool } from './debian.ts'
 
 const CLI = join(import.meta.dirname, '../../apps/cli')
+const TOOLCHAIN = join(import.meta.dirname, '../../packages/toolchain')
 const BIN = join(BUILD_FOLDER, 'bin')
-const NATIVE: CompilerCommands = { cc: 'gcc -O2', cxx: 'g++ -O2', isNative: true }
-const ASKEE: CompilerCommands = { cc: 'askee cc', cxx: 'askee c++', isNative: false }
+const NATIVE: CompilerCommands = { cc: 'gcc -O2', cxx: 'g++ -O2', fc: 'gfortran -O2', isNative: true }
+const ASKEE: CompilerCommands = { cc: 'askee cc', cxx: 'askee c++', fc: 'askee f77', isNative: false }
 
 export interface BuiltProgram {
   readonly name: string
@@ -64,7 +65,7 @@ export async function buildProgram(
 /** Hashes the build command and, for a WebAssembly build, the sources of `askee cc`. */
 function cacheKey(command: string, { isNative }: CompilerCommands): string {
   const hash = createHash('sha256').update(command.replaceAll(BUILD_FOLDER, ''))
-  const sources = isNative ? [] : globSync('{runtime,src/toolchain}/**/*.*', { cwd: CLI })
-  for (const path of sources.sort()) hash.update(readFileSync(join(CLI, path)))
+  const sources = isNative ? [] : globSync('{runtime,src}/**/*.*', { cwd: TOOLCHAIN })
+  for (const path of sources.sort()) hash.update(readFileSync(join(TOOLCHAIN, path)))
   return hash.digest('hex').slice(0, 12)
 }

@@ -9,11 +9,15 @@ import {
   seededRandom,
 } from './sequences.ts'
 
-/** One run of a program. Its result is its standard output. */
+/** One run of a program. */
 export interface ProgramJob {
   readonly args: readonly string[]
   /** Contents of the files in the working directory, by name. */
   readonly files: Readonly<Record<string, string>>
+  /** The one of `files` that is standard input. */
+  readonly stdin?: string
+  /** The created file that holds the result. Default: standard output. */
+  readonly resultFile?: string
   /** Arguments of an earlier run, whose output files this one reads. */
   readonly setup?: readonly string[]
   /** The expected exit code. Default 0. */
@@ -26,6 +30,7 @@ export interface ProgramJob {
 export interface CompilerCommands {
   readonly cc: string
   readonly cxx: string
+  readonly fc: string
   readonly isNative: boolean
 }
 
@@ -38,6 +43,8 @@ export interface ThirdPartyProgram {
   readonly executable: string
   /** Path of the executable in Debian's binary package. If set, it is used instead of a slow native build. */
   readonly debianBinary?: string
+  /** Whether the task is known to give a wrong result, which `askee run --compare-with` must report. */
+  readonly differsFromNative?: boolean
   job(scale: number, source: string): ProgramJob
 }
 
@@ -169,6 +176,7 @@ const HMMER: ThirdPartyProgram = {
     ].join(' && '),
   executable: 'src/hmmsearch',
   debianBinary: 'usr/bin/hmmsearch',
+  differsFromNative: true,
   job: (_scale, source) => {
     const files = ['globins4.hmm', 'globins45.fa']
     return {
@@ -184,17 +192,18 @@ const HMMER: ThirdPartyProgram = {
 
 /** The programs that the benchmark M-19 measures. */
 const BENCHMARKS: readonly ThirdPartyProgram[] = [FASTTREE_PROGRAM, PRODIGAL, MINIMAP2, LUA, SQLITE]
-/** The programs whose output as a task equals their native output. */
-export const SUPPORTED_PROGRAMS: readonly ThirdPartyProgram[] = [...BENCHMARKS, SEQTK, BWA, CADICAL]
-const ALL_PROGRAMS: readonly ThirdPartyProgram[] = [...SUPPORTED_PROGRAMS, HMMER]
+export const WELL_KNOWN_PROGRAMS: readonly ThirdPartyProgram[] = [...BENCHMARKS, SEQTK, BWA, CADICAL, HMMER]
 
 /** Returns the named programs, or those of M-19 for an empty list. */
-export function selectPrograms(names: readonly string[]): readonly ThirdPartyProgram[] {
+export function selectPrograms(
+  names: readonly string[],
+  programs: readonly ThirdPartyProgram[] = WELL_KNOWN_PROGRAMS,
+): readonly ThirdPartyProgram[] {
   if (names.length === 0) return BENCHMARKS
   return names.map((name) => {
-    const program = ALL_PROGRAMS.find((candidate) => candidate.name === name)
+    const program = programs.find((candidate) => candidate.name === name)
     if (program !== undefined) return program
-    throw new Error(`expected one of ${ALL_PROGRAMS.map((known) => known.name).join(', ')}, received ${name}`)
+    throw new Error(`expected one of ${programs.map((known) => known.name).join(', ')}, received ${name}`)
   })
 }
 

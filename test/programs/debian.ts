@@ -29,16 +29,15 @@ export async function runTool(
   return (await promisify(execFile)(command, args, { cwd, env, maxBuffer: 1 << 26 })).stdout
 }
 
+/** apt's options for each release whose index this process has fetched. */
+const indexOptions = new Map<string | undefined, string[]>()
+
 /** Returns the folder with a source package's files. */
 export function downloadSourcePackage({ name, release, isUpstream }: SourcePackage): Promise<string> {
   return cachedPackage(name, async (scratch) => {
-    const download = [
-      ...(await updateSourceIndex(release)),
-      'source',
-      '--download-only',
-      '--only-source',
-      name,
-    ]
+    const options = indexOptions.get(release) ?? (await updateSourceIndex(release))
+    indexOptions.set(release, options)
+    const download = [...options, 'source', '--download-only', '--only-source', name]
     if (isUpstream) {
       await runTool('apt-get', [...download, '--tar-only'], scratch)
       await mkdir(join(scratch, 'files'))

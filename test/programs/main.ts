@@ -1,6 +1,7 @@
 /**
- * `npm run test:programs -- [--scale 0.25] [NAME...]`: builds third-party programs with `askee cc`, runs each with `askee run`
- * on a mesh of a requester and three volunteers, and compares the accepted output with the native one.
+ * `npm run test:programs -- [--scale 0.25] [--survey] [NAME...]`: builds third-party programs with `askee cc`, runs each with `askee run`
+ * on a mesh of a requester and three volunteers, and compares the accepted output with the native one. The check of
+ * `--compare-with` must come to the same conclusion.
  */
 import { spawn, spawnSync } from 'node:child_process'
 import { cpSync, readdirSync, readFileSync } from 'node:fs'
@@ -10,13 +11,14 @@ import { raiseSandboxPriority } from '../../packages/sandbox/test/support/sandbo
 import { ASKEE_BIN_PATH, waitForCommandExit } from '../e2e/askee.ts'
 import { AgentMeshFixture, grantTestConsent, TEST_CONSENT_PURPOSE, waitForCondition } from '../e2e/mesh.ts'
 import { type BuiltProgram, buildProgram, findMissingBuildTools } from './build.ts'
-import { type ProgramJob, SUPPORTED_PROGRAMS, selectPrograms } from './catalog.ts'
+import { type ProgramJob, selectPrograms, WELL_KNOWN_PROGRAMS } from './catalog.ts'
 import { writeJobFiles } from './run.ts'
+import { SURVEY_PROGRAMS } from './survey.ts'
 
 const VOLUNTEERS = 3
 
 const { values, positionals } = parseArgs({
-  options: { scale: { type: 'string', default: '0.25' } },
+  options: { scale: { type: 'string', default: '0.25' }, survey: { type: 'boolean' } },
   allowPositionals: true,
 })
 const missing = findMissingBuildTools()
@@ -27,14 +29,20 @@ function fail(name: string, error: unknown): void {
   process.exitCode = 1
 }
 
-const programs: BuiltProgram[] = []
-for (const program of positionals.length > 0 ? selectPrograms(positionals) : SUPPORTED_PROGRAMS) {
+const defaults = values.survey ? SURVEY_PROGRAMS : WELL_KNOWN_PROGRAMS
+const selected =
+  positionals.length > 0
+    ? selectPrograms(positionals, [...WELL_KNOWN_PROGRAMS, ...SURVEY_PROGRAMS])
+    : defaults
+const programs: (readonly [built: BuiltProgram, differs: boolean])[] = []
+for (const program of selected) {
   await buildProgram(program, console.log).then(
-    (built) => programs.push(built),
+    (built) => programs.push([built, program.differsFromNative ?? false]),
     (error) => fail(program.name, error),
   )
 }
 
+let matches = 0
 const mesh = new AgentMeshFixture()
 // At idle priority, tasks would hardly advance on a busy machine.
 const restorePriority = raiseSandboxPriority()
@@ -46,13 +54,17 @@ try {
     'the volunteers have connected',
     async () => (await requester.client.status()).peers.length === VOLUNTEERS,
   )
-  for (const program of programs) await compare(program).catch((error) => fail(program.name, error))
+  for (const [program, differs] of programs)
+    await compare(program, differs).catch((error) => fail(program.name, error))
+  console.log(
+    `Of ${selected.length} programs, ${programs.length} build, and ${matches} give their native output.`,
+  )
 } finally {
   restorePriority()
   await mesh.stop()
 }
 
-async function compare(program: BuiltProgram): Promise<void> {
+async function compare(program: BuiltProgram, differs: boolean): Promise<void> {
   const job = program.job(Number(values.scale))
   const [native, task] = ['native', 'task'].map((kind) => join(mesh.directory, program.name, kind)) as [
     string,
@@ -60,14 +72,23 @@ async function compare(program: BuiltProgram): Promise<void> {
   ]
   for (const folder of [native, task]) writeJobFiles(job, folder)
   if (job.setup !== undefined) {
-    runNative(program, job.setup, native, 0)
-    cpSync(`${await runOnMesh(program, job.setup, task, 0)}.files`, task, { recursive: true })
+    const setup = { args: job.setup, files: job.files }
+    runNative(program, setup, native)
+    const { result, messages } = await runOnMesh(program, setup, task)
+    expectNoDifference(messages)
+    cpSync(`${result}.files`, task, { recursive: true })
   }
-  const expected = comparable(runNative(program, job.args, native, job.exitCode ?? 0), job)
-  const received = comparable(
-    readFileSync(`${await runOnMesh(program, job.args, task, job.exitCode ?? 0)}.out`, 'latin1'),
-    job,
-  )
+  const expected = comparable(runNative(program, job, native), job)
+  const { result, messages } = await runOnMesh(program, job, task)
+  if (differs) {
+    const warning = /warning: .*differs from the native run.*/s.exec(messages)
+    if (warning === null)
+      throw new Error(`expected --compare-with to report a difference, received: ${messages}`)
+    console.log(`${program.name}: its known difference is reported: ${warning[0].trim()}`)
+    return
+  }
+  const path = job.resultFile === undefined ? `${result}.out` : join(`${result}.files`, job.resultFile)
+  const received = comparable(readFileSync(path, 'latin1'), job)
   const line = expected.findIndex((text, index) => text !== received[index])
   if (line >= 0)
     throw new Error(
@@ -75,6 +96,8 @@ async function compare(program: BuiltProgram): Promise<void> {
     )
   if (received.length !== expected.length)
     throw new Error(`expected ${expected.length} lines, received ${received.length}`)
+  matches++
+  expectNoDifference(messages)
   console.log(`${program.name}: native output on the mesh, ${expected.join('\n').length} bytes`)
 }
 
@@ -82,19 +105,30 @@ function comparable(output: string, { varyingLines }: ProgramJob): string[] {
   return output.split('\n').filter((line) => !varyingLines?.test(line))
 }
 
-function runNative({ native }: BuiltProgram, args: readonly string[], cwd: string, exitCode: number): string {
-  const { status, stdout, stderr } = spawnSync(native, args, { cwd, encoding: 'latin1', maxBuffer: 1 << 28 })
-  if (status !== exitCode) throw new Error(`the native program ended with ${status}: ${stderr}`)
-  return stdout
+function expectNoDifference(messages: string): void {
+  if (!messages.includes('compared with a native run: no difference'))
+    throw new Error(`expected --compare-with to find no difference, received: ${messages}`)
 }
 
-/** Runs one task with the files of `cwd`. Returns the path of its results, without the extension. */
+function runNative({ native }: BuiltProgram, job: ProgramJob, cwd: string): string {
+  const input = job.stdin && job.files[job.stdin]
+  const { status, stdout, stderr } = spawnSync(native, job.args, {
+    cwd,
+    input,
+    encoding: 'latin1',
+    maxBuffer: 1 << 28,
+  })
+  if (status !== (job.exitCode ?? 0)) throw new Error(`the native program ended with ${status}: ${stderr}`)
+  return job.resultFile === undefined ? stdout : readFileSync(join(cwd, job.resultFile), 'latin1')
+}
+
+/** Runs one task with the files of `cwd`. Returns the path of its results without the extension, and the command's messages. */
 async function runOnMesh(
-  { wasm }: BuiltProgram,
-  args: readonly string[],
+  { wasm, native }: BuiltProgram,
+  { args, stdin, exitCode = 0 }: ProgramJob,
   cwd: string,
-  exitCode: number,
-): Promise<string> {
+): Promise<{ result: string; messages: string }> {
+  const shared = readdirSync(cwd).filter((name) => name !== stdin)
   const results = `${cwd}-${readdirSync(cwd).length}-results`
   const command = [
     ...[
@@ -108,11 +142,14 @@ async function runOnMesh(
       results,
     ],
     ...(exitCode === 0 ? [] : ['--ok-exit', String(exitCode)]),
-    ...['--files', ...readdirSync(cwd), '--', ...args],
+    ...['--compare-with', native, '--compare-time', '5m'],
+    ...(stdin === undefined ? [] : ['--each', stdin]),
+    ...(shared.length === 0 ? [] : ['--files', ...shared]),
+    ...['--', ...args],
   ]
   const { code, stdout, stderr } = await waitForCommandExit(
     spawn(process.execPath, [ASKEE_BIN_PATH, ...command], { cwd, stdio: ['ignore', 'pipe', 'pipe'] }),
   )
   if (code !== 0) throw new Error(`askee run ended with ${code}: ${stdout}${stderr}`)
-  return join(results, 'output')
+  return { result: join(results, stdin ?? 'output'), messages: stdout + stderr }
 }
