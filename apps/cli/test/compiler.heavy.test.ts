@@ -11,7 +11,7 @@ const folder = mkdtempSync(join(tmpdir(), 'askee-cc-test-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
 const run = (command: string, ...args: string[]) =>
-  spawnSync(command, args, { cwd: folder, encoding: 'utf8' })
+  spawnSync(command, args, { cwd: folder, encoding: 'utf8', env: { ...process.env, TZ: 'UTC' } })
 const askee = (...args: string[]) => run(process.execPath, MAIN, ...args)
 
 /** Compiles a C program from text. */
@@ -102,6 +102,66 @@ describe('askee cc and askee c++', () => {
     const main = 'void show(char *);\nint main(int argc, char **argv, char **env) { show(*env); }'
     expect(compile('env', main, '-L.', '-lshow')).toMatchObject({ status: 0, stderr: '' })
     expect(askee('run', 'env.wasm', '--local', '--env', 'A=b').stdout).toBe('A=b\n')
+  })
+})
+
+describe.runIf(run('getconf', 'GNU_LIBC_VERSION').status === 0)('the C library of askee cc', () => {
+  it.for(['files', 'formats', 'math', 'options', 'random', 'text', 'time'])(
+    'WSM-9 behaves as glibc does: %s',
+    (name) => {
+      const args = ['-w', join(PROGRAMS, 'libc', `${name}.c`), '-lm', '-o']
+      expect(run('gcc', ...args, 'native').stderr).toBe('')
+      const built = askee('cc', ...args, 'libc.wasm')
+      expect(built.status, built.stderr).toBe(0)
+      const { status, stdout } = run('./native')
+      expect(status).toBe(0)
+      expect(askee('run', 'libc.wasm', '--local').stdout).toBe(stdout)
+    },
+  )
+
+  it('WSM-9 getopt stops at an operand in a program that asks for strict POSIX', () => {
+    const text = '#include <unistd.h>\nint main(int c, char **v) { return getopt(c, v, "k") != -1; }'
+    compile('strict', text, '-D_POSIX_C_SOURCE=200809L')
+    expect(askee('run', 'strict.wasm', '--local', '--', 'operand', '-k').status).toBe(0)
+  })
+
+  it('WSM-9 warns a program that expects math functions to set errno, without failing under -Werror', () => {
+    const { status, stderr } = compile('domain', '#include <errno.h>\nint error = EDOM;', '-c', '-Werror')
+    expect([status, stderr]).toEqual([0, expect.stringContaining('math functions do not set errno')])
+  })
+})
+
+describe('programs that were written for gcc', () => {
+  it('WSM-9 old C++ builds, with a warning for each thing that behaves otherwise', () => {
+    const { status, stderr } = askee('c++', join(PROGRAMS, 'old.cpp'), '-fipa-pta', '-o', 'old.wasm')
+    expect(status, stderr).toBe(0)
+    for (const text of ['denormals are kept', 'other numbers than with g++', 'ignores srand'])
+      expect(stderr).toContain(text)
+    expect(askee('run', 'old.wasm', '--local').stdout).toBe('3\n')
+  })
+
+  it('WSM-6 a library that was built with -shared is linked statically', () => {
+    writeFileSync(join(folder, 'greet.c'), '#include <stdio.h>\nvoid greet(void) { puts("hello"); }')
+    askee('cc', '-shared', '-fPIC', '-Wl,-soname,libgreet.so.1', 'greet.c', '-o', 'libgreet.so')
+    compile('greets', 'void greet(void);\nint main(void) { greet(); }', '-L.', '-lgreet')
+    expect(askee('run', 'greets.wasm', '--local').stdout).toBe('hello\n')
+  })
+})
+
+describe.runIf(run('f2c', '--version').error === undefined)('askee f77', () => {
+  it('WSM-6 a program of several files has the output and exit code that gfortran gives it', () => {
+    const sources = ['main.f', 'fill.F'].map((name) => join(PROGRAMS, 'fortran', name))
+    const compiled = askee('f77', '-std=legacy', '-DVALUE=7', '-c', ...sources)
+    expect(compiled.status, compiled.stderr).toBe(0)
+    expect(askee('f77', 'main.o', 'fill.o', '-o', 'fortran.wasm').stderr).toBe('')
+    const { status, stdout, stderr } = askee('run', 'fortran.wasm', '--local', '--', 'word')
+    expect(stdout, stderr).toBe(' 7 0  0.50 1099511627776 wo\\n\n')
+    expect([status === 0, stderr]).toEqual([false, expect.stringContaining('STOP 3')])
+  })
+
+  it('WSM-6 names the line of Fortran 90 in a .f file', () => {
+    writeFileSync(join(folder, 'new.f'), '      REAL, ALLOCATABLE :: A(:)\n      END\n')
+    expect(askee('f77', 'new.f').stderr).toMatch(/new\.f: Error on line 1.*Fortran 90/s)
   })
 })
 

@@ -42,6 +42,10 @@ WEAK int fputs(const char *text, FILE *file) {
 
 WEAK int puts(const char *text) { return fputs(text, stdout) < 0 || putchar('\n') < 0 ? EOF : strlen(text) + 1; }
 
+// A configure script that cannot run its test of malloc(0) renames these two, and expects replacements that few programs have.
+WEAK void *rpl_malloc(size_t bytes) { return malloc(bytes); }
+WEAK void *rpl_realloc(void *memory, size_t bytes) { return realloc(memory, bytes); }
+
 struct sort {
   size_t size;
   int (*compare)(const void *, const void *);

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs'
-import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { threadId } from 'node:worker_threads'
-import { systemTimers } from '@askee/core'
+import { renameWithRetry, systemTimers } from '@askee/core'
 
 const LOCK_POLL_MS = 200
 
@@ -43,7 +43,7 @@ export async function ensureCachedFolder(
       if (existsSync(folder)) break
       await mkdir(scratch, { recursive: true })
       await fill(scratch)
-      await rename(scratch, folder)
+      await renameWithRetry(scratch, folder)
     } catch (error) {
       // The lock only saves work: another machine that shares the cache may have finished first.
       if (!existsSync(folder)) throw error

@@ -31,21 +31,21 @@ const IGNORED_FLAGS = new RegExp(
     'f(?:no-)?(?:pic|PIC|pie|PIE|plt|common|openmp(?:=.*)?|lto(?:=.*)?|fat-lto-objects|stack-clash-protection|cf-protection.*)',
     // Optimizations that only gcc has.
     'f(?:no-)?(?:(?:tree|ipa|loop|graphite|sched|opt-info|vect-cost)\\b.*|predictive-commoning|aggressive-loop-optimizations)|mieee(?:-fp)?',
-    'pthreads?|(?:no-)?pie|rdynamic|s|static(?:-.*)?|pg|arch|isysroot|stdlib=.*',
+    '-?shared|dynamiclib|pthreads?|(?:no-)?pie|rdynamic|s|static(?:-.*)?|pg|arch|isysroot|stdlib=.*',
   ].join('|')})$`,
 )
 /** Library flags to drop: these libraries are always linked, or are not needed on a single thread. */
 const BUILT_IN_LIBRARIES =
   /^-l(?:c|m|pthread|dl|rt|util|atomic|gomp|omp|gcc|gcc_s|stdc\+\+fs|wasi-emulated-.*)$/
 const IGNORED_LINKER_FLAGS =
-  /^--?(?:E|s|strip-all|export-dynamic|(?:no-)?as-needed|(?:start|end)-group|[()]|B.*|no-undefined|sort-common|warn-common|hash-style=.*|(?:enable|disable)-new-dtags|dead_strip|search_paths_first|headerpad_max_install_names|(?:rpath|rpath-link|version-script|dependency-file)=.*)$/
-const IGNORED_WITH_VALUE = /^--?(?:z|rpath|rpath-link|version-script)$/
+  /^--?(?:E|s|strip-all|export-dynamic|(?:no-)?as-needed|(?:start|end)-group|[()]|B.*|no-undefined|sort-common|warn-common|hash-style=.*|(?:enable|disable)-new-dtags|dead_strip|search_paths_first|headerpad_max_install_names|(?:soname|rpath|rpath-link|version-script|dependency-file)=.*)$/
+const IGNORED_WITH_VALUE = /^--?(?:z|soname|rpath|rpath-link|version-script)$/
 /** The SSE versions in ascending order. Each implies the earlier ones. */
 const SSE_LEVELS = ['sse', 'sse2', 'sse3', 'ssse3', 'sse4.1']
 
 /**
  * Splits a gcc command line into compiler flags, inputs and output, and drops the flags that do not apply to a task.
- * @throws AskeeError `cli/usage` for a missing value, a source in Fortran 90 or later, or a request for a shared library
+ * @throws AskeeError `cli/usage` for a missing value, or a source in Fortran 90 or later
  */
 export function parseCommandLine(args: readonly string[]): CompilerCommandLine {
   const compilerFlags: string[] = []
@@ -59,11 +59,6 @@ export function parseCommandLine(args: readonly string[]): CompilerCommandLine {
     if (value === undefined && TAKES_VALUE.test(word))
       throw new AskeeError('cli/usage', `${word} needs a value`)
     const joined = word + (value ?? '')
-    if (word === '-shared' || word === '-dynamiclib')
-      throw new AskeeError(
-        'cli/usage',
-        'a task cannot load shared libraries. Build a static one, for example with --disable-shared or -DBUILD_SHARED_LIBS=OFF',
-      )
     if (word === '-' || !word.startsWith('-')) {
       if (NEWER_FORTRAN.test(word))
         throw new AskeeError(

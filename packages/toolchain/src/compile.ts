@@ -8,6 +8,7 @@ import { isCxxSource, isFortranSource, parseCommandLine, type SourceFile } from 
 import { buildLibf2c, translateFortran } from './fortran.ts'
 import { buildZlib, resolveCompilerFlags } from './libraries.ts'
 import type { ToolchainOutput } from './output.ts'
+import { resolveSharedLibraries, writeSharedLibrary } from './shared-library.ts'
 import { findZig, type ZigInstallation } from './zig.ts'
 
 /** Default compiler flags. They are placed before the user's flags, so that the user can override them. */
@@ -133,6 +134,13 @@ export async function runCompilerCommand(
     const objectOf = (source: SourceFile): string => join(scratch, `${sources.indexOf(source)}.o`)
     for (const source of sources) await compileObject(source, objectOf(source))
     const files = inputs.map((input) => (typeof input === 'string' ? input : objectOf(input)))
+    if (args.some((arg) => /^-(?:-?shared|dynamiclib)$/.test(arg))) {
+      await writeSharedLibrary(zig, files, output ?? 'a.out')
+      report.note(
+        'askee: note: -shared makes a static library. Programs can link with it, but not dlopen it.',
+      )
+      return 0
+    }
     const isCxx = driverIsCxx || files.some(isLibcxx) || sources.some((source) => isCxxSource(source, false))
     const libraries = files.filter((file) => !isLibcxx(file) && !isFortranLibrary(file))
     if (files.some(isFortranLibrary) || sources.some(isFortranSource))
@@ -141,7 +149,7 @@ export async function runCompilerCommand(
     // Imported lazily, because most calls only compile.
     const { linkProgram } = await import('./link.ts')
     const options = { isCxx, wantsLto, output: output ?? 'a.out', scratch }
-    return (await linkProgram(zig, libraries, options, report)) ? 0 : 1
+    return (await linkProgram(zig, resolveSharedLibraries(libraries), options, report)) ? 0 : 1
   } catch (error) {
     if (error instanceof ToolFailure) return 1
     throw error

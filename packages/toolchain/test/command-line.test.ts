@@ -32,8 +32,8 @@ describe('the command line of askee cc', () => {
     expect(parse('-msse4.1 -msse2').compilerFlags).toContain('-D__SSE4_1__')
   })
 
-  it('WSM-6 is refused if it asks for a shared library or omits an option’s value', () => {
-    expect(() => parse('-shared a.o')).toThrow('--disable-shared')
+  it('WSM-6 is refused if it names newer Fortran or omits an option’s value', () => {
+    expect(() => parse('-c a.F90')).toThrow('Fortran 90 and later are not supported')
     expect(() => parse('a.c -o')).toThrow('-o needs a value')
   })
 

@@ -1,0 +1,10 @@
+      SUBROUTINE FILL
+      COMMON N(100)
+      DO 10 I = 1, 100
+   10 N(I) = VALUE
+      END
+
+      DOUBLE PRECISION FUNCTION APPLY(F)
+      DOUBLE PRECISION F
+      APPLY = F(1D0)
+      END
