@@ -25,7 +25,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from . import _codec, _guest
-from ._errors import AskeeError
+from ._errors import AskeeError, ResultDiffersWarning
 from ._guest_random import GLOBAL_GENERATORS, is_generator
 from ._guest_state import CACHED_FUNCTION
 from ._modules import Modules
@@ -182,7 +182,8 @@ class _Pickler(pickle.Pickler):
     def _definition(self, value: Any) -> Any:
         module = value.__module__ or ""
         is_class = isinstance(value, type)
-        if is_class and issubclass(value, Warning) and module != "__main__" and not self._modules.is_available(module):
+        is_absent = value is ResultDiffersWarning or not self._modules.is_available(module)
+        if is_class and issubclass(value, Warning) and is_absent:
             # scikit-learn sends all warning filters of this process, whichever package set them.
             return _guest.make_warning, (value.__name__,)
         if module == "builtins" or _is_importable(value):
