@@ -1,7 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { cache } from '../../apps/cli/bin/bundle.js'
 import type { BuildTarget } from '../../apps/desktop/scripts/electron.ts'
 import { ROOT, runTool } from './build.ts'
 
@@ -32,21 +31,26 @@ export function collectNativePrograms(target: BuildTarget): ReadonlyMap<string, 
 /** Builds the native programs and returns their directory, or undefined if they cannot be built on this machine. */
 function build({ platform, arch }: BuildTarget): string | undefined {
   if (platform !== process.platform || arch !== process.arch)
-    return platform === 'win32' ? crossBuildWarden('x86_64-pc-windows-gnu') : undefined
+    return platform === 'win32' ? crossBuildForWindows('release') : undefined
   if (process.env.ASKEE_NATIVE !== 'skip')
     runTool(process.execPath, 'scripts/build-native.ts', '--optional', '--quiet')
   return join(WORKSPACE, 'target/release')
 }
 
-function crossBuildWarden(triple: string): string | undefined {
-  const output = join(cache, 'cross')
+/** Builds the warden and the runner for Windows on another system. Returns their directory, or undefined if the build fails. */
+export function crossBuildForWindows(profile: 'release' | 'dev'): string | undefined {
+  const triple = 'x86_64-pc-windows-gnu'
+  // `check-native.ts` uses the same directory and settings, so wasmtime is compiled only once.
+  const output = join(WORKSPACE, 'target/check/windows')
   spawnSync('rustup', ['target', 'add', triple], { cwd: WORKSPACE, stdio: 'ignore' })
-  const args = ['--release', '--locked', '--quiet', '--package', 'askee-warden', '--target', triple]
-  const { status } = spawnSync('cargo', ['build', ...args, '--target-dir', output], {
+  const packages = ['--package', 'askee-warden', '--package', 'askee-runner']
+  const args = ['--profile', profile, '--locked', ...packages, '--target', triple, '--target-dir', output]
+  const { status } = spawnSync('cargo', ['build', ...args], {
     cwd: WORKSPACE,
+    env: { ...process.env, CARGO_PROFILE_DEV_DEBUG: '0' },
     stdio: ['ignore', 2, 2],
   })
-  if (status === 0) return join(output, triple, 'release')
-  process.stderr.write('The warden for Windows needs rustup and MinGW (Debian: gcc-mingw-w64-x86-64).\n')
+  if (status === 0) return join(output, triple, profile === 'dev' ? 'debug' : profile)
+  process.stderr.write('Containment for Windows needs rustup and MinGW (Debian: gcc-mingw-w64-x86-64).\n')
   return undefined
 }

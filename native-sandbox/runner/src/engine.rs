@@ -42,7 +42,8 @@ pub fn create() -> Result<Engine, String> {
         .memory_may_move(false)
         // Copy-on-write images would need memfd_create.
         .memory_init_cow(false)
-        .native_unwind_info(false)
+        // Only Windows needs it, and wasmtime does not start there without it.
+        .native_unwind_info(cfg!(target_os = "windows"))
         // Needed to distinguish division overflow from conversion overflow.
         .generate_address_map(true);
     Engine::new(&config).map_err(|error| format!("{error:#}"))

@@ -92,7 +92,7 @@ async function startSandboxed(
       return wasmtime
     }
     const startV8 = () => startV8Beside(components, createV8(), wasmtime.describe())
-    candidates.push(createFastestEngineExecutor(wasmtime, startV8))
+    candidates.push(process.platform === 'linux' ? createFastestEngineExecutor(wasmtime, startV8) : wasmtime)
   }
   if (process.platform === 'linux') candidates.push(createV8())
   let reason: string | undefined
