@@ -55,15 +55,24 @@ pub fn nanoseconds(ticks: u64) -> u64 {
 
 /// Whether the process is stopped, a zombie, or gone.
 pub fn is_stopped(pid: c_int) -> bool {
-    const PROC_PIDTBSDINFO: c_int = 3;
-    const STATUS: usize = 1;
     const SSTOP: u32 = 4;
+    flags_and_status(pid).is_none_or(|(_, status)| status >= SSTOP)
+}
+
+/// Whether another process has given this one background priority. `getpriority` does not report that.
+pub fn is_background(pid: c_int) -> bool {
+    const PROC_FLAG_EXT_DARWINBG: u32 = 0x1_0000;
+    flags_and_status(pid).is_some_and(|(flags, _)| flags & PROC_FLAG_EXT_DARWINBG != 0)
+}
+
+fn flags_and_status(pid: c_int) -> Option<(u32, u32)> {
+    const PROC_PIDTBSDINFO: c_int = 3;
     // `struct proc_bsdinfo` has 136 bytes and begins with the flags and the status.
     let mut info = [0u32; 34];
     let size = size_of_val(&info) as c_int;
     // SAFETY: a buffer of that size.
     let read = unsafe { proc_pidinfo(pid, PROC_PIDTBSDINFO, 0, info.as_mut_ptr().cast(), size) };
-    read < size || info[STATUS] >= SSTOP
+    (read >= size).then_some((info[0], info[1]))
 }
 
 /// Lists a process's open descriptors. `None` if they cannot be read.

@@ -65,7 +65,6 @@ unsafe extern "C" {
     fn wait4(pid: c_int, status: *mut c_int, options: c_int, usage: *mut RUsage) -> c_int;
     fn getppid() -> c_int;
     fn setpriority(which: c_int, role: c_uint, value: c_int) -> c_int;
-    fn getpriority(which: c_int, role: c_uint) -> c_int;
 
     pub fn posix_spawn(
         pid: *mut c_int,
@@ -221,7 +220,5 @@ pub fn make_background(pid: c_int) -> io::Result<()> {
     const PRIO_DARWIN_BG: c_int = 0x1000;
     // SAFETY: integer arguments only.
     check(unsafe { setpriority(PRIO_DARWIN_PROCESS, pid as c_uint, PRIO_DARWIN_BG) })?;
-    // SAFETY: integer arguments only.
-    let is_background = unsafe { getpriority(PRIO_DARWIN_PROCESS, pid as c_uint) } == 1;
-    if is_background { Ok(()) } else { Err(io::Error::other("set, but not seen in force")) }
+    if super::inspect::is_background(pid) { Ok(()) } else { Err(io::Error::other("set, but not seen in force")) }
 }

@@ -195,6 +195,7 @@ unsafe extern "system" {
     pub fn InitializeProcThreadAttributeList(list: *mut c_void, count: u32, flags: u32, size: *mut usize) -> Bool;
     pub fn IsProcessInJob(process: RawHandle, job: RawHandle, result: *mut Bool) -> Bool;
     pub fn K32GetProcessMemoryInfo(process: RawHandle, counters: *mut MemoryCounters, size: u32) -> Bool;
+    pub fn LocalFree(memory: *mut c_void) -> *mut c_void;
     pub fn MapViewOfFile(mapping: RawHandle, access: u32, high: u32, low: u32, size: usize) -> *mut c_void;
     pub fn QueryInformationJobObject(
         job: RawHandle,
@@ -223,6 +224,23 @@ unsafe extern "system" {
 
 #[link(name = "advapi32")]
 unsafe extern "system" {
+    pub fn AccessCheck(
+        descriptor: *mut c_void,
+        token: RawHandle,
+        access: u32,
+        generic_mapping: *const [u32; 4],
+        privileges: *mut c_void,
+        privileges_length: *mut u32,
+        granted: *mut u32,
+        is_allowed: *mut Bool,
+    ) -> Bool;
+    pub fn ConvertStringSecurityDescriptorToSecurityDescriptorW(
+        text: *const u16,
+        revision: u32,
+        descriptor: *mut *mut c_void,
+        length: *mut u32,
+    ) -> Bool;
+    pub fn DuplicateToken(token: RawHandle, level: u32, copy: *mut RawHandle) -> Bool;
     pub fn EqualSid(one: Sid, other: Sid) -> Bool;
     pub fn FreeSid(sid: Sid) -> *mut c_void;
     pub fn GetSidSubAuthority(sid: Sid, index: u32) -> *const u32;

@@ -1,5 +1,6 @@
 //! Inspects a suspended process to verify which containment layers are actually active.
 
+use super::command_line::wide;
 use super::{ffi, sys};
 use crate::report::Layer;
 use std::io;
@@ -7,13 +8,13 @@ use std::mem::size_of;
 use std::os::windows::io::{AsRawHandle, OwnedHandle, RawHandle};
 use std::ptr::null_mut;
 
+const TOKEN_DUPLICATE: u32 = 2;
 const TOKEN_QUERY: u32 = 8;
 /// Values of the Win32 enum `TOKEN_INFORMATION_CLASS`.
 const INTEGRITY_LEVEL: u32 = 25;
 const IS_APP_CONTAINER: u32 = 29;
 const CAPABILITIES: u32 = 30;
 const APP_CONTAINER_SID: u32 = 31;
-const IS_LESS_PRIVILEGED: u32 = 46;
 /// The low integrity level (`SECURITY_MANDATORY_LOW_RID`).
 const LOW_INTEGRITY: u32 = 0x1000;
 
@@ -47,7 +48,7 @@ pub fn layers(process: &OwnedHandle, container: ffi::Sid) -> Vec<Layer> {
     let absent: Vec<&str> = others.map(|(name, ..)| *name).collect();
     vec![
         to_layer("app-container", is_ours(), "of this task alone"),
-        to_layer("less-privileged", flag(&token, IS_LESS_PRIVILEGED), "not in ALL APPLICATION PACKAGES"),
+        to_layer("less-privileged", is_less_privileged(&token), "not in ALL APPLICATION PACKAGES"),
         to_layer("no-capabilities", first_number(&token, CAPABILITIES).map(|count| count == 0), ""),
         to_layer("low-integrity", integrity(&token).map(|level| level <= LOW_INTEGRITY), ""),
         to_layer("no-children", has_policy(process, NO_CHILDREN), "child process policy; one process in the job"),
@@ -75,8 +76,56 @@ fn has_policy(process: RawHandle, (policy, bit): (u32, u32)) -> io::Result<bool>
 fn token_of(process: RawHandle) -> io::Result<OwnedHandle> {
     let mut token = null_mut();
     // SAFETY: an open handle and a valid output pointer.
-    sys::check(unsafe { ffi::OpenProcessToken(process, TOKEN_QUERY, &raw mut token) })?;
+    sys::check(unsafe { ffi::OpenProcessToken(process, TOKEN_QUERY | TOKEN_DUPLICATE, &raw mut token) })?;
     sys::own(token)
+}
+
+/// Whether the token gets what is granted to restricted packages, but not what is granted to all packages. The
+/// documented `TokenIsLessPrivilegedAppContainer` query fails with error 87.
+fn is_less_privileged(token: &OwnedHandle) -> io::Result<bool> {
+    const ALL_PACKAGES: &str = "S-1-15-2-1";
+    const ALL_RESTRICTED_PACKAGES: &str = "S-1-15-2-2";
+    const SECURITY_IDENTIFICATION: u32 = 1;
+    let mut copy = null_mut();
+    // An access check needs an impersonation token.
+    // SAFETY: an open handle and a valid output pointer.
+    sys::check(unsafe { ffi::DuplicateToken(token.as_raw_handle(), SECURITY_IDENTIFICATION, &raw mut copy) })?;
+    let copy = sys::own(copy)?;
+    Ok(has_access_as(&copy, ALL_RESTRICTED_PACKAGES)? && !has_access_as(&copy, ALL_PACKAGES)?)
+}
+
+/// Whether the token could open an object that admits every user, but of AppContainers only those in `group`.
+fn has_access_as(token: &OwnedHandle, group: &str) -> io::Result<bool> {
+    const RIGHT: u32 = 1;
+    const SDDL_REVISION: u32 = 1;
+    // The right counts as reading, which a low integrity level does not forbid.
+    const MAPPING: [u32; 4] = [RIGHT, 0, 0, RIGHT];
+    let text = format!("O:SYG:SYD:(A;;{RIGHT:#x};;;WD)(A;;{RIGHT:#x};;;{group})");
+    let text = wide(&text).ok_or(io::ErrorKind::InvalidInput)?;
+    let mut descriptor = null_mut();
+    // SAFETY: a NUL-terminated string and a valid output pointer.
+    sys::check(unsafe {
+        let output = &raw mut descriptor;
+        ffi::ConvertStringSecurityDescriptorToSecurityDescriptorW(text.as_ptr(), SDDL_REVISION, output, null_mut())
+    })?;
+    let mut privileges = [0u32; 16];
+    let (mut length, mut granted, mut is_allowed) = (size_of_val(&privileges) as u32, 0, 0);
+    // SAFETY: the descriptor from above, an open handle, a buffer of `length` bytes and valid output pointers.
+    let checked = sys::check(unsafe {
+        ffi::AccessCheck(
+            descriptor,
+            token.as_raw_handle(),
+            RIGHT,
+            &MAPPING,
+            privileges.as_mut_ptr().cast(),
+            &raw mut length,
+            &raw mut granted,
+            &raw mut is_allowed,
+        )
+    });
+    // SAFETY: allocated by the conversion, and not used again.
+    unsafe { ffi::LocalFree(descriptor) };
+    checked.map(|()| is_allowed != 0)
 }
 
 /// Reads a class of token information into a buffer that is aligned for its structures.
