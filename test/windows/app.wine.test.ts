@@ -146,10 +146,11 @@ describe('the Windows app under Wine', () => {
     await mesh.stop()
   })
 
-  it('DSK-2 installs silently for the user, with the agent, its Node, the warden, a shortcut and the command', async () => {
+  it('DSK-2 installs silently for the user, with the agent, its Node, the warden and runner, a shortcut and the command', async () => {
     await install()
     const warden = join(APP, 'resources/askee/node_modules/askee/lib/native/win32-x64/askee-warden.exe')
-    expect([NODE, warden, SHORTCUT].filter((path) => !existsSync(path))).toEqual([])
+    const runner = join(warden, '../askee-runner.exe')
+    expect([NODE, warden, runner, SHORTCUT].filter((path) => !existsSync(path))).toEqual([])
     expect(await linkHandler('LINK')).toEqual([toWindowsPath(join(APP, 'Askee.exe')), 'LINK'])
     expect(await askee('--version')).toMatch(/^\d+\.\d+\.\d+/)
   })

@@ -1,7 +1,8 @@
 /**
- * `npm run test:windows [-- app|command|packages [FILE…]]`: tests Askee for Windows under Wine. The default is `app` and `command`.
+ * `npm run test:windows [-- app|command|native|packages [FILE…]]`: tests Askee for Windows under Wine. The default is the first three.
  * - `app`: the installer and the desktop app, from installation to removal. Screenshots go to `dist/screenshots`.
  * - `command`: the README's first command, the installed command line and, if micromamba is installed, the Python client.
+ * - `native`: tasks in the warden and the runner, and renames of locked files. It needs rustup.
  * - `packages`: the packages' own tests, except those in `wine-gaps.ts`. The log goes to `dist/windows-packages.log`.
  *
  * After the downloads, everything runs on a virtual screen and in a network namespace that has only loopback.
@@ -9,21 +10,28 @@
 import { spawnSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { cachePackageMetadata, prepareCheckout, prepareInstaller, preparePython } from './prepare.ts'
+import {
+  cachePackageMetadata,
+  prepareCheckout,
+  prepareInstaller,
+  prepareNativePrograms,
+  preparePython,
+} from './prepare.ts'
 import { WINE_DRIVE_DIRECTORY } from './wine.ts'
 
 const TOOLS = ['wine', 'makensis', 'x86_64-w64-mingw32-gcc', 'xvfb-run', 'openbox', 'import', 'ip']
 const PACKAGES = 'wine wine64 fonts-wine nsis gcc-mingw-w64-x86-64 xvfb xauth openbox imagemagick iproute2'
 const [part, ...files] = process.argv.slice(2)
-const parts = part === undefined ? ['app', 'command'] : [part]
+const parts = part === undefined ? ['app', 'command', 'native'] : [part]
 
-if (!parts.every((name) => ['app', 'command', 'packages'].includes(name)))
-  fail(`expected app, command or packages, received ${part}`)
+if (!parts.every((name) => ['app', 'command', 'native', 'packages'].includes(name)))
+  fail(`expected app, command, native or packages, received ${part}`)
 const missing = TOOLS.filter((name) => spawnSync('which', [name]).status !== 0)
 if (missing.length > 0) fail(`${missing.join(', ')} missing. On Debian: apt install ${PACKAGES}`)
 
 mkdirSync(WINE_DRIVE_DIRECTORY, { recursive: true, mode: 0o700 })
 prepareCheckout()
+if (parts.includes('app') || parts.includes('native')) prepareNativePrograms()
 if (parts.includes('app')) prepareInstaller()
 if (parts.includes('command')) {
   cachePackageMetadata()

@@ -14,6 +14,7 @@ import {
 } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { crossBuildForWindows } from '../../scripts/installer/native.ts'
 import { runNpm } from '../../scripts/npm.ts'
 import { PLATFORM_DEPENDENCIES } from '../../scripts/third-party.ts'
 import { obtainTestElectron } from '../desktop/electron.ts'
@@ -22,6 +23,7 @@ import { NODE_FOLDER, patchNodeForWine, WINE_DRIVE_DIRECTORY } from './wine.ts'
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))
 /** A copy of the checkout, with the dependencies for Windows. */
 export const WINDOWS_CHECKOUT = join(WINE_DRIVE_DIRECTORY, 'my askee')
+export const NATIVE_FOLDER = join(WINE_DRIVE_DIRECTORY, 'native')
 export const INSTALLER_PATH = join(WINE_DRIVE_DIRECTORY, 'setup.exe')
 export const WINDOWS_PYTHON_EXECUTABLE = join(WINE_DRIVE_DIRECTORY, 'python/python.exe')
 
@@ -54,9 +56,17 @@ export function preparePython(): void {
   )
 }
 
-/** Builds the installer with the test Electron. */
+/** Builds the warden and the runner for Windows, without optimization to save time. */
+export function prepareNativePrograms(): void {
+  const built = crossBuildForWindows('dev')
+  if (built === undefined) throw new Error('the warden and the runner could not be built for Windows')
+  for (const name of ['askee-warden.exe', 'askee-runner.exe'])
+    cpSync(join(built, name), join(NATIVE_FOLDER, name))
+}
+
+/** Builds the installer with the test Electron and the programs of {@link prepareNativePrograms}. */
 export function prepareInstaller(): void {
-  const env = { ...process.env, ASKEE_ELECTRON: obtainTestElectron('win32') }
+  const env = { ...process.env, ASKEE_ELECTRON: obtainTestElectron('win32'), ASKEE_NATIVE_DIR: NATIVE_FOLDER }
   const args = [join(ROOT, 'scripts/installer/main.ts'), 'windows', '--uncompressed']
   const built = execFileSync(process.execPath, args, {
     env,
