@@ -164,9 +164,10 @@ const EMPTY_HISTORY: TaskHistory = {
 }
 export const QUORUM_REPLICATION: Replication = { kind: 'quorum' }
 export const NO_DISPUTE: DisputeState = { kind: 'none' }
+const NEW_TASK: OpenTask = { ...toOpen(EMPTY_HISTORY, 0, null) }
 
 export function createTask(index: number, wanted: number): OpenTask {
-  return toOpen({ ...EMPTY_HISTORY, index }, wanted, null)
+  return { ...NEW_TASK, index, wanted }
 }
 
 export function toOpen(task: TaskHistory, wanted: number, delivered: OpenTask['delivered']): OpenTask {
