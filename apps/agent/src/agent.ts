@@ -233,7 +233,7 @@ async function compose(
     governorService,
     revoke: (consent, reason) => consentService.revoke(consent, reason),
     restart: () => requestStop('restart'),
-    assertMayGrant: () => watch.standing.assertGood(),
+    assertMayGrant: () => watch.health.assertGood(),
   })
   const releases = openUpdateService(context)
   const backupHosting = openBackupHosting(context, stores, mesh)
@@ -270,7 +270,7 @@ async function compose(
     historySettled,
     ...(markers === null ? [] : [markers]),
     nodeKeys,
-    nodeKeys.voids,
+    nodeKeys.identityRevocations,
     ...(freezer === null ? [] : [freezer]),
     executor,
     trust,

@@ -1,6 +1,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { flushCompileCache } from 'node:module'
 import { isIP } from 'node:net'
+import { fileURLToPath } from 'node:url'
 import { setFlagsFromString } from 'node:v8'
 import type { Agent, AgentInit } from '@askee/agent'
 import { AskeeError } from '@askee/core'
@@ -126,11 +127,15 @@ export function addAgentOptions(command: Command): Command {
 }
 
 /** How the agent starts `askee simulate` and `update`. `update` needs the keys that verify releases. */
-function helperCommands(data: string, program?: string): Pick<AgentInit, 'simulator' | 'updater'> {
+function helperCommands(
+  data: string,
+  program?: string,
+): Pick<AgentInit, 'inputWatcher' | 'simulator' | 'updater'> {
   if (program === undefined) return {}
   const command = (name: string): [string, string, string] => [process.execPath, program, name]
   const hasRoot = program !== '' && findTufRoot(detectInstallation(program).command, data) !== undefined
   return {
+    inputWatcher: fileURLToPath(new URL('../../bin/freezer.js', import.meta.url)),
     simulator: command('simulate'),
     ...(hasRoot && { updater: command('update') }),
   }

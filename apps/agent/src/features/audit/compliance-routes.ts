@@ -29,7 +29,7 @@ export function createComplianceHandlers({
     },
     purgeAudit: ({ body: { profile, region } }) => {
       // While an alarm is open, content may be evidence, and the removal could not be signed and would look like tampering.
-      watch.standing.assertGood()
+      watch.health.assertGood()
       return retention.purge(profileNamed(profile), region)
     },
     auditRemovals: () => listRemovals(audit),
@@ -38,7 +38,7 @@ export function createComplianceHandlers({
       receipt: await retention.release(body.subject, body.hold, body.reason),
     }),
     eraseAudit: ({ body }) => {
-      watch.standing.assertGood()
+      watch.health.assertGood()
       return retention.erase(body.subject, body.reason)
     },
   }

@@ -43,7 +43,7 @@ export type AuditAlert =
 /** Exchanges audit log checkpoints with peers, which act as each other's witnesses, and detects rollbacks and forks. */
 export interface AuditMonitor {
   readonly beginnings: LogStartStore
-  readonly standing: LogHealthTracker
+  readonly health: LogHealthTracker
   readonly inquiry: RollbackDetector
   readonly checkpointing: CheckpointService
   readonly witness: Witness
@@ -62,8 +62,8 @@ export async function createAuditMonitor(components: AuditMonitorComponents): Pr
   const stores = [consentsDatabase, witnessDatabase]
   const node = identity.id
   const beginnings = await openLogStartStore({ log, database, node, owner, clock, random })
-  const standing = createLogHealthTracker({ log, database, beginnings, node, stores, clock, logger })
-  const inquiry = createRollbackDetector({ mesh, standing, timers, logger })
+  const health = createLogHealthTracker({ log, database, beginnings, node, stores, clock, logger })
+  const inquiry = createRollbackDetector({ mesh, standing: health, timers, logger })
 
   const isConsented = (peer: NodeId): boolean => consents.hasLiveConsent(peer)
   const witnessed = new WitnessedLogStore(witnessDatabase)
@@ -76,10 +76,10 @@ export async function createAuditMonitor(components: AuditMonitorComponents): Pr
   const shared = { mesh, identity, clock, logger }
   const witness = createWitness({ ...shared, database: witnessDatabase, evidence, audit: log, isConsented })
   const exchange = createEvidenceExchange({ mesh, book: evidence, timers, logger })
-  const logState = { log, database, stores, beginnings, standing, inquiry }
+  const logState = { log, database, stores, beginnings, standing: health, inquiry }
   const checkpointing = createCheckpointService({ ...shared, ...logState, timers })
   const raiseIfOwn = ({ node: accused, log: name, source, text }: StoredForkEvidence): void => {
-    if (accused === node) standing.convicted(name, source, `${source} shows a proof: ${text}`)
+    if (accused === node) health.convicted(name, source, `${source} shows a proof: ${text}`)
   }
   evidence.onNew(raiseIfOwn)
   // The proof and its alarm are in separate databases, and a crash may have left only the proof.
@@ -87,16 +87,16 @@ export async function createAuditMonitor(components: AuditMonitorComponents): Pr
 
   return {
     beginnings,
-    standing,
+    health,
     inquiry,
     checkpointing,
     witness,
     evidence,
     parts: [witness, inquiry, exchange, checkpointing],
-    gate: (gate) => createSuspendableGate(gate, () => suspensionReason(standing, inquiry)),
+    gate: (gate) => createSuspendableGate(gate, () => suspensionReason(health, inquiry)),
     onAlert(listener) {
       const subscriptions = [
-        standing.onAlarm(({ code, text, witness }) => listener({ type: 'audit-alarm', code, text, witness })),
+        health.onAlarm(({ code, text, witness }) => listener({ type: 'audit-alarm', code, text, witness })),
         evidence.onNew(({ node, log, text }) => listener({ type: 'audit-evidence', node, log, text })),
       ]
       return () => {
@@ -106,8 +106,8 @@ export async function createAuditMonitor(components: AuditMonitorComponents): Pr
   }
 }
 
-function suspensionReason(standing: LogHealthTracker, inquiry: RollbackDetector): string | undefined {
-  const [alarm] = standing.alarms()
+function suspensionReason(health: LogHealthTracker, inquiry: RollbackDetector): string | undefined {
+  const [alarm] = health.alarms()
   if (alarm !== undefined) return `${alarm.code}: ${alarm.text}`
   return inquiry.isAnswered() ? undefined : 'nobody has said yet how old the state of this node is'
 }

@@ -22,7 +22,7 @@ const indexSchema = z
 
 export function createAuditHandlers(components: Components): RouteHandlers<typeof auditRoutes> {
   const { log, watch, exporter } = components.audit
-  const { checkpointing, standing } = watch
+  const { checkpointing, health } = watch
 
   return {
     auditLog: async ({ query: { about, limit, before } }) => {
@@ -43,12 +43,12 @@ export function createAuditHandlers(components: Components): RouteHandlers<typeo
     },
     verifyAudit: ({ body }) => verifyAuditLog(components, body.key),
     acceptAudit: async ({ body: { reason } }) => {
-      standing.assertHeld()
+      health.assertHeld()
       // Suspend first: accepting the state allows work again, and it may contain a live consent that was revoked since.
       const suspended = components.consents.suspendAfterRestore(
         'its record comes from an older state of this node',
       )
-      await standing.accept(reason)
+      await health.accept(reason)
       checkpointing.sign()
       await checkpointing.cosign()
       return { audit: toAuditHealthView(log, watch), suspended: suspended.map(({ id }) => id) }
@@ -98,10 +98,10 @@ async function verifyAuditLog(
   recordedKey: string | undefined,
 ): Promise<AuditVerificationView> {
   const { log, watch } = audit
-  const { checkpointing, inquiry, beginnings, standing } = watch
+  const { checkpointing, inquiry, beginnings, health } = watch
   // Ask the witnesses before signing anything new.
   const { asked, answered, kept } = await inquiry.askAll()
-  if (log.size() > 0 && !standing.isHeld()) checkpointing.sign()
+  if (log.size() > 0 && !health.isHeld()) checkpointing.sign()
   await checkpointing.cosign()
   const latest = checkpointing.latest()
   const known = kept

@@ -8,13 +8,13 @@ const MAX_PROOFS_SHOWN = 20
 type WitnessView = Pick<AuditHealthView, 'cosigned' | 'alarms' | 'contradicted'>
 
 /** The API view of the witnesses' cosignatures on this node's log, its alarms, and the fork evidence against other nodes. */
-export function toWitnessView({ standing, checkpointing, evidence }: AuditMonitor): WitnessView {
+export function toWitnessView({ health, checkpointing, evidence }: AuditMonitor): WitnessView {
   const seen = checkpointing.cosigned()
   const by = seen?.cosignatures.map(({ witness }) => witness) ?? []
   const at = Math.max(0, ...(seen?.cosignatures.map((cosignature) => cosignature.at) ?? []))
   return {
     cosigned: seen === undefined ? null : { size: seen.size, at, by },
-    alarms: standing.alarms().map(({ code, text, witness, at }) => ({ code, text, witness, at })),
+    alarms: health.alarms().map(({ code, text, witness, at }) => ({ code, text, witness, at })),
     contradicted: evidence.list(MAX_PROOFS_SHOWN).map((proof) => {
       const { node, log, kind, text, source, at } = proof
       return { node, log, kind, text, source, at, digest: evidenceDigest(proof) }

@@ -18,7 +18,7 @@ import { assertMinimumReputationMet, signOwnManifest, toConsentChoices, toConsen
 export function createConsentHandlers(components: Components): RouteHandlers<typeof consentRoutes> {
   const { consents, consentService, executor, invitations, domains, requesterReputation } = components
   /** Throws `audit/*` or `store/*` while this node's data is known to have been rolled back. */
-  const assertMayGrant = (): void => components.audit.watch.standing.assertGood()
+  const assertMayGrant = (): void => components.audit.watch.health.assertGood()
   const checkedChoices = (id: string, body: VolunteerChoices): ConsentChoices => {
     const choices = toConsentChoices(body)
     const { requester } = consents.show(id).manifest

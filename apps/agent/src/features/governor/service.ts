@@ -56,7 +56,7 @@ export interface GovernorService extends Startable {
 export interface GovernorServiceComponents {
   readonly mesh: Mesh & Pick<Libp2pMesh, 'directBytes'>
   readonly freezer: Freezer | null
-  readonly watch: Pick<AuditMonitor, 'standing'>
+  readonly watch: Pick<AuditMonitor, 'health'>
   /** Returns the current mode. No tasks run in paranoid mode. */
   readonly mode: () => 'normal' | 'paranoid'
 }
@@ -108,7 +108,7 @@ export function createGovernorService(
     }
   }
   const safetyReports = (): readonly ReportedReason[] => [
-    ...(watch.standing.alarms().length > 0 ? [createIdleReason('safety/log-held')] : []),
+    ...(watch.health.alarms().length > 0 ? [createIdleReason('safety/log-held')] : []),
     ...tooHot,
     ...underPressure,
   ]

@@ -42,5 +42,8 @@ export async function openKeyServices(
     formOf: markers?.formOf,
     isAdmitted: (id) => root.tie()?.root === id || knownPeers.isAdmitted(id),
   })
-  return { nodeKeys, ownerRoot: { ...root, publish: (document) => nodeKeys.voids.publish(document) } }
+  return {
+    nodeKeys,
+    ownerRoot: { ...root, publish: (document) => nodeKeys.identityRevocations.publish(document) },
+  }
 }

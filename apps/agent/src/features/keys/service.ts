@@ -47,7 +47,7 @@ export interface NodeKeyService extends Startable {
    */
   emergency(reason: string, uses?: readonly RotatingKeyUse[]): Promise<void>
   /** Publishes identity revocations that an owner root signed. The caller must start and stop this publisher itself. */
-  readonly voids: RevocationPublisher
+  readonly identityRevocations: RevocationPublisher
   /** The active signing key for the given purpose. @throws AskeeError `keys/unknown-key` */
   signer(use: SigningKeyUse): Promise<Identity>
   /** Subscribes to revocations of peers' keys. */
@@ -97,7 +97,7 @@ export function createNodeKeyService(components: NodeKeyServiceComponents): Node
       }
       await record('done')
     },
-    voids: createRevocationPublisher({ ...components, peerKeys, announcer }),
+    identityRevocations: createRevocationPublisher({ ...components, peerKeys, announcer }),
     signer: (use) => ring.signer(use),
     onVoid: (listener) => peerKeys.onVoid(listener),
     known: (node, use) => peerKeys.current(node, use),

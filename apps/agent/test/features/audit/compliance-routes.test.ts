@@ -63,10 +63,10 @@ it('AUD-2 AUD-1 refuses to erase or purge audit content while an audit alarm is 
   const { identity, log, watch, post, close } = await serveRoutes(folder)
   try {
     const used = await log.append({ action: 'consent.used', subject: 'bob', outcome: 'done', content: {} })
-    const { standing, checkpointing } = watch
+    const { health, checkpointing } = watch
     const signed = checkpointing.sign()
     const ahead = { log: signed.log, size: signed.size + 5, root: new Uint8Array(32), extensions: [] }
-    standing.judge(signCheckpoint(identity, ahead), createIdentity(systemRandom).id)
+    health.judge(signCheckpoint(identity, ahead), createIdentity(systemRandom).id)
     for (const [path, payload] of [
       ['erasures', { subject: 'bob', reason: 'asked for' }],
       ['purge', { profile: 'gdpr', region: 'EU' }],
@@ -76,7 +76,7 @@ it('AUD-2 AUD-1 refuses to erase or purge audit content while an audit alarm is 
     }
     expect(log.about('bob', 9)).toEqual([used.index])
     expect(log.read(used.index).event).toMatchObject({ subject: 'bob' })
-    await standing.accept('it was I')
+    await health.accept('it was I')
     expect(await post('erasures', { subject: 'bob', reason: 'asked for' })).toMatchObject({ statusCode: 200 })
     expect(log.read(used.index).event).toBe('erased')
   } finally {

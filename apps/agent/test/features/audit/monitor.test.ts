@@ -91,11 +91,9 @@ describe('the consent gate of a node with a witnessed log', () => {
     }
     const proof = verifyForkEvidence(encode({ v: 1, kind: 'fork', kept: noteOf(1), received: noteOf(2) }))
     expect(peer.watch.evidence.add(proof, peer.identity.id)).toBe('new')
-    await until(() => node.watch.standing.isHeld())
+    await until(() => node.watch.health.isHeld())
     expect(news.map(({ type }) => type).sort()).toEqual(['audit-alarm', 'audit-evidence'])
-    expect(node.watch.standing.alarms()).toMatchObject([
-      { code: 'audit/convicted', witness: peer.identity.id },
-    ])
+    expect(node.watch.health.alarms()).toMatchObject([{ code: 'audit/convicted', witness: peer.identity.id }])
     expect(() => gate.check(id, QUESTION)).toThrow(closed)
     expect(isOpen()).toBe(false)
     expect(gate.hasEnded(id)).toBe(false)
@@ -104,7 +102,7 @@ describe('the consent gate of a node with a witnessed log', () => {
     expect(() => gate.check('unknown', QUESTION)).toThrow(
       expect.objectContaining({ code: 'consent/unknown' }),
     )
-    await node.watch.standing.accept('a stolen key')
+    await node.watch.health.accept('a stolen key')
     expect(isOpen()).toBe(true)
   })
 
@@ -117,16 +115,16 @@ describe('the consent gate of a node with a witnessed log', () => {
     // The proof is stored but the alarm is not, and then the process dies.
     node.database.pragma('query_only = 1')
     node.watch.evidence.add(proof, requester.id)
-    expect(node.watch.standing.isHeld()).toBe(true)
+    expect(node.watch.health.isHeld()).toBe(true)
     node.database.pragma('query_only = 0')
     for (let start = 0; start < 2; start++) {
-      const { standing } = await node.reopen()
-      expect(standing.alarms()).toMatchObject([{ code: 'audit/convicted', witness: requester.id }])
+      const { health } = await node.reopen()
+      expect(health.alarms()).toMatchObject([{ code: 'audit/convicted', witness: requester.id }])
     }
     expect(node.database.prepare('SELECT count(*) FROM audit_alarms').pluck().get()).toBe(1)
     // An alarm that the user accepted is not raised again at the next start.
     const watch = await node.reopen()
-    await watch.standing.accept('a stolen key')
-    expect((await node.reopen()).standing.alarms()).toEqual([])
+    await watch.health.accept('a stolen key')
+    expect((await node.reopen()).health.alarms()).toEqual([])
   })
 })
