@@ -75,7 +75,8 @@ it('CLI-1 askee --help lists every command exactly once, grouped by audience', (
   const commandsIn = (group = ''): string[] =>
     [...group.matchAll(/^ {2}([\w+]+)/gm)].map(([, name = '']) => name)
   const under = (heading: string): string[] => commandsIn(groups.find((group) => group.startsWith(heading)))
-  expect(groups.flatMap((group) => commandsIn(group)).sort()).toEqual(
+  const internal = ['dial-stdio', 'tunnel']
+  expect([...groups.flatMap((group) => commandsIn(group)), ...internal].sort()).toEqual(
     [...program.commands.map((one) => one.name()), 'help'].sort(),
   )
   expect(under('For volunteers')).toContain('join')

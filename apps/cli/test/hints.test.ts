@@ -7,7 +7,14 @@ import { withInheritedOptions } from '../src/terminal/hints.ts'
  * Commands that inherit no options when a message suggests them. They are meant for another machine or directory, or messages
  * only mention them by name.
  */
-const INHERIT_NOTHING = ['run', 'fleet join', 'recovery keep-for', 'recovery restore', 'trust verify']
+const INHERIT_NOTHING = [
+  'run',
+  'fleet join',
+  'fleet policy',
+  'recovery keep-for',
+  'recovery restore',
+  'trust verify',
+]
 
 function leaves(command: Command, path: string[] = []): [string, Command][] {
   if (command.commands.length === 0) return [[path.join(' '), command]]
