@@ -1,17 +1,18 @@
 import { spawn } from 'node:child_process'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { locateNativeBinaries } from '../../packages/sandbox/src/index.ts'
+import { raiseSandboxPriority } from '../../packages/sandbox/test/support/sandbox-priority.ts'
 import { waitForCommandExit } from '../e2e/askee.ts'
 import { compileModules } from '../e2e/modules.ts'
 
-const TIMEOUT_MS = 600_000
+const TIMEOUT_MS = 900_000
 /** The benchmarks that neither `npm run bench` nor another test runs, with their smallest arguments. */
 const STANDALONE = [
   'packages/audit/bench/turns.ts 1000',
   'packages/keys/bench/main.ts',
   '--expose-gc packages/keys/bench/session-memory.ts',
   'packages/network/bench/requests.ts',
-  'packages/sandbox/bench/sandboxed-v8.ts',
+  'packages/sandbox/bench/sandboxed-v8.ts --rounds 1',
   'packages/store/bench/blocks.ts',
   'packages/store/bench/commits.ts 0.1',
   'packages/store/bench/small-blocks.ts 100',
@@ -20,6 +21,8 @@ const STANDALONE = [
 async function expectSmokeRun(...args: readonly string[]): Promise<void> {
   const child = spawn(process.execPath, args, { env: { ...process.env, ASKEE_CASES: 'smoke' } })
   onTestFinished(() => void child.kill('SIGKILL'))
+  // At idle priority, tasks would hardly advance beside other tests.
+  onTestFinished(raiseSandboxPriority(child.pid))
   const { code, stderr } = await waitForCommandExit(child)
   // The end of the log names the failures, and CI's summary shows only the start of a message.
   expect(code, `${stderr.slice(-200)}\n\n${stderr}`).toBe(0)

@@ -8,7 +8,6 @@
 import { spawn } from 'node:child_process'
 import { parseArgs } from 'node:util'
 import { systemTimers } from '@askee/core'
-import { benchmarkSize } from '@askee/core/testing'
 import {
   createPortableExecutor,
   createSandboxedV8Executor,
@@ -42,9 +41,7 @@ const LOOP = `(local i32 i32) (loop $again
   (br_if $again (i32.lt_u (local.tee 0 (i32.add (local.get 0) (i32.const 1))) (i32.const 150000000))))`
 
 /** Measures each configuration `rounds` times, interleaved. */
-export async function measureSandboxedV8(
-  rounds = benchmarkSize(25, 1),
-): Promise<readonly SandboxedV8Timings[]> {
+export async function measureSandboxedV8(rounds = 25): Promise<readonly SandboxedV8Timings[]> {
   const binaries = locateNativeBinaries()
   if ('missing' in binaries) throw new Error(binaries.missing)
   const { warden } = binaries
