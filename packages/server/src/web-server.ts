@@ -122,7 +122,7 @@ export class WebServer {
       socket.destroy()
       agent.destroy()
     }
-    socket.setTimeout(IDLE_TIMEOUT_MS, destroy).on('error', destroy).once('close', destroy)
+    socket.on('timeout', destroy).on('error', destroy).once('close', destroy)
     agent.on('error', destroy).once('close', () => socket.destroySoon())
     socket.pipe(agent).pipe(socket)
   }
