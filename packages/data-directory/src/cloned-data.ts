@@ -1,5 +1,6 @@
-import { existsSync, mkdirSync, readdirSync, renameSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync } from 'node:fs'
 import { basename, join } from 'node:path'
+import { renameWithRetrySync } from '@askee/core'
 import { isAgentFile } from './erase-data.ts'
 import type { AgentPaths } from './paths.ts'
 
@@ -17,7 +18,8 @@ export function setAsideClonedData({ directory, cloned, updates, runtime, server
   if (!existsSync(pending)) return
   const staying = [cloned, updates, runtime, server, 'agent.log'].map((path) => basename(path))
   for (const name of readdirSync(directory))
-    if (isAgentFile(name) && !staying.includes(name)) renameSync(join(directory, name), join(pending, name))
+    if (isAgentFile(name) && !staying.includes(name))
+      renameWithRetrySync(join(directory, name), join(pending, name))
   const numbers = readdirSync(cloned).map(Number).filter(Number.isInteger)
-  renameSync(pending, join(cloned, String(Math.max(0, ...numbers) + 1)))
+  renameWithRetrySync(pending, join(cloned, String(Math.max(0, ...numbers) + 1)))
 }

@@ -1,14 +1,5 @@
 import { createHash } from 'node:crypto'
-import {
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { type AuthorityInit, initAuthority, withAuthorityKeys } from '@askee/authority'
 import {
@@ -16,6 +7,7 @@ import {
   errorCode,
   errorText,
   type NodeId,
+  renameWithRetrySync,
   shellQuote,
   systemClock,
   systemRandom,
@@ -359,7 +351,7 @@ function readJson<S extends z.ZodType>(path: string, schema: S): z.output<S> | u
 function writeReport(path: string, report: z.output<typeof lastReportSchema>): void {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
   writeFileSync(`${path}.tmp`, JSON.stringify(report), { mode: 0o600 })
-  renameSync(`${path}.tmp`, path)
+  renameWithRetrySync(`${path}.tmp`, path)
 }
 
 function readReport(path: string): z.output<typeof lastReportSchema> | undefined {

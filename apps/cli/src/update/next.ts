@@ -1,8 +1,8 @@
 import { exec } from 'node:child_process'
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
-import { AskeeError, parse } from '@askee/core'
+import { AskeeError, parse, renameWithRetrySync } from '@askee/core'
 import { z } from 'zod'
 import { copyData, copyTree, restoreData } from './data-copy.ts'
 import { removeOldVersions, replaceFolder } from './replace-folder.ts'
@@ -53,7 +53,7 @@ export async function stageNextVersion(
       copyTree(dependencies, join(draft, 'node_modules'))
     else await fetchDependencies(draft, version)
     await tryWithoutData(draft, version)
-    renameSync(draft, next)
+    renameWithRetrySync(draft, next)
   } catch (error) {
     rmSync(draft, { recursive: true, force: true })
     throw error

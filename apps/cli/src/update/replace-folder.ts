@@ -1,5 +1,6 @@
 import { lstatSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
+import { renameWithRetrySync } from '@askee/core'
 
 /**
  * Replaces the folder `installed` with `next`, and rolls back on failure. This works even while programs run from the folder.
@@ -30,7 +31,9 @@ export function removeOldVersions(before: string): void {
 /** Renames a folder. If Windows refuses because a file in it is in use, the files are renamed one by one. */
 function move(from: string, to: string): void {
   try {
-    renameSync(from, to)
+    // A folder with a running program stays locked, so waiting helps only with files.
+    if (lstatSync(from).isDirectory()) renameSync(from, to)
+    else renameWithRetrySync(from, to)
   } catch (error) {
     if (process.platform !== 'win32' || !lstatSync(from).isDirectory()) throw error
     mkdirSync(to, { recursive: true })

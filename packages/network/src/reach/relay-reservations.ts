@@ -32,9 +32,6 @@ export function createRelayRefresher(components: RelayReservationsComponents): (
   let refreshing: Promise<void> | undefined
   let isDirty = false
 
-  const listensAt = (relay: string): boolean =>
-    libp2p.getMultiaddrs().some((address) => getRelayPeerId(address) === relay)
-
   /** The connected peers that serve as relays. */
   const candidates = new Map<NodeId, PeerId>()
   libp2p.addEventListener('peer:identify', ({ detail: { peerId, protocols } }) => {
@@ -60,9 +57,14 @@ export function createRelayRefresher(components: RelayReservationsComponents): (
   }
 
   const refreshOnce = async (): Promise<void> => {
+    if (candidates.size === 0) return
+    // libp2p recomputes the addresses on each call, so they are read again only after a change.
+    let addresses = libp2p.getMultiaddrs()
+    const listensAt = (relay: string): boolean =>
+      addresses.some((address) => getRelayPeerId(address) === relay)
     // A probe does not replace the declaration: the probing peer may be behind the same firewall.
     const isPublic = (address: Multiaddr): boolean => !isRelayed(address) && !mayBePrivate(address)
-    if (isDeclaredReachable && libp2p.getMultiaddrs().some(isPublic)) return
+    if (isDeclaredReachable && addresses.some(isPublic)) return
     const relays = new Map<NodeId, Connection>()
     for (const [relay, peer] of candidates) {
       const connection = libp2p.getConnections(peer).find(isDirect)
@@ -88,6 +90,7 @@ export function createRelayRefresher(components: RelayReservationsComponents): (
       await listenAt(next).catch((error: unknown) =>
         logger.debug({ relay: next, error: errorText(error) }, 'a relay does not accept this node'),
       )
+      addresses = libp2p.getMultiaddrs()
       // Try each relay once per refresh, then fall back to the next best.
       if (!listensAt(next)) relays.delete(next)
     }

@@ -1,6 +1,6 @@
-import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { AskeeError, errorCode, parse, type Random, toBase64, toHex } from '@askee/core'
+import { AskeeError, errorCode, parse, type Random, renameWithRetrySync, toBase64, toHex } from '@askee/core'
 import { createIdentity, identityFromSeed, lockWithPassphrase, unlockWithPassphrase } from '@askee/keys'
 import { z } from 'zod'
 import type { RoleName } from '../metadata.ts'
@@ -82,7 +82,7 @@ export async function changeKeysPassphrase(
     const locked = toBase64(await lockWithPassphrase(seed, next, CONTEXT, random))
     const text = `${JSON.stringify({ role, publicKey, locked })}\n`
     writeFileSync(`${path}.tmp`, text, { mode: 0o600, flush: true })
-    renameSync(`${path}.tmp`, path)
+    renameWithRetrySync(`${path}.tmp`, path)
   }
   return unlocked.map(({ path }) => path)
 }

@@ -195,7 +195,7 @@ describe('a machine of a fleet', () => {
     onTestFinished(() => clone.stop())
     const sync = () => createControlClient(clone.socket).syncFleet()
     await sync()
-    expect(await departures()).toContain('Copies of it run on')
+    expect(await departures()).toContain('Copies of it recently ran on')
 
     newCode()
     await sync()
