@@ -3,6 +3,7 @@ import { type ConsentManifest, verifyConsentManifest } from '@askee/consent'
 import { flattenLimits } from '@askee/consent/terms'
 import { errorCode, systemClock } from '@askee/core'
 import { formatCount, formatDuration } from '@askee/core/text'
+import { DAY } from '@askee/core/units'
 import { buildFullLink, findInvitationLink, parseInvitationLink, refuseInvitation } from '@askee/discovery'
 import { usageError } from '../../exit.ts'
 import { escapeTerminalText } from '../../terminal/output.ts'
@@ -59,6 +60,8 @@ export function formatInvitationTerms(link: string): string {
   if (manifest === undefined)
     return `warning: the terms and expiry of ${escapeTerminalText(link)} could not be read here. Ask its sender for the full link.`
   const { id, name, requester, terms, until } = manifest
+  const days = terms.lifetime / DAY
+  const lifetime = Number.isInteger(days) ? formatCount(days, 'day') : formatDuration(terms.lifetime)
   const limits = flattenLimits(terms.permissions)
   return [
     `Every machine accepts invitation ${id.slice(0, 8)}:`,
@@ -67,7 +70,7 @@ export function formatInvitationTerms(link: string): string {
     `  work       ${terms.permissions.tasks.kinds.join(', ')}; data: ${terms.data.join(', ') || 'none named'}`,
     `  each task  ${limits.cpuPercentMax} % of a processor, ${limits.ramMbMax} MiB, ${limits.maxDurationHours} h`,
     `  in all     ${limits.storageGbMax} GB of disk, ${limits.bandwidthMbpsMax} Mbit/s`,
-    `  lasts      ${formatDuration(terms.lifetime)}, with ${formatCount(terms.maxRenewals, 'automatic renewal')}`,
+    `  lasts      ${lifetime}, with ${formatCount(terms.maxRenewals, 'automatic renewal')}`,
     until > systemClock.now()
       ? `  open until ${formatLocalTime(until)}`
       : `  warning: it expired on ${formatLocalTime(until)}. Only machines that accepted it before still work for it.`,
