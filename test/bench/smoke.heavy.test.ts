@@ -22,7 +22,7 @@ async function expectSmokeRun(...args: readonly string[]): Promise<void> {
   const child = spawn(process.execPath, args, { env: { ...process.env, ASKEE_CASES: 'smoke' } })
   onTestFinished(() => void child.kill('SIGKILL'))
   // At idle priority, tasks would hardly advance beside other tests.
-  onTestFinished(raiseSandboxPriority(child.pid))
+  for (const root of [process.pid, child.pid]) onTestFinished(raiseSandboxPriority(root))
   const { code, stderr } = await waitForCommandExit(child)
   // The end of the log names the failures, and CI's summary shows only the start of a message.
   expect(code, `${stderr.slice(-200)}\n\n${stderr}`).toBe(0)
