@@ -18,10 +18,18 @@ async function configure(line: string): Promise<Record<string, unknown>> {
 }
 
 it('OPS-3 askee serve without --domain changes only the settings that it names', async () => {
-  await configure('--domain a.example --no-mdns --slots 2 --tls-key k.pem --installer a.deb --installer https://a.example/a.exe --lifeline')
+  await configure(
+    '--domain a.example --no-mdns --slots 2 --tls-key k.pem --installer a.deb --installer https://a.example/a.exe --lifeline',
+  )
   await configure('--slots 3')
   const options = await configure('--json')
-  expect(options).toMatchObject({ domain: 'a.example', mdns: false, slots: 3, tlsKey: resolve('k.pem'), installer: ['https://a.example/a.exe'] })
+  expect(options).toMatchObject({
+    domain: 'a.example',
+    mdns: false,
+    slots: 3,
+    tlsKey: resolve('k.pem'),
+    installer: ['https://a.example/a.exe'],
+  })
   expect(options.lifeline).toBeUndefined()
 })
 

@@ -9,7 +9,8 @@ import { createCertificate, DOMAIN } from './support.ts'
 
 const host = '127.0.0.1'
 const [first, second] = [createCertificate(), createCertificate()]
-const UPGRADE = 'GET / HTTP/1.1\r\nhost: a\r\nconnection: upgrade\r\nupgrade: websocket\r\nX-Forwarded-For: 192.0.2.7\r\n\r\n'
+const UPGRADE =
+  'GET / HTTP/1.1\r\nhost: a\r\nconnection: upgrade\r\nupgrade: websocket\r\nX-Forwarded-For: 192.0.2.7\r\n\r\n'
 
 /** The agent behind this server responds with the client's address, and then echoes. */
 async function start(isBehindProxy = false) {
