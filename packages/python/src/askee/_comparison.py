@@ -169,7 +169,7 @@ class _NativeRun:
     def _collect(self, process: subprocess.Popen[bytes], scratch: Path, deadline: float) -> None:
         while not self._stopped.wait(0.02) and time.monotonic() < deadline:
             code = process.poll()
-            for file in scratch.glob("*.answer"):
+            for file in (marker.with_suffix("") for marker in scratch.glob("*.answer.done")):
                 if int(file.stem) not in self._answers:
                     self._answers[int(file.stem)] = file.read_bytes()
             if code is not None:

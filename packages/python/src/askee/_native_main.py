@@ -22,9 +22,10 @@ def main(seed_offset: int, seconds: float) -> None:
     scratch = os.path.realpath("..")
 
     def write(name: str, content: bytes) -> None:
-        with open(os.path.join(scratch, "partial"), "wb") as file:
+        with open(os.path.join(scratch, name), "wb") as file:
             file.write(content)
-        os.replace(file.name, os.path.join(scratch, name))
+        # A marker instead of a rename, which fails on Windows while a virus scanner reads the file.
+        os.mkdir(f"{file.name}.done")
 
     def stop(reason: str) -> None:
         write("reason", reason.encode(errors="replace"))
