@@ -80,11 +80,12 @@ function findErrorLine(stderr: string): string | undefined {
 async function runCommand(folder: string, args: readonly string[]): Promise<string> {
   try {
     const [file = '', ...first] = commandOf(folder)
-    const { stdout } = await promisify(execFile)(file, [...first, ...args], {
-      timeout: TRIAL_MS,
-      windowsHide: true,
-    })
-    return stdout
+    // An agent handles SIGTERM, so that signal would not end one that hangs.
+    const options = { timeout: TRIAL_MS, killSignal: 'SIGKILL', windowsHide: true } as const
+    const running = promisify(execFile)(file, [...first, ...args], options)
+    // With --lifeline, an open standard input would keep a failed command alive.
+    running.child.stdin?.destroy()
+    return (await running).stdout
   } catch (error) {
     const { stderr = '', message } = error as { stderr?: string; message: string }
     throw doesNotRun(findErrorLine(stderr) ?? message)

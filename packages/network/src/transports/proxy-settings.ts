@@ -31,7 +31,10 @@ export function trustedCertificates(): string[] {
   return [...new Set([...tls.getCACertificates('default'), ...tls.getCACertificates('system')])]
 }
 
-/** Gives this process's `fetch` the environment's proxy and the trusted authorities. It is for libraries; our code uses `httpGet`. */
+/**
+ * Gives this process's `fetch` the environment's proxy and the trusted authorities.
+ * @deprecated Use `httpGet`.
+ */
 export function applyProxyToFetch(): void {
   tls.setDefaultCACertificates(trustedCertificates())
   const proxy = proxyFromEnvironment()
