@@ -40,8 +40,8 @@ export interface PeerManagerComponents
 
 /** Maximum peer store entries examined per redial round. The order is random, so later rounds reach the others. */
 const LOOKUPS_PER_ROUND = 100
-/** Rounds to wait after a search found peers behind relays, unless the peers change. Failed dials would add to a relay's congestion. */
-const SEARCH_PAUSE_ROUNDS = 60
+/** Rounds between dials of spare peers behind relays, unless the peers change. Failed dials would add to a relay's congestion. */
+const RELAY_PAUSE_ROUNDS = 60
 
 interface Backoff {
   failures: number
@@ -70,7 +70,9 @@ export class PeerManager {
   #wall = 0
   #monotonic = 0
   #interfaces = ''
-  #searchPause = { state: '', rounds: 0 }
+  #relayPause = { state: '', rounds: 0 }
+  /** Peer store entries without a direct address, which are not read again during the pause. */
+  readonly #indirect = new Set<string>()
 
   constructor(components: PeerManagerComponents, init: PeerManagerInit) {
     this.#components = components
@@ -121,6 +123,7 @@ export class PeerManager {
       logger.info({ slept, moved }, 'looking for peers again')
       this.#backoffs.clear()
       this.#discoveryBackoff.notBefore = 0
+      this.#relayPause.rounds = 0
       void this.#dropDead()
     }
     this.#begin()
@@ -189,19 +192,22 @@ export class PeerManager {
     const { known, random } = this.#components
     const budget = relayedDialBudget(connections)
     const state = [connections.length, budget, known.size].join()
-    if (state === this.#searchPause.state && this.#searchPause.rounds-- > 0) return []
-    const candidates = [
-      ...shuffled(known.disconnected('reached'), random),
-      ...shuffled(known.disconnected('advertised'), random),
-    ]
+    const isPaused = state === this.#relayPause.state && this.#relayPause.rounds-- > 0
+    if (!isPaused) this.#indirect.clear()
+    const candidates = [known.disconnected('reached'), known.disconnected('advertised')]
+      .map((entries) => entries.filter((entry) => !this.#indirect.has(entry)))
+      .flatMap((entries) => shuffled(entries, random))
       .slice(0, LOOKUPS_PER_ROUND)
       .map(peerIdFromDatastoreKey)
       .filter((peer) => wanted(peer) && (connections.length === 0 || !this.isAvoided(peer.toString())))
     let relayed = 0
-    const isAffordable = (addresses: readonly Address[]): boolean =>
-      !needsRelay(addresses) || ++relayed <= budget
+    const isAffordable = (addresses: readonly Address[], peer: PeerId): boolean => {
+      if (addresses.length > 0 && !needsRelay(addresses)) return true
+      this.#indirect.add(peerDatastoreKey(peer))
+      return !isPaused && addresses.length > 0 && ++relayed <= budget
+    }
     const found = await this.#dialable(candidates, Math.min(missing, REDIALS_PER_ROUND), isAffordable)
-    if (relayed > 0 && connections.length > 0) this.#searchPause = { state, rounds: SEARCH_PAUSE_ROUNDS }
+    if (relayed > 0 && connections.length > 0) this.#relayPause = { state, rounds: RELAY_PAUSE_ROUNDS }
     return found
   }
 
@@ -221,17 +227,17 @@ export class PeerManager {
     }
   }
 
-  /** Returns the first `count` peers that have known addresses and that `accept` allows. */
+  /** Returns the first `count` peers whose addresses `accept` allows. By default any address will do. */
   async #dialable(
     peers: readonly PeerId[],
     count: number,
-    accept: (addresses: readonly Address[]) => boolean = () => true,
+    accept: (addresses: readonly Address[], peer: PeerId) => boolean = ({ length }) => length > 0,
   ): Promise<PeerId[]> {
     const found: PeerId[] = []
     for (const peer of peers) {
       if (found.length >= count) break
       const { addresses } = await this.#components.libp2p.peerStore.get(peer).catch(() => ({ addresses: [] }))
-      if (addresses.length > 0 && accept(addresses)) found.push(peer)
+      if (accept(addresses, peer)) found.push(peer)
     }
     return found
   }

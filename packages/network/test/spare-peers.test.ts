@@ -1,0 +1,54 @@
+import { silentLogger, systemRandom } from '@askee/core'
+import { VirtualTime } from '@askee/core/testing'
+import type { Libp2p, PeerId } from '@libp2p/interface'
+import { peerIdFromString } from '@libp2p/peer-id'
+import { multiaddr } from '@multiformats/multiaddr'
+import { expect, it } from 'vitest'
+import { BootstrapPeerTracker } from '../src/bootstrap-peer-tracker.ts'
+import { REDIAL_INTERVAL_MS } from '../src/defaults.ts'
+import { PeerEvictionTracker, peerDatastoreKey } from '../src/peer-eviction.ts'
+import { PeerManager } from '../src/peer-manager.ts'
+import { randomNodeId } from './nodes.ts'
+
+it('NET-7 keeps redialling a direct peer while dials through a relay are paused', async () => {
+  const time = new VirtualTime()
+  const [relay, direct] = [peerIdFromString(randomNodeId()), peerIdFromString(randomNodeId())]
+  const relayed = Array.from({ length: 10 }, () => peerIdFromString(randomNodeId()))
+  const known = new PeerEvictionTracker(randomNodeId())
+  for (const peer of [direct, ...relayed]) known.add(peerDatastoreKey(peer))
+  const address = multiaddr('/ip4/127.0.0.1/tcp/1')
+  const counts = { direct: 0, relayed: 0, relayedLookups: 0 }
+  const libp2p = {
+    getConnections: () => [{ remotePeer: relay, remoteAddr: address }],
+    peerStore: {
+      async get(peer: PeerId) {
+        if (peer.equals(direct)) return { addresses: [{ multiaddr: address }] }
+        counts.relayedLookups++
+        return { addresses: [{ multiaddr: address.encapsulate(`/p2p/${relay}/p2p-circuit`) }] }
+      },
+    },
+    async dial(peer: PeerId) {
+      counts[peer.equals(direct) ? 'direct' : 'relayed']++
+      throw new Error('refused')
+    },
+  } as unknown as Libp2p
+  const manager = new PeerManager(
+    {
+      libp2p,
+      clock: time,
+      timers: time,
+      random: systemRandom,
+      logger: silentLogger,
+      known,
+      firstPeers: new BootstrapPeerTracker([], time),
+      ping: async () => {},
+      discoverPeers: async () => {},
+    },
+    { bootstrap: [], minimumPeers: 8, period: REDIAL_INTERVAL_MS },
+  )
+  manager.start()
+  await time.advance(120_000)
+  await manager.stop()
+  expect(counts).toMatchObject({ relayed: 1, relayedLookups: relayed.length })
+  expect(counts.direct).toBeGreaterThan(3)
+})
