@@ -31,12 +31,13 @@ function createCrowd(nodes: readonly string[], count: number, share?: number): C
 }
 
 /** Assigns leases and lets the volunteers answer all of them. The referee's run does not end. */
-function playRound(driver: CoordinatorDriver, lies: Strategy = () => false): void {
+function playRound(driver: CoordinatorDriver, lies: Strategy = () => false, withholds?: Strategy): void {
   driver.assign()
   driver.sweep(TASK_DURATION_MS)
   for (const [stage, step] of [['live', 'commit'] as const, ['asked', 'reveal'] as const]) {
     for (const lease of [...driver.state.leases.values()]) {
-      if (lease.stage === stage) driver[step]({ ...lease, lease: lease.id }, lies(lease) ? 'wrong' : 'right')
+      if (lease.stage === stage && !withholds?.(lease))
+        driver[step]({ ...lease, lease: lease.id }, lies(lease) ? 'wrong' : 'right')
     }
   }
 }
@@ -93,6 +94,19 @@ describe('more disputes than the referee can run', () => {
     playToEnd(driver, (lease) => alwaysLies(lease) || isMisled(lease))
     expect(misled.size).toBe(1)
     expect(summarize(driver)).toEqual({ accused: LIARS.toSorted(), wrong: 0 })
+  })
+
+  it('CMP-12 stops waiting for probes that liars never answer', () => {
+    const driver = createCrowd([...HONEST, ...LIARS], 400, 0.5)
+    const withholds: Strategy = (lease) => alwaysLies(lease) && lease.isProbe === true
+    while (!driver.state.referee.isOverloaded) {
+      playRound(driver, alwaysLies)
+      finishRefereeRun(driver)
+    }
+    for (let round = 0; round < 400 && driver.state.open > 10; round++)
+      playRound(driver, alwaysLies, withholds)
+    expect(driver.state.phase).toBe('running')
+    expect(driver.state.open).toBeLessThanOrEqual(10)
   })
 
   it('CMP-12 leaves all disputes of a small pool to the referee', () => {

@@ -1,3 +1,4 @@
+import type { Milliseconds } from '@askee/core'
 import type { StepContext } from './context.ts'
 import { SeededIdGenerator } from './entropy.ts'
 import { issueLease } from './leases.ts'
@@ -6,21 +7,26 @@ import type { TaskRecord } from './task.ts'
 import { updateLease } from './updates.ts'
 import type { Leases } from './votes.ts'
 
+/** Minimum time that a dispute waits for a probe. The wait must end, because false progress reports renew a lease for months. */
+const MIN_PROBE_WAIT: Milliseconds = 600_000
+
 /**
  * Gives each of these voters a probe: a task that the referee has already computed. A wrong answer to it is as conclusive as a
  * referee run, so one run can expose any number of nodes that invent their results.
  *
  * A probe is not listed in its task's `leases`, because one task may have thousands.
- * @returns whether some voter has a probe that it has not answered yet
+ * @returns whether some voter has an unanswered probe that is not overdue
  */
 export function probeVoters(ctx: StepContext, votes: Leases): boolean {
   const { state, now } = ctx
   const { probeTask } = state.referee
+  const wait = Math.max(MIN_PROBE_WAIT, state.config.policy.stragglerFactor * (state.slowestRight ?? 0))
   let isPending = false
   for (const vote of votes) {
     const node = state.nodes[vote.node]
     if (probeTask === undefined || node === undefined || node.hasPassedProbe) continue
-    if (state.leases.ofNode(node.id).some(({ isProbe }) => isProbe)) isPending = true
+    const probe = state.leases.ofNode(node.id).find(({ isProbe }) => isProbe)
+    if (probe !== undefined) isPending ||= now - probe.issued < wait
     else if (!vote.hasCausedProbe && isNodeAvailable(state, node, now) && node.inFlight < node.queue) {
       const id = new SeededIdGenerator(`${state.config.referee?.secret}/probe/${vote.id}/${now}`).leaseId()
       issueLease(ctx, id, state.tasks[probeTask] as TaskRecord, node, { isAuditor: true, isProbe: true })
