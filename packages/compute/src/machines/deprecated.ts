@@ -11,7 +11,7 @@ export {
 } from '../coordinator/liveness.ts'
 export {
   /** @deprecated */ initialCoordinatorState as initialState,
-  serializeStateRecords as recordsOf,
+  /** @deprecated */ serializeStateRecords as recordsOf,
 } from '../coordinator/records.ts'
 export type { /** @deprecated */ StateRecordKey as RecordKey } from '../coordinator/types.ts'
 export {
