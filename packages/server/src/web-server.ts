@@ -104,8 +104,12 @@ export class WebServer {
       'x-content-type-options': 'nosniff',
       ...(location === undefined ? {} : { location }),
     })
-    if (content !== undefined || method === 'HEAD') response.end(content)
-    else await pipeline(createReadStream(name), response)
+    if (content !== undefined || method === 'HEAD') return void response.end(content)
+    // Pipelined requests wait without an open file. Their buffered headers make Node stop reading further ones.
+    response.flushHeaders()
+    if (response.socket === null) await once(response, 'socket')
+    // For a closed response, `pipeline` would throw and leave the file open.
+    if (!response.destroyed) await pipeline(createReadStream(name), response)
   }
 
   /** The agent limits new connections per client, and takes the client's address from X-Forwarded-For. */

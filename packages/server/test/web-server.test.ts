@@ -1,14 +1,21 @@
 import { once } from 'node:events'
+import { createReadStream } from 'node:fs'
 import { createServer } from 'node:http'
 import { type AddressInfo, connect as connectTcp, type Socket } from 'node:net'
 import { connect } from 'node:tls'
 import { silentLogger } from '@askee/core'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { WebServer } from '../src/index.ts'
 import { createCertificate, DOMAIN } from './support.ts'
 
+vi.mock('node:fs', async (load) => {
+  const fs = await load<typeof import('node:fs')>()
+  return { ...fs, createReadStream: vi.fn((path: string) => fs.createReadStream(path)) }
+})
+
 const host = '127.0.0.1'
 const [first, second] = [createCertificate(), createCertificate()]
+const installer = Promise.withResolvers<{ name: string }>()
 const UPGRADE =
   'GET / HTTP/1.1\r\nhost: a\r\nconnection: upgrade\r\nupgrade: websocket\r\nX-Forwarded-For: 192.0.2.7\r\n\r\n'
 
@@ -20,7 +27,8 @@ async function start(isBehindProxy = false) {
   })
   await once(agent.listen(0, host), 'listening')
   const agentPort = (agent.address() as AddressInfo).port
-  const site = async (path: string) => ({ name: 'page.txt', content: path })
+  const site = async (path: string) =>
+    path === '/installer' ? installer.promise : { name: 'page.txt', content: path }
   const server = new WebServer({ isBehindProxy, agentPort, site, logger: silentLogger })
   server.setCertificate(first)
   const port = await server.listen(0, host)
@@ -57,4 +65,15 @@ it('OPS-3 presents the challenge certificate only to a client that asks for it',
   server.challenge = second
   await once(dial(second.cert, 'acme-tls/1'), 'secureConnect')
   await expect(once(dial(second.cert), 'secureConnect')).rejects.toThrow('self-signed')
+})
+
+it('OPS-3 opens one file per connection, and none for a visitor who has left', async () => {
+  const { port } = await start(true)
+  const request = 'GET /installer HTTP/1.1\r\nhost: a\r\n\r\n'
+  await once(connectTcp(port, host).end(request).resume(), 'close')
+  installer.resolve({ name: process.execPath })
+  const socket = connectTcp(port, host).on('error', () => {})
+  socket.write(request.repeat(20))
+  while (socket.bytesRead < 1_000_000) await once(socket, 'data')
+  expect(createReadStream).toHaveBeenCalledOnce()
 })
