@@ -1,5 +1,15 @@
-import { constants, cpSync, existsSync, readdirSync, realpathSync, rmSync } from 'node:fs'
+import {
+  constants,
+  cpSync,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  realpathSync,
+  rmSync,
+} from 'node:fs'
 import { join, relative, sep } from 'node:path'
+import { renameWithRetrySync } from '@askee/core'
 
 /**
  * Matches the data directory entries that are not copied for the trial run. In `blocks` and `results` only the `key-check`
@@ -22,14 +32,37 @@ export function copyData(data: string, to: string): void {
   }
 }
 
-/** Undoes a migration, from a copy that `copyData` made. */
+/**
+ * Undoes a migration by moving back the files that `copyData` copied. Each is replaced atomically and without extra space, so that
+ * neither a full disk nor a crash leaves the agent without its keys.
+ */
 export function restoreData(from: string, data: string): void {
-  for (const name of new Set([...readdirSync(from), ...readdirSync(data)])) {
-    if (!MIGRATED.test(name)) continue
-    const path = join(data, name)
+  restoreFolder(from, data, (name) => MIGRATED.test(name))
+}
+
+function restoreFolder(from: string, to: string, isWanted: (name: string) => boolean = () => true): void {
+  mkdirSync(to, { recursive: true, mode: 0o700 })
+  const names = new Set(readdirSync(from).filter(isWanted))
+  // First, because a newer write-ahead log would damage a restored database.
+  for (const name of readdirSync(to))
+    if (isWanted(name) && !names.has(name)) rmSync(join(to, name), { recursive: true })
+  for (const name of names) {
+    const [source, path] = [join(from, name), join(to, name)]
     const target = existsSync(path) ? realpathSync(path) : path
-    rmSync(target, { recursive: true, force: true })
-    if (existsSync(join(from, name))) copyTree(join(from, name), target)
+    const stats = lstatSync(source)
+    if (stats.isDirectory()) restoreFolder(source, target)
+    else if (stats.isFile()) moveFile(source, target)
+  }
+}
+
+function moveFile(from: string, to: string): void {
+  try {
+    renameWithRetrySync(from, to)
+  } catch (error) {
+    // A symbolic link may lead to another disk.
+    if ((error as NodeJS.ErrnoException).code !== 'EXDEV') throw error
+    copyTree(from, `${to}.next`)
+    renameWithRetrySync(`${to}.next`, to)
   }
 }
 

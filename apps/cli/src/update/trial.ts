@@ -62,7 +62,8 @@ export function tryAgent(folder: string, args: readonly string[], duration: Mill
     child.stdin.destroy()
     while (isRunning()) await systemTimers.sleep(POLL_INTERVAL_MS)
     cancelTimeout()
-    if (hasRun) return
+    // The exit code counts too, because a server opens its website only after its agent responds.
+    if (hasRun && child.exitCode === 0) return
     const outcome = child.killed ? 'was not ready in time' : `ended (${child.signalCode ?? child.exitCode})`
     throw doesNotRun(findErrorLine(log) ?? `its agent ${outcome}`)
   })
