@@ -223,6 +223,7 @@ async function compose(
   const governorService = createGovernorService(context, stores, compute, { mesh, freezer, watch, mode })
   const memory = openStateFile(context, 'activity', activitySchema)
   const activity = createActivityRecorder({ ...context, memory, state: governorService.state, worker })
+  const backupHosting = openBackupHosting(context, stores, mesh)
   const membership = createFleetMembership(context, {
     ...stores,
     version: AGENT_VERSION,
@@ -232,11 +233,12 @@ async function compose(
     executor,
     governorService,
     revoke: (consent, reason) => consentService.revoke(consent, reason),
+    hasOwnData: () =>
+      [requester.list(), invitations.own(), backupHosting.list()].some((all) => all.length > 0),
     restart: () => requestStop('restart'),
     assertMayGrant: () => watch.health.assertGood(),
   })
   const releases = openUpdateService(context)
-  const backupHosting = openBackupHosting(context, stores, mesh)
   const backups = openBackupService(context, stores, requester, mesh, leaderLease, () => requestStop('stop'))
 
   // The control API.

@@ -29,7 +29,7 @@ export function assessMachine(
     departures.push(`It has not received policy ${policy.number}.`)
   if (copy !== undefined && now - copy.at < STALE_AFTER) {
     departures.push(
-      `Copies of it recently ran on ${copy.hosts.toSorted().join(' and ')}. They become separate machines if their agents have a valid code in --fleet-code-file.`,
+      `Copies of it recently ran on ${copy.hosts.toSorted().join(' and ')}. They become separate machines if their agents have a valid code in --fleet-code-file, and no rules, consents or work of their own.`,
     )
   }
   return { ...machine, state: now - (seen ?? 0) < STALE_AFTER ? reported : 'offline', departures }

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import type { AuditLog } from '@askee/audit'
-import type { FleetView, WorkStateView } from '@askee/client'
+import type { FleetView, RulesView, WorkStateView } from '@askee/client'
 import {
   AskeeError,
   errorCode,
@@ -66,16 +66,18 @@ export interface FleetMembershipComponents extends PolicyConsentComponents {
   /** The path of a file with a join code. A machine that is in no fleet automatically joins with that code. */
   readonly codeFile: string | undefined
   readonly governorService: {
-    readonly rulesService: { set(rules: Rules): unknown; view(): { readonly text: string } }
+    readonly rulesService: { set(rules: Rules): unknown; view(): Pick<RulesView, 'text' | 'origin'> }
     state(): Pick<WorkStateView, 'state' | 'reasons' | 'running'>
   }
+  /** Whether this node has campaigns, invitations or other nodes' backups, which depend on its identity. */
+  readonly hasOwnData: () => boolean
   /** Restarts the agent, which a cloned machine needs to become a new node. */
   readonly restart: () => void
 }
 
 export function createFleetMembership(base: NodeContext, parts: FleetMembershipComponents): FleetMembership {
   const { clock, timers, logger, secrets } = base
-  const { consents, audit, mesh, governorService, version, codeFile } = parts
+  const { audit, mesh, governorService, version, codeFile } = parts
   const file = openStateFile(base, 'fleet', membershipSchema.nullable())
   const stored = file.read()
   let current = stored === 'damaged' ? null : (stored ?? null)
@@ -220,16 +222,14 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
   /** Whether this machine, of which a copy runs on the host `copyOn`, should become a new node and can then join again. */
   const shouldSeparate = async (fleet: Membership, copyOn: string): Promise<boolean> => {
     const isOriginal = hostname() === fleet.host && copyOn !== fleet.host
-    // A new node would forget the user's overrides and revocations.
+    // A new node would have only what the policy gives it.
     const isOverridden =
       governorService.state().reasons.some(({ code }) => code in OVERRIDES) ||
-      consents
-        .list()
-        .some(
-          ({ id, live, phase }) =>
-            !live && phase !== 'expired' && fleet.given.some(({ consent }) => consent === id),
-        )
-    if (isOriginal || isOverridden) return false
+      policyConsents.hasUserChanges(fleet) ||
+      (typeof fleet.policy?.rules === 'string'
+        ? hasOwnRules(fleet)
+        : governorService.rulesService.view().origin !== 'default')
+    if (isOriginal || isOverridden || parts.hasOwnData()) return false
     try {
       const { secret } = parseJoinCode((await codeInFile()) ?? '')
       await call(fleet, '/v1/code', { secret: toHex(secret) }, z.unknown())

@@ -40,6 +40,8 @@ interface PolicyConsents {
   /** Revokes them all. @param code the join code with which the machine must not rejoin by itself */
   leave(fleet: Membership, code: string | null): Promise<void>
   hasLeftWith(code: string): boolean
+  /** Whether the user granted a consent, or ended or narrowed one that the policy names. */
+  hasUserChanges(fleet: Membership): boolean
 }
 
 /** @param current the membership when the agent starts */
@@ -144,6 +146,14 @@ export function openPolicyConsents(
       saveHistory({ ...history, left: code })
     },
     hasLeftWith: (code) => code === history.left,
+    hasUserChanges: ({ given }) =>
+      consents
+        .list()
+        .some((entry) =>
+          entry.live
+            ? !history.given.includes(entry.id) || narrowedConsentMessages(entry).length > 0
+            : entry.phase !== 'expired' && given.some(({ consent }) => consent === entry.id),
+        ),
   }
 }
 

@@ -197,7 +197,27 @@ describe('a machine of a fleet', () => {
     await sync()
     expect(await departures()).toContain('Copies of it recently ran on')
 
+    // Each of these alone keeps the node: an invitation, a consent of the user, and rules that the policy lacks.
+    const cloneClient = createControlClient(clone.socket)
+    const setPolicy = (rules: string | null) => publishPolicy(operator, { rules, invitations: [], peers: [] })
+    const expectToStay = async (): Promise<void> => {
+      await sync()
+      expect(existsSync(join(folder, 'clone/cloned'))).toBe(false)
+      await client().syncFleet()
+    }
+    await setPolicy('away: full')
+    await expectToStay()
     newCode()
+    await expectToStay()
+    for (const one of await cloneClient.invitations()) await cloneClient.withdrawInvitation(one.id)
+    const own = await cloneClient.join(invitationLink())
+    await cloneClient.agree(own.id, (await cloneClient.review(own.id, {})).textDigest)
+    await setPolicy(null)
+    await expectToStay()
+    await cloneClient.revoke(own.id, 'no longer')
+    await setPolicy('away: full')
+    await expectToStay()
+
     await sync()
     expect(await clone.stopRequested).toBe('restart')
     await clone.stop()
