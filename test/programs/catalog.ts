@@ -43,7 +43,7 @@ export interface ThirdPartyProgram {
   readonly executable: string
   /** Path of the executable in Debian's binary package. If set, it is used instead of a slow native build. */
   readonly debianBinary?: string
-  /** Whether the task is known to give a wrong result, which `askee run --compare-with` must report. */
+  /** Whether the task is known to give other output, which `askee run --compare-with` must report. */
   readonly differsFromNative?: boolean
   job(scale: number, source: string): ProgramJob
 }

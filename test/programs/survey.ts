@@ -49,6 +49,7 @@ export const SURVEY_PROGRAMS: readonly ThirdPartyProgram[] = [
     buildCommand: ({ fc }) =>
       `cp ex/file17 driver.f && ${fc} -o lmder driver.f lmder1.f lmder.f lmpar.f qrfac.f qrsolv.f enorm.f dpmpar.f`,
     executable: 'lmder',
+    differsFromNative: true,
     job: onSamples(['ex/file22'], { args: [], stdin: 'file22' }),
   },
   {
@@ -109,7 +110,10 @@ export const SURVEY_PROGRAMS: readonly ThirdPartyProgram[] = [
     buildCommand: ({ cc }) => `${cc} -o aragorn *.c`,
     executable: 'aragorn',
     debianBinary: 'usr/bin/aragorn',
-    job: onSamples(['debian/tests/testseq.fasta'], { args: ['-e', 'testseq.fasta'] }),
+    job: onSamples(['debian/tests/testseq.fasta'], {
+      args: ['-e', 'testseq.fasta'],
+      varyingLines: /^Configuration:/,
+    }),
   },
   {
     name: 'palp',
