@@ -29,7 +29,8 @@ int main(void) {
     REAL(strtod(text, &end));
     TEXT(end);
     REAL(strtof(text, NULL));
-    REAL(atof(text));
+    // C leaves it open whether atof sets errno, and the optimizer assumes that it does not.
+    printf("%g\n", atof(text));
     EACH(f, "%d%s", "%i%s", "%x%s", "%2d%s", "%Ld%s", "%qd%s", "%'d%s", "%f%s", "%lf%s", "%3lf%s", "%3c%s", "%4[0-9]%s") {
       long long bits = 0;
       char rest[20] = "";
