@@ -42,7 +42,9 @@ int main(void) {
   char text[40];
   TEXT(gcvt(1234.5, 6, text));
   INT(!malloc(0));
-  INT(!realloc(malloc(9), 0));
+  // The optimizer removes an allocation whose address is never used.
+  void *volatile memory = realloc(malloc(9), 0);
+  INT(!memory);
   INT((size_t)malloc(1) % 16);
   INT(sysconf(_SC_NPROCESSORS_ONLN) > 0);
   INT(sysconf(_SC_PHYS_PAGES) > 0);
