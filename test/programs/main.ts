@@ -75,7 +75,8 @@ async function compare(program: BuiltProgram, differs: boolean): Promise<void> {
     const setup = { args: job.setup, files: job.files }
     runNative(program, setup, native)
     const { result, messages } = await runOnMesh(program, setup, task)
-    expectNoDifference(messages)
+    // The check may be inconclusive here, because an index is binary. The run that reads it is compared.
+    if (messages.includes('differs from the native run')) throw new Error(messages)
     cpSync(`${result}.files`, task, { recursive: true })
   }
   const expected = comparable(runNative(program, job, native), job)
