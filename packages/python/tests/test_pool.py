@@ -39,6 +39,51 @@ class Isolation(unittest.TestCase):
         """
         self.assertEqual(run(script, lazy="SEEN = []"), ["{(1, 1, 1, 1, 1, 1, 0, 51)}"])
 
+    def test_slots_and_subclasses_of_containers_are_reset_even_if_an_import_follows_the_change(self):
+        script = """
+            class Slotted:
+                __slots__ = ("__seen", "n")
+                def __init__(self): self.__seen = []
+                def step(self):
+                    self.__seen.append(1)
+                    self.n = getattr(self, "n", 0) + 1
+                    return len(self.__seen), self.n
+            class Settings(dict): pass
+            SLOTTED, SETTINGS, SEEN = Slotted(), Settings(n=0), []
+            def step(index):
+                SEEN.append(1)
+                import lazy
+                SETTINGS["n"] += 1
+                lazy.ARRAY[0] += 1
+                return len(SEEN), SETTINGS["n"], lazy.ARRAY[0], *SLOTTED.step()
+            print(set(unchecked(step, range(3)).values()))
+        """
+        self.assertEqual(run(script, lazy="ARRAY = __import__('array').array('i', [0])"), ["{(1, 1, 1, 1, 1)}"])
+
+    def test_a_cache_lasts_unless_the_variables_that_were_set_with_it_are_reset(self):
+        script = """
+            RATES, LARGE = {}, [0] * 10_000
+            @functools.cache
+            def load(table):
+                print("loading")
+                globals().get(table, {})[0] = 5
+            def rate(table):
+                load(table)
+                return RATES.get(0, 0) + LARGE[0]
+            for table in ("RATES", "LARGE", "none"):
+                print([(one.value, bool(one.stdout)) for one in unchecked(rate, [table] * 2)])
+        """
+        self.assertEqual(run(script), ["[(5, True), (5, True)]"] * 2 + ["[(0, True), (0, False)]"])
+
+    def test_an_iterator_that_items_share_causes_a_warning(self):
+        script = """
+            SEEDS = iter(range(9))
+            for is_used in (False, True):
+                unchecked(lambda _: is_used and next(SEEDS), range(3)).values()
+                print("range_iterator" in str(warned))
+        """
+        self.assertEqual(run(script), ["False", "True"])
+
     def test_random_numbers_differ_between_items_and_do_not_depend_on_batches(self):
         script = """
             rng = random.Random(1)

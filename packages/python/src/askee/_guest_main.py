@@ -53,7 +53,9 @@ class Batch:
         #: The generators that are global variables, by `id`: each with its name and its original fingerprint.
         self._named: dict[int, tuple[Any, str, int]] = {}
         self._writers: dict[str, int] = {}
-        sys.meta_path.insert(0, _ImportHook(lambda name: name == "numpy.random" or name.partition(".")[0] in self._own, self._imported))
+        self._snapshot = Snapshot()
+        hook = _ImportHook(lambda name: name == "numpy.random" or name.partition(".")[0] in self._own, self._importing, self._imported)
+        sys.meta_path.insert(0, hook)
         unpickler = pickle.Unpickler(io.BytesIO(body))
         initializer, self._calls = unpickler.load()
         self._assignments: dict[str, list[Any]] = {}
@@ -83,6 +85,11 @@ class Batch:
             yield index, self._answer(index, self._calls[position])
             position += 1
 
+    def _importing(self, module: Any) -> None:
+        # An import runs once, so its effects must last. Those of the call before it must not.
+        if self._index is not None and module.__name__ != "numpy.random" and self._is_outermost_import(module):
+            self._snapshot.mark()
+
     def _imported(self, module: Any) -> None:
         if module.__name__ == "numpy.random":
             self._entropy.seed_numpy()
@@ -98,12 +105,13 @@ class Batch:
             package, _, name = module.__name__.rpartition(".")
             if package:
                 setattr(sys.modules[package], name, module)
-            if not any(getattr(sys.modules[one].__spec__, "_initializing", False) for one in self._own_loaded() if one != module.__name__):
+            if self._is_outermost_import(module):
                 self._capture()
                 self._start_generators(self._index)
 
-    def _own_loaded(self) -> list[str]:
-        return [name for name in sys.modules if name.partition(".")[0] in self._own]
+    def _is_outermost_import(self, module: Any) -> bool:
+        others = [name for name in sys.modules if name.partition(".")[0] in self._own and name != module.__name__]
+        return not any(getattr(sys.modules[name].__spec__, "_initializing", False) for name in others)
 
     def _capture(self) -> None:
         self._precision = _guest.get_precision()
@@ -114,7 +122,7 @@ class Batch:
                     self._named.setdefault(id(value), (value, name, fingerprint(value)))
         objects = list(reachable(scopes, _guest.definitions))
         self._generators = [one for one in objects if is_generator(one)][:_MAX_GENERATORS]
-        self._snapshot = Snapshot(objects if len(self._calls) > 1 else ())
+        self._snapshot.update(objects if len(self._calls) > 1 else ())
 
     def _start_generators(self, index: int, passed: Any = ()) -> None:
         for generator in (*(one[0] for one in self._named.values()), *self._generators, *passed):
@@ -148,6 +156,9 @@ class Batch:
         for name in (self._named[key][1] for key in drawn if key in self._named and index > 0):
             text = f"each item draws from its own stream of the global generator {name}, so the numbers are not those of a loop"
             warned[(("builtins:UserWarning",), f"{text}. Create it in the function, with a seed for each item", "askee", 0)] = None
+        for iterator in self._snapshot.take_used_iterators():
+            text = f"the items of a batch share a global iterator ({type(iterator).__name__}), so results may depend on batching"
+            warned[(("builtins:UserWarning",), f"{text}. Pass its values as items", "askee", 0)] = None
         stdout, stderr = ("" if one.closed else one.buffer.getvalue().decode(errors="replace") for one in streams)
         return outcome, stdout, stderr, list(warned), list(drawn.values())
 
@@ -164,10 +175,10 @@ class Batch:
 
 
 class _ImportHook:
-    """Calls `imported` with each wanted module, as soon as the module's code has run."""
+    """Calls `importing` before the code of each wanted module runs, and `imported` afterwards."""
 
-    def __init__(self, is_wanted: Callable[[str], bool], imported: Callable[[Any], None]) -> None:
-        self._is_wanted, self._imported = is_wanted, imported
+    def __init__(self, is_wanted: Callable[[str], bool], importing: Callable[[Any], None], imported: Callable[[Any], None]) -> None:
+        self._is_wanted, self._importing, self._imported = is_wanted, importing, imported
         self._loaders: dict[str, Any] = {}
 
     def find_spec(self, name: str, path: Any, target: Any = None) -> Any:
@@ -184,6 +195,7 @@ class _ImportHook:
 
     def exec_module(self, module: Any) -> None:
         module.__loader__ = module.__spec__.loader = self._loaders[module.__name__]
+        self._importing(module)
         module.__loader__.exec_module(module)
         self._imported(module)
 

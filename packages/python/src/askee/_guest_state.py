@@ -14,43 +14,104 @@ import pickle
 import sys
 import types
 from collections.abc import Callable, Iterable, Iterator
-from typing import Any
+from typing import Any, NamedTuple
 
 from . import _codec
 from ._guest_random import fingerprint, get_state, is_generator, is_global_generator, set_state
 
 CACHED_FUNCTION = type(functools.lru_cache(len))
 _DICTS = {dict, collections.defaultdict, collections.OrderedDict, collections.Counter}
-_COLLECTIONS = {list, set, collections.deque, bytearray}
+_COLLECTIONS = {list, set, collections.deque}
 _SCALARS = {int, float, str, bytes, bool, type(None)}
 #: The total size of the objects that are checked after every call, in elements. Checking all would take quadratic time.
 _WATCHED_SIZE = 2000
 
-#: Restores an object in place, and returns whether it had changed.
-_Restore = Callable[[], bool]
+
+class _Saved(NamedTuple):
+    """An object and its earlier content. There may be millions, so those of containers share their functions."""
+
+    value: Any
+    content: Any
+    size: int
+    has_content: Callable[[Any, Any], bool]
+    write: Callable[[Any, Any], object]
+
+    def has_changed(self) -> bool:
+        return not self.has_content(self.value, self.content)
+
+    def restore(self) -> bool:
+        """Returns whether the object had changed."""
+        if has_changed := self.has_changed():
+            self.write(self.value, self.content)
+        return has_changed
 
 
 class Snapshot:
     """The content of mutable objects. They are restored in place, so that all references to them stay valid."""
 
-    def __init__(self, objects: Iterable[Any]) -> None:
-        self._watched: list[_Restore] = []
-        self._others: list[_Restore] = []
+    def __init__(self) -> None:
+        self._watched: list[_Saved] = []
+        self._others: list[_Saved] = []
+        self._marked: dict[int, _Saved | None] = {}
+        self._cache_misses: dict[Any, int] = {}
+        self._iterators: dict[Any, Any] = {}
+
+    def mark(self) -> None:
+        """Keeps the changes so far out of the next `update`."""
+        self._marked = {id(one.value): _save(one.value) for one in self._watched + self._others if one.has_changed()}
+
+    def update(self, objects: Iterable[Any]) -> None:
+        """Saves the objects that are new, or have changed since `mark`."""
+        saved = {id(one.value): one for one in self._watched + self._others}
+        for value in objects:
+            earlier = self._marked.get(id(value)) or saved.get(id(value))
+            if (earlier is None or earlier.has_changed()) and (fresh := _save(value)):
+                saved[id(value)] = fresh
+            elif type(value) is CACHED_FUNCTION:
+                self._cache_misses.setdefault(value, value.cache_info().misses)
+            elif type(value).__module__ in ("builtins", "itertools", "_csv") and isinstance(value, Iterator):
+                self._iterators.setdefault(value, _position(value))
+        self._watched, self._others, self._marked = [], [], {}
         total = 0
-        for size, restore in sorted(filter(None, map(_save, objects)), key=operator.itemgetter(0)):
-            total += size + 10
-            (self._watched if total <= _WATCHED_SIZE else self._others).append(restore)
+        for one in sorted(saved.values(), key=operator.attrgetter("size")):
+            total += one.size + 10
+            (self._watched if total <= _WATCHED_SIZE else self._others).append(one)
 
     def restore_watched(self) -> None:
-        for restore in self._watched:
-            restore()
+        if sum(map(_Saved.restore, self._watched)):
+            self._clear_caches()
 
     def restore_others(self) -> bool:
         """Returns whether any had changed. Those are watched from now on."""
         others, self._others = self._others, []
-        for restore in others:
-            (self._watched if restore() else self._others).append(restore)
-        return len(self._others) < len(others)
+        for one in others:
+            (self._watched if one.restore() else self._others).append(one)
+        if has_changed := len(self._others) < len(others):
+            self._clear_caches()
+        return has_changed
+
+    def take_used_iterators(self) -> list[Any]:
+        """Returns, once, each iterator that may have advanced. Python cannot rewind them."""
+        used = [one for one, position in self._iterators.items() if position == -1 or position != _position(one)]
+        for one in used:
+            del self._iterators[one]
+        return used
+
+    def _clear_caches(self) -> None:
+        """A cached function may have made the changes that were undone, and must then run again."""
+        for function, misses in self._cache_misses.items():
+            if function.cache_info().misses != misses:
+                function.cache_clear()
+                self._cache_misses[function] = 0
+
+
+def _position(iterator: Any) -> Any:
+    """Returns -1 if the iterator does not show its position."""
+    if type(iterator) is itertools.count:
+        return repr(iterator)
+    with contextlib.suppress(OverflowError):
+        return operator.length_hint(iterator, -1)
+    return -1
 
 
 def reachable(scopes: list[dict[str, Any]], definitions: list[Any]) -> Iterator[Any]:
@@ -79,12 +140,16 @@ def _children(value: Any, scopes: set[int]) -> Iterable[Any]:
         return _cell_content(value)
     if kind in (types.MethodType, types.BuiltinFunctionType):
         return [value.__self__]
+    if kind in (staticmethod, classmethod):
+        return [value.__func__]
     if kind is functools.partial:
         return [value.func, value.args, value.keywords]
     if _is_own_class(value):
         return list(vars(value).values())
-    # `get_params` marks an estimator of scikit-learn.
-    if _is_own_class(kind) or kind.__name__ in ("SimpleNamespace", "Namespace") or hasattr(kind, "get_params"):
+    if _is_own_class(kind):
+        return [getattr(value, "__dict__", None), *_instance_elements(value)]
+    # `get_params` marks an estimator of scikit-learn, `tocsr` a sparse matrix, and `adjacency` a graph of NetworkX.
+    if kind.__name__ in ("SimpleNamespace", "Namespace") or any(hasattr(kind, name) for name in ("get_params", "tocsr", "adjacency")):
         return [getattr(value, "__dict__", None)]
     return ()
 
@@ -100,29 +165,31 @@ def _cell_content(cell: Any) -> list[Any]:
     return []
 
 
-def _save(value: Any) -> tuple[int, _Restore] | None:
-    """Returns the size of a mutable object, and a function that restores its present content."""
+def _save(value: Any) -> _Saved | None:
+    """Returns None for an object that is immutable, or whose content is unknown."""
     kind = type(value)
-    if kind in _DICTS:
-        items = dict(value)
-        return _save_elements(lambda: itertools.chain(value, value.values()), lambda _: (value.clear(), value.update(items)))
-    if kind in _COLLECTIONS:
-        return _save_elements(lambda: value, lambda saved: (value.clear(), (value.update if kind is set else value.extend)(saved)))
+    content: Any
+    if kind in _DICTS or kind in _COLLECTIONS:
+        content = _elements(value, kind)
+        return _Saved(value, content, len(content), _has_elements, _set_elements)
     if kind is types.CellType and _cell_content(value):
-        return _save_elements(lambda: _cell_content(value), lambda saved: setattr(value, "cell_contents", saved[0]))
+        return _Saved(value, _cell_content(value), 1, _compared_by(_cell_content), lambda cell, old: setattr(cell, "cell_contents", old[0]))
     if _is_own_class(value):
-        attributes = _attributes(value)
-        return _save_elements(lambda: _attributes(value).values(), lambda _: _set_attributes(value, attributes))
+        content = _attributes(value)
+        return _Saved(value, content, len(content), lambda one, old: _are_same(_attributes(one).values(), old.values()), _set_attributes)
+    if _is_own_class(kind) and any(_layout(value.__class__)):
+        content = _instance_elements(value)
+        return _Saved(value, content, len(content), _compared_by(_instance_elements), _set_instance_elements)
+    if kind is bytearray or _codec.is_a(value, "array", "array"):
+        return _Saved(value, value[:], len(value) // 100, lambda a, b: bytes(a) == bytes(b), lambda a, b: operator.setitem(a, slice(None), b))
     if is_generator(value) and not is_global_generator(value):
-        state, before = get_state(value), fingerprint(value)
-        return 100, _restorer(lambda: fingerprint(value) == before, lambda: set_state(value, state))
+        before = fingerprint(value)
+        return _Saved(value, get_state(value), 100, lambda one, _: fingerprint(one) == before, set_state)
     if _codec.is_a(value, "numpy", "ndarray") and value.flags.writeable:
-        array = sys.modules["numpy"].asarray(value).view()
-        saved = array.copy()
-        return array.size // 100, _restorer(lambda: _has_same_bytes(array, saved), lambda: operator.setitem(array, ..., saved))
+        view = sys.modules["numpy"].asarray(value).view()
+        return _Saved(value, view.copy(), view.size // 100, lambda _, b: _has_same_bytes(view, b), lambda _, b: operator.setitem(view, ..., b))
     if _codec.is_a(value, "pandas", "DataFrame") or _codec.is_a(value, "pandas", "Series"):
-        frame = value.copy()
-        return 500 + value.size // 100, _restorer(lambda: value.equals(frame), lambda: value._update_inplace(frame.copy()))
+        return _Saved(value, value.copy(), 500 + value.size // 100, kind.equals, lambda one, old: one._update_inplace(old.copy()))
     return None
 
 
@@ -142,19 +209,60 @@ def _set_attributes(kind: type, attributes: dict[str, Any]) -> None:
         setattr(kind, name, value)
 
 
-def _save_elements(read: Callable[[], Iterable[Any]], write: Callable[[list[Any]], object]) -> tuple[int, _Restore]:
-    saved = list(read())
-    return len(saved), _restorer(lambda: len(now := list(read())) == len(saved) and all(map(operator.is_, now, saved)), lambda: write(saved))
+def _are_same(now: Any, saved: Any) -> bool:
+    return len(now) == len(saved) and all(map(operator.is_, now, saved))
 
 
-def _restorer(is_unchanged: Callable[[], bool], write: Callable[[], object]) -> _Restore:
-    def restore() -> bool:
-        if is_unchanged():
-            return False
-        write()
-        return True
+@functools.cache
+def _compared_by(read: Callable[[Any], Any]) -> Callable[[Any, Any], bool]:
+    return lambda value, saved: _are_same(read(value), saved)
 
-    return restore
+
+def _elements(value: Any, kind: Any) -> tuple[Any, ...]:
+    """Returns a container's elements, or a dict's keys and then its values. Calls the methods of `kind`, not of a subclass."""
+    return (*kind.keys(value), *kind.values(value)) if kind in _DICTS else tuple(kind.__iter__(value))
+
+
+def _has_elements(value: Any, saved: Any) -> bool:
+    return _are_same(_elements(value, type(value)), saved)
+
+
+def _set_elements(value: Any, saved: Any, base: Any = None) -> None:
+    kind: Any = base or type(value)
+    kind.clear(value)
+    if kind in _DICTS:
+        for item in zip(saved, saved[len(saved) // 2 :]):
+            kind.__setitem__(value, *item)
+    else:
+        (kind.update if kind is set else kind.extend)(value, saved)
+
+
+@functools.cache
+def _layout(kind: Any) -> tuple[list[Any], Any]:
+    """Returns the slots of a researcher's class, and the container that it extends, if any."""
+    members = [one for base in kind.__mro__ if _is_own_class(base) for one in vars(base).values()]
+    slots = [one for one in members if isinstance(one, types.MemberDescriptorType)]
+    return slots, next((base for base in kind.__mro__ if base in _DICTS or base in _COLLECTIONS), None)
+
+
+def _instance_elements(value: Any) -> list[Any]:
+    """Returns what an instance holds outside its `__dict__`. An empty slot is represented by its descriptor."""
+    slots, base = _layout(value.__class__)
+    found = list(slots)
+    for at, slot in enumerate(slots):
+        with contextlib.suppress(AttributeError):
+            found[at] = slot.__get__(value)
+    return [*found, *(_elements(value, base) if base else ())]
+
+
+def _set_instance_elements(value: Any, saved: Any) -> None:
+    slots, base = _layout(value.__class__)
+    for slot, content in zip(slots, saved):
+        slot.__set__(value, content)
+        if content is slot:
+            slot.__delete__(value)
+    if base:
+        _set_elements(value, saved[len(slots) :], base)
 
 
 #: The objects that pass by reference through the copy in progress.
