@@ -63,9 +63,27 @@ describe.skipIf(process.platform === 'win32')('the native check of askee run', (
     expect((await compare(['a'], '--compare-time', '1s')).notes).toContain('took more than 1s')
   })
 
+  it.each([
+    ['shutil.rmtree(FOLDER)', 'outside of its folder'],
+    ['open(FOLDER + "/b", "w")', 'outside of its folder'],
+    [
+      'assert (__name__, sys.argv) == ("__main__", ["s.py", "x"]); open(__file__); tempfile.mkstemp()',
+      'no difference',
+    ],
+  ])('WSM-9 lets a native script change only its own folder: %s', async (code, expected) => {
+    const { at, write } = await withNative('')
+    write('s.py', `import shutil, sys, tempfile\nFOLDER = ${JSON.stringify(at('.'))}\n${code}`)
+    const options = { ...DEFAULT_RUN_OPTIONS, runtime: at('p.wasm'), compare: 'warn' } as const
+    const emit = vi.fn()
+    const job = await planJob(at('s.py'), ['x'], options, { emit, root: at('.'), usesStdio: false })
+    await runJobOnMesh(job, createControlClient(at('control.sock')))
+    expect(readFileSync(at('b'), 'utf8')).toBe('2')
+    expect(emit.mock.calls.map(([event]) => event.message).join()).toContain(expected)
+  })
+
   it('WSM-9 runs a script natively only if the caller asks, which the window does not', async () => {
     const { at, write } = await withNative('')
-    write('s.py', `open(${JSON.stringify(at('ran'))}, "w")`)
+    write('s.py', `import os; os.system("touch '${at('ran')}'")`)
     for (const compare of [undefined, false, 'warn'] as const) {
       const options = {
         ...DEFAULT_RUN_OPTIONS,

@@ -55,6 +55,21 @@ class NativeRun(unittest.TestCase):
         """
         self.assertEqual(run(script), ["3 3 []"])
 
+    def test_the_native_run_changes_no_database_and_leaves_no_process(self):
+        script = """
+            import select
+            os.mkfifo("pipe")
+            pipe = os.open("pipe", os.O_RDONLY | os.O_NONBLOCK)
+            def work(folder):
+                if "SANDBOX" not in os.environ:
+                    os.system(f"exec >'{folder}/pipe'; sleep 60 &")
+                    __import__("sqlite3").connect(f"{folder}/data.db").execute("create table t (x)")
+            askee.map(work, [os.getcwd()], local=True).values()
+            select.select([pipe], [], [], 10)
+            print(os.path.exists("data.db"), os.read(pipe, 1))
+        """
+        self.assertEqual(run(script), ["False b''"])
+
     def test_the_native_run_has_a_time_limit_and_changes_no_file_of_the_researcher(self):
         script = """
             def endless(_):

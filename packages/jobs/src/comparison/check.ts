@@ -12,6 +12,7 @@ import type { JobDefinition } from '../planning/combinations.ts'
 import type { PlannedJob } from '../planning/plan.ts'
 import { compareOutputs, type Difference, isOverflow, type Verdict } from './difference.ts'
 import { MAX_COMPARED_BYTES, type NativeCommand, runNatively, TOO_LARGE } from './native-run.ts'
+import { GUARD_PREFIX, PYTHON_GUARD } from './python-guard.ts'
 
 const MAX_COPIED_BYTES = 512 * MIB
 /** A difference is reported only if it persists through this many native runs, or as many as fit into `REPEAT_MS`. */
@@ -166,8 +167,10 @@ export class NativeCheck implements AsyncDisposable {
 
   async #run(task: JobDefinition, signal: AbortSignal): Promise<ProgramOutput> {
     const output = await runNatively(this.#commandOf(task), signal)
-    const unfit =
-      this.#isPython && output.exitCode !== 0 && UNFIT_PYTHON.exec(Buffer.from(output.stderr).toString())
+    const errors = this.#isPython && output.exitCode !== 0 ? Buffer.from(output.stderr).toString() : ''
+    const [, refusal] = errors.split(GUARD_PREFIX)
+    if (refusal !== undefined) throw new Error(refusal.trim())
+    const unfit = UNFIT_PYTHON.exec(errors)
     if (unfit)
       throw new Error(
         `${this.#executable} cannot run the script (${unfit[0]}). Name another Python with --compare-with`,
@@ -185,9 +188,10 @@ export class NativeCheck implements AsyncDisposable {
     const { stdin, files = [] } = invocation.programInput(task, task.input.read())
     const PYTHONPATH = [process.env.PYTHONPATH, '.'].filter(Boolean).join(delimiter)
     const python = { PYTHONPATH, PYTHONDONTWRITEBYTECODE: '1', PYTHONUTF8: '1', MPLBACKEND: 'agg' }
+    const guard = this.#isPython ? ['-c', PYTHON_GUARD] : []
     return {
       executable,
-      args: [...(source.isInterpreter ? [executable] : []), invocation.name, ...args],
+      args: [...(source.isInterpreter ? [executable, ...guard] : []), invocation.name, ...args],
       env: { ...(this.#isPython && python), ...env },
       stdin,
       files,

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import atexit
 import collections
+import contextlib
 import dataclasses
 import os
 import reprlib
+import signal
 import subprocess
 import sys
 import threading
@@ -159,6 +161,10 @@ class _NativeRun:
                     self._collect(process, folder.parent, started + seconds)
                 finally:
                     process.kill()
+                    if sys.platform != "win32":
+                        # The function may have started processes of its own.
+                        with contextlib.suppress(OSError):
+                            os.killpg(process.pid, signal.SIGKILL)
         except (OSError, _NotComparable) as error:
             self._reason = str(error)
         finally:

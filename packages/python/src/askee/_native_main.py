@@ -11,7 +11,7 @@ from . import _codec
 from ._guest_main import Batch, describe
 
 #: The audit events that change files, with the number of leading arguments that are paths.
-_CHANGES = {"open": 1, "os.mkdir": 1, "os.remove": 1, "os.rename": 2, "os.rmdir": 1, "os.truncate": 1, "shutil.rmtree": 1}
+_CHANGES = {"open": 1, "os.mkdir": 1, "os.remove": 1, "os.rename": 2, "os.rmdir": 1, "os.truncate": 1, "shutil.rmtree": 1, "sqlite3.connect": 1}
 
 
 def main(seed_offset: int, seconds: float) -> None:
@@ -36,7 +36,7 @@ def main(seed_offset: int, seconds: float) -> None:
         if event not in _CHANGES or (event == "open" and not args[2] & (os.O_WRONLY | os.O_RDWR)):
             return
         for given in args[: _CHANGES[event]]:
-            if isinstance(given, int) or given == os.devnull or (event == "os.mkdir" and os.path.isdir(given)):
+            if isinstance(given, int) or given in (os.devnull, "") or (event == "os.mkdir" and os.path.isdir(given)):
                 continue
             path = os.path.realpath(os.fsdecode(given))
             if not path.startswith(scratch + os.sep) and "__pycache__" not in path.split(os.sep):
