@@ -25,6 +25,7 @@ export type NoticeCode =
   | 'native-difference'
   | 'no-checkpoints'
   | 'no-network'
+  | 'number-format'
   | 'output-limit'
   | 'preparing'
   | 'renamed-result'

@@ -25,6 +25,8 @@ const FORMATTED =
   /^(?:[-+]?\d{1,3}(?:(?:[,'\s]\d{3})+\.|(?:[.'\s]\d{3})+,)\d+|#(?:DIV\/0!|N\/A|NAME\?|NUM!|REF!|VALUE!))$/
 /** Matches numbers with a typographic minus or full-width digits, which C reads as 0. */
 const TYPOGRAPHIC = /^(?:[−–][\d.,]+|[－．]?[０-９][０-９．]*)$/
+/** Matches the negative numbers of accounting, (2.5) and 2.5-, and estimates such as <0.5. */
+const ANNOTATED = /^(?:\([\d.]+\)|[\d.]+-|(?:[<>≤≥~≈]|about|ca\.) ?[\d.]+)$/
 
 export interface JobOptions extends InputOptions {
   readonly params?: string
@@ -231,6 +233,9 @@ function usedColumn(table: ParameterTable, index: number, options: JobOptions, e
   const absent = texts.findIndex((text) => /^(?:NA|N\/A|n\.[ad]\.|NULL|[-?])$/i.test(text))
   if (absent >= 0 && !options.literal && cells.some(({ text }) => Number(text)))
     emit(warning('empty-cell', `${where(absent)}: a program may read ${texts[absent]} as 0`))
+  const annotated = texts.findIndex((text) => ANNOTATED.test(text))
+  if (annotated >= 0 && !options.literal && cells.some(({ text }) => Number(text)))
+    emit(warning('number-format', `${where(annotated)}: a program may misread ${texts[annotated]}`))
   return cells
 }
 
