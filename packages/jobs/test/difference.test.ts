@@ -7,6 +7,8 @@ const output = (text: string) => ({ stdout: utf8(text), stderr: utf8(''), files:
 
 it.each([
   ['same', 'x 0.30000000000000004\r\n', ['x  0.3\n']],
+  ['same', '0.606455E+00 0.1E-03', ['0.606455D+00 0.1D-03']],
+  ['different', '0.606455E+00', ['0.606455D+01']],
   ['same', '1.2345 -nan -0.0 2.2e-16', ['1.2346 nan 0.0 0']],
   [
     'same',

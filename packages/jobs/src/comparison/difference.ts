@@ -3,6 +3,8 @@ import { digestOf } from '@askee/core'
 import type { ProgramOutput } from '@askee/wasi'
 
 const NUMBER = /([-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[-+]?\d+)?)/i
+/** The D of Fortran's `0.15D+03`, for which f2c prints an E. */
+const FORTRAN_EXPONENT = /D(?=[-+]\d\d)(?<=\.\d+D)/g
 const INTEGER = /^[-+]?\d+$/
 /** Wide enough for rounding in single precision. */
 const RELATIVE_TOLERANCE = 1e-6
@@ -103,7 +105,8 @@ function comparePart(
 /** Whether two lines differ only in spacing and in the rounding of their numbers. */
 export function areLinesEqual(a: string, b: string | undefined): boolean {
   if (a === b || b === undefined) return a === b
-  const [left, right] = [a.split(NUMBER), b.split(NUMBER)]
+  const split = (line: string): string[] => line.replace(FORTRAN_EXPONENT, 'E').split(NUMBER)
+  const [left, right] = [split(a), split(b)]
   const plain = (text = ''): string => text.replace(/[ \t]+/g, ' ').replace(/^ | $|-(?=nan)/gi, '')
   return (
     left.length === right.length &&
