@@ -191,6 +191,18 @@ describe('a run with parameters', () => {
     ])
   })
 
+  it('CMP-9 keeps the results of volunteers and their table when it is repeated with --local', async () => {
+    const { run, results, agent, at } = await inFolder()
+    const line = '--sweep n=1,2 --output-dir out -- {n}'
+    const state = () => [results(), readFileSync(at('out/results.csv'), 'utf8'), agent.requests.length]
+    await run(line)
+    const before = state()
+    await run(`--local ${line}`)
+    expect(state()).toEqual(before)
+    await run(line)
+    expect(state()).toEqual(before)
+  })
+
   it('CMP-9 never overwrites a results.csv that the user created', async () => {
     const { run, results } = await inFolder({ 'out/results.csv': 'mine' })
     await run('--sweep n=1 --output-dir out -- {n}')

@@ -16,13 +16,14 @@ import {
   describeFailure,
   describeFiles,
   emitOutput,
+  hasOutput,
   ignoreAcceptedExitCode,
   suggestOkExitOption,
   type TaskOutcome,
   writeOutcome,
 } from '../results/outputs.ts'
-import { RunRecord } from '../results/record.ts'
-import { writeResultsTable } from '../results/table.ts'
+import { RunRecord, type RunRecordEntry } from '../results/record.ts'
+import { type ResultsTableRow, writeResultsTable } from '../results/table.ts'
 import { withExecutor } from './executor.ts'
 import type { MeshRunPlan } from './mesh.ts'
 
@@ -55,14 +56,17 @@ export async function runLocally(
     outputDir === undefined ? [] : await buildPlannedTasks(jobs, invocation, plan, record, outputDir, emit)
   const encode = await createInputEncoder(plan.task.kind, invocation)
   const module = await instrumented(plan, emit)
-  const outcomes: { failure: string | null; cpuTimeMs: number }[] = []
+  const outcomes: ResultsTableRow['entry'][] = tasks.map((task) =>
+    findVerifiedEntry(task, record, outputDir ?? ''),
+  )
   let exitCode = 0
   const saveFiles = createFileSaver(emit)
   const { nativeCheck } = plan
   nativeCheck.start(chosen)
   await withExecutor(policy, async (executor) => {
     for (const [i, job] of chosen.entries()) {
-      const named = tasks[i]
+      const isKept = ignoreAcceptedExitCode(outcomes[i]?.failure, okExit) === null
+      const named = isKept ? undefined : tasks[i]
       const input = encode(job, job.input.read())
       // The entry matches no task, so a verified result replaces this one.
       if (named !== undefined) reserveResultNames([named], record, outputDir, emit)
@@ -71,15 +75,22 @@ export async function runLocally(
         named === undefined || outputDir === undefined
           ? describeFailure(result.ending)
           : writeOutcome(outputDir, named.name, result.ending, okExit)
-      outcomes.push({ failure, cpuTimeMs: result.cpuTimeMs })
+      if (!isKept) outcomes[i] = { failure, cpuTimeMs: result.cpuTimeMs }
       report(plan, job, result, failure, jobs.length - chosen.length, emit)
       const { output } = result.ending
       const isSuccess = ignoreAcceptedExitCode(failure, okExit) === null
       const name =
-        named?.name ??
+        tasks[i]?.name ??
         ([job.input.path && relative(context.root, job.input.path), job.label].filter(Boolean).join() ||
           'output')
       if (outputDir === undefined) saveFiles(result.ending, job.number)
+      else if (isKept)
+        emit(
+          note(
+            'written-files',
+            `kept the volunteers' result ${escapeTerminalText(join(outputDir, name))}.out`,
+          ),
+        )
       else if (output.files.length > 0) {
         const folder = join(outputDir, isSuccess ? `${name}.files` : `${name}.failed/files`)
         emit(note('written-files', describeFiles(output.files, folder)))
@@ -93,6 +104,16 @@ export async function runLocally(
   const rows = tasks.map((task, i) => ({ ...task, entry: outcomes[i] }))
   writeResultsTable(outputDir, invocation.parameters, rows, okExit, context)
   return exitCode
+}
+
+/** Returns the task's record entry if the output folder has a result that volunteers computed for it. */
+function findVerifiedEntry(
+  task: PlannedTask,
+  record: RunRecord,
+  outputDir: string,
+): RunRecordEntry | undefined {
+  const entry = record.entries.get(task.name)
+  return entry !== undefined && task.isTaskOf(entry) && hasOutput(outputDir, task.name) ? entry : undefined
 }
 
 /** Emits a task's output and exit status. */
