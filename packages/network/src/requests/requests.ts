@@ -207,6 +207,8 @@ export class RequestService {
     )
     try {
       const { connection, stream } = await this.#connect(peerIdFromString(to), kind, deadline.signal)
+      // libp2p writes to its peer store before it returns a stream. One that closed meanwhile emits no further event.
+      if (stream.status !== 'open') throw new Error('the connection was closed')
       stream.addEventListener('remoteCloseWrite', forget)
       stream.addEventListener('close', forget)
       batchWindowUpdates(stream)
