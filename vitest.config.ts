@@ -1,3 +1,4 @@
+import { globSync, readFileSync } from 'node:fs'
 import { defineConfig } from 'vitest/config'
 
 /** Test files that measure tasks. Tasks run at idle priority, so at most two of these files run at a time. */
@@ -6,11 +7,9 @@ const TASKS = [
   'packages/compute/test/{disputes,processor-share,retracing,saved-tasks}.test.ts',
 ]
 /** Test files that use `vi.mock`, and so cannot share loaded modules with other test files. */
-const MOCKING = [
-  'apps/agent/test/features/{recovery/accept-restored,updates/service}.test.ts',
-  'apps/cli/test/{paths,python,run-jobs,run-limits,run-results}.test.ts',
-  'packages/simulator/test/mistakes.test.ts',
-]
+const MOCKING = globSync('{apps,packages}/*/test/**/*.test.ts', { cwd: import.meta.dirname })
+  .filter((file) => readFileSync(`${import.meta.dirname}/${file}`, 'utf8').includes('vi.mock('))
+  .map((file) => file.replaceAll('\\', '/'))
 /**
  * Test files that take more than ten seconds each. Plain `npm test` skips them; CI, `npm test -- --heavy` and `npx vitest` run
  * them.
