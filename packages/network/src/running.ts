@@ -107,7 +107,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     for (const address of bootstrap) trusted.addAddress(address)
     const firstPeers = new BootstrapPeerTracker(bootstrap, clock)
     const period = init.keepingPeriod ?? REDIAL_INTERVAL_MS
-    const minimumPeers = init.minimumPeers ?? MIN_CONNECTED_PEERS
+    const minimumPeers = Math.min(init.minimumPeers ?? MIN_CONNECTED_PEERS, context.limit.limit)
     const fullPeers = new FullPeers(components, period)
     const known = new PeerEvictionTracker(identity.id)
     const datastore = new ValidatingDhtDatastore(clock, identity.id, known)
