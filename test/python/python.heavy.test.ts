@@ -65,6 +65,21 @@ print([cell.get("outputs") for cell in notebook.cells])`
     )
   })
 
+  it('WSM-8 sends items again, with a task each, only if they share state that cannot be reset', async () => {
+    const code = `import askee, os, pathlib
+SEEDS = iter(range(9))
+def work(draws):
+    for folder in ("work", "/tmp/work"):
+        os.mkdir(folder)
+        pathlib.Path(folder, "out").touch()
+    return draws and next(SEEDS)
+print([askee.map(work, [draws] * 2, batch_size=2).values() for draws in (False, True)])`
+    writeFileSync(at('shared.py'), code)
+    const before = (await requester.client.campaigns()).length
+    expect(await python.run('shared.py')).toBe('[[False, False], [0, 0]]\n')
+    expect(await requester.client.campaigns()).toHaveLength(before + 3)
+  })
+
   it.each(['optuna_search', 'scipy_workers'])('WSM-8 runs the example %s', async (name) => {
     expect(await python.run(`package/examples/${name}.py`)).toContain('best:')
   })

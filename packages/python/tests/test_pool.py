@@ -75,14 +75,35 @@ class Isolation(unittest.TestCase):
         """
         self.assertEqual(run(script), ["[(5, True), (5, True)]"] * 2 + ["[(0, True), (0, False)]"])
 
-    def test_an_iterator_that_items_share_causes_a_warning(self):
+    def test_items_that_use_a_global_iterator_get_a_task_each_and_a_warning(self):
+        model = "import itertools\nALL = iter([1, 2]), itertools.cycle([1, 2]), (n for n in (1, 2)), open(__file__)"
         script = """
-            SEEDS = iter(range(9))
-            for is_used in (False, True):
-                unchecked(lambda _: is_used and next(SEEDS), range(3)).values()
-                print("range_iterator" in str(warned))
+            import model
+            for at in (None, 0, 1, 2, 3):
+                values, tasks = zip(*unchecked(lambda _: (at is None or next(model.ALL[at]), os.getpid()), range(2)).values())
+                print(len(set(values)), len(set(tasks)), "global iterator" in str(warned))
+                warned.clear()
         """
-        self.assertEqual(run(script), ["False", "True"])
+        self.assertEqual(run(script, model=model), ["1 1 False"] + ["1 2 True"] * 4)
+
+    def test_a_call_sees_the_files_of_imports_and_the_initializer_but_not_of_other_calls(self):
+        script = """
+            @functools.cache
+            def prepare():
+                os.mkdir("work")
+            def append(text):
+                import lazy
+                prepare()
+                for name in ("log", "work/log", f"out/{text}"):
+                    with open(name, "a") as file:
+                        file.write(text)
+                return os.getpid()
+            for initializer in (None, lambda: pathlib.Path("log").write_text("0")):
+                results = list(unchecked(append, ["a", "b"], initializer=initializer))
+                print(len({one.value for one in results}), [(one.files["log"], one.files["work/log"], "out/b" in one.files) for one in results])
+        """
+        expected = ["1 [(b'a', b'a', False), (b'b', b'b', True)]", "2 [(b'0a', b'a', False), (b'0b', b'b', True)]"]
+        self.assertEqual(run(script, lazy="import os\nos.mkdir('out')"), expected)
 
     def test_random_numbers_differ_between_items_and_do_not_depend_on_batches(self):
         script = """

@@ -2,6 +2,7 @@
 
 import datetime
 import pathlib
+import tempfile
 import unittest
 import warnings
 
@@ -30,13 +31,16 @@ class Sandbox(unittest.TestCase):
         def draw(item):
             import numpy
 
-            pathlib.Path("out").write_text(str(item))
+            for folder in ("work", f"{tempfile.gettempdir()}/work"):
+                pathlib.Path(folder).mkdir()
+                with open(f"{folder}/out", "a") as file:
+                    file.write(str(item))
             return numpy.random.rand(), numpy.random.default_rng().random(), numpy.random.RandomState().rand()
 
         whole, parts = (askee.map(draw, range(3), batch_size=size, **LOCAL) for size in (3, 2))
         self.assertEqual(whole.values(), parts.values())
         self.assertEqual(np.unique(whole.values()).size, 9)
-        self.assertEqual([one.files["out"] for one in whole], [b"0", b"1", b"2"])
+        self.assertEqual([one.files for one in whole], [{"work/out": text} for text in (b"0", b"1", b"2")])
         self.assertEqual((whole.comparison["compared"], whole.comparison["differing"]), (3, 0))
 
     def test_arrays_formulas_exceptions_and_dates(self):

@@ -13,7 +13,8 @@ from typing import Any
 from . import _codec
 from ._campaign import Result
 from ._errors import RemoteError
-from ._guest_main import ANSWER_FILE, REPLACED_FOLDER
+from ._guest_files import CALLS_FOLDER
+from ._guest_main import ANSWER_FILE
 
 #: The only built-in classes that an answer can choose for its exception. Others affect control flow, exit or read files.
 _EXCEPTIONS = {
@@ -39,14 +40,14 @@ def read_answers(made: Mapping[str, bytes], items: Sequence[tuple[int, Any]], cl
     :param items: the index and the input of each item
     """
     common: dict[str, bytes] = {}
-    replaced: dict[str, dict[str, bytes]] = {}
+    by_call: dict[str, dict[str, bytes]] = {}
     for path, content in made.items():
-        if path.startswith(f"{REPLACED_FOLDER}/") and path.count("/") > 1:
+        if path.startswith(f"{CALLS_FOLDER}/") and path.count("/") > 1:
             _, index, name = path.split("/", 2)
-            replaced.setdefault(index, {})[name] = content
+            by_call.setdefault(index, {})[name] = content
         elif path != ANSWER_FILE:
             common[path] = content
-    files = [{**common, **replaced[str(index)]} if str(index) in replaced else common for index, _ in items]
+    files = [{**common, **by_call[str(index)]} if str(index) in by_call else common for index, _ in items]
     try:
         answers = _codec.loads(made.get(ANSWER_FILE, b""))
         if type(answers) is dict:

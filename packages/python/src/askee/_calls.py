@@ -14,7 +14,7 @@ from ._comparison import Comparison, Sample
 from ._errors import AskeeError
 from ._files import Files, user_files
 from ._guest import get_precision
-from ._guest_main import ANSWER_FILE
+from ._guest_main import ANSWER_FILE, RUN_SEPARATELY
 from ._modules import Modules
 from ._progress import Progress
 from ._request import Options, Submitter, with_keywords
@@ -52,6 +52,8 @@ class _Round:
     #: None for batches that run locally.
     campaign: Campaign | None = None
     failed: list[_Batch] = field(default_factory=list)
+    #: The items that are sent again with a task each, because they share state that cannot be reset.
+    separate: list[Item] = field(default_factory=list)
 
 
 class Job:
@@ -132,7 +134,7 @@ class Calls:
         current = self._rounds[0]
         if current.campaign is None:
             results = self._run_locally(current.batches[0])
-            del current.batches[0]
+            current.batches[:1], current.separate = self._pack(current.separate, 1), []
             if not current.batches:
                 self._rounds.popleft()
             return results
@@ -142,6 +144,13 @@ class Calls:
             parts = [part for one in current.failed for part in self._batches(one.items, math.ceil(len(one.items) / _PARTS))]
             if parts:
                 self._send(parts, current.splits + 1)
+            if self._is_cancelled:
+                self._rounds.popleft()
+                return [Result(item.index, item.value, error="cancelled") for item in current.separate]
+            while current.separate and self._submitter is not None:
+                count = int(self._submitter.plan["maxTasks"])
+                self._send(self._pack(current.separate[:count], 1), current.splits)
+                del current.separate[:count]
             self._rounds.popleft()
             return []
         batch = current.batches[task.index]
@@ -229,6 +238,9 @@ class Calls:
         return self._results(batch, made) if ANSWER_FILE in made else _failures(batch, with_keywords(messages.strip()[-1000:]))
 
     def _results(self, batch: _Batch, made: Any) -> list[Result]:
+        if len(batch.items) > 1 and made.get(ANSWER_FILE) == RUN_SEPARATELY:
+            self._rounds[0].separate += batch.items
+            return []
         return read_answers(made, [(item.index, item.value) for item in batch.items], self._shipment.classes)
 
 

@@ -39,7 +39,7 @@ class Result:
     #: What the program wrote, even if it failed.
     stdout: bytes = b""
     stderr: bytes = b""
-    #: The files that it created, by path. A call also has those of the other calls of its batch.
+    #: The files that it created, by path.
     files: Mapping[str, bytes] = field(default_factory=dict, repr=False)
     #: Why the run failed; None if it succeeded.
     error: str | None = None

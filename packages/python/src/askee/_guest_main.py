@@ -14,27 +14,34 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from . import _codec, _guest
+from ._guest_files import CHANGES, FileTracker
 from ._guest_random import Entropy, fingerprint, is_generator, is_global_generator, reseed
-from ._guest_state import Snapshot, copy_call, reachable
+from ._guest_state import Snapshot, copy_call, is_iterator, reachable
 
 #: The file with a task's answers. Standard output would mix them with what compiled code prints.
 ANSWER_FILE = ".askee-answer"
-#: Has a folder for each call, with its version of the files that a later call of the batch replaced.
-REPLACED_FOLDER = ".askee-replaced"
+#: The content of that file if each call of the batch needs a task of its own.
+RUN_SEPARATELY = b"run separately"
 MAX_WARNINGS = 100
 #: Only this many generators in variables are checked for use by several calls, because there may be one for each item.
 _MAX_GENERATORS = 16
+
+
+class SharedState(Exception):
+    """A call has changed something that cannot be reset for the next one."""
 
 
 def main() -> None:
     path = os.path.abspath(ANSWER_FILE)
     try:
         batch = Batch(sys.stdin.buffer.read())
-        answers: Any = list(dict(batch.answers()).values())
+        content = _codec.dumps(list(dict(batch.answers()).values()))
+    except SharedState:
+        content = RUN_SEPARATELY
     except BaseException as error:
-        answers = describe(error)
+        content = _codec.dumps(describe(error))
     with open(path, "wb") as file:
-        file.write(_codec.dumps(answers))
+        file.write(content)
 
 
 class Batch:
@@ -45,14 +52,15 @@ class Batch:
         if sys.platform == "wasi":
             # The sandbox's clock starts in the year 2000. Sleeping advances it, and takes no time.
             time.sleep(max(0, now - time.time()))
-        self._folder = os.getcwd()
         self._entropy = Entropy(seed + seed_offset)
         self._modules: list[Any] = []
         self._own: list[str] = []
         self._index: int | None = None
         #: The generators that are global variables, by `id`: each with its name and its original fingerprint.
         self._named: dict[int, tuple[Any, str, int]] = {}
-        self._writers: dict[str, int] = {}
+        self._files = FileTracker()
+        if len(self._indexes) > 1:
+            sys.addaudithook(self._audit)
         self._snapshot = Snapshot()
         hook = _ImportHook(lambda name: name == "numpy.random" or name.partition(".")[0] in self._own, self._importing, self._imported)
         sys.meta_path.insert(0, hook)
@@ -74,16 +82,24 @@ class Batch:
         """Yields each call's index and answer. Starts again if a call has seen another's change to a large object."""
         self._capture()
         last, position = len(self._calls) - 1, 0
-        if last > 0:
-            sys.addaudithook(self._keep_replaced_file)
         while position <= last:
             if position > 0:
+                if self._snapshot.used_iterators():
+                    raise SharedState("a global iterator")
                 self._snapshot.restore_watched()
                 if position in (1, last) and self._snapshot.restore_others() and position > 1:
                     position = 1
             index = self._indexes[position]
             yield index, self._answer(index, self._calls[position])
+            if self._files.set_aside(index):
+                self._snapshot.clear_caches()
+            if self._files.shared is not None:
+                raise SharedState(f"the file {self._files.shared}")
             position += 1
+
+    def _audit(self, event: str, args: Any) -> None:
+        if event in CHANGES:
+            self._files.record(event, args, is_in_call=self._index is not None)
 
     def _importing(self, module: Any) -> None:
         # An import runs once, so its effects must last. Those of the call before it must not.
@@ -122,7 +138,7 @@ class Batch:
                     self._named.setdefault(id(value), (value, name, fingerprint(value)))
         objects = list(reachable(scopes, _guest.definitions))
         self._generators = [one for one in objects if is_generator(one)][:_MAX_GENERATORS]
-        self._snapshot.update(objects if len(self._calls) > 1 else ())
+        self._snapshot.update(objects if len(self._calls) > 1 else filter(is_iterator, objects))
 
     def _start_generators(self, index: int, passed: Any = ()) -> None:
         for generator in (*(one[0] for one in self._named.values()), *self._generators, *passed):
@@ -156,22 +172,11 @@ class Batch:
         for name in (self._named[key][1] for key in drawn if key in self._named and index > 0):
             text = f"each item draws from its own stream of the global generator {name}, so the numbers are not those of a loop"
             warned[(("builtins:UserWarning",), f"{text}. Create it in the function, with a seed for each item", "askee", 0)] = None
-        for iterator in self._snapshot.take_used_iterators():
-            text = f"the items of a batch share a global iterator ({type(iterator).__name__}), so results may depend on batching"
+        for iterator in self._snapshot.used_iterators():
+            text = f"each item gets the same values from a global iterator ({type(iterator).__name__}), and needs a task of its own"
             warned[(("builtins:UserWarning",), f"{text}. Pass its values as items", "askee", 0)] = None
         stdout, stderr = ("" if one.closed else one.buffer.getvalue().decode(errors="replace") for one in streams)
         return outcome, stdout, stderr, list(warned), list(drawn.values())
-
-    def _keep_replaced_file(self, event: str, args: Any) -> None:
-        if event != "open" or self._index is None or isinstance(args[0], int) or not args[2] & (os.O_TRUNC | os.O_EXCL):
-            return
-        path = os.path.abspath(os.fsdecode(args[0]))
-        writer, self._writers[path] = self._writers.get(path, self._index), self._index
-        name = os.path.relpath(path, self._folder)
-        if writer != self._index and os.path.isfile(path) and not name.startswith(("..", "tmp/")):
-            target = os.path.join(self._folder, REPLACED_FOLDER, str(writer), name)
-            os.makedirs(os.path.dirname(target), exist_ok=True)
-            os.replace(path, target)
 
 
 class _ImportHook:

@@ -7,6 +7,7 @@ import contextlib
 import copy
 import enum
 import functools
+import gc
 import io
 import itertools
 import operator
@@ -69,7 +70,7 @@ class Snapshot:
                 saved[id(value)] = fresh
             elif type(value) is CACHED_FUNCTION:
                 self._cache_misses.setdefault(value, value.cache_info().misses)
-            elif type(value).__module__ in ("builtins", "itertools", "_csv") and isinstance(value, Iterator):
+            elif is_iterator(value):
                 self._iterators.setdefault(value, _position(value))
         self._watched, self._others, self._marked = [], [], {}
         total = 0
@@ -79,7 +80,7 @@ class Snapshot:
 
     def restore_watched(self) -> None:
         if sum(map(_Saved.restore, self._watched)):
-            self._clear_caches()
+            self.clear_caches()
 
     def restore_others(self) -> bool:
         """Returns whether any had changed. Those are watched from now on."""
@@ -87,17 +88,14 @@ class Snapshot:
         for one in others:
             (self._watched if one.restore() else self._others).append(one)
         if has_changed := len(self._others) < len(others):
-            self._clear_caches()
+            self.clear_caches()
         return has_changed
 
-    def take_used_iterators(self) -> list[Any]:
-        """Returns, once, each iterator that may have advanced. Python cannot rewind them."""
-        used = [one for one, position in self._iterators.items() if position == -1 or position != _position(one)]
-        for one in used:
-            del self._iterators[one]
-        return used
+    def used_iterators(self) -> list[Any]:
+        """Returns the iterators that may have advanced. Python cannot rewind them."""
+        return [one for one, position in self._iterators.items() if position == -1 or position != _position(one)]
 
-    def _clear_caches(self) -> None:
+    def clear_caches(self) -> None:
         """A cached function may have made the changes that were undone, and must then run again."""
         for function, misses in self._cache_misses.items():
             if function.cache_info().misses != misses:
@@ -105,12 +103,36 @@ class Snapshot:
                 self._cache_misses[function] = 0
 
 
+def is_iterator(value: Any) -> bool:
+    """Whether the value is an iterator of the standard library, which includes a file that is open only for reading."""
+    if type(value).__module__ not in ("builtins", "itertools", "csv", "_csv", "_io") or not hasattr(type(value), "__next__"):
+        return False
+    with contextlib.suppress(ValueError):
+        return not isinstance(value, io.IOBase) or (value not in (sys.stdin, sys.stdin.buffer) and not value.writable())
+    return False
+
+
 def _position(iterator: Any) -> Any:
     """Returns -1 if the iterator does not show its position."""
     if type(iterator) is itertools.count:
         return repr(iterator)
-    with contextlib.suppress(OverflowError):
-        return operator.length_hint(iterator, -1)
+    if type(iterator) is types.GeneratorType:
+        import inspect
+
+        state = inspect.getgeneratorstate(iterator)
+        return -1 if state == inspect.GEN_SUSPENDED else state
+    with contextlib.suppress(OverflowError, OSError, ValueError):
+        if isinstance(iterator, io.IOBase):
+            return "closed" if iterator.closed else iterator.tell()
+        if hasattr(iterator, "line_num"):
+            return iterator.line_num
+        if hasattr(iterator, "__length_hint__"):
+            return operator.length_hint(iterator, -1)
+        # One such as `zip` or `cycle` advances with the iterators that it holds.
+        held = [one for part in gc.get_referents(iterator) for one in (part if type(part) is tuple else [part])]
+        positions = [_position(one) if is_iterator(one) or isinstance(one, io.IOBase) else -1 for one in held if isinstance(one, Iterator)]
+        if positions and -1 not in positions:
+            return positions
     return -1
 
 

@@ -8,10 +8,8 @@ import threading
 from typing import Any
 
 from . import _codec
-from ._guest_main import Batch, describe
-
-#: The audit events that change files, with the number of leading arguments that are paths.
-_CHANGES = {"open": 1, "os.mkdir": 1, "os.remove": 1, "os.rename": 2, "os.rmdir": 1, "os.truncate": 1, "shutil.rmtree": 1, "sqlite3.connect": 1}
+from ._guest_files import changed_paths
+from ._guest_main import Batch, SharedState, describe
 
 
 def main(seed_offset: int, seconds: float) -> None:
@@ -33,12 +31,7 @@ def main(seed_offset: int, seconds: float) -> None:
 
     def protect_files(event: str, args: Any) -> None:
         """Stops a function that changes absolute paths, which are harmless in the sandbox but real files here."""
-        if event not in _CHANGES or (event == "open" and not args[2] & (os.O_WRONLY | os.O_RDWR)):
-            return
-        for given in args[: _CHANGES[event]]:
-            if isinstance(given, int) or given in (os.devnull, "") or (event == "os.mkdir" and os.path.isdir(given)):
-                continue
-            path = os.path.realpath(os.fsdecode(given))
+        for path in map(os.path.realpath, changed_paths(event, args)):
             if not path.startswith(scratch + os.sep) and "__pycache__" not in path.split(os.sep):
                 stop(f"the function changes {path}, outside of its folder")
 
@@ -46,6 +39,8 @@ def main(seed_offset: int, seconds: float) -> None:
     try:
         for index, answer in Batch(sys.stdin.buffer.read(), seed_offset).answers():
             write(f"{index}.answer", _codec.dumps([answer]))
+    except SharedState as error:
+        stop(f"the items share {error}")
     except BaseException as error:
         stop(describe(error)["summary"])
     os._exit(0)
