@@ -11,7 +11,7 @@ from askee._difference import differences
 
 def paths(remote, native):
     remote, native = _codec.loads(_codec.dumps((remote, native)))
-    return [one.path for one in differences(remote, native, native)]
+    return [one.path for one in differences(remote, native, native) if not one.is_doubtful]
 
 
 class Differences(unittest.TestCase):
@@ -19,6 +19,26 @@ class Differences(unittest.TestCase):
         self.assertEqual(paths([PLAIN, 0.1 + 0.2, float("nan"), 1e-17, "x 0.30000000001"], [PLAIN, 0.3, float("nan"), 0.0, "x 0.3"]), [])
         for remote, native in ((10**12 + 1, 10**12), (1.001, 1.0), ([], [1]), (None, 0.0), ("x 0.4", "x 0.3"), (float("nan"), 1.0)):
             self.assertEqual(paths({"a": [remote]}, {"a": [native]}), ["['a'][0]"])
+
+    def test_tiny_results_count_and_noise_around_zero_does_not(self):
+        for remote, native in ((1e-50, 1e-30), (0.0, 6.626e-34), (1.6e-19, 1.602e-19), (6.67e-11, 6.674e-11), ("p=1e-15", "p=1e-40")):
+            self.assertEqual(paths(remote, native), [""], native)
+        for remote, native in ((2**-52, 2**-51), (0.0, 5 * 2**-104), (-3.1e-17, 1.2e-16), (1e-11 + 1e-16, 1e-11)):
+            self.assertEqual(list(differences(remote, native, native)), [])
+
+    @unittest.skipUnless(HAS_SCIENCE, "needs NumPy, pandas and SciPy")
+    def test_tiny_elements_count_and_the_noise_of_linear_algebra_does_not(self):
+        import numpy as np
+
+        self.assertEqual(paths(np.array([[0.5, 1e-50]]), np.array([[0.5, 1e-30]])), ["[0, 1]"])
+        self.assertEqual(paths(np.array([2e30, 5.0]), np.array([2e30, 6.0])), ["[1]"])
+
+        def noise(seed):
+            q = np.linalg.qr(np.random.default_rng(seed).normal(size=(50, 50)))[0]
+            residual, single = q.T @ q - np.eye(50), q.astype(np.float32)
+            return q.T @ q, 1e9 * q.T @ q, single.T @ single, residual, abs(residual), np.linalg.norm(residual)
+
+        self.assertEqual(paths(noise(1), noise(2)), [])
 
     @unittest.skipUnless(HAS_SCIENCE, "needs NumPy, pandas and SciPy")
     def test_arrays_and_frames_are_compared_by_value(self):
@@ -47,6 +67,13 @@ class NativeRun(unittest.TestCase):
         count, summary, warning, error = run(script)
         self.assertEqual([count, summary, error], ["5", "Compared 3 of 5 items with your own Python: 1 differed.", "ResultDiffers"])
         self.assertRegex(warning, r"item 4 \(100000\): result\['sum'\] is 704982704 .* 4999950000 .*np.int64")
+
+    def test_the_summary_names_doubtful_values_and_why_items_were_left_out(self):
+        script = """
+            results = askee.map(lambda n: (3e-15 if "SANDBOX" in os.environ else 4e-15) / n, [1, 0], local=True)
+            print(len(list(results)), warned, results.comparison["summary"])
+        """
+        self.assertRegex(run(script)[0], r"2 \[\] Compared 1 of 2 .*noise.*3e-15.*4e-15.*than planned: the function raises an exception")
 
     def test_unseeded_random_numbers_are_compared_without_a_false_alarm(self):
         script = """

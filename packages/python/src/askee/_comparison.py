@@ -42,20 +42,32 @@ class Comparison:
         self.seconds_left = options.compare_seconds
         #: Whether each compared item differs, by index.
         self.outcomes: dict[int, bool] = {}
-        #: Why the latest sampled item was not compared.
-        self.reason = "the comparison is switched off" if options.compare == "off" else "no sampled item has a result"
+        #: Why each of the other sampled items was not compared, by index.
+        self.skipped: dict[int, str] = {}
+        #: Describes the first difference that may be rounding noise.
+        self.doubt = ""
+        self._is_out_of_time = False
         self._groups: collections.Counter[Any] = collections.Counter()
 
     def is_due(self, function: Any) -> bool:
         """Whether to sample a group of calls: a function's first, second, fourth, eighth group and so on."""
         key = getattr(function, "__code__", type(function))
         self._groups[key] += 1
-        return self.options.compare != "off" and self.seconds_left > 0 and self._groups[key] & (self._groups[key] - 1) == 0
+        is_planned = self.options.compare != "off" and self._groups[key] & (self._groups[key] - 1) == 0
+        self._is_out_of_time |= is_planned and self.seconds_left <= 0
+        return is_planned and self.seconds_left > 0
 
     def report(self, total: int) -> dict[str, Any]:
         compared, differing = len(self.outcomes), sum(self.outcomes.values())
-        summary = f"Compared {compared} of {total} items with your own Python: {differing or 'none'} differed."
-        return {"compared": compared, "differing": differing, "summary": summary if compared else f"Not compared with your own Python: {self.reason}."}
+        reasons = list(dict.fromkeys(self.skipped.values()))[:3] + ["compare_seconds= is used up"] * self._is_out_of_time
+        why = "; ".join(reasons)
+        if compared:
+            summary = f"Compared {compared} of {total} items with your own Python: {differing or 'none'} differed.{self.doubt}"
+            summary += f" That is fewer items than planned: {why}." if why else ""
+        else:
+            default = "the comparison is switched off" if self.options.compare == "off" else "no sampled item has a result"
+            summary = f"Not compared with your own Python: {why or default}."
+        return {"compared": compared, "differing": differing, "summary": summary}
 
 
 class Sample:
@@ -76,38 +88,46 @@ class Sample:
     def check(self, result: Result) -> Result:
         """Returns the result, with a warning or as a failure if it differs from the native one."""
         comparison = self._comparison
-        if result.index not in self._parcel.indexes or not (result._value or result._exception):
+        if result.index not in self._parcel.indexes:
             return result
         try:
             difference = self._compare(result)
         except Exception as error:
             # A failure to compare must not cost the result.
-            comparison.reason = printable(str(error))
+            comparison.skipped[result.index] = printable(str(error))
             return result
-        comparison.outcomes[result.index] = difference is not None
+        comparison.skipped.pop(result.index, None)
+        comparison.outcomes[result.index] = difference is not None and not difference.is_doubtful
         if difference is None:
             return result
         text = printable(
             f"item {result.index} ({_SHORT.repr(result.input)}): result{difference.path[:200]} is {_SHORT.repr(difference.remote)} in the "
-            f"sandbox, but {_SHORT.repr(difference.native)} in your own Python. Likely cause: {likely_cause(difference, self._parcel.names)}"
+            f"sandbox, but {_SHORT.repr(difference.native)} in your own Python."
         )
+        if difference.is_doubtful:
+            comparison.doubt = comparison.doubt or f" Taken for rounding noise in {text}"
+            return result
+        text += f" Likely cause: {likely_cause(difference, self._parcel.names)}"
         if comparison.options.compare == "error" and result._value:
             return dataclasses.replace(result, error=text, _value=(), _exception=ResultDiffers("askee/result-differs", text))
         return dataclasses.replace(result, _warnings=(*result._warnings, (ResultDiffersWarning(text), "<askee>", 0)))
 
     def _compare(self, result: Result) -> Difference | None:
+        if not (result._value or result._exception):
+            raise _NotComparable("a sampled item has no result")
         native = self._native(0, result.index)
         if native.error and result.error:
             raise _NotComparable("the function raises an exception")
         if _outcome(native) is None and _outcome(result) is None:
             raise _NotComparable("the function returns nothing")
-        if not any(differences(_outcome(result), _outcome(native), _outcome(native))):
-            return None
+        found = _clearest_difference(result, native, native)
+        if found is None or found.is_doubtful:
+            return found
         # The first run had the volunteers' seeds. One with other seeds shows which parts are random, or are timings.
         if len(self._runs) == 1:
             self._runs.append(_NativeRun(self._parcel.pickled, self._files, 1, self._comparison.options.compare_seconds))
-        found = next(differences(_outcome(result), _outcome(native), _outcome(self._native(1, result.index))), None)
-        if found is None:
+        found = _clearest_difference(result, native, self._native(1, result.index))
+        if found is None or found.is_doubtful:
             raise _NotComparable("the results change from run to run")
         return found
 
@@ -116,6 +136,15 @@ class Sample:
         if result.error and (result._exception is None or isinstance(result._exception, (ImportError, MemoryError, OSError))):
             raise _NotComparable(result.error)
         return result
+
+
+def _clearest_difference(remote: Result, native: Result, again: Result) -> Difference | None:
+    doubtful = None
+    for found in differences(_outcome(remote), _outcome(native), _outcome(again)):
+        if not found.is_doubtful:
+            return found
+        doubtful = doubtful or found
+    return doubtful
 
 
 def _outcome(result: Result) -> Any:

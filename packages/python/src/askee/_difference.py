@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import cmath
 import collections
+import contextlib
 import datetime
 import enum
+import math
 import numbers
 import re
 import sys
@@ -15,11 +17,22 @@ from typing import Any
 
 from ._codec import field_names, is_a
 
-#: Relative and absolute tolerances, by the bytes of a float. Iterative solvers magnify differences in the last digit.
+#: The relative tolerance and the largest rounding noise around zero, by the bytes of a float.
+#: Iterative solvers magnify differences in the last digit.
 _TOLERANCES = {2: (1e-2, 1e-3), 4: (1e-3, 1e-5), 8: (1e-6, 1e-12)}
+#: Noise spans this factor below its largest value. A smaller number, such as a p-value or a constant in SI units, is a result.
+_NOISE_RANGE = 1e6
+#: How many of an array's small differences are judged.
+_SAMPLED_ELEMENTS = 1000
 #: The durations that scikit-learn returns with its scores.
 _TIMINGS = ("fit_time", "score_time")
 _DECIMAL = re.compile(r"(-?(?<!\d)\d+(?:\.\d+(?:[eE][-+]?\d+)?|[eE][-+]\d+))")
+
+
+class _Verdict(enum.IntEnum):
+    SAME = 0
+    DOUBTFUL = 1
+    DIFFERENT = 2
 
 
 @dataclass(frozen=True)
@@ -28,6 +41,8 @@ class Difference:
     path: str
     remote: Any
     native: Any
+    #: Whether both values have the size of rounding noise, so that only the researcher can tell whether they matter.
+    is_doubtful: bool = False
 
 
 def differences(remote: Any, native: Any, again: Any, path: str = "") -> Iterator[Difference]:
@@ -42,8 +57,10 @@ def differences(remote: Any, native: Any, again: Any, path: str = "") -> Iterato
         return
     theirs, ours, repeated = map(_parts, values)
     if ours is None:
-        if repeated is None and _is_close(again, native) and (theirs is not None or not _is_close(remote, native)):
-            yield Difference(path, remote, native)
+        if repeated is None and not _judge(again, native):
+            verdict = _judge(remote, native) if theirs is None else _Verdict.DIFFERENT
+            if verdict:
+                yield Difference(path, remote, native, verdict is _Verdict.DOUBTFUL)
     elif repeated is not None and repeated.keys() == ours.keys():
         # The results of libraries, which have attributes, gain fields from version to version.
         if theirs is None or (theirs.keys() != ours.keys() and not (isinstance(native, dict) and hasattr(native, "__getattr__"))):
@@ -59,18 +76,32 @@ def _array_differences(remote: Any, native: Any, again: Any, path: str) -> Itera
         if native.shape == again.shape:
             yield Difference(f"{path}.shape", remote.shape, native.shape)
         return
-    is_different = remote != native
+    shape = native.shape
+    remote, native, again = (np.asarray(one).ravel() for one in (remote, native, again))
     if native.dtype.kind in "fc":
-        relative, absolute = _tolerances(native)
-        scale = float(np.abs(np.asarray(native)[np.isfinite(native)]).max(initial=1))
         with np.errstate(all="ignore"):
-            is_different = ~np.isclose(remote, native, relative, absolute * scale, equal_nan=True)
-            is_different &= np.isclose(again, native, relative, absolute * scale, equal_nan=True)
+            places, is_doubtful = _differing_floats(remote, native, again)
     else:
-        is_different &= again == native
-    if is_different.any():
-        at = tuple(map(int, np.unravel_index(is_different.argmax(), native.shape)))
-        yield Difference(f"{path}{list(at) or ''}", remote[at].item(), native[at].item())
+        places, is_doubtful = np.flatnonzero((remote != native) & (again == native)), False
+    for at in places[:1]:
+        index = list(map(int, np.unravel_index(at, shape)))
+        yield Difference(f"{path}{index or ''}", remote[at].item(), native[at].item(), is_doubtful)
+
+
+def _differing_floats(remote: Any, native: Any, again: Any) -> tuple[Any, bool]:
+    """Returns indexes at which flat arrays differ, and whether that is doubtful."""
+    np = sys.modules["numpy"]
+    relative, noise = _tolerances(native)
+    scale = float(np.abs(native[np.isfinite(native)]).max(initial=1))
+    is_stable = np.isclose(again, native, relative, 0, equal_nan=True)
+    large, small = (np.flatnonzero(is_stable & ~np.isclose(remote, native, relative, limit, equal_nan=True)) for limit in (noise * scale, 0))
+    if large.size > 0:
+        return large, False
+    sample = small[:: 1 + small.size // _SAMPLED_ELEMENTS]
+    verdicts = {at: min(_judge_floats(remote[at], native[at], one) for one in (1, scale)) for at in sample}
+    different = [at for at in sample if verdicts[at] is _Verdict.DIFFERENT]
+    # Among much noise, a few elements are far smaller than the rest by chance.
+    return different or [at for at in sample if verdicts[at]], 2 * len(different) < len(sample)
 
 
 def _parts(value: Any) -> dict[str, Any] | None:
@@ -107,18 +138,38 @@ def _tolerances(value: Any) -> tuple[float, float]:
     return _TOLERANCES.get(getattr(value.real, "itemsize", 8), _TOLERANCES[8])
 
 
-def _is_close(value: Any, native: Any) -> bool:
+def _judge(value: Any, native: Any) -> _Verdict:
     if isinstance(native, numbers.Complex) and not isinstance(native, numbers.Rational) and isinstance(value, numbers.Complex):
-        relative, absolute = _tolerances(native)
-        return cmath.isclose(value, native, rel_tol=relative, abs_tol=absolute) or (cmath.isnan(value) and cmath.isnan(native))
+        return _judge_floats(value, native)
     if isinstance(native, str) and isinstance(value, str) and value != native:
         theirs, ours = _DECIMAL.split(value), _DECIMAL.split(native)
-        return theirs[::2] == ours[::2] and all(_is_close(float(a), float(b)) for a, b in zip(theirs[1::2], ours[1::2]))
-    try:
+        if theirs[::2] == ours[::2]:
+            return max(_judge_floats(float(a), float(b)) for a, b in zip(theirs[1::2], ours[1::2]))
+    with contextlib.suppress(TypeError):
         # Missing values are not equal to themselves.
-        return bool(value is native or value == native or (value != value and native != native))  # noqa: PLR0124
-    except TypeError:
-        return False
+        if value is native or value == native or (value != value and native != native):  # noqa: PLR0124
+            return _Verdict.SAME
+    return _Verdict.DIFFERENT
+
+
+def _judge_floats(value: Any, native: Any, scale: float = 1) -> _Verdict:
+    """:param scale: the size of the numbers from which the two were presumably computed"""
+    relative, noise = _tolerances(native)
+    a, b, noise = complex(value), complex(native), noise * scale
+    if cmath.isclose(a, b, rel_tol=relative) or (cmath.isnan(a) and cmath.isnan(b)):
+        return _Verdict.SAME
+    if not cmath.isclose(a, b, abs_tol=noise):
+        return _Verdict.DIFFERENT
+    smaller, larger = sorted((abs(a), abs(b)))
+    if larger > noise:
+        return _Verdict.SAME if cmath.isclose(a, b, rel_tol=relative**0.5 / 10, abs_tol=noise / 100) else _Verdict.DIFFERENT
+    # Cancellation leaves few significant bits, even in a sum of squares.
+    has_few_bits = all((math.frexp(part)[0] * 2**16).is_integer() for part in (a.real, a.imag, b.real, b.imag))
+    if has_few_bits and scale == 1 and larger > (noise / _NOISE_RANGE) ** 2:
+        return _Verdict.SAME
+    if larger < noise / _NOISE_RANGE or 0 < smaller < larger / _NOISE_RANGE:
+        return _Verdict.DIFFERENT
+    return _Verdict.SAME if larger < noise / 1000 and abs(a - b) >= larger else _Verdict.DOUBTFUL
 
 
 def likely_cause(difference: Difference, names: frozenset[str]) -> str:
@@ -129,6 +180,8 @@ def likely_cause(difference: Difference, names: frozenset[str]) -> str:
         return overflow
     if isinstance(native, (datetime.date, datetime.time)):
         return _CAUSES[0][1]
+    if all(isinstance(one, float) and abs(one) < _TOLERANCES[8][1] for one in (remote, native)):
+        return f"rounding, if this is a residual that should be 0; or {overflow}"
     return next((cause for clues, cause in _CAUSES if names & clues), f"other versions of Python or its packages; or {overflow}")
 
 
