@@ -197,8 +197,10 @@ describe('a run with parameters', () => {
     const state = () => [results(), readFileSync(at('out/results.csv'), 'utf8'), agent.requests.length]
     await run(line)
     const before = state()
-    await run(`--local ${line}`)
-    expect(state()).toEqual(before)
+    for (const local of [line, `--f 2 ${line}`, `${line} other`]) {
+      const { notes } = await run(`--local ${local}`)
+      expect([state(), notes.includes('from another program')]).toEqual([before, local !== line])
+    }
     await run(line)
     expect(state()).toEqual(before)
   })

@@ -34,6 +34,7 @@ export type NoticeCode =
   | 'skipped-folders'
   | 'skipped-path'
   | 'skipped-rows'
+  | 'stale-result'
   | 'submitted'
   | 'summary'
   | 'sweep-values'

@@ -1,10 +1,11 @@
+import { existsSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { AskeeError, systemTimers } from '@askee/core'
 import { escapeTerminalText, formatCpuTime } from '@askee/core/text'
 import type { Executor } from '@askee/sandbox'
 import { instrument } from '@askee/wasm'
 import { explainTraps, formatMemoryLimitAdvice, formatTimeLimitAdvice } from '../campaign/advice.ts'
-import { type Emit, type JobContext, note, warning, withProgress } from '../events.ts'
+import { type Emit, type JobContext, type JobNotice, note, warning, withProgress } from '../events.ts'
 import type { JobDefinition } from '../planning/combinations.ts'
 import { createInputEncoder, type TaskCommandBuilder } from '../planning/invocation.ts'
 import { buildPlannedTasks, type PlannedTask, reserveResultNames } from '../planning/tasks.ts'
@@ -59,13 +60,18 @@ export async function runLocally(
   const outcomes: ResultsTableRow['entry'][] = tasks.map((task) =>
     findVerifiedEntry(task, record, outputDir ?? ''),
   )
+  const verified = tasks.map(
+    ({ name }) =>
+      Boolean(record.entries.get(name)?.campaign) && existsSync(join(outputDir ?? '', `${name}.out`)),
+  )
+  const hasOtherResults = verified.some((isVerified, i) => isVerified && outcomes[i] === undefined)
   let exitCode = 0
   const saveFiles = createFileSaver(emit)
   const { nativeCheck } = plan
   nativeCheck.start(chosen)
   await withExecutor(policy, async (executor) => {
     for (const [i, job] of chosen.entries()) {
-      const isKept = ignoreAcceptedExitCode(outcomes[i]?.failure, okExit) === null
+      const isKept = verified[i] === true
       const named = isKept ? undefined : tasks[i]
       const input = encode(job, job.input.read())
       // The entry matches no task, so a verified result replaces this one.
@@ -84,14 +90,10 @@ export async function runLocally(
         ([job.input.path && relative(context.root, job.input.path), job.label].filter(Boolean).join() ||
           'output')
       if (outputDir === undefined) saveFiles(result.ending, job.number)
-      else if (isKept)
-        emit(
-          note(
-            'written-files',
-            `kept the volunteers' result ${escapeTerminalText(join(outputDir, name))}.out`,
-          ),
-        )
-      else if (output.files.length > 0) {
+      else if (isKept) {
+        emit(describeKeptResult(join(outputDir, `${name}.out`), outcomes[i] !== undefined))
+        saveFiles(result.ending, job.number)
+      } else if (output.files.length > 0) {
         const folder = join(outputDir, isSuccess ? `${name}.files` : `${name}.failed/files`)
         emit(note('written-files', describeFiles(output.files, folder)))
       }
@@ -100,7 +102,8 @@ export async function runLocally(
     }
   })
   if (nativeCheck.isWanted && !(await nativeCheck.conclude())) exitCode ||= 1
-  if (outputDir === undefined) return exitCode
+  // The table of another command stays with its results.
+  if (outputDir === undefined || hasOtherResults) return exitCode
   const rows = tasks.map((task, i) => ({ ...task, entry: outcomes[i] }))
   writeResultsTable(outputDir, invocation.parameters, rows, okExit, context)
   return exitCode
@@ -114,6 +117,15 @@ function findVerifiedEntry(
 ): RunRecordEntry | undefined {
   const entry = record.entries.get(task.name)
   return entry !== undefined && task.isTaskOf(entry) && hasOutput(outputDir, task.name) ? entry : undefined
+}
+
+function describeKeptResult(path: string, isSameTask: boolean): JobNotice {
+  const kept = `kept the volunteers' result ${escapeTerminalText(path)}`
+  if (isSameTask) return note('written-files', kept)
+  return warning(
+    'stale-result',
+    `${kept}, which is from another program, input or options. To store this run's output, name another --output-dir`,
+  )
 }
 
 /** Emits a task's output and exit status. */
