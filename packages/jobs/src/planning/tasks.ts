@@ -19,6 +19,7 @@ import {
   assignResultNames,
   commonParentFolder,
   probeNameRules,
+  type ResultName,
   type ResultNamingInput,
 } from '../results/names.ts'
 import { existingResultPaths, findConflictingUserPath, removeOutput } from '../results/outputs.ts'
@@ -126,6 +127,7 @@ export async function buildPlannedTasks(
   }
   if (renamed.length > 10)
     emit(note('renamed-result', `… and ${renamed.length - 10} more results with another name`))
+  if (plan.options.params !== undefined) warnAboutStaleResults(names, record, outputDir, emit)
   return tasks.map((task, i) => ({
     ...task,
     name: names[i]?.name ?? '',
@@ -133,6 +135,29 @@ export async function buildPlannedTasks(
     insteadOf: names[i]?.insteadOf,
     source: relative(directory, unnamed[i]?.path ?? ''),
   }))
+}
+
+/** Warns about the results of edited or removed rows, which `*.out` would mix with the current ones. */
+function warnAboutStaleResults(
+  names: readonly ResultName[],
+  record: RunRecord,
+  outputDir: string,
+  emit: Emit,
+): void {
+  const current = new Set(names.map(({ name }) => name))
+  const stale = [...record.entries.keys()]
+    .filter((name) => !current.has(name))
+    .map((name) => join(outputDir, `${name}.out`))
+    .filter((path) => existsSync(path))
+  if (stale.length === 0) return
+  const listed = escapeTerminalText(stale.slice(0, 5).join(', '))
+  const others = stale.length > 5 ? ` and ${stale.length - 5} more` : ''
+  emit(
+    warning(
+      'stale-result',
+      `kept earlier results that belong to no task of this run, such as those of edited or removed rows: ${listed}${others}`,
+    ),
+  )
 }
 
 /** Returns the path that a result is named after: the input's path, if any, followed by the parameter values. */
