@@ -8,6 +8,9 @@ const FORTRAN_EXPONENT = /D(?=[-+]\d\d)(?<=\.\d+D)/g
 const INTEGER = /^[-+]?\d+$/
 /** Wide enough for rounding in single precision. */
 const RELATIVE_TOLERANCE = 1e-6
+/** Cancellation leaves noise of this size where the exact result is 0. A smaller number, such as a p-value, is a result. */
+const MAX_NOISE = 1e-13
+const MIN_NOISE = 1e-18
 /** A number with this many significant digits may also differ by one in the last of them. */
 const MIN_ROUNDED_DIGITS = 4
 /** Matches a report of the program's own speed. A bare "time" is often a result, and does not match. */
@@ -99,11 +102,17 @@ function comparePart(
   }
   if (lines.length === 0 && native.some((line, i) => !areLinesEqual(line, task[i])))
     return { type: 'unknown', reason: `every line of the ${name} reports a time` }
+  const doubtful = stable.find(([i, line]) => !areLinesEqual(line, task[i], areSurelyNoise))?.[0]
+  if (doubtful !== undefined)
+    return {
+      type: 'unknown',
+      reason: `line ${doubtful + 1} of the ${name} differs in a number below ${MAX_NOISE}, which may be rounding noise`,
+    }
   return stable.length < lines.length ? varies : { type: 'same' }
 }
 
 /** Whether two lines differ only in spacing and in the rounding of their numbers. */
-export function areLinesEqual(a: string, b: string | undefined): boolean {
+export function areLinesEqual(a: string, b: string | undefined, areNoise = mayBeNoise): boolean {
   if (a === b || b === undefined) return a === b
   const split = (line: string): string[] => line.replace(FORTRAN_EXPONENT, 'E').split(NUMBER)
   const [left, right] = [split(a), split(b)]
@@ -111,7 +120,9 @@ export function areLinesEqual(a: string, b: string | undefined): boolean {
   return (
     left.length === right.length &&
     left.every((part, i) =>
-      i % 2 === 0 ? plain(part) === plain(right[i]) : areNumbersEqual(part, right[i] ?? ''),
+      i % 2 === 0
+        ? plain(part) === plain(right[i])
+        : areNumbersEqual(part, right[i] ?? '') || areNoise(part, right[i] ?? ''),
     )
   )
 }
@@ -120,14 +131,29 @@ function areNumbersEqual(a: string, b: string): boolean {
   const [x, y] = [Number(a), Number(b)]
   if (a === b || (x === 0 && y === 0)) return true
   if ((INTEGER.test(a) && INTEGER.test(b)) || !Number.isFinite(x - y)) return false
-  // Cancellation leaves about 1e-16 where the exact result is 0. A far smaller number, such as a p-value, is a result.
-  const isResidue = (value: number): boolean =>
-    value === 0 || (Math.abs(value) > 1e-18 && Math.abs(value) < 1e-13)
-  if (isResidue(x) && isResidue(y)) return true
   const size = Math.max(Math.abs(x), Math.abs(y))
   const unit = Math.min(lastDigitUnit(a), lastDigitUnit(b))
   const printed = size >= unit * 10 ** (MIN_ROUNDED_DIGITS - 1) ? 1.5 * unit : 0
   return Math.abs(x - y) <= Math.max(RELATIVE_TOLERANCE * size, printed)
+}
+
+function mayBeNoise(a: string, b: string): boolean {
+  return [a, b]
+    .map((text) => Math.abs(Number(text)))
+    .every((size) => size === 0 || (size > MIN_NOISE && size < MAX_NOISE))
+}
+
+/** Whether the numbers lie closely around 0, or are both multiples of the last bit of a double near 1. */
+function areSurelyNoise(a: string, b: string): boolean {
+  const [x, y] = [Number(a), Number(b)]
+  const bit = Number.EPSILON / 4
+  const isMultiple = (text: string): boolean => {
+    const count = Number(text) / bit
+    return (
+      Math.abs(count - Math.round(count)) <= Math.min(0.1, lastDigitUnit(text) / bit + RELATIVE_TOLERANCE)
+    )
+  }
+  return mayBeNoise(a, b) && ((x * y <= 0 && Math.abs(x - y) < MAX_NOISE / 100) || [a, b].every(isMultiple))
 }
 
 function lastDigitUnit(number: string): number {
