@@ -110,6 +110,7 @@ class Isolation(unittest.TestCase):
             rng = random.Random(1)
             def draw(_):
                 import model
+                __import__("tempfile").gettempdir()
                 return random.random(), random.Random().random(), os.urandom(8), rng.random(), model.rng.random()
             whole, parts = (unchecked(draw, [0] * 4, batch_size=size).values() for size in (4, 2))
             print(whole == parts, len({one for row in whole for one in row}), "global generator rng" in str(warned))

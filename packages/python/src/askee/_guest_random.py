@@ -42,10 +42,11 @@ class Entropy:
 
     def _read(self, size: int) -> bytes:
         # A module is imported by only one call of a batch, so the import must not advance that call's stream.
+        # Nor must `tempfile`, which seeds its names on first use.
         frame: Any = sys._getframe()
         while frame is not None:
-            name = frame.f_globals.get("__name__", "__main__") if frame.f_code.co_name == "<module>" else "__main__"
-            if name != "__main__":
+            name = frame.f_globals.get("__name__", "__main__")
+            if name == "tempfile" or (name != "__main__" and frame.f_code.co_name == "<module>"):
                 return self._imports.setdefault(name, random.Random(self._seed << 32 | zlib.crc32(name.encode()))).randbytes(size)
             frame = frame.f_back
         return self._stream.randbytes(size)
