@@ -207,7 +207,7 @@ export class PeerManager {
       return !isPaused && addresses.length > 0 && ++relayed <= budget
     }
     const found = await this.#dialable(candidates, Math.min(missing, REDIALS_PER_ROUND), isAffordable)
-    if (relayed > 0 && connections.length > 0) this.#relayPause = { state, rounds: RELAY_PAUSE_ROUNDS }
+    if (relayed > 0) this.#relayPause = { state, rounds: RELAY_PAUSE_ROUNDS }
     return found
   }
 
