@@ -23,10 +23,10 @@ interface Scenario extends Omit<CrowdRunInit, 'count'> {
 const BASE = { path: 'direct', kind: 'light', taskSeconds: TASK_SECONDS, ending: 'finish' } as const
 const SCENARIOS: Readonly<Record<string, Scenario>> = {
   direct: { ...BASE, what: 'directly', ending: 'restart' },
-  relay: { ...BASE, what: 'through one relay', path: 'relay' },
+  relay: { ...BASE, what: 'through one relay', path: 'relay', kind: 'minimal' },
   whole: { ...BASE, what: 'as whole agents', kind: 'whole' },
   // For crowds whose own processes would saturate the machine with tasks of a minute.
-  long: { ...BASE, what: 'on tasks of five minutes', taskSeconds: 300, ending: 'abandon' },
+  long: { ...BASE, what: 'on tasks of five minutes', kind: 'minimal', taskSeconds: 300, ending: 'abandon' },
 }
 
 /**

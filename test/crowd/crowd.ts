@@ -7,8 +7,8 @@ import type { CpuTotals } from './pretended-cpus.ts'
 export interface CrowdInit {
   readonly directory: string
   readonly count: number
-  /** Whole agents, or only their parts that work for a requester (`light-volunteer.ts`). */
-  readonly kind: 'whole' | 'light'
+  /** Whole agents, or only their parts that work for a requester (`light-volunteer.ts`). Minimal ones also look for no other peers. */
+  readonly kind: 'whole' | 'light' | 'minimal'
   /** The invitation that all volunteers accept. */
   readonly link: string
   readonly taskSeconds: number

@@ -13,6 +13,14 @@ import { PretendedCpus } from './pretended-cpus.ts'
 
 /** A start waits for the disk several times. */
 const CONCURRENT_STARTS = 4
+/** No peer discovery, DHT service or WebRTC, and rare upkeep. For a large crowd these would take the requester's CPU. */
+const MINIMAL_MESH = {
+  network: 'local',
+  relayClient: 'on',
+  dht: 'client',
+  minimumPeers: 0,
+  keepingPeriod: 30_000,
+} as const
 const LOAD_SAMPLE_MS = 50
 const MAX_UTILIZATION = 0.9
 
@@ -42,7 +50,8 @@ async function startWholeAgent(dataDirectory: string): Promise<Mesh> {
 function startLight(directory: string): Promise<Mesh> {
   mkdirSync(directory, { recursive: true })
   const ports = { clock: systemClock, timers: systemTimers, logger: silentLogger }
-  return startLightVolunteer(directory, init.link, cpus.wrap(chooseExecutor(ports, { policy: 'portable' })))
+  const executor = cpus.wrap(chooseExecutor(ports, { policy: 'portable' }))
+  return startLightVolunteer(directory, init.link, executor, init.kind === 'minimal' ? MINIMAL_MESH : {})
 }
 
 /** Waits until this thread has time to spare. Real volunteers do not delay each other's handshakes until they time out. */

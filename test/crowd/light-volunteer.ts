@@ -19,7 +19,7 @@ import {
 import { createMemoryBlockStore } from '@askee/core/testing'
 import { createInvitationService } from '@askee/discovery'
 import { createIdentity, createKeyTopicRules, openKeyStore, openSoftwareDeviceKey } from '@askee/keys'
-import { createLibp2pMesh } from '@askee/network'
+import { createLibp2pMesh, type Libp2pMeshInit } from '@askee/network'
 import type { Executor } from '@askee/sandbox'
 import { createProofExchange, createProofTopicRules, createReportTopicRules } from '@askee/trust'
 import { createNodeKeyService } from '../../apps/agent/src/features/keys/service.ts'
@@ -40,6 +40,7 @@ export async function startLightVolunteer(
   directory: string,
   link: string,
   executor: Executor,
+  meshInit: Partial<Libp2pMeshInit>,
 ): Promise<Mesh> {
   const { clock, random } = PORTS
   const identity = createIdentity(random)
@@ -53,7 +54,7 @@ export async function startLightVolunteer(
   ])
   const mesh = createLibp2pMesh(
     { ...PORTS, identity, blocks },
-    { network: 'public', listen: [], mdns: 'off', upnp: 'off', topics },
+    { network: 'public', listen: [], mdns: 'off', upnp: 'off', topics, ...meshInit },
   )
   const { registry: consents, volunteer: owner, database } = testRegistry(identity.id)
   const hasLiveConsent = (peer: NodeId): boolean => consents.hasLiveConsent(peer)
