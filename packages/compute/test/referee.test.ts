@@ -163,6 +163,26 @@ describe('colluding nodes', () => {
     expect(driver.task()).toMatchObject({ replicas: 2, outcome: null, needsAuditor: true })
   })
 
+  it('CMP-5 are audited by the referee if the only other node keeps handing the task back', () => {
+    const driver = createRefereedCampaign('AB', { audited: true })
+    const leases = driver.assign()
+    driver.join('c')
+    Object.assign(driver.task(), {
+      needsAuditor: true,
+      review: { ...driver.task().review, audit: 'volunteer' },
+    })
+    commitAndReveal(driver, leases)
+    for (let attempt = 0; attempt < 4; attempt++) {
+      expect(driver.state.referee.running).toBeUndefined()
+      driver.sweep(30_000)
+      const [lease] = driver.assign() as [Lease]
+      driver.feed({ type: 'lost', losses: [{ ...lease, reason: 'compute/queued' }] })
+    }
+    expect(driver.state.referee.running).toMatchObject({ task: 0 })
+    finishRefereeRun(driver, 100)
+    expect([wrongResults(driver), accused(driver)]).toEqual([0, 'AB'])
+  })
+
   /** Sets up a campaign in which colluders A and B get two wrong results accepted, and A is then caught on a third task. */
   function exposed(): CoordinatorDriver {
     const driver = createRefereedCampaign('AB', { audited: true, count: 3 }, 1 / 6)

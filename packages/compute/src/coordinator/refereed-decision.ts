@@ -206,6 +206,10 @@ function confirm(ctx: StepContext, open: Evaluation, votes: readonly LeaseRecord
   if (!task.needsAuditor || isAudited) return accepted
   if (stages.committed.length + stages.asked.length > 0) return WAITING
   if (stages.live.length > 0 && !areLate(ctx, stages.live)) return WAITING
+  // Each auditor that hands the task back delays it, so the referee takes a short task after a few attempts.
+  const isDelayed = task.replicas - task.leases.length >= MAX_ATTEMPTS_PER_NODE
+  const takeover = isDelayed && state.referee.running === undefined && planTimeLimitedRun(state, task.index)
+  if (takeover) return awaitRefereeRun(ctx, takeover)
   const hasCandidate = someNodeMatches(
     ctx,
     (node) => isEligibleForCampaign(state, node, ctx.now) && isEligibleForTask(state, task, node.id),
