@@ -39,7 +39,11 @@ export function createRelayServer(
   maxConnections: number,
   clock: Clock,
 ): (components: ServerComponents) => RelayServer {
-  const streams = { maxInboundHopStreams: maxConnections, maxOutboundStopStreams: maxConnections }
+  const streams = {
+    maxInboundHopStreams: maxConnections,
+    maxOutboundHopStreams: maxConnections,
+    maxOutboundStopStreams: maxConnections,
+  }
   const create = withDirectConnectionsFirst(circuitRelayServer(streams))
   return (components) => {
     const server = create(components) as CircuitRelayService & ServerInternals

@@ -13,7 +13,9 @@ const NO_DISCOVERY: TopologyFilter = { has: () => true, add() {}, remove() {} }
 export function createRelayTransport(
   maxConnections: number,
 ): NonNullable<Libp2pOptions['transports']>[number] {
-  const init = { discoveryFilter: NO_DISCOVERY, maxInboundStopStreams: maxConnections }
+  // On a relay, libp2p applies this outbound limit (default 300) to the circuits to one peer, and ignores that of the server.
+  const streams = { maxInboundStopStreams: maxConnections, maxOutboundStopStreams: maxConnections }
+  const init = { discoveryFilter: NO_DISCOVERY, ...streams }
   const create = withDirectConnectionsFirst(withoutHostlessAddresses(circuitRelayTransport(init)))
   return (components) => {
     const transport = create(components)
