@@ -19,7 +19,7 @@ const SLOW = [
   'apps/agent/test/features/trust/trust.test.ts',
   'apps/cli/test/{agent-stop,io-errors,update}.test.ts',
   'packages/keys/test/{device-key,key-store}.test.ts',
-  'packages/network/test/{gossip,peers,relay-failover}.test.ts',
+  'packages/network/test/{gossip,peers,relay-capacity,relay-failover}.test.ts',
   'packages/sandbox/test/{portable,warm-runners}.test.ts',
   'packages/store/test/sealed-blocks.test.ts',
   'packages/trust/test/resistance.test.ts',

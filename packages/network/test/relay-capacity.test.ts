@@ -1,8 +1,15 @@
 import { type NodeId, utf8 } from '@askee/core'
 import { eventually } from '@askee/core/testing'
+import { noise } from '@chainsafe/libp2p-noise'
+import { identify } from '@libp2p/identify'
+import { tcp } from '@libp2p/tcp'
+import { yamux } from '@libp2p/yamux'
+import { multiaddr } from '@multiformats/multiaddr'
+import { createLibp2p } from 'libp2p'
 import { expect, it, onTestFinished } from 'vitest'
 import type { Libp2pMesh, Libp2pMeshInit } from '../src/index.ts'
 import { spreadOverRelays } from '../src/reach/addresses.ts'
+import { createRelayTransport } from '../src/reach/relay-transport.ts'
 import { createLoopbackNode, randomNodeId } from './nodes.ts'
 
 const ECHO = '/askee/test/echo/1'
@@ -94,4 +101,22 @@ it('NET-7 nodes that cannot connect directly open at most one circuit each to sp
   await eventually(() => nodes.every((node) => node.peers().length > 1))
   for (const node of nodes) expect(await node.closestPeers(utf8('key'), 20)).toEqual([relay.self])
   expect(relay.relayStats()!.circuitsOpened).toBeLessThanOrEqual(nodes.length)
+})
+
+it('NET-7 a relay carries more than 300 circuits to one peer', async () => {
+  const relay = await startRelay()
+  const requester = await startHidden([relay])
+  const dialer = await createLibp2p({
+    transports: [tcp(), createRelayTransport(1000)],
+    connectionEncrypters: [noise()],
+    streamMuxers: [yamux()],
+    connectionManager: { maxConnections: 1000 },
+    connectionMonitor: { enabled: false },
+    services: { identify: identify({ runOnConnectionOpen: false }) },
+  })
+  onTestFinished(() => dialer.stop())
+  await eventually(() => relay.relayStats()?.reservations === 1)
+  const address = multiaddr(through(relay, requester))
+  for (let i = 0; i < 310; i++) await eventually(() => dialer.dial(address, { force: true }))
+  expect(relay.relayStats()?.circuits).toBeGreaterThan(300)
 })
