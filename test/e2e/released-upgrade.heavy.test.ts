@@ -65,7 +65,9 @@ it.skipIf(releasedVersionSkipReason() !== undefined)(
     const inode = statSync(path('out/one.out')).ino
 
     const modes = ['strict', 'audited', 'adaptive'] as const
-    const campaigns = await Promise.all(modes.map((mode) => submitEcho(old.client, modules.path('echo'), mode)))
+    const campaigns = await Promise.all(
+      modes.map((mode) => submitEcho(old.client, modules.path('echo'), mode)),
+    )
     await Promise.any(campaigns.map((id) => old.client.results(id)[Symbol.asyncIterator]().next()))
     // A result needs both volunteers, so everything from here on stays unfinished.
     await b.stop()

@@ -98,7 +98,9 @@ test('CLI-1 an empty path is a usage error instead of the current directory', as
 const NOT_PATHS =
   `action address arguments campaign capabilities consent continent count domain hash host:port hours id
   index key kind label language level list minutes multiaddr n name names node number order percent policy provider reason region
-  search seconds serial setting shell size state subject text time units use MiB KiB GB Mbit/s % h`.split(/\s+/)
+  search seconds serial setting shell size state subject text time units use MiB KiB GB Mbit/s % h`.split(
+    /\s+/,
+  )
 
 test('CLI-1 every option and argument declares whether it is a path', () => {
   const undeclared = (command: Command): string[] => [
