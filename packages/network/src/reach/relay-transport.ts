@@ -1,6 +1,7 @@
 import { circuitRelayTransport } from '@libp2p/circuit-relay-v2'
 import type { TopologyFilter } from '@libp2p/interface'
 import type { Libp2pOptions } from 'libp2p'
+import { MAX_PEERS_ON_PROBATION } from '../defaults.ts'
 import { withDirectConnectionsFirst, withoutHostlessAddresses } from './libp2p-workarounds.ts'
 
 /**
@@ -13,8 +14,9 @@ const NO_DISCOVERY: TopologyFilter = { has: () => true, add() {}, remove() {} }
 export function createRelayTransport(
   maxConnections: number,
 ): NonNullable<Libp2pOptions['transports']>[number] {
+  const maxPeers = maxConnections + MAX_PEERS_ON_PROBATION
   // On a relay, libp2p applies this outbound limit (default 300) to the circuits to one peer, and ignores that of the server.
-  const streams = { maxInboundStopStreams: maxConnections, maxOutboundStopStreams: maxConnections }
+  const streams = { maxInboundStopStreams: maxPeers, maxOutboundStopStreams: maxPeers }
   const init = { discoveryFilter: NO_DISCOVERY, ...streams }
   const create = withDirectConnectionsFirst(withoutHostlessAddresses(circuitRelayTransport(init)))
   return (components) => {
