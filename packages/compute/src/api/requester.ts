@@ -1,0 +1,98 @@
+import type { CampaignId, Digest, NodeId, Startable, Timestamp } from '@askee/core'
+import type {
+  CampaignEvent,
+  CampaignOverview,
+  CampaignReport,
+  CampaignRequest,
+  CampaignSummary,
+  TaskOverview,
+} from './campaign.ts'
+
+/** A volunteer's offer and current load in one campaign. */
+export interface VolunteerLoad {
+  readonly campaign: CampaignId
+  readonly node: NodeId
+  /** How many tasks the volunteer offered to run at once. */
+  readonly slots: number
+  /** Number of its running or queued tasks. Frozen tasks and those of an unreachable volunteer do not count. */
+  readonly tasks: number
+  /** The id of the consent token in its last offer. */
+  readonly consent: string
+  readonly consentExpires: Timestamp
+}
+
+/** What a volunteer does in one campaign. `backoff` follows a lost task; `VolunteerCounts` explains the other reasons. */
+export type VolunteerActivity =
+  | 'working'
+  | 'frozen'
+  | 'ready'
+  | 'backoff'
+  | 'paused'
+  | 'ending'
+  | 'cramped'
+  | 'disreputable'
+  | 'unattested'
+  | 'excluded'
+  | 'gone'
+
+/** The requester's side: publishes campaigns and decides their results. */
+export interface Requester extends Startable {
+  /**
+   * Validates the module, then signs, journals and announces the campaign.
+   * @throws AskeeError `wasm/*` if the module is rejected, `compute/spec` if the request is out of range, `blocks/full`
+   * if the module and inputs do not fit into the block store, `compute/unknown-input`
+   */
+  submit(request: CampaignRequest): Promise<CampaignId>
+  /** All campaigns, newest first. */
+  list(): readonly CampaignSummary[]
+  /**
+   * Resolves a campaign id, or a unique prefix of at least four characters.
+   * @throws AskeeError `compute/unknown-campaign`, or `compute/ambiguous-campaign` with the candidates
+   */
+  find(id: string): CampaignId
+  /**
+   * Cancels a campaign: undecided tasks get no result, and workers are asked to drop them. Accepted results stay.
+   * Resolves once the cancellation is on disk. Idempotent.
+   * @throws AskeeError `compute/unknown-campaign`, `compute/over` if every task is decided, `compute/journal`
+   */
+  cancel(id: CampaignId, reason: string): Promise<void>
+  /**
+   * Returns the report with every output in memory. Meant for campaigns with small results.
+   * @throws AskeeError `compute/unknown-campaign`, or `compute/large-results` if an output is stored in a separate
+   * file; `wait` reads those too
+   */
+  report(id: CampaignId): CampaignReport
+  /** @throws AskeeError `compute/unknown-campaign` */
+  overview(id: CampaignId): Promise<CampaignOverview>
+  /**
+   * Returns one task's overview. For a running campaign this is O(1), whatever the number of tasks.
+   * @throws AskeeError `compute/unknown-campaign`, `compute/unknown-task`
+   */
+  task(id: CampaignId, index: number): TaskOverview
+  /** Reads the output of an accepted result. Returns undefined if the campaign has no output with this digest. */
+  output(
+    id: CampaignId,
+    digest: Digest,
+    range?: { readonly offset: number; readonly length: number },
+  ): Promise<Uint8Array | undefined>
+  /** The fraud proof with this digest, which any third party can verify, or undefined if there is none. */
+  proof(id: CampaignId, digest: Digest): Uint8Array | undefined
+  /** The size of an accepted output in bytes, without reading it. */
+  outputSize(id: CampaignId, digest: Digest): Promise<number | undefined>
+  /** Resolves when the campaign is finished, expired or cancelled. */
+  ended(id: CampaignId, signal?: AbortSignal): Promise<void>
+  /** Resolves with the report once the campaign has ended. */
+  wait(id: CampaignId, signal?: AbortSignal): Promise<CampaignReport>
+  onEvent(listener: (event: CampaignEvent) => void): () => void
+  /** Calls the listener whenever a volunteer's offer or number of tasks may have changed, and for each one at a restart. */
+  onVolunteerLoad(listener: (load: VolunteerLoad) => void): () => void
+  /** What the volunteers do now, with one entry for each volunteer of each running campaign. */
+  volunteerActivities(): Iterable<readonly [NodeId, VolunteerActivity]>
+  /** The data that a backup must include besides the journal: blocks of running campaigns, and result files. */
+  needs(): { readonly blocks: readonly Digest[]; readonly results: readonly Digest[] }
+  /**
+   * Whether `peer` may download this block. The peer must work, under a live consent, for a running campaign that uses the
+   * block as its module, shared data, input list or input. The check is cheap enough for every block request.
+   */
+  mayFetch(peer: NodeId, digest: Digest): boolean
+}

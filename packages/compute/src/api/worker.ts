@@ -1,0 +1,114 @@
+import type { TaskKind } from '@askee/consent'
+import type {
+  CampaignId,
+  Digest,
+  Fuel,
+  LeaseId,
+  Milliseconds,
+  NodeId,
+  Startable,
+  TaskId,
+  Timestamp,
+} from '@askee/core'
+
+/** The volunteer's side: offers to work for campaigns that a consent covers, and runs their tasks. */
+export interface Worker extends Startable {
+  status(): WorkerStatus
+  /** Whether `peer` may download this block. A requester may get its tasks' outputs; another volunteer may get shared data. */
+  mayFetch(peer: NodeId, digest: Digest): boolean
+  /**
+   * Resolves when the consent's bandwidth limit allows sending `bytes` of this block to `peer`.
+   * @throws AskeeError `mesh/rate-limited` if the wait would be too long; the peer then retries
+   */
+  paceServing(peer: NodeId, digest: Digest, bytes: number, signal?: AbortSignal): Promise<void>
+  /** Estimates the progress of the running tasks. Queries their requesters, waiting a few seconds at most. */
+  progress(): Promise<RunningTaskProgress[]>
+  /** Whether the requester recently announced a campaign that no local consent covers. */
+  hasUncovered(requester: NodeId): boolean
+  /** Current and allowed CPU use of all tasks together, as a percentage of all CPUs. */
+  processorUse(): { readonly used: number; readonly allowed: number }
+  /**
+   * Current resource use under one consent.
+   * @param consents all tokens of the consent, newest first
+   */
+  use(consents: readonly string[]): Promise<ConsentResourceUsage>
+  /** Disk use and limit of the consent that a token belongs to, or undefined if the consent is unknown. */
+  storageUse(consent: string): Promise<ConsentStorageUsage | undefined>
+  /**
+   * Sets which work is allowed from now on. The worker at once hands back the leases that are no longer allowed, and notifies
+   * their requesters as if the consent were suspended. It keeps finished results, and reveals them on request.
+   */
+  admit(work: AllowedWorkLevel): void
+  /** Limits all tasks together to a percentage of all CPUs (initially 100), if the system can freeze tasks. */
+  limit(percent: number): void
+  /** Sets the number of concurrent tasks, at least 1. Tasks that are already running continue. */
+  setSlots(slots: number): void
+  /** Resolves when every process started under these consents has exited. */
+  untilStopped(consents: readonly string[]): Promise<void>
+  /** @deprecated Use `untilStopped`. */
+  quiet(consents: readonly string[]): Promise<void>
+}
+
+export interface ConsentResourceUsage {
+  /** The highest CPU use (in percent of one CPU) and memory use of any single task. */
+  readonly processor: number
+  readonly memoryBytes: number
+  /** Disk use and transfer rate of all of the consent's tasks together. */
+  readonly storageBytes: number
+  readonly bytesPerSecond: number
+}
+
+/**
+ * Which work the worker allows.
+ * - `all`: everything; the only level at which new leases are accepted.
+ * - `begun`: tasks that have started run to completion.
+ * - `frozen`: running tasks are suspended until the level changes.
+ * - `nothing`: running tasks are stopped.
+ */
+export type AllowedWorkLevel = 'all' | 'begun' | 'frozen' | 'nothing'
+
+/** Disk use and limit of one consent in bytes, rounded up to whole file system blocks. */
+export interface ConsentStorageUsage {
+  readonly used: number
+  readonly allowed: number
+}
+
+export interface WorkerStatus {
+  readonly slots: number
+  readonly leases: readonly {
+    readonly lease: LeaseId
+    readonly campaign: CampaignId
+    readonly task: TaskId
+    readonly requester: NodeId
+    readonly consent: string
+    readonly module: Digest
+    /** The campaign's purpose and kind, as stated by its requester. */
+    readonly purpose: string
+    readonly kind: TaskKind
+    readonly state: 'queued' | 'fetching' | 'running' | 'committed' | 'revealed'
+    readonly since: Timestamp
+    /** The task's time limit. */
+    readonly wallTime: Milliseconds
+    /** When the task will reach its time limit, or null while it is not running. */
+    readonly ends: Timestamp | null
+  }[]
+  readonly completed: number
+  /** Number of tasks that failed on this node. Tasks are not counted if their consent ended or if they did not start in time. */
+  readonly failed: number
+  readonly refused: number
+  /** Total CPU time of tasks per requester. Survives restarts. */
+  readonly worked: ReadonlyMap<NodeId, Milliseconds>
+  /** Fuel credited by each requester in its signed settlements. */
+  readonly credit: ReadonlyMap<NodeId, Fuel>
+}
+
+/** Progress of a running task and of its campaign. */
+export interface RunningTaskProgress {
+  readonly lease: LeaseId
+  readonly campaign: CampaignId
+  readonly cpuTimeMs: Milliseconds
+  readonly limitMs: Milliseconds | undefined
+  /** Estimated fraction done: the task's fuel so far divided by the median fuel of finished tasks; null if either is unknown. */
+  readonly estimate: number | null
+  readonly status: { readonly tasks: number; readonly decided: number } | null
+}
