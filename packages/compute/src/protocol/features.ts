@@ -36,6 +36,8 @@ export const PROTOCOL_FEATURES = [
   'campaign-status',
   /** The requester sets the interval between a worker's heartbeats, and an unchanged offer need not be repeated. */
   'paced-heartbeats',
+  /** The worker holds waiting leases until they are recalled, hands over checkpoints when it stops, and reports lost work. */
+  'work-buffer',
 ] as const satisfies readonly string[]
 
 export type ProtocolFeature = (typeof PROTOCOL_FEATURES)[number]

@@ -111,6 +111,30 @@ export const pacedHeartbeatResponseSchema = leasesToDropSchema.extend({
   interval: z.number().int().min(0).max(MAX_HEARTBEAT_INTERVAL),
 })
 
+export const bufferedHeartbeatSchema = pacedHeartbeatSchema.extend({
+  v: z.literal(3),
+  /** The leases that wait for a slot. They are in neither of the other lists. */
+  waiting: leasesByCampaign,
+  /** Whether the worker currently starts no tasks. */
+  isPaused: z.boolean(),
+})
+export const bufferedHeartbeatResponseSchema = pacedHeartbeatResponseSchema.extend({
+  /** The worker runs the campaigns with the highest priority first. An unlisted campaign has priority 0. */
+  priorities: z.array(z.strictObject({ campaign: campaignIdField, priority: z.number().int() })).max(3 * 64),
+})
+
+export const recallRequestSchema = z.strictObject({ v: z.literal(1), campaign: campaignIdField, leases })
+
+export const lostWorkReportSchema = z.strictObject({
+  v: z.literal(1),
+  campaign: campaignIdField,
+  task: z.number().int().nonnegative(),
+  kind: z.enum(['progress-lost', 'checkpoint-failed']),
+  code: errorCodeField,
+  /** The CPU time that must be spent again, in milliseconds. It is 0 for a failed checkpoint of a task that continues. */
+  cpuTime: z.number().int().nonnegative(),
+})
+
 export const campaignListRequestSchema = z.strictObject({ v: z.literal(1) })
 export const campaignListSchema = z.strictObject({
   manifests: z.array(assignFields.manifest).max(MAX_LISTED_CAMPAIGNS),
@@ -212,6 +236,7 @@ export type AssignmentMessage =
 export type ChunkedCheckpoint = z.output<typeof chunkedCheckpoint>
 export type ProgressReport = z.output<typeof progressReportSchema>
 export type CommitmentMessage = z.output<typeof commitmentMessageSchema>
+export type LostWorkReport = z.output<typeof lostWorkReportSchema>
 export type Heartbeat = z.output<typeof heartbeatSchema>
 export type AssignmentResponse = z.output<typeof assignmentResponseSchema>
 export type RevealResponseMessage = z.output<typeof revealResponseSchema>

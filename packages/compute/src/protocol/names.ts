@@ -26,6 +26,14 @@ export const COMPUTE_PROTOCOL_IDS = {
   frozen: '/askee/compute/frozen/1',
   /** Replaces `heartbeat` and `frozen`. The response sets the interval until the next one. Feature `paced-heartbeats`. */
   pacedHeartbeat: '/askee/compute/heartbeat/2',
+  /** Like `pacedHeartbeat`, with the leases that wait for a slot. The response sets priorities. Feature `work-buffer`. */
+  bufferedHeartbeat: '/askee/compute/heartbeat/3',
+  /** requester → worker: a request to hand back leases, unless their tasks have begun. Feature `work-buffer`. */
+  recall: '/askee/compute/recall/1',
+  /** Like `progress`, for the last checkpoint of a stopping task. Repeated until its download ends. Feature `work-buffer`. */
+  handover: '/askee/compute/handover/1',
+  /** worker → requester: a notice of lost progress or a failed checkpoint. Feature `work-buffer`. */
+  lostWork: '/askee/compute/lost-work/1',
   /** worker → requester: a request for the manifests of the running campaigns, sent before any offer. */
   campaigns: '/askee/compute/campaigns/1',
   /** worker → requester: commitments, and leases that failed. */
@@ -101,6 +109,10 @@ export const PROTOCOL_LIMITS: Readonly<Record<keyof typeof COMPUTE_PROTOCOL_IDS,
   heartbeat: { ...BATCHES, ratePerSecond: 5, burst: 20, concurrency: 2 },
   frozen: { ...BATCHES, ratePerSecond: 5, burst: 20, concurrency: 2 },
   pacedHeartbeat: { ...BATCHES, ratePerSecond: 5, burst: 20, concurrency: 2 },
+  bufferedHeartbeat: { ...BATCHES, ratePerSecond: 5, burst: 20, concurrency: 2 },
+  recall: BATCHES,
+  handover: { maxRequestBytes: 1024, maxResponseBytes: 256, ratePerSecond: 100, burst: 200, concurrency: 64 },
+  lostWork: { ...OCCASIONAL, maxRequestBytes: 1024, maxResponseBytes: 256, burst: 100, concurrency: 64 },
   campaigns: {
     ...OCCASIONAL,
     maxRequestBytes: 256,

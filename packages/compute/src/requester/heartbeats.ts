@@ -5,7 +5,12 @@ import {
   recordFrozenLeases,
   recordHeartbeat,
 } from '../coordinator/liveness.ts'
-import { type Heartbeat, heartbeatSchema, pacedHeartbeatSchema } from '../protocol/messages.ts'
+import {
+  bufferedHeartbeatSchema,
+  type Heartbeat,
+  heartbeatSchema,
+  pacedHeartbeatSchema,
+} from '../protocol/messages.ts'
 import type { Campaign } from './campaign.ts'
 import { handleForRegistered, type RequesterContext } from './context.ts'
 
@@ -31,20 +36,33 @@ export function registerHeartbeatHandlers(ctx: RequesterContext): (() => void)[]
     handleForRegistered(ctx, 'frozen', heartbeatSchema, (from, { campaigns }) => ({
       drop: handleLeaseLists(ctx, from, campaigns, handleFrozen),
     })),
-    handleForRegistered(ctx, 'pacedHeartbeat', pacedHeartbeatSchema, (from, { campaigns, frozen }) => {
-      const drop = [
-        ...handleLeaseLists(ctx, from, campaigns, handleHeartbeat),
-        ...handleLeaseLists(ctx, from, frozen, handleFrozen),
-      ]
-      const listed = listedCampaigns(ctx, from, [...campaigns, ...frozen])
-      const interval = Math.max(
-        0,
-        ...listed.map((campaign) => heartbeatIntervalOf(campaign, from, ctx.clock.now())),
-      )
-      for (const { liveness } of listed) allowHeartbeatInterval(liveness, from, interval)
-      return { drop, interval }
-    }),
+    handleForRegistered(ctx, 'pacedHeartbeat', pacedHeartbeatSchema, (from, message) =>
+      handlePacedHeartbeat(ctx, from, { ...message, waiting: [] }),
+    ),
+    handleForRegistered(ctx, 'bufferedHeartbeat', bufferedHeartbeatSchema, (from, message) => ({
+      ...handlePacedHeartbeat(ctx, from, message),
+      priorities: [],
+    })),
   ]
+}
+
+function handlePacedHeartbeat(
+  ctx: RequesterContext,
+  from: NodeId,
+  { campaigns, frozen, waiting }: Record<'campaigns' | 'frozen' | 'waiting', LeaseLists>,
+): { drop: LeaseId[]; interval: Milliseconds } {
+  const drop = [
+    ...handleLeaseLists(ctx, from, campaigns, handleHeartbeat),
+    ...handleLeaseLists(ctx, from, frozen, handleFrozen),
+    ...handleLeaseLists(ctx, from, waiting, handleWaiting),
+  ]
+  const listed = listedCampaigns(ctx, from, [...campaigns, ...frozen, ...waiting])
+  const interval = Math.max(
+    0,
+    ...listed.map((campaign) => heartbeatIntervalOf(campaign, from, ctx.clock.now())),
+  )
+  for (const { liveness } of listed) allowHeartbeatInterval(liveness, from, interval)
+  return { drop, interval }
 }
 
 /** The heartbeat interval that suits the campaign's pool and the node's leases. */
@@ -85,6 +103,12 @@ function handleHeartbeat(
   recordHeartbeat(campaign.liveness, node, leases, clock.monotonic())
   const back = leases.filter((lease) => campaign.state.leases.get(lease)?.away)
   if (back.length > 0) loop.post(campaign, { type: 'returned', now: clock.now(), node, leases: back })
+}
+
+/** A lease that waits for a slot loses no time, like a frozen one, but is not away. */
+function handleWaiting(ctx: RequesterContext, campaign: Campaign, node: NodeId, leases: Leases): void {
+  recordFrozenLeases(campaign.liveness, node, leases, ctx.clock.monotonic())
+  handleHeartbeat(ctx, campaign, node, leases)
 }
 
 /** Marks frozen leases as away: other nodes may take over, but this worker's result counts if it arrives before the decision. */

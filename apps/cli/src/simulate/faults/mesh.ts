@@ -1,6 +1,7 @@
 import {
   assignmentMessageSchema,
   assignmentResponseSchema,
+  bufferedHeartbeatSchema,
   heartbeatSchema,
   pacedHeartbeatSchema,
   revealResponseSchema,
@@ -35,10 +36,14 @@ export function createFaultyMesh(mesh: Mesh, config: FaultConfig): ResultStealer
 
   const wrapped = overrideMethods(mesh, {
     request: (to, protocol, body, options) => {
-      const { heartbeat, pacedHeartbeat } = COMPUTE_PROTOCOL_IDS
-      if (protocol !== heartbeat && protocol !== pacedHeartbeat)
+      const { heartbeat, pacedHeartbeat, bufferedHeartbeat } = COMPUTE_PROTOCOL_IDS
+      if (protocol !== heartbeat && protocol !== pacedHeartbeat && protocol !== bufferedHeartbeat)
         return mesh.request(to, protocol, body, options)
-      const message = decode(body, heartbeatSchema.or(pacedHeartbeatSchema), MAX_BYTES)
+      const message = decode(
+        body,
+        heartbeatSchema.or(pacedHeartbeatSchema).or(bufferedHeartbeatSchema),
+        MAX_BYTES,
+      )
       const campaigns = message.campaigns.map((entry) => ({
         ...entry,
         leases: entry.leases.filter((lease) => !isSilent(lease)),
