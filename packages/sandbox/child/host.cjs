@@ -1,5 +1,5 @@
 'use strict'
-/** The host functions of a task, and the names of V8's traps. */
+/** The host functions of a task, and the engines' names for traps. */
 const pipes = require('./pipes.cjs')
 const { createSharedReader } = require('./shared.cjs')
 
@@ -19,7 +19,7 @@ const TRAPS = {
   invalidConversion: 7,
   outputTooLarge: 10,
 }
-/** Every RuntimeError text that V8 can raise for the admitted features. */
+/** The RuntimeError texts that identify one trap. Any other text is a fault of this node. */
 const MESSAGES = {
   unreachable: TRAPS.unreachable,
   'memory access out of bounds': TRAPS.memoryOutOfBounds,
@@ -31,6 +31,15 @@ const MESSAGES = {
   'remainder by zero': TRAPS.divideByZero,
   'divide result unrepresentable': TRAPS.integerOverflow,
   'float unrepresentable in integer range': TRAPS.invalidConversion,
+  // Later versions of V8.
+  'null function': TRAPS.indirectCallMismatch,
+  'function signature mismatch': TRAPS.indirectCallMismatch,
+  // Firefox. Its "index out of bounds" and "integer overflow" each stand for two traps.
+  'unreachable executed': TRAPS.unreachable,
+  'indirect call to null': TRAPS.indirectCallMismatch,
+  'indirect call signature mismatch': TRAPS.indirectCallMismatch,
+  'integer divide by zero': TRAPS.divideByZero,
+  'invalid conversion to integer': TRAPS.invalidConversion,
 }
 /** Prefix of V8's error message when an active segment does not fit at instantiation. */
 const AT_INSTANTIATION = 'WebAssembly.Instance(): '

@@ -2,23 +2,18 @@
 /**
  * Runs tasks of one module in V8, one after the other: LOAD, then for each INPUT, optionally CHECKPOINT, GO on stdin; frames of
  * FRAMES.md on stdout. CommonJS and not TypeScript because stripping types would add 50 ms to every start.
+ * Browser tabs run it too, with their own versions of pipes.cjs and platform.cjs.
  */
-const fs = require('node:fs')
-const v8 = require('node:v8')
 const pipes = require('./pipes.cjs')
 const { createHost, trapOf } = require('./host.cjs')
+const { configureEngine, start, writeUsage } = require('./platform.cjs')
 const { restoreState, writeState } = require('./state.cjs')
-const { warmUp } = require('./warm-up.cjs')
 
 const PROGRESS_PERIOD_MS = 100
 /** How often a stepwise task polls for SUSPEND. */
 const POLL_PERIOD_MS = 5
 const HOST_SHORTAGE = -2147483648
 const MAX_FAULT_TEXT = 1000
-const LAZY_VALIDATION_BYTES = 16 * 1024 * 1024
-/** Path of the library that seals this process under a warden. */
-const SEAL = process.argv.at(-1)
-const IS_SANDBOXED = process.argv.includes('held')
 const FAULTS = { engine: 0, hostMemory: 1, module: 2, badCheckpoint: 3 }
 
 class Fault extends Error {
@@ -28,28 +23,10 @@ class Fault extends Error {
   }
 }
 
-function sayHello() {
-  const { v8, node } = process.versions
-  const text = `v8 ${v8} node ${node} ${process.execArgv.join(' ')}`
-  pipes.write('hello', Buffer.concat([Buffer.from([1, 0]), Buffer.from(text)]))
-}
-
-/**
- * Under a warden, forbids opening files and starting threads or processes. The thread that listens for SUSPEND must
- * therefore be started first.
- */
-async function seal() {
-  await new Promise((resolve) => fs.stat(__filename, resolve))
-  process.dlopen({ exports: {} }, SEAL)
-}
-
 /** Reads the LOAD frame: the module and limits that all tasks of this process share. */
 function readLoad() {
   const load = pipes.read('load')
-  // Growth beyond this fails, which the pass turns into a fault of this node.
-  v8.setFlagsFromString(`--wasm-max-mem-pages=${load.readBigUInt64LE(8) / 65536n}`)
-  // Validating a language runtime takes a second. V8 then validates each function when it first compiles it.
-  if (load.length > LAZY_VALIDATION_BYTES) v8.setFlagsFromString('--wasm-lazy-validation')
+  configureEngine(load.subarray(28), Number(load.readBigUInt64LE(8) / 65536n))
   return {
     fuel: load.readBigUInt64LE(0),
     outputBytes: load.readUInt32LE(16),
@@ -87,13 +64,6 @@ function instantiate(module, host) {
     if (error instanceof RangeError) throw new Fault(FAULTS.hostMemory, String(error))
     throw new Fault(FAULTS.module, String(error))
   }
-}
-
-/** Writes CPU time (microseconds) and peak memory (bytes), for systems where the parent cannot measure them. */
-function writeUsage(buffer, offset) {
-  const usage = process.resourceUsage()
-  buffer.writeBigUInt64LE(BigInt(usage.userCPUTime + usage.systemCPUTime), offset)
-  buffer.writeBigUInt64LE(BigInt(usage.maxRSS) * 1024n, offset + 8)
 }
 
 function createRun(task) {
@@ -207,11 +177,7 @@ async function runTask(load) {
 }
 
 async function main() {
-  warmUp()
-  // Seal before HELLO, so that a runner that fails under its final seccomp filter fails at start-up.
-  if (IS_SANDBOXED) await seal()
-  sayHello()
-  if (IS_SANDBOXED) pipes.write('ready')
+  await start()
   const load = readLoad()
   try {
     while ((await runTask(load)) && (await pipes.isNextPossible()));

@@ -50,7 +50,9 @@ function createSharedReader() {
       if (slot === undefined) load(page, Math.ceil((within + left) / PAGE_BYTES))
       else {
         const start = slot * PAGE_BYTES + within
-        copied += ring.copy(target, copied, start, start + Math.min(left, PAGE_BYTES - within))
+        const count = Math.min(left, PAGE_BYTES - within)
+        target.set(new Uint8Array(ring.buffer, start, count), copied)
+        copied += count
       }
     }
   }
