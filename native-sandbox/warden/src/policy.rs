@@ -33,6 +33,14 @@ pub enum Profile {
     V8,
 }
 
+/// The CPU and I/O priority of a task.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Priority {
+    Idle,
+    /// The priority that the warden itself has. Only Linux applies it.
+    Normal,
+}
+
 /// A host file that is mounted into the runner's root: `inside` is its path there, `outside` its path on the host.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ListedFile {
@@ -48,6 +56,7 @@ pub struct Policy {
     pub tier: Tier,
     /// CPU limit as a percentage of one core, from 1 to 100.
     pub cpu_percent: u32,
+    pub priority: Priority,
     /// Memory limit of the whole runner process: the task's memory, its input and output, and the engine.
     pub memory_bytes: u64,
     pub pids: u32,
@@ -74,6 +83,7 @@ impl Default for Policy {
         Self {
             tier: Tier::Contained,
             cpu_percent: 100,
+            priority: Priority::Idle,
             memory_bytes: 512 * MIB,
             pids: 1,
             output_bytes: 256 * MIB,
@@ -137,6 +147,13 @@ impl Policy {
                 self.tier = Tier::parse(value).ok_or("expected tier contained or process")?;
             }
             "cpu-percent" => self.cpu_percent = number(name, value, 1, 100)? as u32,
+            "priority" => {
+                self.priority = match value {
+                    "idle" => Priority::Idle,
+                    "normal" => Priority::Normal,
+                    _ => return Err("expected priority idle or normal".to_owned()),
+                };
+            }
             "memory-bytes" => self.memory_bytes = number(name, value, 16 * MIB, 1 << 40)?,
             "pids" => self.pids = number(name, value, 1, 1024)? as u32,
             "output-bytes" => self.output_bytes = number(name, value, 0, 1024 * MIB)?,

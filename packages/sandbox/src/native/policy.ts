@@ -17,6 +17,7 @@ export interface WardenPolicyInit {
   /** Memory in bytes for the engine, in addition to the task's own. */
   readonly overheadBytes: number
   readonly cgroup?: string | undefined
+  readonly priority?: 'idle' | 'normal' | undefined
 }
 
 /**
@@ -24,8 +25,9 @@ export interface WardenPolicyInit {
  * warden that runs no task.
  * @throws AskeeError `sandbox/policy` if a path or name contains a line break
  */
-export function buildBasePolicy({ tier, engine, cgroup }: WardenPolicyInit): string {
+export function buildBasePolicy({ tier, engine, cgroup, priority }: WardenPolicyInit): string {
   const lines = [`tier ${tier}`, ...engine, ...(cgroup === undefined ? [] : [`cgroup ${cgroup}`])]
+  if (priority === 'normal') lines.push('priority normal')
   const torn = lines.find(hasLineBreak)
   if (torn !== undefined) {
     throw new AskeeError(

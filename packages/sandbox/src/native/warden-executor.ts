@@ -17,6 +17,8 @@ export interface WardenExecutorInit {
   readonly tier?: ContainmentTier
   /** Parent cgroup (v2) for tasks. Default: the cgroup of this process. */
   readonly cgroup?: string
+  /** Default `idle`. Only the warden for Linux applies `normal`. */
+  readonly priority?: 'idle' | 'normal'
   /** Number of spare runners, each with its warden, that are kept ready once the first task has run. Default 1. */
   readonly spares?: number
   /** Number of spares to which the pool may grow while tasks are short. Default: `spares`. */
@@ -52,7 +54,7 @@ export function createWardenExecutor(
 ): Executor {
   const { timers, freezer } = components
   const { cache } = engine
-  const { cgroup, startTimeout, overheadBytes = engine.overheadBytes } = init
+  const { cgroup, priority, startTimeout, overheadBytes = engine.overheadBytes } = init
   const start = process.platform === 'linux' ? new ProgramStarter().start : startProgramWithoutHelper
   let started: { launcher: TaskLauncher; report: WardenContainmentReport; engineVersion: string } | null =
     null
@@ -102,7 +104,7 @@ export function createWardenExecutor(
     async start(signal) {
       if (started !== null) return
       await cache?.open()
-      const base = { engine: await engine.policyLines(), overheadBytes, cgroup }
+      const base = { engine: await engine.policyLines(), overheadBytes, cgroup, priority }
       signal?.throwIfAborted()
       const { report, hello } = await probe({ ...base, tier: 'process' })
       assertContainmentTier(report, init.tier ?? 'process')

@@ -1,7 +1,7 @@
 //! Creates a cgroup (version 2) for a task under a delegated parent cgroup.
 
 use super::{idle, own_group};
-use crate::policy::{CgroupChoice, Policy};
+use crate::policy::{CgroupChoice, Policy, Priority};
 use crate::report::Layer;
 use std::fs;
 use std::io;
@@ -69,7 +69,7 @@ impl Cgroup {
     fn limit(&self, policy: &Policy, controllers: &str) -> Vec<Layer> {
         let quota = u64::from(policy.cpu_percent) * CPU_PERIOD_US / 100;
         let cpu = self.set("cpu.max", &format!("{quota} {CPU_PERIOD_US}")).map(|()| {
-            let idle = self.set("cpu.idle", "1").is_ok();
+            let idle = policy.priority == Priority::Idle && self.set("cpu.idle", "1").is_ok();
             format!("cpu.max {}%{}", policy.cpu_percent, if idle { ", cpu.idle" } else { "" })
         });
         let memory = self.set("memory.max", &policy.memory_bytes.to_string()).map(|()| {
@@ -89,13 +89,17 @@ impl Cgroup {
         } else {
             Err("before Linux 5.14".to_owned())
         };
+        let idle = match policy.priority {
+            Priority::Idle => idle::mark_idle(self.path.parent().unwrap_or(&self.path), &self.path),
+            Priority::Normal => Err("the policy wants normal priority".to_owned()),
+        };
         let named = [
             ("cgroup-cpu", cpu),
             ("cgroup-memory", memory),
             ("cgroup-pids", pids),
             ("cgroup-io", io),
             ("cgroup-kill", kill),
-            ("cgroup-idle", idle::mark_idle(self.path.parent().unwrap_or(&self.path), &self.path)),
+            ("cgroup-idle", idle),
         ];
         let layer = |(name, result)| match result {
             Ok(how) => Layer::enforced(name, how),

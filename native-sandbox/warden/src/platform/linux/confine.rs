@@ -5,7 +5,7 @@ use super::mounts::Root;
 use super::process::Confinement;
 use super::rlimits::{self, ResourceLimits};
 use super::{capabilities, landlock, mounts, namespaces, priority, seccomp, sys};
-use crate::policy::Profile;
+use crate::policy::{Priority, Profile};
 use askee_filter::Instruction;
 use std::ffi::{CStr, CString};
 use std::io;
@@ -88,6 +88,7 @@ pub struct Child<'a> {
     pub arguments: &'a [CString],
     pub filter: &'a [Instruction],
     pub bounds: ResourceLimits,
+    pub priority: Priority,
     pub separate: bool,
     pub confinement: Confinement,
 }
@@ -140,7 +141,11 @@ fn confine(child: &Child) -> io::Result<bool> {
     wait_at_gate(child)?;
     // Lower the priority late: on a busy machine it would slow the earlier steps, and the reaper, which can raise
     // it again, exists only now.
-    report(child, Step::IdlePriority, priority::set_idle_priority());
+    match child.priority {
+        Priority::Idle => report(child, Step::IdlePriority, priority::set_idle_priority()),
+        // The new session also detaches the task from the terminal.
+        Priority::Normal => sys::new_session()?,
+    }
     report(child, Step::Rlimits, rlimits::apply(child.bounds, has_namespaces));
     report(child, Step::Landlock, landlock::deny_all(child.program, files.files(child.root)).map(drop));
     #[cfg(feature = "escape")]

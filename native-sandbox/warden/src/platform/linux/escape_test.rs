@@ -5,7 +5,7 @@ use super::process::{self, Confinement, ExitStatus, Spec};
 use super::rlimits::ResourceLimits;
 use super::supervisor::{Supervisor, now};
 use super::{namespaces, open_runner, reserve_descriptors, sys};
-use crate::policy::{ListedFile, Policy, Profile};
+use crate::policy::{ListedFile, Policy, Priority, Profile};
 use crate::report::escape;
 use std::hash::{BuildHasher, Hasher, RandomState};
 use std::io::{self, Read};
@@ -179,6 +179,7 @@ fn attempt(arguments: [&str; 3], profile: Profile, confinement: Confinement) -> 
         profile,
         files: &listed(profile)?,
         bounds: ResourceLimits { memory_bytes: MEMORY_BYTES, cpu_seconds: None, threads },
+        priority: Priority::Idle,
         control: None,
         group: None,
         confinement,

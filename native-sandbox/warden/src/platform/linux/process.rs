@@ -7,7 +7,7 @@ use super::priority::{self, Autogroup};
 use super::reaper::Reaper;
 use super::rlimits::{self, ResourceLimits};
 use super::{namespaces, seccomp, sys};
-use crate::policy::{ListedFile, Profile};
+use crate::policy::{ListedFile, Priority, Profile};
 use crate::report::Layer;
 use std::ffi::CString;
 use std::fs::{self, File};
@@ -45,6 +45,7 @@ pub struct Spec<'a> {
     pub files: &'a [ListedFile],
     pub arguments: &'a [&'a str],
     pub bounds: ResourceLimits,
+    pub priority: Priority,
     pub control: Option<&'a OwnedFd>,
     pub group: Option<&'a Cgroup>,
     pub confinement: Confinement,
@@ -115,6 +116,7 @@ pub fn start(spec: &Spec) -> io::Result<Process> {
             arguments: &arguments,
             filter: &filter,
             bounds: spec.bounds,
+            priority: spec.priority,
             separate: separate.is_ok(),
             confinement: spec.confinement,
         })
