@@ -1,16 +1,14 @@
-import { createHash } from 'node:crypto'
-import { AskeeError, utf8 } from '@askee/core'
-import type { Checkpoint } from './executor.ts'
+import { createHash, type Hash } from 'node:crypto'
+import { utf8 } from '@askee/core'
+import type { Checkpoint, SpooledCheckpoint } from './executor.ts'
+import { badCheckpoint, type SavedStateLimits, SavedStateValidator } from './saved-state.ts'
 
 const MAGIC = utf8('ASKEECKP')
 const VERSION = 1
 const DIGEST_BYTES = 32
 const HEADER_BYTES = MAGIC.byteLength + 2 + 2 * DIGEST_BYTES
-const PAGE_BYTES = 65_536
-const BLOCK_BYTES = 4096
-const BLOCKS_PER_PAGE = PAGE_BYTES / BLOCK_BYTES
-const WORD_BYTES = 8
-const SEALING_STEP = 8 * 1024 * 1024
+/** The bytes that a checkpoint adds to a state. */
+export const ENVELOPE_BYTES = HEADER_BYTES + DIGEST_BYTES
 
 /** Checkpoints that this process created. Resuming from one skips the hash check, because long tasks resume every minute. */
 const sealedHere = new WeakMap<Checkpoint, { readonly module: Uint8Array; readonly input: Uint8Array }>()
@@ -18,51 +16,53 @@ const sealedHere = new WeakMap<Checkpoint, { readonly module: Uint8Array; readon
 /** Cache of module digests, so that a large module is not hashed again for every checkpoint. */
 const moduleDigests = new WeakMap<Uint8Array, Uint8Array>()
 
-/** Limits that a saved state must satisfy to be resumed. */
-export interface SavedStateLimits {
-  /** Number of 64-bit words that hold the task's globals. A saved call stack adds at most `frameWords` words. */
-  readonly stateWords: number
-  readonly frameWords: number
-  readonly fuel: bigint
-  readonly outputBytes: number
-  readonly minimumMemoryBytes: number
-  readonly maximumMemoryBytes: number
+/** Returns a checkpoint's header, and the hash that ends the checkpoint once it has been given the state. */
+export function beginCheckpoint(module: Uint8Array, input: Uint8Array): { header: Uint8Array; hash: Hash } {
+  const header = Uint8Array.of(...MAGIC, VERSION, 0, ...moduleDigest(module), ...sha256(input))
+  return { header, hash: createHash('sha256').update(header) }
 }
 
 /** Wraps a runner's state in a checkpoint that binds it to the module and input. See FRAMES.md. */
 export function encodeTaskCheckpoint(module: Uint8Array, input: Uint8Array, state: Uint8Array): Checkpoint {
-  const steps = sealing(module, input, state)
-  let step = steps.next()
-  while (!step.done) step = steps.next()
-  return step.value
-}
-
-/** Like `encodeTaskCheckpoint`, but awaits `pause` between chunks, so that a large state does not block the event loop. */
-export async function encodeCheckpointInChunks(
-  module: Uint8Array,
-  input: Uint8Array,
-  state: Uint8Array,
-  pause: () => Promise<void>,
-): Promise<Checkpoint> {
-  const steps = sealing(module, input, state)
-  let step = steps.next()
-  for (; !step.done; step = steps.next()) await pause()
-  sealedHere.set(step.value, { module, input })
-  return step.value
-}
-
-function* sealing(module: Uint8Array, input: Uint8Array, state: Uint8Array): Generator<void, Checkpoint> {
-  const checkpoint = new Uint8Array(HEADER_BYTES + state.byteLength + DIGEST_BYTES)
-  checkpoint.set([...MAGIC, VERSION, 0, ...moduleDigest(module), ...sha256(input)])
-  const hash = createHash('sha256').update(checkpoint.subarray(0, HEADER_BYTES))
-  for (let at = 0; at < state.byteLength; at += SEALING_STEP) {
-    if (at > 0) yield
-    const part = state.subarray(at, at + SEALING_STEP)
-    checkpoint.set(part, HEADER_BYTES + at)
-    hash.update(part)
-  }
-  checkpoint.set(hash.digest(), HEADER_BYTES + state.byteLength)
+  const checkpoint = new Uint8Array(ENVELOPE_BYTES + state.byteLength)
+  checkpoint.set(beginCheckpoint(module, input).header)
+  checkpoint.set(state, HEADER_BYTES)
+  checkpoint.set(sha256(checkpoint.subarray(0, -DIGEST_BYTES)), HEADER_BYTES + state.byteLength)
   return checkpoint
+}
+
+export function markAsSealedHere(checkpoint: Checkpoint, module: Uint8Array, input: Uint8Array): Checkpoint {
+  sealedHere.set(checkpoint, { module, input })
+  return checkpoint
+}
+
+/**
+ * Yields the state of a spooled checkpoint, and validates it on the way. The task must not run before the last piece.
+ * @throws AskeeError `sandbox/checkpoint`, like `validateAndDecodeCheckpoint`
+ */
+export async function* readSpooledState(
+  checkpoint: SpooledCheckpoint,
+  { module, input }: { readonly module: Uint8Array; readonly input: Uint8Array },
+  bounds: SavedStateLimits,
+): AsyncGenerator<Uint8Array> {
+  const validator = new SavedStateValidator(bounds)
+  const { header, hash } = beginCheckpoint(module, input)
+  const end = checkpoint.byteLength - DIGEST_BYTES
+  const digest: number[] = []
+  let offset = 0
+  for await (const part of checkpoint.read()) {
+    const [from, to] = [Math.max(0, HEADER_BYTES - offset), Math.max(0, end - offset)]
+    if (!same(part.subarray(0, from), header.subarray(offset, offset + part.byteLength)))
+      throw badCheckpoint('it belongs to another module, input or version')
+    const state = part.subarray(from, to)
+    validator.push(state)
+    hash.update(state)
+    digest.push(...part.subarray(to))
+    offset += part.byteLength
+    yield state
+  }
+  validator.end()
+  if (!same(hash.digest(), Uint8Array.from(digest))) throw badCheckpoint('the digest differs: it is damaged')
 }
 
 /**
@@ -78,20 +78,24 @@ export function validateAndDecodeCheckpoint(
   const origin = sealedHere.get(checkpoint)
   if (origin?.module !== module || origin.input !== input) checkEnvelope(checkpoint, module, input)
   const state = checkpoint.subarray(HEADER_BYTES, -DIGEST_BYTES)
-  validateSavedState(state, bounds)
+  const validator = new SavedStateValidator(bounds)
+  validator.push(state)
+  validator.end()
   return state
 }
 
 function checkEnvelope(checkpoint: Checkpoint, module: Uint8Array, input: Uint8Array): void {
   const end = checkpoint.byteLength - DIGEST_BYTES
-  if (end < HEADER_BYTES) throw bad(`expected at least ${HEADER_BYTES + DIGEST_BYTES} bytes`)
+  if (end < HEADER_BYTES) throw badCheckpoint(`expected at least ${ENVELOPE_BYTES} bytes`)
   const content = checkpoint.subarray(0, end)
-  if (!same(sha256(content), checkpoint.subarray(end))) throw bad('the digest differs: it is damaged')
+  if (!same(sha256(content), checkpoint.subarray(end)))
+    throw badCheckpoint('the digest differs: it is damaged')
   const view = new DataView(content.buffer, content.byteOffset, content.byteLength)
-  if (!same(content.subarray(0, 8), MAGIC)) throw bad('expected the magic ASKEECKP')
-  if (view.getUint16(8, true) !== VERSION) throw bad(`expected version ${VERSION}`)
-  if (!same(content.subarray(10, 42), moduleDigest(module))) throw bad('it belongs to another module')
-  if (!same(content.subarray(42, 74), sha256(input))) throw bad('it belongs to another input')
+  if (!same(content.subarray(0, 8), MAGIC)) throw badCheckpoint('expected the magic ASKEECKP')
+  if (view.getUint16(8, true) !== VERSION) throw badCheckpoint(`expected version ${VERSION}`)
+  if (!same(content.subarray(10, 42), moduleDigest(module)))
+    throw badCheckpoint('it belongs to another module')
+  if (!same(content.subarray(42, 74), sha256(input))) throw badCheckpoint('it belongs to another input')
 }
 
 /** Returns the task state inside a checkpoint. Nothing is validated, so use it only for checkpoints made on this machine. */
@@ -99,60 +103,11 @@ export function extractCheckpointState(checkpoint: Checkpoint): Uint8Array {
   return checkpoint.slice(HEADER_BYTES, checkpoint.byteLength - DIGEST_BYTES)
 }
 
-/** Returns a string that identifies the checkpoint: the digest at its end. */
-export function checkpointId(checkpoint: Checkpoint): string {
-  return Buffer.from(checkpoint.subarray(-DIGEST_BYTES)).toString('hex')
-}
+/** The digest at a checkpoint's end. A spooled checkpoint is compared by identity. */
+export type CheckpointId = string | SpooledCheckpoint
 
-/** Returns the fuel used when the state was saved. */
-export function readFuelUsed(state: Uint8Array): bigint {
-  return new DataView(state.buffer, state.byteOffset, state.byteLength).getBigUint64(0, true)
-}
-
-/**
- * Checks that `state` is the one canonical encoding of a state within `bounds`.
- * @throws AskeeError `sandbox/checkpoint`
- */
-export function validateSavedState(state: Uint8Array, bounds: SavedStateLimits): void {
-  const view = new DataView(state.buffer, state.byteOffset, state.byteLength)
-  let offset = 0
-  /** Moves past `length` bytes, and returns the offset of the first. */
-  const skip = (length: number): number => {
-    if (length > state.byteLength - offset) throw bad('it ends too early')
-    offset += length
-    return offset - length
-  }
-  const u32 = (): number => view.getUint32(skip(4), true)
-
-  const fuel = view.getBigUint64(skip(8), true)
-  if (fuel > bounds.fuel) throw bad(`expected fuel up to ${bounds.fuel}, received ${fuel}`)
-  const words = u32()
-  if (words < bounds.stateWords || words > bounds.stateWords + bounds.frameWords)
-    throw bad(`expected ${bounds.stateWords} words of state, received ${words}`)
-  skip(words * WORD_BYTES)
-  const output = u32()
-  if (output > bounds.outputBytes)
-    throw bad(`expected output up to ${bounds.outputBytes}, received ${output}`)
-  skip(output)
-  const pages = u32()
-  const bytes = pages * PAGE_BYTES
-  if (bytes < bounds.minimumMemoryBytes || bytes > bounds.maximumMemoryBytes)
-    throw bad(`the module cannot have a memory of ${pages} pages`)
-
-  const blocks = pages * BLOCKS_PER_PAGE
-  const zeroBlock = new Uint8Array(BLOCK_BYTES)
-  for (let seen = 0; seen < blocks; ) {
-    const [zeros, data] = [u32(), u32()]
-    const isFirst = seen === 0
-    seen += zeros + data
-    if (seen > blocks) throw bad('its runs are longer than the memory')
-    if ((zeros === 0 && !isFirst) || (data === 0 && seen !== blocks)) throw bad('its runs are not canonical')
-    for (let at = skip(data * BLOCK_BYTES); at < offset; at += BLOCK_BYTES) {
-      if (same(state.subarray(at, at + BLOCK_BYTES), zeroBlock))
-        throw bad('it holds a block of zeros as data')
-    }
-  }
-  if (offset !== state.byteLength) throw bad('bytes follow its end')
+export function checkpointId(checkpoint: Checkpoint | SpooledCheckpoint): CheckpointId {
+  return 'read' in checkpoint ? checkpoint : Buffer.from(checkpoint.subarray(-DIGEST_BYTES)).toString('hex')
 }
 
 function moduleDigest(module: Uint8Array): Uint8Array {
@@ -170,8 +125,4 @@ function sha256(bytes: Uint8Array): Uint8Array {
 
 function same(a: Uint8Array, b: Uint8Array): boolean {
   return Buffer.compare(a, b) === 0
-}
-
-function bad(text: string): AskeeError {
-  return new AskeeError('sandbox/checkpoint', `bad checkpoint: ${text}`)
 }

@@ -57,6 +57,15 @@ export const MIN_PROCESS_BYTES = 64 * 1024 * 1024
 /** A task's state between two steps. It is opaque outside executors, and identical on every engine. */
 export type Checkpoint = Uint8Array
 
+/** A checkpoint that the caller stores outside the memory. */
+export interface SpooledCheckpoint {
+  readonly byteLength: number
+  read(): AsyncIterable<Uint8Array>
+}
+
+/** The size from which a state goes to the request's `spool`. */
+export const MIN_SPOOLED_BYTES = 16 * 1024 * 1024
+
 /** The image: a campaign's shared files as one read-only range of bytes. */
 export interface SharedImageReader {
   readonly size: number
@@ -82,6 +91,16 @@ export interface ExecutionRequest {
   readonly engine?: 'described'
   /** Checkpoint to resume from. */
   readonly resumeFrom?: Checkpoint
+  /** Instead of `resumeFrom`. It is read only if the task's process no longer holds the state. */
+  readonly resumeFromSpool?: SpooledCheckpoint
+  /**
+   * Stores a large checkpoint while the task sends it, so that saving does not double the task's memory. `parts` throws if the
+   * task ends first. The spool may return the checkpoint's bytes if it could not store them.
+   */
+  readonly spool?: (
+    parts: AsyncIterable<Uint8Array>,
+    bytes: number,
+  ) => Promise<SpooledCheckpoint | Checkpoint>
   /**
    * The task stops with a checkpoint after the step in which its total fuel reaches this amount. At least one step runs. Ignored
    * unless the task is stepwise.
@@ -114,7 +133,13 @@ export type FaultCode =
 
 export type ExecutionOutcome =
   | { readonly kind: 'completed'; readonly result: TaskResult }
-  | { readonly kind: 'checkpointed'; readonly checkpoint: Checkpoint; readonly fuel: Fuel }
+  | {
+      readonly kind: 'checkpointed'
+      /** Empty if the checkpoint is `spooled`. */
+      readonly checkpoint: Checkpoint
+      readonly spooled?: SpooledCheckpoint
+      readonly fuel: Fuel
+    }
   | { readonly kind: 'fault'; readonly code: FaultCode; readonly message: string }
   | { readonly kind: 'killed'; readonly reason: string }
 

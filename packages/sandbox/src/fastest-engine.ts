@@ -29,10 +29,17 @@ export function createFastestEngineExecutor(
   const lastCpuTime = new WeakMap<Uint8Array, Milliseconds>()
   let v8: Promise<Executor | null> | undefined
 
-  async function executorFor({ module, limits, engine, resumeFrom }: ExecutionRequest): Promise<Executor> {
+  async function executorFor({
+    module,
+    limits,
+    engine,
+    resumeFrom,
+    resumeFromSpool,
+  }: ExecutionRequest): Promise<Executor> {
     const last = lastCpuTime.get(module)
     const looksLong = last === undefined ? limits.wallTime > SHORT_TIME_LIMIT : last >= LONG_TASK
-    const suitsV8 = resumeFrom !== undefined || looksLong || module.byteLength >= LARGE_MODULE
+    const suitsV8 =
+      (resumeFrom ?? resumeFromSpool) !== undefined || looksLong || module.byteLength >= LARGE_MODULE
     if (engine === 'described' || !suitsV8) return wasmtime
     v8 ??= startV8()
     return (await v8) ?? wasmtime
@@ -52,7 +59,7 @@ export function createFastestEngineExecutor(
     async execute(request) {
       const execution = await (await executorFor(request)).execute(request)
       const { module } = request
-      const isWhole = request.resumeFrom === undefined
+      const isWhole = (request.resumeFrom ?? request.resumeFromSpool) === undefined
       void execution.outcome.then(async ({ kind }) => {
         if (kind === 'completed' && isWhole) lastCpuTime.set(module, (await execution.usage()).cpuTime)
         else if (kind === 'checkpointed') lastCpuTime.set(module, LONG_TASK)

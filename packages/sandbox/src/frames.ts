@@ -30,12 +30,16 @@ export type FrameSizeLimits<Name extends string = FrameName> = { readonly [name 
 export interface Frame<Name extends string = FrameName> {
   readonly name: Name
   readonly payload: Uint8Array
+  /** The length of the whole payload, if `payload` is only its next piece. */
+  readonly totalBytes?: number
 }
 
 /** Initial size of a payload buffer. It grows as bytes arrive, because the length in the header is untrusted. */
 const FIRST_BUFFER_BYTES = 64 * 1024
 /** Growth factor of a payload buffer. It is large because growing copies the data, and unused pages cost nothing. */
 const GROWTH = 32
+/** A larger CHECKPOINT is passed on in pieces, because it can take gigabytes. */
+const MAX_WHOLE_CHECKPOINT_BYTES = 1024 * 1024
 
 /** Encodes the header of a FRAMES.md frame with `length` payload bytes. */
 export function buildFrameHeader(name: FrameName, length: number): Uint8Array {
@@ -100,8 +104,12 @@ export class FrameReader<Name extends string = FrameName> {
         if (this.#headerFilled === FRAME_HEADER_BYTES) this.#readHeader()
       } else {
         const part = chunk.subarray(offset, offset + this.#length - this.#filled)
-        this.#append(part)
         offset += part.byteLength
+        if (this.#name === 'checkpoint' && this.#length > MAX_WHOLE_CHECKPOINT_BYTES) {
+          this.#filled += part.byteLength
+          if (this.#isComplete()) this.#headerFilled = 0
+          yield { name: this.#name, payload: part, totalBytes: this.#length }
+        } else this.#append(part)
       }
     }
   }

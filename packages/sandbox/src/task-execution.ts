@@ -1,11 +1,13 @@
 import { AskeeError, type Clock, errorText, type Fuel, type Logger, type Timers } from '@askee/core'
 import type { Freezer } from '@askee/freezer'
-import { encodeCheckpointInChunks, readFuelUsed, validateSavedState } from './checkpoint.ts'
+import { ENVELOPE_BYTES, readSpooledState } from './checkpoint.ts'
+import { type CheckpointReceiver, receiveCheckpoint } from './checkpoint-receiver.ts'
 import type {
   ExecutionOutcome,
   ExecutionRequest,
   FaultCode,
   RunningTaskHandle,
+  SpooledCheckpoint,
   TaskResourceUsage,
 } from './executor.ts'
 import type { Frame } from './frames.ts'
@@ -69,6 +71,9 @@ export class TaskExecution implements RunningTaskHandle {
   #freezing: Promise<void> | null = null
   #isSuspending = false
   #isSealing = false
+  #receiver: CheckpointReceiver | null = null
+  /** Whether GO has been sent, after which SUSPEND may follow. */
+  #hasStarted = false
   #isReading = false
   #readCost = 0
   #frames = 0
@@ -102,7 +107,8 @@ export class TaskExecution implements RunningTaskHandle {
     process.send('input', request.input)
     if (this.#state !== null) process.send('checkpoint', this.#state)
     this.#state = null
-    process.send('go', encodeGoFramePayload(request.stopAt))
+    if (request.resumeFromSpool === undefined) this.#go()
+    else void this.#resume(request.resumeFromSpool)
     this.#stopTimeLimit = limitCpuTime(this.#components.timers, {
       limit: limits.wallTime,
       // Where the system does not report CPU time, the time during which the task was not frozen stands in for it.
@@ -140,7 +146,7 @@ export class TaskExecution implements RunningTaskHandle {
     }
     if (this.#decided || this.#isSuspending || this.#isSealing) return
     this.#isSuspending = true
-    this.#process.send('suspend')
+    if (this.#hasStarted) this.#process.send('suspend')
   }
 
   async usage(): Promise<TaskResourceUsage> {
@@ -153,14 +159,34 @@ export class TaskExecution implements RunningTaskHandle {
     }
   }
 
+  #go(): void {
+    this.#hasStarted = true
+    this.#process.send('go', encodeGoFramePayload(this.#init.request.stopAt))
+    if (this.#isSuspending) this.#process.send('suspend')
+  }
+
+  async #resume(checkpoint: SpooledCheckpoint): Promise<void> {
+    const { request, bounds } = this.#init
+    try {
+      const state = readSpooledState(checkpoint, request, bounds)
+      await this.#process.sendState(checkpoint.byteLength - ENVELOPE_BYTES, state)
+      if (!this.#decided) this.#go()
+    } catch (error) {
+      this.#fault('fault/bad-checkpoint', errorText(error))
+    }
+  }
+
   #onFrame(frame: Frame): void {
     if (this.#decided || this.#isSealing) return
     if (this.#isReading) throw new AskeeError('sandbox/frame', `expected no ${frame.name} before DATA`)
+    if (!this.#hasStarted && frame.name !== 'fault')
+      throw new AskeeError('sandbox/frame', `expected no ${frame.name} before GO`)
     if (frame.name === 'read') {
       void this.#onRead(decodeReadRequest(frame.payload))
       return
     }
-    this.#frames += 1
+    // The pieces of a checkpoint are one frame.
+    if (this.#receiver === null) this.#frames += 1
     const seconds = (this.#stopwatch.timeIn('running') + this.#stopwatch.timeIn('frozen')) / 1000
     if (this.#frames > FRAMES_AT_ONCE + FRAMES_PER_SECOND * seconds) {
       throw new AskeeError('sandbox/frame', `expected fewer frames than ${this.#frames} in ${seconds} s`)
@@ -168,7 +194,7 @@ export class TaskExecution implements RunningTaskHandle {
     const { limits } = this.#init.request
     if (frame.name === 'log') this.#log(frame.payload)
     else if (frame.name === 'progress') this.#onProgress(decodeProgress(frame.payload, limits.fuel))
-    else if (frame.name === 'checkpoint') this.#onCheckpoint(frame.payload)
+    else if (frame.name === 'checkpoint') this.#onCheckpoint(frame)
     else if (frame.name === 'fault') {
       const { code, message } = decodeFault(frame.payload)
       this.#fault(code, message)
@@ -203,26 +229,34 @@ export class TaskExecution implements RunningTaskHandle {
     this.#emit(() => this.#init.request.onProgress?.({ fuel }))
   }
 
-  #onCheckpoint(state: Uint8Array): void {
+  #onCheckpoint({ payload, totalBytes = payload.byteLength }: Frame): void {
     const { request, bounds } = this.#init
     if (!this.#isSuspending && request.stopAt === undefined)
       throw new AskeeError('sandbox/frame', 'expected no checkpoint: none was asked for')
+    if (this.#receiver === null) {
+      this.#receiver = receiveCheckpoint(request, bounds, this.#process, totalBytes)
+      this.#receiver.checkpoint.catch((error: unknown) =>
+        this.#decide({ kind: 'fault', code: 'fault/host-memory', message: errorText(error) }),
+      )
+    }
     try {
-      validateSavedState(state, bounds)
+      const fuel = this.#receiver.push(payload)
+      if (fuel !== undefined) void this.#seal(this.#receiver, fuel)
     } catch (error) {
       throw new AskeeError('sandbox/frame', errorText(error))
     }
+  }
+
+  async #seal(receiver: CheckpointReceiver, fuel: Fuel): Promise<void> {
     // The runner may exit now, which is no longer a fault.
     this.#isSealing = true
     this.#stopTimeLimit()
-    const pause = () => this.#components.timers.sleep(0)
-    encodeCheckpointInChunks(request.module, request.input, state, pause).then(
-      (checkpoint) => {
-        this.#process.stoppedAt?.(checkpoint)
-        this.#decide({ kind: 'checkpointed', checkpoint, fuel: readFuelUsed(state) as Fuel })
-      },
-      (error) => this.#decide({ kind: 'fault', code: 'fault/host-memory', message: errorText(error) }),
-    )
+    const checkpoint = await receiver.checkpoint.catch(() => undefined)
+    if (checkpoint === undefined) return
+    this.#process.stoppedAt?.(checkpoint)
+    const saved =
+      'read' in checkpoint ? { checkpoint: new Uint8Array(), spooled: checkpoint } : { checkpoint }
+    this.#decide({ kind: 'checkpointed', fuel, ...saved })
   }
 
   #fault(code: FaultCode, message: string): void {
@@ -236,6 +270,7 @@ export class TaskExecution implements RunningTaskHandle {
     this.#decided = true
     this.#stopwatch.enter('stopped')
     this.#stopTimeLimit()
+    this.#receiver?.close()
     const gone = this.#process.kill()
     if (outcome.kind === 'completed' || outcome.kind === 'checkpointed') this.#outcome.resolve(outcome)
     else void gone.then(() => this.#outcome.resolve(outcome))

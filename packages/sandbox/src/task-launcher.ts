@@ -58,7 +58,7 @@ export function createTaskLauncher<P extends SpareProcess>(
       const key =
         series === undefined ? undefined : { series, module, limits, policy: policyOf?.(request) ?? kind }
       try {
-        const reused = key && warm.next(key, request.resumeFrom)
+        const reused = key && warm.next(key, request.resumeFrom ?? request.resumeFromSpool)
         let process = reused
         if (process === undefined) {
           const acquired = await pool.acquire(kind)

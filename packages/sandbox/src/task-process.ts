@@ -1,6 +1,6 @@
 import type { Milliseconds } from '@askee/core'
 import type { Freezer, TaskProcess as FrozenProcess, TaskHandle } from '@askee/freezer'
-import type { Checkpoint, FaultCode } from './executor.ts'
+import type { Checkpoint, FaultCode, SpooledCheckpoint } from './executor.ts'
 import type { Frame, FrameName, FrameSizeLimits } from './frames.ts'
 
 /** Why this node could not run a task. */
@@ -37,6 +37,10 @@ export interface TaskProcess {
   allow(caps: FrameSizeLimits): void
   /** Sends one frame without concatenating the parts of its payload. */
   send(name: FrameName, ...parts: readonly Uint8Array[]): void
+  /** Sends a CHECKPOINT frame as fast as the runner reads it. No other frame may be sent until this resolves. */
+  sendState(bytes: number, parts: AsyncIterable<Uint8Array>): Promise<void>
+  /** Stops or continues reading the runner's output. While it is stopped, requests to a warden are not answered either. */
+  setReading(isReading: boolean): void
   /**
    * Suspends the task. Resolves once all its threads have stopped or it has exited.
    * @throws AskeeError `sandbox/unsupported`, at once, where a process cannot be frozen
@@ -46,7 +50,7 @@ export interface TaskProcess {
   /** Kills the process, even if it is frozen. Resolves when the task is gone; its warden may exit later (see `exited`). */
   kill(): Promise<void>
   /** Called before `kill` if the task stopped at a checkpoint. The process may then be kept for the task to resume in. */
-  stoppedAt?(checkpoint: Checkpoint): void
+  stoppedAt?(checkpoint: Checkpoint | SpooledCheckpoint): void
   /** Resolves to null if the system does not report usage. */
   usage(): Promise<ProcessUsage | null>
 }

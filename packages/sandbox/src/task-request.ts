@@ -1,9 +1,10 @@
 import { AskeeError, type Fuel } from '@askee/core'
-import { type SavedStateLimits, validateAndDecodeCheckpoint } from './checkpoint.ts'
+import { validateAndDecodeCheckpoint } from './checkpoint.ts'
 import { type ExecutionRequest, MIN_PROCESS_BYTES } from './executor.ts'
 import { linearMemoryLimit } from './memory-limit.ts'
 import { MAX_INPUT_BYTES, MAX_MODULE_BYTES, MAX_OUTPUT_BYTES } from './messages.ts'
 import { type ModuleMetadata, readModuleMetadata } from './module-shape.ts'
+import type { SavedStateLimits } from './saved-state.ts'
 import type { Fault } from './task-process.ts'
 
 const MAX_MEMORY_BYTES = 65_536 * 65_536
@@ -47,9 +48,9 @@ export function prepareTask(request: ExecutionRequest): PreparedTask | Fault {
     if (initial > linearMemoryLimit(limits))
       return { code: 'fault/host-memory', message: `the task starts with ${initial} bytes of memory` }
     const bounds = { ...shape, fuel: limits.fuel, outputBytes: limits.outputBytes }
-    if (resumeFrom === undefined) return { shape, bounds, state: null }
-    if (shape.entry !== 'step')
+    if ((resumeFrom ?? request.resumeFromSpool) !== undefined && shape.entry !== 'step')
       return { code: 'fault/bad-checkpoint', message: 'bad checkpoint: a module with run() has none' }
+    if (resumeFrom === undefined) return { shape, bounds, state: null }
     return { shape, bounds, state: validateAndDecodeCheckpoint(resumeFrom, module, input, bounds) }
   } catch (error) {
     if (!(error instanceof AskeeError)) throw error

@@ -1,6 +1,6 @@
 import type { Milliseconds, Timers } from '@askee/core'
-import { checkpointId } from './checkpoint.ts'
-import type { Checkpoint, ExecutionLimits } from './executor.ts'
+import { type CheckpointId, checkpointId } from './checkpoint.ts'
+import type { Checkpoint, ExecutionLimits, SpooledCheckpoint } from './executor.ts'
 import { linearMemoryLimit } from './memory-limit.ts'
 import type { ProcessUsage, ReusableProcess, TaskProcess } from './task-process.ts'
 
@@ -27,7 +27,7 @@ interface Waiting {
   readonly process: ReusableProcess
   readonly cancelEnd: () => void
   /** Id of the checkpoint at which the runner's task is paused. Undefined if the task has ended. */
-  readonly pausedAt: string | undefined
+  readonly pausedAt: CheckpointId | undefined
   /** Whether the runner can take another task. This becomes true once the previous task's resource usage has been read. */
   isReady: boolean
 }
@@ -36,7 +36,7 @@ interface WarmRunnerPool {
   /** Wraps a newly started process for its first task. */
   serve(process: ReusableProcess, key: RunnerReuseKey): TaskProcess
   /** Returns the runner that is paused at `resumeFrom`, or else an idle runner for this kind of task. */
-  next(key: RunnerReuseKey, resumeFrom?: Checkpoint): TaskProcess | undefined
+  next(key: RunnerReuseKey, resumeFrom?: Checkpoint | SpooledCheckpoint): TaskProcess | undefined
   /** Ends the idle runners of this series, or all idle runners. */
   end(series?: string): void
 }
@@ -84,7 +84,7 @@ export function createWarmRunnerPool(timers: Timers): WarmRunnerPool {
     },
     next(key, resumeFrom) {
       // The latest is taken, so that surplus runners time out.
-      const find = (pausedAt?: string): Waiting | undefined =>
+      const find = (pausedAt?: CheckpointId): Waiting | undefined =>
         waiting.findLast((one) => one.isReady && one.pausedAt === pausedAt && isSame(one.key, key))
       const found = (resumeFrom && find(checkpointId(resumeFrom))) ?? find()
       if (found === undefined) return undefined
@@ -96,7 +96,7 @@ export function createWarmRunnerPool(timers: Timers): WarmRunnerPool {
 }
 
 /** Whether replacing the runner would be slow, because it holds a paused task or a large compiled module. */
-function isCostly({ module }: RunnerReuseKey, pausedAt: string | undefined): boolean {
+function isCostly({ module }: RunnerReuseKey, pausedAt: CheckpointId | undefined): boolean {
   return pausedAt !== undefined || module.byteLength >= LARGE_MODULE_BYTES
 }
 
@@ -113,14 +113,14 @@ function isSame(one: RunnerReuseKey, other: RunnerReuseKey): boolean {
 
 /** How a task starts: in a new process, in a process that ran other tasks, or by continuing where it paused. */
 type Start = 'first' | 'later' | 'continued'
-type OnFree = (usage: Promise<unknown>, pausedAt: string | undefined) => void
+type OnFree = (usage: Promise<unknown>, pausedAt: CheckpointId | undefined) => void
 
 /** Returns one task's use of a reusable process. Its `kill` frees the process instead, after a result or a checkpoint. */
 function leaseProcess(process: ReusableProcess, start: Start, onFree: OnFree): TaskProcess {
   const earlierCpuTime = start === 'first' ? 0 : (process.used?.cpuTime ?? 0)
   let isClean = true
   let hasResult = false
-  let pausedAt: string | undefined
+  let pausedAt: CheckpointId | undefined
   let ended: Promise<void> | null = null
   /** This task's final usage, saved when the process is released for reuse. */
   let finalUsage: ProcessUsage | null = null
@@ -158,6 +158,10 @@ function leaseProcess(process: ReusableProcess, start: Start, onFree: OnFree): T
       if (name === 'suspend') isClean = false
       process.send(name, ...parts)
     },
+    async sendState(bytes, parts) {
+      if (start !== 'continued') await process.sendState(bytes, parts)
+    },
+    setReading: (isReading) => process.setReading(isReading),
     async freeze() {
       isClean = false
       await process.freeze()

@@ -32,6 +32,26 @@ export function* splitCheckpoint(checkpoint: Uint8Array): Generator<Uint8Array> 
   }
 }
 
+/** Like `splitCheckpoint`, for a checkpoint that arrives in parts of any size. */
+export async function* splitCheckpointStream(parts: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const buffer = new Uint8Array(MAX_CHUNK_BYTES)
+  let filled = 0
+  for await (const part of parts) {
+    for (let at = 0; at < part.byteLength; ) {
+      const piece = part.subarray(at, at + MAX_CHUNK_BYTES - filled)
+      buffer.set(piece, filled)
+      at += piece.byteLength
+      filled += piece.byteLength
+      if (filled < MAX_CHUNK_BYTES) break
+      const [chunk = buffer] = splitCheckpoint(buffer)
+      yield chunk.slice()
+      buffer.copyWithin(0, chunk.byteLength)
+      filled -= chunk.byteLength
+    }
+  }
+  yield* splitCheckpoint(buffer.subarray(0, filled))
+}
+
 /** Encodes the index block, which lists a checkpoint's chunks in order. Its digest identifies the checkpoint. */
 export function encodeChunkIndex(chunks: readonly Chunk[]): Uint8Array {
   const index = Buffer.alloc(chunks.length * ENTRY_BYTES)

@@ -5,6 +5,7 @@ export class FlowControlWindow {
   readonly #write: (chunk: Uint8Array) => void
   readonly #waiting: Uint8Array[] = []
   #room = SEND_WINDOW_BYTES
+  readonly #onDrained: (() => void)[] = []
 
   constructor(write: (chunk: Uint8Array) => void) {
     this.#write = write
@@ -21,6 +22,11 @@ export class FlowControlWindow {
     this.#flush()
   }
 
+  /** Resolves when all bytes have been sent. */
+  async drained(): Promise<void> {
+    if (this.#waiting.length > 0) await new Promise<void>((resolve) => this.#onDrained.push(resolve))
+  }
+
   #flush(): void {
     for (let next = this.#waiting[0]; next !== undefined && this.#room > 0; next = this.#waiting[0]) {
       const chunk = next.subarray(0, Math.min(MAX_FRAME_CHUNK_BYTES, this.#room))
@@ -29,5 +35,6 @@ export class FlowControlWindow {
       else this.#waiting[0] = next.subarray(chunk.byteLength)
       this.#write(chunk)
     }
+    if (this.#waiting.length === 0) for (const resolve of this.#onDrained.splice(0)) resolve()
   }
 }

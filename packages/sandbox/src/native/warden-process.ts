@@ -90,6 +90,20 @@ export class WardenProcess implements ReusableProcess {
     else for (const part of all) this.#window.push(part)
   }
 
+  async sendState(bytes: number, parts: AsyncIterable<Uint8Array>): Promise<void> {
+    this.#window.push(buildFrameHeader('checkpoint', bytes))
+    for await (const part of parts) {
+      await Promise.race([this.#window.drained(), this.#ended.promise])
+      if (this.isGone || this.#isKilled) return
+      this.#window.push(part)
+    }
+  }
+
+  setReading(isReading: boolean): void {
+    if (isReading) this.#stdout?.resume()
+    else this.#stdout?.pause()
+  }
+
   freeze(): Promise<void> {
     return this.#ask('freeze', 'frozen')
   }

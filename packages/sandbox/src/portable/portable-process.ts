@@ -81,6 +81,14 @@ export class PortableProcess implements ReusableProcess {
     this.#runner.send(name, ...parts)
   }
 
+  sendState(bytes: number, parts: AsyncIterable<Uint8Array>): Promise<void> {
+    return this.#runner.sendState(bytes, parts)
+  }
+
+  setReading(isReading: boolean): void {
+    this.#runner.setReading(isReading)
+  }
+
   freeze(): Promise<void> {
     if (this.#control === null) {
       throw new AskeeError('sandbox/unsupported', 'this system cannot freeze a process; kill it instead')

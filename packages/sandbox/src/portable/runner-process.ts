@@ -90,6 +90,20 @@ export class RunnerProcess {
     stdin.uncork()
   }
 
+  async sendState(bytes: number, parts: AsyncIterable<Uint8Array>): Promise<void> {
+    const { stdin } = this.#child
+    stdin?.write(buildFrameHeader('checkpoint', bytes))
+    for await (const part of parts) {
+      if (stdin === null || this.isGone) return
+      await new Promise((resolve) => stdin.write(part, resolve))
+    }
+  }
+
+  setReading(isReading: boolean): void {
+    if (isReading) this.#child.stdout?.resume()
+    else this.#child.stdout?.pause()
+  }
+
   async kill(): Promise<void> {
     if (!this.isGone && this.pid !== undefined) {
       this.#child.kill('SIGKILL')
