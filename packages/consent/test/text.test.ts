@@ -179,6 +179,17 @@ describe('the consent text', () => {
     expect(hashes.filter((hash) => resolveAcceptedTextDigest(wider, hash) !== undefined)).toEqual([])
   })
 
+  it('CON-2 CON-3 leaves the number of whole CPUs to the rules, and still accepts the hash of the percentage', () => {
+    const { permissions } = SAMPLE_CONSENT_TERMS
+    const resources = { ...permissions.resources, cpuPercentMax: 100 }
+    const text = textOf({ ...SAMPLE_CONSENT_TERMS, permissions: { ...permissions, resources } })
+    expect(text).toContain('it may use as many processors as your rules allow, 64 MiB')
+    const half = textOf(SAMPLE_CONSENT_TERMS)
+    const released = digestOfConsentText(half.replaceAll('50 %', '100 %'))
+    expect(resolveAcceptedTextDigest(text, released)).toBe(digestOfConsentText(text))
+    expect(resolveAcceptedTextDigest(text, digestOfConsentText(half))).toBeUndefined()
+  })
+
   it('CON-2 can be rewritten exactly into its oldest wording, even if the requester’s name imitates lines of the text', () => {
     expect(digestOfConsentText(variants().map(toOldestConsentText).join(''))).toBe(VARIANTS_BEFORE_REWORDING)
   })

@@ -5,8 +5,13 @@
  */
 type Rewording = readonly (readonly [newer: RegExp, older: string])[]
 
-/** Turns the current consent text into its second version, which did not mention CPU time, saved tasks or shared files. */
-const TO_PREVIOUS: Rewording = [
+/** Turns the current consent text into its third version, which gave whole CPUs as a percentage. */
+const TO_THIRD: Rewording = [
+  [/^(For [\w ]+ it may use) as many processors as your rules allow/m, '$1 up to 100 % of the processor'],
+]
+
+/** Turns the third version of the consent text into the second, which did not mention CPU time, saved tasks or shared files. */
+const TO_SECOND: Rewording = [
   [/^(Each task: .*) of processor time (and .*)\n +\(the engine .*\n +\(it is saved .*$/m, '$1 $2'],
   [/^(Storage: .*) results, saved tasks and/m, '$1 results and'],
   [/^(Network: .*)\n +\(shared files .*$/m, '$1'],
@@ -66,9 +71,10 @@ const TO_FIRST: Rewording = [
   [/^(Ending it: .*) Running work stops/m, '$1 Running work dies'],
 ]
 
-/** Rewrites a consent text as it read before it mentioned CPU time, saved tasks and shared files. */
-export function toPreviousConsentText(text: string): string {
-  return reword(text, TO_PREVIOUS)
+/** Returns a consent text as its third and its second version read. */
+export function listRecentWordings(text: string): string[] {
+  const third = reword(text, TO_THIRD)
+  return [third, reword(third, TO_SECOND)]
 }
 
 /**
@@ -76,7 +82,7 @@ export function toPreviousConsentText(text: string): string {
  * 0.1 did not show.
  */
 export function toOldestConsentText(text: string): string {
-  return reword(toPreviousConsentText(text), TO_FIRST)
+  return reword(text, [...TO_THIRD, ...TO_SECOND, ...TO_FIRST])
 }
 
 function reword(text: string, rewording: Rewording): string {

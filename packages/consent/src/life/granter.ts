@@ -4,7 +4,7 @@ import { applyChoicesToTerms, diffTerms, intersectTerms } from '../intersect.ts'
 import type { ConsentTerms } from '../terms.ts'
 import { grantConsent, renewConsent } from '../token/grant.ts'
 import { type Consent, getGrantedTerms, getTokenIds, toConsentEntry } from './consents.ts'
-import { toPreviousConsentText } from './earlier-text.ts'
+import { listRecentWordings } from './earlier-text.ts'
 import type { EffectRunner, RegistryContext } from './effect-runner.ts'
 import { allowsWork, INITIAL_CONSENT_STATE, transitionConsent } from './machine.ts'
 import { signConsentManifest, verifyConsentManifest } from './manifest.ts'
@@ -107,7 +107,8 @@ export function createGranter(context: RegistryContext, { act }: EffectRunner): 
     grant(id, accepted) {
       const consent = consents.find(id)
       const text = shownTexts.get(consent)
-      const isPrevious = text !== undefined && accepted === digestOfConsentText(toPreviousConsentText(text))
+      const isPrevious =
+        text !== undefined && listRecentWordings(text).map(digestOfConsentText).includes(accepted)
       const textDigest = isPrevious ? digestOfConsentText(text) : accepted
       const now = clock.now()
       const { state, manifest, id: token } = consent

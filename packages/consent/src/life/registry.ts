@@ -90,7 +90,7 @@ export interface ConsentRegistry extends ConsentGate, ConsentEndNotifier, Consen
   review(
     id: string,
     choices: ConsentChoices,
-    containment: 'contained' | 'process',
+    containment: 'contained' | 'process' | 'browser',
     processor?: CpuLimitEnforcement,
     domain?: DomainConfirmation,
   ): ConsentReview

@@ -1,7 +1,7 @@
 import { HOUR } from '@askee/core/units'
 import { type ConsentTerms, type DataCategory, flattenLimits, type TaskKind } from '../terms.ts'
 import { digestOfText } from '../token/jws.ts'
-import { toOldestConsentText, toPreviousConsentText } from './earlier-text.ts'
+import { listRecentWordings, toOldestConsentText } from './earlier-text.ts'
 import type { ConsentManifest } from './manifest.ts'
 
 const KIND_WORDS: Readonly<Record<TaskKind, string>> = {
@@ -20,6 +20,7 @@ const CONTAINMENT_WORDS = {
   contained: 'in a sandbox of the operating system, without access to your files or the network.',
   process:
     'in a process of its own. On this machine only the JavaScript engine keeps it from your files and the network: allow this only to people you trust.',
+  browser: "in your browser's sandbox, without access to your files or the network.",
 } as const
 
 const UNITS = [
@@ -84,7 +85,7 @@ export function digestWithoutReliabilityReports(text: string): string {
  */
 export function resolveAcceptedTextDigest(text: string, accepted: string): string | undefined {
   const earlier = toOldestConsentText(text)
-  if ([text, toPreviousConsentText(text), earlier].map(digestOfConsentText).includes(accepted))
+  if ([text, ...listRecentWordings(text), earlier].map(digestOfConsentText).includes(accepted))
     return digestOfConsentText(text)
   const released = digestOfConsentText(earlier.slice(earlier.indexOf('\n\n') + 2))
   const withoutReports = digestWithoutReliabilityReports(text)
@@ -94,6 +95,7 @@ export function resolveAcceptedTextDigest(text: string, accepted: string): strin
 const FILES_WORDS: Readonly<Record<Containment, string>> = {
   contained: 'It cannot see your files.',
   process: 'Only the JavaScript engine keeps it from your files: agree only if you trust the requester.',
+  browser: 'It cannot see your files. You trust the script of this website.',
 }
 
 function summary(
@@ -112,10 +114,9 @@ function summary(
       : `Node ${requester.slice(0, 8)}…${requester.slice(-6)}`
   const isConfirmed = author === requester && domain !== null && confirmation === 'confirmed'
   const home = isConfirmed ? ` of ${domain} (confirmed by its website)` : ''
-  const share =
-    processor === 'held'
-      ? `up to ${cpuPercentMax} % of the processor`
-      : 'all the processor time that your programs leave'
+  const whole = `as many processors as ${containment === 'browser' ? 'you choose' : 'your rules allow'}`
+  const limited = cpuPercentMax === 100 ? whole : `up to ${cpuPercentMax} % of the processor`
+  const share = processor === 'held' ? limited : 'all the processor time that your programs leave'
   return [
     `${who}${home} asks to use this computer for: ${terms.purposes.map(quoted).join(', ')}.`,
     `For ${span(terms.lifetime)} it may use ${share}, ${ramMbMax} MiB of memory a task and ${storageGbMax} GB of disk.${terms.data.includes('personal') ? ' The work is about persons.' : ''}`,
@@ -132,6 +133,7 @@ function details(
 ): string {
   const { resources, tasks, monitoring } = terms.permissions
   const lifetime = span(terms.lifetime)
+  const isTab = containment === 'browser'
   return [
     `Who asks:       node ${manifest.requester}`,
     `                ${signerNote(manifest)}`,
@@ -144,17 +146,23 @@ function details(
     `Each task:      at most ${span(tasks.maxDurationHours * HOUR)} of processor time and ${resources.ramMbMax} MiB of memory`,
     '                (the engine that compiles and runs it takes extra memory, more for a larger program)',
     '                (it is saved on disk, and resumes after a pause or a restart)',
-    `Processor:      up to ${resources.cpuPercentMax} %${PROCESSOR_WORDS[processor]}`,
+    `Processor:      up to ${resources.cpuPercentMax} %${isTab && processor === 'held' ? ' of one processor for each task' : PROCESSOR_WORDS[processor]}`,
     `Storage:        up to ${resources.storageGbMax} GB on disk for its programs, inputs, results, saved tasks and compiled code; more is refused`,
-    '                (logs are not counted; the agent also has its own limit for all consents together)',
+    ...(isTab
+      ? []
+      : [
+          '                (logs are not counted; the agent also has its own limit for all consents together)',
+        ]),
     `Network:        up to ${resources.bandwidthMbpsMax} Mbit/s to and from that node together, in bursts of 1.25 MiB or a tenth of a second; more waits`,
     '                (shared files may also travel to and from its other volunteers, within this limit)',
     '                (the upkeep of the mesh is not counted: connections, keys, news and records of others)',
-    `While you work: tasks give way to you; Askee measures the load of the machine${monitoring.resourceMonitoring ? '' : ' for that alone'}; it logs what it does`,
+    isTab
+      ? 'While you work: a tab cannot notice you or other programs, and keeps working'
+      : `While you work: tasks give way to you; Askee measures the load of the machine${monitoring.resourceMonitoring ? '' : ' for that alone'}; it logs what it does`,
     'What leaves:    results and saved states of the tasks, how much work they took, and this consent. No files of yours.',
     'Others learn:   the IP address of this machine, and that it takes part.',
     `Where it runs:  ${CONTAINMENT_WORDS[containment]}`,
-    'Ending it:      at any time, with one command: askee consent revoke. Running work stops at once and its data is erased.',
+    `Ending it:      at any time, with ${isTab ? 'the button on this page' : 'one command: askee consent revoke'}. Running work stops at once and its data is erased.`,
   ].join('\n')
 }
 
