@@ -1,5 +1,6 @@
 import type { Milliseconds } from '@askee/core'
-import type { ExecutionRequest, Executor } from './executor.ts'
+import type { ExecutionRequest, Executor, RunningTaskHandle } from './executor.ts'
+import { withCompilerFallback } from './fallback-task.ts'
 
 /**
  * An instrumented module of this many bytes or more counts as large, and runs on V8, which compiles lazily. wasmtime compiles the
@@ -18,7 +19,8 @@ const ON_V8 =
 
 /**
  * Runs each task on the engine that is expected to finish it sooner: V8 for large modules and long tasks, otherwise wasmtime,
- * which starts faster. `describe()` reports wasmtime, and requests with `engine: 'described'` always run on wasmtime.
+ * which starts faster. If that engine cannot compile the module, the other one runs it.
+ * `describe()` reports wasmtime, and requests with `engine: 'described'` always run on wasmtime.
  * @param startV8 called on first use of V8; resolves to null if V8 cannot be sandboxed
  */
 export function createFastestEngineExecutor(
@@ -27,12 +29,20 @@ export function createFastestEngineExecutor(
 ): Executor {
   /** CPU time of each module's last task. The key is the module's byte array, which callers reuse for all of its tasks. */
   const lastCpuTime = new WeakMap<Uint8Array, Milliseconds>()
+  /** The engine for each module that the other engine failed to compile. */
+  let fallbacks = new WeakMap<Uint8Array, Executor>()
   let v8: Promise<Executor | null> | undefined
+  let isStopped = false
 
-  async function executorFor({
+  async function ensureV8(): Promise<Executor | null> {
+    if (isStopped) return null
+    v8 ??= startV8()
+    return await v8
+  }
+
+  async function fastestFor({
     module,
     limits,
-    engine,
     resumeFrom,
     resumeFromSpool,
   }: ExecutionRequest): Promise<Executor> {
@@ -40,14 +50,30 @@ export function createFastestEngineExecutor(
     const looksLong = last === undefined ? limits.wallTime > SHORT_TIME_LIMIT : last >= LONG_TASK
     const suitsV8 =
       (resumeFrom ?? resumeFromSpool) !== undefined || looksLong || module.byteLength >= LARGE_MODULE
-    if (engine === 'described' || !suitsV8) return wasmtime
-    v8 ??= startV8()
-    return (await v8) ?? wasmtime
+    return (suitsV8 ? await ensureV8() : null) ?? wasmtime
+  }
+
+  async function launch(request: ExecutionRequest): Promise<RunningTaskHandle> {
+    if (request.engine === 'described') return wasmtime.execute(request)
+    const executor = fallbacks.get(request.module) ?? (await fastestFor(request))
+    // A retry would keep the checkpoint, which can take gigabytes, in memory for the whole run.
+    if (request.resumeFrom !== undefined) return executor.execute(request)
+    return withCompilerFallback(await executor.execute(request), async () => {
+      const other = executor === wasmtime ? await ensureV8() : wasmtime
+      if (other === null) return null
+      fallbacks.set(request.module, other)
+      return other.execute(request)
+    })
   }
 
   return {
-    start: (signal) => wasmtime.start(signal),
+    async start(signal) {
+      isStopped = false
+      await wasmtime.start(signal)
+    },
     async stop() {
+      isStopped = true
+      fallbacks = new WeakMap()
       const started = await v8
       v8 = undefined
       await Promise.all([wasmtime.stop(), started?.stop()])
@@ -57,7 +83,7 @@ export function createFastestEngineExecutor(
       return { ...rest, layers: [...layers, ON_V8] }
     },
     async execute(request) {
-      const execution = await (await executorFor(request)).execute(request)
+      const execution = await launch(request)
       const { module } = request
       const isWhole = (request.resumeFrom ?? request.resumeFromSpool) === undefined
       void execution.outcome.then(async ({ kind }) => {

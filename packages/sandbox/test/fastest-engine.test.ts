@@ -8,28 +8,36 @@ import {
   locateNativeBinaries,
 } from '../src/index.ts'
 import {
+  buildExecutionRequest,
   buildTaskFromInstructions,
   executeToOutcome,
   formatOutcome,
   type RequestOverrides,
 } from '../src/testing/index.ts'
+import { buildManuallyMeteredTask } from '../src/testing/wat.ts'
 import { testComponents } from './quiet-logger.ts'
 import { raiseSandboxPriority } from './support/sandbox-priority.ts'
 
 const binaries = locateNativeBinaries()
 const WRITE = '(call $output_write (i32.const 0) (i32.const 4))'
 const LARGE = `(data "${'a'.repeat(512 * 1024)}")`
+/** wasmtime's compiler needs memory for each pair of a local and a block, which exceeds `LITTLE_MEMORY`. */
+const UNCOMPILABLE = `(func (local ${'i32 '.repeat(5000)}) ${'(block)'.repeat(20_000)}
+  ${Array.from({ length: 5000 }, (_, local) => `(local.set ${local} (i32.const 1))`).join('')})`
+const LITTLE_MEMORY = { limits: { processBytes: 64 * 1024 * 1024 } }
 
 describe.skipIf('missing' in binaries)('the executor that picks the faster engine', () => {
   const portable = createPortableExecutor(testComponents)
   let onV8 = 0
   let isV8Here = true
+  let onV8Request: (() => void) | undefined
   const v8: Executor = {
     start: () => portable.start(),
     stop: () => portable.stop(),
     describe: () => portable.describe(),
     execute: (request: ExecutionRequest) => {
       onV8 += 1
+      onV8Request?.()
       return portable.execute(request)
     },
   }
@@ -70,6 +78,35 @@ describe.skipIf('missing' in binaries)('the executor that picks the faster engin
 
   it('SBX-3 uses wasmtime even for a large module if the request asks for the engine that describe() reports', async () => {
     expect(await isOnV8(await buildTaskFromInstructions(WRITE, LARGE), { engine: 'described' })).toBe(false)
+  })
+
+  it('SBX-3 falls back to V8 if wasmtime cannot compile a module, and starts its next task there', async () => {
+    const module = await buildManuallyMeteredTask(WRITE, UNCOMPILABLE)
+    expect(await isOnV8(module, LITTLE_MEMORY)).toBe(true)
+    const next = await executor.execute(buildExecutionRequest(module, LITTLE_MEMORY))
+    expect(onV8).toBe(2)
+    await next.outcome
+  })
+
+  it('SBX-3 reports the failed compiler if the task must run on wasmtime', async () => {
+    const module = await buildManuallyMeteredTask(WRITE, UNCOMPILABLE)
+    const outcome = await executeToOutcome(executor, module, { ...LITTLE_MEMORY, engine: 'described' })
+    expect(outcome).toMatchObject({
+      code: 'fault/module',
+      message: expect.stringContaining('could not be compiled'),
+    })
+  })
+
+  it('SBX-5 a freeze during the change of engine applies to the second attempt, and so does a kill', async () => {
+    const module = await buildManuallyMeteredTask('(loop (br 0))', UNCOMPILABLE)
+    const task = await executor.execute(buildExecutionRequest(module, LITTLE_MEMORY))
+    await new Promise<void>((resolve) => {
+      onV8Request = resolve
+    })
+    await task.freeze()
+    await expect.poll(async () => (await task.usage()).frozenTime).toBeGreaterThan(0)
+    await task.kill('revoked')
+    expect(await task.outcome).toEqual({ kind: 'killed', reason: 'revoked' })
   })
 
   it('SBX-3 uses wasmtime if V8 cannot be sandboxed', async () => {

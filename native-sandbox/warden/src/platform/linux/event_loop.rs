@@ -9,6 +9,7 @@ use std::io::{self, ErrorKind, Read, Write};
 use std::mem::ManuallyDrop;
 use std::os::fd::{AsRawFd, FromRawFd, OwnedFd, RawFd};
 
+const SIGSYS: i32 = 31;
 const BUFFER_BYTES: usize = 64 * 1024;
 /// The warden stops reading the runner's output while this many bytes are waiting to be sent to the
 /// agent.
@@ -143,6 +144,8 @@ fn serve_compiler(
         Some(0) => {
             let how = match child.reap(0) {
                 Some(ExitStatus::Exited(code)) => format!("exit code {code}"),
+                // A failed allocation calls abort, whose system calls the seccomp filter forbids.
+                Some(ExitStatus::Signalled(SIGSYS)) => "wasmtime's compiler ran out of memory or crashed".to_owned(),
                 Some(ExitStatus::Signalled(signal)) => format!("signal {signal}"),
                 None => "unknown".to_owned(),
             };
