@@ -5,9 +5,10 @@
 import { copyFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { BENCHMARK_PROGRAMS } from '../test/programs/benchmarks.ts'
 import { buildProgram } from '../test/programs/build.ts'
 import { selectPrograms } from '../test/programs/catalog.ts'
-import { runTimed, writeJobFiles } from '../test/programs/run.ts'
+import { runJobTimed, writeJobFiles } from '../test/programs/run.ts'
 
 const { values, positionals } = parseArgs({
   options: { scale: { type: 'string', default: '1' } },
@@ -16,7 +17,7 @@ const { values, positionals } = parseArgs({
 const [destination, ...names] = positionals
 if (destination === undefined) throw new Error('expected the folder to export to')
 
-for (const program of selectPrograms(names)) {
+for (const program of selectPrograms(names, BENCHMARK_PROGRAMS)) {
   const built = await buildProgram(program, console.error)
   const job = built.job(Number(values.scale))
   const folder = join(destination, program.name)
@@ -25,9 +26,9 @@ for (const program of selectPrograms(names)) {
   copyFileSync(built.native, join(folder, 'native'))
   const description = { args: job.args, files: Object.keys(job.files), stdin: null }
   writeFileSync(join(folder, 'job.json'), `${JSON.stringify(description)}\n`)
-  const { stdout, cpuTime } = await runTimed([built.native, ...job.args], folder)
-  writeFileSync(join(folder, 'expected.out'), stdout)
+  const { result, cpuTime } = await runJobTimed([built.native], job)
+  writeFileSync(join(folder, 'expected.out'), result, 'latin1')
   console.log(
-    `${folder}: ${(cpuTime / 1000).toFixed(2)} native CPU seconds, ${stdout.byteLength} bytes of output`,
+    `${folder}: ${(cpuTime / 1000).toFixed(2)} native CPU seconds, ${result.length} bytes of output`,
   )
 }

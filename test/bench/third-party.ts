@@ -1,20 +1,20 @@
 /**
- * M-19: CPU time of third-party programs as tasks, divided by that of their native builds. A task's time includes starting its
- * process and compiling its module, as for the first task of a campaign.
+ * M-19: CPU time of third-party programs as tasks, divided by that of their native builds and of the same modules on bare V8.
+ * A task's time includes starting its process and compiling its module, as for the first task of a campaign.
  */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { loadavg, tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { readFileSync } from 'node:fs'
+import { loadavg } from 'node:os'
 import { type Fuel, utf8 } from '@askee/core'
 import { IS_SMOKE_RUN } from '@askee/core/testing'
-import { chooseExecutor, createPortableExecutor, type Executor, locateNativeBinaries } from '@askee/sandbox'
+import { chooseExecutor, createPortableExecutor, type Executor } from '@askee/sandbox'
 import { decodeProgramOutput, encodeProgramInput, prepareTask } from '@askee/wasi'
 import { instrument } from '@askee/wasm'
 import { BENCHMARK_COMPONENTS, withExecutor } from '../../packages/sandbox/bench/sample.ts'
 import { raiseSandboxPriority } from '../../packages/sandbox/test/support/sandbox-priority.ts'
+import { BENCHMARK_PROGRAMS, HELD_OUT_PROGRAMS } from '../programs/benchmarks.ts'
 import { type BuiltProgram, buildProgram, findMissingBuildTools } from '../programs/build.ts'
 import { type ProgramJob, selectPrograms } from '../programs/catalog.ts'
-import { runTimed, type TimedRun, writeJobFiles } from '../programs/run.ts'
+import { assertSameResult, runJobTimed, type TimedResult } from '../programs/run.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 import { buildSmallProgram } from './small-program.ts'
 import { geometricMean, median } from './statistics.ts'
@@ -29,18 +29,25 @@ const LIMITS = {
 
 /** Runs a module with Node's own WASI: without Askee's adapter, instrumentation or sandbox. */
 const BARE_V8 = `
-  const wasi = new (require('node:wasi').WASI)({ version: 'preview1', args: process.argv.slice(1), preopens: { '.': '.' }, returnOnExit: false })
+  const wasi = new (require('node:wasi').WASI)({ version: 'preview1', args: process.argv.slice(1), preopens: { '/': '.' }, returnOnExit: false })
   const module = new WebAssembly.Module(require('node:fs').readFileSync(process.argv[1]))
   wasi.start(new WebAssembly.Instance(module, wasi.getImportObject()))`
 
-type Variant = 'default' | 'wasmtime' | 'bare V8' | 'control'
-type Runner = () => Promise<TimedRun>
+/** The ways to run a program, in the order of a round. */
+const EVERY_ROUND = ['native', 'bare V8', 'Askee'] as const
+const VARIANTS = [...EVERY_ROUND, 'tiered V8', 'control'] as const
+type Variant = (typeof VARIANTS)[number]
+
+/** A program's median CPU time in each variant, in milliseconds. */
+type Row = { readonly name: string } & Readonly<Record<Variant, number>>
+
+const BOUNDS = { native: { least: 1.6, aim: 1.3 }, 'bare V8': { least: 1.25, aim: 1.1 } }
 
 export interface ThirdPartyOptions {
   readonly rounds: number
   /** Size factor of the inputs. At 1, a native build takes a few seconds of CPU time. */
   readonly scale: number
-  /** Names from test/programs/catalog.ts; empty for all. */
+  /** Names from test/programs/benchmarks.ts; empty for all. */
   readonly programs: readonly string[]
 }
 
@@ -52,7 +59,7 @@ export async function measureThirdPartyPrograms(
   log: ProgressLogger,
   { rounds, scale, programs }: ThirdPartyOptions,
 ): Promise<BenchmarkResult[]> {
-  const missing = IS_SMOKE_RUN ? [] : findMissingBuildTools()
+  const missing = IS_SMOKE_RUN ? [] : findMissingBuildTools('g++', 'go', 'cargo')
   if (missing.length > 0) {
     log(`M-19: skipped, missing ${missing.join(', ')}`)
     return []
@@ -60,77 +67,93 @@ export async function measureThirdPartyPrograms(
   log(`M-19: third-party programs ÷ native, ${rounds} rounds, load ${loadavg()[0]?.toFixed(1)} …`)
   const built: BuiltProgram[] = []
   if (IS_SMOKE_RUN) built.push(buildSmallProgram())
-  else for (const program of selectPrograms(programs)) built.push(await buildProgram(program, log))
-  const rows: ReadonlyMap<Variant, number>[] = []
-  for (const program of built) rows.push(await measureProgram(program, program.job(scale), rounds, log))
-  const variants = [...(rows[0]?.keys() ?? [])]
-  const means = new Map(
-    variants.map((variant) => [variant, geometricMean(rows.map((row) => row.get(variant) ?? Number.NaN))]),
-  )
-  log(`  geometric means: ${formatRatios(means)}`)
-  return [
-    {
-      id: 'M-19',
-      what: `CPU time with checkpoints on ÷ native gcc -O2, geometric mean of ${built.map(({ name }) => name).join(', ')}`,
-      value: means.get('default') ?? Number.NaN,
-      unit: '×',
-      least: 1.5,
-      aim: 1.25,
-      better: 'lower',
-      references: [
-        { what: 'the unmodified modules on bare V8', value: means.get('bare V8') ?? null },
-        { what: 'wasmtime only', value: means.get('wasmtime') ?? null },
-      ],
-      control: { what: "V8's baseline compiler alone", value: means.get('control') ?? Number.NaN },
-    },
-  ]
-}
-
-/**
- * Times the program in each variant (way of running it), and divides that CPU time by the native build's in the same round.
- * Returns each variant's median ratio. Only the `default` variant runs in every round; the others run once.
- */
-async function measureProgram(
-  program: BuiltProgram,
-  job: ProgramJob,
-  rounds: number,
-  log: ProgressLogger,
-): Promise<Map<Variant, number>> {
-  const folder = mkdtempSync(join(tmpdir(), 'askee-bench-'))
+  else
+    for (const program of selectPrograms(programs, BENCHMARK_PROGRAMS))
+      built.push(await buildProgram(program, log))
+  const rows: Row[] = []
   // At idle priority, tasks would hardly advance on a busy machine.
   const restorePriority = raiseSandboxPriority()
   try {
-    writeJobFiles(job, folder)
-    const runners = await createRunners(program, job, folder)
-    const samples = new Map<Variant, number[]>([...runners.keys()].map((variant) => [variant, []]))
-    for (let round = 1; round <= rounds; round++) {
-      const native = await runTimed([program.native, ...job.args], folder)
-      const ratios = new Map<Variant, number>()
-      for (const [variant, run] of runners) {
-        if (variant !== 'default' && round > 1) continue
-        const { stdout, cpuTime } = await run()
-        if (Buffer.compare(stdout, native.stdout) !== 0)
-          throw new Error(`${program.name}: the output of ${variant} differs from the native output`)
-        ratios.set(variant, cpuTime / native.cpuTime)
-        samples.get(variant)?.push(cpuTime / native.cpuTime)
-      }
-      const seconds = (native.cpuTime / 1000).toFixed(2)
-      log(`  ${program.name} ${round}/${rounds}: native ${seconds} s, ${formatRatios(ratios)}`)
+    log('| program | native, s | bare V8, s | with default flags, s | Askee, s | ÷ native | ÷ bare V8 |')
+    for (const program of built) {
+      const row = await measureProgram(program, program.job(scale), rounds)
+      const { native, 'bare V8': bare, Askee: askee } = row
+      const figures = [
+        native / 1000,
+        bare / 1000,
+        row['tiered V8'] / 1000,
+        askee / 1000,
+        askee / native,
+        askee / bare,
+      ]
+      log(`| ${row.name} | ${figures.map((figure) => figure.toFixed(2)).join(' | ')} |`)
+      rows.push(row)
     }
-    const medians = new Map([...samples].map(([variant, values]) => [variant, median(values)]))
-    if (rounds > 1) log(`  ${program.name} medians: ${formatRatios(medians)}`)
-    return medians
   } finally {
     restorePriority()
-    rmSync(folder, { recursive: true })
   }
+  const heldOut = rows.filter((row) => HELD_OUT_PROGRAMS.some(({ name }) => name === row.name))
+  const means = (group: readonly Row[], noun: string): BenchmarkResult[] =>
+    (['native', 'bare V8'] as const).map((base) =>
+      summarize(group, base, `geometric mean of ${group.length} ${noun}`, geometricMean),
+    )
+  return [
+    ...means(rows, 'programs'),
+    ...(heldOut.length > 0 ? means(heldOut, 'held-out programs') : []),
+    { ...summarize(rows, 'bare V8', 'worst program', (ratios) => Math.max(...ratios)), least: 1.6, aim: 1.6 },
+  ]
+}
+
+/** Divides each program's CPU time by that of the variant `base`, and combines the ratios. */
+function summarize(
+  rows: readonly Row[],
+  base: keyof typeof BOUNDS,
+  what: string,
+  combine: (ratios: number[]) => number,
+): BenchmarkResult {
+  const ratio = (variant: Variant): number => combine(rows.map((row) => row[variant] / row[base]))
+  return {
+    id: 'M-19',
+    what: `CPU time with checkpoints ÷ ${base}, ${what}`,
+    value: ratio('Askee'),
+    unit: '×',
+    ...BOUNDS[base],
+    better: 'lower',
+    references: [
+      { what: 'bare V8', value: ratio('bare V8') },
+      { what: 'with its default flags', value: ratio('tiered V8') },
+    ],
+    control: { what: "V8's baseline compiler alone", value: ratio('control') },
+  }
+}
+
+/** Times the variants in turn, so that a change in the machine's load affects all of them. */
+async function measureProgram(program: BuiltProgram, job: ProgramJob, rounds: number): Promise<Row> {
+  const runners = await createRunners(program, job)
+  const times: Record<Variant, number[]> = {
+    native: [],
+    'bare V8': [],
+    Askee: [],
+    'tiered V8': [],
+    control: [],
+  }
+  let expected: string | undefined
+  for (let round = 1; round <= rounds; round++) {
+    for (const variant of round === 1 ? VARIANTS : EVERY_ROUND) {
+      const { result, cpuTime } = await runners[variant]()
+      expected ??= result
+      assertSameResult(job, expected, result, `${program.name}, ${variant}`)
+      times[variant].push(cpuTime)
+    }
+  }
+  const medians = VARIANTS.map((variant) => [variant, median(times[variant])])
+  return { name: program.name, ...Object.fromEntries(medians) }
 }
 
 async function createRunners(
   program: BuiltProgram,
   job: ProgramJob,
-  folder: string,
-): Promise<Map<Variant, Runner>> {
+): Promise<Record<Variant, () => Promise<TimedResult>>> {
   const { memoryBytes } = LIMITS
   const task = await prepareTask(readFileSync(program.wasm), {
     memoryBytes,
@@ -149,36 +172,34 @@ async function createRunners(
     seed: new Uint8Array(8),
   })
   // Each run gets a new executor, so nothing that was compiled or learned carries over.
-  const asTask = (create: () => Executor): Runner => {
-    return () => withExecutor(create(), (executor) => runTask(executor, module, input))
+  const runOn = (executor: Executor): Promise<TimedResult> =>
+    withExecutor(executor, () => runTask(executor, module, input, job))
+  return {
+    native: () => runJobTimed([program.native], job),
+    'bare V8': () => runJobTimed([process.execPath, '--no-liftoff', '-e', BARE_V8, program.wasm], job),
+    // Optimizing only the hot functions saves compile time, but a long-running call stays in baseline code.
+    'tiered V8': () => runJobTimed([process.execPath, '-e', BARE_V8, program.wasm], job),
+    Askee: () => runOn(chooseExecutor(BENCHMARK_COMPONENTS, { policy: 'best' })),
+    control: () =>
+      runOn(createPortableExecutor(BENCHMARK_COMPONENTS, { niceness: 0, v8Flags: ['--liftoff-only'] })),
   }
-  const runners = new Map<Variant, Runner>([
-    ['default', asTask(() => chooseExecutor(BENCHMARK_COMPONENTS, { policy: 'best' }))],
-    ['wasmtime', asTask(() => chooseExecutor(BENCHMARK_COMPONENTS, { policy: 'native' }))],
-    ['bare V8', () => runTimed([process.execPath, '-e', BARE_V8, program.wasm, ...job.args], folder)],
-    [
-      'control',
-      asTask(() =>
-        createPortableExecutor(BENCHMARK_COMPONENTS, { niceness: 0, v8Flags: ['--liftoff-only'] }),
-      ),
-    ],
-  ])
-  if ('missing' in locateNativeBinaries()) runners.delete('wasmtime')
-  return runners
 }
 
-async function runTask(executor: Executor, module: Uint8Array, input: Uint8Array): Promise<TimedRun> {
+async function runTask(
+  executor: Executor,
+  module: Uint8Array,
+  input: Uint8Array,
+  { resultFile }: ProgramJob,
+): Promise<TimedResult> {
   const execution = await executor.execute({ module, input, limits: LIMITS })
   const outcome = await execution.outcome
   if (outcome.kind !== 'completed')
     throw new Error(
       `expected a result, received ${outcome.kind === 'fault' ? outcome.message : outcome.kind}`,
     )
-  const { stdout, exitCode } = decodeProgramOutput(outcome.result.output)
+  const { stdout, files, exitCode } = decodeProgramOutput(outcome.result.output)
   if (exitCode !== 0) throw new Error(`expected exit code 0, received ${outcome.result.trap ?? exitCode}`)
-  return { stdout, cpuTime: (await execution.usage()).cpuTime }
-}
-
-function formatRatios(ratios: ReadonlyMap<Variant, number>): string {
-  return [...ratios].map(([variant, ratio]) => `${variant} ${ratio.toFixed(2)}`).join(', ')
+  const bytes = resultFile === undefined ? stdout : files.find(({ path }) => path === resultFile)?.bytes
+  if (bytes === undefined) throw new Error(`expected the task to create ${resultFile}`)
+  return { result: Buffer.from(bytes).toString('latin1'), cpuTime: (await execution.usage()).cpuTime }
 }

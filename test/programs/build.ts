@@ -24,9 +24,9 @@ export interface BuiltProgram {
   job(scale: number): ProgramJob
 }
 
-/** Returns the build tools that are not installed. */
-export function findMissingBuildTools(): string[] {
-  const tools = ['apt-get', 'dpkg-source', 'gcc', 'make', 'tclsh']
+/** Returns the build tools that are not installed, of the common ones and `more`. */
+export function findMissingBuildTools(...more: string[]): string[] {
+  const tools = ['apt-get', 'dpkg-source', 'gcc', 'make', 'tclsh', ...more]
   return tools.filter((tool) => spawnSync('sh', ['-c', `command -v ${tool}`]).status !== 0)
 }
 
@@ -35,15 +35,17 @@ export async function buildProgram(
   program: ThirdPartyProgram,
   log: (text: string) => void,
 ): Promise<BuiltProgram> {
-  const source = await downloadSourcePackage(program.source)
+  const source = program.source === undefined ? '' : await downloadSourcePackage(program.source)
   const build = async (tools: CompilerCommands): Promise<string> => {
     const command = await program.buildCommand(tools)
-    const path = join(BIN, `${program.name}-${cacheKey(command, tools)}${tools.isNative ? '' : '.wasm'}`)
+    const path = join(BIN, `${program.name}-${cacheKey(command)}${tools.isNative ? '' : '.wasm'}`)
     if (existsSync(path)) return path
     log(`  ${program.name}: ${command.replaceAll(BUILD_FOLDER, 'build')}`)
     // It stays after a failure, for inspection.
     const work = join(BUILD_FOLDER, 'work', `${program.name}-${process.pid}`)
-    await cp(source, work, { recursive: true, preserveTimestamps: true, verbatimSymlinks: true })
+    await mkdir(work, { recursive: true })
+    if (source !== '')
+      await cp(source, work, { recursive: true, preserveTimestamps: true, verbatimSymlinks: true })
     await mkdir(BIN, { recursive: true })
     const askee = [process.execPath, join(CLI, 'bin/askee.js')].map(shellQuote).join(' ')
     await writeFile(join(BIN, 'askee'), `#!/bin/sh\nexec ${askee} "$@"\n`, { mode: 0o755 })
@@ -58,14 +60,17 @@ export async function buildProgram(
   const native =
     program.debianBinary === undefined
       ? await build(NATIVE)
-      : join(await downloadBinaryPackage(program.source.name), program.debianBinary)
+      : join(
+          await downloadBinaryPackage(program.debianPackage ?? program.source?.name ?? program.name),
+          program.debianBinary,
+        )
   return { name: program.name, native, wasm: await build(ASKEE), job: (scale) => program.job(scale, source) }
 }
 
-/** Hashes the build command and, for a WebAssembly build, the sources of `askee cc`. */
-function cacheKey(command: string, { isNative }: CompilerCommands): string {
+/** Hashes the build command and, if it uses `askee cc`, that compiler's sources. */
+function cacheKey(command: string): string {
   const hash = createHash('sha256').update(command.replaceAll(BUILD_FOLDER, ''))
-  const sources = isNative ? [] : globSync('{runtime,src}/**/*.*', { cwd: TOOLCHAIN })
+  const sources = command.includes('askee ') ? globSync('{runtime,src}/**/*.*', { cwd: TOOLCHAIN }) : []
   for (const path of sources.sort()) hash.update(readFileSync(join(TOOLCHAIN, path)))
   return hash.digest('hex').slice(0, 12)
 }

@@ -36,13 +36,16 @@ export interface CompilerCommands {
 
 export interface ThirdPartyProgram {
   readonly name: string
-  readonly source: SourcePackage
+  /** Absent if the build command downloads the sources, as `go` and `cargo` do. */
+  readonly source?: SourcePackage
   /** Returns the shell command that builds the program in a copy of its sources. */
   buildCommand(tools: CompilerCommands): string | Promise<string>
   /** Path of the built executable, relative to the sources. */
   readonly executable: string
   /** Path of the executable in Debian's binary package. If set, it is used instead of a slow native build. */
   readonly debianBinary?: string
+  /** The name of that binary package. Default: that of the source package. */
+  readonly debianPackage?: string
   /** Whether the task is known to give other output, which `askee run --compare-with` must report. */
   readonly differsFromNative?: boolean
   job(scale: number, source: string): ProgramJob
@@ -79,7 +82,7 @@ const MINIMAP2: ThirdPartyProgram = {
   source: { name: 'minimap2' },
   // Debian builds it with this makefile. The other one detects the CPU in x86 assembly.
   buildCommand: async ({ cc }) =>
-    `make -f Makefile.simde CC="${cc}" INCLUDES=-I${join(await downloadBinaryPackage('libsimde-dev'), 'usr/include')}`,
+    `make -f Makefile.simde CC="${cc}" INCLUDES=-I${await downloadSimdeHeaders()}`,
   executable: 'minimap2',
   job: (scale) => {
     const { reference, reads } = generateLongDnaReads(2_000_000, Math.round(1_300 * scale))
@@ -190,21 +193,27 @@ const HMMER: ThirdPartyProgram = {
   },
 }
 
-/** The programs that the benchmark M-19 measures. */
-const BENCHMARKS: readonly ThirdPartyProgram[] = [FASTTREE_PROGRAM, PRODIGAL, MINIMAP2, LUA, SQLITE]
-export const WELL_KNOWN_PROGRAMS: readonly ThirdPartyProgram[] = [...BENCHMARKS, SEQTK, BWA, CADICAL, HMMER]
+export const WELL_KNOWN_PROGRAMS: readonly ThirdPartyProgram[] = [
+  ...[FASTTREE_PROGRAM, PRODIGAL, MINIMAP2, LUA, SQLITE],
+  ...[SEQTK, BWA, CADICAL, HMMER],
+]
 
-/** Returns the named programs, or those of M-19 for an empty list. */
+/** Returns the named ones of `programs`, or all for an empty list. */
 export function selectPrograms(
   names: readonly string[],
   programs: readonly ThirdPartyProgram[] = WELL_KNOWN_PROGRAMS,
 ): readonly ThirdPartyProgram[] {
-  if (names.length === 0) return BENCHMARKS
+  if (names.length === 0) return programs
   return names.map((name) => {
     const program = programs.find((candidate) => candidate.name === name)
     if (program !== undefined) return program
     throw new Error(`expected one of ${programs.map((known) => known.name).join(', ')}, received ${name}`)
   })
+}
+
+/** Returns the folder with SIMDe's headers, which Debian's patches use in place of x86 intrinsics. */
+export async function downloadSimdeHeaders(): Promise<string> {
+  return join(await downloadBinaryPackage('libsimde-dev'), 'usr/include')
 }
 
 function script(name: string): string {

@@ -12,7 +12,7 @@ import { ASKEE_BIN_PATH, waitForCommandExit } from '../e2e/askee.ts'
 import { AgentMeshFixture, grantTestConsent, TEST_CONSENT_PURPOSE, waitForCondition } from '../e2e/mesh.ts'
 import { type BuiltProgram, buildProgram, findMissingBuildTools } from './build.ts'
 import { type ProgramJob, selectPrograms, WELL_KNOWN_PROGRAMS } from './catalog.ts'
-import { writeJobFiles } from './run.ts'
+import { assertSameResult, writeJobFiles } from './run.ts'
 import { SURVEY_PROGRAMS } from './survey.ts'
 
 const VOLUNTEERS = 3
@@ -79,7 +79,7 @@ async function compare(program: BuiltProgram, differs: boolean): Promise<void> {
     if (messages.includes('differs from the native run')) throw new Error(messages)
     cpSync(`${result}.files`, task, { recursive: true })
   }
-  const expected = comparable(runNative(program, job, native), job)
+  const expected = runNative(program, job, native)
   const { result, messages } = await runOnMesh(program, job, task)
   if (differs) {
     const warning = /warning: .*differs from the native run.*/s.exec(messages)
@@ -89,21 +89,10 @@ async function compare(program: BuiltProgram, differs: boolean): Promise<void> {
     return
   }
   const path = job.resultFile === undefined ? `${result}.out` : join(`${result}.files`, job.resultFile)
-  const received = comparable(readFileSync(path, 'latin1'), job)
-  const line = expected.findIndex((text, index) => text !== received[index])
-  if (line >= 0)
-    throw new Error(
-      `line ${line + 1}: expected ${expected[line]?.slice(0, 300)}, received ${received[line]?.slice(0, 300)}`,
-    )
-  if (received.length !== expected.length)
-    throw new Error(`expected ${expected.length} lines, received ${received.length}`)
+  assertSameResult(job, expected, readFileSync(path, 'latin1'), 'the accepted output')
   matches++
   expectNoDifference(messages)
-  console.log(`${program.name}: native output on the mesh, ${expected.join('\n').length} bytes`)
-}
-
-function comparable(output: string, { varyingLines }: ProgramJob): string[] {
-  return output.split('\n').filter((line) => !varyingLines?.test(line))
+  console.log(`${program.name}: native output on the mesh, ${expected.length} bytes`)
 }
 
 function expectNoDifference(messages: string): void {
