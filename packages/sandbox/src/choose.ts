@@ -28,6 +28,8 @@ export interface ChooseExecutorInit {
   readonly policy: ExecutorPolicy
   /** Parent cgroup (v2) for tasks. Default: `ASKEE_CGROUP`, or else the cgroup of this process. */
   readonly cgroup?: string
+  /** Default `idle`, so that the user's programs take precedence. `normal` is for tasks that the user waits for. */
+  readonly priority?: 'idle' | 'normal'
   /** Compiled-module cache of the native executor. */
   readonly cache?: CompiledModuleCacheInit
   /** Paths of the native binaries. Default: the result of `locateNativeBinaries`. */
@@ -48,7 +50,7 @@ export function chooseExecutor(components: TaskExecutionComponents, init: Choose
         return
       }
       fallbackReason = sandboxed
-      const portable = createPortableExecutor(components)
+      const portable = createPortableExecutor(components, init.priority === 'normal' ? { niceness: 0 } : {})
       await portable.start(signal)
       chosen = portable
     },
@@ -72,7 +74,7 @@ export function chooseExecutor(components: TaskExecutionComponents, init: Choose
 /** Starts a sandboxed executor. If none is available, returns the reason, or throws under the `native` policy. */
 async function startSandboxed(
   components: TaskExecutionComponents,
-  { policy, cache, cgroup = process.env[CGROUP_VARIABLE], native }: ChooseExecutorInit,
+  { policy, priority = 'idle', cache, cgroup = process.env[CGROUP_VARIABLE], native }: ChooseExecutorInit,
   signal?: AbortSignal,
 ): Promise<Executor | string> {
   const binaries = native ?? locateNativeBinaries()
@@ -82,11 +84,11 @@ async function startSandboxed(
   }
   const warden = isMissing ? binaries.wardenAlone : binaries.warden
   if (warden === undefined) return `native containment is missing: ${isMissing && binaries.missing}`
-  const parent = cgroup === undefined ? {} : { cgroup }
-  const createV8 = () => createSandboxedV8Executor(components, { warden, ...parent })
+  const common = { priority, ...(cgroup !== undefined && { cgroup }) }
+  const createV8 = () => createSandboxedV8Executor(components, { warden, ...common })
   const candidates: Executor[] = []
   if (!isMissing && policy !== 'v8') {
-    const wasmtime = createNativeExecutor(components, { binaries, ...(cache && { cache }), ...parent })
+    const wasmtime = createNativeExecutor(components, { binaries, ...(cache && { cache }), ...common })
     if (policy === 'native') {
       await wasmtime.start(signal)
       return wasmtime

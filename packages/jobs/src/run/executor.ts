@@ -3,14 +3,17 @@ import type { Executor, ExecutorPolicy } from '@askee/sandbox'
 
 export const SYSTEM_COMPONENTS = { clock: systemClock, timers: systemTimers, logger: silentLogger }
 
-/** Starts an executor on this machine without an agent, passes it to `use`, and stops it when `use` has finished. */
+/** Starts an executor of normal priority without an agent, passes it to `use`, and stops it when `use` has finished. */
 export async function withExecutor<T>(
   policy: ExecutorPolicy,
   use: (executor: Executor) => Promise<T>,
 ): Promise<T> {
   const { chooseExecutor } = await import('@askee/sandbox')
   // V8 starts at once. wasmtime compiles the whole program first, and there is no cache for that here.
-  const executor = chooseExecutor(SYSTEM_COMPONENTS, { policy: policy === 'best' ? 'v8' : policy })
+  const executor = chooseExecutor(SYSTEM_COMPONENTS, {
+    policy: policy === 'best' ? 'v8' : policy,
+    priority: 'normal',
+  })
   await executor.start()
   try {
     return await use(executor)
