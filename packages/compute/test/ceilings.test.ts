@@ -10,7 +10,7 @@ import { offerWithFeaturesSchema } from '../src/protocol/messages.ts'
 import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
 import { CAMPAIGN_TOPIC_V2 } from '../src/protocol/topic.ts'
 import { buildSignedManifest } from '../src/requester/submit.ts'
-import { Cluster, createCampaignSpec, TEST_PERMISSIONS } from './support/cluster.ts'
+import { Cluster, createCampaignSpec, describeModule, TEST_PERMISSIONS } from './support/cluster.ts'
 import { honestTask, neverEndingTask, type TaskFunction } from './support/function-executor.ts'
 import { SteppingExecutor } from './support/stepping-executor.ts'
 
@@ -145,7 +145,7 @@ describe('a manifest extension', () => {
       components,
       spec,
       { list: '0'.repeat(64) as never, count: 1, largest: 1 },
-      { deepStack: false },
+      describeModule(spec.module),
       0,
     )
   }

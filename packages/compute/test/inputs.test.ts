@@ -5,7 +5,7 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { BASELINE_MAX_INPUT_BYTES, MAX_INPUT_BYTES } from '../src/protocol/names.ts'
 import { storeInputs } from '../src/requester/inputs.ts'
 import { buildSignedManifest } from '../src/requester/submit.ts'
-import { Cluster, createCampaignSpec } from './support/cluster.ts'
+import { Cluster, createCampaignSpec, describeModule } from './support/cluster.ts'
 
 const time = new VirtualTime()
 let cluster = new Cluster()
@@ -54,7 +54,13 @@ describe('inputs of a campaign', () => {
     const components = { identity: createIdentity(cluster.random), random: seededRandom(2) }
     const manifestOf = (largest: number, deepStack = false) => {
       const inputs = { list: digestOf(new Uint8Array()), count: 1, largest }
-      return buildSignedManifest(components, createCampaignSpec(1), inputs, { deepStack }, 0).manifest
+      return buildSignedManifest(
+        components,
+        createCampaignSpec(1),
+        inputs,
+        describeModule(undefined, deepStack),
+        0,
+      ).manifest
     }
     expect(manifestOf(BASELINE_MAX_INPUT_BYTES).v).toBe(1)
     expect(manifestOf(BASELINE_MAX_INPUT_BYTES + 1)).toMatchObject({ v: 3, needs: ['large-inputs'] })

@@ -22,7 +22,7 @@ import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
 import { openImage, programDigestOf, readChunkDigests } from '../src/protocol/shared-image.ts'
 import { storeImage } from '../src/requester/shared-image.ts'
 import { buildSignedManifest } from '../src/requester/submit.ts'
-import { Cluster, createCampaignSpec, TEST_PERMISSIONS } from './support/cluster.ts'
+import { Cluster, createCampaignSpec, describeModule, TEST_PERMISSIONS } from './support/cluster.ts'
 import type { TaskFunction } from './support/function-executor.ts'
 
 const MIB = 1024 * 1024
@@ -126,7 +126,8 @@ describe('storing shared data', () => {
       const inputs = { list: digestOf(IMAGE), count: 1, largest: 1 }
       const parts = { identity: cluster.requesterIdentity, random: cluster.random }
       return verifyManifest(
-        buildSignedManifest(parts, createCampaignSpec(1, spec), inputs, { deepStack: false }, 1).bytes,
+        buildSignedManifest(parts, createCampaignSpec(1, spec), inputs, describeModule(spec?.module), 1)
+          .bytes,
       ).manifest
     }
     const { resources } = createCampaignSpec(1)

@@ -100,7 +100,8 @@ export interface CampaignSpec {
 }
 
 /** A campaign spec whose inputs may also be digests of blocks in this node's store. */
-export interface CampaignRequest extends Omit<CampaignSpec, 'inputs'> {
+export interface CampaignRequest extends Omit<CampaignSpec, 'inputs' | 'module'> {
+  readonly module: Uint8Array | Digest
   readonly inputs: readonly (Uint8Array | Digest)[]
 }
 

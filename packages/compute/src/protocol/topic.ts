@@ -17,9 +17,9 @@ export function topicForManifest({ v }: { readonly v: number }): TopicName {
 const ENVELOPE = 256
 /**
  * Maximum announcements per second from one requester, which limits the work of verifying them. A campaign is announced every
- * second at first and later once a minute. This rate allows 100 campaigns, of which 20 may be starting.
+ * second at first and later once a minute. An optimizer may start several campaigns a second.
  */
-const AUTHOR_RATE = 2
+const AUTHOR_RATE = 5
 const AUTHOR_BURST = 20
 
 /**

@@ -1,5 +1,6 @@
 import { errorText, type Milliseconds } from '@askee/core'
 import { baseManifestOf, isPastDeadline, type SignedManifest } from '../protocol/manifest.ts'
+import { sharedImageOf } from '../protocol/shared-image.ts'
 import { CAMPAIGN_TOPIC_V2, topicForManifest } from '../protocol/topic.ts'
 import type { RequesterComponents } from './components.ts'
 import type { ResolvedRequesterInit } from './init.ts'
@@ -41,7 +42,9 @@ export function startAnnouncingCampaign(
     const failed = (error: unknown): void => logger.debug({ error: errorText(error) }, 'not announced')
     const base = baseManifestOf(signed)
     if (base !== signed) mesh.publish(CAMPAIGN_TOPIC_V2, signed.bytes).catch(failed)
-    if (base === signed || !isPastDeadline(base.manifest, clock.now()))
+    // Every node that supports shared data also reads extensions, and announcements are rate-limited.
+    const hasOlderReaders = !sharedImageOf(base.manifest) && !isPastDeadline(base.manifest, clock.now())
+    if (base === signed || hasOlderReaders)
       mesh.publish(topicForManifest(base.manifest), base.bytes).catch(failed)
     if (!ended) schedule()
   }

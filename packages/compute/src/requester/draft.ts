@@ -19,9 +19,9 @@ import {
   buildSignedManifest,
   createAdaptiveSettings,
   createRefereeSettings,
-  validateTaskModule,
   withZkProofVerifier,
 } from './submit.ts'
+import { pinTaskModule, validateTaskModule } from './task-module.ts'
 
 /** A signed campaign that has not been journaled or announced yet. */
 export interface PreparedCampaign
@@ -46,7 +46,7 @@ export async function prepareCampaign(
   const spec = asked.prove === undefined ? asked : withZkProofVerifier(asked, prover)
   const adaptive = createAdaptiveSettings(random, spec)
   const referee = checkExecutor && createRefereeSettings(random, spec)
-  const admission = await admissions.use(1, () => validateTaskModule(spec))
+  const module = await admissions.use(1, () => validateTaskModule(blocks, { ...spec, module: asked.module }))
   const { check } = spec
   if (check !== undefined) {
     assertOptionsAllowChecker(spec, checkExecutor !== undefined)
@@ -55,15 +55,16 @@ export async function prepareCampaign(
   const { digests, small, unpin, largest } = await storeInputs(components, inputs)
   try {
     if (spec.prove) await assertFactorableInputs(digests, (digest) => small.get(digest) ?? blocks.get(digest))
-    const { shared, module } = spec
+    const { shared } = spec
     const image = shared && (await pinImage(blocks, shared, unpin))
     if (shared && !image?.isComplete) throw imageNotStoredError(shared)
     const submitted = clock.now()
     const list = encodeInputList(digests)
     const about = { list: digestOf(list), count: digests.length, largest }
-    const signed = buildSignedManifest(components, spec, about, admission, submitted, adaptive?.secret)
-    for (const bytes of [module, list])
-      unpin.push(await storeAndPinBlock(blocks, bytes, (block) => mesh.putBlock(block)))
+    const signed = buildSignedManifest(components, spec, about, module, submitted, adaptive?.secret)
+    const put = (block: Uint8Array): Promise<Digest> => mesh.putBlock(block)
+    unpin.push(await pinTaskModule(blocks, asked.module, put))
+    unpin.push(await storeAndPinBlock(blocks, list, put))
     const checker = check && ([digestOf(check), check] as const)
     // A disputed task must fit into a fraud proof, which is checked on only one engine.
     const fitsProof =

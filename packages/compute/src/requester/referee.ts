@@ -12,6 +12,8 @@ import type { RequesterContext } from './context.ts'
 /** Maximum number of tasks that the referee runs concurrently, across all campaigns. */
 const MAX_CONCURRENT_RUNS = 2
 const RETRY_DELAY: Milliseconds = 1000
+/** How long the last module stays instrumented. An optimizer submits a campaign for each step, all with one module. */
+const KEEP_MODULE: Milliseconds = 600_000
 
 /** Computes disputed and audited tasks in the requester's own sandbox. */
 export class Referee {
@@ -21,6 +23,7 @@ export class Referee {
   readonly #modules = new Map<CampaignId, Promise<PreparedModule>>()
   /** The current run of each campaign. */
   readonly #runs = new Map<CampaignId, { readonly task: number; readonly abort: AbortController }>()
+  #last: { readonly key: string; readonly module: PreparedModule; readonly cancel: () => void } | undefined
 
   /** @param executor provides the requester's own sandbox */
   constructor(ctx: RequesterContext, executor: () => Promise<Executor>) {
@@ -43,6 +46,12 @@ export class Referee {
   forget({ signed: { id } }: Campaign): void {
     this.#runs.delete(id)
     this.#modules.delete(id)
+  }
+
+  /** Releases the module that is kept for later campaigns. */
+  stop(): void {
+    this.#last?.cancel()
+    this.#last = undefined
   }
 
   /** Runs one task and reports the result or failure to the coordinator. Never rejects. */
@@ -107,6 +116,7 @@ export class Referee {
       input,
       limits: { fuel, memoryBytes, outputBytes, wallTime: Math.min(wallTime, timeLimit) },
       compiled: 'not-kept',
+      series: 'referee',
       ...(await openCampaignSharedData(this.#ctx.blocks, campaign)),
       ...(campaign.state.config.engines === 'diverse' && { engine: 'described' }),
     })
@@ -120,7 +130,9 @@ export class Referee {
   }
 
   #module({ signed: { id, manifest }, abort }: Campaign): Promise<PreparedModule> {
+    const key = `${manifest.module}/${manifest.resources.memoryBytes}`
     const prepare = async (): Promise<PreparedModule> => {
+      if (this.#last?.key === key) return this.#last.module
       const module = await this.#ctx.blocks.get(manifest.module)
       if (module === undefined) throw new Error('the module is no longer stored')
       // As on volunteers: a guarded module's manifest may state less memory, for older nodes.
@@ -129,7 +141,13 @@ export class Referee {
       const { bytes } = await instrumentInThread(module, options, abort.signal)
       return { bytes, memoryBytes }
     }
-    const prepared = this.#modules.get(id) ?? prepare()
+    const keep = (module: PreparedModule): PreparedModule => {
+      abort.signal.throwIfAborted()
+      this.#last?.cancel()
+      this.#last = { key, module, cancel: this.#ctx.timers.after(KEEP_MODULE, () => this.stop()) }
+      return module
+    }
+    const prepared = this.#modules.get(id) ?? prepare().then(keep)
     this.#modules.set(id, prepared)
     prepared.catch(() => this.#modules.delete(id))
     return prepared

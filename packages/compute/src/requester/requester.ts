@@ -148,6 +148,7 @@ class JournalingRequester implements Requester {
     this.#campaignBlocks.clear()
     this.#registered.clear()
     this.#campaigns.clear()
+    services.referee.stop()
     await services.checking.stop()
     await services.log.close()
     services.database.close()

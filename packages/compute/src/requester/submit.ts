@@ -1,4 +1,4 @@
-import { AskeeError, BoundedMap, type Digest, digestOf, fromHex, type Random, toHex, utf8 } from '@askee/core'
+import { AskeeError, type Digest, digestOf, fromHex, type Random, toHex, utf8 } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import {
   FACTORS_PROOF_FEATURE,
@@ -7,7 +7,6 @@ import {
   type Prover,
   parseCompositeNumber,
 } from '@askee/proofs'
-import { type AdmittedModuleInfo, instrumentInThread } from '@askee/wasm'
 import type { CampaignSpec } from '../api.ts'
 import { DEFAULT_REFEREE_SHARE } from '../coordinator/referee.ts'
 import type { AdaptiveSettings, RefereeSettings } from '../coordinator/types.ts'
@@ -20,47 +19,19 @@ import {
   type SignedManifest,
   signManifest,
 } from '../protocol/manifest.ts'
-import { readMemoryGuardLimit } from '../protocol/memory-guard.ts'
 import {
   BASELINE_MAX_INPUT_BYTES,
   BASELINE_MAX_MODULE_BYTES,
   BASELINE_MAX_OUTPUT_BYTES,
-  MAX_MODULE_BYTES,
 } from '../protocol/names.ts'
+import type { TaskModuleInfo } from './task-module.ts'
 
-type Spec = Omit<CampaignSpec, 'inputs'>
-type Memory = Partial<Pick<AdmittedModuleInfo, 'memory'>>
+type Spec = Omit<CampaignSpec, 'inputs' | 'module'>
 
 const invalid = (text: string): AskeeError => new AskeeError('compute/spec', text)
 
 /** The highest memory limit, in bytes, that a node without the feature `long-tasks` accepts. */
 const OLDER_NODE_MEMORY = 1024 ** 3
-
-/** Cache of module admission results. Admitting a language runtime takes seconds, and many campaigns share one. */
-const admissions = new BoundedMap<string, AdmittedModuleInfo>(16)
-
-/**
- * Validates a task module.
- * @throws AskeeError `compute/spec`, or the admission error of a module that no node would run
- */
-export async function validateTaskModule(
-  spec: Pick<Spec, 'module' | 'resources'>,
-): Promise<AdmittedModuleInfo> {
-  const { module, resources } = spec
-  if (module.byteLength > MAX_MODULE_BYTES)
-    throw invalid(`the module: expected at most ${MAX_MODULE_BYTES} bytes, received ${module.byteLength}`)
-  const options = { abi: 'askee', maxMemoryBytes: resources.memoryBytes } as const
-  const key = `${digestOf(module)}/${resources.memoryBytes}`
-  const admission = admissions.get(key) ?? (await instrumentInThread(module, options)).admission
-  admissions.set(key, admission)
-  // Current nodes would run it with the guard's memory and released ones with the campaign's, and get different results.
-  const guarded = readMemoryGuardLimit(module) ?? 0
-  if (guarded > resources.memoryBytes) {
-    const text = `the module was prepared for ${guarded} bytes of memory, but the campaign allows ${resources.memoryBytes}: raise the memory limit or prepare the module again`
-    throw invalid(text)
-  }
-  return admission
-}
 
 /**
  * Builds and signs the manifest for a request.
@@ -71,7 +42,7 @@ export function buildSignedManifest(
   components: { identity: Identity; random: Random },
   spec: Spec,
   inputs: { readonly list: Digest; readonly count: number; readonly largest: number },
-  admission: Pick<AdmittedModuleInfo, 'deepStack'> & Memory,
+  module: TaskModuleInfo,
   now: number,
   secret?: string,
 ): SignedManifest {
@@ -82,21 +53,21 @@ export function buildSignedManifest(
   const duration = isRenewed ? Math.max(spec.deadline, MAX_CAMPAIGN_DURATION) : spec.deadline
   // A proof names the manifest's deadline, so a proven campaign cannot be extended.
   const isExtended = spec.prove === undefined && (ceilings || duration > longest)
-  const base = isExtended && ceilings ? baselineOf(spec, admission) : spec.resources
+  const base = isExtended && ceilings ? baselineOf(spec, module) : spec.resources
   const created = Math.floor(now)
   const needs: ProtocolFeature[] = []
   if (inputs.largest > BASELINE_MAX_INPUT_BYTES) needs.push('large-inputs')
-  if (spec.module.byteLength > BASELINE_MAX_MODULE_BYTES) needs.push('large-modules')
+  if (module.byteLength > BASELINE_MAX_MODULE_BYTES) needs.push('large-modules')
   if (outputBytes > BASELINE_MAX_OUTPUT_BYTES) needs.push('large-outputs')
   if (spec.shared !== undefined) needs.push('shared-data')
-  if (admission.deepStack) needs.push('deep-stack')
+  if (module.deepStack) needs.push('deep-stack')
   if (spec.prove === 'factors') needs.push(FACTORS_PROOF_FEATURE)
   const signed = signManifest(components.identity, {
     ...chooseManifestVersion(spec.engines ?? 'any', needs),
     requester: components.identity.id,
     purpose: spec.purpose,
     kind: spec.kind,
-    module: digestOf(spec.module),
+    module: module.digest,
     ...(spec.shared && { shared: spec.shared }),
     inputs: inputs.list,
     count: inputs.count,
@@ -116,13 +87,13 @@ export function buildSignedManifest(
  * module with a memory guard, because less memory could change the results of any other module.
  */
 function baselineOf(
-  { module, resources, baseline = resources }: Spec,
-  admission: Memory,
+  { resources, baseline = resources }: Spec,
+  module: TaskModuleInfo,
 ): NonNullable<Spec['baseline']> {
   const wallTime = Math.min(baseline.wallTime, resources.wallTime)
   const lower = Math.min(baseline.memoryBytes, resources.memoryBytes, OLDER_NODE_MEMORY)
-  const guarded = readMemoryGuardLimit(module) ?? Number.POSITIVE_INFINITY
-  const mayLower = guarded <= resources.memoryBytes && (admission.memory?.min ?? 0) * 65_536 <= lower
+  const guarded = module.guardedBytes ?? Number.POSITIVE_INFINITY
+  const mayLower = guarded <= resources.memoryBytes && (module.memory?.min ?? 0) * 65_536 <= lower
   return { memoryBytes: mayLower ? lower : resources.memoryBytes, wallTime }
 }
 

@@ -11,16 +11,26 @@ import {
   type RevocationStore,
 } from '@askee/consent'
 import { grantForTest, testRegistry } from '@askee/consent/testing'
-import { type BlockStore, type Clock, type Fuel, type Mesh, type NodeId, silentLogger } from '@askee/core'
+import {
+  type BlockStore,
+  type Clock,
+  digestOf,
+  type Fuel,
+  type Mesh,
+  type NodeId,
+  silentLogger,
+} from '@askee/core'
 import { createMemoryBlockStore, createMemoryMeshNetwork, seededRandom } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
 import type { Prover } from '@askee/proofs'
 import type { Executor } from '@askee/sandbox'
 import { createStallFreeTime } from '../../../core/test/stall-free-time.ts'
 import type { CampaignSpec, EngineName, Requester, Worker } from '../../src/api.ts'
+import { readMemoryGuardLimit } from '../../src/protocol/memory-guard.ts'
 import { createCampaignTopicRules } from '../../src/protocol/topic.ts'
 import type { RequesterInit } from '../../src/requester/init.ts'
 import { createRequester } from '../../src/requester/requester.ts'
+import type { TaskModuleInfo } from '../../src/requester/task-module.ts'
 import type { WorkerInit } from '../../src/worker/init.ts'
 import { createWorker } from '../../src/worker/worker.ts'
 import { CORRECT_RESULTS_UNTIL_TRUSTED } from './crowd.ts'
@@ -238,6 +248,18 @@ export class Cluster {
 
   async stop(): Promise<void> {
     for (const stop of this.#stops.splice(0).reverse()) await stop()
+  }
+}
+
+/** Describes a module without admitting it. */
+export function describeModule(module: Uint8Array = EMPTY_MODULE, deepStack = false): TaskModuleInfo {
+  const { byteLength } = module
+  return {
+    digest: digestOf(module),
+    byteLength,
+    deepStack,
+    memory: null,
+    guardedBytes: readMemoryGuardLimit(module),
   }
 }
 

@@ -13,18 +13,21 @@ const MAX_STREAM_BYTES = 256 * 1024 * 1024
 /** Chunk size for sending a task's output, which can be as large as a gigabyte. */
 const OUTPUT_PIECE_BYTES = 4 * 1024 * 1024
 
+function throwUnknownBlock(digest: string): never {
+  throw new AskeeError(
+    'control/unknown-block',
+    `block ${digest} is not held here: send it to /v1/blocks first`,
+  )
+}
+
 export function createCampaignHandlers(
   components: Components,
 ): RouteHandlers<typeof campaignRoutes & typeof runRoutes> {
   const { requester, blocks, init, mesh, paths } = components
   const client = createControlClient(paths.socket)
   const probeLargeOutputs = createLargeOutputProbe(mesh)
-  const requireBlock = async (digest: string): Promise<Uint8Array> => {
-    const bytes = await blocks.get(digest as Digest)
-    if (bytes !== undefined) return bytes
-    const text = `block ${digest} is not held here: send it to /v1/blocks first`
-    throw new AskeeError('control/unknown-block', text)
-  }
+  const requireBlock = async (digest: string): Promise<Uint8Array> =>
+    (await blocks.get(digest as Digest)) ?? throwUnknownBlock(digest)
 
   return {
     putBlock: async ({ body }) => ({ digest: await blocks.put(new Uint8Array(body ?? [])) }),
@@ -48,10 +51,12 @@ export function createCampaignHandlers(
       return storeImage(blocks, { length, pieces: body }, init.storageBytes)
     },
     submit: async ({ body }) => {
+      const module = body.module as Digest
+      if ((await blocks.readRange(module, 0, 0)) === undefined) throwUnknownBlock(module)
       const id = await requester.submit({
         purpose: body.purpose,
         kind: body.kind,
-        module: await requireBlock(body.module),
+        module,
         inputs: body.inputs.map((input) =>
           typeof input === 'string' ? (input as Digest) : new Uint8Array(Buffer.from(input.base64, 'base64')),
         ),
