@@ -6,10 +6,8 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { AskeeError } from '@askee/core'
 import { libcIncludeFolders } from './headers.ts'
+import { type Edit, FAST_NUMBER_PARSING, FAST_NUMBER_PRINTING, MALLOC_FREE_LISTS } from './libc-speed.ts'
 import type { ZigInstallation } from './zig.ts'
-
-/** The arguments of `String.replace`. */
-type Edit = readonly [pattern: string | RegExp, replacement: string]
 
 const MUSL = 'musl/src'
 const TOP = 'wasi/libc-top-half/musl/src'
@@ -121,12 +119,13 @@ const FILE_STATUS: Edit = [
 
 /** The edits for each file, by its path in Zig's folder `libc`. */
 export const LIBC_EDITS: Readonly<Record<string, readonly Edit[]>> = {
-  [`${TOP}/stdio/vfprintf.c`]: PRINTF,
+  [`${TOP}/stdio/vfprintf.c`]: [...PRINTF, ...FAST_NUMBER_PRINTING],
   [`${TOP}/stdio/vfscanf.c`]: SCANF,
   [`${TOP}/time/strftime.c`]: STRFTIME,
   [`${MUSL}/time/strptime.c`]: STRPTIME,
   // Text without a number leaves errno alone, and scanf accepts the number in "100eV" and "0x".
   [`${TOP}/internal/floatscan.c`]: [
+    FAST_NUMBER_PARSING,
     [/errno = EINVAL;/g, ''],
     [/(e10 == LLONG_MIN.*?) else \{.*?\}/s, '$1'],
   ],
@@ -149,6 +148,19 @@ export const LIBC_EDITS: Readonly<Record<string, readonly Edit[]>> = {
   // Programs write a table's header if ftell gives 0 for a file that they append to.
   [`${TOP}/stdio/fopen.c`]: [
     ['f = __fdopen', "if (*mode == 'a' && !strchr(mode, '+')) lseek(fd, 0, SEEK_END); $&"],
+  ],
+  'wasi/emmalloc/emmalloc.c': [
+    [/^/, '#define NDEBUG\n#include <errno.h>\n'],
+    // musl's internal headers define `weak` as a macro.
+    ['__attribute__((weak))', 'weak'],
+    ...MALLOC_FREE_LISTS,
+    // A request for 4 GiB or more fails, instead of wrapping around to a small block.
+    [
+      'size_t bytes = num*size;',
+      'size_t bytes; if (__builtin_mul_overflow(num, size, &bytes)) { errno = ENOMEM; return 0; }',
+    ],
+    // aligned_alloc accepts any size.
+    [' || (size % alignment) != 0', ''],
   ],
   // An empty path is not the working directory.
   'wasi/libc-bottom-half/sources/posix.c': [
@@ -198,7 +210,7 @@ export async function writeEditedLibc(zig: ZigInstallation, folder: string): Pro
       ...libcIncludeFolders(zig),
     ]
     // The rest of libc is built without _REENTRANT, which changes the layout of FILE.
-    sources.set(path, ['-U_REENTRANT', ...folders.map((one) => `-I${one}`)])
+    sources.set(path, ['-U_REENTRANT', '-fno-strict-aliasing', ...folders.map((one) => `-I${one}`)])
   }
   return sources
 }
