@@ -106,7 +106,7 @@ describe('askee cc and askee c++', () => {
 })
 
 describe.runIf(run('getconf', 'GNU_LIBC_VERSION').status === 0)('the C library of askee cc', () => {
-  it.for(['files', 'formats', 'math', 'options', 'random', 'text', 'time'])(
+  it.for(['files', 'formats', 'math', 'memory', 'numbers', 'options', 'random', 'text', 'time'])(
     'WSM-9 behaves as glibc does: %s',
     (name) => {
       const args = ['-w', join(PROGRAMS, 'libc', `${name}.c`), '-lm', '-o']
@@ -197,6 +197,22 @@ describe('link-time optimization in askee cc', () => {
     expect(read('program.wasm').includes('tripled')).toBe(isKept)
     expect(read('program.wasm').includes('askee.bitcode')).toBe(false)
     expect(askee('run', 'program.wasm', '--local', '--', 'second').stdout).toBe('6')
+  })
+
+  it('WSM-9 does not change the results of math functions', () => {
+    const text = `#include <math.h>
+      #include <stdio.h>
+      int tripled(int);
+      int main(int argc, char **argv) {
+        for (double x = tripled(argc); x < 30; x += 0.1)
+          printf("%a %a %a %a %La %La\\n", exp(x), log(x), log2(x), expf(x), sinl(x), sqrtl(x));
+      }`
+    const [optimized, plain] = ['-flto', '-fno-lto'].map((flag) => {
+      expect(compile('libm', text, 'triple.c', flag).stderr).toBe('')
+      return askee('run', 'libm.wasm', '--local').stdout
+    })
+    expect(plain).toContain('0x1.')
+    expect(optimized).toBe(plain)
   })
 
   it.for([

@@ -148,6 +148,7 @@ export async function linkProgram(
   } else if (wantsLto && bitcode.length > 1) {
     // Only without mismatches: the optimizer would turn such calls into traps that cannot be repaired. It also sees
     // mismatches that the first link cannot, such as `char` for `int`.
+    args.unshift(join(runtime, 'libm-references.c.o'))
     const { status } = runLinker(await replaceObjectsWithBitcode(args, bitcode, scratch))
     const optimized = await readFile(linked).catch(() => Buffer.alloc(0))
     if (status === 0 && !MISMATCH_STUBS.some((name) => optimized.includes(name)))
