@@ -33,6 +33,7 @@ beforeEach(() => {
     init: { commitPeriod: 1, retryDelay: 1000, requestTimeout: 1000 },
     bandwidth: { take: async () => undefined },
     leases: { hasUncommitted: () => hasMore, drop: (_from: unknown, ids: LeaseId[]) => dropped.push(...ids) },
+    exchange: { reportLate: async () => {} },
     supports: () => true,
     stopping: () => new AbortController().signal,
   }

@@ -45,7 +45,7 @@ describe('checkpoints that share chunks', () => {
         check: () => {},
       }
       const parts = { gated: gated as never, clock: systemClock, timers: systemTimers, logger: silentLogger }
-      const saved = new SavedTaskStore({ ...parts, ledger: () => null })
+      const saved = new SavedTaskStore({ ...parts, ledger: () => null, lostWork: { add: () => {} } })
       const permit = { consent: 'c' } as never
       const lease = (task: number) => ({ id: `l${task}`, campaign: 'x', task, consent: 'c' }) as never
       const snapshot = { checkpoint: seededRandom(1).bytes(64), fuel: 1n as Fuel, spent: 1, inherited: null }
@@ -65,6 +65,7 @@ describe('a task run', () => {
   const supervision = (time: VirtualTime) => ({
     clock: time,
     timers: time,
+    lostWork: { add: () => {} },
     throttle: new CpuThrottle({ clock: time, timers: time }),
     cpuTimeTracker: new CpuTimeTracker({ timers: time, logger: silentLogger }),
   })
@@ -76,7 +77,6 @@ describe('a task run', () => {
     { localSpent = 0, remote = null as object | null } = {},
   ) {
     const downloaded = { checkpoint: new Uint8Array(), fuel: 0n, spent: 0, inherited: 50_000 }
-    const reports: { cpuTime: number }[] = []
     const components = {
       ...supervision(time),
       intervalOf: () => 0,
@@ -97,15 +97,14 @@ describe('a task run', () => {
       },
       exchange: {
         download: async () => downloaded,
-        reportEnd: async (_permit: unknown, report: { cpuTime: number }) => void reports.push(report),
-        report: async (_permit: unknown, report: { cpuTime: number }) => reports.push(report),
+        report: async () => null,
         formOf: () => 'chunks',
         withdraw: () => {},
       },
     }
     const data = { saved: remote, abort: new AbortController(), suspension: null }
     const task = { permit: { manifest: { resources: RESOURCES } }, lease: {}, data, memoryBytes: 65_536 }
-    return { reports, ended: new TaskRun(components as never, task as never).run(() => {}) }
+    return { ended: new TaskRun(components as never, task as never).run(() => {}) }
   }
 
   it.each([
@@ -152,10 +151,9 @@ describe('a task run', () => {
   it('CON-2 still counts the CPU time that this node already spent on a task when the task resumes from a downloaded checkpoint', async () => {
     const executor = new SteppingExecutor(5)
     const remote = { fuel: 1n, cpuTime: 50_000 }
-    const { ended, reports } = start(executor, new VirtualTime(), { localSpent: 30_000, remote })
-    expect(await ended).toMatchObject({ spent: 35_000, isResumed: true })
+    const { ended } = start(executor, new VirtualTime(), { localSpent: 30_000, remote })
+    expect(await ended).toMatchObject({ spent: 35_000, cpuTime: 55_000, isResumed: true })
     expect(executor.requests[0]?.limits.wallTime).toBe(70_000)
-    expect(reports).toMatchObject([{ cpuTime: 55_000 }])
   })
 
   /** Suspends a task that never delivers its checkpoint. */
@@ -169,7 +167,7 @@ describe('a task run', () => {
     const usage = { cpuTime: 5000, peakMemoryBytes }
     const { promise: asked, resolve: ask } = Promise.withResolvers<void>()
     const execution = { outcome, kill, usage: async () => ({ ...usage }), checkpoint: async () => ask() }
-    const data = { abort: new AbortController(), suspension: new AbortController() }
+    const data = { signed: {}, abort: new AbortController(), suspension: new AbortController() }
     const ended = superviseExecution(
       { ...supervision(time), logger } as never,
       { lease: {}, data } as never,

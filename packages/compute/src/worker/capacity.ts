@@ -4,6 +4,8 @@ import { type CapacityUsage, createEmptyUsage, type WorkerLease, type WorkerStat
 
 /** Fixed overhead in bytes of a lease and its result. */
 export const LEASE_OVERHEAD_BYTES = 1024
+/** The factor by which a requester may exceed its share for a campaign that is crowded out. */
+const HEADROOM = 1.25
 
 export function isUncommitted(lease: Pick<WorkerLease, 'stage'>): boolean {
   return lease.stage !== 'committed' && lease.stage !== 'revealed'
@@ -24,24 +26,37 @@ export function getCapacityErrorCode(
     usage.live < Math.floor(queue * part) &&
     usage.held < Math.floor(held * part) &&
     usage.bytes + bytes <= heldBytes * part
-  return fits(state.total, 1) && fits(own, share) ? null : 'compute/busy'
+  if (!fits(state.total, 1)) return 'compute/busy'
+  if (fits(own, share)) return null
+  return fits(own, share * HEADROOM) && isCrowdedOut(state, requester, campaign) ? null : 'compute/busy'
 }
 
-export function addLeaseUsage(state: WorkerState, lease: WorkerLease): void {
+/** Whether the campaign cannot fill the slots because the buffers of the requester's other campaigns use up its share. */
+function isCrowdedOut({ leases, config }: WorkerState, requester: NodeId, campaign: CampaignId): boolean {
+  const live = [...leases.values()].filter((lease) => lease.requester === requester && isUncommitted(lease))
+  const others = live.filter((lease) => lease.campaign !== campaign)
+  return others.some(({ isBuffered }) => isBuffered) && live.length - others.length <= config.slots
+}
+
+/** Adds a queued or committed lease. */
+export function addLease(state: WorkerState, lease: WorkerLease): void {
+  state.leases.set(lease.id, lease)
+  if (lease.stage === 'queued') state.queued.push(lease.id)
   const own = state.usage.get(lease.requester) ?? createEmptyUsage()
   state.usage.set(lease.requester, own)
   for (const usage of [own, state.total]) {
-    usage.live++
+    if (isUncommitted(lease)) usage.live++
     usage.held++
     usage.bytes += lease.bytes
   }
-  state.liveTasks.add(taskIdOf(lease.campaign, lease.task))
+  if (isUncommitted(lease)) state.liveTasks.add(taskIdOf(lease.campaign, lease.task))
 }
 
 /** Frees the slot or queue position of a lease that is no longer live. */
 export function releaseUncommittedCapacity(state: WorkerState, lease: WorkerLease): void {
   if (!isUncommitted(lease)) return
   if (lease.stage === 'queued') state.queued = state.queued.filter((id) => id !== lease.id)
+  state.active.delete(lease)
   state.liveTasks.delete(taskIdOf(lease.campaign, lease.task))
   for (const usage of usagesOf(state, lease)) {
     usage.live--
@@ -65,7 +80,7 @@ export function removeLease(state: WorkerState, lease: WorkerLease): void {
   if (state.usage.get(lease.requester)?.held === 0) state.usage.delete(lease.requester)
 }
 
-function usagesOf(state: WorkerState, lease: WorkerLease): CapacityUsage[] {
+export function usagesOf(state: WorkerState, lease: WorkerLease): CapacityUsage[] {
   const own = state.usage.get(lease.requester)
   return own === undefined ? [state.total] : [own, state.total]
 }

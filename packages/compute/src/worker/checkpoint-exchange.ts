@@ -28,6 +28,7 @@ import { COMPUTE_PROTOCOL_IDS, MAX_LEGACY_CHECKPOINT_BYTES, PROTOCOL_LIMITS } fr
 import type { StoredCheckpoint } from './checkpoint-store.ts'
 import type { WorkerContext } from './context.ts'
 import type { Permit } from './gated-work.ts'
+import { permitOf } from './lease-data.ts'
 import type { TaskSnapshot } from './saved-tasks.ts'
 
 type Report = Omit<ProgressReport, 'v' | 'campaign'>
@@ -40,6 +41,9 @@ const REPORT_TIMEOUT: Milliseconds = 5000
 const SHORT_TASK: Milliseconds = 1000
 const SHORT_REPORT_INTERVAL: Milliseconds = 100
 const SHORT_REPORT_BURST = 100
+/** How long a stopping worker waits for its requester to download a checkpoint. */
+const HANDOVER_TIMEOUT: Milliseconds = 60_000
+const HANDOVER_POLL_PERIOD: Milliseconds = 750
 
 /** Reports progress to requesters, lets them download checkpoints, and downloads the checkpoints of other nodes. */
 export class CheckpointExchange {
@@ -113,7 +117,7 @@ export class CheckpointExchange {
     const bytes = totalBytes(chunks)
     // A checkpoint would reveal the answer that the proof keeps secret.
     if (requiresZkProof(permit.manifest) || signal.aborted) return
-    let keep: Digest | null = null
+    let keep: Digest | null | undefined
     if (this.acceptsProgress(permit)) {
       this.#share(permit, lease, stored)
       keep = await this.report(permit, { lease, fuel, cpuTime, checkpoint: { index, fuel, cpuTime } }, signal)
@@ -131,30 +135,72 @@ export class CheckpointExchange {
     }
   }
 
-  /** Sends a progress report, and returns the checkpoint that the requester is downloading. Never rejects. */
-  async report(permit: Permit, report: Report, signal: AbortSignal): Promise<Digest | null> {
-    if (!this.acceptsProgress(permit) || signal.aborted) return null
-    // The fuel of a proven task would reveal something about its answer.
-    const fuel = requiresZkProof(permit.manifest) ? 0n : report.fuel
+  /** Lets the requester download a stopped task's checkpoint, and waits until it has or does not want it. Never rejects. */
+  async handOver(
+    permit: Permit,
+    lease: LeaseId,
+    { stored, ...position }: { readonly stored: StoredCheckpoint } & Pick<ChunkedCheckpoint, 'fuel' | 'cpuTime'>,
+  ): Promise<void> {
+    const { supports, clock, timers, logger, stopping } = this.#context
+    if (requiresZkProof(permit.manifest) || !supports(permit.manifest.requester, 'work-buffer')) return
+    const report = { lease, ...position, checkpoint: { index: stored.index, ...position } }
+    const deadline = clock.monotonic() + HANDOVER_TIMEOUT
+    this.#share(permit, lease, stored)
     try {
-      const answer = await this.#send(permit, 'progress', { ...report, fuel }, signal)
-      return decode(answer, progressResponseSchema, PROTOCOL_LIMITS.progress.maxResponseBytes).keep
+      for (let polls = 0; (await this.#report(permit, 'handover', report, stopping())) !== null; polls++) {
+        if (polls === 0) logger.info({ lease }, 'handing a task over before stopping, for a minute at most')
+        if (clock.monotonic() >= deadline) throw new AskeeError('mesh/timeout', 'the upload took too long')
+        await timers.sleep(HANDOVER_POLL_PERIOD)
+      }
     } catch (error) {
-      const { logger } = this.#context
-      logger.debug({ lease: report.lease, error: errorText(error) }, 'progress was not reported')
-      return null
+      logger.info({ lease, error: errorText(error) }, 'a task was not handed over; it resumes here after the next start')
+    } finally {
+      this.withdraw(lease)
     }
   }
 
-  /** Reports the CPU time of a task that has ended. Never rejects. */
-  async reportEnd(permit: Permit, report: Report, signal: AbortSignal): Promise<void> {
+  /**
+   * Sends a progress report, and returns the checkpoint that the requester is downloading, or null. Returns undefined if the
+   * report was not delivered.
+   */
+  async report(permit: Permit, report: Report, signal: AbortSignal): Promise<Digest | null | undefined> {
+    const isAway = this.#context.leases.state.unreachable.has(permit.manifest.requester)
+    if (!this.acceptsProgress(permit) || signal.aborted || isAway) return undefined
+    try {
+      return await this.#report(permit, 'progress', report, signal)
+    } catch (error) {
+      const { logger } = this.#context
+      logger.debug({ lease: report.lease, error: errorText(error) }, 'progress was not reported')
+      return undefined
+    }
+  }
+
+  /** Reports the CPU time of a task that has ended. Returns false if the report should be repeated. */
+  async reportEnd(permit: Permit, report: Report, signal: AbortSignal): Promise<boolean> {
     if (report.cpuTime < SHORT_TASK) {
       const now = this.#context.clock.monotonic()
       const refilledAt = Math.max(now, this.#refilledAt) + SHORT_REPORT_INTERVAL
-      if (!permit.manifest.ceilings || refilledAt > now + SHORT_REPORT_BURST * SHORT_REPORT_INTERVAL) return
+      if (!permit.manifest.ceilings || refilledAt > now + SHORT_REPORT_BURST * SHORT_REPORT_INTERVAL) return true
       this.#refilledAt = refilledAt
     }
-    await this.report(permit, report, signal)
+    return (await this.report(permit, report, signal)) !== undefined
+  }
+
+  /**
+   * Reports the CPU time of a task that finished while its requester was away, unless that is done.
+   * @throws AskeeError `mesh/*` if the requester is still away
+   */
+  async reportLate(lease: LeaseId): Promise<void> {
+    const { leases, leaseData, stopping } = this.#context
+    const data = leaseData.get(lease)
+    if (!data?.result || data.isReported || !leases.get(lease)?.isBuffered) return
+    const { fuel, cpuTime } = data.result
+    try {
+      await this.#report(permitOf(data), 'progress', { lease, fuel, cpuTime, checkpoint: null }, stopping())
+    } catch (error) {
+      if (errorCode(error) !== 'mesh/refused') throw error
+    }
+    data.isReported = true
   }
 
   /** Stops offering a lease's checkpoints for download. The checkpoint that the task saved locally stays pinned. */
@@ -177,7 +223,14 @@ export class CheckpointExchange {
     this.#offered.set(lease, offered)
   }
 
-  async #send(permit: Permit, protocol: 'progress' | 'checkpoint', fields: object, signal: AbortSignal) {
+  async #report(permit: Permit, protocol: 'progress' | 'handover', report: Report, signal: AbortSignal) {
+    // The fuel of a proven task would reveal something about its answer.
+    const fuel = requiresZkProof(permit.manifest) ? 0n : report.fuel
+    const answer = await this.#send(permit, protocol, { ...report, fuel }, signal)
+    return decode(answer, progressResponseSchema, PROTOCOL_LIMITS[protocol].maxResponseBytes).keep
+  }
+
+  async #send(permit: Permit, protocol: 'progress' | 'handover' | 'checkpoint', fields: object, signal: AbortSignal) {
     const { mesh, gated, bandwidth } = this.#context
     const { consent, campaign, manifest } = permit
     await bandwidth.take(consent, MESSAGE_BYTES, 'message', { signal, within: REPORT_TIMEOUT })

@@ -7,6 +7,11 @@ export interface CheckpointPolicy {
   readonly checkpointFuel: bigint
 }
 
+interface Position {
+  readonly fuel: bigint
+  readonly cpuTime?: Milliseconds
+}
+
 /** Checkpoints above this size are made less often, to reduce disk writes. */
 const CHEAP_BYTES = 64 * 1024 ** 2
 /** Caps the factor by which large checkpoints lengthen the fuel interval, so that a task is still saved every few minutes. */
@@ -19,17 +24,40 @@ export const MIN_CPU_TIME_TO_CHECKPOINT: Milliseconds = 500
 /**
  * Schedules a task's next checkpoint: at fuel `stopAt` or after `period` of CPU time, whichever comes first. Both intervals are
  * longer for larger checkpoints. They grow in powers of two, so that replicas with different intervals still stop at common
- * points.
- * @param last the checkpoint that the task resumes from
+ * points. A program that uses fuel slowly gets a shorter fuel interval, so that it reaches such a point within the period.
+ * @param last the checkpoint that the task resumes from, with the task's CPU time up to it
  */
 export function planNextCheckpoint(
   { checkpointPeriod, checkpointFuel }: CheckpointPolicy,
-  last: { readonly fuel: bigint; readonly bytes: number } = { fuel: 0n, bytes: 0 },
+  last: Position & { readonly bytes: number } = { fuel: 0n, bytes: 0 },
 ): { readonly stopAt: Fuel; readonly period: Milliseconds } {
   const scale = 2 ** Math.ceil(Math.log2(Math.max(1, last.bytes / CHEAP_BYTES)))
-  const interval = checkpointFuel * BigInt(Math.min(scale, MAX_FUEL_SCALE))
-  return {
-    stopAt: ((last.fuel / interval + 1n) * interval) as Fuel,
-    period: checkpointPeriod * Math.min(scale, MAX_PERIOD_SCALE),
-  }
+  const period = checkpointPeriod * Math.min(scale, MAX_PERIOD_SCALE)
+  const interval = shortenToFit(checkpointFuel * BigInt(Math.min(scale, MAX_FUEL_SCALE)), last, period)
+  return { stopAt: ((last.fuel / interval + 1n) * interval) as Fuel, period }
+}
+
+/**
+ * Whether to report a checkpoint to a requester that wants a message only every `pace` milliseconds. The reported checkpoints lie
+ * on a coarser grid of fuel, which replicas also have in common.
+ * @param previous the fuel of the checkpoint before it
+ */
+export function shouldReportCheckpoint(
+  { checkpointPeriod, checkpointFuel }: CheckpointPolicy,
+  previous: bigint,
+  reached: Position,
+  pace: Milliseconds,
+): boolean {
+  if (2 * pace <= checkpointPeriod) return true
+  const interval = shortenToFit(checkpointFuel * BigInt(MAX_FUEL_SCALE), reached, 2 * pace)
+  return reached.fuel / interval > previous / interval
+}
+
+/** Halves a fuel interval until the task, at its average speed, covers it within `period`. */
+function shortenToFit(longest: bigint, { fuel, cpuTime }: Position, period: Milliseconds): bigint {
+  if (!cpuTime || fuel === 0n) return longest
+  const reachable = (Number(fuel) / cpuTime) * period
+  let interval = longest
+  while (interval > 1n && interval > reachable) interval /= 2n
+  return interval
 }

@@ -1,5 +1,4 @@
 import type { Milliseconds, NodeId } from '@askee/core'
-import type { AllowedWorkLevel } from '../api.ts'
 import type { ProtocolFeature } from '../protocol/features.ts'
 import type { ActiveRuns } from './active-runs.ts'
 import type { WorkerComponents } from './components.ts'
@@ -26,7 +25,6 @@ export interface WorkerContext extends WorkerComponents {
   readonly ledger: () => Ledger | null
   /** Returns the signal that aborts when the worker stops. */
   readonly stopping: () => AbortSignal
-  readonly allowedWork: () => AllowedWorkLevel
   /** Whether the governor currently allows no new work. */
   readonly isPaused: () => boolean
   readonly supports: (requester: NodeId, feature: ProtocolFeature) => boolean

@@ -1,5 +1,8 @@
 import type { CampaignId, Digest, Fuel, LeaseId, NodeId, Timestamp } from '@askee/core'
+import type { AllowedWorkLevel } from '../api.ts'
 import type { Settlement } from '../protocol/documents.ts'
+import type { ImageRef } from '../protocol/shared-image.ts'
+import type { WorkerLease } from './state.ts'
 
 /** Inputs of the worker's state machine, named after the actions of the TLA+ specification. */
 export type WorkerEvent = { readonly now: Timestamp } & (
@@ -26,6 +29,8 @@ export type WorkerEvent = { readonly now: Timestamp } & (
       /** Free disk space under the consent, and the space that each result may need, in bytes (CON-2). */
       readonly disk: { readonly room: number; readonly each: number }
       readonly module: Digest
+      /** The campaign's shared data, and the consent's disk limit in bytes. */
+      readonly shared?: (ImageRef & { readonly limit: number }) | undefined
       /** The campaign's time limit for one task, in milliseconds. */
       readonly wallTime: number
       readonly outputBytes: number
@@ -37,7 +42,27 @@ export type WorkerEvent = { readonly now: Timestamp } & (
         readonly inputBytes: number
       }[]
     }
-  /** The module and input are available, and the task is running. */
+  /** These leases were held before a restart. Their requesters count as unreachable until there is `contact`. */
+  | { readonly type: 'restored'; readonly leases: readonly WorkerLease[] }
+  /** The module and input are available. */
+  | { readonly type: 'ready'; readonly lease: LeaseId }
+  /** The running task has saved a checkpoint, so it could be preempted without loss. */
+  | { readonly type: 'checkpointed'; readonly lease: LeaseId }
+  /** These tasks must give up their slots, and continue later. */
+  | { readonly type: 'preempted'; readonly leases: readonly LeaseId[] }
+  /** The governor has changed which work is allowed. */
+  | { readonly type: 'admitted'; readonly work: AllowedWorkLevel }
+  /** The worker is shutting down. All tasks are suspended, and all leases are kept. */
+  | { readonly type: 'stopping' }
+  | { readonly type: 'contact'; readonly requester: NodeId; readonly isReachable: boolean }
+  /** The requester wants these leases back, unless their tasks have begun. */
+  | { readonly type: 'recalled'; readonly from: NodeId; readonly leases: readonly LeaseId[] }
+  | {
+      readonly type: 'prioritized'
+      readonly from: NodeId
+      readonly priorities: readonly { readonly campaign: CampaignId; readonly priority: number }[]
+    }
+  /** The task is running. */
   | { readonly type: 'started'; readonly lease: LeaseId }
   /** The task ended with a result. */
   | { readonly type: 'computed'; readonly lease: LeaseId; readonly outputBytes: number; readonly fuel: Fuel }
@@ -59,7 +84,7 @@ export type WorkerEvent = { readonly now: Timestamp } & (
   /** The machine slept or its clock changed: no task could run for `span` milliseconds. */
   | { readonly type: 'slept'; readonly span: number }
   /** Marks leases as renewable: their requesters extend them as long as their tasks make progress. */
-  | { readonly type: 'renewable'; readonly leases: readonly LeaseId[] }
+  | { readonly type: 'renewable'; readonly leases: readonly LeaseId[]; readonly isBuffered?: boolean }
   /** Checks for expired leases. */
   | { readonly type: 'sweep' }
 )
@@ -82,6 +107,8 @@ export type WorkerEffect =
     }
   /** Fetch the module and input, and run the task. */
   | { readonly type: 'start'; readonly lease: LeaseId }
+  /** Save and stop the task. A later `start` resumes it. */
+  | { readonly type: 'suspend'; readonly lease: LeaseId }
   /** Send the commitment to the requester. */
   | ({ readonly type: 'commit' } & LeaseNotice)
   /** Report to the requester that the lease failed. */

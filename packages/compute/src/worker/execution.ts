@@ -8,7 +8,9 @@ import { computeResultCommitment, digestOfResultClaim } from '../protocol/result
 import { programDigestOf } from '../protocol/shared-image.ts'
 import type { Semaphore } from '../semaphore.ts'
 import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
-import type { CommittedResult, LeaseData } from './lease-data.ts'
+import { type CommittedResult, type LeaseData, permitOf } from './lease-data.ts'
+import type { LeaseJournal } from './lease-journal.ts'
+import type { Prefetcher } from './prefetcher.ts'
 import type { ModuleCache } from './module-cache.ts'
 import type { NonceSource } from './nonces.ts'
 import type { SharedImageCache } from './shared-images.ts'
@@ -23,6 +25,8 @@ import {
 } from './task-run.ts'
 
 export interface ExecutionContext extends TaskRunContext {
+  readonly journal: LeaseJournal
+  readonly prefetcher: Prefetcher
   readonly nonces: NonceSource
   readonly modules: ModuleCache
   readonly images: SharedImageCache
@@ -44,51 +48,51 @@ export async function executeLease(
 ): Promise<CommittedResult> {
   const { signed, abort } = data
   const { manifest, id: campaign } = signed
-  const { gated } = context
-  const permit: Permit = { consent: lease.consent, campaign, manifest }
+  const { gated, prefetcher } = context
+  const permit = permitOf(data)
+  await prefetcher.settled(permit, manifest.module)
   // CON-1: the consent may end while the task waits or fetches, so it is checked before each step.
   abort.signal.throwIfAborted()
   const module = await context.modules.get(permit, abort.signal)
   abort.signal.throwIfAborted()
+  await prefetcher.settled(permit, data.input)
   const input = await inputOf(gated, permit, data)
   abort.signal.throwIfAborted()
-  const run = async (task: RunnableTask, taskRun: TaskRun): Promise<TaskResult & { isResumed: boolean }> => {
-    const { outcome, spent, isResumed } = await taskRun.run(onStart)
+  const run = async (task: RunnableTask) => {
+    const { outcome, spent, ...origin } = await new TaskRun(context, task).run(onStart)
     const result = resultOf(outcome)
     // Unpin the checkpoint, so that it can be evicted if the output needs its space.
     context.saved.detach(lease)
-    if (!requiresZkProof(manifest)) return { ...result, isResumed }
-    return { ...(await proven(context, task, result, manifest.resources.wallTime - spent)), isResumed }
+    if (!requiresZkProof(manifest)) return { ...result, ...origin }
+    return { ...(await proven(context, task, result, manifest.resources.wallTime - spent)), ...origin }
   }
   const result = await context.images.use(permit, abort.signal, (shared) => {
     const task = { permit, lease, data, ...module, input, shared }
-    const taskRun = new TaskRun(context, task)
-    // The slot is free for the next task while the report travels.
-    return context.saved
-      .exclusively(lease, () => inSlot(context, task, () => run(task, taskRun)))
-      .finally(() => taskRun.reported)
+    return context.saved.exclusively(lease, () => inSlot(context, task, () => run(task)))
   })
-  const { output, trap, fuel, isResumed } = result
+  const { output, trap, fuel, isResumed, cpuTime } = result
   const outputDigest = digestOf(output)
   const nonce = context.nonces(campaign, lease.id, data.input)
   const program = programDigestOf(manifest)
   const claim = digestOfResultClaim({ module: program, input: data.input, output: outputDigest, trap, fuel })
   const commitment = computeResultCommitment(claim, nonce, context.mesh.self, lease.id)
-  const summary = { outputBytes: output.byteLength, outputDigest, trap, fuel, nonce, commitment, isResumed }
+  const summary = { outputBytes: output.byteLength, outputDigest, trap, fuel, nonce, commitment, isResumed, cpuTime }
   if (output.byteLength <= MAX_EMBEDDED_OUTPUT_BYTES) return { ...summary, output, release: () => {} }
   return { ...summary, output: null, release: await gated.keep(permit, lease.id, output, outputDigest) }
 }
 
 /**
- * Runs the task once a slot is free. Another task may hold the slot for hours, so the wait fails after `queueTimeout` and the
- * lease goes back to the requester. That timeout applies only if the requester accepts progress reports.
+ * Runs the task once a slot is free. After a slow download, another task may hold the slot for hours. A renewable lease that is
+ * not buffered then goes back to its requester after `queueTimeout`.
  */
 async function inSlot<T>(
-  { slots, timers, exchange, init }: ExecutionContext,
-  { permit, data }: RunnableTask,
+  { slots, timers, exchange, init, leases, clock }: ExecutionContext,
+  { permit, lease, data }: RunnableTask,
   run: () => Promise<T>,
 ): Promise<T> {
-  if (!exchange.acceptsProgress(permit)) return slots.use(1, run, data.abort.signal)
+  data.abort.signal.throwIfAborted()
+  leases.step({ type: 'ready', now: clock.now(), lease: lease.id })
+  if (lease.isBuffered || !exchange.acceptsProgress(permit)) return slots.use(1, run, data.abort.signal)
   const timeout = new AbortController()
   const cancel = timers.after(init.queueTimeout, () =>
     timeout.abort(new AskeeError('compute/queued', 'all slots are busy')),
@@ -108,9 +112,9 @@ export async function prepareReplay(
   bytes: Uint8Array | null,
 ): Promise<ReplayableTask> {
   const data = { ...held, bytes }
-  const { manifest, id: campaign } = held.signed
+  const { manifest } = held.signed
   const { signal } = held.abort
-  const permit: Permit = { consent: lease.consent, campaign, manifest }
+  const permit = permitOf(held)
   const module = await context.modules.get(permit, signal)
   const isConverted = module.entry === 'run'
   if (isConverted && !surveyModule(module.bytes).exports.includes('step'))

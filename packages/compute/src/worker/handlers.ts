@@ -20,6 +20,7 @@ import {
   assignmentMessageSchema,
   legacyCheckpointAssignmentSchema,
   type RevealResponseMessage,
+  recallRequestSchema,
   revealRequestSchema,
   settlementMessageSchema,
   type TraceRequest,
@@ -41,6 +42,7 @@ export interface WorkerHandlers {
   offeredTo(requester: NodeId): boolean
   assign(from: NodeId, signed: SignedManifest, message: AssignmentMessage): AssignmentResponse
   reveal(from: NodeId, campaign: CampaignId, leases: readonly LeaseId[]): Promise<RevealResponseMessage>
+  recall(from: NodeId, leases: readonly LeaseId[]): void
   trace(from: NodeId, question: TraceRequest): Promise<TraceResponse>
   settle(from: NodeId, settlement: Settlement, document: Uint8Array): void
   /** Finds the first of these leases that this worker got from the requester `from`, and returns that lease's consent. */
@@ -98,6 +100,12 @@ export function registerWorkerHandlers(mesh: Mesh, handlers: WorkerHandlers): ()
       // CON-1: the consent may have ended during the wait.
       handlers.assertRevealable(request.from, revealed)
       return bytes
+    }),
+    registerPaced('recall', async (request, charge) => {
+      const { leases } = parse(request, recallRequestSchema)
+      charge.consent = handlers.consentOf(request.from, leases)
+      handlers.recall(request.from, leases)
+      return encode({})
     }),
     registerPaced('trace', async (request, charge) => {
       const message = parse(request, traceRequestSchema, PROTOCOL_LIMITS.trace.maxRequestBytes)

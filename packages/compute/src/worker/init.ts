@@ -5,7 +5,7 @@ import type { Milliseconds, NodeId } from '@askee/core'
 export interface WorkerInit {
   /** The Askee version reported to requesters. Default 0.0. */
   readonly version?: string
-  /** Path of the credit ledger. Default `:memory:`. */
+  /** Path of the ledger of credit, leases and results. Default `:memory:`. */
   readonly journal?: string
   /** Number of concurrent tasks. Default 1. */
   readonly slots?: number
@@ -37,13 +37,13 @@ export interface WorkerInit {
   readonly requestTimeout?: Milliseconds
   /** How long a result is kept for its reveal after the campaign's deadline. Default 10 minutes. */
   readonly retention?: Milliseconds
-  /** Maximum CPU time between two checkpoints of a task. Large checkpoints lengthen it. Default 2 minutes. */
+  /** Maximum CPU time between two checkpoints of a task. Large checkpoints lengthen it. Default 1 minute. */
   readonly checkpointPeriod?: Milliseconds
-  /** Fuel between the checkpoints at which replicas compare their states. Default 2^40, about a minute of CPU time. */
+  /** Maximum fuel between the checkpoints at which replicas compare their states. Default 2^40. */
   readonly checkpointFuel?: bigint
   /** Shortest time between two progress reports of a task. Default 5 s. */
   readonly progressPeriod?: Milliseconds
-  /** How long a lease waits for a slot before it is handed back for an idle node to take. Default 30 s. */
+  /** The age at which a buffered lease is retained, and any other waiting lease is handed back. Default 30 s. */
   readonly queueTimeout?: Milliseconds
   /** Maximum number of cached instrumented modules (default 16). `moduleBytes` limits their total size (default 128 MiB). */
   readonly modules?: number
@@ -69,7 +69,7 @@ export function resolveWorkerInit(init: WorkerInit): Required<WorkerInit> {
     retryDelay: 1000,
     requestTimeout: 5000,
     retention: 600_000,
-    checkpointPeriod: 120_000,
+    checkpointPeriod: 60_000,
     checkpointFuel: 2n ** 40n,
     progressPeriod: 5000,
     queueTimeout: 30_000,

@@ -1,11 +1,12 @@
 import type { NodeId } from '@askee/core'
-import { isFromFuture, type SignedManifest, verifyManifest } from '../protocol/manifest.ts'
+import { isFromFuture, type SignedManifest } from '../protocol/manifest.ts'
 import type { AssignmentMessage, AssignmentResponse } from '../protocol/messages.ts'
+import { sharedImageOf } from '../protocol/shared-image.ts'
 import { reservedOutputBytes } from '../protocol/task-limits.ts'
 import { WORKER_PAUSED_CODE } from './admitted.ts'
 import { consentRefusal } from './consent-admission.ts'
 import type { WorkerContext } from './context.ts'
-import type { SavedTaskStore } from './saved-tasks.ts'
+import type { ExecutionContext } from './execution.ts'
 
 /** Accepts as many of the assigned leases as consent and capacity allow. */
 export function acceptLeases(
@@ -14,7 +15,7 @@ export function acceptLeases(
   signed: SignedManifest,
   { consent, leases: assigned }: AssignmentMessage,
 ): AssignmentResponse {
-  const { clock, leases, leaseData, storage, isPaused } = context
+  const { clock, leases, leaseData, storage, consents, isPaused, supports } = context
   const { manifest, id: campaign } = signed
   // Only a lease's first entry counts. Otherwise a refused entry could supply the data of an accepted one.
   const firstIndex = new Map(assigned.map(({ lease }, i) => [lease, i] as const).reverse())
@@ -23,6 +24,7 @@ export function acceptLeases(
   const known = new Set(leases.state.leases.keys())
   const outputBytes = reservedOutputBytes(manifest)
   const disk = { each: storage.resultBytes(outputBytes), room: storage.room(consent) }
+  const image = sharedImageOf(manifest)
   const refusal = (): string | null => {
     if (isFromFuture(manifest, now)) return 'compute/future'
     return isPaused() ? WORKER_PAUSED_CODE : consentRefusal(context, manifest, consent)
@@ -39,6 +41,7 @@ export function acceptLeases(
     refusal: refusal(),
     disk,
     module: manifest.module,
+    shared: image && { ...image, limit: consents.limitsOf(consent)?.storageBytes ?? 0 },
     wallTime: manifest.resources.wallTime,
     outputBytes,
     leases: firstEntries.map((offered) => ({ ...offered, inputBytes: offered.bytes?.byteLength ?? 0 })),
@@ -59,16 +62,16 @@ export function acceptLeases(
     })
   }
   leases.runEffects(effects)
+  if (supports(from, 'work-buffer')) leases.step({ type: 'renewable', now, leases: [...accepted], isBuffered: true })
   return { accepted: [...accepted], refused: [...(answer?.refused ?? [])] }
 }
 
-/** Resumes the tasks that were running when the worker stopped. The next heartbeat notifies their requesters. */
-export function resumeSavedTasks(context: WorkerContext, saved: SavedTaskStore): void {
-  for (const { lease, task, consent, manifest, input, bytes, left } of saved.read()) {
-    const signed = verifyManifest(manifest)
-    const leases = [{ lease, task, input, bytes, expiresIn: left }]
-    const { requester } = signed.manifest
-    const { accepted } = acceptLeases(context, requester, signed, { v: 1, manifest, consent, leases })
-    if (accepted.length === 0) saved.detach({ campaign: signed.id, task })
+/** Marks leases as renewable or buffered. An assignment may arrive before the response that lists the requester's features. */
+export function markRenewableLeases({ leases, leaseData, exchange, supports, clock }: ExecutionContext): void {
+  for (const { id, requester, isRenewable, isBuffered: wasBuffered } of leases.all()) {
+    const signed = wasBuffered ? undefined : leaseData.get(id)?.signed
+    if (signed === undefined || !exchange.acceptsProgress(signed)) continue
+    const isBuffered = supports(requester, 'work-buffer')
+    if (isBuffered || !isRenewable) leases.step({ type: 'renewable', now: clock.now(), leases: [id], isBuffered })
   }
 }

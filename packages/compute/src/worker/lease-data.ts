@@ -15,6 +15,12 @@ import {
   type SignedManifest,
 } from '../protocol/manifest.ts'
 import type { ChunkedCheckpoint, LegacyCheckpointRef } from '../protocol/messages.ts'
+import type { Permit } from './gated-work.ts'
+
+/** The permit for operations on a lease's behalf. */
+export function permitOf({ signed, consent }: Pick<LeaseData, 'signed' | 'consent'>): Permit {
+  return { consent, campaign: signed.id, manifest: signed.manifest }
+}
 
 /** A lease's data that is kept outside the worker's state machine, such as its input and result. */
 export interface LeaseData {
@@ -36,6 +42,8 @@ export interface LeaseData {
   /** The running task's fuel and CPU time at the last poll, and its CPU time limit on this node. */
   position?: { readonly fuel: Fuel; readonly cpuTime: Milliseconds; readonly limit: Milliseconds }
   result: CommittedResult | null
+  /** Whether the finished task's CPU time has been reported, or need not be. */
+  isReported?: boolean
 }
 
 /** A result that is committed to and not yet settled. */
@@ -50,7 +58,9 @@ export interface CommittedResult {
   readonly nonce: Uint8Array
   readonly commitment: Digest
   /** Whether the task resumed from an agreed checkpoint of other nodes. */
-  readonly isResumed?: boolean
+  readonly isResumed: boolean
+  /** The task's CPU time, including that of a checkpoint that it resumed from. */
+  readonly cpuTime: Milliseconds
   /** Unpins the output in the block store. */
   readonly release: () => void
 }
@@ -93,7 +103,7 @@ export class LeaseDataStore {
     return this.#data.get(lease)
   }
 
-  add(lease: LeaseId, data: Omit<LeaseData, 'abort' | 'suspension' | 'ends' | 'result'>): void {
+  add(lease: LeaseId, data: Omit<LeaseData, 'abort' | 'suspension' | 'ends' | 'result'>, result: CommittedResult | null = null): void {
     // Another node's checkpoint could make this node sign two results for one task, so it is used only where such
     // signatures are not evidence.
     const isAgreed = data.saved !== null && 'index' in data.saved
@@ -102,11 +112,24 @@ export class LeaseDataStore {
       : allowsSingleNodeCheckpoints(baseManifestOf(data.signed).manifest)
     const initial = { abort: new AbortController(), suspension: null, ends: null, result: null }
     this.#data.set(lease, { ...data, ...initial, saved: mayResume ? data.saved : null })
+    if (result !== null) this.complete(lease, result)
   }
 
-  /** Stores a task's result. If the lease has ended meanwhile, releases the result and returns false. */
-  complete(lease: LeaseId, data: LeaseData, result: CommittedResult): boolean {
-    if (this.#data.get(lease) !== data) {
+  /** Aborts the lease's task, which may first save a checkpoint. The next run gets fresh data. */
+  suspend(lease: LeaseId): void {
+    const data = this.#data.get(lease)
+    if (data === undefined) return
+    this.#data.set(lease, { ...data, abort: new AbortController(), suspension: null, ends: null })
+    data.suspension ??= new AbortController()
+    data.abort.abort(new AskeeError('compute/interrupted', 'the task was suspended'))
+  }
+
+  /** Stores a task's result. If the lease has ended or has a result already, releases the result and returns false. */
+  complete(lease: LeaseId, result: CommittedResult, run?: LeaseData): boolean {
+    const data = this.#data.get(lease)
+    // A requester could reuse the id of an ended lease for another task.
+    const isSameTask = run === undefined || (run.signed.id === data?.signed.id && run.input === data.input && run.saved === data.saved)
+    if (data?.result !== null || !isSameTask) {
       result.release()
       return false
     }
@@ -117,10 +140,12 @@ export class LeaseDataStore {
   }
 
   /** Aborts the lease's task, if it is running, then removes and returns its data. */
-  forget(lease: LeaseId, reason: string): LeaseData | undefined {
+  forget(lease: LeaseId, reason: string, maySave: boolean): LeaseData | undefined {
     const data = this.#data.get(lease)
     if (data === undefined) return undefined
     const { signed, consent, result, abort } = data
+    // A paused task saves a checkpoint, in case it is assigned again.
+    if (maySave) data.suspension ??= new AbortController()
     abort.abort(new AskeeError('compute/dropped', reason))
     if (result !== null) {
       this.outputs.remove(signed.manifest.requester, result.outputDigest, consent)

@@ -41,6 +41,12 @@ export class LeaseManager {
     if (leases.length > 0) this.step({ type: 'dropped', now: this.#clock.now(), from, leases })
   }
 
+  /** Records whether a requester responds. */
+  setReachable(requester: NodeId, isReachable: boolean): void {
+    if (this.#state.unreachable.has(requester) === isReachable)
+      this.step({ type: 'contact', now: this.#clock.now(), requester, isReachable })
+  }
+
   /** Applies an event and returns its effects without executing them. */
   decide(event: WorkerEvent): readonly WorkerEffect[] {
     return transitionWorker(this.#state, event).effects

@@ -1,8 +1,12 @@
-import { errorCode, errorText, type LeaseId } from '@askee/core'
+import { errorCode, errorText, type LeaseId, type Milliseconds } from '@askee/core'
 import { classifyFailure } from '../coordinator/failures.ts'
+import { isRetained } from './admitted.ts'
 import { type ExecutionContext, executeLease } from './execution.ts'
-import type { LeaseData } from './lease-data.ts'
+import { type CommittedResult, type LeaseData, permitOf } from './lease-data.ts'
 import type { WorkerLease } from './state.ts'
+
+/** A result that took this much CPU time is on disk before it is committed to. A cheaper one is stored once it is retained. */
+const MIN_CPU_TIME_TO_STORE: Milliseconds = 1000
 
 /** Computes the tasks of leases and reports each outcome to the state machine. */
 export class LeaseRunner {
@@ -18,16 +22,10 @@ export class LeaseRunner {
     const { leases, leaseData, running } = this.#context
     const data = leaseData.get(id)
     const lease = leases.get(id)
-    if (data === undefined || lease === undefined) return
+    // A task may finish while it is being suspended.
+    if (data?.result !== null || lease === undefined) return
     this.#active.set(data, { lease, reason: null })
     running.add(lease.consent, this.#run(lease, data))
-  }
-
-  /** Lets these leases' tasks (by default all) save a checkpoint when they are aborted, instead of being killed. */
-  suspend(leases?: ReadonlySet<LeaseId>): void {
-    for (const [data, { lease }] of this.#active) {
-      if (leases?.has(lease.id) ?? true) data.suspension ??= new AbortController()
-    }
   }
 
   /** Kills the tasks of ended consents that are still saving a checkpoint. */
@@ -37,11 +35,10 @@ export class LeaseRunner {
   }
 
   /** Handles the end of a lease. Its checkpoint is kept or deleted once the task has stopped. */
-  ended(data: LeaseData, reason: string): void {
-    const active = this.#active.get(data)
+  ended(id: LeaseId, data: LeaseData, reason: string): void {
+    const active = [...this.#active.values()].findLast(({ lease }) => lease.id === id)
     if (active !== undefined) active.reason = reason
-    else if (data.result === null)
-      this.#releaseCheckpoint({ campaign: data.signed.id, task: data.task }, reason)
+    else if (data.result === null) this.#releaseCheckpoint({ campaign: data.signed.id, task: data.task }, reason)
   }
 
   /** Unpins the checkpoint of an ended lease. Also deletes the checkpoint if this node will not be assigned the task again. */
@@ -53,28 +50,37 @@ export class LeaseRunner {
 
   async #run(lease: WorkerLease, data: LeaseData): Promise<void> {
     const { id } = lease
-    const { clock, logger, leases, leaseData, saved, storage } = this.#context
+    const { clock, logger, leases, leaseData, mesh, storage } = this.#context
     try {
       const result = await executeLease(this.#context, lease, data, () => {
-        if (lease.stage === 'fetching') leases.step({ type: 'started', now: clock.now(), lease: id })
+        if (!data.abort.signal.aborted) leases.step({ type: 'started', now: clock.now(), lease: id })
       })
       // The lease may have ended meanwhile.
       storage.withdraw(id)
-      if (!leaseData.complete(id, data, result)) return
-      // Delete the checkpoint before committing: a second run under this lease could contradict the commitment.
-      saved.forget(lease)
-      const { outputBytes, fuel } = result
-      leases.step({ type: 'computed', now: clock.now(), lease: id, outputBytes, fuel })
+      if (leaseData.complete(id, result, data)) await this.#commit(lease, result)
     } catch (error) {
       if (data.abort.signal.aborted) return
       const code = errorCode(error) ?? 'compute/internal'
-      if (code !== 'compute/queued')
-        logger.warn({ lease: id, error: errorText(error) }, 'a task could not be done here')
+      const isOutage = code.startsWith('mesh/') && !mesh.isConnected(lease.requester)
+      if (isOutage) leases.setReachable(lease.requester, false)
+      else if (code !== 'compute/queued') logger.warn({ lease: id, error: errorText(error) }, 'a task could not be done here')
       leases.step({ type: 'failed', now: clock.now(), lease: id, code })
     } finally {
       const reason = this.#active.get(data)?.reason
       this.#active.delete(data)
       if (reason != null) this.#releaseCheckpoint(lease, reason)
     }
+  }
+
+  async #commit(lease: WorkerLease, { outputBytes, fuel, cpuTime }: CommittedResult): Promise<void> {
+    const { clock, leases, leaseData, saved, journal, exchange } = this.#context
+    const data = leaseData.get(lease.id) as LeaseData
+    if (cpuTime >= MIN_CPU_TIME_TO_STORE || data.saved !== null || isRetained(leases.state, lease, clock.now()))
+      await journal.save([lease])
+    // Delete the checkpoint before committing: a second run under this lease could contradict the commitment.
+    saved.forget(lease)
+    const report = { lease: lease.id, fuel, cpuTime, checkpoint: null }
+    data.isReported = await exchange.reportEnd(permitOf(data), report, data.abort.signal)
+    leases.step({ type: 'computed', now: clock.now(), lease: lease.id, outputBytes, fuel })
   }
 }

@@ -64,6 +64,16 @@ const MIGRATIONS: readonly Migration[] = [
       ) STRICT;
     `,
   },
+  {
+    version: 5,
+    sql: `
+      -- leases and results that are not settled yet
+      CREATE TABLE leases (
+        lease TEXT PRIMARY KEY,
+        record BLOB NOT NULL
+      ) STRICT;
+    `,
+  },
 ]
 
 /** An accepted settlement and the credit that it added. */
@@ -75,7 +85,7 @@ export interface AcceptedSettlement {
   readonly credit: Fuel
 }
 
-/** The persistent record of this node's credit, CPU time and saved tasks. */
+/** The persistent record of this node's credit, CPU time, leases and saved tasks. */
 export interface Ledger {
   /** Total credit per requester. */
   credit(): Map<NodeId, Fuel>
@@ -91,6 +101,9 @@ export interface Ledger {
   saveTask(lease: LeaseId, task: Uint8Array): void
   forgetTask(lease: LeaseId): void
   savedTasks(): { readonly lease: LeaseId; readonly task: Uint8Array }[]
+  /** Stores the records of leases in one transaction. Null deletes a record. */
+  saveLeases(changes: ReadonlyMap<LeaseId, Uint8Array | null>): void
+  savedLeases(): { readonly lease: LeaseId; readonly record: Uint8Array }[]
   /** Stores the record of an instrumented module. Only the newest records are kept. */
   saveModule(key: Digest, record: Uint8Array): void
   savedModule(key: Digest): Uint8Array | undefined
@@ -117,6 +130,8 @@ export function openLedger(path: string, sealing?: DatabaseEncryptionOptions): L
   )
   const save = database.prepare('INSERT OR REPLACE INTO saved_tasks (lease, task) VALUES (?, ?)')
   const forget = database.prepare('DELETE FROM saved_tasks WHERE lease = ?')
+  const saveLease = database.prepare('INSERT OR REPLACE INTO leases (lease, record) VALUES (?, ?)')
+  const forgetLease = database.prepare('DELETE FROM leases WHERE lease = ?')
   const findModule = database.prepare('SELECT record FROM saved_modules WHERE key = ?').pluck()
   const all = <Row>(sql: string) => database.prepare(sql).all() as Row[]
   return {
@@ -155,6 +170,16 @@ export function openLedger(path: string, sealing?: DatabaseEncryptionOptions): L
     savedTasks() {
       const rows = all<{ lease: LeaseId; task: Uint8Array }>('SELECT lease, task FROM saved_tasks')
       return rows.map(({ lease, task }) => ({ lease, task: Uint8Array.from(task) }))
+    },
+    saveLeases: database.transaction((changes: ReadonlyMap<LeaseId, Uint8Array | null>) => {
+      for (const [lease, record] of changes) {
+        if (record === null) forgetLease.run(lease)
+        else saveLease.run(lease, record)
+      }
+    }),
+    savedLeases() {
+      const rows = all<{ lease: LeaseId; record: Uint8Array }>('SELECT lease, record FROM leases ORDER BY rowid')
+      return rows.map(({ lease, record }) => ({ lease, record: Uint8Array.from(record) }))
     },
     close: () => database.close(),
   }

@@ -1,7 +1,8 @@
 import type { Fuel, LeaseId } from '@askee/core'
+import { isRetained, selectLeasesToEnd, WORKER_PAUSED_CODE } from './admitted.ts'
+import { acceptAssignment } from './assignment.ts'
 import {
-  addLeaseUsage,
-  getCapacityErrorCode,
+  addLease,
   isUncommitted,
   LEASE_OVERHEAD_BYTES,
   releaseUncommittedCapacity,
@@ -9,6 +10,8 @@ import {
   updateLeaseSize,
 } from './capacity.ts'
 import type { WorkerEffect, WorkerEvent } from './events.ts'
+import { pruneShares } from './fair-share.ts'
+import { chargeSlotTime, requeue, reserveSlot, shouldYield, startNext } from './scheduler.ts'
 import type { WorkerLease, WorkerState } from './state.ts'
 
 export interface WorkerStep {
@@ -18,60 +21,87 @@ export interface WorkerStep {
 
 /** Receipt documents to remember per lease. Each reveal produces a new one, and the settlement may refer to any of them. */
 const KEPT_RECEIPTS = 8
+/** Error codes that do not count as a failed task: a hand-back, and outages of the requester. */
+const EXCUSED_CODES: ReadonlySet<string> = new Set(['compute/queued', 'mesh/unreachable', 'mesh/timeout'])
 
 type Of<Type extends WorkerEvent['type']> = WorkerEvent & { type: Type }
-type OfferedLease = Of<'assigned'>['leases'][number]
+
+type Handler<Type extends WorkerEvent['type']> = (state: WorkerState, event: Of<Type>, effects: WorkerEffect[]) => void
 
 /** Applies one event to the worker's state, in place and deterministically. Only a lease's requester can affect it. */
 export function transitionWorker(state: WorkerState, event: WorkerEvent): WorkerStep {
   const effects: WorkerEffect[] = []
-  switch (event.type) {
-    case 'announced':
-      announced(state, event, effects)
-      break
-    case 'assigned':
-      assigned(state, event, effects)
-      break
-    case 'started':
-      move(state, event.lease, 'running', event.now)
-      break
-    case 'computed':
-      computed(state, event, effects)
-      break
-    case 'failed':
-      failed(state, event, effects)
-      break
-    case 'consent-ended':
-      for (const lease of leasesOf(state, event.leases)) fail(state, lease, event.code, effects)
-      break
-    case 'reveal-asked':
-      revealAsked(state, event, effects)
-      break
-    case 'shown':
-      for (const lease of leasesOf(state, event.leases))
-        lease.receipts = [...lease.receipts, event.document].slice(-KEPT_RECEIPTS)
-      break
-    case 'dropped':
-      for (const lease of leasesOf(state, event.leases))
-        if (lease.requester === event.from) drop(state, lease, 'dropped', effects)
-      break
-    case 'settled':
-      settled(state, event, effects)
-      break
-    case 'slept':
-      for (const lease of state.leases.values()) if (isUncommitted(lease)) lease.expires += event.span
-      break
-    case 'renewable':
-      for (const lease of leasesOf(state, event.leases)) lease.isRenewable = true
-      break
-    case 'sweep':
-      sweep(state, event, effects)
-      break
-    default:
-      event satisfies never
-  }
+  const handle = HANDLERS[event.type] as Handler<WorkerEvent['type']>
+  chargeSlotTime(state, event.now)
+  handle(state, event, effects)
   startNext(state, event.now, effects)
   return { state, effects }
+}
+
+const HANDLERS: { readonly [Type in WorkerEvent['type']]: Handler<Type> } = {
+  announced,
+  assigned: acceptAssignment,
+  restored,
+  computed,
+  failed,
+  contact,
+  'reveal-asked': revealAsked,
+  settled,
+  sweep,
+  ready(state, event) {
+    const lease = state.leases.get(event.lease)
+    if (lease?.stage === 'fetching') lease.isReady = true
+  },
+  started(state, event) {
+    const lease = state.leases.get(event.lease)
+    if (lease?.stage !== 'fetching') return
+    lease.hasBegun = true
+    move(lease, 'running', event.now)
+  },
+  checkpointed(state, { lease: id, now }, effects) {
+    const lease = state.leases.get(id)
+    if (lease?.stage === 'running' && shouldYield(state, lease, now)) requeue(state, lease, now, effects)
+  },
+  preempted(state, { leases, now }, effects) {
+    for (const lease of leasesOf(state, leases)) requeue(state, lease, now, effects)
+  },
+  admitted(state, { work, now }, effects) {
+    state.allowedWork = work
+    enforceAllowedWork(state, now, effects)
+  },
+  stopping(state, { now }, effects) {
+    state.allowedWork = 'nothing'
+    for (const lease of state.active) requeue(state, lease, now, effects)
+  },
+  recalled(state, { from, leases }, effects) {
+    for (const lease of leasesOf(state, leases)) {
+      if (lease.requester === from && isUncommitted(lease) && !lease.hasBegun) fail(state, lease, 'compute/queued', effects)
+    }
+  },
+  prioritized(state, { from, priorities }) {
+    for (const { campaign, priority } of priorities) {
+      const share = state.shares.get(from)?.campaigns.get(campaign)
+      if (share !== undefined) share.priority = priority
+    }
+  },
+  'consent-ended'(state, { leases, code }, effects) {
+    for (const lease of leasesOf(state, leases)) fail(state, lease, code, effects)
+  },
+  shown(state, { leases, document }) {
+    for (const lease of leasesOf(state, leases)) lease.receipts = [...lease.receipts, document].slice(-KEPT_RECEIPTS)
+  },
+  dropped(state, { from, leases }, effects) {
+    for (const lease of leasesOf(state, leases)) if (lease.requester === from) drop(state, lease, 'dropped', effects)
+  },
+  slept(state, { span }) {
+    for (const lease of state.leases.values()) if (isUncommitted(lease)) lease.expires += span
+  },
+  renewable(state, { leases, isBuffered = false }) {
+    for (const lease of leasesOf(state, leases)) {
+      lease.isRenewable = true
+      lease.isBuffered = isBuffered
+    }
+  },
 }
 
 /** Looks up each lease only when it is reached, so that a lease that was removed meanwhile is skipped. */
@@ -89,82 +119,40 @@ function announced(state: WorkerState, event: Of<'announced'>, effects: WorkerEf
   effects.push({ type: 'offer', campaign: event.campaign, requester: event.requester })
 }
 
-function assigned(state: WorkerState, event: Of<'assigned'>, effects: WorkerEffect[]): void {
-  const accepted: LeaseId[] = []
-  const refused: { lease: LeaseId; code: string }[] = []
-  let { room } = event.disk
-  for (const offered of event.leases) {
-    const code = refusalOf(state, event, offered, room)
-    if (code === null) {
-      accepted.push(offered.lease)
-      if (state.leases.has(offered.lease)) continue
-      room -= event.disk.each
-      const lease: WorkerLease = {
-        id: offered.lease,
-        campaign: event.campaign,
-        task: offered.task,
-        requester: event.requester,
-        consent: event.consent,
-        module: event.module,
-        expires: event.now + leaseDuration(state, event, offered.expiresIn),
-        deadline: event.deadline,
-        bytes: sizeOf(event, offered),
-        fuel: null,
-        receipts: [],
-        stage: 'queued',
-        since: event.now,
-      }
-      state.leases.set(lease.id, lease)
-      addLeaseUsage(state, lease)
-      state.queued.push(offered.lease)
-    } else {
-      state.refused++
-      refused.push({ lease: offered.lease, code })
-    }
+/** Queues the unfinished leases again, and repeats the commitments of the others. */
+function restored(state: WorkerState, { leases, now }: Of<'restored'>, effects: WorkerEffect[]): void {
+  for (const before of leases) {
+    if (state.leases.has(before.id)) continue
+    const lease = { ...before, isBlocked: false }
+    move(lease, isUncommitted(before) ? 'queued' : 'committed', now)
+    addLease(state, lease)
+    state.unreachable.add(lease.requester)
+    if (isUncommitted(lease)) lease.expires = Math.min(lease.deadline, now + lease.duration)
+    else commit(lease, effects)
   }
-  effects.push({ type: 'answer', accepted, refused })
 }
 
-/**
- * Returns the requested lease duration, shortened if necessary. A lease lasts neither past the campaign's deadline nor longer
- * than a full queue of the campaign's tasks could take.
- */
-function leaseDuration(state: WorkerState, event: Of<'assigned'>, asked: number): number {
-  const { queue, leaseSlack } = state.config
-  return Math.min(asked, event.deadline - event.now, event.wallTime * queue + leaseSlack)
-}
-
-/** The maximum number of bytes that the lease may occupy. */
-function sizeOf(event: Of<'assigned'>, { inputBytes }: OfferedLease): number {
-  return LEASE_OVERHEAD_BYTES + inputBytes + event.outputBytes
-}
-
-function refusalOf(
-  state: WorkerState,
-  event: Of<'assigned'>,
-  offered: OfferedLease,
-  room: number,
-): string | null {
-  if (event.from !== event.requester) return 'compute/not-requester'
-  if (event.refusal !== null) return event.refusal
-  if (event.now >= event.deadline) return 'compute/deadline'
-  if (offered.task >= event.count) return 'compute/task'
-  const held = state.leases.get(offered.lease)
-  if (held !== undefined) {
-    // The same lease twice is a retransmission. With a different campaign, task or requester it is invalid.
-    const same =
-      held.requester === event.from && held.campaign === event.campaign && held.task === offered.task
-    return same ? null : 'compute/lease'
+function contact(state: WorkerState, { requester, isReachable }: Of<'contact'>): void {
+  if (!isReachable) {
+    if (state.usage.has(requester)) state.unreachable.add(requester)
+  } else if (state.unreachable.delete(requester)) {
+    for (const lease of leasesOf(state, state.queued)) if (lease.requester === requester) lease.isBlocked = false
   }
-  if (event.disk.each > room) return 'consent/storage'
-  return getCapacityErrorCode(state, event.requester, event.campaign, offered.task, sizeOf(event, offered))
 }
 
-function move(state: WorkerState, id: LeaseId, stage: WorkerLease['stage'], now: number): void {
-  const lease = state.leases.get(id)
-  if (lease === undefined) return
+/** Stops the work that the governor does not allow. Retained leases return to the queue, and the others are handed back. */
+function enforceAllowedWork(state: WorkerState, now: number, effects: WorkerEffect[]): void {
+  if (state.allowedWork === 'all') return
+  for (const lease of leasesOf(state, selectLeasesToEnd(state.allowedWork, state.leases.values()))) {
+    if (isRetained(state, lease, now)) requeue(state, lease, now, effects)
+    else fail(state, lease, WORKER_PAUSED_CODE, effects)
+  }
+}
+
+function move(lease: WorkerLease, stage: WorkerLease['stage'], now: number): void {
   lease.stage = stage
   lease.since = now
+  lease.isReady = false
 }
 
 function computed(state: WorkerState, event: Of<'computed'>, effects: WorkerEffect[]): void {
@@ -173,24 +161,32 @@ function computed(state: WorkerState, event: Of<'computed'>, effects: WorkerEffe
   releaseUncommittedCapacity(state, lease)
   updateLeaseSize(state, lease, LEASE_OVERHEAD_BYTES + event.outputBytes)
   lease.fuel = event.fuel
+  move(lease, 'committed', event.now)
+  reserveSlot(state, lease)
+  state.completed++
+  commit(lease, effects)
+}
+
+function commit(lease: WorkerLease, effects: WorkerEffect[]): void {
   // The requester may be offline, so the result is kept until the campaign ends.
   lease.expires = lease.deadline
-  move(state, event.lease, 'committed', event.now)
-  state.completed++
   const { id, campaign, requester, consent, expires: until } = lease
   effects.push({ type: 'commit', lease: id, campaign, requester, consent, until })
 }
 
 function failed(state: WorkerState, event: Of<'failed'>, effects: WorkerEffect[]): void {
   const lease = state.leases.get(event.lease)
-  if (lease !== undefined && isUncommitted(lease)) fail(state, lease, event.code, effects)
+  if (lease === undefined || !isUncommitted(lease)) return
+  lease.isBlocked = event.code.startsWith('mesh/') && state.unreachable.has(lease.requester)
+  if (lease.isBlocked) requeue(state, lease, event.now, effects)
+  else fail(state, lease, event.code, effects)
 }
 
 function fail(state: WorkerState, lease: WorkerLease, code: string, effects: WorkerEffect[]): void {
   // A refusal by the owner or a long wait in the queue does not count as a task failure.
   const isExcused =
     code.startsWith('consent/') ||
-    code === 'compute/queued' ||
+    EXCUSED_CODES.has(code) ||
     (code === 'compute/expired' && lease.stage !== 'running')
   if (!isExcused) state.failed++
   removeLease(state, lease)
@@ -247,6 +243,9 @@ function creditFor(
 }
 
 function sweep(state: WorkerState, event: Of<'sweep'>, effects: WorkerEffect[]): void {
+  pruneShares(state, event.now)
+  for (const requester of state.unreachable) if (!state.usage.has(requester)) state.unreachable.delete(requester)
+  enforceAllowedWork(state, event.now, effects)
   for (const lease of [...state.leases.values()]) {
     if (isUncommitted(lease)) {
       const code = expiryOf(state, lease, event.now)
@@ -257,33 +256,15 @@ function sweep(state: WorkerState, event: Of<'sweep'>, effects: WorkerEffect[]):
   }
 }
 
-/** Returns the error code if an uncommitted lease must end now, else null. Also renews a running task's lease. */
-function expiryOf({ config }: WorkerState, lease: WorkerLease, now: number): string | null {
-  if (lease.isRenewable && lease.stage === 'running') {
-    lease.expires = Math.min(lease.deadline, Math.max(lease.expires, now + config.leaseSlack))
+/** Returns the error code if an uncommitted lease must end now, else null. Also renews the leases that lose no time. */
+function expiryOf({ config, unreachable }: WorkerState, lease: WorkerLease, now: number): string | null {
+  const isWaiting = unreachable.has(lease.requester) || (lease.isBuffered && (lease.stage === 'queued' || lease.isReady))
+  if (isWaiting || (lease.isRenewable && lease.stage === 'running')) {
+    const renewal = isWaiting ? lease.duration : config.leaseSlack
+    lease.expires = Math.min(lease.deadline, Math.max(lease.expires, now + renewal))
     return now >= lease.deadline ? 'compute/expired' : null
   }
   const hasWaited = now - lease.since >= (config.queueTimeout ?? Number.POSITIVE_INFINITY)
   if (lease.isRenewable && lease.stage === 'queued' && hasWaited) return 'compute/queued'
   return now >= lease.expires ? 'compute/expired' : null
-}
-
-/** Starts up to `slots` leases per requester, so that one requester's slow downloads do not delay the others. */
-function startNext(state: WorkerState, now: number, effects: WorkerEffect[]): void {
-  const { usage, total } = state
-  const next = state.queued.filter((id) => {
-    const requester = state.leases.get(id)?.requester
-    const own = requester === undefined ? undefined : usage.get(requester)
-    if (own === undefined || own.busy >= state.config.slots) return false
-    own.busy++
-    total.busy++
-    return true
-  })
-  if (next.length === 0) return
-  const begun = new Set(next)
-  state.queued = state.queued.filter((id) => !begun.has(id))
-  for (const id of next) {
-    move(state, id, 'fetching', now)
-    effects.push({ type: 'start', lease: id })
-  }
 }

@@ -14,6 +14,8 @@ import { type Commitment, MAX_COMMITMENTS_PER_DOCUMENT, signCommitment } from '.
 import { allowsSingleNodeCheckpoints, baseManifestOf } from '../protocol/manifest.ts'
 import { type CommitmentMessage, leasesToDropSchema } from '../protocol/messages.ts'
 import { COMPUTE_PROTOCOL_IDS, MAX_BATCH_ENTRIES, MAX_MESSAGE_BYTES } from '../protocol/names.ts'
+import { refusalCodeOf } from '../protocol/refusal.ts'
+import type { CheckpointExchange } from './checkpoint-exchange.ts'
 import type { WorkerContext } from './context.ts'
 import type { WorkerEffect } from './events.ts'
 import type { WorkerLease } from './state.ts'
@@ -27,6 +29,10 @@ const MAX_BACKOFF = 32
  */
 const BUSY_PERIOD: Milliseconds = 50
 
+/** Refusals that a retry cannot change. Any other, such as that of a stale session after a sleep, must not cost a result. */
+const FINAL_REFUSALS = /^(?:compute\/(?:not-registered|unknown-campaign|campaign)$|codec\/|signature\/)/
+
+type Context = WorkerContext & { readonly exchange: Pick<CheckpointExchange, 'reportLate'> }
 type OutboxTarget = Pick<WorkerLease, 'requester' | 'campaign' | 'consent'>
 
 /** Approximate upper bounds on the size of a batch and of each notice, including the response. */
@@ -56,7 +62,7 @@ export type OutboxNotice = (
  * until they are acknowledged or cancelled or their lease ends.
  */
 export class Outbox {
-  readonly #context: WorkerContext
+  readonly #context: Context
   readonly target: OutboxTarget
   readonly #signal: AbortSignal
   #queue: OutboxNotice[] = []
@@ -67,19 +73,19 @@ export class Outbox {
   #tries = 0
   #endBackoff = (): void => {}
 
-  constructor(context: WorkerContext, target: OutboxTarget) {
+  constructor(context: Context, target: OutboxTarget) {
     this.#context = context
     this.target = target
     this.#signal = context.stopping()
   }
 
-  /** Whether no notice is queued or in flight. */
   /** Retries a failed delivery now. */
   hurry(): void {
     this.#tries = 0
     this.#endBackoff()
   }
 
+  /** Whether no notice is queued or in flight. */
   get idle(): boolean {
     return !this.#running
   }
@@ -160,7 +166,7 @@ export class Outbox {
 
   /** Sends a batch of notices to the requester. Returns false if it must be retried. */
   async #deliver(batch: readonly OutboxNotice[]): Promise<boolean> {
-    const { mesh, identity, leases, init } = this.#context
+    const { mesh, identity, leases, exchange, init } = this.#context
     const { requester, campaign } = this.target
     const commitments = batch.filter((notice) => notice.type === 'commitment')
     const failed = batch
@@ -171,13 +177,11 @@ export class Outbox {
     const body: CommitmentMessage = { v: 1, campaign, document, failed }
     const options = { repeatable: true, signal: this.#signal, timeout: init.requestTimeout }
     try {
+      for (const { lease } of commitments) await exchange.reportLate(lease)
       const response = await mesh.request(requester, COMPUTE_PROTOCOL_IDS.commit, encode(body), options)
       leases.drop(requester, decode(response, leasesToDropSchema, MAX_MESSAGE_BYTES).drop)
     } catch (error) {
-      if (errorCode(error) !== 'mesh/refused') return false
-      const { code } = (error as { details: { code?: unknown } }).details
-      if (code === 'compute/journal' || code === 'compute/stopped') return false
-      // A retry cannot succeed: the requester does not know the campaign or this node.
+      if (errorCode(error) !== 'mesh/refused' || !FINAL_REFUSALS.test(refusalCodeOf(error))) return false
       const ids = batch.map(({ lease }) => lease)
       leases.drop(requester, ids)
     }
@@ -187,10 +191,10 @@ export class Outbox {
 
 /** One outbox for each campaign and consent with notices to send. */
 export class OutboxRegistry {
-  readonly #context: WorkerContext
+  readonly #context: Context
   readonly #outboxes = new Map<string, Outbox>()
 
-  constructor(context: WorkerContext) {
+  constructor(context: Context) {
     this.#context = context
   }
 

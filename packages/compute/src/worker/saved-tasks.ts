@@ -1,4 +1,4 @@
-import { type Digest, decode, digestOf, encode, errorText, type Fuel, type Milliseconds } from '@askee/core'
+import { type Digest, decode, digestOf, encode, errorCode, errorText, isErrorCode, type Fuel, type Milliseconds } from '@askee/core'
 import type { Checkpoint } from '@askee/sandbox'
 import { z } from 'zod'
 import {
@@ -22,6 +22,7 @@ import type { WorkerContext } from './context.ts'
 import type { Permit } from './gated-work.ts'
 import type { LeaseData } from './lease-data.ts'
 import type { Ledger } from './ledger.ts'
+import type { LostWorkReporter } from './lost-work.ts'
 import type { WorkerLease } from './state.ts'
 
 const ENVELOPE = 256
@@ -62,7 +63,7 @@ export interface TaskSnapshot {
   readonly inherited: Milliseconds | null
 }
 
-type Context = Pick<WorkerContext, 'gated' | 'clock' | 'timers' | 'logger' | 'ledger'>
+type Context = Pick<WorkerContext, 'gated' | 'clock' | 'timers' | 'logger' | 'ledger'> & { readonly lostWork: Pick<LostWorkReporter, 'add'> }
 
 interface Entry {
   record: SavedTask
@@ -120,11 +121,11 @@ export class SavedTaskStore {
   async save(
     permit: Permit,
     lease: WorkerLease,
-    { signed, input, bytes }: LeaseData,
+    { signed, input, bytes, abort }: LeaseData,
     { checkpoint, ...progress }: TaskSnapshot,
     form: 'chunks' | 'whole',
   ): Promise<StoredCheckpoint | undefined> {
-    const { clock, logger, ledger } = this.#context
+    const { clock, logger, ledger, lostWork } = this.#context
     const { id, task, consent } = lease
     let stored: StoredCheckpoint | undefined
     try {
@@ -138,6 +139,11 @@ export class SavedTaskStore {
       return stored
     } catch (error) {
       stored?.release('delete')
+      const cause = errorCode(error) ?? ''
+      const code = isErrorCode(cause) ? cause : 'checkpoint/disk'
+      const unsaved = Math.max(0, progress.spent - this.positionOf(lease).spent)
+      if (abort.signal.aborted) lostWork.add(permit, { task, code, kind: 'progress-lost', cpuTime: unsaved })
+      else lostWork.add(permit, { task, code, kind: 'checkpoint-failed', cpuTime: 0 })
       logger.warn(
         { lease: id, error: errorText(error) },
         'a checkpoint could not be saved; progress since the last one is lost if the task stops',
@@ -151,9 +157,16 @@ export class SavedTaskStore {
     return this.#entries.get(keyOf(task))?.record ?? { fuel: 0n as Fuel, spent: 0 }
   }
 
+  /** Returns the checkpoint that the task saved last since the worker started, with its total CPU time. */
+  newestOf(task: Task): { stored: StoredCheckpoint; fuel: Fuel; cpuTime: Milliseconds } | undefined {
+    const { record, stored } = this.#entries.get(keyOf(task)) ?? {}
+    if (!record || !stored) return undefined
+    return { stored, fuel: record.fuel, cpuTime: Math.floor(record.spent + (record.inherited ?? 0)) }
+  }
+
   /** Loads the task's local checkpoint. If it is damaged or partly evicted, deletes it and returns undefined. */
   async load(permit: Permit, task: Task): Promise<TaskSnapshot | undefined> {
-    const { gated, logger } = this.#context
+    const { gated, logger, lostWork } = this.#context
     const record = this.#entries.get(keyOf(task))?.record
     if (record === undefined) return undefined
     const read = ({ digest }: { digest: Digest }) => gated.kept(permit, digest)
@@ -167,6 +180,7 @@ export class SavedTaskStore {
     // A read that failed because the consent is suspended must not delete the checkpoint.
     gated.check(permit)
     logger.warn({ lease: record.lease }, 'a checkpoint is damaged or incomplete and is not used')
+    lostWork.add(permit, { task: task.task, kind: 'progress-lost', code: 'checkpoint/damaged', cpuTime: spent })
     this.forget(task)
     return undefined
   }

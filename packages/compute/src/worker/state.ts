@@ -1,4 +1,6 @@
 import type { CampaignId, Digest, Fuel, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
+import type { AllowedWorkLevel } from '../api.ts'
+import type { ImageRef } from '../protocol/shared-image.ts'
 import type { WorkerInit } from './init.ts'
 
 /** The worker capacity used by one requester, or by all together. */
@@ -17,12 +19,35 @@ export function createEmptyUsage(): CapacityUsage {
   return { live: 0, busy: 0, held: 0, bytes: 0 }
 }
 
-/** The worker's state. It is not persisted: after a restart, only leases with a checkpoint continue. */
+/** The slot time that a requester or a campaign has used. Only differences between shares are meaningful. */
+export interface Share {
+  used: Milliseconds
+  /** When it last had a task. */
+  activeAt: Timestamp
+}
+
+export interface CampaignShare extends Share {
+  priority: number
+}
+
+export interface RequesterShare extends Share {
+  readonly campaigns: Map<CampaignId, CampaignShare>
+}
+
+/** The worker's state. Only its leases are persisted. */
 export interface WorkerState {
   readonly config: WorkerConfig
   readonly leases: Map<LeaseId, WorkerLease>
   /** Leases that are accepted but not started, oldest first. */
   queued: LeaseId[]
+  /** Leases that are fetching or running, and finished ones whose slots are still reserved. */
+  readonly active: Set<WorkerLease>
+  readonly shares: Map<NodeId, RequesterShare>
+  /** The time up to which slot time has been added to the shares. */
+  chargedAt: Timestamp
+  allowedWork: AllowedWorkLevel
+  /** Requesters that have leases here and do not respond. */
+  readonly unreachable: Set<NodeId>
   /** One key, made of campaign id and task index, for each live lease. This worker holds at most one live lease per task. */
   readonly liveTasks: Set<string>
   /** Capacity used per requester, and in total. */
@@ -38,7 +63,7 @@ export interface WorkerConfig
   extends Required<
     Pick<WorkerInit, 'slots' | 'queue' | 'held' | 'heldBytes' | 'share' | 'leaseSlack' | 'retention'>
   > {
-  /** How long a renewable lease may wait for a slot before it is handed back. Default: until it expires. */
+  /** How long a renewable lease may wait for a slot before it is handed back, unless it is buffered. Default: no limit. */
   readonly queueTimeout?: Milliseconds
 }
 
@@ -51,6 +76,10 @@ export interface WorkerLease {
   readonly requester: NodeId
   readonly consent: string
   readonly module: Digest
+  readonly shared?: ImageRef | undefined
+  readonly acceptedAt: Timestamp
+  /** The time that the lease was granted for. */
+  readonly duration: Milliseconds
   /** When the lease expires. Once the result is committed, this is the campaign's deadline. */
   expires: Timestamp
   readonly deadline: Timestamp
@@ -62,6 +91,14 @@ export interface WorkerLease {
   receipts: readonly Digest[]
   /** Set if the requester renews the lease while its task makes progress, up to the task's limits and the deadline. */
   isRenewable?: true
+  /** Whether the requester lets the lease wait without a time limit, and recalls it if another node is idle. */
+  isBuffered?: boolean
+  /** Whether the task has run on this node. */
+  hasBegun?: boolean
+  /** Whether a fetching lease has its module and input, and needs only a slot. */
+  isReady?: boolean
+  /** Whether a queued lease needs data from its unreachable requester. */
+  isBlocked?: boolean
   stage: WorkerStage
   since: Timestamp
 }
@@ -71,6 +108,11 @@ export function initialWorkerState(config: WorkerConfig): WorkerState {
     config,
     leases: new Map(),
     queued: [],
+active: new Set(),
+shares: new Map(),
+chargedAt: 0,
+allowedWork: 'all',
+unreachable: new Set(),
     liveTasks: new Set(),
     usage: new Map(),
     total: createEmptyUsage(),

@@ -2,12 +2,13 @@ import { AskeeError, errorCode, type Fuel, type Milliseconds } from '@askee/core
 import type { ExecutionOutcome, ExecutionRequest, RunningTaskHandle, SharedImageReader } from '@askee/sandbox'
 import { VOLUNTEER_MEMORY_LIMIT_CODE, VOLUNTEER_TIME_LIMIT_CODE } from '../coordinator/failures.ts'
 import type { CheckpointExchange } from './checkpoint-exchange.ts'
-import { MIN_CPU_TIME_TO_CHECKPOINT, planNextCheckpoint } from './checkpoint-policy.ts'
+import { MIN_CPU_TIME_TO_CHECKPOINT, planNextCheckpoint, shouldReportCheckpoint } from './checkpoint-policy.ts'
 import type { WorkerContext } from './context.ts'
 import type { CpuThrottle } from './cpu-throttle.ts'
 import type { CpuTimeTracker } from './cpu-time-tracker.ts'
 import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
-import type { LeaseData } from './lease-data.ts'
+import { type LeaseData, permitOf } from './lease-data.ts'
+import type { LostWorkReporter } from './lost-work.ts'
 import type { SavedTaskStore, TaskSnapshot } from './saved-tasks.ts'
 import type { WorkerLease } from './state.ts'
 import type { InstrumentedModule } from './stored-modules.ts'
@@ -16,6 +17,7 @@ export interface TaskRunContext extends WorkerContext {
   readonly throttle: CpuThrottle
   readonly saved: SavedTaskStore
   readonly exchange: CheckpointExchange
+  readonly lostWork: LostWorkReporter
   readonly cpuTimeTracker: CpuTimeTracker
 }
 
@@ -63,8 +65,6 @@ export class TaskRun {
   readonly #context: TaskRunContext
   readonly #task: RunnableTask
   readonly #started: Milliseconds
-  /** Resolves when the last progress report is delivered; the task's outcome is sent only afterwards. Never rejects. */
-  reported: Promise<void> = Promise.resolve()
   #reportedAt: Milliseconds
   #progress: TaskSnapshot | undefined
   #fuel = 0n as Fuel
@@ -81,7 +81,7 @@ export class TaskRun {
    * @param onStart called whenever a process of the task starts
    * @throws AskeeError `consent/*`, `mesh/*`, or the reason for which the lease was aborted
    */
-  async run(onStart: () => void): Promise<TaskProcessOutcome & { readonly isResumed: boolean }> {
+  async run(onStart: () => void): Promise<TaskProcessOutcome & { readonly isResumed: boolean; readonly cpuTime: Milliseconds }> {
     const { saved, exchange } = this.#context
     const { lease } = this.#task
     // A suspended async function keeps its dead variables alive, and a checkpoint can take gigabytes. So those that hold one are
@@ -93,7 +93,9 @@ export class TaskRun {
       saved.attach(lease)
       for (;;) {
         const ended = await this.#advance(onStart)
-        if (ended !== undefined) return { ...ended, isResumed: (this.#progress?.inherited ?? null) !== null }
+        if (ended === undefined) continue
+        const { cpuTime } = this.#position(ended.spent)
+        return { ...ended, cpuTime, isResumed: (this.#progress?.inherited ?? null) !== null }
       }
     } finally {
       exchange.withdraw(lease.id)
@@ -102,7 +104,7 @@ export class TaskRun {
 
   /** Runs the task up to its next checkpoint. Returns its outcome, or undefined if it has not finished. */
   async #advance(onStart: () => void): Promise<TaskProcessOutcome | undefined> {
-    const { saved, exchange } = this.#context
+    const { saved, exchange, lostWork } = this.#context
     const { permit, lease, data } = this.#task
     const { signal } = data.abort
     signal.throwIfAborted()
@@ -113,13 +115,15 @@ export class TaskRun {
     }
     if (outcome.kind === 'fault' && outcome.code === 'fault/bad-checkpoint' && this.#progress) {
       // The checkpoint is damaged, or was made by another version of the determinism pass.
+      lostWork.add(permit, { task: lease.task, kind: 'progress-lost', code: outcome.code, cpuTime: this.#position(spent).cpuTime })
       saved.forget(lease)
       this.#progress = undefined
       return undefined
     }
-    const report = { lease: lease.id, ...this.#position(spent), checkpoint: null }
-    this.reported = exchange.reportEnd(permit, report, signal)
-    if (outcome.kind === 'fault') this.#assertWithinOwnLimits(outcome.code)
+    if (outcome.kind === 'fault') {
+      await exchange.reportEnd(permit, { lease: lease.id, ...this.#position(spent), checkpoint: null }, signal)
+      this.#assertWithinOwnLimits(outcome.code)
+    }
     return { outcome, spent }
   }
 
@@ -152,7 +156,7 @@ export class TaskRun {
     const before = from?.spent ?? 0
     const limits = gated.limitsOf(permit)
     const left = Math.max(1, Math.ceil(limits.cpuTime - before))
-    const last = from && { fuel: from.fuel, bytes: from.checkpoint.byteLength }
+    const last = from && { ...this.#position(before), fuel: from.fuel, bytes: from.checkpoint.byteLength }
     const { stopAt, period } = planNextCheckpoint(this.#context.init, last)
     this.#fuel = from?.fuel ?? (0n as Fuel)
     // A scheduled stop cannot be cancelled, so the largest size is assumed until the first checkpoint is made.
@@ -182,7 +186,11 @@ export class TaskRun {
       const current = gated.limitsOf(permit)
       // Limits that the owner has lowered meanwhile apply from the next process on.
       const isNarrowed = current.cpuTime < limits.cpuTime || current.processBytes < limits.processBytes
-      if ((cpuTime >= period && hasMemoryToSave(peakMemoryBytes)) || isNarrowed) {
+      const isDue = cpuTime >= period
+      const canSave = isDue && hasMemoryToSave(peakMemoryBytes)
+      if (isDue && !canSave)
+        this.#context.lostWork.add(permit, { task: lease.task, kind: 'checkpoint-failed', code: 'checkpoint/memory', cpuTime: 0 })
+      if (canSave || isNarrowed) {
         if (!(await requestCheckpoint(execution)) && isNarrowed)
           await execution.kill('the consent was narrowed')
       }
@@ -219,14 +227,18 @@ export class TaskRun {
     { checkpoint, fuel }: ExecutionOutcome & { kind: 'checkpointed' },
     spent: Milliseconds,
   ): Promise<void> {
-    const { saved, exchange } = this.#context
+    const { saved, exchange, leases, clock, init, intervalOf } = this.#context
     const { permit, lease, data } = this.#task
+    const previous = this.#progress?.fuel ?? 0n
     this.#progress = { checkpoint, fuel, spent, inherited: this.#progress?.inherited ?? null }
     this.#fuel = fuel
     const form = exchange.formOf(permit, checkpoint.byteLength)
     const stored = await saved.save(permit, lease, data, this.#progress, form)
-    if (stored === undefined) return
-    void exchange.offer(permit, lease.id, stored, this.#position(spent), data.abort.signal)
+    if (stored === undefined || data.abort.signal.aborted) return
+    leases.step({ type: 'checkpointed', now: clock.now(), lease: lease.id })
+    const position = this.#position(spent)
+    if (shouldReportCheckpoint(init, previous, position, intervalOf(lease.requester)))
+      void exchange.offer(permit, lease.id, stored, position, data.abort.signal)
   }
 
   #position(spent: Milliseconds): { readonly cpuTime: Milliseconds; readonly fuel: Fuel } {
@@ -262,7 +274,7 @@ export function startTask(
 
 /** Supervises a task's process until it exits: applies freezes and the CPU limit, and stops it if its lease ends. */
 export async function superviseExecution(
-  { throttle, cpuTimeTracker, timers, logger }: TaskRunContext,
+  { throttle, cpuTimeTracker, timers, logger, lostWork }: TaskRunContext,
   { lease, data }: Pick<RunnableTask, 'lease' | 'data'>,
   execution: RunningTaskHandle,
 ): Promise<TaskProcessOutcome> {
@@ -274,25 +286,26 @@ export async function superviseExecution(
   }
   const suspend = async (): Promise<void> => {
     const { cpuTime, peakMemoryBytes } = await execution.usage().finally(timers.after(SUSPEND_TIMEOUT, kill))
-    const abandon = (reason: string): void => {
+    const abandon = (code: string, reason: string): void => {
       if (killed !== null) return
       const details = { lease: lease.id, unsavedCpuTimeMs: cpuTime, reason }
       logger.warn(details, 'a task was stopped without a checkpoint')
+      lostWork.add(permitOf(data), { task: lease.task, kind: 'progress-lost', code, cpuTime })
       kill()
     }
     if (cpuTime < MIN_CPU_TIME_TO_CHECKPOINT) return kill()
     // Lack of memory may be why the task is stopped.
-    if (!hasMemoryToSave(peakMemoryBytes)) return abandon('not enough free memory')
+    if (!hasMemoryToSave(peakMemoryBytes)) return abandon('checkpoint/memory', 'not enough free memory')
     const gib = peakMemoryBytes / 1024 ** 3
     const timeout = SUSPEND_TIMEOUT + gib * SUSPEND_TIMEOUT_PER_GIB
-    void execution.outcome.then(timers.after(timeout, () => abandon('saving it took too long')))
+    void execution.outcome.then(timers.after(timeout, () => abandon('checkpoint/timeout', 'saving it took too long')))
     // A task with very long steps must not keep computing while the owner uses the machine.
     const maxCpuTime = cpuTime + SUSPEND_CPU_TIME + gib * SUSPEND_CPU_TIME_PER_GIB
     const poll = async (): Promise<void> => {
-      if ((await execution.usage()).cpuTime > maxCpuTime) abandon('its current step is too long')
+      if ((await execution.usage()).cpuTime > maxCpuTime) abandon('checkpoint/long-step', 'its current step is too long')
     }
     void execution.outcome.then(timers.every(SUSPEND_POLL_PERIOD, () => void poll().catch(() => undefined)))
-    if (!(await requestCheckpoint(execution))) abandon('its module has no checkpoints')
+    if (!(await requestCheckpoint(execution))) abandon('checkpoint/unsupported', 'its module has no checkpoints')
   }
   const onAbort = (): void => {
     if (data.suspension === null) kill()

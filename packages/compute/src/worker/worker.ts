@@ -12,7 +12,7 @@ import type { Settlement } from '../protocol/documents.ts'
 import { CAMPAIGN_TOPIC, CAMPAIGN_TOPIC_V2 } from '../protocol/topic.ts'
 import { Semaphore } from '../semaphore.ts'
 import { ActiveRuns } from './active-runs.ts'
-import { selectLeasesToEnd, WORKER_PAUSED_CODE } from './admitted.ts'
+import { WORKER_PAUSED_CODE } from './admitted.ts'
 import { CampaignFinder } from './campaign-finder.ts'
 import { CheckpointExchange } from './checkpoint-exchange.ts'
 import type { WorkerComponents } from './components.ts'
@@ -30,8 +30,12 @@ import { registerWorkerHandlers } from './handlers.ts'
 import { HeartbeatSender } from './heartbeat.ts'
 import { ImageSwarm } from './image-swarm.ts'
 import { resolveWorkerInit, type WorkerInit } from './init.ts'
-import { acceptLeases, resumeSavedTasks } from './lease-acceptor.ts'
-import { LeaseDataStore } from './lease-data.ts'
+import { acceptLeases, markRenewableLeases } from './lease-acceptor.ts'
+import { LeaseDataStore, permitOf } from './lease-data.ts'
+import { LeaseJournal } from './lease-journal.ts'
+import { LostWorkReporter } from './lost-work.ts'
+import { Prefetcher } from './prefetcher.ts'
+import { restoreLeases } from './restore.ts'
 import { LeaseManager } from './lease-manager.ts'
 import { LeaseRunner } from './lease-runner.ts'
 import { type Ledger, openLedger } from './ledger.ts'
@@ -66,6 +70,7 @@ class VolunteerWorker implements Worker {
   #allowedWork: AllowedWorkLevel = 'all'
   #abort = new AbortController()
   #ledger: Ledger | null = null
+  #stopBeating = (): void => {}
   #lastBeat: Timestamp | null = null
 
   constructor(components: WorkerComponents, init: Required<WorkerInit>) {
@@ -86,16 +91,19 @@ class VolunteerWorker implements Worker {
       running: new ActiveRuns(),
       ledger: () => this.#ledger,
       stopping: () => this.#abort.signal,
-      allowedWork: () => this.#allowedWork,
-      isPaused: () => this.#allowedWork !== 'all',
+      isPaused: () => context.leases.state.allowedWork !== 'all',
       supports: (requester, feature) => this.#offers.supports(requester, feature),
       intervalOf: (requester) => this.#heartbeats.intervalOf(requester),
     }
     this.#swarm = new ImageSwarm(context)
+    const lostWork = new LostWorkReporter(context)
     this.#context = {
       ...context,
+lostWork,
+journal: new LeaseJournal(context),
+prefetcher: new Prefetcher(context),
       exchange: new CheckpointExchange(context),
-      saved: new SavedTaskStore(context),
+      saved: new SavedTaskStore({ ...context, lostWork }),
       modules: new ModuleCache(context),
       images: new SharedImageCache({ ...context, swarm: this.#swarm }),
       slots: new Semaphore(slots),
@@ -105,7 +113,7 @@ class VolunteerWorker implements Worker {
     }
     this.#runner = new LeaseRunner(this.#context)
     this.#traces = new TraceService(this.#context)
-    this.#outboxes = new OutboxRegistry(context)
+    this.#outboxes = new OutboxRegistry(this.#context)
     this.#heartbeats = new HeartbeatSender(context)
     this.#offers = new OfferService(context)
     this.#finder = new CampaignFinder(context, (manifest) => this.#offers.onAnnouncement(manifest))
@@ -115,13 +123,17 @@ class VolunteerWorker implements Worker {
     signal?.throwIfAborted()
     if (this.#cleanup.length > 0) return
     const context = this.#context
-    const { mesh, timers, endings, init, leases, endedLeases, bandwidth } = context
+    const { mesh, clock, timers, endings, init, leases, endedLeases, bandwidth } = context
     await context.storage.start()
     signal?.throwIfAborted()
     this.#abort = new AbortController()
     this.#ledger = openLedger(init.journal, context.sealing)
     for (const [requester, fuel] of this.#ledger.credit()) leases.state.credit.set(requester, fuel)
     context.cpuTimeTracker.persistTo(this.#ledger)
+    leases.step({ type: 'admitted', now: clock.now(), work: this.#allowedWork })
+    // Restore first, or a request for a stored result would be answered with "unknown".
+    await restoreLeases(context)
+    this.#stopBeating = timers.every(init.heartbeatPeriod, () => this.#beat())
     this.#cleanup.push(
       this.#offers.registerClaimsHandler(),
       this.#swarm.open(),
@@ -134,6 +146,7 @@ class VolunteerWorker implements Worker {
           return response
         },
         reveal: (from, campaign, ids) => revealResults(context, from, campaign, ids),
+        recall: (from, ids) => void leases.step({ type: 'recalled', now: clock.now(), from, leases: ids }),
         trace: async (from, request) => this.#traces.answer(leases.of(from, [request.lease])[0], request),
         settle: (from, settlement, document) => this.#settle(from, settlement, document),
         consentOf: (from, ids) => leases.of(from, ids)[0]?.consent,
@@ -148,31 +161,32 @@ class VolunteerWorker implements Worker {
       ),
       mesh.onPeer((peer, state) => {
         this.#finder[state](peer)
+        leases.setReachable(peer, state === 'connected')
         if (state === 'disconnected') this.#offers.forget(peer)
         else for (const sender of [this.#heartbeats, this.#outboxes]) sender.hurry(peer)
       }),
-      timers.every(init.heartbeatPeriod, () => this.#beat()),
       endings.onEnded((notice) => this.#onConsentsEnded(notice)),
     )
-    for (const peer of mesh.peers()) this.#finder.connected(peer)
-    resumeSavedTasks(context, context.saved)
+    for (const peer of mesh.peers()) {
+      this.#finder.connected(peer)
+      leases.setReachable(peer, true)
+    }
   }
 
   async stop(): Promise<void> {
-    const { throttle, leaseData, leases, running, images, saved, storage, cpuTimeTracker } = this.#context
+    const { leaseData, leases, journal, prefetcher, images, saved, storage, cpuTimeTracker } = this.#context
+    this.#stopBeating()
+    await this.#saveAndHandOver()
     for (const clean of this.#cleanup.splice(0)) clean()
     this.#abort.abort(new AskeeError('compute/stopped', 'the worker has stopped'))
-    this.#runner.suspend()
-    throttle.setFrozen(false)
-    this.#thawUntilStopped(() => true)
+    await journal.close()
     leaseData.clear(this.#abort.signal.reason)
     this.#outboxes.clear()
     this.#offers.invalidate()
     this.#heartbeats.hurry()
     this.#lastBeat = null
     leases.clear()
-    // A task may use CPU time and write files until its process has exited.
-    await running.settled()
+    prefetcher.update()
     images.close()
     await images.settled()
     saved.clear()
@@ -180,6 +194,24 @@ class VolunteerWorker implements Worker {
     cpuTimeTracker.stop()
     this.#ledger?.close()
     this.#ledger = null
+  }
+
+  /** Suspends all tasks, and offers their checkpoints to the requesters. Requests are still answered meanwhile. */
+  async #saveAndHandOver(): Promise<void> {
+    const { clock, throttle, leases, leaseData, journal, prefetcher, running, saved, exchange, lostWork } = this.#context
+    leases.step({ type: 'stopping', now: clock.now() })
+    this.#traces.abort()
+    prefetcher.update()
+    throttle.setFrozen(false)
+    this.#thawUntilStopped(() => true)
+    // The leases are stored first, because a system that shuts down may not wait for the rest.
+    await journal.save(leases.all())
+    await running.settled()
+    const handovers = leases.all().map(async (lease) => {
+      const [data, checkpoint] = [leaseData.get(lease.id), saved.newestOf(lease)]
+      if (data && checkpoint) await exchange.handOver(permitOf(data), lease.id, checkpoint)
+    })
+    await Promise.all([...handovers, lostWork.flush()])
   }
 
   status(): WorkerStatus {
@@ -224,7 +256,7 @@ class VolunteerWorker implements Worker {
   }
 
   admit(work: AllowedWorkLevel): void {
-    const { clock, leases, throttle } = this.#context
+    const { clock, leases, throttle, prefetcher } = this.#context
     if (work === 'all' && this.#allowedWork !== 'all') {
       this.#offers.invalidate()
       this.#finder.repeat()
@@ -232,11 +264,9 @@ class VolunteerWorker implements Worker {
     this.#allowedWork = work
     throttle.setFrozen(work === 'frozen')
     if (work === 'nothing') this.#traces.abort()
-    const ids = selectLeasesToEnd(work, leases.all())
-    if (ids.length === 0) return
-    this.#runner.suspend(new Set(ids))
-    if (work === 'nothing') this.#thawUntilStopped(() => this.#allowedWork === 'nothing')
-    leases.step({ type: 'consent-ended', now: clock.now(), leases: ids, code: WORKER_PAUSED_CODE })
+    const effects = leases.step({ type: 'admitted', now: clock.now(), work })
+    if (work === 'nothing' && effects.length > 0) this.#thawUntilStopped(() => this.#allowedWork === 'nothing')
+    prefetcher.update()
   }
 
   limit(percent: number): void {
@@ -267,8 +297,9 @@ class VolunteerWorker implements Worker {
 
   /** Executes an effect of the state machine. Other effects are handled by the caller that applied the event. */
   #runEffect(effect: WorkerEffect): void {
-    const { leaseData, endedLeases, storage } = this.#context
+    const { leaseData, endedLeases, storage, journal, isPaused } = this.#context
     if (effect.type === 'start') this.#runner.begin(effect.lease)
+    else if (effect.type === 'suspend') leaseData.suspend(effect.lease)
     else if (effect.type === 'commit') this.#outboxes.commit(effect)
     else if (effect.type === 'report') {
       const { lease, requester, code, until } = effect
@@ -276,11 +307,12 @@ class VolunteerWorker implements Worker {
       this.#onLeaseRefused(requester, code)
       this.#outboxes.of(effect).push({ type: 'failure', lease, code, until })
     } else if (effect.type === 'forget') {
-      const data = leaseData.forget(effect.lease, effect.reason)
+      const data = leaseData.forget(effect.lease, effect.reason, isPaused() && effect.reason === WORKER_PAUSED_CODE)
+      journal.forget(effect.lease)
       storage.withdraw(effect.lease)
       this.#traces.forget(effect.lease)
       if (data === undefined) return
-      this.#runner.ended(data, effect.reason)
+      this.#runner.ended(effect.lease, data, effect.reason)
       this.#outboxes.cancel(data.signed.id, data.consent, effect.lease)
     }
   }
@@ -302,9 +334,10 @@ class VolunteerWorker implements Worker {
   /** Stops all work under the consents. Called synchronously when the owner ends them (CON-5). */
   #onConsentsEnded({ tokens, code }: EndedTokensNotice): void {
     const { clock, consents, leases, modules, gated, storage, images, saved } = this.#context
-    this.#runner.kill(tokens)
     const ids = leases.all().flatMap(({ id, consent }) => (tokens.includes(consent) ? [id] : []))
     if (ids.length > 0) leases.step({ type: 'consent-ended', now: clock.now(), leases: ids, code })
+    this.#runner.kill(tokens)
+    this.#context.prefetcher.update()
     modules.clear()
     for (const token of tokens) gated.ended(token)
     storage.forget(tokens.filter((token) => consents.hasEnded(token)))
@@ -322,7 +355,7 @@ class VolunteerWorker implements Worker {
 
   /** Periodic maintenance: rechecks consents, expires leases, prunes state and sends heartbeats. */
   #beat(): void {
-    const { clock, logger, init, consents, leases, leaseData, exchange, saved, storage } = this.#context
+    const { clock, logger, init, consents, leases, saved, storage, journal, prefetcher, lostWork } = this.#context
     const now = clock.now()
     const late = this.#lastBeat === null ? 0 : now - this.#lastBeat - init.heartbeatPeriod
     this.#lastBeat = now
@@ -333,11 +366,7 @@ class VolunteerWorker implements Worker {
     if (slept !== 0) this.#heartbeats.hurry()
     if (span !== 0) leases.step({ type: 'slept', now, span })
     endLeasesWithoutConsent(this.#context, leases.all())
-    const renewable = leases.all().flatMap(({ id, isRenewable }) => {
-      const signed = isRenewable ? undefined : leaseData.get(id)?.signed
-      return signed !== undefined && exchange.acceptsProgress(signed) ? [id] : []
-    })
-    if (renewable.length > 0) leases.step({ type: 'renewable', now, leases: renewable })
+    markRenewableLeases(this.#context)
     leases.step({ type: 'sweep', now })
     saved.prune((consent) => consents.hasEnded(consent))
     void storage.trim().catch((error: unknown) => {
@@ -347,6 +376,9 @@ class VolunteerWorker implements Worker {
       )
     })
     this.#heartbeats.beat()
+    journal.flush()
+    prefetcher.update()
+    void lostWork.flush()
     this.#finder.poll()
     this.#context.bandwidth.prune()
     this.#outboxes.prune(new Set(leases.all().map(({ campaign }) => campaign)))

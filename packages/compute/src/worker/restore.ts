@@ -1,0 +1,61 @@
+import type { Timestamp } from '@askee/core'
+import { verifyManifest } from '../protocol/manifest.ts'
+import { sharedImageOf } from '../protocol/shared-image.ts'
+import { reservedOutputBytes } from '../protocol/task-limits.ts'
+import { LEASE_OVERHEAD_BYTES } from './capacity.ts'
+import { consentRefusal } from './consent-admission.ts'
+import type { ExecutionContext } from './execution.ts'
+import type { RestoredLease } from './lease-journal.ts'
+import type { WorkerLease } from './state.ts'
+
+/** Takes up the leases and results from before a restart. It needs no network: heartbeats later notify the requesters. */
+export async function restoreLeases(context: ExecutionContext): Promise<void> {
+  const { journal, saved, leases, leaseData, storage, clock } = context
+  const stored = new Map((await journal.restore()).map((record) => [record.lease, record]))
+  // Earlier versions stored a lease only with its checkpoint.
+  for (const { manifest, left, ...task } of saved.read()) {
+    if (stored.has(task.lease)) continue
+    const unknown = { checkpoint: null, isBuffered: false, receipts: [], result: null }
+    stored.set(task.lease, { ...task, ...unknown, signed: verifyManifest(manifest), expiresIn: left })
+  }
+  const now = clock.now()
+  const restored: WorkerLease[] = []
+  for (const record of stored.values()) {
+    const { signed, consent, task, input, bytes, checkpoint, result } = record
+    const lease = toLease(record, now)
+    if (now >= lease.deadline || consentRefusal(context, signed.manifest, consent) !== null) {
+      result?.release()
+      journal.forget(lease.id)
+      saved.detach(lease)
+      continue
+    }
+    leaseData.add(lease.id, { signed, consent, task, input, bytes, saved: checkpoint }, result)
+    if (result !== null) saved.forget(lease)
+    else storage.promise(lease.id, consent, storage.resultBytes(reservedOutputBytes(signed.manifest)))
+    restored.push({ ...lease, hasBegun: saved.positionOf(lease).fuel > 0n })
+  }
+  leases.step({ type: 'restored', now, leases: restored })
+}
+
+function toLease({ signed, bytes, result, ...record }: RestoredLease, now: Timestamp): WorkerLease {
+  const { manifest } = signed
+  return {
+    id: record.lease,
+    campaign: signed.id,
+    task: record.task,
+    requester: manifest.requester,
+    consent: record.consent,
+    module: manifest.module,
+    shared: sharedImageOf(manifest),
+    acceptedAt: 0,
+    duration: record.expiresIn,
+    expires: now,
+    deadline: manifest.deadline,
+    bytes: LEASE_OVERHEAD_BYTES + (result?.outputBytes ?? (bytes?.byteLength ?? 0) + reservedOutputBytes(manifest)),
+    fuel: result?.fuel ?? null,
+    receipts: record.receipts,
+    ...(record.isBuffered && { isRenewable: true, isBuffered: true }),
+    stage: result === null ? 'queued' : 'committed',
+    since: now,
+  }
+}
