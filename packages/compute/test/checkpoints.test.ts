@@ -175,6 +175,22 @@ describe('local checkpoints', () => {
 })
 
 describe('agreed checkpoints', () => {
+  it.for([
+    { f: 0, stops: [17], agreed: 17 },
+    { f: 1, stops: [17, 18, 19], agreed: 10 },
+  ])(
+    'CMP-13 include the state of a stopping volunteer only if f+1 nodes report it (f = $f)',
+    async ({ f, stops, agreed }) => {
+      const requester = await cluster.requester()
+      const nodes = await Promise.all(stops.map((step) => volunteer(step)))
+      const id = await requester.submit(campaign(f))
+      await expect.poll(() => nodes.map(({ executor }) => executor.step)).toEqual(stops)
+      await expect.poll(() => agreedStep(requester, id)).toBe(10)
+      await nodes[0]?.worker.stop()
+      expect(agreedStep(requester, id)).toBe(agreed)
+    },
+  )
+
   it('CMP-4 let a task continue after all its volunteers leave and its requester restarts', async () => {
     const journal = join(directory, 'journal.db')
     const before = await cluster.requester(journal)

@@ -20,6 +20,7 @@ async function exhaustedHandlers(holds: boolean) {
   const received: [from: NodeId, consent: string | undefined, bytes: number][] = []
   const handlers: WorkerHandlers = {
     holdsLeaseOf: () => holds,
+    recall: () => {},
     offeredTo: () => holds,
     assign: (_from, _signed, { leases }) => ({ accepted: leases.map(({ lease }) => lease), refused: [] }),
     reveal: async (_from, _campaign, leases) =>

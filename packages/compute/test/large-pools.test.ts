@@ -155,16 +155,16 @@ describe('heartbeats', () => {
     const awaitTicks = (more: number, from = ticks) =>
       expect.poll(() => ticks - from, WAIT).toBeGreaterThan(more)
     await requester.submit(createCampaignSpec(1, { f: 0, deadline: HOUR }))
-    await expect.poll(() => count('pacedHeartbeat'), WAIT).toBeGreaterThan(2)
+    await expect.poll(() => count('bufferedHeartbeat'), WAIT).toBeGreaterThan(2)
     ahead = 30 * MINUTE
     await awaitTicks(3)
-    const before = count('pacedHeartbeat')
+    const before = count('bufferedHeartbeat')
     // Longer than the default silence timeout.
     await awaitTicks(30)
-    expect(count('pacedHeartbeat')).toBe(before)
+    expect(count('bufferedHeartbeat')).toBe(before)
     worker.admit('frozen')
     await awaitTicks(3)
-    expect(count('pacedHeartbeat')).toBe(before + 1)
+    expect(count('bufferedHeartbeat')).toBe(before + 1)
     await expect
       .poll(() => events.filter(({ type }) => type === 'lease-lost'))
       .toMatchObject([{ reason: 'frozen' }])

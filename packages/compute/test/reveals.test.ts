@@ -137,6 +137,8 @@ describe('large outputs', () => {
             fuel: 1n as Fuel,
             nonce: new Uint8Array(32),
             commitment: digestOf(output),
+            isResumed: false,
+            cpuTime: 0,
             release: () => {},
           },
         }

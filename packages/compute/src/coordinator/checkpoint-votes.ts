@@ -33,6 +33,7 @@ export class CheckpointVotes {
   /**
    * Records a replica's checkpoint report as a vote.
    * @param now monotonic time
+   * @param isHandover whether the node is stopping, and so cannot wait for the pause between its uploads
    * @returns the checkpoint if the caller should now download it from the lease's node and then call `downloaded`
    */
   add(
@@ -40,6 +41,7 @@ export class CheckpointVotes {
     { task, node, engine }: LeaseRecord,
     report: ReportedCheckpoint,
     now: Milliseconds,
+    isHandover = false,
   ): ReportedCheckpoint | undefined {
     const stored = BigInt(state.tasks[task]?.checkpoints.agreed?.fuel ?? 0)
     if (report.fuel <= stored) return undefined
@@ -54,7 +56,8 @@ export class CheckpointVotes {
     )
     if (equal.length < state.plan.checkpointQuorum || !meetsEnginePolicy(state.config, equal))
       return undefined
-    if (this.#downloads.has(task) || now < (this.#busyUntil.get(node) ?? now)) return undefined
+    if (this.#downloads.has(task) || (!isHandover && now < (this.#busyUntil.get(node) ?? now)))
+      return undefined
     this.#downloads.set(task, now)
     this.#busyUntil.set(node, Number.POSITIVE_INFINITY)
     // A liar can only lower the minimum, and nothing but the progress display depends on it.

@@ -36,6 +36,8 @@ export class AgreedCheckpointService {
   readonly #borrowers = new Map<LeaseId, NodeId>()
   /** For each lease, the index digest of the checkpoint that is being downloaded from its node. */
   readonly #downloads = new Map<LeaseId, Digest>()
+  /** The checkpoint that each lease handed over last. A failed download is not repeated, because its node is waiting to stop. */
+  readonly #handovers = new WeakMap<LeaseRecord, Digest>()
   readonly #all = new Set<Pinned>()
   #bytes = 0
 
@@ -43,14 +45,16 @@ export class AgreedCheckpointService {
     this.#ctx = ctx
   }
 
-  /** Registers the progress report handler. The returned function unregisters it and unpins all checkpoints. */
+  /** Registers the handlers of progress reports. The returned function unregisters them and unpins all checkpoints. */
   open(): () => void {
-    const close = handleForRegistered(this.#ctx, 'progress', progressReportSchema, (from, report) => {
-      this.#receive(from, report)
-      return { keep: this.#downloads.get(report.lease) ?? null }
-    })
+    const closers = (['progress', 'handover'] as const).map((protocol) =>
+      handleForRegistered(this.#ctx, protocol, progressReportSchema, (from, report) => {
+        this.#receive(from, report, protocol === 'handover')
+        return { keep: this.#downloads.get(report.lease) ?? null }
+      }),
+    )
     return () => {
-      close()
+      for (const close of closers) close()
       for (const { pins } of this.#all) for (const unpin of pins.values()) unpin()
       this.#all.clear()
     }
@@ -102,17 +106,19 @@ export class AgreedCheckpointService {
     }
   }
 
-  #receive(node: NodeId, report: ProgressReport): void {
+  #receive(node: NodeId, report: ProgressReport, isHandover: boolean): void {
     const { loop, clock } = this.#ctx
     const { campaign, lease } = requireLease(this.#ctx, node, report)
     const { lease: id, cpuTime, fuel, checkpoint } = report
     this.#reclaim(id)
     loop.post(campaign, { type: 'advanced', now: clock.now(), node, lease: id, cpuTime, fuel: `${fuel}` })
     if (checkpoint === null || lease.stage !== 'live' || requiresZkProof(campaign.signed.manifest)) return
+    if (isHandover && this.#handovers.get(lease) === checkpoint.index) return
     const votes = this.#votes.get(campaign) ?? new CheckpointVotes()
     this.#votes.set(campaign, votes)
-    const agreed = votes.add(campaign.state, lease, checkpoint, clock.monotonic())
+    const agreed = votes.add(campaign.state, lease, checkpoint, clock.monotonic(), isHandover)
     if (agreed === undefined) return
+    if (isHandover) this.#handovers.set(lease, checkpoint.index)
     this.#downloads.set(id, checkpoint.index)
     void this.#download(campaign, lease, agreed).finally(() => {
       this.#downloads.delete(id)

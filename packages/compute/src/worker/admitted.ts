@@ -26,7 +26,11 @@ export function selectLeasesToEnd(work: AllowedWorkLevel, leases: Iterable<Worke
  * Whether a lease is held for the long term: it is stored on disk with its data, and outlasts a pause. A young lease is not,
  * because short tasks are better finished by another node.
  */
-export function isRetained({ unreachable, config }: WorkerState, lease: WorkerLease, now: Timestamp): boolean {
+export function isRetained(
+  { unreachable, config }: WorkerState,
+  lease: WorkerLease,
+  now: Timestamp,
+): boolean {
   if (unreachable.has(lease.requester)) return true
   return lease.isBuffered === true && now - lease.acceptedAt >= (config.queueTimeout ?? 0)
 }

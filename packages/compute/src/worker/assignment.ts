@@ -32,9 +32,9 @@ export function acceptAssignment(state: WorkerState, event: Assigned, effects: W
         consent: event.consent,
         module: event.module,
         shared: event.shared,
-acceptedAt: event.now,
-duration,
-expires: event.now + duration,
+        acceptedAt: event.now,
+        duration,
+        expires: event.now + duration,
         deadline: event.deadline,
         bytes: sizeOf(event, offered),
         fuel: null,
@@ -42,9 +42,9 @@ expires: event.now + duration,
         stage: 'queued',
         since: event.now,
       }
-addLease(state, lease)
-for (const share of sharesOf(state, lease)) share.activeAt = event.now
-releaseReservedSlot(state, event.campaign)
+      addLease(state, lease)
+      for (const share of sharesOf(state, lease)) share.activeAt = event.now
+      releaseReservedSlot(state, event.campaign)
     } else {
       state.refused++
       refused.push({ lease: offered.lease, code })
@@ -67,12 +67,7 @@ function sizeOf(event: Assigned, { inputBytes }: OfferedLease): number {
   return LEASE_OVERHEAD_BYTES + inputBytes + event.outputBytes
 }
 
-function refusalOf(
-  state: WorkerState,
-  event: Assigned,
-  offered: OfferedLease,
-  room: number,
-): string | null {
+function refusalOf(state: WorkerState, event: Assigned, offered: OfferedLease, room: number): string | null {
   if (event.from !== event.requester) return 'compute/not-requester'
   if (event.refusal !== null) return event.refusal
   if (event.now >= event.deadline) return 'compute/deadline'

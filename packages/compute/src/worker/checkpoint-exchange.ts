@@ -139,7 +139,10 @@ export class CheckpointExchange {
   async handOver(
     permit: Permit,
     lease: LeaseId,
-    { stored, ...position }: { readonly stored: StoredCheckpoint } & Pick<ChunkedCheckpoint, 'fuel' | 'cpuTime'>,
+    {
+      stored,
+      ...position
+    }: { readonly stored: StoredCheckpoint } & Pick<ChunkedCheckpoint, 'fuel' | 'cpuTime'>,
   ): Promise<void> {
     const { supports, clock, timers, logger, stopping } = this.#context
     if (requiresZkProof(permit.manifest) || !supports(permit.manifest.requester, 'work-buffer')) return
@@ -153,7 +156,10 @@ export class CheckpointExchange {
         await timers.sleep(HANDOVER_POLL_PERIOD)
       }
     } catch (error) {
-      logger.info({ lease, error: errorText(error) }, 'a task was not handed over; it resumes here after the next start')
+      logger.info(
+        { lease, error: errorText(error) },
+        'a task was not handed over; it resumes here after the next start',
+      )
     } finally {
       this.withdraw(lease)
     }
@@ -180,7 +186,8 @@ export class CheckpointExchange {
     if (report.cpuTime < SHORT_TASK) {
       const now = this.#context.clock.monotonic()
       const refilledAt = Math.max(now, this.#refilledAt) + SHORT_REPORT_INTERVAL
-      if (!permit.manifest.ceilings || refilledAt > now + SHORT_REPORT_BURST * SHORT_REPORT_INTERVAL) return true
+      if (!permit.manifest.ceilings || refilledAt > now + SHORT_REPORT_BURST * SHORT_REPORT_INTERVAL)
+        return true
       this.#refilledAt = refilledAt
     }
     return (await this.report(permit, report, signal)) !== undefined
@@ -230,7 +237,12 @@ export class CheckpointExchange {
     return decode(answer, progressResponseSchema, PROTOCOL_LIMITS[protocol].maxResponseBytes).keep
   }
 
-  async #send(permit: Permit, protocol: 'progress' | 'handover' | 'checkpoint', fields: object, signal: AbortSignal) {
+  async #send(
+    permit: Permit,
+    protocol: 'progress' | 'handover' | 'checkpoint',
+    fields: object,
+    signal: AbortSignal,
+  ) {
     const { mesh, gated, bandwidth } = this.#context
     const { consent, campaign, manifest } = permit
     await bandwidth.take(consent, MESSAGE_BYTES, 'message', { signal, within: REPORT_TIMEOUT })

@@ -27,6 +27,8 @@ export interface WorkerComponents {
   readonly hasLiveConsent?: (requester: NodeId) => boolean
   /** Whether a task may reuse the process of an earlier task under the same consent. Default: always. */
   readonly mayFollow?: (question: WorkRequest) => boolean
+  /** Called when the size of a block is known, before it is stored or downloaded further. It throws to refuse the block. */
+  readonly admitDownload?: (download: { bytes: number; isModule: boolean; sharedBytes: number }) => void
   /** Unfreezes tasks that the freezer has suspended, so that tasks that are being stopped can save a checkpoint. */
   readonly thaw?: () => void
   /** Notifies the worker synchronously when consents end. */

@@ -10,9 +10,9 @@ import type { Semaphore } from '../semaphore.ts'
 import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
 import { type CommittedResult, type LeaseData, permitOf } from './lease-data.ts'
 import type { LeaseJournal } from './lease-journal.ts'
-import type { Prefetcher } from './prefetcher.ts'
 import type { ModuleCache } from './module-cache.ts'
 import type { NonceSource } from './nonces.ts'
+import type { Prefetcher } from './prefetcher.ts'
 import type { SharedImageCache } from './shared-images.ts'
 import type { WorkerLease } from './state.ts'
 import {
@@ -76,7 +76,16 @@ export async function executeLease(
   const program = programDigestOf(manifest)
   const claim = digestOfResultClaim({ module: program, input: data.input, output: outputDigest, trap, fuel })
   const commitment = computeResultCommitment(claim, nonce, context.mesh.self, lease.id)
-  const summary = { outputBytes: output.byteLength, outputDigest, trap, fuel, nonce, commitment, isResumed, cpuTime }
+  const summary = {
+    outputBytes: output.byteLength,
+    outputDigest,
+    trap,
+    fuel,
+    nonce,
+    commitment,
+    isResumed,
+    cpuTime,
+  }
   if (output.byteLength <= MAX_EMBEDDED_OUTPUT_BYTES) return { ...summary, output, release: () => {} }
   return { ...summary, output: null, release: await gated.keep(permit, lease.id, output, outputDigest) }
 }

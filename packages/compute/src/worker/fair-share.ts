@@ -17,7 +17,10 @@ export function sharesOf(state: WorkerState, owner: Owner): [RequesterShare, Cam
     used: siblings.size === 0 ? 0 : Math.min(...siblings.values().map(({ used }) => used)),
     activeAt: state.chargedAt,
   })
-  const requester = getOrInsert(state.shares, owner.requester, () => ({ ...create(state.shares), campaigns: new Map() }))
+  const requester = getOrInsert(state.shares, owner.requester, () => ({
+    ...create(state.shares),
+    campaigns: new Map(),
+  }))
   const { campaigns } = requester
   return [requester, getOrInsert(campaigns, owner.campaign, () => ({ ...create(campaigns), priority: 0 }))]
 }

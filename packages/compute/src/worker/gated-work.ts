@@ -15,6 +15,7 @@ import type { ProofClaim } from '@askee/proofs'
 import { type ExecutionRequest, MIN_PROCESS_BYTES, type RunningTaskHandle } from '@askee/sandbox'
 import { storeAndPinBlock } from '../pinned-block.ts'
 import { enginePolicyOf, type Manifest, requiredFeatures } from '../protocol/manifest.ts'
+import { sharedImageOf } from '../protocol/shared-image.ts'
 import { getRequiredConsentLimits, reservedOutputBytes } from '../protocol/task-limits.ts'
 import type { WorkerComponents } from './components.ts'
 import type { ConsentBandwidthLimiter } from './consent-bandwidth.ts'
@@ -32,7 +33,16 @@ const runs = channel('askee:consent')
 export interface ConsentCheckedOperationsComponents
   extends Pick<
     WorkerComponents,
-    'mesh' | 'blocks' | 'executor' | 'prover' | 'consents' | 'holdings' | 'uses' | 'logger' | 'mayFollow'
+    | 'mesh'
+    | 'blocks'
+    | 'executor'
+    | 'prover'
+    | 'consents'
+    | 'holdings'
+    | 'uses'
+    | 'logger'
+    | 'mayFollow'
+    | 'admitDownload'
   > {
   readonly storage: StorageQuotaManager
   readonly bandwidth: ConsentBandwidthLimiter
@@ -121,6 +131,8 @@ export class ConsentCheckedOperations {
         keep,
         compressed: this.#shouldCompress(permit),
         admit: async (bytes) => {
+          const sharedBytes = sharedImageOf(manifest)?.bytes ?? 0
+          this.#components.admitDownload?.({ bytes, isModule: digest === manifest.module, sharedBytes })
           if (keep)
             reservation ??= await storage.fetched(consent, digest, bytes, reservedOutputBytes(manifest))
         },

@@ -1,5 +1,10 @@
 import { BoundedMap, decode, encode, type Milliseconds, type NodeId } from '@askee/core'
-import { bufferedHeartbeatResponseSchema, type Heartbeat, leasesToDropSchema, pacedHeartbeatResponseSchema } from '../protocol/messages.ts'
+import {
+  bufferedHeartbeatResponseSchema,
+  type Heartbeat,
+  leasesToDropSchema,
+  pacedHeartbeatResponseSchema,
+} from '../protocol/messages.ts'
 import { COMPUTE_PROTOCOL_IDS, MAX_BATCH_ENTRIES, MAX_MESSAGE_BYTES } from '../protocol/names.ts'
 import { refusalCodeOf } from '../protocol/refusal.ts'
 import { heartbeatListOf } from './admitted.ts'
@@ -96,7 +101,11 @@ export class HeartbeatSender {
       this.#waiting.delete(consent)
     }
     const held = own.filter(({ id }) => leases.get(id) !== undefined)
-    const { campaigns: active = [], frozen = [], waiting = [] } = Object.groupBy(held, (lease) => heartbeatListOf(leases.state, lease))
+    const {
+      campaigns: active = [],
+      frozen = [],
+      waiting = [],
+    } = Object.groupBy(held, (lease) => heartbeatListOf(leases.state, lease))
     const send = async (protocol: Protocol, listed: WorkerLease[], message: object): Promise<void> => {
       if (listed.length === 0) return
       const options = { timeout: init.requestTimeout, signal }
@@ -106,14 +115,26 @@ export class HeartbeatSender {
         this.#intervals.set(requester, interval)
         schedule.due = clock.monotonic() + interval
         leases.drop(requester, drop)
-        const reset = [...new Set(listed.map(({ campaign }) => campaign))].map((campaign) => ({ campaign, priority: 0 }))
-        leases.step({ type: 'prioritized', now: clock.now(), from: requester, priorities: [...reset, ...priorities] })
+        const reset = [...new Set(listed.map(({ campaign }) => campaign))].map((campaign) => ({
+          campaign,
+          priority: 0,
+        }))
+        leases.step({
+          type: 'prioritized',
+          now: clock.now(),
+          from: requester,
+          priorities: [...reset, ...priorities],
+        })
         leases.setReachable(requester, true)
       } catch (error) {
         // If this node is no longer registered, its leases are invalid. After any other failure the next heartbeat may get
         // through; if none does, the requester reassigns the leases.
         const code = refusalCodeOf(error)
-        if (code === 'compute/not-registered') leases.drop(requester, listed.map(({ id }) => id))
+        if (code === 'compute/not-registered')
+          leases.drop(
+            requester,
+            listed.map(({ id }) => id),
+          )
         else if (code.startsWith('mesh/')) leases.setReachable(requester, false)
       }
     }
@@ -121,7 +142,12 @@ export class HeartbeatSender {
     const paced = { ...heartbeat, v: 2, frozen: buildHeartbeat(frozen).campaigns }
     // A requester's features are unknown after a reconnection, but its leases still show this one.
     if (held.some(({ isBuffered }) => isBuffered))
-      return send('bufferedHeartbeat', held, { ...paced, v: 3, waiting: buildHeartbeat(waiting).campaigns, isPaused: isPaused() })
+      return send('bufferedHeartbeat', held, {
+        ...paced,
+        v: 3,
+        waiting: buildHeartbeat(waiting).campaigns,
+        isPaused: isPaused(),
+      })
     if (supports(requester, 'paced-heartbeats')) return send('pacedHeartbeat', held, paced)
     await send('heartbeat', active, heartbeat)
     // Older requesters get no heartbeat for frozen tasks, as if the machine were asleep.
@@ -130,7 +156,8 @@ export class HeartbeatSender {
 }
 
 function parseResponse(protocol: Protocol, body: Uint8Array) {
-  if (protocol === 'bufferedHeartbeat') return decode(body, bufferedHeartbeatResponseSchema, MAX_MESSAGE_BYTES)
+  if (protocol === 'bufferedHeartbeat')
+    return decode(body, bufferedHeartbeatResponseSchema, MAX_MESSAGE_BYTES)
   const schema = protocol === 'pacedHeartbeat' ? pacedHeartbeatResponseSchema : leasesToDropSchema
   return { interval: 0, priorities: [], ...decode(body, schema, MAX_MESSAGE_BYTES) }
 }

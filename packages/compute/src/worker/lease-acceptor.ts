@@ -62,16 +62,24 @@ export function acceptLeases(
     })
   }
   leases.runEffects(effects)
-  if (supports(from, 'work-buffer')) leases.step({ type: 'renewable', now, leases: [...accepted], isBuffered: true })
+  if (supports(from, 'work-buffer'))
+    leases.step({ type: 'renewable', now, leases: [...accepted], isBuffered: true })
   return { accepted: [...accepted], refused: [...(answer?.refused ?? [])] }
 }
 
 /** Marks leases as renewable or buffered. An assignment may arrive before the response that lists the requester's features. */
-export function markRenewableLeases({ leases, leaseData, exchange, supports, clock }: ExecutionContext): void {
+export function markRenewableLeases({
+  leases,
+  leaseData,
+  exchange,
+  supports,
+  clock,
+}: ExecutionContext): void {
   for (const { id, requester, isRenewable, isBuffered: wasBuffered } of leases.all()) {
     const signed = wasBuffered ? undefined : leaseData.get(id)?.signed
     if (signed === undefined || !exchange.acceptsProgress(signed)) continue
     const isBuffered = supports(requester, 'work-buffer')
-    if (isBuffered || !isRenewable) leases.step({ type: 'renewable', now: clock.now(), leases: [id], isBuffered })
+    if (isBuffered || !isRenewable)
+      leases.step({ type: 'renewable', now: clock.now(), leases: [id], isBuffered })
   }
 }

@@ -103,7 +103,11 @@ export class LeaseDataStore {
     return this.#data.get(lease)
   }
 
-  add(lease: LeaseId, data: Omit<LeaseData, 'abort' | 'suspension' | 'ends' | 'result'>, result: CommittedResult | null = null): void {
+  add(
+    lease: LeaseId,
+    data: Omit<LeaseData, 'abort' | 'suspension' | 'ends' | 'result'>,
+    result: CommittedResult | null = null,
+  ): void {
     // Another node's checkpoint could make this node sign two results for one task, so it is used only where such
     // signatures are not evidence.
     const isAgreed = data.saved !== null && 'index' in data.saved
@@ -111,8 +115,9 @@ export class LeaseDataStore {
       ? !requiresZkProof(data.signed.manifest)
       : allowsSingleNodeCheckpoints(baseManifestOf(data.signed).manifest)
     const initial = { abort: new AbortController(), suspension: null, ends: null, result: null }
-    this.#data.set(lease, { ...data, ...initial, saved: mayResume ? data.saved : null })
-    if (result !== null) this.complete(lease, result)
+    const added = { ...data, ...initial, saved: mayResume ? data.saved : null }
+    this.#data.set(lease, added)
+    if (result !== null) this.complete(lease, added, result)
   }
 
   /** Aborts the lease's task, which may first save a checkpoint. The next run gets fresh data. */
@@ -125,10 +130,11 @@ export class LeaseDataStore {
   }
 
   /** Stores a task's result. If the lease has ended or has a result already, releases the result and returns false. */
-  complete(lease: LeaseId, result: CommittedResult, run?: LeaseData): boolean {
+  complete(lease: LeaseId, run: LeaseData, result: CommittedResult): boolean {
     const data = this.#data.get(lease)
     // A requester could reuse the id of an ended lease for another task.
-    const isSameTask = run === undefined || (run.signed.id === data?.signed.id && run.input === data.input && run.saved === data.saved)
+    const isSameTask =
+      run.signed.id === data?.signed.id && run.input === data.input && run.saved === data.saved
     if (data?.result !== null || !isSameTask) {
       result.release()
       return false
@@ -140,7 +146,7 @@ export class LeaseDataStore {
   }
 
   /** Aborts the lease's task, if it is running, then removes and returns its data. */
-  forget(lease: LeaseId, reason: string, maySave: boolean): LeaseData | undefined {
+  forget(lease: LeaseId, reason: string, maySave = false): LeaseData | undefined {
     const data = this.#data.get(lease)
     if (data === undefined) return undefined
     const { signed, consent, result, abort } = data

@@ -1,4 +1,13 @@
-import { AskeeError, type Digest, decode, encode, errorText, getOrInsert, type LeaseId, toHex } from '@askee/core'
+import {
+  AskeeError,
+  type Digest,
+  decode,
+  encode,
+  errorText,
+  getOrInsert,
+  type LeaseId,
+  toHex,
+} from '@askee/core'
 import { z } from 'zod'
 import { boundedBytesField, digestField, fuelField, trapCodeField } from '../protocol/fields.ts'
 import { MAX_MANIFEST_BYTES, type SignedManifest, verifyManifest } from '../protocol/manifest.ts'
@@ -103,7 +112,8 @@ export class LeaseJournal {
   flush(): void {
     const { leases, clock } = this.#context
     const now = clock.now()
-    const isDue = (lease: WorkerLease): boolean => this.#entries.has(lease.id) || isRetained(leases.state, lease, now)
+    const isDue = (lease: WorkerLease): boolean =>
+      this.#entries.has(lease.id) || isRetained(leases.state, lease, now)
     this.#flushing ??= this.save(leases.all().filter(isDue)).finally(() => {
       this.#flushing = null
     })
@@ -175,11 +185,15 @@ export class LeaseJournal {
 }
 
 function required<T>(block: T | undefined): T {
-  if (block === undefined) throw new AskeeError('compute/missing-block', 'its input or output is missing or damaged')
+  if (block === undefined)
+    throw new AskeeError('compute/missing-block', 'its input or output is missing or damaged')
   return block
 }
 
-function toRecord(lease: WorkerLease, { signed, consent, task, input, bytes, saved, result }: LeaseData): LeaseRecord {
+function toRecord(
+  lease: WorkerLease,
+  { signed, consent, task, input, bytes, saved, result }: LeaseData,
+): LeaseRecord {
   const summarize = ({ output: _, release: __, ...summary }: CommittedResult) => summary
   return {
     lease: lease.id,

@@ -38,7 +38,8 @@ export class LeaseRunner {
   ended(id: LeaseId, data: LeaseData, reason: string): void {
     const active = [...this.#active.values()].findLast(({ lease }) => lease.id === id)
     if (active !== undefined) active.reason = reason
-    else if (data.result === null) this.#releaseCheckpoint({ campaign: data.signed.id, task: data.task }, reason)
+    else if (data.result === null)
+      this.#releaseCheckpoint({ campaign: data.signed.id, task: data.task }, reason)
   }
 
   /** Unpins the checkpoint of an ended lease. Also deletes the checkpoint if this node will not be assigned the task again. */
@@ -57,13 +58,14 @@ export class LeaseRunner {
       })
       // The lease may have ended meanwhile.
       storage.withdraw(id)
-      if (leaseData.complete(id, result, data)) await this.#commit(lease, result)
+      if (leaseData.complete(id, data, result)) await this.#commit(lease, result)
     } catch (error) {
       if (data.abort.signal.aborted) return
       const code = errorCode(error) ?? 'compute/internal'
       const isOutage = code.startsWith('mesh/') && !mesh.isConnected(lease.requester)
       if (isOutage) leases.setReachable(lease.requester, false)
-      else if (code !== 'compute/queued') logger.warn({ lease: id, error: errorText(error) }, 'a task could not be done here')
+      else if (code !== 'compute/queued')
+        logger.warn({ lease: id, error: errorText(error) }, 'a task could not be done here')
       leases.step({ type: 'failed', now: clock.now(), lease: id, code })
     } finally {
       const reason = this.#active.get(data)?.reason
@@ -75,12 +77,17 @@ export class LeaseRunner {
   async #commit(lease: WorkerLease, { outputBytes, fuel, cpuTime }: CommittedResult): Promise<void> {
     const { clock, leases, leaseData, saved, journal, exchange } = this.#context
     const data = leaseData.get(lease.id) as LeaseData
-    if (cpuTime >= MIN_CPU_TIME_TO_STORE || data.saved !== null || isRetained(leases.state, lease, clock.now()))
+    if (
+      cpuTime >= MIN_CPU_TIME_TO_STORE ||
+      data.saved !== null ||
+      isRetained(leases.state, lease, clock.now())
+    )
       await journal.save([lease])
     // Delete the checkpoint before committing: a second run under this lease could contradict the commitment.
     saved.forget(lease)
     const report = { lease: lease.id, fuel, cpuTime, checkpoint: null }
     data.isReported = await exchange.reportEnd(permitOf(data), report, data.abort.signal)
+    if (leases.get(lease.id) !== lease) return
     leases.step({ type: 'computed', now: clock.now(), lease: lease.id, outputBytes, fuel })
   }
 }

@@ -178,7 +178,9 @@ export function openLedger(path: string, sealing?: DatabaseEncryptionOptions): L
       }
     }),
     savedLeases() {
-      const rows = all<{ lease: LeaseId; record: Uint8Array }>('SELECT lease, record FROM leases ORDER BY rowid')
+      const rows = all<{ lease: LeaseId; record: Uint8Array }>(
+        'SELECT lease, record FROM leases ORDER BY rowid',
+      )
       return rows.map(({ lease, record }) => ({ lease, record: Uint8Array.from(record) }))
     },
     close: () => database.close(),

@@ -26,7 +26,11 @@ const EXCUSED_CODES: ReadonlySet<string> = new Set(['compute/queued', 'mesh/unre
 
 type Of<Type extends WorkerEvent['type']> = WorkerEvent & { type: Type }
 
-type Handler<Type extends WorkerEvent['type']> = (state: WorkerState, event: Of<Type>, effects: WorkerEffect[]) => void
+type Handler<Type extends WorkerEvent['type']> = (
+  state: WorkerState,
+  event: Of<Type>,
+  effects: WorkerEffect[],
+) => void
 
 /** Applies one event to the worker's state, in place and deterministically. Only a lease's requester can affect it. */
 export function transitionWorker(state: WorkerState, event: WorkerEvent): WorkerStep {
@@ -75,7 +79,8 @@ const HANDLERS: { readonly [Type in WorkerEvent['type']]: Handler<Type> } = {
   },
   recalled(state, { from, leases }, effects) {
     for (const lease of leasesOf(state, leases)) {
-      if (lease.requester === from && isUncommitted(lease) && !lease.hasBegun) fail(state, lease, 'compute/queued', effects)
+      if (lease.requester === from && isUncommitted(lease) && !lease.hasBegun)
+        fail(state, lease, 'compute/queued', effects)
     }
   },
   prioritized(state, { from, priorities }) {
@@ -88,10 +93,12 @@ const HANDLERS: { readonly [Type in WorkerEvent['type']]: Handler<Type> } = {
     for (const lease of leasesOf(state, leases)) fail(state, lease, code, effects)
   },
   shown(state, { leases, document }) {
-    for (const lease of leasesOf(state, leases)) lease.receipts = [...lease.receipts, document].slice(-KEPT_RECEIPTS)
+    for (const lease of leasesOf(state, leases))
+      lease.receipts = [...lease.receipts, document].slice(-KEPT_RECEIPTS)
   },
   dropped(state, { from, leases }, effects) {
-    for (const lease of leasesOf(state, leases)) if (lease.requester === from) drop(state, lease, 'dropped', effects)
+    for (const lease of leasesOf(state, leases))
+      if (lease.requester === from) drop(state, lease, 'dropped', effects)
   },
   slept(state, { span }) {
     for (const lease of state.leases.values()) if (isUncommitted(lease)) lease.expires += span
@@ -136,7 +143,8 @@ function contact(state: WorkerState, { requester, isReachable }: Of<'contact'>):
   if (!isReachable) {
     if (state.usage.has(requester)) state.unreachable.add(requester)
   } else if (state.unreachable.delete(requester)) {
-    for (const lease of leasesOf(state, state.queued)) if (lease.requester === requester) lease.isBlocked = false
+    for (const lease of leasesOf(state, state.queued))
+      if (lease.requester === requester) lease.isBlocked = false
   }
 }
 
@@ -244,7 +252,8 @@ function creditFor(
 
 function sweep(state: WorkerState, event: Of<'sweep'>, effects: WorkerEffect[]): void {
   pruneShares(state, event.now)
-  for (const requester of state.unreachable) if (!state.usage.has(requester)) state.unreachable.delete(requester)
+  for (const requester of state.unreachable)
+    if (!state.usage.has(requester)) state.unreachable.delete(requester)
   enforceAllowedWork(state, event.now, effects)
   for (const lease of [...state.leases.values()]) {
     if (isUncommitted(lease)) {
@@ -258,7 +267,8 @@ function sweep(state: WorkerState, event: Of<'sweep'>, effects: WorkerEffect[]):
 
 /** Returns the error code if an uncommitted lease must end now, else null. Also renews the leases that lose no time. */
 function expiryOf({ config, unreachable }: WorkerState, lease: WorkerLease, now: number): string | null {
-  const isWaiting = unreachable.has(lease.requester) || (lease.isBuffered && (lease.stage === 'queued' || lease.isReady))
+  const isWaiting =
+    unreachable.has(lease.requester) || (lease.isBuffered && (lease.stage === 'queued' || lease.isReady))
   if (isWaiting || (lease.isRenewable && lease.stage === 'running')) {
     const renewal = isWaiting ? lease.duration : config.leaseSlack
     lease.expires = Math.min(lease.deadline, Math.max(lease.expires, now + renewal))

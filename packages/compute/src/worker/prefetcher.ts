@@ -22,7 +22,8 @@ export class Prefetcher {
   /** The unpin function of each block, by consent and digest. */
   readonly #pins = new Map<string, () => void>()
   readonly #retryAt = new Map<string, Milliseconds>()
-  #download: { readonly key: string; readonly abort: AbortController; readonly done: Promise<void> } | null = null
+  #download: { readonly key: string; readonly abort: AbortController; readonly done: Promise<void> } | null =
+    null
 
   constructor(context: WorkerContext) {
     this.#context = context
@@ -39,9 +40,12 @@ export class Prefetcher {
     const wanted = this.#wanted()
     for (const [key, unpin] of this.#pins) if (!wanted.has(key) && this.#pins.delete(key)) unpin()
     for (const [key, at] of this.#retryAt) if (clock.monotonic() >= at) this.#retryAt.delete(key)
-    if (this.#download !== null && (isPaused() || !wanted.has(this.#download.key))) this.#download.abort.abort()
+    if (this.#download !== null && (isPaused() || !wanted.has(this.#download.key)))
+      this.#download.abort.abort()
     if (this.#download !== null || isPaused()) return
-    const next = wanted.entries().find(([key, { permit }]) => !this.#pins.has(key) && !this.#retryAt.has(key) && this.#mayFetch(permit))
+    const next = wanted
+      .entries()
+      .find(([key, { permit }]) => !this.#pins.has(key) && !this.#retryAt.has(key) && this.#mayFetch(permit))
     if (next === undefined) return
     const [key, block] = next
     const abort = new AbortController()
@@ -58,7 +62,8 @@ export class Prefetcher {
     const now = clock.now()
     const wanted = new Map<string, Block>()
     for (const lease of leases.all()) {
-      const data = isUncommitted(lease) && isRetained(leases.state, lease, now) ? leaseData.get(lease.id) : undefined
+      const data =
+        isUncommitted(lease) && isRetained(leases.state, lease, now) ? leaseData.get(lease.id) : undefined
       if (data?.result !== null) continue
       const add = (digest: Digest, maxBytes: number) =>
         wanted.set(`${lease.consent}/${digest}`, { permit: permitOf(data), digest, maxBytes })
@@ -72,7 +77,9 @@ export class Prefetcher {
     const { leases, storage, consents } = this.#context
     const { unreachable, active } = leases.state
     // Tasks that have a slot get the bandwidth first.
-    const isFetching = active.values().some((lease) => lease.requester === requester && lease.stage === 'fetching')
+    const isFetching = active
+      .values()
+      .some((lease) => lease.requester === requester && lease.stage === 'fetching')
     const reserve = MIN_FREE_FRACTION * (consents.limitsOf(consent)?.storageBytes ?? 0)
     return !unreachable.has(requester) && !isFetching && storage.room(consent) > reserve
   }

@@ -51,7 +51,9 @@ function toLease({ signed, bytes, result, ...record }: RestoredLease, now: Times
     duration: record.expiresIn,
     expires: now,
     deadline: manifest.deadline,
-    bytes: LEASE_OVERHEAD_BYTES + (result?.outputBytes ?? (bytes?.byteLength ?? 0) + reservedOutputBytes(manifest)),
+    bytes:
+      LEASE_OVERHEAD_BYTES +
+      (result?.outputBytes ?? (bytes?.byteLength ?? 0) + reservedOutputBytes(manifest)),
     fuel: result?.fuel ?? null,
     receipts: record.receipts,
     ...(record.isBuffered && { isRenewable: true, isBuffered: true }),

@@ -1,4 +1,14 @@
-import { type Digest, decode, digestOf, encode, errorCode, errorText, isErrorCode, type Fuel, type Milliseconds } from '@askee/core'
+import {
+  type Digest,
+  decode,
+  digestOf,
+  encode,
+  errorCode,
+  errorText,
+  type Fuel,
+  isErrorCode,
+  type Milliseconds,
+} from '@askee/core'
 import type { Checkpoint } from '@askee/sandbox'
 import { z } from 'zod'
 import {
@@ -63,7 +73,9 @@ export interface TaskSnapshot {
   readonly inherited: Milliseconds | null
 }
 
-type Context = Pick<WorkerContext, 'gated' | 'clock' | 'timers' | 'logger' | 'ledger'> & { readonly lostWork: Pick<LostWorkReporter, 'add'> }
+type Context = Pick<WorkerContext, 'gated' | 'clock' | 'timers' | 'logger' | 'ledger'> & {
+  readonly lostWork: Pick<LostWorkReporter, 'add'>
+}
 
 interface Entry {
   record: SavedTask
@@ -180,7 +192,12 @@ export class SavedTaskStore {
     // A read that failed because the consent is suspended must not delete the checkpoint.
     gated.check(permit)
     logger.warn({ lease: record.lease }, 'a checkpoint is damaged or incomplete and is not used')
-    lostWork.add(permit, { task: task.task, kind: 'progress-lost', code: 'checkpoint/damaged', cpuTime: spent })
+    lostWork.add(permit, {
+      task: task.task,
+      kind: 'progress-lost',
+      code: 'checkpoint/damaged',
+      cpuTime: spent,
+    })
     this.forget(task)
     return undefined
   }

@@ -57,7 +57,8 @@ function isBelowSlotLimit({ usage, config }: WorkerState, { requester }: WorkerL
 /** Begun tasks come first. A buffer then runs by task index, so that audits and further replicas do not wait for hours. */
 function nextOfEachCampaign({ queued, leases }: WorkerState): WorkerLease[] {
   const next = new Map<CampaignId, WorkerLease>()
-  const rank = ({ hasBegun, isBuffered, task }: WorkerLease): number => (hasBegun ? -1 : isBuffered ? task : 0)
+  const rank = ({ hasBegun, isBuffered, task }: WorkerLease): number =>
+    hasBegun ? -1 : isBuffered ? task : 0
   for (const id of queued) {
     const lease = leases.get(id) as WorkerLease
     const best = next.get(lease.campaign)
@@ -67,7 +68,12 @@ function nextOfEachCampaign({ queued, leases }: WorkerState): WorkerLease[] {
 }
 
 /** Suspends a fetching or running task, and returns its lease to the queue. */
-export function requeue(state: WorkerState, lease: WorkerLease, now: Timestamp, effects: WorkerEffect[]): void {
+export function requeue(
+  state: WorkerState,
+  lease: WorkerLease,
+  now: Timestamp,
+  effects: WorkerEffect[],
+): void {
   if (!isUncommitted(lease) || !state.active.delete(lease)) return
   for (const usage of usagesOf(state, lease)) usage.busy--
   lease.stage = 'queued'
@@ -84,7 +90,9 @@ export function shouldYield(state: WorkerState, lease: WorkerLease, now: Timesta
   const rivals =
     countFreeSlots(state, now) < 0
       ? [...state.active].filter(({ isReady }) => isReady)
-      : nextOfEachCampaign(state).filter((next) => next.requester === lease.requester || isBelowSlotLimit(state, next))
+      : nextOfEachCampaign(state).filter(
+          (next) => next.requester === lease.requester || isBelowSlotLimit(state, next),
+        )
   return rivals.some((rival) => leadOver(state, lease, rival) > QUANTUM)
 }
 

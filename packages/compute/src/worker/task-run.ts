@@ -2,7 +2,11 @@ import { AskeeError, errorCode, type Fuel, type Milliseconds } from '@askee/core
 import type { ExecutionOutcome, ExecutionRequest, RunningTaskHandle, SharedImageReader } from '@askee/sandbox'
 import { VOLUNTEER_MEMORY_LIMIT_CODE, VOLUNTEER_TIME_LIMIT_CODE } from '../coordinator/failures.ts'
 import type { CheckpointExchange } from './checkpoint-exchange.ts'
-import { MIN_CPU_TIME_TO_CHECKPOINT, planNextCheckpoint, shouldReportCheckpoint } from './checkpoint-policy.ts'
+import {
+  MIN_CPU_TIME_TO_CHECKPOINT,
+  planNextCheckpoint,
+  shouldReportCheckpoint,
+} from './checkpoint-policy.ts'
 import type { WorkerContext } from './context.ts'
 import type { CpuThrottle } from './cpu-throttle.ts'
 import type { CpuTimeTracker } from './cpu-time-tracker.ts'
@@ -81,7 +85,9 @@ export class TaskRun {
    * @param onStart called whenever a process of the task starts
    * @throws AskeeError `consent/*`, `mesh/*`, or the reason for which the lease was aborted
    */
-  async run(onStart: () => void): Promise<TaskProcessOutcome & { readonly isResumed: boolean; readonly cpuTime: Milliseconds }> {
+  async run(
+    onStart: () => void,
+  ): Promise<TaskProcessOutcome & { readonly isResumed: boolean; readonly cpuTime: Milliseconds }> {
     const { saved, exchange } = this.#context
     const { lease } = this.#task
     // A suspended async function keeps its dead variables alive, and a checkpoint can take gigabytes. So those that hold one are
@@ -115,13 +121,22 @@ export class TaskRun {
     }
     if (outcome.kind === 'fault' && outcome.code === 'fault/bad-checkpoint' && this.#progress) {
       // The checkpoint is damaged, or was made by another version of the determinism pass.
-      lostWork.add(permit, { task: lease.task, kind: 'progress-lost', code: outcome.code, cpuTime: this.#position(spent).cpuTime })
+      lostWork.add(permit, {
+        task: lease.task,
+        kind: 'progress-lost',
+        code: outcome.code,
+        cpuTime: this.#position(spent).cpuTime,
+      })
       saved.forget(lease)
       this.#progress = undefined
       return undefined
     }
     if (outcome.kind === 'fault') {
-      await exchange.reportEnd(permit, { lease: lease.id, ...this.#position(spent), checkpoint: null }, signal)
+      await exchange.reportEnd(
+        permit,
+        { lease: lease.id, ...this.#position(spent), checkpoint: null },
+        signal,
+      )
       this.#assertWithinOwnLimits(outcome.code)
     }
     return { outcome, spent }
@@ -189,7 +204,12 @@ export class TaskRun {
       const isDue = cpuTime >= period
       const canSave = isDue && hasMemoryToSave(peakMemoryBytes)
       if (isDue && !canSave)
-        this.#context.lostWork.add(permit, { task: lease.task, kind: 'checkpoint-failed', code: 'checkpoint/memory', cpuTime: 0 })
+        this.#context.lostWork.add(permit, {
+          task: lease.task,
+          kind: 'checkpoint-failed',
+          code: 'checkpoint/memory',
+          cpuTime: 0,
+        })
       if (canSave || isNarrowed) {
         if (!(await requestCheckpoint(execution)) && isNarrowed)
           await execution.kill('the consent was narrowed')
@@ -298,14 +318,18 @@ export async function superviseExecution(
     if (!hasMemoryToSave(peakMemoryBytes)) return abandon('checkpoint/memory', 'not enough free memory')
     const gib = peakMemoryBytes / 1024 ** 3
     const timeout = SUSPEND_TIMEOUT + gib * SUSPEND_TIMEOUT_PER_GIB
-    void execution.outcome.then(timers.after(timeout, () => abandon('checkpoint/timeout', 'saving it took too long')))
+    void execution.outcome.then(
+      timers.after(timeout, () => abandon('checkpoint/timeout', 'saving it took too long')),
+    )
     // A task with very long steps must not keep computing while the owner uses the machine.
     const maxCpuTime = cpuTime + SUSPEND_CPU_TIME + gib * SUSPEND_CPU_TIME_PER_GIB
     const poll = async (): Promise<void> => {
-      if ((await execution.usage()).cpuTime > maxCpuTime) abandon('checkpoint/long-step', 'its current step is too long')
+      if ((await execution.usage()).cpuTime > maxCpuTime)
+        abandon('checkpoint/long-step', 'its current step is too long')
     }
     void execution.outcome.then(timers.every(SUSPEND_POLL_PERIOD, () => void poll().catch(() => undefined)))
-    if (!(await requestCheckpoint(execution))) abandon('checkpoint/unsupported', 'its module has no checkpoints')
+    if (!(await requestCheckpoint(execution)))
+      abandon('checkpoint/unsupported', 'its module has no checkpoints')
   }
   const onAbort = (): void => {
     if (data.suspension === null) kill()

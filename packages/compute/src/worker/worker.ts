@@ -33,16 +33,16 @@ import { resolveWorkerInit, type WorkerInit } from './init.ts'
 import { acceptLeases, markRenewableLeases } from './lease-acceptor.ts'
 import { LeaseDataStore, permitOf } from './lease-data.ts'
 import { LeaseJournal } from './lease-journal.ts'
-import { LostWorkReporter } from './lost-work.ts'
-import { Prefetcher } from './prefetcher.ts'
-import { restoreLeases } from './restore.ts'
 import { LeaseManager } from './lease-manager.ts'
 import { LeaseRunner } from './lease-runner.ts'
 import { type Ledger, openLedger } from './ledger.ts'
+import { LostWorkReporter } from './lost-work.ts'
 import { ModuleCache } from './module-cache.ts'
 import { createNonceSource } from './nonces.ts'
 import { OfferService } from './offer-service.ts'
 import { OutboxRegistry } from './outbox.ts'
+import { Prefetcher } from './prefetcher.ts'
+import { restoreLeases } from './restore.ts'
 import { assertRevealable, revealResults } from './reveal.ts'
 import { SavedTaskStore } from './saved-tasks.ts'
 import { SharedImageCache } from './shared-images.ts'
@@ -99,9 +99,9 @@ class VolunteerWorker implements Worker {
     const lostWork = new LostWorkReporter(context)
     this.#context = {
       ...context,
-lostWork,
-journal: new LeaseJournal(context),
-prefetcher: new Prefetcher(context),
+      lostWork,
+      journal: new LeaseJournal(context),
+      prefetcher: new Prefetcher(context),
       exchange: new CheckpointExchange(context),
       saved: new SavedTaskStore({ ...context, lostWork }),
       modules: new ModuleCache(context),
@@ -198,7 +198,8 @@ prefetcher: new Prefetcher(context),
 
   /** Suspends all tasks, and offers their checkpoints to the requesters. Requests are still answered meanwhile. */
   async #saveAndHandOver(): Promise<void> {
-    const { clock, throttle, leases, leaseData, journal, prefetcher, running, saved, exchange, lostWork } = this.#context
+    const { clock, throttle, leases, leaseData, journal, prefetcher, running, saved, exchange, lostWork } =
+      this.#context
     leases.step({ type: 'stopping', now: clock.now() })
     this.#traces.abort()
     prefetcher.update()
@@ -265,7 +266,8 @@ prefetcher: new Prefetcher(context),
     throttle.setFrozen(work === 'frozen')
     if (work === 'nothing') this.#traces.abort()
     const effects = leases.step({ type: 'admitted', now: clock.now(), work })
-    if (work === 'nothing' && effects.length > 0) this.#thawUntilStopped(() => this.#allowedWork === 'nothing')
+    if (work === 'nothing' && effects.length > 0)
+      this.#thawUntilStopped(() => this.#allowedWork === 'nothing')
     prefetcher.update()
   }
 
@@ -307,7 +309,11 @@ prefetcher: new Prefetcher(context),
       this.#onLeaseRefused(requester, code)
       this.#outboxes.of(effect).push({ type: 'failure', lease, code, until })
     } else if (effect.type === 'forget') {
-      const data = leaseData.forget(effect.lease, effect.reason, isPaused() && effect.reason === WORKER_PAUSED_CODE)
+      const data = leaseData.forget(
+        effect.lease,
+        effect.reason,
+        isPaused() && effect.reason === WORKER_PAUSED_CODE,
+      )
       journal.forget(effect.lease)
       storage.withdraw(effect.lease)
       this.#traces.forget(effect.lease)
@@ -355,7 +361,8 @@ prefetcher: new Prefetcher(context),
 
   /** Periodic maintenance: rechecks consents, expires leases, prunes state and sends heartbeats. */
   #beat(): void {
-    const { clock, logger, init, consents, leases, saved, storage, journal, prefetcher, lostWork } = this.#context
+    const { clock, logger, init, consents, leases, saved, storage, journal, prefetcher, lostWork } =
+      this.#context
     const now = clock.now()
     const late = this.#lastBeat === null ? 0 : now - this.#lastBeat - init.heartbeatPeriod
     this.#lastBeat = now

@@ -1,0 +1,140 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { AskeeError, digestOf, type Mesh } from '@askee/core'
+import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
+import { openLedger } from '../src/worker/ledger.ts'
+import { Cluster, createCampaignSpec } from './support/cluster.ts'
+import { honestTask, type TaskFunction } from './support/function-executor.ts'
+
+let cluster: Cluster
+let directory: string
+beforeEach(() => {
+  cluster = new Cluster()
+  directory = mkdtempSync(join(tmpdir(), 'askee-leases-'))
+})
+afterEach(async () => {
+  await cluster.stop()
+  rmSync(directory, { recursive: true })
+})
+
+/** Gives a volunteer two tasks with inputs and outputs of `size` bytes, then stops the requester. Tasks wait for `finish`. */
+async function startNight(size: number) {
+  const gate = Promise.withResolvers<void>()
+  const runs = { count: 0 }
+  const task: TaskFunction = async (request) => {
+    runs.count++
+    await gate.promise
+    return honestTask(request)
+  }
+  const blocks = createMemoryBlockStore()
+  const journal = join(directory, 'ledger.db')
+  const requester = await cluster.requester(join(directory, 'journal.db'))
+  const volunteer = await cluster.volunteer(task, { blocks, init: { journal, queueTimeout: 200 } })
+  const { worker } = volunteer
+  const inputs = [1, 5].map((byte) => new Uint8Array(size).fill(byte))
+  const outputs = inputs.map((input) => input.map((byte) => byte + 1))
+  const resources = { ...createCampaignSpec(0).resources, outputBytes: size + 1, wallTime: 60_000 }
+  const id = await requester.submit(createCampaignSpec(0, { f: 0, inputs, resources }))
+  await expect.poll(() => runs.count).toBe(1)
+  for (const input of inputs) await expect.poll(() => blocks.has(digestOf(input))).toBe(true)
+  await requester.mesh.stop()
+  await requester.stop()
+  return {
+    ...volunteer,
+    blocks,
+    runs,
+    outputs,
+    async finish() {
+      gate.resolve()
+      await expect
+        .poll(() => worker.status().leases.map(({ state }) => state))
+        .toEqual(['committed', 'committed'])
+    },
+    async collect() {
+      await requester.mesh.start()
+      await requester.start()
+      const { tasks } = await requester.wait(id)
+      expect(tasks.map(({ result }) => result && digestOf(result.output))).toEqual(
+        outputs.map((output) => digestOf(output)),
+      )
+    },
+    async expectNothingStored() {
+      await expect.poll(() => worker.status().leases).toEqual([])
+      await worker.stop()
+      const ledger = openLedger(journal)
+      expect(ledger.savedLeases()).toEqual([])
+      ledger.close()
+    },
+  }
+}
+
+it.for([
+  { size: 0, first: 'volunteer' },
+  { size: 10, first: 'requester' },
+  { size: 70_000, first: 'volunteer' },
+])(
+  'CMP-13 results of $size bytes survive a restart of both sides, if the $first returns first',
+  async ({ size, first }) => {
+    const { worker, runs, finish, collect, expectNothingStored } = await startNight(size)
+    await finish()
+    await worker.stop()
+    if (first === 'volunteer') await worker.start()
+    else cluster.time.after(200, () => void worker.start())
+    await collect()
+    await expectNothingStored()
+    expect(runs.count).toBe(2)
+    expect([...worker.status().credit.values()]).toEqual([2n * BigInt(size + 1)])
+  },
+)
+
+it.for([10, 70_000])(
+  'CMP-13 tasks with %i bytes of input run after a restart and a pause, with no peer reachable',
+  async (size) => {
+    const { worker, finish, collect } = await startNight(size)
+    await worker.stop()
+    worker.admit('nothing')
+    await worker.start()
+    expect(worker.status().leases.map(({ state }) => state)).toEqual(['queued', 'queued'])
+    worker.admit('all')
+    await finish()
+    await collect()
+    expect(worker.status()).toMatchObject({ completed: 2, failed: 0 })
+  },
+)
+
+it('CMP-13 only the result whose block is missing is computed again', async () => {
+  const { worker, blocks, outputs, runs, finish, collect } = await startNight(10)
+  await finish()
+  await worker.stop()
+  await blocks.remove(digestOf(outputs[0] as Uint8Array))
+  await worker.start()
+  await collect()
+  expect(runs.count).toBe(3)
+})
+
+it('CON-5 stored results are erased with their consent', async () => {
+  const { registry, holdings, consent, blocks, finish, expectNothingStored } = await startNight(10)
+  await finish()
+  registry.revoke(consent, 'a test')
+  await holdings.erase([consent], blocks, async () => {})
+  expect(blocks.size()).toBe(0)
+  await expectNothingStored()
+})
+
+it('CMP-13 a result is kept when its commitment meets a stale session', async () => {
+  let commits = 0
+  const wrapMesh = (mesh: Mesh): Mesh =>
+    overrideMethods(mesh, {
+      request: (to, protocol, ...rest) =>
+        protocol === COMPUTE_PROTOCOL_IDS.commit && commits++ === 0
+          ? Promise.reject(new AskeeError('mesh/refused', 'stale', { code: 'session/stale' }))
+          : mesh.request(to, protocol, ...rest),
+    })
+  const requester = await cluster.requester()
+  const { worker } = await cluster.volunteer(honestTask, { wrapMesh })
+  await requester.wait(await requester.submit(createCampaignSpec(1, { f: 0 })))
+  expect(worker.status().completed).toBe(1)
+})
