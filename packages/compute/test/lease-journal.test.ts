@@ -38,8 +38,8 @@ async function startNight(size: number) {
   const outputs = inputs.map((input) => input.map((byte) => byte + 1))
   const resources = { ...createCampaignSpec(0).resources, outputBytes: size + 1, wallTime: 60_000 }
   const id = await requester.submit(createCampaignSpec(0, { f: 0, inputs, resources }))
-  await expect.poll(() => runs.count).toBe(1)
-  for (const input of inputs) await expect.poll(() => blocks.has(digestOf(input))).toBe(true)
+  await expect.poll(() => [runs.count, worker.status().leases.length]).toEqual([1, 2])
+  for (const input of size > 0 ? inputs : []) await expect.poll(() => blocks.has(digestOf(input))).toBe(true)
   await requester.mesh.stop()
   await requester.stop()
   return {

@@ -2,6 +2,7 @@ import {
   AskeeError,
   type Digest,
   decode,
+  digestOf,
   encode,
   errorText,
   getOrInsert,
@@ -19,6 +20,8 @@ import { type CommittedResult, type LeaseData, permitOf } from './lease-data.ts'
 import type { WorkerLease } from './state.ts'
 
 const MAX_RECORD_BYTES = MAX_MANIFEST_BYTES + 4096
+/** An empty input or output needs no block. */
+const EMPTY_DIGEST = digestOf(new Uint8Array())
 const { manifest, consent, leases: assigned } = agreedCheckpointAssignmentSchema.shape
 
 const recordSchema = assigned.element.omit({ bytes: true }).extend({
@@ -148,7 +151,7 @@ export class LeaseJournal {
     const version = [result !== null, lease.isBuffered, lease.receipts.at(-1)].join()
     if (entry.version === version) return
     const [digest, bytes] = result === null ? [data.input, data.bytes] : [result.outputDigest, result.output]
-    if (bytes !== null && !entry.pins.has(digest)) {
+    if (bytes !== null && digest !== EMPTY_DIGEST && !entry.pins.has(digest)) {
       const unpin = await gated.keep(permitOf(data), null, bytes, digest)
       // The lease may have ended or finished during the write.
       const isCurrent = this.#entries.get(lease.id) === entry && leaseData.get(lease.id)?.result === result
@@ -165,6 +168,7 @@ export class LeaseJournal {
     const permit = permitOf({ signed, consent: record.consent })
     const { pins } = this.#entryOf(record.lease, record.consent)
     const read = async (digest: Digest): Promise<Uint8Array> => {
+      if (digest === EMPTY_DIGEST) return new Uint8Array()
       const bytes = required(await gated.kept(permit, digest))
       pins.set(digest, required(await gated.pin(permit, digest, bytes.byteLength)))
       return bytes
