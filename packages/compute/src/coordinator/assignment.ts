@@ -18,6 +18,9 @@ const SAMPLE_SIZE = 64
 /** One in this many replicas is assigned without regard to past performance, so that new nodes can prove themselves. */
 const EXPLORE_ONE_IN = 8
 
+/** Limits the leases that one round adds to buffers, which keeps the step short. */
+const MAX_BUFFERED_PER_ROUND = 1000
+
 type Assign = EventOf<'assign'>
 
 /** The nodes of one assignment round. */
@@ -26,6 +29,10 @@ export interface Pool {
   withCapacity: NodeRecord[]
   /** Available nodes, with or without spare capacity. */
   readonly available: readonly NodeRecord[]
+  /** How many leases the node may hold. */
+  readonly capacityOf: (node: NodeRecord) => number
+  /** How many more leases the round may assign. */
+  leasesLeft: number
   /** Set once no more auditors can be drawn in this round. */
   isSaturated?: true
   readonly settled: boolean
@@ -54,14 +61,15 @@ const NO_RULES: PlacementRules = { suspects: new Set(), mayStart: () => true, vo
 
 /** Collects the nodes for a round. Returns null if nothing can be assigned. */
 export function createPool({ state, now, verification }: StepContext, event: Assign): Pool | null {
-  const { entropy: seed, familiar, stopped, route, reconnecting } = event
+  const { entropy: seed, familiar, stopped, route, reconnecting, buffers } = event
+  const capacityOf = ({ id, window }: NodeRecord): number => Math.max(window, buffers?.get(id) ?? 0)
   const entropy = new SeededIdGenerator(seed)
   const withCapacity: { readonly node: NodeRecord; readonly tie: number }[] = []
   const available: NodeRecord[] = []
   for (const node of Object.values(state.nodes)) {
     if (!isNodeAvailable(state, node, now) || stopped?.has(node.id) || reconnecting?.has(node.id)) continue
     available.push(node)
-    if (node.inFlight < node.window) withCapacity.push({ node, tie: entropy.word() })
+    if (node.inFlight < capacityOf(node)) withCapacity.push({ node, tie: entropy.word() })
   }
   // Only a referee's auditors get leases beyond their capacity.
   if (withCapacity.length === 0 && !verification.arbiter.runsTasks) return null
@@ -69,6 +77,8 @@ export function createPool({ state, now, verification }: StepContext, event: Ass
   return {
     withCapacity: withCapacity.map((entry) => entry.node),
     available,
+    capacityOf,
+    leasesLeft: buffers ? MAX_BUFFERED_PER_ROUND : Number.POSITIVE_INFINITY,
     settled: now - state.poolChangedAt >= state.config.policy.poolSettle,
     entropy,
     isUnknown: ({ id }) => familiar !== undefined && !familiar.has(id),
@@ -98,7 +108,7 @@ export function assignNewTasks(ctx: StepContext, pool: Pool, starter: TaskStarte
   const { state } = ctx
   const { rules } = pool
   pool.withCapacity = pool.withCapacity.filter(({ id }) => rules.mayStart(id) && !rules.suspects.has(id))
-  while (state.nextFresh < state.config.count) {
+  while (state.nextFresh < state.config.count && pool.leasesLeft > 0) {
     const task = state.tasks[state.nextFresh] as TaskRecord
     if (task.status === 'open') {
       const target = starter.requiredNodes(task)
@@ -117,7 +127,7 @@ export function assignNewTasks(ctx: StepContext, pool: Pool, starter: TaskStarte
 export function assignRetries(ctx: StepContext, pool: Pool): void {
   const { state } = ctx
   for (const index of state.retry) {
-    if (pool.isSaturated && pool.withCapacity.length === 0) return
+    if (pool.leasesLeft <= 0 || (pool.isSaturated && pool.withCapacity.length === 0)) return
     const task = state.tasks[index] as OpenTask
     const missing = countMissingReplicas(state, task)
     if (missing > 0 && ctx.now >= task.attempts.pausedUntil) {
@@ -167,7 +177,7 @@ export function assignReplicas(ctx: StepContext, pool: Pool, task: OpenTask, cou
       return (
         sameOperator +
         bothUnknown +
-        schedulingCost(node, route) +
+        schedulingCost(node, pool.capacityOf(node), route) +
         (isFirst ? 0 : pool.rules.voterCost(node.id))
       )
     })
@@ -214,8 +224,8 @@ function takeBest(candidates: NodeRecord[], rankOf: (node: NodeRecord) => number
  * ranked by their past performance. Nodes without a free slot are ranked by their load. The cost is below 1 while the node's
  * lease window has room.
  */
-function schedulingCost(node: NodeRecord, route: Assign['route']): number {
-  const load = node.inFlight / node.window
+function schedulingCost(node: NodeRecord, capacity: number, route: Assign['route']): number {
+  const load = node.inFlight / capacity
   if (route === undefined) return load
   if (node.inFlight >= node.slots) return (1 + load) / 2
   return (1 - route.worthOf(node.id, node.inFlight / node.slots)) / 2
@@ -238,6 +248,7 @@ function lease(ctx: StepContext, pool: Pool, task: OpenTask, node: NodeRecord): 
   const at = pool.withCapacity.indexOf(node)
   if (at >= 0) pool.withCapacity.splice(at, 1)
   pool.rules.onLeased?.(node.id)
-  if (node.inFlight < node.window && pool.rules.mayStart(node.id)) pool.withCapacity.push(node)
+  pool.leasesLeft--
+  if (node.inFlight < pool.capacityOf(node) && pool.rules.mayStart(node.id)) pool.withCapacity.push(node)
   return record
 }

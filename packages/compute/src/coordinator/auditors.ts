@@ -1,4 +1,5 @@
-import type { NodeId } from '@askee/core'
+import type { Milliseconds, NodeId } from '@askee/core'
+import { fullBufferSize } from './buffers.ts'
 import type { StepContext } from './context.ts'
 import { excludedEngine, isEngineAllowed } from './engines.ts'
 import type { SeededIdGenerator } from './entropy.ts'
@@ -16,6 +17,8 @@ const MAX_FULL_IN_SAMPLE = SAMPLE_SIZE / 4
 const MIN_TASKS_PER_SLOT = 4
 /** A newcomer gets no new task while it has more unconfirmed results than its number of slots plus this allowance. */
 const MAX_UNCONFIRMED = 1
+/** A buffered result that arrives this long after its assignment does not count, because its confirmation may take a day. */
+const SLOW_RESULT: Milliseconds = 600_000
 
 /**
  * Picks a random node to audit a task, preferring known nodes whose operator holds no replica of the task. Speed and
@@ -41,7 +44,7 @@ export function drawAuditor(
   let full = 0
   for (let i = 0; i < Math.min(SAMPLE_SIZE, available.length); i++) {
     const node = available[(start + i) % available.length] as NodeRecord
-    const capacity = node.window + AUDITOR_OVERLOAD
+    const capacity = node.window + fullBufferSize(state, node) + AUDITOR_OVERLOAD
     if (node.inFlight >= Math.min(node.queue, capacity)) {
       // Nodes declare their queues themselves, so a short queue must not postpone the audits by other nodes.
       if (node.queue >= capacity) full++
@@ -74,9 +77,14 @@ export function shouldDeferLastReplica(
 
 /** Returns the newcomers that have too many unconfirmed results to be given new tasks. */
 export function findOverloadedNewcomers({ leases }: CoordinatorState, newcomers: NodeRecord[]): Set<NodeId> {
-  const overloaded = newcomers.filter(
-    ({ id, slots }) =>
-      leases.ofNode(id).filter(({ stage }) => stage !== 'live').length > slots + MAX_UNCONFIRMED,
-  )
+  const overloaded = newcomers.filter(({ id, slots, bufferLimit }) => {
+    const unconfirmed = leases
+      .ofNode(id)
+      .filter(
+        ({ stage, issued, committedAt }) =>
+          stage !== 'live' && (bufferLimit === undefined || committedAt - issued < SLOW_RESULT),
+      )
+    return unconfirmed.length > slots + MAX_UNCONFIRMED
+  })
   return new Set(overloaded.map(({ id }) => id))
 }

@@ -2,11 +2,12 @@ import { hash } from 'node:crypto'
 import type { Milliseconds } from '@askee/core'
 import type { StepContext } from './context.ts'
 import { AUDIT_BUDGET_FRACTION, canAffordAudit, refereeBudget, startRefereeRun } from './referee.ts'
+import { maxReplicas, requestReplicas } from './replicas.ts'
 import type { CoordinatorState } from './state.ts'
 import type { AcceptedVoteRecord, OpenTask, TaskRecord } from './task.ts'
 import type { RefereeSettings } from './types.ts'
 import { updateReferee, updateTask, updateTaskPart } from './updates.ts'
-import { type Leases, leasesByStage, longestTimeToCommit } from './votes.ts'
+import { type Leases, leasesByStage, longestTimeToCommit, startOf } from './votes.ts'
 
 const MAX_VOLUNTEER_RATE = 0.1
 /** The probability of a volunteer audit in any campaign once collusion has been detected. */
@@ -32,9 +33,29 @@ export function isSuspiciouslyFast(state: CoordinatorState, task: TaskRecord, vo
  * referee: while it is busy, volunteers take over.
  */
 export function decideAudit(ctx: StepContext, task: OpenTask, votes: Leases): void {
+  if (task.review.audit === 'undrawn') drawAudit(ctx, task, votes, isSuspiciouslyFast(ctx.state, task, votes))
+}
+
+/**
+ * Draws the audit of a long task while its replicas still run, so that the audit does not add a task's duration to the end of
+ * the campaign. The probabilities are the same, and only the auditor learns of the draw.
+ */
+export function drawAuditEarly(ctx: StepContext, task: OpenTask): void {
+  const { review, replication, needsAuditor, reference } = task
+  if (!ctx.verification.arbiter.runsTasks || review.audit !== 'undrawn' || needsAuditor || reference !== null)
+    return
+  if (replication.kind === 'single' || replication.kind === 'held' || task.wanted >= maxReplicas(ctx)) return
+  const { live, revealed } = leasesByStage(ctx.state, task)
+  if (!live.some((lease) => lease.progress && ctx.now - startOf(lease) >= EARLY_ANSWER)) return
+  if (revealed.length > 0 && isSuspiciouslyFast(ctx.state, task, revealed)) return
+  drawAudit(ctx, task, live, false)
+  if (task.review.audit !== 'none') updateTaskPart(ctx, task, 'review', { isDrawnEarly: true })
+  if (task.needsAuditor) requestReplicas(ctx, task, task.wanted + 1)
+}
+
+function drawAudit(ctx: StepContext, task: OpenTask, votes: Leases, isSuspicious: boolean): void {
   const { state } = ctx
   const { config, referee, plan } = state
-  if (task.review.audit !== 'undrawn') return
   const { secret, share } = config.referee as RefereeSettings
   const commitments = votes.map(({ id, commitment }) => `${id}/${commitment?.hash}`).sort()
   const digest = hash('sha256', `${secret}/audit/${commitments.join()}`, 'buffer')
@@ -42,7 +63,7 @@ export function decideAudit(ctx: StepContext, task: OpenTask, votes: Leases): vo
   const isIdle = referee.running === undefined
   const isDrawn =
     canAffordAudit(state) && forReferee < AUDIT_BUDGET_FRACTION * share * Math.max(2, plan.expectedReplicas)
-  if (isIdle && (isDrawn || isSuspiciouslyFast(state, task, votes))) {
+  if (isIdle && (isDrawn || isSuspicious)) {
     updateTaskPart(ctx, task, 'review', { audit: 'referee' })
     updateReferee(ctx, { audits: (referee.audits ?? 0) + 1 })
     startRefereeRun(ctx, { task: task.index })

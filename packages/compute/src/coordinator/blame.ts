@@ -62,6 +62,10 @@ export function classifyLeaseLoss(reason: string): LeaseLossCategory {
   return 'strike'
 }
 
+export function hasConsentEnded(reason: string): boolean {
+  return reason === 'consent/revoked' || reason === 'consent/expired'
+}
+
 /** Whether a lease was lost through no fault of its node: the task was interrupted, is too large or is malformed. */
 export function isBlamelessLoss(reason: string): boolean {
   return BLAMELESS.has(reason) || (classifyFailure(reason) ?? 'engine') !== 'engine'

@@ -1,4 +1,5 @@
 import type { Digest } from '@askee/core'
+import { recordTaskTime } from './buffers.ts'
 import type { StepContext } from './context.ts'
 import { handleLostLease, settleLease } from './leases.ts'
 import { recordTurnaroundTime } from './replicas.ts'
@@ -37,7 +38,11 @@ export function acceptResult(
   recordTurnaroundTime(ctx, winners)
   recordCorrection(ctx, task, vote)
   const times = winners.flatMap(({ progress }) => progress?.cpuTime ?? [])
-  if (times.length > 0) updateTask(ctx, task, { cpuTime: Math.min(...times) })
+  if (times.length > 0) {
+    updateTask(ctx, task, { cpuTime: Math.min(...times) })
+    // The maximum, so that one voter cannot make other nodes' replicas look late.
+    recordTaskTime(ctx, Math.max(...times))
+  }
   const accepted = toAccepted(task, { kind: 'accepted', vote, receipts: documentsOf(winners), ...basis })
   close(ctx, accepted)
   ctx.effects.push({ type: 'accepted', task: task.index, output: vote.output })
@@ -101,8 +106,12 @@ export function rejectAnswer(ctx: StepContext, task: AcceptedTask, lease: LeaseR
 /** Cancels a replica of a decided task. Its node gets a strike if it had enough time and reported no progress. */
 export function cancelStraggler(ctx: StepContext, lease: LeaseRecord): void {
   const { id, node } = lease
-  // A replica that reports progress is slower or throttled, which is its owner's right.
-  const isIdle = !lease.away && (lease.progress?.spent ?? 0) === 0
+  // A replica that reports progress is slower or throttled, which is its owner's right. A buffered one may just have started.
+  const isIdle =
+    !lease.away &&
+    !lease.isWaiting &&
+    ctx.state.nodes[node]?.bufferLimit === undefined &&
+    (lease.progress?.spent ?? 0) === 0
   const late = isIdle && ctx.now - lease.issued >= ctx.state.config.policy.stragglerFloor
   handleLostLease(ctx, lease, late ? 'straggler' : 'not-needed', late ? 'strike' : 'none')
   putEntry(ctx, 'settlement', id, { node, outcome: 'cancelled', credit: '0', receipt: null })

@@ -55,12 +55,24 @@ export type CoordinatorEvent = { readonly now: Timestamp } & Readonly<
   | { type: 'departed'; node: NodeId; reason: string }
   /** The node still holds these leases, which had been marked as away. */
   | { type: 'returned'; node: NodeId; leases: readonly LeaseId[] }
+  /** A heartbeat showed that leases now wait for a slot or have got one, or that their node has paused or continued. */
+  | {
+      type: 'queue-changed'
+      node: NodeId
+      waiting: readonly LeaseId[]
+      started: readonly LeaseId[]
+      isPaused: boolean
+    }
   /** The requester has downloaded a checkpoint that one node reported and no other node has confirmed. */
   | { type: 'saved'; node: NodeId; lease: LeaseId; saved: LegacyCheckpointRef }
   /** A node reported the progress of a running task. `fuel` is the amount used so far, as a decimal string. */
   | { type: 'advanced'; node: NodeId; lease: LeaseId; cpuTime: Milliseconds; fuel: string }
   /** The requester has downloaded a checkpoint that f+1 nodes agreed on. */
   | { type: 'checkpoint-stored'; task: number; checkpoint: AgreedCheckpoint }
+  /** A node reported that it must repeat this much of a task. */
+  | { type: 'progress-lost'; cpuTime: Milliseconds }
+  /** A checkpoint could not be saved or downloaded. */
+  | { type: 'checkpoint-failed'; code: string }
   /** A dispute between two results of a task has ended. */
   | ({ type: 'disputed'; task: number; leases: DisputingLeasePair } & DisputeOutcome)
   /** The requester has run a task itself. `reference` is the result, or null if the run could not finish. */
@@ -70,6 +82,10 @@ export type CoordinatorEvent = { readonly now: Timestamp } & Readonly<
   | { type: 'cancelled'; reason: string }
   /** The requester restarted. Effects that may not have run are emitted again. */
   | { type: 'resumed' }
+  /** The requester's machine slept for `span`. */
+  | { type: 'slept'; span: Milliseconds }
+  /** The researcher held or released the campaign, or changed its priority. */
+  | { type: 'scheduled'; isHeld?: boolean; priority?: number }
   /** Requests an assignment round. Lease ids are derived from `entropy`, 32 fresh hexadecimal digits. */
   | {
       type: 'assign'
@@ -84,6 +100,10 @@ export type CoordinatorEvent = { readonly now: Timestamp } & Readonly<
       stopped?: ReadonlySet<NodeId>
       /** Nodes that have not reconnected since the requester restarted. They get no work yet. */
       reconnecting?: NodeFilter
+      /** Whether the round also moves work to idle nodes and fills buffers (see `rebalance.ts`). */
+      rebalances?: boolean
+      /** Set by the coordinator while it fills buffers: how many leases each node may hold. */
+      buffers?: ReadonlyMap<NodeId, number>
     }
   /** A periodic tick, at which deadlines and timeouts are checked. The reveals of `reconnecting` nodes do not time out. */
   | { type: 'sweep'; reconnecting?: NodeFilter }
@@ -113,7 +133,9 @@ export type CoordinatorEffect = Readonly<
   | { type: 'assign'; node: NodeId; consent: string; lease: LeaseId; task: number; expiresIn: number }
   /** Notifies listeners that a node has registered for the campaign. */
   | { type: 'registered'; node: NodeId }
-  /** `took` is the time since the lease was assigned. */
+  /** Ask the node to hand back a lease unless its task has started. */
+  | { type: 'recall'; node: NodeId; lease: LeaseId }
+  /** `took` is the time since the lease got its slot. */
   | { type: 'committed'; task: number; node: NodeId; lease: LeaseId; took: Milliseconds }
   | { type: 'reveal'; node: NodeId; lease: LeaseId }
   /** Run the checker on a journaled output. */

@@ -1,7 +1,11 @@
 import type { LeaseId, Milliseconds, NodeId } from '@askee/core'
-import { classifyLeaseLoss, isBlamelessLoss, type LeaseLossCategory } from './blame.ts'
+import { DAY } from '@askee/core/units'
+import { classifyLeaseLoss, hasConsentEnded, isBlamelessLoss, type LeaseLossCategory } from './blame.ts'
+import { keepsWaitingLeases } from './buffers.ts'
 import type { StepContext } from './context.ts'
-import { isVolunteerLimitCode, recordFailure } from './failures.ts'
+import { classifyFailure, isVolunteerLimitCode, recordFailure } from './failures.ts'
+import { recordLostWork } from './losses.ts'
+import { isReconnecting } from './outages.ts'
 import { backOffAfterFailure, backOffBusyNode, penalizeNode } from './pool.ts'
 import type { LeaseRecord, NodeRecord, SettlementRecord } from './state.ts'
 import type { TaskRecord } from './task.ts'
@@ -9,6 +13,8 @@ import { putEntry, putLease, updateLease, updateNode, updateTask, updateTaskPart
 
 /** How long a task waits at most for an unreachable or frozen node before the task is also assigned to another node. */
 const MAX_ABSENCE_WAIT: Milliseconds = 600_000
+/** How long it waits for a node with a buffer while all others are busy. Most machines are back within a day or a weekend. */
+const MAX_RESERVATION: Milliseconds = 3 * DAY
 
 /** Creates a lease, and emits its assignment to the node. */
 export function issueLease(
@@ -35,6 +41,7 @@ export function issueLease(
     vote: null,
     receipt: null,
     ...flags,
+    ...(node.inFlight >= node.slots && keepsWaitingLeases(node) && { isWaiting: true }),
   }
   putLease(ctx, id, record)
   updateTask(ctx, task, { replicas: task.replicas + 1 })
@@ -80,14 +87,16 @@ export function handleLostLease(
   cause: string,
   blame: LeaseLossCategory = classifyLeaseLoss(cause),
 ): void {
-  const isInterrupted = blame === 'away' && cause !== 'frozen' && lease.progress !== undefined
-  const reason = isInterrupted ? 'interrupted' : cause
   const task = ctx.state.tasks[lease.task]
   const node = ctx.state.nodes[lease.node]
+  const isExcused = lease.progress !== undefined || node?.bufferLimit !== undefined || isReconnecting(ctx)
+  const reason = blame === 'away' && cause !== 'frozen' && isExcused ? 'interrupted' : cause
   const isNewLoss = !lease.away
   if (blame === 'away' && task?.status === 'open') setAway(ctx, task, lease, reason === 'frozen')
   else {
     if (lease.commitment !== null) ctx.verification.onWithheld?.(ctx, lease)
+    if (task?.status === 'open' && classifyFailure(reason) === undefined)
+      recordLostWork(ctx, (lease.progress?.cpuTime ?? 0) - (task.checkpoints.agreed?.cpuTime ?? 0))
     removeLease(ctx, lease)
   }
   if (task !== undefined) recordFailure(ctx, task, lease, reason)
@@ -101,12 +110,16 @@ export function handleLostLease(
     }
     if (blame === 'away') {
       if (isNewLoss && !isBlamelessLoss(reason)) penalizeNode(ctx, node)
-    } else if (blame === 'rest' || isBlamelessLoss(reason)) backOffBusyNode(ctx, node)
+    } else if (reason === 'compute/queued' && lease.recalledAt !== undefined)
+      // Without a spare lease, the node does not get the task back.
+      updateNode(ctx, node, { window: Math.min(node.window, node.slots) })
+    else if (blame === 'rest' || isBlamelessLoss(reason)) backOffBusyNode(ctx, node)
     else if (blame !== 'none') penalizeNode(ctx, node)
     // A node without consent gets no more requests. It offers again once it has a new consent.
     if (reason.startsWith('consent/') && blame === 'none') {
       updateNode(ctx, node, { present: false })
       if (reason === 'consent/suspended') updateNode(ctx, node, { paused: true })
+      else if (hasConsentEnded(reason)) updateNode(ctx, node, { unconsented: true })
     }
   }
   if (!isNewLoss) return
@@ -123,6 +136,11 @@ function setAway(ctx: StepContext, task: TaskRecord, lease: LeaseRecord, isFroze
       awaitedUntil: ctx.now + Math.min(MAX_ABSENCE_WAIT, lease.progress.cpuTime - saved),
     })
   }
+  if (ctx.state.nodes[lease.node]?.bufferLimit !== undefined)
+    updateLease(ctx, lease, {
+      replaceableAt: lease.awaitedUntil ?? ctx.now,
+      awaitedUntil: ctx.now + MAX_RESERVATION,
+    })
   if (lease.stage === 'live') changeLoad(ctx, lease.node, -1)
   else {
     // The reveal is requested again when the node returns. Until then only heartbeats show whether it has the result.
@@ -141,7 +159,13 @@ export function restoreLease(ctx: StepContext, lease: LeaseRecord): void {
 }
 
 export function clearAwayState(ctx: StepContext, lease: LeaseRecord): void {
-  updateLease(ctx, lease, { away: undefined, awaitedUntil: undefined, frozen: undefined })
+  updateLease(ctx, lease, {
+    away: undefined,
+    awaitedUntil: undefined,
+    replaceableAt: undefined,
+    recalledAt: undefined,
+    frozen: undefined,
+  })
 }
 
 /** Ends a lease and emits the settlement for its worker. */

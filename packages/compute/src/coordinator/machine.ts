@@ -1,25 +1,31 @@
 import { fromHex, type LeaseId } from '@askee/core'
 import { computeResultCommitment } from '../protocol/result.ts'
 import { reviewBacklog } from './backlog.ts'
+import { hasConsentEnded } from './blame.ts'
 import { recordCheckerVerdict } from './checks.ts'
 import type { StepContext } from './context.ts'
 import { cancelStraggler, dropUncommittedLeases, evaluateTask, handleBrokenCommitment } from './decision.ts'
 import { endDispute } from './dispute-outcome.ts'
 import type { CoordinatorEffect, CoordinatorEvent, EventOf } from './events.ts'
 import { clearAwayState, findLeaseHeldBy, handleLostLease, releaseLeaseSlot, restoreLease } from './leases.ts'
+import { recordFailedCheckpoint, recordLostWork } from './losses.ts'
 import { translatePeerEvent } from './older-peers.ts'
+import { discountOutage, isReconnecting } from './outages.ts'
 import { verificationPolicyOf } from './policies/index.ts'
 import { adjustLeaseWindow, registerOffer } from './pool.ts'
 import { judgeProbe } from './probe-outcome.ts'
 import { cancelSurplusReplicas, recordCheckpoint, recordProgress, restartStallTimeout } from './progress.ts'
+import { rebalance } from './rebalance.ts'
 import { recordRefereeRun } from './referee.ts'
 import { requestReveal } from './reveals.ts'
-import { type CoordinatorState, DEADLINE_PASSED_REASON } from './state.ts'
+import { type CoordinatorState, DEADLINE_PASSED_REASON, type LeaseRecord } from './state.ts'
 import { applyTimeouts } from './sweep.ts'
 import { disputingLeasesOf } from './task.ts'
 import { cancelCampaign } from './termination.ts'
 import type { StateRecordKey } from './types.ts'
 import { putEntry, updateCampaign, updateLease, updateNode, updateTaskPart } from './updates.ts'
+import { startOf } from './votes.ts'
+import { recordQueue } from './waiting-leases.ts'
 
 export interface CoordinatorStep {
   readonly state: CoordinatorState
@@ -59,10 +65,15 @@ const HANDLERS: { [Type in CoordinatorEvent['type']]: (ctx: StepContext, event: 
   saved,
   advanced: recordProgress,
   'checkpoint-stored': recordCheckpoint,
+  'checkpoint-failed': (ctx, { code }) => recordFailedCheckpoint(ctx, code),
+  'progress-lost': (ctx, { cpuTime }) => recordLostWork(ctx, cpuTime),
+  'queue-changed': recordQueue,
   disputed: endDispute,
   refereed,
   returned,
   resumed,
+  slept: (ctx, { span }) => discountOutage(ctx, span),
+  scheduled,
   cancelled: (ctx, { reason }) => cancelCampaign(ctx, reason),
   assign,
   sweep: applyTimeouts,
@@ -83,7 +94,17 @@ function settled(ctx: StepContext, event: EventOf<'settled'>): void {
 function assign(ctx: StepContext, event: EventOf<'assign'>): void {
   if (ctx.state.phase !== 'running') return
   ctx.verification.arbiter.onRound?.(ctx, event)
+  if (ctx.state.isHeld) return
   ctx.verification.assign(ctx, event)
+  if (event.rebalances) rebalance(ctx, event)
+}
+
+function scheduled(ctx: StepContext, { isHeld, priority }: EventOf<'scheduled'>): void {
+  if (ctx.state.phase !== 'running') return
+  if (priority !== undefined) updateCampaign(ctx, { priority })
+  if (isHeld === undefined) return
+  if (ctx.state.isHeld) restartStallTimeout(ctx)
+  updateCampaign(ctx, { isHeld: isHeld || undefined })
 }
 
 function refused(ctx: StepContext, event: EventOf<'refused'>): void {
@@ -104,11 +125,12 @@ function committed(ctx: StepContext, event: EventOf<'committed'>): void {
     clearAwayState(ctx, lease)
     updateLease(ctx, lease, {
       stage: 'committed',
+      isWaiting: undefined,
       commitment: { hash, document: event.document },
       committedAt: ctx.now,
     })
     ctx.verification.arbiter.onCommitted?.(ctx)
-    const took = ctx.now - lease.issued
+    const took = ctx.now - startOf(lease)
     ctx.effects.push({ type: 'committed', task: lease.task, node: event.node, lease: id, took })
     adjustLeaseWindow(ctx, node, took)
     restartStallTimeout(ctx)
@@ -176,15 +198,23 @@ function lost(ctx: StepContext, event: EventOf<'lost'>): void {
   for (const { lease: id, node, reason } of event.losses) {
     const lease = findLeaseHeldBy(ctx, id, node)
     if (lease === undefined || lease.stage === 'revealed') continue
-    handleLostLease(ctx, lease, reason)
+    handleLostLease(ctx, lease, excuseLoss(ctx, lease, reason))
     evaluateTask(ctx, lease.task)
   }
+}
+
+/** Replaces the reason for a timeout that the node did not cause: the lease had no slot, or the requester was away. */
+function excuseLoss(ctx: StepContext, lease: LeaseRecord, reason: string): string {
+  if (reason === 'withheld' && isReconnecting(ctx)) return 'interrupted'
+  const isExpired = reason === 'expired' || reason === 'compute/expired'
+  return isExpired && (lease.isWaiting || isReconnecting(ctx)) ? 'compute/queued' : reason
 }
 
 function departed(ctx: StepContext, event: EventOf<'departed'>): void {
   const node = ctx.state.nodes[event.node]
   if (node === undefined) return
   updateNode(ctx, node, { present: false, paused: undefined })
+  if (hasConsentEnded(event.reason)) updateNode(ctx, node, { unconsented: true })
   dropUncommittedLeases(ctx, event.node, event.reason)
 }
 
@@ -202,7 +232,9 @@ function returned(ctx: StepContext, event: EventOf<'returned'>): void {
     restoreLease(ctx, lease)
     updateNode(ctx, node, { present: true, paused: undefined })
     const task = ctx.state.tasks[lease.task]
-    if (task?.status === 'open') cancelSurplusReplicas(ctx, task, lease)
+    // A node with a buffer may have finished the task while it was away.
+    if (node.bufferLimit !== undefined) updateLease(ctx, lease, { returnedAt: ctx.now })
+    else if (task?.status === 'open') cancelSurplusReplicas(ctx, task, lease)
     evaluateTask(ctx, lease.task)
   }
 }
@@ -213,6 +245,7 @@ function returned(ctx: StepContext, event: EventOf<'returned'>): void {
  */
 function resumed(ctx: StepContext): void {
   const { state } = ctx
+  discountOutage(ctx, Math.max(0, ctx.now - (state.advancedAt ?? ctx.now)))
   // No task could advance while the requester was down.
   if (state.phase === 'running') restartStallTimeout(ctx)
   for (const lease of state.leases.values()) {

@@ -9,6 +9,7 @@ const NODES_PER_EVENT = 16
 const ROUND_DELAY_PER_NODE: Milliseconds = 0.5
 const SWEEP_DELAY_PER_RECORD: Milliseconds = 1
 const MAX_SWEEP_DELAY: Milliseconds = 10_000
+const MIN_REBALANCE_DELAY: Milliseconds = 500
 
 /**
  * Decides when a campaign gets its `assign` and `sweep` events. Both visit all nodes or leases, so the larger the campaign, the
@@ -19,6 +20,7 @@ export class CoordinatorPacer {
   #events = 0
   #assignedAt = Number.NEGATIVE_INFINITY
   #sweptAt = Number.NEGATIVE_INFINITY
+  #rebalancedAt = Number.NEGATIVE_INFINITY
 
   /**
    * Whether to run an assignment round now.
@@ -38,12 +40,22 @@ export class CoordinatorPacer {
     return true
   }
 
+  /** Whether the assignment round that runs now also rebalances. */
+  shouldRebalance(state: CoordinatorState, now: Timestamp): boolean {
+    if (Math.abs(now - this.#rebalancedAt) < Math.max(MIN_REBALANCE_DELAY, sweepDelay(state))) return false
+    this.#rebalancedAt = now
+    return true
+  }
+
   /** Whether to check the campaign's timeouts now. */
   shouldSweep(state: CoordinatorState, now: Timestamp): boolean {
-    const records = countNodes(state) + state.leases.size + state.retry.size
-    const delay = Math.min(MAX_SWEEP_DELAY, records * SWEEP_DELAY_PER_RECORD)
-    if (Math.abs(now - this.#sweptAt) < delay && now < state.config.deadline) return false
+    if (Math.abs(now - this.#sweptAt) < sweepDelay(state) && now < state.config.deadline) return false
     this.#sweptAt = now
     return true
   }
+}
+
+function sweepDelay(state: CoordinatorState): Milliseconds {
+  const records = countNodes(state) + state.leases.size + state.retry.size
+  return Math.min(MAX_SWEEP_DELAY, records * SWEEP_DELAY_PER_RECORD)
 }

@@ -1,4 +1,5 @@
 import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
+import { limitBuffer } from './buffers.ts'
 import type { StepContext } from './context.ts'
 import type { EventOf } from './events.ts'
 import { attemptsUsedByFailure, MAX_ATTEMPTS_PER_NODE } from './failures.ts'
@@ -29,6 +30,7 @@ export function registerOffer(ctx: StepContext, event: EventOf<'offered'>): void
   const base = Math.min(queue, slots + state.config.policy.prefetch)
   const { count: strikes, last } = event.failures ?? { count: 0, last: 0 }
   const backoffEnd = strikes === 0 ? 0 : last + backoff(state.config.policy, strikes)
+  const window = known && Math.max(1, known.window + slots - known.slots)
   if (event.replaces !== null) evictNode(ctx, event.replaces)
   const node: NodeRecord = {
     id: event.node,
@@ -51,7 +53,8 @@ export function registerOffer(ctx: StepContext, event: EventOf<'offered'>): void
     ...(known?.singles !== undefined && { singles: known.singles }),
     ...(known?.isSecretive && { isSecretive: true }),
     inFlight: known?.inFlight ?? 0,
-    window: Math.min(queue, known?.window ?? (strikes === 0 ? base : 1)),
+    window: Math.min(queue, window ?? (strikes === 0 ? base : 1)),
+    ...(known?.bufferLimit !== undefined && { bufferLimit: known.bufferLimit }),
     strikes: known?.strikes ?? strikes,
     backoffUntil: known?.backoffUntil ?? backoffEnd,
     ...(known?.cramped === true && known.consent === event.consent ? { cramped: true as const } : {}),
@@ -165,11 +168,13 @@ export function adjustLeaseWindow(ctx: StepContext, node: NodeRecord, took: numb
   else if (took <= policy.quickTurnaround) window = Math.min(node.queue, window + 1)
   else if (took > policy.slowTurnaround) window = Math.max(defaultWindow, window - 1)
   updateNode(ctx, node, { window, strikes: 0, cramped: undefined })
+  limitBuffer(ctx, node, (node.bufferLimit ?? 0) + node.slots)
 }
 
 /** Penalizes a node for a lost lease: shrinks its window to one lease and starts an exponential backoff. */
 export function penalizeNode(ctx: StepContext, node: NodeRecord): void {
   const { policy } = ctx.state.config
+  limitBuffer(ctx, node, node.inFlight)
   // Leases lost in one batch count as one strike.
   if (node.backoffUntil > ctx.now) return
   const strikes = node.strikes + 1
@@ -178,6 +183,7 @@ export function penalizeNode(ctx: StepContext, node: NodeRecord): void {
 
 /** Halves a busy node's window and backs off briefly, without a strike. */
 export function backOffBusyNode(ctx: StepContext, node: NodeRecord): void {
+  limitBuffer(ctx, node, node.inFlight)
   updateNode(ctx, node, {
     window: Math.max(1, Math.floor(node.window / 2)),
     backoffUntil: Math.max(node.backoffUntil, ctx.now + ctx.state.config.policy.busyBackoff),

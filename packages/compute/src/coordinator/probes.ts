@@ -27,7 +27,12 @@ export function probeVoters(ctx: StepContext, votes: Leases): boolean {
     if (probeTask === undefined || node === undefined || node.hasPassedProbe) continue
     const probe = state.leases.ofNode(node.id).find(({ isProbe }) => isProbe)
     if (probe !== undefined) isPending ||= now - probe.issued < wait
-    else if (!vote.hasCausedProbe && isNodeAvailable(state, node, now) && node.inFlight < node.queue) {
+    else if (
+      !vote.hasCausedProbe &&
+      !state.isHeld &&
+      isNodeAvailable(state, node, now) &&
+      node.inFlight < node.queue
+    ) {
       const id = new SeededIdGenerator(`${state.config.referee?.secret}/probe/${vote.id}/${now}`).leaseId()
       issueLease(ctx, id, state.tasks[probeTask] as TaskRecord, node, { isAuditor: true, isProbe: true })
       updateLease(ctx, vote, { hasCausedProbe: true })

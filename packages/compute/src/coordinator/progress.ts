@@ -1,4 +1,5 @@
 import type { Milliseconds } from '@askee/core'
+import { enableBuffer } from './buffers.ts'
 import type { StepContext } from './context.ts'
 import type { EventOf } from './events.ts'
 import { findLeaseHeldBy, settleLease } from './leases.ts'
@@ -7,6 +8,7 @@ import type { CoordinatorState, LeaseRecord } from './state.ts'
 import type { OpenTask, TaskRecord } from './task.ts'
 import { updateCampaign, updateLease, updateTaskPart } from './updates.ts'
 import { countMissingReplicas, leasesByStage } from './votes.ts'
+import { markStarted } from './waiting-leases.ts'
 
 /** Maximum ratio of a task's wall-clock time to its CPU time. The lowest CPU limit that a consent can set is 1 %. */
 const MAX_THROTTLING = 100
@@ -26,6 +28,9 @@ export function recordProgress(ctx: StepContext, event: EventOf<'advanced'>): vo
   const gained = Math.min(wallTime, Math.max(0, cpuTime - (lease.progress?.cpuTime ?? 0)))
   const spent = (lease.progress?.spent ?? 0) + gained
   updateLease(ctx, lease, { progress: { cpuTime, fuel, spent } })
+  markStarted(ctx, lease, cpuTime)
+  const node = ctx.state.nodes[lease.node]
+  if (node !== undefined) enableBuffer(ctx, node, cpuTime)
   if (gained === 0 || spent > 2 * wallTime) return
   ctx.effects.push({ type: 'renew', lease: lease.id, by: gained * MAX_THROTTLING })
   restartStallTimeout(ctx)
@@ -37,9 +42,9 @@ export function restartStallTimeout(ctx: StepContext): void {
   updateCampaign(ctx, { advancedAt: ctx.now })
 }
 
-export function isCampaignExpired({ state: { config, advancedAt }, now }: StepContext): boolean {
+export function isCampaignExpired({ state: { config, advancedAt, isHeld }, now }: StepContext): boolean {
   if (now >= config.deadline) return true
-  return config.stallTimeout !== undefined && now >= (advancedAt ?? now) + config.stallTimeout
+  return !isHeld && config.stallTimeout !== undefined && now >= (advancedAt ?? now) + config.stallTimeout
 }
 
 /** Records a downloaded checkpoint, and cancels the away leases that have made less progress than the checkpoint. */
@@ -49,7 +54,9 @@ export function recordCheckpoint(ctx: StepContext, event: EventOf<'checkpoint-st
   updateTaskPart(ctx, task, 'checkpoints', { agreed: event.checkpoint })
   for (const lease of leasesByStage(ctx.state, task).away) {
     const isBehind = lease.progress !== undefined && fuelOf(lease) < BigInt(event.checkpoint.fuel)
-    if (lease.stage === 'live' && isBehind) settleLease(ctx, lease, 'cancelled')
+    // A node with a buffer may be computing without a connection.
+    if (lease.stage === 'live' && isBehind && lease.replaceableAt === undefined)
+      settleLease(ctx, lease, 'cancelled')
   }
 }
 
@@ -61,10 +68,13 @@ export function cancelSurplusReplicas(ctx: StepContext, task: OpenTask, returned
   const { state } = ctx
   const { live, away } = leasesByStage(state, task)
   const surplus = -countMissingReplicas(state, task) - away.filter(({ awaitedUntil }) => awaitedUntil).length
-  if (surplus <= 0 || live.every(({ progress }) => progress === undefined)) return
+  if (surplus <= 0 || live.every(({ progress, isWaiting }) => progress === undefined && !isWaiting)) return
   // A node that reports no progress may be nearly done.
   if (!live.every(({ node }) => supportsLongTasks(state.nodes[node]))) return
-  const slowestFirst = live.toSorted((a, b) => Number(fuelOf(a) - fuelOf(b)) || b.issued - a.issued)
+  const slowestFirst = live.toSorted(
+    (a, b) =>
+      Number(fuelOf(a) - fuelOf(b)) || Number(!a.isWaiting) - Number(!b.isWaiting) || b.issued - a.issued,
+  )
   for (const lease of slowestFirst.slice(0, surplus)) {
     if (lease === returned || (lease.progress?.spent ?? 0) <= MAX_DISCARDED_TIME)
       settleLease(ctx, lease, 'cancelled')
@@ -79,7 +89,8 @@ export function furthestReplicaProgress(
   if (task.status !== 'open') return undefined
   const reports = [...task.leases.map((id) => state.leases.get(id)?.progress), task.checkpoints.agreed]
   const [best] = reports.flatMap((report) => report ?? []).sort((a, b) => b.cpuTime - a.cpuTime)
-  return best && { cpuTime: best.cpuTime, fuel: best.fuel, running: leasesByStage(state, task).live.length }
+  const running = leasesByStage(state, task).live.filter(({ isWaiting }) => !isWaiting).length
+  return best && { cpuTime: best.cpuTime, fuel: best.fuel, running }
 }
 
 function fuelOf({ progress }: LeaseRecord): bigint {

@@ -69,10 +69,15 @@ export function nextUnreplicatedResultAction(
 
 /**
  * Whether an unreplicated task keeps waiting for its unreachable node. The task waits only while other tasks are unassigned,
- * and no longer than its time limit. It never waits for a node that has committed, which may be a cheater avoiding a check.
+ * and no longer than its time limit, unless the node has a buffer.
+ * It never waits for a node that has committed, which may be a cheater avoiding a check.
  */
-function isAwaited({ state, now }: StepContext, { stage, issued }: LeaseRecord): boolean {
+function isAwaited(
+  { state, now }: StepContext,
+  { stage, issued, replaceableAt, awaitedUntil }: LeaseRecord,
+): boolean {
   const { config, nextFresh } = state
+  if (replaceableAt !== undefined) return stage === 'live' && awaitedUntil !== undefined
   return stage === 'live' && nextFresh < config.count && now - issued < config.wallTime
 }
 

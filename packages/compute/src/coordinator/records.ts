@@ -31,6 +31,7 @@ export function initialCoordinatorState(config: CoordinatorConfig): CoordinatorS
     config,
     plan,
     phase: 'running',
+    ...(config.priority !== undefined && { priority: config.priority }),
     tasks: Array.from({ length: config.count }, (_, index) => createTask(index, wanted)),
     leases: new LeaseTable<LeaseRecord>(),
     nodes: {},

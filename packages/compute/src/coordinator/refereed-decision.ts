@@ -5,6 +5,7 @@ import type { StepContext } from './context.ts'
 import { startDispute } from './disputes.ts'
 import { describeConflictingQuorums, describeMissingEngine, meetsEnginePolicy } from './engines.ts'
 import { MAX_ATTEMPTS_PER_NODE } from './failures.ts'
+import { isReconnecting } from './outages.ts'
 import { isEligibleForCampaign, isEligibleForTask, someNodeMatches } from './pool.ts'
 import { probeVoters } from './probes.ts'
 import { planDisputeRun, planTimeLimitedRun, refereeBudget, startRefereeRun } from './referee.ts'
@@ -24,6 +25,7 @@ import {
   leasesByStage,
   longestTimeToCommit,
   outstandingLeases,
+  startOf,
 } from './votes.ts'
 
 /**
@@ -66,7 +68,11 @@ export function nextRefereedTaskAction(
   const open = { task, stages }
   const [leading = [], second = []] = groupVotes(stages.revealed)
   // Only the requester sees a revealed answer, and its node can no longer withdraw it.
-  const isEager = !plan.awaitsStragglers || task.replication.kind !== 'quorum' || stages.revealed.length > 0
+  const isEager =
+    !plan.awaitsStragglers ||
+    task.replication.kind !== 'quorum' ||
+    stages.revealed.length > 0 ||
+    task.review.isDrawnEarly
   if (isEager) for (const lease of stages.committed) requestReveal(ctx, lease)
   recordFailedAudit(ctx, open, leading)
   if (task.reference !== null) return followReference(ctx, open, task.reference)
@@ -106,7 +112,7 @@ function recordFailedAudit(ctx: StepContext, { task, stages }: Evaluation, leadi
 
 function releaseLastReplica(ctx: StepContext, { task, stages }: Evaluation): void {
   if (task.replication.kind !== 'held') return
-  const isLong = stages.live.some(({ issued }) => ctx.now - issued >= MAX_HOLD)
+  const isLong = stages.live.some((lease) => !lease.isWaiting && ctx.now - startOf(lease) >= MAX_HOLD)
   if (stages.revealed.length === 0 && !isLong) return
   updateTask(ctx, task, { replication: { kind: 'released' } })
   // A node that was away has seen who replaced it, so their answers are not independent.
@@ -118,6 +124,9 @@ function releaseLastReplica(ctx: StepContext, { task, stages }: Evaluation): voi
 function followReference(ctx: StepContext, open: Evaluation, reference: RefereeResult): RefereedTaskAction {
   const { config } = ctx.state
   const { revealed } = open.stages
+  // An audit needs an answer to compare with.
+  if (open.task.review.isDrawnEarly && revealed.length === 0 && outstandingLeases(open.stages).length > 0)
+    return WAITING
   const winners = revealed.filter(({ vote }) => isSameVote(vote, reference.vote))
   if (meetsEnginePolicy(config, [...winners, reference])) return { kind: 'accepted', winners }
   const [others = []] = groupVotes(revealed.filter(({ engine }) => engine !== reference.engine))
@@ -202,7 +211,10 @@ function confirm(ctx: StepContext, open: Evaluation, votes: readonly LeaseRecord
     planTimeLimitedRun(state, task.index)
   if (short) return awaitRefereeRun(ctx, short)
   const accepted = { kind: 'accepted', winners: votes } as const
-  const isAudited = votes.some(({ isAuditor }) => isAuditor) && !mustRecomputeResult(state, votes)
+  // An auditor that ran beside the replicas does not replace one of them.
+  const hasAllVotes = !task.review.isDrawnEarly || votes.length > state.config.f + 1
+  const isAudited =
+    hasAllVotes && votes.some(({ isAuditor }) => isAuditor) && !mustRecomputeResult(state, votes)
   if (!task.needsAuditor || isAudited) return accepted
   if (stages.committed.length + stages.asked.length > 0) return WAITING
   if (stages.live.length > 0 && !areLate(ctx, stages.live)) return WAITING
@@ -247,17 +259,21 @@ function awaitsReplicas(ctx: StepContext, { task, stages }: Evaluation): boolean
     return hasAvailableNode(ctx, task)
   }
   const timeout = Math.max(stragglerFloor, stragglerFactor * longestTimeToCommit(stages.revealed))
-  return stages.live.some(({ issued }) => now - issued < timeout)
+  return stages.live.some((lease) => now - startOf(lease) < timeout)
 }
 
 /** Whether these replicas are overdue: all tasks are assigned, and each is far slower than usual and reports no progress. */
-function areLate({ state, now }: StepContext, live: readonly LeaseRecord[]): boolean {
+function areLate(ctx: StepContext, live: readonly LeaseRecord[]): boolean {
+  const { state, now } = ctx
+  if (isReconnecting(ctx)) return false
   const { config, nextFresh, slowestRight } = state
   if (live.length === 0 || nextFresh < config.count || slowestRight === undefined) return false
   // Until the referee has computed a task, the earlier results may all have been invented.
   const floor = state.referee.computed > 0 ? MIN_LATENESS : MAX_HOLD
   const timeout = Math.max(floor, config.policy.stragglerFactor * slowestRight)
-  return live.every(({ issued, progress }) => progress === undefined && now - issued > timeout)
+  return live.every(
+    (lease) => lease.progress === undefined && !lease.isWaiting && now - startOf(lease) > timeout,
+  )
 }
 
 function requireAuditor(ctx: StepContext, { task }: Evaluation): void {

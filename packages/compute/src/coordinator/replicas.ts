@@ -9,6 +9,7 @@ import {
   type LeasesByStage,
   longestTimeToCommit,
   outstandingLeases,
+  startOf,
 } from './votes.ts'
 
 /** Raises the number of nodes that should compute the task, and queues the task for assignment if it now has too few. */
@@ -51,5 +52,5 @@ export function needsBackupReplica({ state, now }: StepContext, stages: LeasesBy
   const isWaiting = live.length > 0 && live.length <= config.f && committed.length + asked.length === 0
   if (!isWaiting || nextFresh < config.count || slowestRight === undefined) return false
   const timeout = Math.max(stragglerFloor, stragglerFactor * slowestRight)
-  return live.every(({ issued }) => now - issued > timeout)
+  return live.every((lease) => !lease.isWaiting && now - startOf(lease) > timeout)
 }

@@ -49,6 +49,15 @@ export interface CoordinatorState {
   readonly slowestRight?: Milliseconds
   /** When a task last advanced; missing unless the campaign has a `stallTimeout`. */
   readonly advancedAt?: Timestamp
+  /** Moving average of the CPU time of accepted tasks; absent until a node has reported one. */
+  readonly taskTime?: Milliseconds
+  /** The end of the time that nodes get to reconnect after the requester's last sleep or restart. */
+  readonly reconnectUntil?: Timestamp
+  /** Set while the campaign assigns nothing and cannot stall. Running tasks finish. */
+  readonly isHeld?: true
+  /** Orders the campaigns of one requester, highest first. Default 0. */
+  readonly priority?: number
+  readonly losses?: WorkLosses
   /** Unused unless the campaign has a referee. */
   readonly referee: RefereeState
   readonly accusations: readonly AccusationRecord[]
@@ -58,6 +67,16 @@ export interface CoordinatorState {
   readonly confirmed: Readonly<Record<NodeId, readonly ResultSortKey[]>>
   /** Settlements not yet delivered to their workers. */
   readonly unsettled: Readonly<Record<LeaseId, SettlementRecord>>
+}
+
+/** Work that a campaign had to repeat, and checkpoints that it could not download. */
+interface WorkLosses {
+  readonly replicas: number
+  /** The lost replicas' CPU time beyond their tasks' agreed checkpoints. */
+  readonly cpuTime: Milliseconds
+  readonly checkpoints: number
+  /** The error code of the last failed download. */
+  readonly checkpointCode?: string
 }
 
 export interface CoordinatorConfig {
@@ -92,6 +111,10 @@ export interface CoordinatorConfig {
   /** Set if differing results can be disputed by comparing execution traces. Absent if the module does not support traces. */
   readonly disputes?: true
   readonly policy: CoordinatorPolicy
+  /** The initial priority. */
+  readonly priority?: number
+  /** Labels for the queue view, which the coordinator only stores. */
+  readonly job?: { readonly name?: string; readonly program?: string; readonly outputDir?: string }
 }
 
 /** Timeouts and limits for scheduling. Times are in milliseconds. */
@@ -171,6 +194,16 @@ export interface LeaseRecord {
   readonly away?: true
   /** For an away lease, the time before which no replacement is assigned. */
   readonly awaitedUntil?: Timestamp
+  /** For an away lease of a node with a buffer, the time from which an idle node may replace it despite `awaitedUntil`. */
+  readonly replaceableAt?: Timestamp
+  /** When a node with a buffer returned with this lease. Removed once the task was checked for surplus replicas. */
+  readonly returnedAt?: Timestamp
+  /** Set while the lease waits for a slot on a node with the feature `work-buffer`. */
+  readonly isWaiting?: true
+  /** When a lease that had waited got its slot. */
+  readonly startedAt?: Timestamp
+  /** When the node was asked to hand the lease back. */
+  readonly recalledAt?: Timestamp
   /** Set if the lease is away because its task is frozen while a person uses the machine. */
   readonly frozen?: true
   /** The node's last progress report. Absent for short tasks, and for nodes whose Askee version sends no such reports. */
@@ -243,8 +276,10 @@ export interface NodeRecord {
   readonly isSecretive?: true
   /** Number of assigned, uncommitted leases. */
   readonly inFlight: number
-  /** Current limit on `inFlight`. */
+  /** Current limit on `inFlight`, apart from the buffer. */
   readonly window: number
+  /** Absent unless the node has a buffer (see `buffers.ts`). It falls when the node refuses or fails, and grows with each result. */
+  readonly bufferLimit?: number
   /** Number of leases that the node has lost since its last commitment. */
   readonly strikes: number
   readonly backoffUntil: Timestamp
@@ -252,6 +287,8 @@ export interface NodeRecord {
   readonly cramped?: true
   /** Set if the node is absent because its owner or its rules paused it. */
   readonly paused?: true
+  /** Set if the node is absent because its consent has ended. */
+  readonly unconsented?: true
 }
 
 export interface AccusationRecord {

@@ -1,18 +1,20 @@
+import type { Milliseconds } from '@askee/core'
+import { backUpOverdueReplicas } from './backups.ts'
 import type { StepContext } from './context.ts'
 import { evaluateTask, markUndecidable } from './decision.ts'
 import type { EventOf } from './events.ts'
 import { describeFailure, shouldGiveUpTask, summarizeTaskFailure } from './failures.ts'
 import { handleLostLease } from './leases.ts'
-import { someNodeCanTake } from './pool.ts'
-import { isCampaignExpired, restartStallTimeout } from './progress.ts'
-import { requireQuorum } from './provisional.ts'
+import { isReconnecting } from './outages.ts'
+import { cancelSurplusReplicas, isCampaignExpired, restartStallTimeout } from './progress.ts'
 import { trackStuckTask, trackUnassignedTasks } from './shortage.ts'
+import type { OpenTask } from './task.ts'
 import { expireCampaign } from './termination.ts'
-import { updateLease, updateTask } from './updates.ts'
-import { countMissingReplicas, leasesByStage } from './votes.ts'
+import { updateLease } from './updates.ts'
+import { recallLease } from './waiting-leases.ts'
 
-/** A replica counts as slow once its lease is older than this multiple of the task's time limit. */
-const SLOW_FACTOR = 4
+/** The time that a returning node gets to report its progress and results, before surplus replicas are cancelled. */
+const REPORT_TIME: Milliseconds = 10_000
 
 /** Handles everything that depends on time: the deadline, overdue reveals, slow replicas and tasks without an eligible node. */
 export function applyTimeouts(ctx: StepContext, event: EventOf<'sweep'>): void {
@@ -23,43 +25,47 @@ export function applyTimeouts(ctx: StepContext, event: EventOf<'sweep'>): void {
     return
   }
   loseWithheld(ctx, event)
-  stopAwaiting(ctx)
+  reviewLeases(ctx)
   for (const key of Object.keys(state.active)) {
     const index = Number(key)
-    backUpSlowReplicas(ctx, index)
+    const before = state.tasks[index]
+    if (before?.status === 'open' && isOnlyBuffered(ctx, before)) continue
+    if (before?.status === 'open' && !isReconnecting(ctx)) backUpOverdueReplicas(ctx, before)
     evaluateTask(ctx, index)
     const task = state.tasks[index]
     if (task?.status !== 'open' || task.replication.kind === 'single') continue
     trackStuckTask(ctx, task)
-    const failure = shouldGiveUpTask(ctx, task) ? summarizeTaskFailure(task) : undefined
+    const failure =
+      !state.isHeld && !isReconnecting(ctx) && shouldGiveUpTask(ctx, task)
+        ? summarizeTaskFailure(task)
+        : undefined
     if (failure !== undefined) markUndecidable(ctx, task, describeFailure(failure))
   }
   trackUnassignedTasks(ctx)
 }
 
-/**
- * If all running replicas of a task are slow, assigns an extra replica to an idle node. Otherwise one node could hold a task
- * for months by renewing its lease with false progress reports. The slow replicas continue, and their nodes are not blamed.
- */
-function backUpSlowReplicas(ctx: StepContext, index: number): void {
-  const { state, now } = ctx
-  const { f, policy, wallTime } = state.config
-  const task = state.tasks[index]
-  // One replica more would make the task undecidable.
-  if (task?.status !== 'open' || task.wanted >= policy.voteFactor * (2 * f + 1)) return
-  const { live } = leasesByStage(state, task)
-  const areSlow = live.every(({ issued, progress }) => progress && now - issued > SLOW_FACTOR * wallTime)
-  if (live.length === 0 || !areSlow || countMissingReplicas(state, task) > 0) return
-  if (!someNodeCanTake(ctx, task, ({ inFlight, slots }) => inFlight < slots)) return
-  updateTask(ctx, task, { wanted: task.wanted + 1 })
-  if (task.replication.kind === 'single') requireQuorum(ctx, task)
+/** Whether all of the task's replicas wait for a slot. No timeout applies then, and most tasks of a long campaign do. */
+function isOnlyBuffered({ state }: StepContext, { leases }: OpenTask): boolean {
+  return (
+    leases.length > 0 &&
+    leases.every((id) => {
+      const { isWaiting, away, awaitedUntil, progress, recalledAt } = state.leases.get(id) ?? {}
+      return isWaiting && (!away || awaitedUntil) && !progress && !recalledAt
+    })
+  )
 }
 
-/** Ends the wait for away leases that did not return in time, so that their tasks get replacement replicas. */
-function stopAwaiting(ctx: StepContext): void {
-  for (const lease of ctx.state.leases.values()) {
-    if (lease.awaitedUntil === undefined || ctx.now < lease.awaitedUntil) continue
-    updateLease(ctx, lease, { awaitedUntil: undefined })
+/** Ends the wait for away leases that did not return in time, and cancels the replacements of those that did. */
+function reviewLeases(ctx: StepContext): void {
+  const { state, now } = ctx
+  for (const lease of state.leases.values()) {
+    if (state.isHeld) recallLease(ctx, lease)
+    if (lease.awaitedUntil !== undefined && now >= lease.awaitedUntil)
+      updateLease(ctx, lease, { awaitedUntil: undefined })
+    if (lease.returnedAt === undefined || now - lease.returnedAt < REPORT_TIME) continue
+    updateLease(ctx, lease, { returnedAt: undefined })
+    const task = state.tasks[lease.task]
+    if (task?.status === 'open') cancelSurplusReplicas(ctx, task, lease)
   }
 }
 

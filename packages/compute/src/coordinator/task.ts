@@ -107,6 +107,8 @@ interface TaskCheckpoints {
 interface TaskReview {
   /** Who audits the result, as chosen at random. */
   readonly audit: 'undrawn' | 'none' | 'referee' | 'volunteer'
+  /** Set if the audit was drawn while the replicas were still running. */
+  readonly isDrawnEarly?: true
   /** Whether the task had a single replica and was drawn for a spot check. */
   readonly isSpotChecked: boolean
   /** Whether an audit or a spot check contradicted the earlier answers. */

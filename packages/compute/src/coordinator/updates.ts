@@ -24,6 +24,11 @@ export const CAMPAIGN_FIELDS = [
   'isCheckerProven',
   'slowestRight',
   'advancedAt',
+  'taskTime',
+  'reconnectUntil',
+  'isHeld',
+  'priority',
+  'losses',
 ] as const
 
 /** The state's table for each kind of record that is replaced as a whole. */

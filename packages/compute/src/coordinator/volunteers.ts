@@ -25,6 +25,8 @@ export interface VolunteerCounts {
   readonly unattested: number
   /** How many of the nodes counted in `gone` were paused by their owners or rules. Absent when 0. */
   readonly paused?: number
+  /** How many of the nodes counted in `gone` have a consent that expired or was revoked. Absent when 0. */
+  readonly unconsented?: number
   /** How many of the nodes counted in `ready` have frozen their tasks because a person uses the machine. Absent when 0. */
   readonly frozen?: number
   /** How many of the nodes counted in `ready` allow less memory or time than an undecided task needs. Absent when 0. */
@@ -34,7 +36,10 @@ export interface VolunteerCounts {
 /** Why a node's offer was refused: its reputation is too low, it lacks the required software claims, or it is paused. */
 export type OfferRefusal = 'disreputable' | 'unattested' | 'paused'
 
-type Availability = Exclude<keyof VolunteerCounts, 'engines' | 'paused' | 'frozen' | 'limited'>
+type Availability = Exclude<
+  keyof VolunteerCounts,
+  'engines' | 'paused' | 'unconsented' | 'frozen' | 'limited'
+>
 
 /**
  * Counts the campaign's volunteers by availability.
@@ -46,7 +51,7 @@ export function countVolunteers(
   turnedAway: ReadonlyMap<NodeId, OfferRefusal> = new Map(),
 ): VolunteerCounts {
   const count = { ready: 0, gone: 0, accused: 0, ending: 0, cramped: 0, disreputable: 0, unattested: 0 }
-  const detail = { paused: 0, frozen: 0, limited: 0 }
+  const detail = { paused: 0, unconsented: 0, frozen: 0, limited: 0 }
   for (const [node, why] of turnedAway) {
     if (Object.hasOwn(state.nodes, node)) continue
     count[why === 'paused' ? 'gone' : why]++
@@ -58,7 +63,8 @@ export function countVolunteers(
   for (const node of Object.values(state.nodes)) {
     const availability = availabilityOf(state, node, now)
     count[availability]++
-    if (availability === 'gone' && (node.paused || turnedAway.get(node.id) === 'paused')) detail.paused++
+    if (availability === 'gone' && (node.unconsented || node.consentExpires <= now)) detail.unconsented++
+    else if (availability === 'gone' && (node.paused || turnedAway.get(node.id) === 'paused')) detail.paused++
     if (availability === 'ready' && frozen.has(node.id)) detail.frozen++
     if (availability === 'ready' && limited.has(node.id)) detail.limited++
     if (node.engine === null || availability !== 'ready') continue
@@ -90,11 +96,12 @@ export function engineSharedByVolunteers(state: CoordinatorState, now: Timestamp
 
 /** Formats the counts, as in `2 volunteers are here (wasmtime 2), 1 is gone`. */
 export function describeVolunteerCounts(volunteers: VolunteerCounts): string {
-  const { ready, engines, gone, accused, ending, cramped, disreputable } = volunteers
+  const { ready, engines, gone, accused, ending, cramped, disreputable, unconsented = 0 } = volunteers
   const names = Object.entries(engines).map(([engine, count]) => `${engine} ${count}`)
   const here = `${ready === 1 ? '1 volunteer is' : `${ready} volunteers are`} here`
   const others: readonly (readonly [number, string])[] = [
-    [gone, 'gone'],
+    [gone - unconsented, 'gone'],
+    [unconsented, 'under a consent that has ended'],
     [accused, 'proven wrong'],
     [ending, 'under a consent that ends before a task could'],
     [cramped, 'under a consent that allows too little disk for it'],

@@ -1,4 +1,4 @@
-import type { Milliseconds, NodeId } from '@askee/core'
+import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
 import type { CoordinatorState, LeaseRecord, NodeRecord } from './state.ts'
 import type { OpenTask, TaskRecord } from './task.ts'
 import type { Vote } from './types.ts'
@@ -42,9 +42,14 @@ export function holdersOf({ nodes, leases }: CoordinatorState, task: TaskRecord)
   return task.leases.flatMap((id) => nodes[leases.get(id)?.node as NodeId] ?? [])
 }
 
-/** The longest time from assignment to commitment among these leases. */
+/** When the lease got its slot or, if that is unknown, when it was assigned. */
+export function startOf({ startedAt, issued }: LeaseRecord): Timestamp {
+  return startedAt ?? issued
+}
+
+/** The longest time from start to commitment among these leases. */
 export function longestTimeToCommit(leases: Leases): Milliseconds {
-  return Math.max(0, ...leases.map(({ committedAt, issued }) => committedAt - issued))
+  return Math.max(0, ...leases.map((lease) => lease.committedAt - startOf(lease)))
 }
 
 /** Returns how many more replicas the task needs. An away lease counts as a replica until its `awaitedUntil` time. */

@@ -39,6 +39,7 @@ interface QueuedAssign {
 interface NodeQueues {
   readonly assign: BatchQueue<QueuedAssign>
   readonly reveal: BatchQueue<LeaseId>
+  readonly recall: BatchQueue<LeaseId>
   readonly settle: BatchQueue<Settle>
 }
 
@@ -68,6 +69,7 @@ export class EffectSender {
     for (const effect of effects) {
       if (effect.type === 'assign') this.#assign(campaign, effect, inputs)
       else if (effect.type === 'reveal') this.#queuesOf(campaign, effect.node).reveal.push(effect.lease)
+      else if (effect.type === 'recall') this.#queuesOf(campaign, effect.node).recall.push(effect.lease)
       else if (effect.type === 'settle') this.#queuesOf(campaign, effect.node).settle.push(effect)
       else if (effect.type === 'unwatch') stopMonitoring(liveness, effect.lease)
       else if (effect.type === 'renew') renewLease(liveness, effect.lease, effect.by, clock.monotonic())
@@ -102,6 +104,13 @@ export class EffectSender {
       reveal: new BatchQueue<LeaseId>(revealBatch, async (batch) => {
         await campaign.reconnecting.wait(node)
         await this.#reveals.reveal(campaign, node, batch)
+      }),
+      recall: new BatchQueue<LeaseId>(fullBatch, async (leases) => {
+        await campaign.reconnecting.wait(node)
+        // If the request fails, the tasks get backup replicas.
+        await this.#request(campaign, node, 'recall', { v: 1, campaign: campaign.signed.id, leases }).catch(
+          () => undefined,
+        )
       }),
       settle: new BatchQueue<Settle>(fullBatch, (batch) => this.#sendSettle(campaign, node, batch)),
     }))

@@ -5,6 +5,7 @@ import {
   recordFrozenLeases,
   recordHeartbeat,
 } from '../coordinator/liveness.ts'
+import { findQueueChange } from '../coordinator/waiting-leases.ts'
 import {
   bufferedHeartbeatSchema,
   type Heartbeat,
@@ -39,10 +40,22 @@ export function registerHeartbeatHandlers(ctx: RequesterContext): (() => void)[]
     handleForRegistered(ctx, 'pacedHeartbeat', pacedHeartbeatSchema, (from, message) =>
       handlePacedHeartbeat(ctx, from, { ...message, waiting: [] }),
     ),
-    handleForRegistered(ctx, 'bufferedHeartbeat', bufferedHeartbeatSchema, (from, message) => ({
-      ...handlePacedHeartbeat(ctx, from, message),
-      priorities: [],
-    })),
+    handleForRegistered(ctx, 'bufferedHeartbeat', bufferedHeartbeatSchema, (from, message) => {
+      const { campaigns, frozen, waiting, isPaused } = message
+      const response = handlePacedHeartbeat(ctx, from, message)
+      const listed = listedCampaigns(ctx, from, [...campaigns, ...frozen, ...waiting])
+      for (const campaign of listed) {
+        const own = (lists: LeaseLists): Leases =>
+          lists.flatMap((list) => (list.campaign === campaign.signed.id ? list.leases : []))
+        const lists = { started: own([...campaigns, ...frozen]), waiting: own(waiting), isPaused }
+        const change = findQueueChange(campaign.state, from, lists)
+        if (change !== undefined) ctx.loop.post(campaign, { ...change, now: ctx.clock.now() })
+      }
+      const priorities = listed.flatMap(({ signed, state: { priority } }) =>
+        priority ? [{ campaign: signed.id, priority }] : [],
+      )
+      return { ...response, priorities }
+    }),
   ]
 }
 

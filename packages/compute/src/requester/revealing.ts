@@ -74,7 +74,7 @@ export class RevealCollector {
   #isFinal(campaign: Campaign, node: NodeId, code: string, waited: Milliseconds): boolean {
     // A full local disk is not the worker's fault.
     if (code === 'compute/journal') return false
-    if (code !== 'compute/busy' && !code.startsWith('mesh/')) return true
+    if (code !== 'compute/busy' && !isTransportError(code)) return true
     const { revealTimeout } = campaign.state.config.policy
     return waited >= (this.#isReachable(campaign, node) ? revealTimeout : this.#ctx.init.retryFor)
   }
@@ -83,7 +83,7 @@ export class RevealCollector {
     if (code === 'compute/busy') return 'mesh/rate-limited'
     if (code === 'compute/no-lease') return 'unknown-to-worker'
     if (code.startsWith('compute/')) return 'withheld'
-    if (!code.startsWith('mesh/')) return code
+    if (!isTransportError(code)) return code
     if (!this.#isReachable(campaign, node)) return 'mesh/unreachable'
     return code === 'mesh/not-found' || code === 'mesh/too-large' ? 'output-missing' : 'withheld'
   }
@@ -182,4 +182,8 @@ export class RevealCollector {
     const losses = lost.map(({ lease, reason }) => ({ lease, node, reason }))
     this.#ctx.loop.post(campaign, { type: 'lost', now: this.#ctx.clock.now(), losses })
   }
+}
+
+function isTransportError(code: string): boolean {
+  return code.startsWith('mesh/') || code.startsWith('session/')
 }

@@ -17,6 +17,8 @@ import { heartbeatIntervalOf } from './heartbeats.ts'
 const REVOKED = 'consent/revoked'
 /** A timer that is late by more than this indicates that the machine slept or the process was suspended. */
 const SUSPEND_THRESHOLD: Milliseconds = 1000
+/** A shorter suspension is more likely an overloaded machine, and closes no connections. */
+const MIN_SLEEP: Milliseconds = 10_000
 /** A restarted requester dials the nodes of a smaller pool itself. A larger pool gets time to reconnect. */
 const MIN_RECONNECTING_POOL = 32
 /** That time, in multiples of the silence timeout: a fixed part, and a part for each node. */
@@ -104,9 +106,11 @@ export class WorkerMonitor {
     const { wall: last, monotonic: before } = this.#swept ?? { wall: now, monotonic }
     this.#swept = { wall: now, monotonic }
     const latest = this.#ctx.init.sweepPeriod + SUSPEND_THRESHOLD
-    const wasSuspended = monotonic - before > latest || now - last > latest
+    const slept = Math.max(monotonic - before, now - last)
+    const wasSuspended = slept > latest
     for (const campaign of this.#campaigns.running()) {
       if (wasSuspended) this.#discountSuspension(campaign, monotonic - before)
+      if (wasSuspended && slept >= MIN_SLEEP) loop.post(campaign, { type: 'slept', now, span: slept })
       const losses = findLostLeases(campaign.liveness, clock.monotonic(), campaign.reconnecting)
       if (losses.length > 0) loop.post(campaign, { type: 'lost', now, losses })
       // An assignment round may have been postponed.

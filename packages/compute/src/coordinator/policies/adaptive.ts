@@ -64,6 +64,9 @@ function assign(ctx: StepContext, event: EventOf<'assign'>, limit: number): void
   const allowsSingles = engines !== 'diverse' && f > 0 && pool.withCapacity.length > 0
   const mayWorkAlone = allowsSingles ? allowUnreplicatedTasks(ctx, pool, trusted, limit) : undefined
   assignRetries(ctx, pool)
+  // Buffered tasks must not use up the limit, beyond which every task is replicated.
+  if (event.buffers && mayWorkAlone && limit > 0)
+    pool.leasesLeft = Math.min(pool.leasesLeft, limit / 2 - singles.length)
   const together = startTogether(ctx, pool)
   assignNewTasks(ctx, pool, {
     requiredNodes: (task) => (mayWorkAlone?.() ? 1 : together.requiredNodes(task)),

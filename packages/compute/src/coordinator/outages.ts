@@ -1,0 +1,30 @@
+import type { Milliseconds } from '@askee/core'
+import type { StepContext } from './context.ts'
+import type { OpenTask } from './task.ts'
+import { updateCampaign, updateLease, updateTask } from './updates.ts'
+
+/** After an outage, nodes get as long to reconnect as the outage lasted, within these bounds. */
+const MIN_RECONNECT_TIME: Milliseconds = 20_000
+const MAX_RECONNECT_TIME: Milliseconds = 600_000
+
+/** Keeps the time in which the requester slept or was shut down from counting against the campaign, its tasks or its nodes. */
+export function discountOutage(ctx: StepContext, span: Milliseconds): void {
+  const { state, now } = ctx
+  if (state.phase !== 'running') return
+  const wait = Math.min(MAX_RECONNECT_TIME, Math.max(MIN_RECONNECT_TIME, span))
+  updateCampaign(ctx, { reconnectUntil: Math.max(state.reconnectUntil ?? 0, now + wait) })
+  if (state.advancedAt !== undefined)
+    updateCampaign(ctx, { advancedAt: Math.min(now, state.advancedAt + span) })
+  for (const lease of state.leases.values()) {
+    if (lease.awaitedUntil !== undefined) updateLease(ctx, lease, { awaitedUntil: lease.awaitedUntil + span })
+  }
+  for (const index in state.active) {
+    const task = state.tasks[Number(index)] as OpenTask
+    if (task.stuckSince !== null) updateTask(ctx, task, { stuckSince: now })
+  }
+}
+
+/** Whether nodes may still be about to report what they computed during the requester's outage. */
+export function isReconnecting({ state, now }: StepContext): boolean {
+  return now < (state.reconnectUntil ?? 0)
+}

@@ -1,0 +1,128 @@
+import type { Milliseconds } from '@askee/core'
+import { drawAuditEarly } from './audits.ts'
+import { backUpLateReplicas } from './backups.ts'
+import { fairLeasesPerSlot, fullBufferSize } from './buffers.ts'
+import type { StepContext } from './context.ts'
+import { evaluateTask } from './decision.ts'
+import type { EventOf } from './events.ts'
+import { isReconnecting } from './outages.ts'
+import { canTakeTaskNow, isNodeAvailable } from './pool.ts'
+import type { LeaseRecord, NodeRecord } from './state.ts'
+import type { OpenTask } from './task.ts'
+import { updateLease } from './updates.ts'
+import { isRecallable, recallLease } from './waiting-leases.ts'
+
+/** A spare lease or a randomly drawn one is recalled only after this wait. Idle nodes could otherwise take over every check. */
+const RECALL_DELAY: Milliseconds = 30_000
+/** Maximum idle nodes considered for one task. */
+const SAMPLE_SIZE = 64
+/** A buffer is cut back to its fair share once it holds this multiple of it. */
+const EXCESS_FACTOR = 2
+
+/**
+ * Finds work for the slots that an assignment round left idle, and then fills the buffers. It visits all leases, so
+ * `CoordinatorPacer` makes it rarer as they grow. The verification policy chooses the node of every new replica.
+ */
+export function rebalance(ctx: StepContext, event: EventOf<'assign'>): void {
+  const { state, now, verification } = ctx
+  const { stopped, reconnecting } = event
+  const nodes = Object.values(state.nodes).filter(
+    (node) =>
+      isNodeAvailable(state, node, now) &&
+      !stopped?.has(node.id) &&
+      !reconnecting?.has(node.id) &&
+      // A node that is frozen, or has not yet listed its leases, only seems idle.
+      !state.leases.ofNode(node.id).some(({ away }) => away),
+  )
+  const idle = nodes.filter(({ inFlight, slots, window }) => inFlight < Math.min(slots, window))
+  if (idle.length > 0) {
+    employIdleNodes(ctx, idle)
+    verification.assign(ctx, { ...event, entropy: `${event.entropy}/idle` })
+  }
+  const perSlot = fairLeasesPerSlot(state, nodes)
+  const buffers = new Map<NodeRecord['id'], number>()
+  for (const node of nodes) {
+    if (node.bufferLimit === undefined) continue
+    const share = Math.max(node.slots, Math.round(perSlot * node.slots))
+    buffers.set(node.id, Math.min(share, fullBufferSize(state, node)))
+    if (node.inFlight > EXCESS_FACTOR * Math.max(share, node.window)) recallExcess(ctx, node, share)
+  }
+  if (buffers.size > 0) verification.assign(ctx, { ...event, entropy: `${event.entropy}/buffers`, buffers })
+}
+
+/** Recalls the leases that the node would start last. */
+function recallExcess(ctx: StepContext, node: NodeRecord, share: number): void {
+  const waiting = ctx.state.leases.ofNode(node.id).filter((lease) => isMovable(ctx, lease))
+  for (const lease of waiting.sort((a, b) => b.task - a.task).slice(0, node.inFlight - share))
+    recallLease(ctx, lease)
+}
+
+/** Frees work in the order of what it wastes: leases that have not started, those of absent nodes, and then late ones. */
+function employIdleNodes(ctx: StepContext, idle: readonly NodeRecord[]): void {
+  const { state } = ctx
+  const isEnding = state.nextFresh === state.config.count
+  // While tasks are unassigned, a node is idle only because its earlier results await other replicas.
+  const indexes = isEnding
+    ? Object.keys(state.active).map(Number)
+    : [...new Set(idle.flatMap(({ id }) => state.leases.ofNode(id).map(({ task }) => task)))]
+  const openTask = (index: number): OpenTask[] =>
+    state.tasks[index]?.status === 'open' ? [state.tasks[index]] : []
+  const takeSlot = createSlotAllocator(ctx, idle)
+  const movable = indexes
+    .flatMap(openTask)
+    .flatMap(({ leases }) => leases.flatMap((id) => state.leases.get(id) ?? []))
+    .filter((lease) => isMovable(ctx, lease))
+    .sort((a, b) => costOfMoving(ctx, a) - costOfMoving(ctx, b))
+  for (const lease of movable) {
+    const [task] = openTask(lease.task)
+    if (task === undefined || !(takeSlot(task) || (lease.away && !isEnding))) continue
+    if (lease.away) {
+      // The lease stays valid, because its node may be computing without a connection.
+      updateLease(ctx, lease, { awaitedUntil: undefined })
+      evaluateTask(ctx, lease.task)
+    } else recallLease(ctx, lease)
+  }
+  if (isReconnecting(ctx)) return
+  for (const task of indexes.flatMap(openTask)) {
+    if (isEnding) drawAuditEarly(ctx, task)
+    backUpLateReplicas(ctx, task, () => takeSlot(task))
+  }
+}
+
+function isMovable(ctx: StepContext, lease: LeaseRecord): boolean {
+  const { state, now } = ctx
+  if (lease.away)
+    return (
+      now >= (lease.replaceableAt ?? Number.POSITIVE_INFINITY) &&
+      lease.awaitedUntil !== undefined &&
+      !isReconnecting(ctx)
+    )
+  const task = state.tasks[lease.task]
+  if (task?.status !== 'open' || !isRecallable(ctx, lease)) return false
+  const isDrawn = lease.isAuditor || task.replication.kind === 'released'
+  const isBuffered = state.nodes[lease.node]?.bufferLimit !== undefined
+  return now - lease.issued >= (isBuffered && !isDrawn ? state.config.policy.stragglerFloor : RECALL_DELAY)
+}
+
+/** The CPU time that another node would repeat. Among leases that have not started, those that would wait longest cost least. */
+function costOfMoving({ state }: StepContext, { node: id, away, progress }: LeaseRecord): number {
+  const node = state.nodes[id]
+  if (away || node === undefined) return progress?.cpuTime ?? 0
+  return node.present ? -node.inFlight / node.slots : -node.queue
+}
+
+/** Returns a function that claims a free slot of a node that may take the task, and returns whether there was one. */
+function createSlotAllocator(ctx: StepContext, idle: readonly NodeRecord[]): (task: OpenTask) => boolean {
+  const free = new Map(
+    idle.map(({ id, slots, window, inFlight }) => [id, Math.min(slots, window) - inFlight]),
+  )
+  return (task) => {
+    for (const [id, slots] of free.entries().take(SAMPLE_SIZE)) {
+      if (!canTakeTaskNow(ctx, task, id)) continue
+      if (slots > 1) free.set(id, slots - 1)
+      else free.delete(id)
+      return true
+    }
+    return false
+  }
+}
