@@ -44,7 +44,7 @@ describe('a campaign with sleeping machines or skewed clocks', () => {
     expect(tasks[0]?.replicas).toBe(1)
   })
 
-  it('CMP-4 does not time out its volunteers after the requester has slept', async () => {
+  it('CMP-4 CMP-13 times out neither its volunteers nor itself after the requester has slept', async () => {
     // Simulates sleep: the clocks advance while nothing runs.
     let slept = 0
     const clock = {
@@ -61,7 +61,9 @@ describe('a campaign with sleeping machines or skewed clocks', () => {
     requester.onEvent((event) => {
       if (event.type === 'lease-lost') lost.push(event.reason)
     })
-    const id = await requester.submit(createCampaignSpec(1, { f: 0, deadline: 60 * MINUTE }))
+    const id = await requester.submit(
+      createCampaignSpec(1, { f: 0, deadline: 2 * MINUTE, deadlineFrom: 'progress' }),
+    )
     const isRunning = (): boolean => volunteer.worker.status().leases.some(({ state }) => state === 'running')
     await expect.poll(isRunning).toBe(true)
     slept = 5 * MINUTE

@@ -116,19 +116,20 @@ describe('the explanation of why a campaign expired', () => {
     }
   })
 
-  it('CON-5 CMP-3 counts a volunteer whose consent was suspended, revoked or expired as gone', () => {
+  it('CON-5 CMP-3 tells a suspended consent from one that was revoked or has expired', () => {
     for (const end of ['consent/suspended', 'consent/revoked', 'consent/expired']) {
       const driver = new CoordinatorDriver({ f: 0 })
       driver.join('a')
       driver.sweep(3000)
       losing(driver, end)
-      expect(causeOf(driver)).toMatch(/0 volunteers are here, 1 is gone$/)
+      const why = /revoked|expired/.test(end) ? 'under a consent that has ended' : 'gone'
+      expect(causeOf(driver)).toContain(`0 volunteers are here, 1 is ${why}`)
     }
     const revoked = new CoordinatorDriver({ f: 0 })
     revoked.join('a')
     revoked.sweep(3000)
     losing(revoked, 'consent/suspended')
     revoked.feed({ type: 'departed', node: 'a' as NodeId, reason: 'consent/revoked' })
-    expect(causeOf(revoked)).toMatch(/0 volunteers are here, 1 is gone$/)
+    expect(causeOf(revoked)).toMatch(/0 volunteers are here, 1 is under a consent that has ended$/)
   })
 })

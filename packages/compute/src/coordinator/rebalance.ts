@@ -10,7 +10,7 @@ import { canTakeTaskNow, isNodeAvailable } from './pool.ts'
 import type { LeaseRecord, NodeRecord } from './state.ts'
 import type { OpenTask } from './task.ts'
 import { updateLease } from './updates.ts'
-import { isRecallable, recallLease } from './waiting-leases.ts'
+import { isRecallable, isRecallIgnored, recallLease } from './waiting-leases.ts'
 
 /** A spare lease or a randomly drawn one is recalled only after this wait. Idle nodes could otherwise take over every check. */
 const RECALL_DELAY: Milliseconds = 30_000
@@ -68,14 +68,18 @@ function employIdleNodes(ctx: StepContext, idle: readonly NodeRecord[]): void {
   const openTask = (index: number): OpenTask[] =>
     state.tasks[index]?.status === 'open' ? [state.tasks[index]] : []
   const takeSlot = createSlotAllocator(ctx, idle)
-  const movable = indexes
+  const leases = indexes
     .flatMap(openTask)
     .flatMap(({ leases }) => leases.flatMap((id) => state.leases.get(id) ?? []))
+  // No slot waits for a node that has ignored a recall. Its tasks get backups instead.
+  const unresponsive = new Set(leases.filter((lease) => isRecallIgnored(ctx, lease)).map(({ node }) => node))
+  const movable = leases
     .filter((lease) => isMovable(ctx, lease))
     .sort((a, b) => costOfMoving(ctx, a) - costOfMoving(ctx, b))
   for (const lease of movable) {
     const [task] = openTask(lease.task)
-    if (task === undefined || !(takeSlot(task) || (lease.away && !isEnding))) continue
+    if (task === undefined || !(unresponsive.has(lease.node) || takeSlot(task) || (lease.away && !isEnding)))
+      continue
     if (lease.away) {
       // The lease stays valid, because its node may be computing without a connection.
       updateLease(ctx, lease, { awaitedUntil: undefined })

@@ -43,13 +43,16 @@ export function recordQueue(ctx: StepContext, event: EventOf<'queue-changed'>): 
 export function markStarted(ctx: StepContext, lease: LeaseRecord, elapsed: Milliseconds): void {
   if (!lease.isWaiting) return
   const startedAt = lease.startedAt ?? Math.max(lease.issued, ctx.now - elapsed)
-  updateLease(ctx, lease, { isWaiting: undefined, startedAt })
+  updateLease(ctx, lease, { isWaiting: undefined, recalledAt: undefined, startedAt })
 }
 
 /** Whether the lease has not started, and its node has not ignored a recall. */
-export function isRecallable({ now }: StepContext, lease: LeaseRecord): boolean {
-  const { isWaiting, progress, recalledAt = now } = lease
-  return isWaiting === true && progress === undefined && now - recalledAt < RECALL_TIMEOUT
+export function isRecallable(ctx: StepContext, lease: LeaseRecord): boolean {
+  return lease.isWaiting === true && lease.progress === undefined && !isRecallIgnored(ctx, lease)
+}
+
+export function isRecallIgnored({ now }: StepContext, { isWaiting, recalledAt = now }: LeaseRecord): boolean {
+  return isWaiting === true && now - recalledAt >= RECALL_TIMEOUT
 }
 
 /** Asks the node to hand back a waiting lease. The node decides, so a task that has started meanwhile is never lost. */

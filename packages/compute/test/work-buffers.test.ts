@@ -1,0 +1,216 @@
+import type { NodeId } from '@askee/core'
+import { DAY, HOUR, MINUTE } from '@askee/core/units'
+import { describe, expect, it } from 'vitest'
+import { observationForLostLease } from '../src/coordinator/blame.ts'
+import { computeVerificationStats } from '../src/coordinator/confidence.ts'
+import type { CoordinatorEffect } from '../src/coordinator/events.ts'
+import type { CoordinatorConfig } from '../src/coordinator/state.ts'
+import { CoordinatorDriver, type Lease } from './support/coordinator-driver.ts'
+import { finishRefereeRun, revealAll } from './support/refereed.ts'
+
+/** Drives a campaign of long tasks on nodes with one slot and the feature `work-buffer`. */
+class Driver extends CoordinatorDriver {
+  #rounds = 0
+
+  constructor(names: Iterable<string>, config: Partial<CoordinatorConfig>) {
+    super({ f: 0, wallTime: 8 * HOUR, deadline: 90 * DAY, stallTimeout: 7 * DAY, ...config })
+    for (const name of names) this.arrive(name)
+  }
+
+  arrive(name: string, features: ('long-tasks' | 'work-buffer')[] = ['long-tasks', 'work-buffer']): void {
+    const node = name as NodeId
+    const terms = { consent: 'c', consentExpires: 90 * DAY, reputation: 1, slots: 1, queue: 256 }
+    this.feed({ type: 'offered', node, operator: node, ...terms, features, replaces: null })
+  }
+
+  /** Advances time and rebalances. Returns the new leases. */
+  round(after = 0, { obeysRecalls = true } = {}): Lease[] {
+    const effects = [
+      ...this.sweep(after),
+      ...this.feed({ type: 'assign', entropy: `r${this.#rounds++}`, rebalances: true }),
+    ]
+    for (const effect of effects)
+      if (effect.type === 'recall' && obeysRecalls) this.lose(effect, 'compute/queued')
+    return [...effects.filter((effect) => effect.type === 'assign'), ...this.assign()]
+  }
+
+  /** Assigns tasks, reports a few seconds of progress for the running ones, and fills the buffers. */
+  start(): this {
+    for (const lease of this.round())
+      if (!this.state.leases.get(lease.lease)?.isWaiting) this.advance(lease, 5000)
+    this.round(5000)
+    return this
+  }
+
+  held(name: string): Lease[] {
+    return this.state.leases.ofNode(name as NodeId).map(({ id, node, task }) => ({ lease: id, node, task }))
+  }
+
+  advance({ lease, node }: Lease, cpuTime: number): void {
+    this.feed({ type: 'advanced', lease, node, cpuTime, fuel: `${cpuTime}` })
+  }
+
+  finish(leases: readonly Lease[], cpuTime = HOUR, output = 'right'): void {
+    for (const lease of leases) {
+      this.advance(lease, cpuTime)
+      this.commit(lease, output)
+    }
+    revealAll(this, () => output)
+  }
+
+  lose({ lease, node }: Omit<Lease, 'task'>, reason: string): void {
+    this.feed({ type: 'lost', losses: [{ lease, node, reason }] })
+  }
+
+  disconnect(name: string): readonly CoordinatorEffect[] {
+    return this.feed({ type: 'departed', node: name as NodeId, reason: 'disconnected' })
+  }
+}
+
+const namesOf = (count: number): string[] => Array.from({ length: count }, (_, i) => `n${i}`)
+
+describe("a volunteer's buffer", () => {
+  it('CMP-13 holds 16 hours of work, unless the volunteer runs an older release', () => {
+    const driver = new Driver('a', { count: 100 })
+    driver.arrive('older', ['long-tasks'])
+    driver.start().finish(driver.held('a').slice(0, 1))
+    driver.round()
+    expect([driver.held('a').length, driver.held('older').length]).toEqual([17, 2])
+  })
+
+  it('CMP-13 is not filled beyond what the volunteer refused', () => {
+    const driver = new Driver('a', { count: 100 }).start()
+    for (const lease of driver.held('a').slice(3)) driver.lose(lease, 'consent/storage')
+    expect(driver.round(MINUTE)).toEqual([])
+  })
+
+  it('CMP-14 is recalled at once for a crowd that arrives later', () => {
+    const names = namesOf(1000)
+    const driver = new Driver(names.slice(0, 20), { count: 1000, wallTime: MINUTE }).start()
+    expect(driver.state.nextFresh).toBe(1000)
+    for (const name of names.slice(20)) driver.arrive(name)
+    driver.round(2000)
+    expect(names.filter((name) => driver.held(name).length !== 1)).toEqual([])
+  })
+
+  it('CMP-14 gets backup replicas if the volunteer ignores the recall', () => {
+    const driver = new Driver('a', { count: 3 }).start()
+    driver.finish(driver.held('a').slice(0, 1), 5000)
+    driver.arrive('b')
+    expect(driver.round(MINUTE, { obeysRecalls: false })).toEqual([])
+    expect(driver.round(MINUTE, { obeysRecalls: false }).map(({ node }) => node)).toContain('b')
+  })
+
+  it('CMP-13 stays with an absent volunteer, without blame, for three days while the others have work', () => {
+    const driver = new Driver('ab', { count: 100 }).start()
+    const losses = driver.disconnect('a').filter((effect) => effect.type === 'lease-lost')
+    expect(new Set(losses.map(({ reason }) => observationForLostLease(reason)))).toEqual(new Set([undefined]))
+    driver.restart()
+    driver.sweep(2 * DAY)
+    expect(driver.state.retry.size).toBe(0)
+    driver.sweep(DAY)
+    expect(driver.state.retry.size).toBe(losses.length)
+  })
+
+  it('CMP-13 yields results that count even after an idle volunteer took over', () => {
+    const driver = new Driver('a', { count: 1 }).start()
+    const leases = driver.held('a')
+    driver.disconnect('a')
+    driver.arrive('b')
+    driver.advance(driver.round(MINUTE)[0] as Lease, HOUR)
+    driver.feed({ type: 'returned', node: 'a' as NodeId, leases: leases.map(({ lease }) => lease) })
+    driver.sweep(1000)
+    driver.finish(leases)
+    expect([driver.state.phase, Object.keys(driver.state.credit)]).toEqual(['finished', ['a']])
+  })
+
+  it('CMP-14 is recalled while the campaign is held, which does not expire it', () => {
+    const driver = new Driver('a', { count: 100 }).start()
+    driver.feed({ type: 'scheduled', isHeld: true })
+    driver.restart()
+    expect(driver.round(8 * DAY)).toEqual([])
+    expect(driver.held('a')).toHaveLength(1)
+    driver.feed({ type: 'scheduled', isHeld: false })
+    expect(driver.round(HOUR)).not.toEqual([])
+  })
+})
+
+describe.for([{ type: 'slept', span: 8 * DAY }, { type: 'resumed' }] as const)(
+  'a requester that has $type after eight days',
+  (event) => {
+    it('CMP-13 assigns nothing twice while its volunteers reconnect', () => {
+      const driver = new Driver('ab', { count: 10 }).start()
+      driver.now += 8 * DAY
+      driver.feed(event)
+      driver.disconnect('b')
+      driver.finish(driver.held('a'))
+      expect(driver.round(5 * MINUTE)).toEqual([])
+      driver.finish(driver.held('b'))
+      expect(driver.state.phase).toBe('finished')
+    })
+
+    it('CMP-13 does not give up a task that was waiting for another volunteer', () => {
+      const driver = new Driver('ab', { count: 1 })
+      driver.disconnect('b')
+      driver.lose(driver.round()[0] as Lease, 'fault/wall-time')
+      driver.sweep(MINUTE)
+      driver.now += 8 * DAY
+      driver.feed(event)
+      driver.sweep(HOUR)
+      expect(driver.task().status).toBe('open')
+    })
+  },
+)
+
+describe('the end of a campaign', () => {
+  const audited = (share: number) => ({ f: 1, assurance: 'audited', referee: { secret: 's', share } })
+
+  it('CMP-14 backs up a replica that takes twice as long as other tasks did, from the agreed checkpoint', () => {
+    const driver = new Driver('ab', { ...audited(0), f: 0, count: 2 }).start()
+    const [slow] = driver.held('b') as [Lease]
+    driver.advance(slow, HOUR)
+    driver.finish(driver.held('a'))
+    const checkpoint = { index: 'x' as never, fuel: '1', cpuTime: HOUR, bytes: 1 }
+    driver.feed({ type: 'checkpoint-stored', task: slow.task, checkpoint })
+    expect(driver.round(HOUR)).toEqual([])
+    const backups = driver.round(HOUR)
+    expect(driver.task(slow.task).checkpoints.resumers).toEqual(['a'])
+    driver.finish(backups)
+    expect([driver.state.phase, driver.state.nodes[slow.node]?.strikes]).toEqual(['finished', 0])
+  })
+
+  it('CMP-14 backs up the only task if it gets little CPU time', () => {
+    const driver = new Driver('abc', { count: 1 }).start()
+    expect([
+      driver.round(9 * MINUTE).length,
+      driver.round(MINUTE).length,
+      driver.round(MINUTE).length,
+    ]).toEqual([0, 1, 0])
+  })
+
+  /** Runs 100 tasks of an hour on enough idle nodes. The replicas return `output`; auditors are honest and finish first. */
+  function runOneWave(output: string): Driver {
+    const names = namesOf(250)
+    const driver = new Driver(names, { ...audited(0.1), count: 100 }).start()
+    const replicas = names.flatMap((name) => driver.held(name))
+    for (const lease of replicas) driver.advance(lease, 10 * MINUTE)
+    const auditors = driver.round(10 * MINUTE)
+    driver.now += HOUR
+    finishRefereeRun(driver, HOUR)
+    driver.finish(auditors)
+    driver.finish(replicas, HOUR, output)
+    return driver
+  }
+
+  it('CMP-14 runs the audits of long tasks beside their replicas', () => {
+    const { state } = runOneWave('right')
+    expect(state.phase).toBe('finished')
+    expect(computeVerificationStats(state)?.audited).toBeGreaterThan(3)
+  })
+
+  it('CMP-3 exposes unanimous lies by those audits', () => {
+    const { state } = runOneWave('wrong')
+    expect(state.accusations).not.toEqual([])
+    expect(state.tasks.filter(({ review }) => review.hasFailedAudit).length).toBeGreaterThan(3)
+  })
+})
