@@ -199,7 +199,8 @@ export class CoordinatorLoop {
       const { clock, trusted = new Set<never>(), familiar, stopped } = this.#components
       const route = campaign.routes.next()
       const nodes = { trusted, ...(familiar && { familiar }), ...(stopped && { stopped }), route }
-      apply({ type: 'assign', now: clock.now(), entropy, reconnecting, ...nodes }, {})
+      const rebalances = pacer.shouldRebalance(state, clock.now())
+      apply({ type: 'assign', now: clock.now(), entropy, reconnecting, rebalances, ...nodes }, {})
     }
     reportLeasesToRouter(campaign.routes, effects, this.#components.clock.now())
     // A record that several events changed is written once.
