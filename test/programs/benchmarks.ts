@@ -1,4 +1,4 @@
-/** The programs that the benchmark M-19 measures. At scale 1, each native build takes one to three seconds of CPU time. */
+/** The programs that the benchmark M-19 measures. At scale 1, each native build takes one to two seconds of CPU time. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { downloadSimdeHeaders, selectPrograms, type ThirdPartyProgram } from './catalog.ts'
@@ -16,7 +16,7 @@ const NEC2C: ThirdPartyProgram = {
     })
     const cards = [
       ...['CM A Yagi antenna above real ground', 'CE', ...wires, 'GE 1', 'GN 0 0 0 0 13 0.005'],
-      ...['EX 0 2 16 0 1 0', `FR 0 ${Math.ceil(8 * scale)} 0 0 140 0.5`, 'RP 0 8 4 1000 10 10 10 45', 'EN'],
+      ...['EX 0 2 16 0 1 0', `FR 0 ${Math.ceil(10 * scale)} 0 0 140 0.5`, 'RP 0 8 4 1000 10 10 10 45', 'EN'],
     ]
     return {
       args: ['-i', 'yagi.nec', '-o', 'yagi.out'],
@@ -49,7 +49,7 @@ const AUTODOCK: ThirdPartyProgram = {
       .replace('outlev 0', 'outlev adt')
       .replace('ga_num_evals 250', 'ga_num_evals 50000')
       .replace('ga_num_generations 4', 'ga_num_generations 27000')
-      .replace('ga_run 1', `ga_run ${Math.ceil(8 * scale)}`)
+      .replace('ga_run 1', `ga_run ${Math.ceil(6 * scale)}`)
     return {
       args: ['-p', 'dock.dpf', '-l', 'dock.dlg'],
       files: { ...Object.fromEntries(data.map((name) => [name, read(name)])), 'dock.dpf': parameters },
@@ -68,7 +68,7 @@ const RAXML: ThirdPartyProgram = {
   executable: 'raxmlHPC',
   job: (scale) => ({
     args: ['-m', 'PROTGAMMAWAG', '-p', '7', '-s', 'family.fasta', '-n', 'tree'],
-    files: { 'family.fasta': generateProteinAlignment(10, Math.ceil(400 * scale)) },
+    files: { 'family.fasta': generateProteinAlignment(10, Math.ceil(160 * scale)) },
     resultFile: 'RAxML_bestTree.tree',
   }),
 }
@@ -83,7 +83,7 @@ const GOPHERSAT: ThirdPartyProgram = {
   executable: 'gophersat',
   job: (scale) => {
     // Random 3-SAT just above the threshold of satisfiability. The time doubles with about 15 more variables.
-    const variables = Math.round(205 + 15 * Math.log2(scale))
+    const variables = Math.round(220 + 15 * Math.log2(scale))
     const random = seededRandom(0x5eed0005)
     const clauses = Array.from({ length: Math.round(4.4 * variables) }, () => {
       const chosen = new Set<number>()
@@ -105,7 +105,7 @@ const PROBCONS: ThirdPartyProgram = {
   job: (scale) => ({
     args: ['family.fasta'],
     files: {
-      'family.fasta': generateProteinAlignment(Math.ceil(20 * Math.sqrt(scale)), 300).replaceAll('-', ''),
+      'family.fasta': generateProteinAlignment(Math.ceil(13 * Math.sqrt(scale)), 300).replaceAll('-', ''),
     },
   }),
 }
@@ -135,7 +135,7 @@ const CLIQUER: ThirdPartyProgram = {
   buildCommand: ({ cc }) => `${cc} -o cliquer cl.c cliquer.c graph.c reorder.c`,
   executable: 'cliquer',
   job: (scale) => {
-    const vertices = Math.round(600 * scale ** (1 / 6))
+    const vertices = Math.round(450 * scale ** (1 / 6))
     const random = seededRandom(0x5eed0007)
     const edges: string[] = []
     for (let from = 1; from <= vertices; from++)
@@ -159,11 +159,16 @@ const ZOPFLI: ThirdPartyProgram = {
   }),
 }
 
+/** The catalog's jobs take about four seconds. */
+function withShorterJob(program: ThirdPartyProgram): ThirdPartyProgram {
+  return { ...program, job: (scale, source) => program.job(0.45 * scale, source) }
+}
+
 /** Programs that are never profiled or tuned for, so that they estimate the speed of a program that Askee has not seen. */
 export const HELD_OUT_PROGRAMS: readonly ThirdPartyProgram[] = [PROBCONS, VORO, CLIQUER, ZOPFLI]
 
 export const BENCHMARK_PROGRAMS: readonly ThirdPartyProgram[] = [
   ...[NEC2C, AUTODOCK, RAXML, GOPHERSAT],
-  ...selectPrograms(['fasttree', 'minimap2', 'lua', 'sqlite']),
+  ...selectPrograms(['fasttree', 'minimap2', 'lua', 'sqlite']).map(withShorterJob),
   ...HELD_OUT_PROGRAMS,
 ]
