@@ -3,7 +3,7 @@
  * only speed up start-up. Every command that needs these files runs this script first; unchanged parts are skipped.
  * - `--all`: also builds wasmtime's runner, which takes minutes. Once built, the runner is kept up to date.
  * - `--quiet`: prints only slow steps, skipped parts and failures.
- * - `--no-window`: skips the dashboard and the desktop app.
+ * - `--no-window`: skips the dashboard, the desktop app and the browser tab.
  * - `ASKEE_NATIVE=skip`: skips the native build.
  */
 import { spawn } from 'node:child_process'
@@ -12,7 +12,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 
 const PACKAGES = ['packages/workloads', 'packages/wasi']
-if (!process.argv.includes('--no-window')) PACKAGES.push('apps/dashboard', 'apps/desktop')
+if (!process.argv.includes('--no-window')) PACKAGES.push('apps/dashboard', 'apps/desktop', 'apps/tab')
 
 // The builds are independent, so they run concurrently.
 await Promise.all([

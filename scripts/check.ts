@@ -19,6 +19,7 @@ const BUILD: Step = ['build', 'node', 'scripts/build.ts', '--all', '--quiet']
 const CHECKS: readonly Step[] = [
   ['format and lint', 'biome', 'check', '--error-on-warnings', '.'],
   ['types', 'tsc', '--noEmit', '-p', 'tsconfig.json'],
+  ['types of the browser tab', 'tsc', '--noEmit', '-p', 'apps/tab/tsconfig.json'],
   ['types of the window', 'tsc', '--noEmit', '-p', 'apps/dashboard/tsconfig.json'],
   ['unused code', 'knip', '--no-progress', '--no-config-hints'],
   ['code that only tests use', 'knip', '--production', '--config', 'knip.production.config.ts'],

@@ -61,6 +61,11 @@ describe.skipIf(process.platform === 'win32').each([
     TIMEOUT_MS,
   )
 
+  it('DSK-3 the installed package has the files of the browser tab', async () => {
+    const installed = await readdir(join(folder, 'lib/node_modules/askee/lib/apps/tab/build'))
+    expect(installed).toEqual(expect.arrayContaining(['tab-node.js', 'tab-runner.js', 'tab-sqlite.wasm']))
+  })
+
   it(
     'CLI-1 the installed agent is a single process that stops on request',
     async () => {

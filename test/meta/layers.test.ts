@@ -39,8 +39,9 @@ const LAYERS: Readonly<Record<string, number>> = {
   fleet: 11,
   dashboard: 12,
   agent: 13,
-  cli: 14,
-  desktop: 15,
+  tab: 14,
+  cli: 15,
+  desktop: 16,
 }
 
 // Only single quotes, because WebAssembly text contains import "askee" too.

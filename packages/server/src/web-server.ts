@@ -1,12 +1,14 @@
 import { once } from 'node:events'
 import { createReadStream } from 'node:fs'
-import { stat } from 'node:fs/promises'
+import { readFile, stat } from 'node:fs/promises'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { Server as HttpsServer } from 'node:https'
 import { type AddressInfo, connect, type Socket } from 'node:net'
 import { extname } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import type { TLSSocket } from 'node:tls'
+import { promisify } from 'node:util'
+import { gzip } from 'node:zlib'
 import { AskeeError, errorText, type Logger } from '@askee/core'
 import type { TlsCertificate } from '@askee/network'
 
@@ -32,6 +34,8 @@ const LISTEN_REMEDIES: Readonly<Record<string, string>> = {
 export interface SiteFile {
   readonly name: string
   readonly content?: string | Uint8Array
+  /** Whether the file stays the same while the server runs. It is then compressed once, and cached. */
+  readonly isStatic?: boolean
   readonly status?: number
   readonly location?: string
 }
@@ -50,6 +54,7 @@ export class WebServer {
   readonly #init: WebServerInit
   readonly #server: Server
   readonly #sockets = new Set<Socket>()
+  readonly #compressed = new Map<string, Promise<Uint8Array>>()
   /** The answer to a pending ACME challenge. */
   challenge: TlsCertificate | undefined
 
@@ -92,16 +97,23 @@ export class WebServer {
     for (const socket of this.#sockets) socket.destroy()
   }
 
-  async #respond({ method, url = '/' }: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #respond({ method, url = '/', headers }: IncomingMessage, response: ServerResponse): Promise<void> {
     if (method !== 'GET' && method !== 'HEAD')
       return void response.writeHead(405, { allow: 'GET, HEAD', connection: 'close' }).end()
-    const { name, content, status = 200, location } = await this.#init.site(url.replace(/\?.*/s, ''))
+    const file = await this.#init.site(url.replace(/\?.*/s, ''))
+    const { name, status = 200, location } = file
+    const isCompressed = file.isStatic === true && /\bgzip\s*(,|$)/.test(String(headers['accept-encoding']))
+    const content = isCompressed ? await this.#compress(name) : file.content
     response.writeHead(status, {
       'content-type': CONTENT_TYPES[extname(name)] ?? 'application/octet-stream',
       'content-length': content === undefined ? (await stat(name)).size : Buffer.byteLength(content),
       'cache-control': 'no-cache',
       'content-security-policy': "frame-ancestors 'none'",
       'x-content-type-options': 'nosniff',
+      // Browsers allow shared memory, which tasks in a tab need, only with these two.
+      'cross-origin-opener-policy': 'same-origin',
+      'cross-origin-embedder-policy': 'require-corp',
+      ...(isCompressed && { 'content-encoding': 'gzip', vary: 'accept-encoding' }),
       ...(location === undefined ? {} : { location }),
     })
     if (content !== undefined || method === 'HEAD') return void response.end(content)
@@ -110,6 +122,13 @@ export class WebServer {
     if (response.socket === null) await once(response, 'socket')
     // For a closed response, `pipeline` would throw and leave the file open.
     if (!response.destroyed) await pipeline(createReadStream(name), response)
+  }
+
+  #compress(path: string): Promise<Uint8Array> {
+    const compressed = this.#compressed.get(path) ?? readFile(path).then(promisify(gzip))
+    this.#compressed.set(path, compressed)
+    compressed.catch(() => this.#compressed.delete(path))
+    return compressed
   }
 
   /** The agent limits new connections per client, and takes the client's address from X-Forwarded-For. */

@@ -3,24 +3,17 @@ import { dirname } from 'node:path'
 import { AskeeError } from '@askee/core'
 import SQLite from 'better-sqlite3-multiple-ciphers'
 import { type DatabaseEncryptionOptions, SealedDatabase } from './encryption/sealed-database.ts'
-import { asStoreError, pathError } from './errors.ts'
+import { asStoreError } from './errors.ts'
 import {
   assertDescendsFromFingerprint,
   type DatabaseFingerprint,
   readFingerprint,
 } from './generations/fingerprint.ts'
+import { type Migration, migrateDatabase } from './migrations.ts'
 import { enableDurableCommits } from './pragmas.ts'
 
+export type { Migration }
 export type Database = SQLite
-
-/** One numbered schema migration. It must never change after its release. */
-export interface Migration {
-  /** The migration's number. Numbers are consecutive and start at 1. */
-  readonly version: number
-  readonly sql: string
-  /** Converts existing data. It runs after `sql`, in the same transaction. */
-  readonly convert?: (database: Database) => void
-}
 
 /**
  * Opens or creates a database and migrates its schema. All migrations run in one transaction, so if one fails, the previous
@@ -45,7 +38,7 @@ export function openDatabase(
     database.pragma('foreign_keys = ON')
     // Otherwise REPLACE would delete rows without firing the append-only triggers.
     database.pragma('recursive_triggers = ON')
-    migrate(database, path, migrations)
+    migrateDatabase(database, path, migrations)
   } catch (error) {
     database.close()
     throw asStoreError(path, error)
@@ -100,24 +93,4 @@ function open(path: string, sealing: DatabaseEncryptionOptions | undefined): Dat
   } catch (error) {
     throw asStoreError(path, error)
   }
-}
-
-function migrate(database: Database, path: string, migrations: readonly Migration[]): void {
-  const current = database.pragma('user_version', { simple: true }) as number
-  if (current > migrations.length) {
-    const text = `has schema ${current}, this version knows up to ${migrations.length}: update Askee`
-    throw pathError('store/newer-schema', path, text)
-  }
-  for (const [i, { version }] of migrations.entries()) {
-    if (version !== i + 1)
-      throw new AskeeError('store/migrations', `expected migration ${i + 1}, found ${version}`)
-  }
-  if (current === migrations.length) return
-  database.transaction(() => {
-    for (const { sql, convert } of migrations.slice(current)) {
-      database.exec(sql)
-      convert?.(database)
-    }
-    database.pragma(`user_version = ${migrations.length}`)
-  })()
 }

@@ -6,6 +6,7 @@
  * - `appendOnlyTriggersSql`: SQL triggers that make a table append-only
  */
 export { appendOnlyTriggersSql, listPurges, type PurgeLogEntry, purgeRows } from './append-only.ts'
+export { BlockIndex } from './blocks/block-index.ts'
 export { type BlockStoreInit, createBlockStore } from './blocks/block-store.ts'
 export { splitStream } from './blocks/pieces.ts'
 export * from './database.ts'
@@ -21,6 +22,7 @@ export type { DatabaseFingerprint } from './generations/fingerprint.ts'
 export type { FolderRollbackRecord } from './generations/folder-record.ts'
 export * from './generations/generations.ts'
 export { lockDirectory } from './lock.ts'
+export { migrateDatabase } from './migrations.ts'
 export { openStoreKey, saveStoreKey } from './store-key.ts'
 export type { DamagedVaultKey } from './vault/damaged.ts'
 export type { KeyWrapper } from './vault/epochs.ts'

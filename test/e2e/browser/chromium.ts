@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import axe from 'axe-core'
 import { type Browser, chromium, type Page } from 'playwright-core'
 
-const CHROMIUM = '/usr/bin/chromium'
+export const CHROMIUM = '/usr/bin/chromium'
 export const isChromiumInstalled = existsSync(CHROMIUM)
 
 /** Chromium features to disable. They load the address bar's pop-ups in each new window, which costs a second of CPU time. */
@@ -28,7 +28,7 @@ const OF_PLAYWRIGHT = [
 ]
 
 /** Command-line flags that stop Chromium from loading anything but the requested page. */
-const QUIET = [
+export const QUIET_CHROMIUM_FLAGS = [
   `--disable-features=${[...ADDRESS_BAR, ...OF_PLAYWRIGHT]}`,
   '--no-sandbox',
   '--disable-gpu',
@@ -55,7 +55,7 @@ export function openChromium(film?: string, program = CHROMIUM): Promise<Browser
           '--use-fake-ui-for-media-stream',
           `--use-file-for-fake-video-capture=${film}`,
         ]
-  return chromium.launch({ executablePath: program, args: [...QUIET, ...camera] })
+  return chromium.launch({ executablePath: program, args: [...QUIET_CHROMIUM_FLAGS, ...camera] })
 }
 
 /** Collects the page's errors and content security policy violations. */

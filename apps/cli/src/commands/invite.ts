@@ -79,6 +79,7 @@ function createCommand(): Command {
       'with --page: file or https address of an installer that it offers; repeatable',
       collectOptionValues,
     )
+    .option('--no-tab', 'with --page: do not offer to help in a browser tab')
     .addHelpText('after', DEFAULTS)
     .action(create)
 }

@@ -1,16 +1,67 @@
-/** The script of the static page that `askee invite create --page` writes. It never contacts an agent. */
+/** The script of the static page that `askee invite create --page` writes. It contacts no agent unless the visitor agrees to help. */
 import '../polyfills.ts'
 import { errorCode } from '@askee/core'
-import { type JSX, render } from 'preact'
+import { type ComponentChildren, type JSX, render } from 'preact'
+import { useLayoutEffect, useState } from 'preact/hooks'
 import { ListSection } from '../components/basics.tsx'
 import { day, language, messages, span } from '../i18n/index.ts'
 import { formatLimit, visibleLimitNames } from '../invitation/choices.ts'
 import { type Manifest, requestedLimits } from '../invitation/manifest.ts'
 import { invitationPageMessages as pageText } from './messages.ts'
 import { InstallationInstructions, type PageData } from './next-steps.tsx'
-import { verifyInvitation } from './verify.ts'
+import { tabMessages } from './tab/messages.ts'
+import { TabLeftovers, TabOffer, TabReview } from './tab/review.tsx'
+import { TabSession, type TabState } from './tab/session.ts'
+import { TabStatusView } from './tab/status.tsx'
+import { storageName } from './tab/storage.ts'
+import { extractSignedManifest, verifyInvitation } from './verify.ts'
 
-function Invitation({ manifest, data }: { manifest: Manifest; data: PageData }): JSX.Element {
+/** The page of an invitation that a browser tab can accept. */
+function PageWithTab({ manifest, data }: { manifest: Manifest; data: PageData }): JSX.Element {
+  const [state, onChange] = useState<TabState>({ step: 'offer' })
+  const [session] = useState(
+    () =>
+      new TabSession({
+        manifest: extractSignedManifest(data.link),
+        peers: data.tabPeers,
+        storage: storageName(manifest.iss),
+        onChange,
+      }),
+  )
+  useLayoutEffect(() => void session.resume(), [session])
+  useLayoutEffect(() => void scrollTo(0, 0), [state.step])
+  if (state.step === 'review') {
+    return (
+      <>
+        <Invitation manifest={manifest} />
+        <TabReview session={session} {...state} />
+      </>
+    )
+  }
+  if (state.step === 'offer' || state.step === 'loading') {
+    return (
+      <Invitation manifest={manifest} about={pageText.aboutWithTab}>
+        <TabOffer session={session} isLoading={state.step === 'loading'} />
+        <InstallationInstructions {...data} />
+      </Invitation>
+    )
+  }
+  return (
+    <>
+      <TabStatusView session={session} state={state} />
+      <Paragraphs title={tabMessages.app} texts={[tabMessages.appNote]} />
+      <InstallationInstructions {...data} />
+    </>
+  )
+}
+
+/** The terms. `children` are the ways to accept them. */
+function Invitation(props: {
+  manifest: Manifest
+  about?: string
+  children?: ComponentChildren
+}): JSX.Element {
+  const { manifest, about, children } = props
   const text = messages.review
   const limits = requestedLimits(manifest)
   const rows = [
@@ -30,10 +81,10 @@ function Invitation({ manifest, data }: { manifest: Manifest; data: PageData }):
         <p>{text.nothing}</p>
       </div>
       <p class="quiet">
-        {pageText.about} {pageText.validUntil(day(manifest.exp * 1000))}
+        {about} {pageText.validUntil(day(manifest.exp * 1000))}
       </p>
-      <InstallationInstructions {...data} />
-      <ListSection title={text.atMost} note={text.less}>
+      {children}
+      <ListSection title={text.atMost} note={children && text.less}>
         {rows.map(({ name, note, value }) => (
           <li key={name}>
             <span>
@@ -83,13 +134,31 @@ function Refusal({ code }: { code: string }): JSX.Element {
   )
 }
 
+/** A published page must not dial the visitor's own machine, and a preview from a disk cannot start workers. */
+function isDialable(address: string): boolean {
+  const isLocalPage = ['127.0.0.1', 'localhost'].includes(location.hostname)
+  return isLocalPage || (location.protocol === 'https:' && !address.startsWith('/ip4/127.'))
+}
+
 function content(): JSX.Element {
   try {
     const data = JSON.parse(document.getElementById('invitation')?.textContent ?? '') as PageData
-    return <Invitation manifest={verifyInvitation(data.link, location.hash, Date.now())} data={data} />
+    const manifest = verifyInvitation(data.link, location.hash, Date.now())
+    if (data.tabPeers.some(isDialable)) return <PageWithTab manifest={manifest} data={data} />
+    return (
+      <Invitation manifest={manifest} about={pageText.about}>
+        <TabLeftovers />
+        <InstallationInstructions {...data} />
+      </Invitation>
+    )
   } catch (error) {
     const code = errorCode(error)
-    return <Refusal code={code?.startsWith('invitation/') ? code : 'invitation/damaged'} />
+    return (
+      <>
+        <Refusal code={code?.startsWith('invitation/') ? code : 'invitation/damaged'} />
+        <TabLeftovers />
+      </>
+    )
   }
 }
 
@@ -98,4 +167,5 @@ document.documentElement.lang = language
 document.title = pageText.title
 main.textContent = ''
 render(content(), main)
-addEventListener('hashchange', () => render(content(), main))
+// A reload also ends a running node, which must never work behind a refusal.
+addEventListener('hashchange', () => location.reload())

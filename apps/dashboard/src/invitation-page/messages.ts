@@ -4,6 +4,7 @@ const en = {
   title: 'Invitation to Askee',
   about:
     'Askee lends your computer’s idle time to projects that you choose. This page cannot agree for you: you decide in Askee, and you can stop at any time.',
+  aboutWithTab: 'Askee lends your computer’s time to projects that you choose. You can stop at any time.',
   open: 'Open in Askee',
   have: 'If you have Askee',
   paste: 'If nothing opens, copy the link, and paste it into Askee or after the command askee join.',
@@ -19,7 +20,7 @@ const en = {
   others: 'Installers for other systems',
   computer: 'Continue on your computer',
   mobile:
-    'Askee needs a computer, and does not run on this device. Send the link to your computer, and open it there.',
+    'The Askee app needs a computer, and does not run on this device. Send the link to your computer, and open it there.',
   share: 'Send the link',
   duration: 'Consent',
   durationNote: 'Then it expires, unless you renew it',
@@ -36,6 +37,8 @@ const de: typeof en = {
   title: 'Einladung zu Askee',
   about:
     'Askee leiht die freie Zeit Ihres Computers an Projekte, die Sie wählen. Diese Seite kann nicht für Sie zustimmen: Sie entscheiden in Askee und können jederzeit aufhören.',
+  aboutWithTab:
+    'Askee leiht die Zeit Ihres Computers an Projekte, die Sie wählen. Sie können jederzeit aufhören.',
   open: 'In Askee öffnen',
   have: 'Wenn Sie Askee haben',
   paste:
@@ -53,7 +56,7 @@ const de: typeof en = {
   others: 'Für andere Systeme',
   computer: 'Weiter am Computer',
   mobile:
-    'Askee braucht einen Computer und läuft nicht auf diesem Gerät. Senden Sie den Link an Ihren Computer und öffnen Sie ihn dort.',
+    'Die Askee-App braucht einen Computer und läuft nicht auf diesem Gerät. Senden Sie den Link an Ihren Computer und öffnen Sie ihn dort.',
   share: 'Link senden',
   duration: 'Zustimmung',
   durationNote: 'Dann endet sie, wenn Sie sie nicht verlängern',

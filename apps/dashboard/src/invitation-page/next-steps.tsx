@@ -7,6 +7,8 @@ const SYSTEM_NAMES = { windows: 'Windows', mac: 'macOS', linux: 'Linux', node: '
 
 export interface PageData {
   readonly link: string
+  /** The addresses that a tab dials. Empty if the page does not offer to help in a tab. */
+  readonly tabPeers: readonly string[]
   /** A `system` of `node` means the npm package, which runs on every system. */
   readonly installers: readonly { system: keyof typeof SYSTEM_NAMES; name: string; href: string }[]
 }

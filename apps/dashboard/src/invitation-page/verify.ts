@@ -7,6 +7,10 @@ const LINK = /^askee:\/\/join\/1\/([\w.-]+)(?:\?[\w%&=/.:-]*)?$/
 /** Captures the first 24 characters of a short link's code, which encode 15 bytes of the manifest's SHA-256. */
 const CODE = /^#askee:\/\/join\/1\/([a-z2-7]{24})/i
 
+export function extractSignedManifest(link: string): string {
+  return LINK.exec(link)?.[1] ?? ''
+}
+
 /**
  * Verifies the invitation that the page shows. A valid signature is not enough, because anybody can sign with a new
  * key. If the visitor came from a QR code, the invitation must therefore also match the digest in that code.
@@ -15,7 +19,7 @@ const CODE = /^#askee:\/\/join\/1\/([a-z2-7]{24})/i
  * `invitation/expired`
  */
 export function verifyInvitation(link: string, fragment: string, now: number): Manifest {
-  const signed = LINK.exec(link)?.[1] ?? ''
+  const signed = extractSignedManifest(link)
   const manifest = verifyAndParseManifest(signed)
   // Some scanners and messengers percent-encode the fragment.
   const code = fragment.replace(/%3A/gi, ':').replace(/%2F/gi, '/')

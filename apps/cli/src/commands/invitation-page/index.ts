@@ -1,5 +1,5 @@
-import { existsSync } from 'node:fs'
-import { mkdir, readdir, readFile } from 'node:fs/promises'
+import { existsSync, readdirSync } from 'node:fs'
+import { mkdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { OwnInvitationView } from '@askee/client'
@@ -10,9 +10,13 @@ import { printNote } from '../../terminal/output.ts'
 import { writeFileArgument } from '../files.ts'
 import { GENERATOR_META_TAG, renderPageHtml, renderPosterHtml } from './html.ts'
 import { assertValidInstallerSource, collectInstallers } from './installers.ts'
+import { findTabPeers } from './tab-peers.ts'
 
-/** The folder with the invitation page's script, styles and icon, which the dashboard's build produces. */
-const ASSETS = join(fileURLToPath(new URL('../../../../dashboard/build/', import.meta.url)), 'invitation')
+/** The folders with the page's script, styles and icon, and with the node that it runs in a tab. */
+const ASSET_FOLDERS = [
+  join(fileURLToPath(new URL('../../../../dashboard/build/', import.meta.url)), 'invitation'),
+  fileURLToPath(new URL('../../../../tab/build/', import.meta.url)),
+]
 /** Maximum length of the page's address. A longer one makes the QR code hard to scan. */
 const MAX_URL_LENGTH = 200
 
@@ -20,6 +24,7 @@ export interface PageOptions {
   page?: string
   url?: string
   installer?: string[]
+  tab?: boolean
 }
 
 /** Parses the public URL of the invitation page, and adds a trailing slash if it names a folder. */
@@ -42,7 +47,9 @@ export function parsePageUrl(text: string): string {
  * Checks the options and creates the folder, so that a mistake is found before an invitation is signed.
  * @throws AskeeError `cli/usage`, `cli/not-built`
  */
-export async function preparePageFolder({ page, url, installer = [] }: PageOptions): Promise<void> {
+export async function preparePageFolder({ page, url, installer = [], tab }: PageOptions): Promise<void> {
+  if (tab === false && page === undefined)
+    throw usageError("--no-tab needs --page. For a server's page, use askee serve --no-tab")
   if (page === undefined && url === undefined && installer.length === 0) return
   if (page === undefined || url === undefined)
     throw usageError(
@@ -64,10 +71,13 @@ export async function preparePageFolder({ page, url, installer = [] }: PageOptio
     )
 }
 
-/** Returns the folder of the page's assets. @throws AskeeError `cli/not-built` */
-export function findPageAssets(): string {
-  if (existsSync(ASSETS)) return ASSETS
-  throw new AskeeError('cli/not-built', 'the page is not built yet: npm run build')
+/** Returns the paths of the page's assets, by file name. @throws AskeeError `cli/not-built` */
+export function findPageAssets(): Map<string, string> {
+  if (!ASSET_FOLDERS.every(existsSync))
+    throw new AskeeError('cli/not-built', 'the page is not built yet: npm run build')
+  return new Map(
+    ASSET_FOLDERS.flatMap((folder) => readdirSync(folder).map((name) => [name, join(folder, name)] as const)),
+  )
 }
 
 /**
@@ -97,14 +107,17 @@ export async function renderPosterFiles(
 /** Writes the invitation page, its poster and its QR code. */
 export async function writeInvitationPage(
   invitation: OwnInvitationView,
-  { page, url, installer }: PageOptions & { page: string; url: string },
+  { page, url, installer, tab }: PageOptions & { page: string; url: string },
 ): Promise<{ url: string; page: string; poster: string }> {
   const installers = await collectInstallers(page, installer)
   const files = await renderPosterFiles(invitation, url)
-  files.set('index.html', renderPageHtml(invitation.link, installers))
-  for (const name of await readdir(ASSETS))
-    await writeFileArgument(join(page, name), await readFile(join(ASSETS, name)))
+  files.set('index.html', renderPageHtml(invitation.link, installers, tab))
+  for (const [name, path] of findPageAssets()) await writeFileArgument(join(page, name), await readFile(path))
   for (const [name, content] of files) await writeFileArgument(join(page, name), content)
+  if (tab !== false && !findTabPeers(invitation.link).some(({ origin }) => origin.startsWith('wss:')))
+    printNote(
+      'Visitors cannot help in a browser tab: that needs a server or relay with secure WebSockets (docs/volunteers/browser-tab.md).',
+    )
   if (installers.length === 0) {
     printNote(
       'warning: the page has no installer to offer, so visitors must ask you for one. Add one for each system with --installer FILE or --installer URL.',

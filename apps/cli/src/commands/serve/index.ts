@@ -35,6 +35,7 @@ export function createServeCommand(): Command {
       'file or https address of an installer that the page offers; repeatable',
       collectOptionValues,
     )
+    .option('--no-tab', 'do not offer visitors to help in a browser tab')
     .addOption(
       new Option(
         '--install-service',

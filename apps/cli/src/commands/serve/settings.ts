@@ -14,6 +14,7 @@ export interface ServeOptions extends AgentCommandOptions {
   acmeDirectory: string
   behindProxy?: string
   installer?: string[]
+  tab?: boolean
   installService?: boolean
   check?: boolean
 }

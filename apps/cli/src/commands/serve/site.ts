@@ -1,4 +1,3 @@
-import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ControlClient, OwnInvitationView } from '@askee/client'
 import { BoundedMap, systemClock } from '@askee/core'
@@ -26,11 +25,10 @@ const text = (content: string, status = 200): SiteFile => ({
  */
 export function createSite(
   client: Pick<ControlClient, 'invitations' | 'announce'>,
-  options: Pick<ServeOptions, 'domain' | 'data' | 'installer'>,
+  options: Pick<ServeOptions, 'domain' | 'data' | 'installer' | 'tab'>,
 ): (path: string) => Promise<SiteFile> {
   const { domain, installer = [] } = options
-  const assetFolder = findPageAssets()
-  const assets = readdirSync(assetFolder)
+  const assets = findPageAssets()
   const invitations = cached(async () => (await client.invitations()).filter((one) => one.domain === domain))
   const announcement = cached(() => client.announce({ domain, peers: [] }))
   const installers = cached(() => collectInstallers(serverPath(options), installer.filter(isUrl)))
@@ -47,8 +45,8 @@ export function createSite(
     if (path === WELL_KNOWN_PATH) return text((await announcement()).file.line)
     const [, id = '', name] = PATH.exec(path) ?? []
     if (name === undefined) return { ...text('Moved', 302), location: id === '' ? '/' : `/${id}/` }
-    const asset = assets.find((one) => one === name)
-    if (asset !== undefined) return { name: join(assetFolder, asset) }
+    const asset = assets.get(name)
+    if (asset !== undefined) return { name: asset, isStatic: true }
     const download = (await installers()).find(({ href }) => href === name && !isUrl(href))
     if (download !== undefined) return { name: serverPath(options, join('installers', download.name)) }
     const invitation = (await invitations()).find((one) => one.id.startsWith(id))
@@ -60,7 +58,7 @@ export function createSite(
         404,
       )
     if (name === '' || name === 'index.html')
-      return { name: 'index.html', content: renderPageHtml(invitation.link, await installers()) }
+      return { name: 'index.html', content: renderPageHtml(invitation.link, await installers(), options.tab) }
     const content = (await posterFiles(invitation)).get(name)
     return content === undefined ? text('There is no such page.', 404) : { name, content }
   }

@@ -3,7 +3,7 @@ import { type AuditSink, concat, encode } from '@askee/core'
 import type { Database } from '@askee/store'
 
 /**
- * A stand-in for the Merkle log: appends events to a table with their RFC 6962 leaf hash. It gives no proofs.
+ * The audit log of a browser tab, and of tests: appends events to a table with their RFC 6962 leaf hash. It gives no proofs.
  * @param database migrated with `CONSENT_MIGRATIONS`
  */
 export function createTableAuditSink(database: Database): AuditSink {

@@ -1,0 +1,50 @@
+/** The messages between the invitation page and the node that it runs in a Web Worker (apps/tab). */
+import type { Milliseconds } from '@askee/core'
+
+/** What the visitor agreed to. */
+export interface TabAgreement {
+  /** The signed manifest. */
+  readonly manifest: string
+  /** The consent text that was shown. */
+  readonly terms: string
+  readonly processors: number
+}
+
+export interface TabPolicy {
+  readonly isPaused: boolean
+  /** The largest download that the visitor has allowed. */
+  readonly allowedDownloadBytes: number
+}
+
+export interface TabStatus {
+  readonly isWorking: boolean
+  readonly isConnected: boolean
+  readonly isFetching: boolean
+  readonly tasks: readonly { readonly number: number; readonly cpuTime: Milliseconds }[]
+  readonly campaign: { readonly tasks: number; readonly decided: number } | null
+  /** Tasks finished since the page was loaded. */
+  readonly completed: number
+  /** Time given since the agreement. */
+  readonly cpuTime: Milliseconds
+  /** The size of a download that waits for the visitor's permission. */
+  readonly pendingDownloadBytes: number | null
+  readonly isProgramTooLarge: boolean
+}
+
+export type TabCommand =
+  | { readonly type: 'load'; readonly pageUrl: string }
+  | { readonly type: 'review'; readonly manifest: string }
+  | { readonly type: 'policy'; readonly policy: TabPolicy }
+  | {
+      readonly type: 'start'
+      readonly agreement: TabAgreement
+      readonly storage: string
+      readonly peers: readonly string[]
+    }
+  | { readonly type: 'revoke' }
+
+export type TabEvent =
+  | { readonly type: 'terms'; readonly terms: string; readonly maxProcessors: number }
+  | { readonly type: 'status'; readonly status: TabStatus }
+  | { readonly type: 'failed'; readonly code: string; readonly message: string }
+  | { readonly type: 'revoked' }

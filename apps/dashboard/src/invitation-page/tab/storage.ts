@@ -1,0 +1,77 @@
+/** Everything that a tab stores for one requester has one name: its settings, its folder and its lock. */
+import { z } from 'zod'
+
+const PREFIX = 'askee-tab-'
+const ISOLATION_SCRIPT = 'tab-isolation.js'
+/** A terminated worker holds its files for up to a few seconds. */
+const ERASE_ATTEMPTS = 100
+const ERASE_RETRY_MS = 200
+
+const settingsSchema = z.object({
+  agreement: z.object({
+    manifest: z.string(),
+    terms: z.string(),
+    processors: z.number().int().min(1).max(256),
+  }),
+  allowedDownloadBytes: z.number(),
+  /** Tasks finished in all visits. */
+  completed: z.number(),
+  /** Set while the page reloads to become cross-origin isolated, so that it does not reload for ever. */
+  isIsolating: z.boolean(),
+})
+export type TabSettings = z.output<typeof settingsSchema>
+
+export function storageName(requester: string): string {
+  return PREFIX + requester
+}
+
+export function listStorageNames(): string[] {
+  try {
+    return Object.keys(localStorage).filter((name) => name.startsWith(PREFIX))
+  } catch {
+    // The browser blocks this website's storage.
+    return []
+  }
+}
+
+export function readSettings(name: string): TabSettings | undefined {
+  try {
+    return settingsSchema.parse(JSON.parse(localStorage.getItem(name) ?? ''))
+  } catch {
+    return undefined
+  }
+}
+
+export function writeSettings(name: string, settings: TabSettings): void {
+  localStorage.setItem(name, JSON.stringify(settings))
+}
+
+/** Installs the service worker that adds the headers for shared memory. It takes effect at the next reload. */
+export async function installIsolation(): Promise<void> {
+  const { installing } = await navigator.serviceWorker.register(ISOLATION_SCRIPT, {
+    scope: location.pathname,
+  })
+  while (installing !== null && !['activated', 'redundant'].includes(installing.state))
+    await new Promise((resolve) => installing.addEventListener('statechange', resolve, { once: true }))
+}
+
+/** The settings go last, so that an interrupted erasure is offered again. */
+export async function eraseStorage(name: string): Promise<void> {
+  // Private windows may have no file system.
+  const root = await navigator.storage.getDirectory().catch(() => undefined)
+  for (let attempt = 1; ; attempt++) {
+    try {
+      await root?.removeEntry(name, { recursive: true })
+      break
+    } catch (error) {
+      if ((error as Error).name === 'NotFoundError') break
+      if (attempt === ERASE_ATTEMPTS) throw error
+      await new Promise((resolve) => setTimeout(resolve, ERASE_RETRY_MS))
+    }
+  }
+  for (const registration of (await navigator.serviceWorker?.getRegistrations()) ?? []) {
+    if (registration.active?.scriptURL === new URL(ISOLATION_SCRIPT, location.href).href)
+      await registration.unregister()
+  }
+  localStorage.removeItem(name)
+}

@@ -1,0 +1,58 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { type BrowserContext, chromium, firefox } from 'playwright-core'
+import { onTestFinished } from 'vitest'
+import { DOMAIN } from '../../packages/server/test/support.ts'
+import { CHROMIUM, QUIET_CHROMIUM_FLAGS } from '../e2e/browser/chromium.ts'
+
+export const BROWSERS = ['Chromium', 'Firefox'] as const
+export type BrowserName = (typeof BROWSERS)[number]
+
+/** Starts a browser with a new profile for the current test. It finds `DOMAIN` on this machine, and accepts its certificate. */
+export async function launchBrowser(name: BrowserName): Promise<BrowserContext> {
+  const profile = mkdtempSync(join(tmpdir(), 'askee-browser-'))
+  onTestFinished(() => rmSync(profile, { recursive: true, force: true, maxRetries: 10 }))
+  const context = await (name === 'Chromium' ? launchChromium : launchFirefox)(profile)
+  context.setDefaultTimeout(120_000)
+  return context
+}
+
+/** Playwright's own launcher would make every tab visible, and turn off the throttling of hidden ones. */
+async function launchChromium(profile: string): Promise<BrowserContext> {
+  const flags = [
+    '--headless',
+    '--remote-debugging-port=0',
+    `--user-data-dir=${profile}`,
+    '--no-proxy-server',
+    '--disable-dev-shm-usage',
+  ]
+  const site = [`--host-resolver-rules=MAP ${DOMAIN} 127.0.0.1`, '--ignore-certificate-errors']
+  const child = spawn(CHROMIUM, [...QUIET_CHROMIUM_FLAGS, ...flags, ...site, 'about:blank'])
+  onTestFinished(async () => void (child.kill() && (await once(child, 'exit'))))
+  const endpoint = await new Promise<string>((resolve, reject) => {
+    child.once('exit', () => reject(new Error('Chromium did not start')))
+    createInterface({ input: child.stderr }).on('line', (line) => {
+      if (line.startsWith('DevTools listening')) resolve(line.slice(line.indexOf('ws:')))
+    })
+  })
+  return (await chromium.connectOverCDP(endpoint, { noDefaults: true })).contexts()[0] as BrowserContext
+}
+
+async function launchFirefox(profile: string): Promise<BrowserContext> {
+  const context = await firefox.launchPersistentContext(profile, {
+    channel: 'moz-firefox',
+    executablePath: '/usr/bin/firefox-esr',
+    ignoreHTTPSErrors: true,
+    firefoxUserPrefs: {
+      'network.dns.localDomains': DOMAIN,
+      'network.proxy.type': 0,
+      'browser.link.open_newwindow': 3,
+    },
+  })
+  onTestFinished(() => context.close())
+  return context
+}
