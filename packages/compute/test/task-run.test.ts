@@ -9,7 +9,8 @@ import { readMemoryGuardLimit } from '../src/protocol/memory-guard.ts'
 import { CpuThrottle } from '../src/worker/cpu-throttle.ts'
 import { CpuTimeTracker } from '../src/worker/cpu-time-tracker.ts'
 import { SavedTaskStore } from '../src/worker/saved-tasks.ts'
-import { superviseExecution, TaskRun } from '../src/worker/task-run.ts'
+import { superviseExecution } from '../src/worker/supervision.ts'
+import { TaskRun } from '../src/worker/task-run.ts'
 import { Cluster, createCampaignSpec, TEST_PERMISSIONS } from './support/cluster.ts'
 import { STEP_CPU_TIME_MS, STEP_FUEL, SteppingExecutor } from './support/stepping-executor.ts'
 
@@ -66,6 +67,8 @@ describe('a task run', () => {
     clock: time,
     timers: time,
     lostWork: { add: () => {} },
+    onMemory: () => {},
+    storage: { room: () => 0 },
     throttle: new CpuThrottle({ clock: time, timers: time }),
     cpuTimeTracker: new CpuTimeTracker({ timers: time, logger: silentLogger }),
   })

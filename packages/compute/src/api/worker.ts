@@ -41,8 +41,13 @@ export interface Worker extends Startable {
   admit(work: AllowedWorkLevel): void
   /** Limits all tasks together to a percentage of all CPUs (initially 100), if the system can freeze tasks. */
   limit(percent: number): void
-  /** Sets the number of concurrent tasks, at least 1. Tasks that are already running continue. */
-  setSlots(slots: number): void
+  /**
+   * Sets the highest number of concurrent tasks, at least 1. Tasks that are already running continue.
+   * @param memoryBytes the memory of all tasks together, by default unlimited. The newest are suspended while they exceed it.
+   */
+  setSlots(slots: number, memoryBytes?: number): void
+  /** The bytes sent and received under all consents since the worker was created. */
+  transferredBytes(): number
   /** Resolves when every process started under these consents has exited. */
   untilStopped(consents: readonly string[]): Promise<void>
   /** @deprecated Use `untilStopped`. */

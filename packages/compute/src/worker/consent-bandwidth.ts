@@ -25,6 +25,7 @@ interface Account {
 export class ConsentBandwidthLimiter {
   readonly #components: ConsentBandwidthLimiterComponents
   readonly #accounts = new Map<string, Account>()
+  #transferred = 0
 
   constructor(components: ConsentBandwidthLimiterComponents) {
     this.#components = components
@@ -32,6 +33,11 @@ export class ConsentBandwidthLimiter {
 
   get size(): number {
     return this.#accounts.size
+  }
+
+  /** The bytes sent and received under all consents so far. */
+  get transferred(): number {
+    return this.#transferred
   }
 
   /** Drops the token bucket of each ended consent, once the bucket has refilled and no transfer is waiting. */
@@ -63,7 +69,7 @@ export class ConsentBandwidthLimiter {
   async take(token: string, bytes: number, priority: TransferPriority, limit?: WaitLimit): Promise<void> {
     const account = this.#accountOf(token)
     await account?.bucket.take(wireBytes(bytes), priority, limit)
-    account?.meter.add(wireBytes(bytes))
+    this.#count(account, wireBytes(bytes))
   }
 
   /**
@@ -74,7 +80,7 @@ export class ConsentBandwidthLimiter {
   received(from: NodeId, token: string | undefined, bytes: number): void {
     const account = this.#accountFor(from, token)
     account?.bucket.charge(wireBytes(bytes))
-    account?.meter.add(wireBytes(bytes))
+    this.#count(account, wireBytes(bytes))
   }
 
   /** Resolves when a response of `bytes` to a received message may be sent. */
@@ -87,7 +93,7 @@ export class ConsentBandwidthLimiter {
     const account = this.#accountFor(from, token)
     const all = Math.ceil(bytes * OVERHEAD_FACTOR)
     await account?.bucket.take(all, 'message', { signal })
-    account?.meter.add(all)
+    this.#count(account, all)
   }
 
   /** Corrects the charge for a transfer whose size was estimated as `taken` bytes, but was in fact `received` bytes. */
@@ -96,7 +102,13 @@ export class ConsentBandwidthLimiter {
     const more = wireBytes(received) - wireBytes(taken)
     if (more > 0) account?.bucket.charge(more)
     else account?.bucket.refund(-more)
-    account?.meter.add(more)
+    this.#count(account, more)
+  }
+
+  #count(account: Account | undefined, bytes: number): void {
+    if (account === undefined) return
+    account.meter.add(bytes)
+    this.#transferred += bytes
   }
 
   /** Returns the consent's bandwidth account, creating it if needed; undefined if the consent is unknown. */

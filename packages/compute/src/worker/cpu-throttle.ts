@@ -13,6 +13,7 @@ interface TrackedExecution {
   readonly execution: RunningTaskHandle
   /** Called if the task cannot be frozen, in which case it must be killed. */
   readonly onUnfreezable: (error: unknown) => void
+  readonly onMemory: ((bytes: number) => void) | undefined
   isFrozen: boolean
   /** CPU time counted so far. */
   counted: Milliseconds
@@ -27,9 +28,9 @@ export interface PeakTaskUsage {
   readonly memoryBytes: number
 }
 
-/** Intervals for sampling CPU use, with and without a CPU limit. */
+/** Intervals for sampling, with and without a CPU limit. Both are short, because a task can fill a gigabyte in a second. */
 const THROTTLE_PERIOD: Milliseconds = 100
-const SAMPLE_PERIOD: Milliseconds = 1000
+const SAMPLE_PERIOD: Milliseconds = 250
 
 /** Freezes and thaws all running tasks together: on request, and briefly whenever they exceed the CPU limit. */
 export class CpuThrottle {
@@ -55,10 +56,15 @@ export class CpuThrottle {
     this.#all = new RateMeter(clock)
   }
 
-  /** Tracks an execution until the returned function is called. */
-  add(consent: string, execution: RunningTaskHandle, onUnfreezable: (error: unknown) => void): () => void {
+  /** Tracks an execution until the returned function is called. `onMemory` receives each sample of its peak memory. */
+  add(
+    consent: string,
+    execution: RunningTaskHandle,
+    onUnfreezable: (error: unknown) => void,
+    onMemory?: (bytes: number) => void,
+  ): () => void {
     const fresh = { isFrozen: false, counted: 0, processor: new RateMeter(this.#clock), memoryBytes: 0 }
-    const running = { consent, execution, onUnfreezable, ...fresh }
+    const running = { consent, execution, onUnfreezable, onMemory, ...fresh }
     this.#running.add(running)
     this.#applyFreeze()
     return () => {
@@ -87,6 +93,11 @@ export class CpuThrottle {
   /** The number of CPUs that all tasks together keep busy. */
   get processors(): number {
     return this.#all.perSecond / 1000
+  }
+
+  /** The peak memory of all running tasks together. */
+  get memoryBytes(): number {
+    return [...this.#running].reduce((sum, { memoryBytes }) => sum + memoryBytes, 0)
   }
 
   /** The CPU limit, or infinity if there is none. */
@@ -154,6 +165,7 @@ export class CpuThrottle {
     running.counted += more
     running.processor.add(more)
     running.memoryBytes = use?.peakMemoryBytes ?? running.memoryBytes
+    running.onMemory?.(running.memoryBytes)
     this.#all.add(more)
     this.#spent += more
   }

@@ -15,14 +15,8 @@ import type { NonceSource } from './nonces.ts'
 import type { Prefetcher } from './prefetcher.ts'
 import type { SharedImageCache } from './shared-images.ts'
 import type { WorkerLease } from './state.ts'
-import {
-  type RunnableTask,
-  requestCheckpoint,
-  startTask,
-  superviseExecution,
-  TaskRun,
-  type TaskRunContext,
-} from './task-run.ts'
+import { requestCheckpoint, superviseExecution } from './supervision.ts'
+import { type RunnableTask, startTask, TaskRun, type TaskRunContext } from './task-run.ts'
 
 export interface ExecutionContext extends TaskRunContext {
   readonly journal: LeaseJournal

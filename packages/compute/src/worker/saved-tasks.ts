@@ -9,13 +9,14 @@ import {
   isErrorCode,
   type Milliseconds,
 } from '@askee/core'
-import type { Checkpoint } from '@askee/sandbox'
+import { type Checkpoint, MIN_SPOOLED_BYTES, type SpooledCheckpoint } from '@askee/sandbox'
 import { z } from 'zod'
 import {
   decodeChunkIndex,
   encodeChunkIndex,
   joinCheckpoint,
   MAX_CHUNK_INDEX_BYTES,
+  totalBytes,
 } from '../protocol/checkpoint-index.ts'
 import {
   boundedBytesField,
@@ -64,8 +65,8 @@ const savedSchema = z.strictObject({
 export type SavedTask = z.output<typeof savedSchema>
 
 /** A task's checkpoint, with the fuel and time used to reach it. */
-export interface TaskSnapshot {
-  readonly checkpoint: Checkpoint
+export interface TaskSnapshot<Content = Checkpoint | SpooledCheckpoint> {
+  readonly checkpoint: Content
   readonly fuel: Fuel
   /** CPU time on this machine, which counts against the time limit. */
   readonly spent: Milliseconds
@@ -129,19 +130,32 @@ export class SavedTaskStore {
     }
   }
 
+  /** Stores a checkpoint while it arrives, for `save`. The caller must release it. See `CheckpointStore.spool`. */
+  spool(
+    permit: Permit,
+    parts: AsyncIterable<Uint8Array>,
+    bytes: number,
+  ): Promise<StoredCheckpoint | Checkpoint> {
+    return this.#store.spool(permit, parts, bytes, (digest) => this.#references.has(digest))
+  }
+
   /** Saves a task's checkpoint. Never rejects: if the write fails, the task continues with its older checkpoint. */
   async save(
     permit: Permit,
     lease: WorkerLease,
     { signed, input, bytes, abort }: LeaseData,
-    { checkpoint, ...progress }: TaskSnapshot,
+    { checkpoint, ...progress }: TaskSnapshot<Checkpoint | StoredCheckpoint>,
     form: 'chunks' | 'whole',
   ): Promise<StoredCheckpoint | undefined> {
     const { clock, logger, ledger, lostWork } = this.#context
     const { id, task, consent } = lease
     let stored: StoredCheckpoint | undefined
     try {
-      stored = await this.#store.write(permit, checkpoint, form, (digest) => this.#references.has(digest))
+      if ('retain' in checkpoint) {
+        stored = checkpoint
+        stored.retain()
+      } else
+        stored = await this.#store.write(permit, checkpoint, form, (digest) => this.#references.has(digest))
       const left = Math.max(MIN_LEASE_LEFT, Math.floor(lease.expires - clock.now()))
       const about = { lease: id, task, consent, manifest: signed.bytes, input, bytes, left }
       const index = encodeChunkIndex(stored.chunks)
@@ -176,15 +190,21 @@ export class SavedTaskStore {
     return { stored, fuel: record.fuel, cpuTime: Math.floor(record.spent + (record.inherited ?? 0)) }
   }
 
-  /** Loads the task's local checkpoint. If it is damaged or partly evicted, deletes it and returns undefined. */
+  /** Loads the task's local checkpoint, or opens a large one. If it is damaged or partly evicted, deletes it instead. */
   async load(permit: Permit, task: Task): Promise<TaskSnapshot | undefined> {
     const { gated, logger, lostWork } = this.#context
     const record = this.#entries.get(keyOf(task))?.record
     if (record === undefined) return undefined
     const read = ({ digest }: { digest: Digest }) => gated.kept(permit, digest)
+    const open = async (index: Uint8Array): Promise<TaskSnapshot['checkpoint']> => {
+      const chunks = decodeChunkIndex(index)
+      return totalBytes(chunks) < MIN_SPOOLED_BYTES
+        ? joinCheckpoint(chunks, read)
+        : this.#store.open(permit, chunks)
+    }
     const checkpoint = await (record.index === undefined
       ? read({ digest: record.checkpoint })
-      : joinCheckpoint(decodeChunkIndex(record.index), read)
+      : open(record.index)
     ).catch(() => undefined)
     const { fuel, spent, inherited } = record
     const isIntact = record.index === undefined || digestOf(record.index) === record.checkpoint

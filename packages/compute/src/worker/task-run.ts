@@ -1,28 +1,31 @@
-import { AskeeError, errorCode, type Fuel, type Milliseconds } from '@askee/core'
-import type { ExecutionOutcome, ExecutionRequest, RunningTaskHandle, SharedImageReader } from '@askee/sandbox'
+import { AskeeError, type Fuel, type Milliseconds } from '@askee/core'
+import type {
+  Checkpoint,
+  ExecutionOutcome,
+  ExecutionRequest,
+  RunningTaskHandle,
+  SharedImageReader,
+} from '@askee/sandbox'
 import { VOLUNTEER_MEMORY_LIMIT_CODE, VOLUNTEER_TIME_LIMIT_CODE } from '../coordinator/failures.ts'
 import type { CheckpointExchange } from './checkpoint-exchange.ts'
-import {
-  MIN_CPU_TIME_TO_CHECKPOINT,
-  planNextCheckpoint,
-  shouldReportCheckpoint,
-} from './checkpoint-policy.ts'
-import type { WorkerContext } from './context.ts'
-import type { CpuThrottle } from './cpu-throttle.ts'
-import type { CpuTimeTracker } from './cpu-time-tracker.ts'
+import { planNextCheckpoint, shouldReportCheckpoint } from './checkpoint-policy.ts'
+import type { StoredCheckpoint } from './checkpoint-store.ts'
 import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
-import { type LeaseData, permitOf } from './lease-data.ts'
-import type { LostWorkReporter } from './lost-work.ts'
+import type { LeaseData } from './lease-data.ts'
 import type { SavedTaskStore, TaskSnapshot } from './saved-tasks.ts'
 import type { WorkerLease } from './state.ts'
 import type { InstrumentedModule } from './stored-modules.ts'
+import {
+  canSave,
+  requestCheckpoint,
+  type SupervisionContext,
+  superviseExecution,
+  type TaskProcessOutcome,
+} from './supervision.ts'
 
-export interface TaskRunContext extends WorkerContext {
-  readonly throttle: CpuThrottle
+export interface TaskRunContext extends SupervisionContext {
   readonly saved: SavedTaskStore
   readonly exchange: CheckpointExchange
-  readonly lostWork: LostWorkReporter
-  readonly cpuTimeTracker: CpuTimeTracker
 }
 
 export interface RunnableTask extends Pick<InstrumentedModule, 'bytes' | 'memoryBytes'> {
@@ -35,25 +38,12 @@ export interface RunnableTask extends Pick<InstrumentedModule, 'bytes' | 'memory
   readonly shared?: SharedImageReader | undefined
 }
 
-export interface TaskProcessOutcome {
-  readonly outcome: ExecutionOutcome
-  /** CPU time on this machine. */
-  readonly spent: Milliseconds
-}
-
 /** Interval between checks of a running task's CPU time. */
 const POLL_PERIOD: Milliseconds = 1000
 /** Maximum interval between progress reports. The interval grows with the task's running time. */
 const MAX_PROGRESS_PERIOD: Milliseconds = 30_000
 /** Reports are no more frequent than heartbeats, up to this interval. A report renews a lease for at most ten minutes. */
 const MAX_PACED_PERIOD: Milliseconds = 240_000
-/** How long an interrupted task may take to save its checkpoint before it is killed. Large tasks get longer. */
-const SUSPEND_TIMEOUT: Milliseconds = 20_000
-const SUSPEND_TIMEOUT_PER_GIB: Milliseconds = 60_000
-/** CPU time that an interrupted task may use to finish its current step. Large tasks get more. */
-const SUSPEND_CPU_TIME: Milliseconds = 1000
-const SUSPEND_CPU_TIME_PER_GIB: Milliseconds = 2000
-const SUSPEND_POLL_PERIOD: Milliseconds = 100
 
 interface Segment {
   readonly execution: RunningTaskHandle
@@ -72,6 +62,8 @@ export class TaskRun {
   #reportedAt: Milliseconds
   #progress: TaskSnapshot | undefined
   #fuel = 0n as Fuel
+  /** The newest spooled checkpoint. The run holds a reference, because it resumes from it even if it could not be recorded. */
+  #spooled: Promise<StoredCheckpoint | undefined> | undefined
 
   constructor(context: TaskRunContext, task: RunnableTask) {
     this.#context = context
@@ -105,6 +97,7 @@ export class TaskRun {
       }
     } finally {
       exchange.withdraw(lease.id)
+      await this.#spooled?.then((stored) => stored?.release('delete'))
     }
   }
 
@@ -120,6 +113,8 @@ export class TaskRun {
       return undefined
     }
     if (outcome.kind === 'fault' && outcome.code === 'fault/bad-checkpoint' && this.#progress) {
+      // A read that failed because the consent is suspended must not delete the checkpoint.
+      this.#context.gated.check(permit)
       // The checkpoint is damaged, or was made by another version of the determinism pass.
       lostWork.add(permit, {
         task: lease.task,
@@ -128,7 +123,8 @@ export class TaskRun {
         cpuTime: this.#position(spent).cpuTime,
       })
       saved.forget(lease)
-      this.#progress = undefined
+      // Damage to a large local checkpoint shows only now, and the requester may have another.
+      this.#progress = 'read' in this.#progress.checkpoint ? await this.#load() : undefined
       return undefined
     }
     if (outcome.kind === 'fault') {
@@ -177,13 +173,18 @@ export class TaskRun {
     // A scheduled stop cannot be cancelled, so the largest size is assumed until the first checkpoint is made.
     const expectedBytes = last?.bytes ?? Math.min(this.#task.memoryBytes, limits.processBytes)
     const execution = await startTask(gated, this.#task, left, {
-      ...(stopAt < permit.manifest.resources.fuel && hasMemoryToSave(expectedBytes) && { stopAt }),
-      ...(from && { resumeFrom: from.checkpoint }),
+      ...(stopAt < permit.manifest.resources.fuel &&
+        canSave(this.#context, permit.consent, expectedBytes) && { stopAt }),
+      ...(from &&
+        ('read' in from.checkpoint ? { resumeFromSpool: from.checkpoint } : { resumeFrom: from.checkpoint })),
+      ...(this.#context.exchange.formOf(permit, last?.bytes ?? 0) === 'chunks' && {
+        spool: (parts, bytes) => this.#spool(parts, bytes),
+      }),
       onProgress: ({ fuel }) => {
         this.#fuel = fuel
       },
     })
-    if (from !== undefined) this.#progress = { ...from, checkpoint: new Uint8Array() }
+    if (from?.checkpoint instanceof Uint8Array) this.#progress = { ...from, checkpoint: new Uint8Array() }
     data.ends = clock.now() + left
     return { execution, before, limits, period }
   }
@@ -202,15 +203,15 @@ export class TaskRun {
       // Limits that the owner has lowered meanwhile apply from the next process on.
       const isNarrowed = current.cpuTime < limits.cpuTime || current.processBytes < limits.processBytes
       const isDue = cpuTime >= period
-      const canSave = isDue && hasMemoryToSave(peakMemoryBytes)
-      if (isDue && !canSave)
+      const shouldSave = isDue && canSave(this.#context, permit.consent, peakMemoryBytes)
+      if (isDue && !shouldSave)
         this.#context.lostWork.add(permit, {
           task: lease.task,
           kind: 'checkpoint-failed',
           code: 'checkpoint/memory',
           cpuTime: 0,
         })
-      if (canSave || isNarrowed) {
+      if (shouldSave || isNarrowed) {
         if (!(await requestCheckpoint(execution)) && isNarrowed)
           await execution.kill('the consent was narrowed')
       }
@@ -243,17 +244,28 @@ export class TaskRun {
     }
   }
 
+  #spool(parts: AsyncIterable<Uint8Array>, bytes: number): Promise<StoredCheckpoint | Checkpoint> {
+    void this.#spooled?.then((previous) => previous?.release('delete'))
+    const spooling = this.#context.saved.spool(this.#task.permit, parts, bytes)
+    this.#spooled = spooling.then(
+      (result) => ('release' in result ? result : undefined),
+      () => undefined,
+    )
+    return spooling
+  }
+
   async #save(
-    { checkpoint, fuel }: ExecutionOutcome & { kind: 'checkpointed' },
+    { fuel, ...outcome }: ExecutionOutcome & { kind: 'checkpointed' },
     spent: Milliseconds,
   ): Promise<void> {
     const { saved, exchange, leases, clock, init, intervalOf } = this.#context
     const { permit, lease, data } = this.#task
     const previous = this.#progress?.fuel ?? 0n
+    const checkpoint = (outcome.spooled && (await this.#spooled)) ?? outcome.checkpoint
     this.#progress = { checkpoint, fuel, spent, inherited: this.#progress?.inherited ?? null }
     this.#fuel = fuel
     const form = exchange.formOf(permit, checkpoint.byteLength)
-    const stored = await saved.save(permit, lease, data, this.#progress, form)
+    const stored = await saved.save(permit, lease, data, { ...this.#progress, checkpoint }, form)
     if (stored === undefined || data.abort.signal.aborted) return
     leases.step({ type: 'checkpointed', now: clock.now(), lease: lease.id })
     const position = this.#position(spent)
@@ -285,88 +297,9 @@ export function startTask(
   gated: ConsentCheckedOperations,
   { permit, digest, bytes, input, shared, memoryBytes }: RunnableTask,
   cpuTime: Milliseconds,
-  options: Pick<ExecutionRequest, 'resumeFrom' | 'stopAt' | 'onProgress'>,
+  options: Pick<ExecutionRequest, 'resumeFrom' | 'resumeFromSpool' | 'spool' | 'stopAt' | 'onProgress'>,
 ): Promise<RunningTaskHandle> {
   const { fuel, outputBytes } = permit.manifest.resources
   const limits = { fuel, memoryBytes, outputBytes, wallTime: cpuTime }
   return gated.run(permit, digest, { module: bytes, input, limits, ...(shared && { shared }), ...options })
-}
-
-/** Supervises a task's process until it exits: applies freezes and the CPU limit, and stops it if its lease ends. */
-export async function superviseExecution(
-  { throttle, cpuTimeTracker, timers, logger, lostWork }: TaskRunContext,
-  { lease, data }: Pick<RunnableTask, 'lease' | 'data'>,
-  execution: RunningTaskHandle,
-): Promise<TaskProcessOutcome> {
-  const { signal } = data.abort
-  const countRest = cpuTimeTracker.count(lease.requester, execution)
-  let killed: Promise<void> | null = null
-  const kill = (): void => {
-    killed = execution.kill(String(signal.reason)).catch(() => undefined)
-  }
-  const suspend = async (): Promise<void> => {
-    const { cpuTime, peakMemoryBytes } = await execution.usage().finally(timers.after(SUSPEND_TIMEOUT, kill))
-    const abandon = (code: string, reason: string): void => {
-      if (killed !== null) return
-      const details = { lease: lease.id, unsavedCpuTimeMs: cpuTime, reason }
-      logger.warn(details, 'a task was stopped without a checkpoint')
-      lostWork.add(permitOf(data), { task: lease.task, kind: 'progress-lost', code, cpuTime })
-      kill()
-    }
-    if (cpuTime < MIN_CPU_TIME_TO_CHECKPOINT) return kill()
-    // Lack of memory may be why the task is stopped.
-    if (!hasMemoryToSave(peakMemoryBytes)) return abandon('checkpoint/memory', 'not enough free memory')
-    const gib = peakMemoryBytes / 1024 ** 3
-    const timeout = SUSPEND_TIMEOUT + gib * SUSPEND_TIMEOUT_PER_GIB
-    void execution.outcome.then(
-      timers.after(timeout, () => abandon('checkpoint/timeout', 'saving it took too long')),
-    )
-    // A task with very long steps must not keep computing while the owner uses the machine.
-    const maxCpuTime = cpuTime + SUSPEND_CPU_TIME + gib * SUSPEND_CPU_TIME_PER_GIB
-    const poll = async (): Promise<void> => {
-      if ((await execution.usage()).cpuTime > maxCpuTime)
-        abandon('checkpoint/long-step', 'its current step is too long')
-    }
-    void execution.outcome.then(timers.every(SUSPEND_POLL_PERIOD, () => void poll().catch(() => undefined)))
-    if (!(await requestCheckpoint(execution)))
-      abandon('checkpoint/unsupported', 'its module has no checkpoints')
-  }
-  const onAbort = (): void => {
-    if (data.suspension === null) kill()
-    else {
-      data.suspension.signal.addEventListener('abort', kill, { once: true })
-      suspend().catch(kill)
-    }
-  }
-  let isUnstoppable = false
-  const over = throttle.add(lease.consent, execution, () => {
-    isUnstoppable = true
-    kill()
-  })
-  if (signal.aborted) kill()
-  else signal.addEventListener('abort', onAbort, { once: true })
-  const outcome = await execution.outcome
-  signal.removeEventListener('abort', onAbort)
-  over()
-  await killed
-  if (isUnstoppable && outcome.kind === 'killed') {
-    throw new AskeeError('consent/suspended', 'the task must pause now, and this system cannot freeze it')
-  }
-  return { outcome, spent: (await countRest()).cpuTime }
-}
-
-/** Whether the machine has enough free memory to checkpoint a task of this size, which takes two copies of the task's state. */
-function hasMemoryToSave(bytes: number): boolean {
-  return 2 * bytes < process.availableMemory()
-}
-
-/** Requests a checkpoint after the current step. Returns false if the module does not support checkpoints. */
-export async function requestCheckpoint(execution: RunningTaskHandle): Promise<boolean> {
-  try {
-    await execution.checkpoint()
-    return true
-  } catch (error) {
-    if (errorCode(error) !== 'sandbox/not-stepwise') throw error
-    return false
-  }
 }

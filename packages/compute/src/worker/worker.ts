@@ -46,6 +46,9 @@ import { restoreLeases } from './restore.ts'
 import { assertRevealable, revealResults } from './reveal.ts'
 import { SavedTaskStore } from './saved-tasks.ts'
 import { SharedImageCache } from './shared-images.ts'
+import type { SlotLimits } from './slot-count.ts'
+import { SlotPlanner } from './slot-planner.ts'
+import type { WorkerLease } from './state.ts'
 import { buildWorkerStatus, estimateRunningTaskProgress } from './status.ts'
 import { TraceService } from './trace-service.ts'
 
@@ -68,6 +71,8 @@ class VolunteerWorker implements Worker {
   readonly #finder: CampaignFinder
   readonly #cleanup: (() => void)[] = []
   #allowedWork: AllowedWorkLevel = 'all'
+  readonly #planner = new SlotPlanner()
+  #limits: SlotLimits
   #abort = new AbortController()
   #ledger: Ledger | null = null
   #stopBeating = (): void => {}
@@ -75,6 +80,7 @@ class VolunteerWorker implements Worker {
 
   constructor(components: WorkerComponents, init: Required<WorkerInit>) {
     const { slots, processors, memoryBytes, requesterReputation } = init
+    this.#limits = { slots, memoryBytes: Number.POSITIVE_INFINITY }
     const limiters = {
       bandwidth: new ConsentBandwidthLimiter(components),
       storage: new StorageQuotaManager(components),
@@ -107,6 +113,7 @@ class VolunteerWorker implements Worker {
       modules: new ModuleCache(context),
       images: new SharedImageCache({ ...context, swarm: this.#swarm }),
       slots: new Semaphore(slots),
+      onMemory: (lease, bytes) => this.#onMemory(lease, bytes),
       throttle: new CpuThrottle(context),
       cpuTimeTracker: new CpuTimeTracker(context),
       nonces: createNonceSource(components.identity),
@@ -276,13 +283,13 @@ class VolunteerWorker implements Worker {
     throttle.limit(percent >= 100 ? Number.POSITIVE_INFINITY : (percent / 100) * init.processors)
   }
 
-  setSlots(count: number): void {
-    const { clock, leases, slots } = this.#context
-    if (leases.state.config.slots === count) return
-    leases.setSlots(count)
-    slots.resize(count)
-    this.#finder.repeat()
-    leases.step({ type: 'sweep', now: clock.now() })
+  setSlots(slots: number, memoryBytes = Number.POSITIVE_INFINITY): void {
+    this.#limits = { slots, memoryBytes }
+    this.#planSlots()
+  }
+
+  transferredBytes(): number {
+    return this.#context.bandwidth.transferred
   }
 
   quiet(consents: readonly string[]): Promise<void> {
@@ -291,6 +298,30 @@ class VolunteerWorker implements Worker {
 
   untilStopped(consents: readonly string[]): Promise<void> {
     return this.#context.running.settled(consents)
+  }
+
+  #onMemory(lease: WorkerLease, bytes: number): void {
+    const { slots, memoryBytes } = this.#limits
+    // Small tasks can wait for the next heartbeat.
+    if (this.#planner.record(lease, bytes) && bytes > memoryBytes / slots) this.#planSlots()
+  }
+
+  #planSlots(): void {
+    const { clock, logger, leases, slots } = this.#context
+    const { slots: count, suspend } = this.#planner.plan(this.#limits, leases.all())
+    if (leases.state.config.slots !== count) {
+      leases.setSlots(count)
+      slots.resize(count)
+      this.#finder.repeat()
+      leases.step({ type: 'sweep', now: clock.now() })
+    }
+    // A frozen task could not save itself, and does not grow.
+    if (suspend.length === 0 || leases.state.allowedWork === 'frozen') return
+    logger.info(
+      { leases: suspend, slots: count },
+      'the newest tasks are suspended until there is memory for them',
+    )
+    leases.step({ type: 'preempted', now: clock.now(), leases: suspend })
   }
 
   #consentToServe(peer: NodeId, digest: Digest): string | undefined {
@@ -302,8 +333,10 @@ class VolunteerWorker implements Worker {
     const { leaseData, endedLeases, storage, journal, isPaused } = this.#context
     if (effect.type === 'start') this.#runner.begin(effect.lease)
     else if (effect.type === 'suspend') leaseData.suspend(effect.lease)
-    else if (effect.type === 'commit') this.#outboxes.commit(effect)
-    else if (effect.type === 'report') {
+    else if (effect.type === 'commit') {
+      this.#planner.complete(this.#context.leases.get(effect.lease))
+      this.#outboxes.commit(effect)
+    } else if (effect.type === 'report') {
       const { lease, requester, code, until } = effect
       endedLeases.add(lease, requester, code)
       this.#onLeaseRefused(requester, code)
@@ -386,6 +419,7 @@ class VolunteerWorker implements Worker {
     journal.flush()
     prefetcher.update()
     void lostWork.flush()
+    this.#planSlots()
     this.#finder.poll()
     this.#context.bandwidth.prune()
     this.#outboxes.prune(new Set(leases.all().map(({ campaign }) => campaign)))
