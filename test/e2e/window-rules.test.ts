@@ -68,6 +68,8 @@ describe.skipIf(!isChromiumInstalled)(
       await page.click('label:has-text("Quiet")')
       await page.selectOption('#rule-battery', '50 %')
       await page.selectOption('#rule-metered', 'it works')
+      await page.selectOption('#rule-traffic', '20 GB')
+      await page.check('#rule-stayAwake')
       await page.fill('#rule-programs', 'steam; "node", ')
       await page.waitForSelector('text=Askee itself runs as one of these programs')
       expect(await page.textContent('main')).toContain(
@@ -91,6 +93,7 @@ describe.skipIf(!isChromiumInstalled)(
         'Sunday: 3:00-24:00',
       ])
       expect(rules).toMatchObject({ away: 25, battery: 50, metered: 'work', programs: ['steam', 'node'] })
+      expect(rules).toMatchObject({ traffic: 20, stayAwake: true })
       expect(complaints).toEqual([])
     })
 

@@ -98,7 +98,9 @@ describe.skipIf(!isChromiumInstalled)('the dashboard (needs Chromium at /usr/bin
     // Scanning alone grants nothing.
     expect(await volunteer.client.consents()).toEqual([])
 
-    await page.selectOption('#limit-cpuPercentMax', { index: 1 })
+    await page.selectOption('#limit-cpuPercentMax', '25 %')
+    await page.waitForSelector('#processors:has-text("Up to 0.25 of your")')
+    await page.check('#rule-stayAwake')
     await page.click('text=Full terms')
     await page.waitForSelector('pre:has-text("up to 25 %")')
     const terms = await page.textContent('pre')
@@ -106,6 +108,7 @@ describe.skipIf(!isChromiumInstalled)('the dashboard (needs Chromium at /usr/bin
     await page.waitForSelector('h1:has-text("waits for work")')
     const [consent] = await volunteer.client.consents()
     expect(consent).toMatchObject({ live: true, purpose: PURPOSE, limits: { cpuPercentMax: 25 } })
+    expect((await volunteer.client.rules()).rules.stayAwake).toBe(true)
     const digest = await crypto.subtle.digest('SHA-256', new TextEncoder().encode(terms ?? ''))
     expect(consent?.textDigest).toBe(Buffer.from(digest).toString('hex'))
 
@@ -256,7 +259,7 @@ describe.skipIf(!isChromiumInstalled)('the dashboard (needs Chromium at /usr/bin
     await page.waitForSelector('button:text-is("Agree"):enabled')
     await page.evaluate(`(async () => {
       const choice = document.getElementById('limit-cpuPercentMax')
-      choice.selectedIndex = 1
+      choice.selectedIndex = 2
       choice.dispatchEvent(new Event('change', { bubbles: true }))
       await new Promise((resolve) => setTimeout(resolve))
       ;[...document.querySelectorAll('button')].find((one) => one.textContent === 'Agree').click()

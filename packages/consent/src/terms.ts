@@ -114,11 +114,11 @@ export const LIMIT_NAMES = Object.keys(CONSENT_LIMIT_DEFINITIONS) as readonly Li
 
 /**
  * The limits that a new invitation asks for by default. They are high enough for real programs. They are only upper bounds,
- * so they do not reserve any of the volunteer's resources.
+ * so they do not reserve any of the volunteer's resources. Tasks get whole CPUs, and the volunteer's rules say how many.
  */
 export const INVITATION_LIMITS: ConsentLimitValues = {
   ...mapLimits((name) => CONSENT_LIMIT_DEFINITIONS[name].usual),
-  cpuPercentMax: 50,
+  cpuPercentMax: 100,
   ramMbMax: 2048,
   storageGbMax: 10,
   maxDurationHours: 8,

@@ -197,3 +197,24 @@ describe('the rules file', () => {
     )
   })
 })
+
+describe('the rules for sleep and traffic', () => {
+  it.each([
+    ['Stay Awake = YES', { stayAwake: true }],
+    ['wach bleiben;ja', { stayAwake: true }],
+    ['stay awake: no\ntraffic: off', {}],
+    ['traffic: 20 GB a month', { traffic: 20 }],
+    ['Datenvolumen: 1,5GB/Monat', { traffic: 1.5 }],
+    ['traffic,1234 mb', { traffic: 1.234 }],
+    ['traffic: 2 TB', { traffic: 2000 }],
+  ])('GOV-3 GOV-8 are read from %j, and written back', (text, expected) => {
+    const rules = parseRulesFile(text)
+    expect(rules).toStrictEqual({ ...DEFAULT_RULES, ...expected })
+    expect(parseRulesFile(formatRulesFile(rules))).toStrictEqual(rules)
+  })
+
+  it.each(['traffic: 20', 'traffic: 0 GB', 'traffic: 1,500 MB', 'traffic: 5 GB a day', 'stay awake: maybe'])(
+    'GOV-3 refuse %j with advice',
+    (text) => expect(() => parseRulesFile(text)).toThrow(/line 1: .* Write /),
+  )
+})

@@ -41,10 +41,10 @@ interface CreateOptions extends ClientOptions, ConsentTermOptions, PageOptions {
   svg?: string
 }
 
-const { cpuPercentMax, ramMbMax, maxDurationHours, storageGbMax } = INVITATION_LIMITS
+const { ramMbMax, maxDurationHours, storageGbMax } = INVITATION_LIMITS
 const DEFAULTS = `
-By default it asks for ${cpuPercentMax} % of a processor, ${ramMbMax} MiB and ${maxDurationHours} hours for each task,
-and ${storageGbMax} GB of disk, for ${INVITATION_LIFETIME_MS / 86_400_000} days. Volunteers can lower each.`
+By default it asks for a whole processor, ${ramMbMax} MiB and ${maxDurationHours} hours for each task,
+and ${storageGbMax} GB of disk, for ${INVITATION_LIFETIME_MS / 86_400_000} days. Volunteers can lower each, and their rules say how many tasks run.`
 
 export function createInviteCommand(): Command {
   return new Command('invite')

@@ -13,11 +13,10 @@ import {
   type ConsentTermOptions,
   consentChoicesFromOptions,
 } from './consent/limits.ts'
+import { type AgreementOptions, createStayAwakeOption, offerToStayAwake } from './consent/stay-awake.ts'
 import { readFileArgument } from './files.ts'
 
-interface JoinOptions extends ClientOptions, ConsentTermOptions {
-  acceptTerms?: string
-}
+interface JoinOptions extends ClientOptions, ConsentTermOptions, AgreementOptions {}
 
 export function createJoinCommand(): Command {
   return addConsentTermOptions(createClientCommand('join'))
@@ -29,6 +28,7 @@ export function createJoinCommand(): Command {
       'its link (askee://join/… or https://…), a picture of its code (PNG or JPEG), a domain that publishes it, or the id of an open one',
     )
     .option('--accept-terms <hash>', 'agree without being asked: SHA-256 of the terms as printed')
+    .addOption(createStayAwakeOption())
     .action(join)
 }
 
@@ -40,6 +40,7 @@ async function join(invitation: string, options: JoinOptions): Promise<void> {
   const prompt = await buildConsentPrompt(client, id, consentChoicesFromOptions(options))
   const textDigest = await askForAgreement(prompt, options.acceptTerms)
   const { expires } = await client.agree(id, textDigest)
+  await offerToStayAwake(client, options)
   const agreed = `You agreed, until ${formatLocalTime(expires)} (consent ${id}).\nWhether it works now, and why or why not: askee why\nEnd it at any time: askee consent revoke ${id.slice(0, 8)}`
   printResult(options, { consent: id, until: expires }, makeCommandsPasteable(agreed))
 }

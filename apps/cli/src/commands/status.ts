@@ -53,6 +53,8 @@ function statusLines(status: NodeStatusView, mode: Mode, suspended: readonly Con
     ...leaseLines(worker.leases),
     ...campaignLines(status.campaigns, mode),
     `storage   ${(storage.bytes / 1e6).toFixed(1)} of ${megabytes} MB`,
+    ...trafficLines(status.traffic),
+    ...(status.stayAwake === undefined ? [] : [`sleep     ${SLEEP_WORDS[status.stayAwake]}`]),
     ...(status.keyAlarms ?? []).map((text) => `ALARM     ${escapeTerminalText(text)}`),
     ...backupLines(status.backups),
     ...auditLines(status.audit),
@@ -112,6 +114,24 @@ function formatUsage(use: NonNullable<NodeStatusView['consents']['live'][number]
     `a task takes ${of(processor, 1)} % of a processor and ${of(memoryBytes, 1_048_576)} MiB`,
     `all ${of(storageBytes, 1e6)} MB on disk and ${of(bytesPerSecond, 125_000)} Mbit/s`,
   ].join(', ')
+}
+
+const SLEEP_WORDS = {
+  held: 'prevented while it works',
+  off: 'allowed, because nothing runs',
+  battery: 'allowed, because it is on battery',
+  unavailable: 'cannot be prevented on this system: turn it off in the power settings',
+} as const
+
+function trafficLines(traffic: NodeStatusView['traffic']): string[] {
+  if (traffic === undefined) return []
+  const { monthBytes, previousMonthBytes, totalBytes, capBytes } = traffic
+  const size = (bytes: number): string =>
+    bytes < 1e9 ? `${decimal(bytes / 1e6)} MB` : `${decimal(bytes / 1e9)} GB`
+  const cap = capBytes === null ? 'no cap' : `cap ${size(capBytes)}`
+  return [
+    `traffic   ${size(monthBytes)} this month (${cap}), ${size(previousMonthBytes)} last month, ${size(totalBytes)} in all`,
+  ]
 }
 
 function processorLines({ processor }: NodeStatusView['worker']): string[] {

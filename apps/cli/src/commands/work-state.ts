@@ -47,6 +47,7 @@ const REASONS: Readonly<Record<string, string>> = {
   'rules/only-while-here': 'Your rules allow work only while you are here.',
   'rules/program': 'A program is running that blocks work under your rules.',
   'rules/battery-low': 'The battery is low.',
+  'rules/traffic-cap': 'This month’s traffic has reached your cap.',
   'rules/metered': 'The network is metered.',
   'rules/processor-busy': 'Other programs use the processor.',
   'rules/network-busy': 'Other programs use the network.',
@@ -77,6 +78,7 @@ const REMEDIES: Readonly<Record<string, string>> = {
   'person/finishing': 'Continue with: askee resume',
   'person/finished': 'Continue with: askee resume',
   'person/run-anyway': 'End that with: askee resume',
+  'rules/traffic-cap': 'See the cap with: askee rules show',
   'rules/hours': 'See the hours with: askee rules show',
   'rules/user-active': 'Run anyway with: askee resume --for 30m',
   'rules/input-unknown': 'Allow work anyway with the rule: here: quiet',
@@ -112,6 +114,7 @@ const UNITS: Readonly<Record<string, string>> = {
   'rules/processor-busy': ' %',
   'rules/network-busy': ' Mbit/s',
   'rules/memory-full': ' %',
+  'rules/traffic-cap': ' GB',
 }
 
 function formatMeasurement({ code, measured, threshold }: StateReasonView): string {

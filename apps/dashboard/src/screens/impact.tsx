@@ -1,8 +1,8 @@
 import type { JSX } from 'preact'
 import { useAgentQuery, useStatus } from '../agent/connection.ts'
 import { BarChart } from '../components/bar-chart.tsx'
-import { Caption, Headline, Loading, Section } from '../components/basics.tsx'
-import { day, duration, energy, messages, work } from '../i18n/index.ts'
+import { Caption, Headline, ListRow, ListSection, Loading, Section } from '../components/basics.tsx'
+import { bytes, day, duration, energy, messages, work } from '../i18n/index.ts'
 import { countCampaignsByDay } from '../impact.ts'
 
 const DAYS = 14
@@ -19,6 +19,7 @@ export function ImpactScreen(): JSX.Element {
   const history = useAgentQuery((agent) => agent.consentHistory())
   if (status.value === undefined) return <Loading error={status.error} />
   const { completed, credit, worked = {} } = status.value.worker
+  const { traffic } = status.value
   const nameOf = (requester: string): string => {
     const own = consents.value?.filter((consent) => consent.requester === requester) ?? []
     const name = (own.find(({ live }) => live) ?? own[0])?.name ?? null
@@ -56,6 +57,20 @@ export function ImpactScreen(): JSX.Element {
             <span class="quiet">{text.assumed(...WATTS)}</span>
           </p>
         </Section>
+      )}
+      {traffic !== undefined && (
+        <ListSection title={text.traffic}>
+          <ListRow
+            name={text.thisMonth}
+            value={
+              traffic.capBytes === null
+                ? bytes(traffic.monthBytes)
+                : text.ofCap(bytes(traffic.monthBytes), bytes(traffic.capBytes))
+            }
+          />
+          <ListRow name={text.lastMonth} value={bytes(traffic.previousMonthBytes)} />
+          <ListRow name={text.inAll} value={bytes(traffic.totalBytes)} />
+        </ListSection>
       )}
       {history.value?.some(({ act }) => act === 'used') && (
         <Section title={text.activity} note={text.activityNote}>

@@ -2,11 +2,12 @@ import type { ConsentPreviewView, VolunteerChoices } from '@askee/client'
 import { AskeeError, errorText } from '@askee/core'
 import type { JSX } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { getControlClient, useStatus } from '../agent/connection.ts'
+import { getControlClient, useAgentQuery, useStatus } from '../agent/connection.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Headline, Section } from '../components/basics.tsx'
 import { Checkboxes, Dropdown } from '../components/controls.tsx'
 import { TermDifferencesTable } from '../components/differences.tsx'
+import { StayAwakeRow } from '../components/stay-awake.tsx'
 import { messages } from '../i18n/index.ts'
 import { listLimitChoices } from '../invitation/choices.ts'
 import type { Manifest } from '../invitation/manifest.ts'
@@ -24,6 +25,8 @@ export function InvitationConsentForm({ id, manifest }: { id: string; manifest: 
   const { review, error, latest } = useReview(id, choices)
   const act = useActionRunner()
   const isClickable = useClickGuard()
+  const rules = useAgentQuery((agent) => agent.rules()).value?.rules
+  const [stayAwake, setStayAwake] = useState<boolean>()
   const choose = (next: VolunteerChoices): void => setChoices({ ...choices, ...next })
   const agree = async (more?: VolunteerChoices): Promise<void> => {
     const agent = getControlClient()
@@ -34,6 +37,7 @@ export function InvitationConsentForm({ id, manifest }: { id: string; manifest: 
       // The invitation may have expired while the user was reading it.
       throw Date.now() < manifest.exp * 1000 ? error : new AskeeError('invitation/expired', errorText(error))
     }
+    if (stayAwake !== undefined) await agent.setRules({ stayAwake })
     navigateTo('now')
   }
   const decline = async (): Promise<void> => {
@@ -43,6 +47,7 @@ export function InvitationConsentForm({ id, manifest }: { id: string; manifest: 
   const name = manifest.name === undefined ? undefined : messages.quoted(manifest.name)
   const isEmpty = choices.kinds?.length === 0
   const isConfirmed = review?.domainConfirmed === true
+  const cpus = review?.processors
   const agreeing = { actions: act, disabled: !isClickable || act.busy }
   return (
     <>
@@ -64,6 +69,14 @@ export function InvitationConsentForm({ id, manifest }: { id: string; manifest: 
       {review?.differences != null && review.differences.length > 0 && (
         <TermDifferencesTable of={review.differences} />
       )}
+      <Section title={text.here} note={text.hereNote}>
+        <ul class="rows">
+          <li id="processors" aria-live="polite">
+            {cpus ? text.processors(cpus.total, cpus.away, cpus.here) : messages.loading}
+          </li>
+          <StayAwakeRow checked={stayAwake ?? rules?.stayAwake ?? false} onChange={setStayAwake} />
+        </ul>
+      </Section>
       <Section title={text.atMost} note={text.less}>
         <Limits manifest={manifest} choices={choices} choose={choose} />
       </Section>

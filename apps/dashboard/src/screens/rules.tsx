@@ -8,12 +8,13 @@ import {
 } from '@askee/governor/rules'
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import { getControlClient, useAgentQuery } from '../agent/connection.ts'
+import { getControlClient, useAgentQuery, useStatus } from '../agent/connection.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
-import { ErrorAlert, Headline, Icon, ListSection, Loading, Section } from '../components/basics.tsx'
+import { ErrorAlert, Headline, Icon, ListRow, ListSection, Loading, Section } from '../components/basics.tsx'
 import { Button, Choice, optionsOf } from '../components/controls.tsx'
+import { StayAwakeRow } from '../components/stay-awake.tsx'
 import { WeekScheduleGrid } from '../components/week.tsx'
-import { count, megabytes, messages, requesterName } from '../i18n/index.ts'
+import { bytes, count, megabytes, messages, requesterName } from '../i18n/index.ts'
 
 /** Debounce time before changed rules are previewed. */
 const DEBOUNCE_MS = 150
@@ -34,6 +35,9 @@ const CHOICES: Readonly<Record<Limit, readonly (number | null)[]>> = {
   temperature: [60, 70, 80, 90, null],
 }
 
+/** Monthly traffic caps in GB. */
+const TRAFFIC_CAPS = [1, 5, 10, 20, 50, 100, 500, null]
+
 /** The rule editor. @param id the rule to focus */
 export function RulesScreen({ id }: { id: string }): JSX.Element {
   const { value, error, reload } = useAgentQuery((agent) => agent.rules())
@@ -50,7 +54,7 @@ function RulesForm(props: { saved: RulesView; reload: () => void; first: string 
   const [isSaved, setSaved] = useState(false)
   const act = useActionRunner()
   const rules = draft ?? saved.rules
-  const isChanged = JSON.stringify(rules) !== JSON.stringify(saved.rules)
+  const isChanged = serialize(rules) !== serialize(saved.rules)
   const tried = usePreview(isChanged ? rules : undefined)
   const { lastWeek, contradictions, origin } = tried.view ?? saved
   const text = messages.rules
@@ -110,6 +114,7 @@ function RulesForm(props: { saved: RulesView; reload: () => void; first: string 
         </ul>
         <Programs programs={rules.programs} change={change} />
       </Section>
+      <SleepAndTraffic rules={rules} change={change} />
       <PerConsent />
       {(isChanged || isSaved || contradictions.length > 0 || act.error !== undefined) && (
         <div class="answer">
@@ -131,6 +136,11 @@ function RulesForm(props: { saved: RulesView; reload: () => void; first: string 
       )}
     </>
   )
+}
+
+/** Serializes rules for comparison, whatever the order in which the optional ones were set. */
+function serialize({ stayAwake = false, traffic, ...others }: Rules): string {
+  return JSON.stringify([others, stayAwake, traffic])
 }
 
 /** Fetches the agent's preview of unsaved rules. The previous preview stays visible while the next one loads. */
@@ -189,6 +199,32 @@ function ProfilePicker({ away, change }: { away: number; change: Change }): JSX.
         })}
       </ul>
     </fieldset>
+  )
+}
+
+function SleepAndTraffic({ rules, change }: { rules: Rules; change: Change }): JSX.Element {
+  const text = messages.rules
+  const { traffic, stayAwake } = useStatus().value ?? {}
+  const cap = rules.traffic ?? null
+  const caps = TRAFFIC_CAPS.includes(cap) ? TRAFFIC_CAPS : [cap, ...TRAFFIC_CAPS]
+  return (
+    <Section title={text.sleepAndTraffic}>
+      <ul class="rows">
+        <StayAwakeRow
+          checked={rules.stayAwake === true}
+          onChange={(isOn) => change({ stayAwake: isOn || undefined })}
+        />
+        {stayAwake === 'unavailable' && <li class="error">{text.cannotStayAwake}</li>}
+        <Choice
+          id="rule-traffic"
+          label={text.traffic}
+          value={cap}
+          options={caps.map((one) => [one, one === null ? text.off : bytes(one * 1e9)] as const)}
+          onChange={(next) => change({ traffic: next ?? undefined })}
+        />
+        {traffic !== undefined && <ListRow name={text.trafficSoFar} value={bytes(traffic.monthBytes)} />}
+      </ul>
+    </Section>
   )
 }
 

@@ -69,6 +69,7 @@ const RULES: Readonly<Record<string, string>> = {
   'rules/only-while-here': 'away',
   'rules/program': 'programs',
   'rules/battery-low': 'battery',
+  'rules/traffic-cap': 'traffic',
   'rules/metered': 'metered',
   'rules/processor-busy': 'processor',
   'rules/network-busy': 'network',

@@ -81,6 +81,8 @@ export const consentPreviewSchema = z.object({
   differences: z.array(termDifferenceSchema).nullable(),
   /** Whether the domain that the requester claims really lists the requester. Only a lookup within the last day counts. */
   domainConfirmed: z.boolean().default(false),
+  /** This machine's CPUs, and how many of them these terms and the current rules allow together. Older agents omit it. */
+  processors: z.object({ total: z.number().int(), away: z.number(), here: z.number() }).optional(),
 })
 export type ConsentPreviewView = z.output<typeof consentPreviewSchema>
 

@@ -90,6 +90,17 @@ export const statusSchema = z.object({
     worked: z.record(z.string(), z.number()).optional(),
   }),
   storage: z.object({ bytes: z.number(), maxBytes: z.number() }),
+  /** Bytes sent and received by calendar month, and the monthly cap of the rules. Older agents omit it. */
+  traffic: z
+    .object({
+      monthBytes: z.number(),
+      previousMonthBytes: z.number(),
+      totalBytes: z.number(),
+      capBytes: z.number().nullable(),
+    })
+    .optional(),
+  /** Whether the rule `stay awake` keeps the machine awake now (`held`), or why not. Absent without that rule. */
+  stayAwake: z.enum(['off', 'held', 'battery', 'unavailable']).optional(),
   /** The number of backup targets, the time of the newest backup, and problems. Older agents omit it. */
   backups: z
     .object({ places: z.number().int(), newest: z.number().nullable(), alarms: z.array(z.string()) })

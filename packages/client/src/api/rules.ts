@@ -2,10 +2,11 @@ import { MAX_RULES_LENGTH, RULE_WARNING_CODES, rulesSchema } from '@askee/govern
 import { z } from 'zod'
 import { get, post } from '../route.ts'
 
-/** Rules as structured data, or as the text of a rules file. */
+/** Rules as structured data, or as the text of a rules file. `stayAwake` alone changes only that rule. */
 export const rulesRequestSchema = z.union([
   z.strictObject({ rules: rulesSchema }),
   z.strictObject({ text: z.string().max(MAX_RULES_LENGTH) }),
+  z.strictObject({ stayAwake: z.boolean() }),
 ])
 export type RulesRequest = z.input<typeof rulesRequestSchema>
 

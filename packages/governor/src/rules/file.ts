@@ -127,7 +127,10 @@ const NAMES = ['Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday
 
 /** Formats rules as a file that `parseRulesFile` accepts. */
 export function formatRulesFile(rules: Rules): string {
-  const settings = RULES_FILE_SETTINGS.map((one) => `${one.name}: ${one.write(rules)}`)
+  const settings = RULES_FILE_SETTINGS.flatMap(({ name, write }) => {
+    const value = write(rules)
+    return value === undefined ? [] : [`${name}: ${value}`]
+  })
   return [...hoursLines(rules.hours), ...settings, ''].join('\n')
 }
 

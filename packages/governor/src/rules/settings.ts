@@ -9,7 +9,8 @@ export interface RulesFileSetting {
   readonly aliases: readonly string[]
   /** Returns the rules that the value sets, or an error message. */
   read(text: string): Partial<Rules> | string
-  write(rules: Rules): string
+  /** Returns undefined if the setting is left out of the file. */
+  write(rules: Rules): string | undefined
   /** Advice for a value that can be read in two ways; undefined when the value is clear. */
   ambiguity?(text: string): string | undefined
 }
@@ -113,6 +114,18 @@ function activity(field: 'processor' | 'network', unit: RegExp, sign: string, ma
   }
 }
 
+const MEGABYTES: Readonly<Record<string, number>> = { m: 1, g: 1e3, t: 1e6 }
+
+function readTraffic(text: string): Partial<Rules> | string {
+  if (OFF.test(text) || text === 'unlimited') return {}
+  const [, digits = '', unit = ''] =
+    /^([\d.,]+) ?([mgt])b(?: ?(?:a|per|pro|im|\/) ?(?:month|monat))?$/.exec(text) ?? []
+  const traffic = Math.round((parseNumber(digits, /^$/) ?? 0) * (MEGABYTES[unit] ?? 0)) / 1000
+  return inRange(traffic, 1_000_000, 0.001)
+    ? { traffic }
+    : 'Write an amount in MB, GB or TB, such as 20 GB a month, or off.'
+}
+
 export const RULES_FILE_SETTINGS: readonly RulesFileSetting[] = [
   share('away', ['while away', 'abwesend']),
   share('here', ['while here', 'anwesend']),
@@ -156,5 +169,25 @@ export const RULES_FILE_SETTINGS: readonly RulesFileSetting[] = [
       return 'Name at most 100 programs, of 100 characters each.'
     },
     write: ({ programs }) => (programs.length === 0 ? 'none' : programs.join(', ')),
+  },
+  {
+    name: 'stay awake',
+    aliases: ['keep awake', 'stay-awake', 'wach bleiben'],
+    read(text) {
+      if (/^(?:yes|on|true|ja|an)$/.test(text)) return { stayAwake: true }
+      return OFF.test(text) || text === 'false' ? {} : 'Write yes or no.'
+    },
+    write: ({ stayAwake }) => (stayAwake ? 'yes' : undefined),
+  },
+  {
+    name: 'traffic',
+    aliases: ['monthly traffic', 'traffic cap', 'datenvolumen'],
+    read: readTraffic,
+    ambiguity: (text) =>
+      /^[1-9]\d{0,2}[.,]\d{3}(?!\d)/.test(text) ? 'Write it like 1500 MB or 1.5 GB.' : undefined,
+    write({ traffic }) {
+      if (traffic === undefined) return undefined
+      return Number.isInteger(traffic) ? `${traffic} GB a month` : `${Math.round(traffic * 1000)} MB a month`
+    },
   },
 ]

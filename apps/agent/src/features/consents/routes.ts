@@ -1,3 +1,4 @@
+import { availableParallelism } from 'node:os'
 import { dirname } from 'node:path'
 import type {
   consentRoutes,
@@ -11,6 +12,7 @@ import { enforcesCpuLimit } from '@askee/sandbox'
 import type { Components } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 import { toConsentView } from '../../http/views.ts'
+import { countAllowedProcessors } from '../compute/slots.ts'
 import { assertLimitsFitMachine, readMachineCapacity } from './machine-limits.ts'
 import { assertMinimumReputationMet, signOwnManifest, toConsentChoices, toConsentTerms } from './terms.ts'
 
@@ -32,7 +34,14 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
     const { domain, requester } = consents.show(id).manifest
     const domainConfirmed = domain !== null && domains.isConfirmed(domain, requester)
     const domainStatus = domainConfirmed ? 'confirmed' : 'unconfirmed'
-    return { ...consents.review(id, choices, description.tier, processor, domainStatus), domainConfirmed }
+    const preview = consents.review(id, choices, description.tier, processor, domainStatus)
+    // Rules can change, and one hash must serve machines of any size, so these numbers are not part of the text.
+    const machine = { processors: availableParallelism(), slots: components.init.slots }
+    const taskPercent = processor === 'held' ? preview.terms.permissions.resources.cpuPercentMax : 100
+    const allowed = (when: 'away' | 'here'): number =>
+      countAllowedProcessors(machine, components.governorService.rulesService.rules()[when], taskPercent)
+    const processors = { total: machine.processors, away: allowed('away'), here: allowed('here') }
+    return { ...preview, domainConfirmed, processors }
   }
 
   return {

@@ -34,10 +34,12 @@ export function createGovernorHandlers({
     },
     rules: () => rulesService.view(),
     setRules: ({ body }) => {
-      rulesService.set(rulesOf(body))
+      if ('stayAwake' in body) rulesService.setStayAwake(body.stayAwake)
+      else rulesService.set(rulesOf(body))
       return rulesService.view()
     },
-    testRules: ({ body }) => rulesService.test(rulesOf(body)),
+    testRules: ({ body }) =>
+      rulesService.test('stayAwake' in body ? { ...rulesService.rules(), ...body } : rulesOf(body)),
     forecast: () => rulesService.forecast(),
     signals: () => {
       const { programs: _, ...signals } = rulesService.signals()
@@ -46,7 +48,7 @@ export function createGovernorHandlers({
   }
 }
 
-function rulesOf(request: RulesRequest): Rules {
+function rulesOf(request: Exclude<RulesRequest, { stayAwake: boolean }>): Rules {
   return 'rules' in request ? request.rules : parseRulesFile(request.text)
 }
 

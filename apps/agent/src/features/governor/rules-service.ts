@@ -1,7 +1,13 @@
 import type { ForecastView, RulesView } from '@askee/client'
 import { errorText, type Milliseconds, type Startable, type Timestamp } from '@askee/core'
 import { openStateFile } from '@askee/data-directory'
-import { evaluateRules, type ObservedSignals, observeSignals, type RuleEvaluation } from '@askee/governor'
+import {
+  evaluateRules,
+  evaluateTrafficCap,
+  type ObservedSignals,
+  observeSignals,
+  type RuleEvaluation,
+} from '@askee/governor'
 import {
   DEFAULT_RULES,
   isWithinHours,
@@ -17,6 +23,7 @@ import {
   refreshTimeZone,
   signalsWithoutUser,
 } from '@askee/profile'
+import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
 import { lastUserInputTime } from './last-input.ts'
 import { forecastWork, toRulesView } from './rules-view.ts'
@@ -26,15 +33,21 @@ import { createSignalHistory } from './signal-history.ts'
 const POLL_INTERVAL: Milliseconds = 10_000
 const FIRST_POLL_TIMEOUT: Milliseconds = 5000
 
+/** The user's rules, or only `stayAwake` if the defaults apply otherwise. */
+const storedRulesSchema = z.union([rulesSchema, z.strictObject({ stayAwake: z.boolean() })])
+
 export interface RulesServiceComponents {
   /** Receives the result of each evaluation of the rules. */
   readonly onEvaluation: (evaluation: RuleEvaluation) => void
   /** Returns the bytes that this node has sent and received over transports other than TCP. */
   readonly datagrams: () => number
+  /** Returns this month's traffic in bytes. */
+  readonly monthBytes: () => number
 }
 
 /** Stores the user's rules and evaluates them against the machine's current use. */
 export interface RulesService extends Startable {
+  rules(): Rules
   view(): RulesView
   /** Returns what `view` would return for these rules, without applying them. */
   test(rules: Rules): RulesView
@@ -43,6 +56,8 @@ export interface RulesService extends Startable {
    * @throws AskeeError `agent/not-written` if they could not be stored; they then apply only until the next restart
    */
   set(rules: Rules): void
+  /** Like `set`, for this rule alone. Rules that were defaults still follow whether the machine is attended. */
+  setStayAwake(stayAwake: boolean): void
   forecast(): ForecastView
   /** The first time from `at` on that the schedule allows work, or null if it never does. */
   nextAllowedTime(at: Timestamp): Timestamp | null
@@ -56,26 +71,31 @@ export interface RulesService extends Startable {
 /** Creates the service. On an unattended machine (`signals: 'none'`) no signals are read, and only the schedule applies. */
 export function createRulesService(
   base: AgentContext,
-  { onEvaluation, datagrams }: RulesServiceComponents,
+  { onEvaluation, datagrams, monthBytes }: RulesServiceComponents,
 ): RulesService {
   const { clock, timers, init, logger } = base
-  const file = openStateFile(base, 'rules', rulesSchema)
+  const file = openStateFile(base, 'rules', storedRulesSchema)
   const history = createSignalHistory(base)
   const watch = init.signals === 'watch' ? createActivitySignalSampler({ clock, timers, datagrams }) : null
   const seesPrograms = watch !== null && process.platform === 'linux'
-  let userRules: Rules | undefined
+  let userRules: z.output<typeof storedRulesSchema> | undefined
   let signals = signalsWithoutUser(clock.now())
   let observed: ObservedSignals | undefined
   let isPolling = false
   /** When the freezer last detected input. */
   let lastDetectedInput: Timestamp | undefined
-  let cached: { rules: Rules; past: readonly MachineActivitySignals[]; view: RulesView } | undefined
+  let cached: { key: string; past: readonly MachineActivitySignals[]; view: RulesView } | undefined
 
-  const rules = (): Rules => userRules ?? (signals.input === 'nobody' ? UNATTENDED_RULES : DEFAULT_RULES)
+  const rules = (): Rules => ({
+    ...(signals.input === 'nobody' ? UNATTENDED_RULES : DEFAULT_RULES),
+    ...userRules,
+  })
   const evaluate = (next: MachineActivitySignals): void => {
     signals = next
     observed = observeSignals(observed, signals, rules())
-    onEvaluation(evaluateRules(observed, rules(), clock.now()))
+    const evaluation = evaluateRules(observed, rules(), clock.now())
+    const capped = evaluateTrafficCap(rules(), monthBytes(), clock.now())
+    onEvaluation({ ...evaluation, rules: [...capped, ...evaluation.rules] })
   }
   const poll = async (): Promise<void> => {
     // An adapter may take long to answer.
@@ -97,12 +117,14 @@ export function createRulesService(
 
   let stopPolling = (): void => {}
   return {
+    rules,
     view() {
       const [now, past] = [rules(), history.past()]
+      const origin = userRules !== undefined && 'hours' in userRules ? 'person' : 'default'
+      const key = JSON.stringify([now, origin])
       // Cached, because the window asks after every event and replaying a week is slow.
-      if (cached?.rules !== now || cached.past !== past) {
-        const origin = userRules === undefined ? 'default' : 'person'
-        cached = { rules: now, past, view: toRulesView(now, origin, past, seesPrograms) }
+      if (cached?.key !== key || cached.past !== past) {
+        cached = { key, past, view: toRulesView(now, origin, past, seesPrograms) }
       }
       return cached.view
     },
@@ -112,6 +134,10 @@ export function createRulesService(
       observed = undefined
       evaluate(signals)
       file.write(next)
+    },
+    setStayAwake(stayAwake) {
+      userRules = { ...userRules, stayAwake }
+      file.write(userRules)
     },
     forecast: () => forecastWork(rules(), history.past(), clock.now()),
     nextAllowedTime: (at) =>

@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os'
-import type { WorkStateView } from '@askee/client'
+import type { NodeStatusView, WorkStateView } from '@askee/client'
+import { calculateSlotLimits } from '@askee/compute'
 import type { Mesh, Milliseconds, Startable, Timestamp } from '@askee/core'
-import { MIB } from '@askee/core/units'
 import { openStateFile } from '@askee/data-directory'
 import type { Freezer } from '@askee/freezer'
 import {
@@ -15,15 +15,17 @@ import {
   type UserOverride,
 } from '@askee/governor'
 import type { Libp2pMesh } from '@askee/network'
-import { readMemoryPressure } from '@askee/profile'
+import { createOwnTrafficCounter, createSleepInhibitor, readMemoryPressure } from '@askee/profile'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
 import type { AuditMonitor } from '../audit/monitor.ts'
 import type { ComputeService } from '../compute/service.ts'
-import { calculateSlotCount, usableMemoryBytes } from '../compute/slots.ts'
+import { usableMemoryBytes } from '../compute/slots.ts'
 import { createIdleReason, explainMissingConsent, explainWhyNoTasks } from './idle-reasons.ts'
 import { createRulesService, type RulesService } from './rules-service.ts'
+import { createRecentWorkDetector } from './stay-awake.ts'
+import { monthlyTrafficSchema, openTrafficLedger } from './traffic.ts'
 
 /** The interval between checks for the end of a pause and, if anyone has subscribed, for state changes. */
 const POLL_INTERVAL_MS = 1000
@@ -47,6 +49,8 @@ export interface GovernorService extends Startable {
   readonly governor: Pick<Governor, 'pause' | 'finish' | 'resume' | 'runAnyway'>
   readonly rulesService: RulesService
   state(): WorkStateView
+  traffic(): NodeStatusView['traffic']
+  stayAwake(): NodeStatusView['stayAwake']
   /** Subscribes to state changes, including tasks that start and end. Returns a function that unsubscribes. */
   onState(listener: (state: WorkStateView) => void): () => void
   /** Stops accepting tasks for good. Resolves when exiting would lose no work, or after a timeout. */
@@ -95,16 +99,12 @@ export function createGovernorService(
   let allowed = 100
   let backOffPercent = 100
   const isAnyway = (): boolean => governor.verdict().reasons.some(({ code }) => code === 'person/run-anyway')
-  const taskBytes = (): number =>
-    Math.max(
-      0,
-      ...consents.list().map(({ live, terms }) => (live ? terms.permissions.resources.ramMbMax * MIB : 0)),
-    )
   const applyLimits = (): void => {
     const percent = isAnyway() ? 100 : allowed
     worker.limit((percent * backOffPercent) / 100)
     if (init.slots === 'by-rules' && percent > 0) {
-      worker.setSlots(calculateSlotCount(percent, availableParallelism(), usableMemoryBytes(), taskBytes()))
+      const { slots, memoryBytes } = calculateSlotLimits(percent, availableParallelism(), usableMemoryBytes())
+      worker.setSlots(slots, memoryBytes)
     }
   }
   const safetyReports = (): readonly ReportedReason[] => [
@@ -112,8 +112,16 @@ export function createGovernorService(
     ...tooHot,
     ...underPressure,
   ]
+  const sockets = createOwnTrafficCounter()
+  const traffic = openTrafficLedger({
+    ...base,
+    file: openStateFile(base, 'traffic', monthlyTrafficSchema),
+    // The sockets miss work that passes through a proxy or tunnel on this machine.
+    transferred: () => Math.max(sockets.bytes() + mesh.directBytes(), worker.transferredBytes()),
+  })
   const rulesService = createRulesService(base, {
     datagrams: () => mesh.directBytes(),
+    monthBytes: () => traffic.update().monthBytes,
     onEvaluation({ safety, rules, processor }) {
       tooHot = safety
       allowed = processor
@@ -175,9 +183,18 @@ export function createGovernorService(
     }
   }
 
+  const inhibitor = createSleepInhibitor(base, 'Askee is computing for a project')
+  const hasRecentWork = createRecentWorkDetector(clock, () => worker.status())
+  const applyStayAwake = (): void => {
+    const isWanted = rulesService.rules().stayAwake === true
+    // Frozen tasks count: they continue or are stopped within minutes.
+    inhibitor.set(isWanted && governor.verdict().admitted !== 'nothing' && hasRecentWork())
+  }
+
   const listeners = new Set<(state: WorkStateView) => void>()
   let lastEmitted = ''
   const poll = (): void => {
+    applyStayAwake()
     // Evaluate even without listeners, because the end of a pause admits work.
     if (listeners.size === 0) return void governor.verdict()
     const now = state()
@@ -191,6 +208,11 @@ export function createGovernorService(
     governor,
     rulesService,
     state,
+    traffic() {
+      const cap = rulesService.rules().traffic
+      return { ...traffic.update(), capBytes: cap === undefined ? null : Math.round(cap * 1e9) }
+    },
+    stayAwake: () => (rulesService.rules().stayAwake ? inhibitor.state() : undefined),
     onState(listener) {
       // Only the first listener sets the baseline, so later ones receive the changes that happened without listeners.
       if (lastEmitted === '') lastEmitted = JSON.stringify(state())
@@ -205,8 +227,8 @@ export function createGovernorService(
         const isOver = () => worker.status().leases.every((lease) => stages.includes(lease.state))
         while (!isOver() && clock.monotonic() < deadline) await timers.sleep(DRAIN_POLL_MS)
       }
-      await wait(['committed', 'revealed'], DRAIN_TIMEOUT_MS)
-      await wait(['revealed'], REVEAL_TIMEOUT_MS)
+      await wait(['queued', 'committed', 'revealed'], DRAIN_TIMEOUT_MS)
+      await wait(['queued', 'revealed'], REVEAL_TIMEOUT_MS)
     },
     async start() {
       unsubscribe()
@@ -226,6 +248,9 @@ export function createGovernorService(
     async stop() {
       unsubscribe()
       await rulesService.stop()
+      inhibitor.set(false)
+      traffic.save()
+      sockets.close()
     },
   }
 }

@@ -47,6 +47,8 @@ export function createNodeHandlers(
           worked: Object.fromEntries(worked),
         },
         storage: { bytes: components.blocks.size(), maxBytes: init.storageBytes },
+        traffic: governorService.traffic(),
+        stayAwake: governorService.stayAwake(),
         backups: summarizeBackups(components.backups),
         keyAlarms: components.keyUsage.alarms(),
         consents: await summarizeConsents(components.consents.list(), components.worker),

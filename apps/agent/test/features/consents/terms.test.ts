@@ -46,11 +46,26 @@ async function grant(changes?: object) {
 }
 
 describe('the terms of consents and invitations', () => {
-  it('CON-3 an invitation asks by default for 50 % CPU, 2 GiB, 10 GB, 8-hour tasks and 90 days', async () => {
+  it('CON-3 an invitation asks by default for whole CPUs, 2 GiB, 10 GB, 8-hour tasks and 90 days', async () => {
     const { link, limits } = await requester.createInvitation(ASK)
-    expect(limits).toMatchObject({ cpuPercentMax: 50, ramMbMax: 2048, storageGbMax: 10, maxDurationHours: 8 })
+    expect(limits).toMatchObject({
+      cpuPercentMax: 100,
+      ramMbMax: 2048,
+      storageGbMax: 10,
+      maxDurationHours: 8,
+    })
     const { manifest } = await volunteer.join(link)
     expect(verifyConsentManifest(manifest).manifest.terms.lifetime).toBe(90 * 24 * HOUR)
+  })
+
+  it('CON-3 GOV-8 a consent to half a CPU for each task is widened neither by a new invitation nor by a renewal', async () => {
+    const { id } = await volunteer.join(
+      (await requester.createInvitation({ ...ASK, cpuPercentMax: 50 })).link,
+    )
+    await volunteer.agree(id, (await volunteer.review(id, {})).textDigest)
+    const { differences } = await volunteer.review(await open(), {})
+    expect(differences).toMatchObject([{ effect: 'wider' }])
+    expect((await volunteer.renew(id, {})).limits.cpuPercentMax).toBe(50)
   })
 
   it('CON-3 a default invitation can be granted on a machine with less memory than it asks for', async () => {
@@ -89,6 +104,7 @@ describe('the terms of consents and invitations', () => {
     const id = await open()
     const { text, textDigest: current } = await volunteer.review(id, {})
     const previous = text
+      .replace('as many processors as your rules allow', 'up to 100 % of the processor')
       .replace(/ of processor time (and .*)\n.*\n.*/, ' $1')
       .replace(', saved tasks', '')
       .replace(/\n +\(shared files .*/, '')

@@ -6,7 +6,7 @@ import { digestOfConsentText } from '@askee/consent'
 import { errorCode, systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { afterAll, afterEach, describe, expect, it } from 'vitest'
-import { calculateSlotCount, usableMemoryBytes } from '../../../src/features/compute/slots.ts'
+import { usableMemoryBytes } from '../../../src/features/compute/slots.ts'
 import { type Agent, type AgentInit, DEFAULT_AGENT_INIT, startAgent } from '../../../src/index.ts'
 
 const dataDirectory = mkdtempSync(join(tmpdir(), 'askee-rules-'))
@@ -36,6 +36,14 @@ const codes = ({ reasons }: { readonly reasons: readonly { readonly code: string
   reasons.map(({ code }) => code)
 
 describe("the user's rules", () => {
+  it('GOV-8 stay the defaults when only `stay awake` is set, also after a restart', async () => {
+    await (await start()).setRules({ stayAwake: true })
+    await agent?.stop()
+    const client = await start()
+    expect(await client.rules()).toMatchObject({ origin: 'default', rules: { stayAwake: true, away: 100 } })
+    expect((await client.status()).stayAwake).toBe('off')
+  })
+
   it('GOV-3 GOV-4 apply as soon as they are saved, and persist across a restart', async () => {
     const client = await start()
     expect(await client.rules()).toMatchObject({ origin: 'default', contradictions: [] })
@@ -83,12 +91,10 @@ describe("the user's rules", () => {
       await client.setRules({ text })
       return (await client.status()).worker.slots
     }
-    expect(await slots('away: full')).toBe(
-      calculateSlotCount(100, availableParallelism(), usableMemoryBytes()),
-    )
+    expect(await slots('away: full')).toBe(availableParallelism())
     expect(await slots('away: 1 %')).toBe(1)
 
-    // Two tasks that may each use all memory would leave none for the user.
+    // A consent's ceiling on memory costs no slot.
     const terms = {
       requester: createIdentity(systemRandom).id,
       purpose: 'tests',
@@ -102,6 +108,6 @@ describe("the user's rules", () => {
       minReputation: 0,
     }
     await client.grant({ ...terms, textDigest: digestOfConsentText(await client.consentText(terms)) })
-    expect(await slots('away: full')).toBe(1)
+    expect(await slots('away: full')).toBe(availableParallelism())
   })
 })

@@ -1,5 +1,6 @@
 import type { ConsentPreviewView, ControlClient, VolunteerChoices } from '@askee/client'
 import { consentRequiredError } from '../../exit.ts'
+import { formatCount } from '../../terminal/count.ts'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { escapeTerminalText, printNote } from '../../terminal/output.ts'
 import { askYes } from '../../terminal/prompt.ts'
@@ -19,7 +20,7 @@ export async function buildConsentPrompt(
   id: string,
   choices: VolunteerChoices,
 ): Promise<ConsentPrompt> {
-  const { text, differences, domainConfirmed } = await client.review(id, choices)
+  const { text, differences, domainConfirmed, processors } = await client.review(id, choices)
   const { limits, domain, data } = await client.consent(id)
   const discover = makeCommandsPasteable(`askee discover ${domain}`)
   const unconfirmed = `Nothing confirms that ${domain} is theirs. Ask that domain: ${discover}`
@@ -27,6 +28,7 @@ export async function buildConsentPrompt(
     text,
     differences,
     notes: [
+      ...(processors === undefined ? [] : [describeProcessors(processors)]),
       ...(domain === null || domainConfirmed ? [] : [unconfirmed]),
       // A choice above the reviewed limit was capped by the offer.
       ...excessLimitWarnings(choices, limits),
@@ -34,6 +36,12 @@ export async function buildConsentPrompt(
     ],
     declined: `declined; nothing was granted. The offer stays open and can be granted later; to refuse it for good: ${makeCommandsPasteable(`askee consent refuse ${id}`)}`,
   }
+}
+
+function describeProcessors({ total, away, here }: NonNullable<ConsentPreviewView['processors']>): string {
+  const present = here > 0 ? `, and up to ${here} while you are here` : ''
+  const rules = makeCommandsPasteable('askee rules show')
+  return `On this computer: up to ${away} of your ${formatCount(total, 'processor')}, while you are away${present}. Your rules decide: ${rules}`
 }
 
 /**

@@ -16,12 +16,12 @@ import {
   limitsFromOptions,
   restrictiveTermsWarnings,
 } from './limits.ts'
+import { type AgreementOptions, createStayAwakeOption, offerToStayAwake } from './stay-awake.ts'
 
-interface GrantOptions extends ClientOptions, ConsentTermOptions {
+interface GrantOptions extends ClientOptions, ConsentTermOptions, AgreementOptions {
   requester?: string
   manifest?: string
   purpose?: string[]
-  acceptTerms?: string
 }
 
 interface OfferOptions extends ClientOptions, ConsentTermOptions {
@@ -42,6 +42,7 @@ export function createConsentGrantCommand(): Command {
       collectOptionValues,
     )
     .option('--accept-terms <hash>', 'agree without being asked: SHA-256 of the terms as printed')
+    .addOption(createStayAwakeOption())
     .action(grant)
 }
 
@@ -83,6 +84,7 @@ async function grant(options: GrantOptions): Promise<void> {
       ? await ownReview(client, options)
       : await manifestReview(client, options.manifest, options)
   const consent = await review.grant(await askForAgreement(review, options.acceptTerms))
+  await offerToStayAwake(client, options)
   printResult(options, consent, `granted until ${date(consent.expires)} (consent ${consent.id})`)
 }
 

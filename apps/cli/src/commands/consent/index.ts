@@ -144,7 +144,7 @@ function consentText(c: ConsentWithUsageView): string {
     `purpose     ${escapeTerminalText(c.purpose)}`,
     `kinds       ${c.kinds.join(', ')}`,
     `about       ${c.data.join(', ')}`,
-    `limits      ${limits.cpuPercentMax} % processor, ${limits.ramMbMax} MiB, ${limits.storageGbMax} GB, ${limits.bandwidthMbpsMax} Mbit/s, ${limits.maxDurationHours} h a task${limits.minReputation === 0 ? '' : `, requester's reputation at least ${limits.minReputation}`}`,
+    `limits      ${limits.cpuPercentMax} % of a processor, ${limits.ramMbMax} MiB, ${limits.storageGbMax} GB, ${limits.bandwidthMbpsMax} Mbit/s, ${limits.maxDurationHours} h a task${limits.minReputation === 0 ? '' : `, requester's reputation at least ${limits.minReputation}`}`,
     `on disk     ${c.storage === null ? 'nothing' : `${megabytes(c.storage.usedBytes)} of ${megabytes(c.storage.allowedBytes)} MB`}`,
     `until       ${new Date(c.expires).toISOString()}, ${c.renewalsLeft} renewals left`,
     `text        ${c.textDigest ?? 'nothing was agreed to'}`,

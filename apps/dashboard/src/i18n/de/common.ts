@@ -60,6 +60,7 @@ export const commonMessages: typeof english = {
     'rules/only-while-here': 'Ihre Regeln erlauben Arbeit nur, während Sie da sind.',
     'rules/program': 'Ein Programm läuft, neben dem Sie nichts anderes wollen.',
     'rules/battery-low': 'Der Akku ist schwach.',
+    'rules/traffic-cap': 'Ihr Datenvolumen für diesen Monat ist aufgebraucht.',
     'rules/metered': 'Das Netz kostet nach Verbrauch.',
     'rules/processor-busy': 'Andere Programme brauchen den Prozessor.',
     'rules/network-busy': 'Andere Programme brauchen das Netz.',

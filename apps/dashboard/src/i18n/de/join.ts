@@ -93,6 +93,10 @@ export const joinScreenMessages: typeof english = {
     asksUnnamed: 'Jemand ohne Namen bittet um Ihren ungenutzten Computer.',
     purpose: 'Der Zweck:',
     nothing: 'Nichts läuft, wenn Sie nicht zustimmen.',
+    here: 'Auf diesem Computer',
+    hereNote: 'Unter Regeln können Sie das ändern',
+    processors: (total: number, away: number, here: number) =>
+      `Bis zu ${count(away)} von ${several(total, 'Prozessor', 'Prozessoren')}, während Sie weg sind${here > 0 ? `, und bis zu ${count(here)}, während Sie da sind` : ''}.`,
     atMost: 'Höchstens erlaubt',
     less: 'Sie können weniger erlauben',
     until: 'Bis',

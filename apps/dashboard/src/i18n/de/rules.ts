@@ -26,6 +26,7 @@ export const rulesMessages: typeof english = {
       'rules/memory-full': (now: string, needed: string) =>
         `Sie haben ${now} %; nötig sind weniger als ${needed} %.`,
       'rules/program': (now: string) => `Es ist „${now}“.`,
+      'rules/traffic-cap': (now: string, cap: string) => `Askee hat ${now} von ${cap} GB verbraucht.`,
       'rules/metered': () => '',
       'work/reputation': (now: string, needed: string) => `Es hat ${now} von 1; Sie verlangen ${needed}.`,
       'safety/felt-late': (now: string, needed: string) =>
@@ -89,6 +90,12 @@ export const rulesMessages: typeof english = {
     meteredChoices: { wait: 'wartet er', work: 'rechnet er' },
     programs: 'Er wartet, während eines dieser Programme läuft',
     programsNote: 'Namen, Pfade oder Ordner, durch Kommas getrennt',
+    sleepAndTraffic: 'Ruhezustand und Datenvolumen',
+    stayAwake: 'Diesen Computer wach halten, während er mit Netzstrom rechnet. Der Bildschirm darf ausgehen.',
+    cannotStayAwake:
+      'Askee kann dieses System nicht wach halten. Schalten Sie den Ruhezustand in den Energieeinstellungen aus.',
+    traffic: 'Datenvolumen im Monat höchstens',
+    trafficSoFar: 'In diesem Monat verbraucht',
     save: 'Speichern',
     discard: 'Änderungen verwerfen',
     saved: 'Diese Regeln gelten jetzt.',

@@ -58,6 +58,7 @@ export const commonMessages = {
     'rules/only-while-here': 'Your rules allow work only while you are here.',
     'rules/program': 'A program that you listed in your rules is running.',
     'rules/battery-low': 'The battery is low.',
+    'rules/traffic-cap': 'This month’s traffic has reached your cap.',
     'rules/metered': 'The network connection is metered.',
     'rules/processor-busy': 'Other programs are using the processor.',
     'rules/network-busy': 'Other programs are using the network.',

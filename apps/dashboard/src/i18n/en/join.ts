@@ -77,6 +77,10 @@ export const joinScreenMessages = {
     asksUnnamed: 'Somebody who gives no name asks for your idle computer.',
     purpose: 'Their purpose:',
     nothing: 'Nothing runs unless you agree.',
+    here: 'On this computer',
+    hereNote: 'You can change this under Rules',
+    processors: (total: number, away: number, here: number) =>
+      `Up to ${count(away)} of your ${several(total, 'processor', 'processors')}, while you are away${here > 0 ? `, and up to ${count(here)} while you are here` : ''}.`,
     atMost: 'They may use at most',
     less: 'You can allow less',
     until: 'Until',

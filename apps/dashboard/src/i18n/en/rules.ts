@@ -26,6 +26,7 @@ export const rulesMessages = {
       'rules/memory-full': (now: string, needed: string) =>
         `They use ${now} %; less than ${needed} % is needed.`,
       'rules/program': (now: string) => `It is “${now}”.`,
+      'rules/traffic-cap': (now: string, cap: string) => `Askee has used ${now} of ${cap} GB.`,
       'rules/metered': () => '',
       'work/reputation': (now: string, needed: string) => `It has ${now} of 1; you require ${needed}.`,
       'safety/felt-late': (now: string, needed: string) =>
@@ -90,6 +91,11 @@ export const rulesMessages = {
     meteredChoices: { wait: 'it waits', work: 'it works' },
     programs: 'It waits while one of these programs runs',
     programsNote: 'names, paths or folders, separated by commas',
+    sleepAndTraffic: 'Sleep and traffic',
+    stayAwake: 'Keep this computer awake while it works on mains power. The screen may still turn off.',
+    cannotStayAwake: 'Askee cannot keep this system awake. Turn off sleep in its power settings.',
+    traffic: 'It stops when a month’s traffic reaches',
+    trafficSoFar: 'Traffic this month',
     save: 'Save',
     discard: 'Discard the changes',
     saved: 'These rules apply now.',
