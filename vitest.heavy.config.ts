@@ -19,7 +19,7 @@ const LONG = [
   'test/internet/{own-traffic,server}.heavy.test.ts',
   'test/python/python.heavy.test.ts',
 ]
-const LONG_ALONE = ['test/e2e/{interference,standby}.heavy.test.ts']
+const LONG_ALONE = ['test/e2e/{interference,offered-share,standby}.heavy.test.ts']
 
 /**
  * The longest of the test files that run in parallel, in the order in which they start. The order lets a file that mostly waits
