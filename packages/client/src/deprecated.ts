@@ -18,7 +18,6 @@ export {
   /** @deprecated */ type ResultStreamLineView as ResultView,
   /** @deprecated */ resultStreamLineSchema as resultSchema,
   /** @deprecated */ taskResourcesSchema as resourcesSchema,
-  /** @deprecated */ type VolunteerCountsView as VolunteersView,
 } from './api/campaigns.ts'
 export {
   /** @deprecated */ hexDigestSchema as digest,
@@ -135,3 +134,4 @@ export {
   /** @deprecated */ type WorkStateView as StateView,
   /** @deprecated */ workStateSchema as stateSchema,
 } from './api/work.ts'
+export type { /** @deprecated */ VolunteerCountsView as VolunteersView } from './api/queue.ts'

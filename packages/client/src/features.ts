@@ -12,6 +12,8 @@ export const AGENT_FEATURES = [
   'volunteers',
   /** The routes below `/v1/runs`. */
   'runs',
+  /** Campaigns accept `job` and `priority`, and can be held. */
+  'queue',
 ] as const
 export type AgentFeature = (typeof AGENT_FEATURES)[number]
 

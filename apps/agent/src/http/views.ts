@@ -3,6 +3,7 @@ import {
   type CampaignOverviewView,
   type ConsentView,
   type NodeStatusView,
+  queueEntrySchema,
 } from '@askee/client'
 import type { CampaignOverview, ConsentResourceUsage, Requester, TaskOverview, Worker } from '@askee/compute'
 import type { ConsentEntry } from '@askee/consent'
@@ -27,6 +28,7 @@ export function toCampaignOverviewView(
       confidence: addConfidenceSummary({ ...report.confidence, corrected: [...report.confidence.corrected] }),
     }),
     submitted: report.submitted,
+    ...queueEntrySchema.parse(report),
     accused: report.accused.map(({ node, task, lease, offence }) => ({ node, task, lease, offence })),
     credit: toDecimalStrings(report.credit),
   }

@@ -4,6 +4,7 @@ import { z } from 'zod'
 import { get, post } from '../route.ts'
 import { decodeLines } from '../transport.ts'
 import { decimalStringSchema, hexDigestSchema, reasonSchema } from './common.ts'
+import { campaignScheduleSchema, jobLabelsSchema, queueEntrySchema, volunteerCountsSchema } from './queue.ts'
 
 /** Maximum size of a module or input that is uploaded in a single, unstreamed request. */
 const MAX_BLOCK_BYTES = 64 * 1024 * 1024
@@ -85,6 +86,8 @@ export const campaignSubmissionSchema = z.strictObject({
    */
   baseline: taskResourcesSchema.pick({ memoryBytes: true, wallTimeMs: true }).optional(),
   minReputation: z.number().min(0).max(1),
+  job: jobLabelsSchema.optional(),
+  priority: campaignScheduleSchema.shape.priority,
 })
 export type CampaignSubmission = z.input<typeof campaignSubmissionSchema>
 
@@ -178,28 +181,6 @@ export type ConfidenceView = z.output<typeof confidenceSchema>
 
 export const campaignStateSchema = z.enum(['running', 'finished', 'expired', 'cancelled'])
 
-/** Counts a campaign's volunteers: those that are `ready`, also by engine, and the others by the reason why they get no tasks. */
-const volunteers = z.object({
-  ready: z.number().int(),
-  engines: z.partialRecord(z.enum(['v8', 'wasmtime']), z.number().int()),
-  gone: z.number().int(),
-  accused: z.number().int(),
-  /** Volunteers whose consent ends before a task could finish. */
-  ending: z.number().int(),
-  /** Volunteers whose consent allows too little disk space. */
-  cramped: z.number().int().default(0),
-  disreputable: z.number().int(),
-  /** Volunteers that have not signed the claim about their sandbox and version that the campaign requires. */
-  unattested: z.number().int().default(0),
-  /** How many of the volunteers counted in `gone` were paused by their owner or by their rules. Omitted if 0. */
-  paused: z.number().int().optional(),
-  /** How many of the `ready` volunteers have frozen their tasks because the machine is in use. Omitted if 0. */
-  frozen: z.number().int().optional(),
-  /** How many of the `ready` volunteers allow less memory or time than an undecided task needs. Omitted if 0. */
-  limited: z.number().int().optional(),
-})
-export type VolunteerCountsView = z.output<typeof volunteers>
-
 export const campaignSchema = z.object({
   id: z.string(),
   purpose: z.string(),
@@ -207,7 +188,8 @@ export const campaignSchema = z.object({
   state: campaignStateSchema,
   /** The requester's reason for cancelling, or null if the campaign was not cancelled. */
   cancelled: z.string().nullable(),
-  volunteers,
+  ...queueEntrySchema.shape,
+  volunteers: volunteerCountsSchema,
   f: z.number().int(),
   engines: enginePolicy.default('any'),
   assurance: z.enum([...assurance.options, 'checked']).default('strict'),
@@ -223,7 +205,8 @@ export type CampaignView = z.output<typeof campaignSchema>
 /** A campaign without its tasks. */
 const campaignSummarySchema = z.object({
   ...campaignSchema.pick({ id: true, purpose: true, state: true, cancelled: true, submitted: true }).shape,
-  volunteers,
+  ...queueEntrySchema.shape,
+  volunteers: volunteerCountsSchema,
   tasks: z.number().int(),
   accepted: z.number().int(),
   provisional: z.number().int().default(0),
@@ -236,6 +219,8 @@ const campaignSummarySchema = z.object({
   failure: taskFailureSchema.optional(),
   /** The progress of the unfinished task that has come furthest. */
   progress: taskProgressSchema.optional(),
+  /** Estimated from the recent rate of results. Omitted before the first result, and while the campaign cannot advance. */
+  timeLeftMs: z.number().optional(),
 })
 export type CampaignSummaryView = z.output<typeof campaignSummarySchema>
 export const campaignListSchema = z.array(campaignSummarySchema)
@@ -362,6 +347,12 @@ export const campaignRoutes = {
     body: campaignCancellationSchema,
     response: campaignSchema,
     client: (send) => (id: string, reason: string) => send({ params: { id }, body: { reason } }),
+  }),
+  /** @throws AskeeError `compute/over` if the campaign has ended */
+  scheduleCampaign: post('/v1/campaigns/:id/schedule', {
+    summary: 'Holds or releases a campaign, or changes its priority',
+    body: campaignScheduleSchema,
+    response: campaignSummarySchema,
   }),
   overview: get('/v1/campaigns/:id/overview', {
     summary: 'One campaign without its outputs',

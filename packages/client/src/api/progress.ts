@@ -5,6 +5,8 @@ import { type CampaignOverviewView, campaignSchema, taskSchema } from './campaig
 /** Possible bucket widths in seconds. Each divides the next, so that narrow buckets can be merged into wider ones. */
 const BUCKET_WIDTHS = [1, 5, 10, 30, 60, 300, 600, 1800, 3600, 10_800, 21_600, 43_200, 86_400, 604_800]
 const MAX_BUCKETS = 40
+/** The remaining time is estimated from this many of the most recent buckets. */
+const PACE_BUCKETS = 12
 
 /** Result counts over time as `[start, count]` buckets, aligned to `bucketMs`. Empty buckets are omitted. */
 export const throughputSchema = z.object({
@@ -33,6 +35,22 @@ export function mergeThroughput(
     sums.set(start, (sums.get(start) ?? 0) + results)
   }
   return { bucketMs, buckets: [...sums].sort(([a], [b]) => a - b) }
+}
+
+/**
+ * Estimates the remaining time from the recent result rate, or from the average rate if no result came recently.
+ * Returns undefined before the first result.
+ */
+export function estimateRemainingTime(
+  series: readonly ThroughputView[],
+  { start, done, open }: { readonly start: number; readonly done: number; readonly open: number },
+  now: number,
+): number | undefined {
+  const { bucketMs, buckets } = mergeThroughput(series, [start, now])
+  const since = (Math.floor(now / bucketMs) - PACE_BUCKETS + 1) * bucketMs
+  const recent = buckets.reduce((sum, [at, results]) => (at >= since ? sum + results : sum), 0)
+  if (recent > 0) return (open * (now - Math.max(start, since))) / recent
+  return done === 0 ? undefined : (open * (now - start)) / done
 }
 
 const campaignProgressSchema = z.object({

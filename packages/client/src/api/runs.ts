@@ -2,12 +2,15 @@ import { z } from 'zod'
 import { get, post } from '../route.ts'
 import { campaignSubmissionSchema, preparedProgramSchema } from './campaigns.ts'
 import { hexDigestSchema } from './common.ts'
+import { jobLabelsSchema } from './queue.ts'
 
 const MAX_RUN_BYTES = 128 * 1024 * 1024
 const campaign = campaignSubmissionSchema.shape
 
 /** Options with the names, meanings and defaults of those of `askee run`. */
 const runSettingsSchema = z.strictObject({
+  name: jobLabelsSchema.shape.name,
+  priority: campaign.priority,
   invitation: z.string().max(255).exactOptional(),
   purpose: campaign.purpose.exactOptional(),
   kind: campaign.kind.exactOptional(),
@@ -47,6 +50,8 @@ const runSubmissionSchema = z.strictObject({
   options: runSettingsSchema,
   /** The digest of a compiler's output, or a WASI program that `askee runtime --store` has prepared. */
   program: z.union([hexDigestSchema, campaignSubmissionSchema.pick({ module: true, shared: true })]),
+  /** What the queue shows as the program. Default: the first of `args`. */
+  label: jobLabelsSchema.shape.program,
   /** The command line, starting with the program's name. */
   args: z.array(z.string()),
   env: z.record(z.string(), z.string()).optional(),

@@ -34,8 +34,39 @@ export interface TaskResources {
   readonly wallTime: Milliseconds
 }
 
+/** Labels by which the researcher recognizes a campaign. They are never sent to volunteers. */
+export interface JobLabels {
+  readonly name?: string
+  readonly program?: string
+  readonly outputDir?: string
+}
+
+/** A campaign's place in its requester's queue. */
+export interface CampaignSchedule {
+  /** Volunteers run this requester's campaigns of higher priority first. Default 0. */
+  readonly priority?: number
+  /** While a campaign is held, its begun tasks finish and no other starts. Its state stays `running`. */
+  readonly held?: boolean
+}
+
+/** Work that has to be repeated although no task failed. The figures rest on volunteers' reports. */
+export interface LostWork {
+  /** How often a replica lost its progress, and the CPU time that this cost. */
+  readonly replicas: number
+  readonly cpuTimeMs: Milliseconds
+  /** How many checkpoints could not be saved or downloaded, and the error code of the last one. */
+  readonly checkpoints: number
+  readonly checkpointCode?: string
+}
+
+/** The fields that reports and summaries share for a view of the queue. A field with its default value is absent. */
+export interface QueueEntry extends CampaignSchedule {
+  readonly job?: JobLabels
+  readonly lost?: LostWork
+}
+
 /** The parameters of a campaign. The requester's node turns them into a signed manifest. */
-export interface CampaignSpec {
+export interface CampaignSpec extends Pick<QueueEntry, 'job' | 'priority'> {
   /** A plain-language description that is shown to volunteers. */
   readonly purpose: string
   readonly kind: TaskKind
@@ -169,7 +200,7 @@ export interface Accusation {
   readonly refereed?: true
 }
 
-export interface CampaignReport {
+export interface CampaignReport extends QueueEntry {
   readonly id: CampaignId
   readonly purpose: string
   readonly kind: TaskKind
@@ -211,7 +242,8 @@ export type CampaignEvent = { readonly campaign: CampaignId } & (
 )
 
 export interface CampaignSummary
-  extends Pick<CampaignReport, 'id' | 'purpose' | 'state' | 'cancelled' | 'submitted' | 'volunteers'> {
+  extends QueueEntry,
+    Pick<CampaignReport, 'id' | 'purpose' | 'state' | 'cancelled' | 'submitted' | 'volunteers'> {
   readonly tasks: number
   readonly accepted: number
   /** Number of results from a single trusted node that are not accepted yet. */

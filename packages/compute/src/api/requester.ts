@@ -4,6 +4,7 @@ import type {
   CampaignOverview,
   CampaignReport,
   CampaignRequest,
+  CampaignSchedule,
   CampaignSummary,
   TaskOverview,
 } from './campaign.ts'
@@ -56,6 +57,11 @@ export interface Requester extends Startable {
    * @throws AskeeError `compute/unknown-campaign`, `compute/over` if every task is decided, `compute/journal`
    */
   cancel(id: CampaignId, reason: string): Promise<void>
+  /**
+   * Holds or releases a campaign, or changes its priority. Resolves once the change is on disk. Idempotent.
+   * @throws AskeeError `compute/unknown-campaign`, `compute/over` if the campaign has ended, `compute/journal`
+   */
+  schedule(id: CampaignId, change: CampaignSchedule): Promise<CampaignSummary>
   /**
    * Returns the report with every output in memory. Meant for campaigns with small results.
    * @throws AskeeError `compute/unknown-campaign`, or `compute/large-results` if an output is stored in a separate

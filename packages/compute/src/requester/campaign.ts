@@ -63,6 +63,18 @@ export function createCampaign(
   }
 }
 
+/** Resolves when the campaign has ended. Rejects when `signal` aborts or the requester stops. */
+export async function untilFinished({ finished }: Campaign, signal?: AbortSignal): Promise<void> {
+  const aborted = Promise.withResolvers<never>()
+  const onAbort = (): void => aborted.reject(signal?.reason)
+  signal?.addEventListener('abort', onAbort, { once: true })
+  try {
+    await Promise.race([finished.promise, aborted.promise])
+  } finally {
+    signal?.removeEventListener('abort', onAbort)
+  }
+}
+
 /** Reads the input of a task. Throws if it is no longer stored. */
 export async function readInput(
   { journal, blocks }: { readonly journal: Journal; readonly blocks: BlockStore },

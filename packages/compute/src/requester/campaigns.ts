@@ -44,6 +44,14 @@ export class CampaignRegistry {
     return this.currents().filter(({ state }) => state.phase === 'running')
   }
 
+  /** The running campaigns by descending priority, with the held ones last. */
+  byUrgency(): Campaign[] {
+    return this.running().sort(
+      ({ state: a }, { state: b }) =>
+        Number(!b.isHeld) - Number(!a.isHeld) || (b.priority ?? 0) - (a.priority ?? 0),
+    )
+  }
+
   /** Resolves an id or id prefix, and throws like `findCampaign`. */
   find(id: string): CampaignId {
     return findCampaign(this.#all, id).signed.id

@@ -46,6 +46,8 @@ export interface RequesterComponents {
   readonly checkExecutor?: Executor
   /** Verifies zero-knowledge proofs. Without it, campaigns cannot require proofs. */
   readonly prover?: Prover
+  /** Set while some campaign is running and not held. */
+  readonly sleepInhibitor?: { set(isWanted: boolean): void }
   /** Encrypts the journal. Without it, the file is plaintext. */
   readonly sealing?: DatabaseEncryptionOptions
 }

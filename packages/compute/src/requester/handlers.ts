@@ -79,7 +79,7 @@ export function registerRequesterHandlers(ctx: HandlerContext): (() => void)[] {
     // Any peer may ask, because the manifests are also published by gossip.
     handle('campaigns', async (_from, body) => {
       decode(body, campaignListRequestSchema, PROTOCOL_LIMITS.campaigns.maxRequestBytes)
-      const listed = ctx.campaigns.running().slice(0, MAX_LISTED_CAMPAIGNS)
+      const listed = ctx.campaigns.byUrgency().slice(0, MAX_LISTED_CAMPAIGNS)
       return encode({
         manifests: listed.map(({ signed }) => signed.bytes),
         spread: heartbeatInterval(ctx.peerCount() * SPREAD_FRACTION, 0),

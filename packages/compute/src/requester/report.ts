@@ -4,6 +4,7 @@ import type {
   CampaignOverview,
   CampaignReport,
   CampaignSummary,
+  QueueEntry,
   TaskOverview,
   TaskProgress,
   TaskReport,
@@ -50,10 +51,28 @@ export function buildCampaignSummary(
     provisional: state.tasks.filter((task) => isProvisional(state, task)).length,
     refused: countRejectedResults(state),
     undecided: state.tasks.filter((task) => task.outcome?.kind === 'undecidable').length,
+    ...buildQueueEntry(state),
     ...(failed > 0 && { failed }),
     ...(failure && { failure }),
     ...(progress && { progress }),
   }
+}
+
+function buildQueueEntry({
+  config: { job },
+  phase,
+  isHeld,
+  priority = 0,
+  losses,
+}: CoordinatorState): QueueEntry {
+  const entry = {
+    ...(job && { job }),
+    ...(priority !== 0 && { priority }),
+    ...(isHeld && phase === 'running' && { held: true }),
+  }
+  if (losses === undefined) return entry
+  const { cpuTime, ...counts } = losses
+  return { ...entry, lost: { ...counts, cpuTimeMs: cpuTime } }
 }
 
 /** Builds the full report by adding the bytes of the outputs to an overview. */
@@ -87,6 +106,7 @@ export function buildCampaignOverview(
     f: signed.manifest.f,
     engines: enginePolicyOf(signed.manifest),
     assurance: assuranceLevelOf(state.config) as CampaignOverview['assurance'],
+    ...buildQueueEntry(state),
     ...(confidence && { confidence }),
     tasks: state.tasks.map((task, index) => buildTaskOverview(campaign, task, index)),
     accused: state.accusations.map((record) => buildAccusation(journal, signed.id, record)),

@@ -6,6 +6,7 @@ import type {
   CampaignOverview,
   CampaignReport,
   CampaignRequest,
+  CampaignSchedule,
   CampaignSummary,
   Requester,
   TaskOverview,
@@ -15,12 +16,10 @@ import type {
 import type { CoordinatorEffect } from '../coordinator/events.ts'
 import { initialCoordinatorState } from '../coordinator/records.ts'
 import type { StateRecordKey } from '../coordinator/types.ts'
-import { verifyManifest } from '../protocol/manifest.ts'
-import { sharedImageOf } from '../protocol/shared-image.ts'
 import { Semaphore } from '../semaphore.ts'
 import { AgreedCheckpointService } from './agreed-checkpoints.ts'
 import { startAnnouncingCampaign } from './announcer.ts'
-import { type Campaign, createCampaign, decodeInputList } from './campaign.ts'
+import { type Campaign, createCampaign, untilFinished } from './campaign.ts'
 import { CampaignBlockIndex } from './campaign-blocks.ts'
 import { toCampaignEvent } from './campaign-events.ts'
 import { registerCampaignStatusHandler } from './campaign-status.ts'
@@ -38,6 +37,7 @@ import { registerImageTracker } from './image-tracker.ts'
 import { type RequesterInit, type ResolvedRequesterInit, resolveRequesterInit } from './init.ts'
 import { createJournal, type JournaledCampaign } from './journal.ts'
 import { CoordinatorLoop } from './loop.ts'
+import { registerLostWorkHandler } from './lost-work.ts'
 import { JOURNAL_MIGRATIONS } from './migrations.ts'
 import { type ByteRange, OutputStore } from './outputs.ts'
 import { Referee } from './referee.ts'
@@ -45,11 +45,12 @@ import {
   buildAccusation,
   buildCampaignOverview,
   buildCampaignReport,
+  buildCampaignSummary,
   buildTaskOverview,
   type CampaignReportInput,
 } from './report.ts'
 import { createJournalReputationSource } from './reputation.ts'
-import { pinImage } from './shared-image.ts'
+import { restoreCampaign } from './restore.ts'
 import { changedLoads, listActivities } from './volunteer-activity.ts'
 import { WorkerMonitor } from './worker-monitor.ts'
 
@@ -125,6 +126,7 @@ class JournalingRequester implements Requester {
       }),
       registerCampaignStatusHandler(ctx),
       registerImageTracker(ctx),
+      registerLostWorkHandler(ctx),
       checkpoints.open(),
       agreedCheckpoints.open(),
       () => monitor.stop(),
@@ -149,6 +151,7 @@ class JournalingRequester implements Requester {
     this.#registered.clear()
     this.#campaigns.clear()
     services.referee.stop()
+    this.#updateSleepInhibitor()
     await services.checking.stop()
     await services.log.close()
     services.database.close()
@@ -226,6 +229,16 @@ class JournalingRequester implements Requester {
     throw new AskeeError('compute/over', text)
   }
 
+  async schedule(id: CampaignId, { held, ...change }: CampaignSchedule): Promise<CampaignSummary> {
+    const campaign = this.#campaigns.current(this.find(id))
+    if (campaign?.state.phase !== 'running') throw new AskeeError('compute/over', `campaign ${id} has ended`)
+    const now = this.#components.clock.now()
+    const hold = held !== undefined && { isHeld: held }
+    await this.#started().loop.feed(campaign, { type: 'scheduled', now, ...change, ...hold })
+    this.#updateSleepInhibitor()
+    return buildCampaignSummary(campaign, now)
+  }
+
   async wait(id: CampaignId, signal?: AbortSignal): Promise<CampaignReport> {
     await this.ended(id, signal)
     const overview = await this.overview(id)
@@ -239,15 +252,7 @@ class JournalingRequester implements Requester {
   async ended(id: CampaignId, signal?: AbortSignal): Promise<void> {
     const campaign = this.#campaigns.current(this.find(id))
     signal?.throwIfAborted()
-    if (campaign === undefined) return
-    const aborted = Promise.withResolvers<never>()
-    const onAbort = (): void => aborted.reject(signal?.reason)
-    signal?.addEventListener('abort', onAbort, { once: true })
-    try {
-      await Promise.race([campaign.finished.promise, aborted.promise])
-    } finally {
-      signal?.removeEventListener('abort', onAbort)
-    }
+    if (campaign !== undefined) await untilFinished(campaign, signal)
   }
 
   onEvent(listener: (event: CampaignEvent) => void): () => void {
@@ -287,26 +292,18 @@ class JournalingRequester implements Requester {
   async #resume(stored: JournaledCampaign): Promise<void> {
     const { journal, loop, agreedCheckpoints, monitor } = this.#started()
     const { blocks, clock } = this.#components
-    const signed = verifyManifest(stored.manifest)
-    const { manifest } = signed
-    const list = journal.blob(signed.id, manifest.inputs) ?? (await blocks.get(manifest.inputs))
-    const inputs = list === undefined ? [] : decodeInputList(list)
-    const { submitted, state } = stored
+    const campaign = await restoreCampaign(
+      { journal, blocks, router: this.#routes },
+      stored,
+      this.#init.silence,
+    )
+    const { state } = campaign
     for (const node of Object.keys(state.nodes)) this.#registered.add(node as NodeId)
-    const routes = this.#routes.open(signed.manifest.kind)
-    const campaign = createCampaign({ signed, submitted, state, inputs, routes }, this.#init.silence)
     if (state.phase !== 'running') {
       this.#campaigns.add(campaign)
       campaign.finished.resolve()
       if (Object.keys(state.unsettled).length === 0) return this.#end(campaign, stored.isTidy)
     } else {
-      const large = inputs.filter((digest) => !journal.holds(signed.id, digest))
-      for (const digest of new Set([manifest.module, manifest.inputs, ...large]))
-        campaign.unpin.push(blocks.pin(digest))
-      const image = sharedImageOf(manifest)
-      // Lost shared data, like a lost input, fails the downloads of volunteers and not the start of this node.
-      const pinned = image && (await pinImage(blocks, image, campaign.unpin).catch(() => undefined))
-      campaign.chunks = pinned?.chunks ?? []
       await agreedCheckpoints.restore(campaign)
       this.#open(campaign)
       const nodeKeys = Object.values(state.nodes).map(({ id }) => `node/${id}` as const)
@@ -329,6 +326,11 @@ class JournalingRequester implements Requester {
       () => Math.max(campaign.state.present.size, monitor.peerCount),
     )
     monitor.begin()
+    this.#updateSleepInhibitor()
+  }
+
+  #updateSleepInhibitor(): void {
+    this.#components.sleepInhibitor?.set(this.#campaigns.running().some(({ state }) => !state.isHeld))
   }
 
   #carryOut(
@@ -376,6 +378,7 @@ class JournalingRequester implements Requester {
   #finish(campaign: Campaign): void {
     campaign.announcer?.end()
     delete campaign.announcer
+    this.#updateSleepInhibitor()
     this.#campaignBlocks.remove(campaign)
     for (const unpin of campaign.unpin.splice(0)) unpin()
     campaign.finished.resolve()

@@ -126,6 +126,7 @@ export class Cluster {
       clock = this.time,
       results,
       checkExecutor,
+      sleepInhibitor,
       prover,
       ...init
     }: Partial<RequesterInit> & {
@@ -133,6 +134,7 @@ export class Cluster {
       results?: BlockStore
       checkExecutor?: Executor
       prover?: Prover
+      sleepInhibitor?: { set(isWanted: boolean): void }
     } = {},
     wrapMesh: (mesh: Mesh) => Mesh = (mesh) => mesh,
   ): Promise<Requester & { mesh: Mesh }> {
@@ -155,6 +157,7 @@ export class Cluster {
         ...(results && { results }),
         ...(checkExecutor && { checkExecutor }),
         ...(prover && { prover }),
+        ...(sleepInhibitor && { sleepInhibitor }),
       },
       { ...FAST_REQUESTER_OPTIONS, journal, ...init },
     )

@@ -1,6 +1,12 @@
 import { Readable } from 'node:stream'
-import { type campaignRoutes, createControlClient, type runRoutes } from '@askee/client'
-import { storeImage } from '@askee/compute'
+import {
+  type CampaignSummaryView,
+  type campaignRoutes,
+  createControlClient,
+  estimateRemainingTime,
+  type runRoutes,
+} from '@askee/client'
+import { type CampaignSummary, storeImage } from '@askee/compute'
 import { AskeeError, type Digest, type Fuel, isDigest } from '@askee/core'
 import { prepareTask } from '@askee/wasi'
 import type { Components } from '../../http/components.ts'
@@ -23,11 +29,20 @@ function throwUnknownBlock(digest: string): never {
 export function createCampaignHandlers(
   components: Components,
 ): RouteHandlers<typeof campaignRoutes & typeof runRoutes> {
-  const { requester, blocks, init, mesh, paths } = components
+  const { requester, blocks, init, mesh, paths, throughput, clock } = components
   const client = createControlClient(paths.socket)
   const probeLargeOutputs = createLargeOutputProbe(mesh)
   const requireBlock = async (digest: string): Promise<Uint8Array> =>
     (await blocks.get(digest as Digest)) ?? throwUnknownBlock(digest)
+  const withTimeLeft = (campaign: CampaignSummary): CampaignSummaryView => {
+    const { id, state, held, volunteers, submitted: start, tasks, accepted: done, undecided } = campaign
+    const open = tasks - done - undecided
+    if (state !== 'running' || held || volunteers.ready === 0 || open === 0) return campaign
+    return {
+      ...campaign,
+      timeLeftMs: estimateRemainingTime([throughput.of(id)], { start, done, open }, clock.now()),
+    }
+  }
 
   return {
     putBlock: async ({ body }) => ({ digest: await blocks.put(new Uint8Array(body ?? [])) }),
@@ -83,10 +98,14 @@ export function createCampaignHandlers(
           baseline: { memoryBytes: body.baseline.memoryBytes, wallTime: body.baseline.wallTimeMs },
         }),
         minReputation: body.minReputation,
+        ...(body.job && { job: body.job }),
+        ...(body.priority !== undefined && { priority: body.priority }),
       })
       return { id }
     },
-    campaigns: () => requester.list(),
+    campaigns: () => requester.list().map(withTimeLeft),
+    scheduleCampaign: async ({ params, body }) =>
+      withTimeLeft(await requester.schedule(requester.find(params.id), body)),
     campaign: ({ params }, reply) => sendCampaignJson(reply, requester, requester.find(params.id)),
     wait: async ({ params }, reply) => {
       const id = requester.find(params.id)

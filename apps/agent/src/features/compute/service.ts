@@ -17,6 +17,7 @@ import {
 import type { Mesh, NodeId } from '@askee/core'
 import { createFreezer, type Freezer } from '@askee/freezer'
 import type { PersonalityService } from '@askee/personality/node'
+import { createSleepInhibitor } from '@askee/profile'
 import { createProver } from '@askee/proofs'
 import type { Router } from '@askee/routing'
 import { chooseExecutor, type Executor } from '@askee/sandbox'
@@ -109,6 +110,7 @@ export function createComputeService(
         knownPeers.addVolunteer(node, consent)
         trust.reports.agree(node, conduct === 'told' ? { consent, expires } : null)
       },
+      sleepInhibitor: createSleepInhibitor({ timers, logger }, 'A campaign is running'),
       checkExecutor,
       prover: createProver({ clock, timers, logger }, paths.proofs),
       sealing,

@@ -1,0 +1,63 @@
+import { z } from 'zod'
+
+export const MAX_CAMPAIGN_PRIORITY = 100
+export const MAX_CAMPAIGN_NAME_LENGTH = 200
+const MAX_PATH_LENGTH = 32_768
+
+/** Labels by which the researcher recognizes a campaign. They are never sent to volunteers. */
+export const jobLabelsSchema = z.object({
+  name: z.string().min(1).max(MAX_CAMPAIGN_NAME_LENGTH).exactOptional(),
+  program: z.string().max(MAX_PATH_LENGTH).exactOptional(),
+  /** The folder to which the submitting client writes the results. */
+  outputDir: z.string().max(MAX_PATH_LENGTH).exactOptional(),
+})
+
+/** A campaign's place in the queue. In a request, an omitted field stays as it is. */
+export const campaignScheduleSchema = z.strictObject({
+  /** Volunteers run this node's campaigns of higher priority first. Default: 0. */
+  priority: z.int().min(-MAX_CAMPAIGN_PRIORITY).max(MAX_CAMPAIGN_PRIORITY).exactOptional(),
+  /** While a campaign is held, its begun tasks finish and no other starts. Its state stays `running`. */
+  held: z.boolean().exactOptional(),
+})
+export type CampaignScheduleView = z.output<typeof campaignScheduleSchema>
+
+/** The fields of a campaign for a view of the queue. A field with its default value is omitted. */
+export const queueEntrySchema = z.object({
+  ...campaignScheduleSchema.shape,
+  job: jobLabelsSchema.optional(),
+  /** Work that has to be repeated although no task failed. */
+  lost: z
+    .object({
+      /** How often a replica lost its progress, and the CPU time that this cost. */
+      replicas: z.number().int(),
+      cpuTimeMs: z.number(),
+      /** How many checkpoints could not be saved or downloaded, and the error code of the last one. */
+      checkpoints: z.number().int(),
+      checkpointCode: z.string().optional(),
+    })
+    .optional(),
+})
+
+/** Counts a campaign's volunteers: those that are `ready`, also by engine, and the others by the reason why they get no tasks. */
+export const volunteerCountsSchema = z.object({
+  ready: z.number().int(),
+  engines: z.partialRecord(z.enum(['v8', 'wasmtime']), z.number().int()),
+  gone: z.number().int(),
+  accused: z.number().int(),
+  /** Volunteers whose consent ends before a task could finish. */
+  ending: z.number().int(),
+  /** Volunteers whose consent allows too little disk space. */
+  cramped: z.number().int().default(0),
+  disreputable: z.number().int(),
+  /** Volunteers that have not signed the claim about their sandbox and version that the campaign requires. */
+  unattested: z.number().int().default(0),
+  /** How many of the volunteers counted in `gone` were paused by their owner or by their rules. Omitted if 0. */
+  paused: z.number().int().optional(),
+  /** How many of the volunteers counted in `gone` have an expired or revoked consent. Omitted if 0. */
+  unconsented: z.number().int().optional(),
+  /** How many of the `ready` volunteers have frozen their tasks because the machine is in use. Omitted if 0. */
+  frozen: z.number().int().optional(),
+  /** How many of the `ready` volunteers allow less memory or time than an undecided task needs. Omitted if 0. */
+  limited: z.number().int().optional(),
+})
+export type VolunteerCountsView = z.output<typeof volunteerCountsSchema>
