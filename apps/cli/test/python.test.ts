@@ -33,7 +33,7 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
     await run(['a'], ...words)
     const code = `print(next(askee.map("p.wasm", [pathlib.Path("a")], data=".", ${options})).text)`
     expect(await python(at('.'), code)).toEqual(['1'])
-    const { module: _, ...fromRun } = agent.requests[0] ?? {}
+    const { module: _, job: __, ...fromRun } = agent.requests[0] ?? {}
     expect(agent.requests[1]).toMatchObject(fromRun)
   })
 

@@ -18,6 +18,7 @@ export type NoticeCode =
   | 'folder-task'
   | 'followed-link'
   | 'legacy-results'
+  | 'lost-work'
   | 'missing-file'
   | 'missing-import'
   | 'module'
@@ -79,6 +80,9 @@ export type JobEvent =
   /** Output of a task or of a download. */
   | { readonly type: 'output'; readonly stream: 'stdout' | 'stderr'; readonly bytes: Uint8Array }
   | ({ readonly type: 'progress' } & JobProgress)
+  /** A campaign is being submitted. Until `submitted`, it is unknown whether the agent has accepted it. */
+  | { readonly type: 'submitting' }
+  | { readonly type: 'submitted'; readonly campaign: string }
   /** The job has begun to wait for results. */
   | { readonly type: 'waiting'; readonly awaited: AwaitedCampaigns }
   /** The step that `progress` or `waiting` reported has ended or failed. */

@@ -5,6 +5,7 @@
 export {
   explainTraps,
   type FailureAdviceContext,
+  formatLostWork,
   formatTaskFailure,
   formatTaskList,
   formatUndecidedReasons,

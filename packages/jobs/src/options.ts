@@ -8,6 +8,9 @@ import type { JobOptions } from './planning/combinations.ts'
 
 /** The options that describe a campaign. */
 export interface CampaignOptions extends LimitOptions, CampaignTermsOptions {
+  /** The campaign's name in the queue. */
+  readonly name?: string
+  readonly priority?: number
   readonly f: number
   readonly engines: EnginePolicy
   readonly assurance: AssuranceMode

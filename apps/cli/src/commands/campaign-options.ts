@@ -1,6 +1,7 @@
+import { MAX_CAMPAIGN_NAME_LENGTH, MAX_CAMPAIGN_PRIORITY } from '@askee/client'
 import { TASK_KINDS } from '@askee/consent/terms'
 import { DEFAULT_RUN_OPTIONS } from '@askee/jobs'
-import { type Command, Option } from 'commander'
+import { type Command, InvalidArgumentError, Option } from 'commander'
 import { createLimitOptions } from './limits.ts'
 import {
   addRefereeOptions,
@@ -13,6 +14,19 @@ import {
 
 const MAX_DEADLINE_MINUTES = 90 * 24 * 60
 
+const PRIORITY_RANGE = `-${MAX_CAMPAIGN_PRIORITY} to ${MAX_CAMPAIGN_PRIORITY}`
+export const PRIORITY_HELP = `${PRIORITY_RANGE}; your campaigns with a higher priority run first`
+
+export function parsePriority(text: string): number {
+  if (/^[+-]?\d+$/.test(text) && Math.abs(Number(text)) <= MAX_CAMPAIGN_PRIORITY) return Number(text)
+  throw new InvalidArgumentError(`expected a whole number from ${PRIORITY_RANGE}`)
+}
+
+function parseName(text: string): string {
+  if (text !== '' && text.length <= MAX_CAMPAIGN_NAME_LENGTH) return text
+  throw new InvalidArgumentError(`expected 1 to ${MAX_CAMPAIGN_NAME_LENGTH} characters`)
+}
+
 /** Adds the options of every command that sends a campaign. For `defaults`, see {@link createLimitOptions}. */
 export function addCampaignOptions(command: Command, defaults: 'fixed' | 'invitation'): Command {
   const deadline = new Option(
@@ -20,6 +34,12 @@ export function addCampaignOptions(command: Command, defaults: 'fixed' | 'invita
     `deadline for the whole campaign, at most 90 days${defaults === 'fixed' ? '' : '; by default it ends after 7 days without progress'}`,
   ).argParser(createIntegerParser(1, MAX_DEADLINE_MINUTES))
   command
+    .option(
+      '--name <text>',
+      'a name for the campaign in askee campaigns; never sent to volunteers',
+      parseName,
+    )
+    .option('--priority <number>', `${PRIORITY_HELP} (default: 0)`, parsePriority)
     .option('--invitation <id>', 'invitation to take purpose and kind from; not needed if there is only one')
     .option(
       '--purpose <text>',

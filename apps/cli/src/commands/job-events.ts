@@ -2,6 +2,7 @@ import { formatCount, formatCpuTime } from '@askee/core/text'
 import { MIB } from '@askee/core/units'
 import {
   type AwaitedCampaigns,
+  type Emit,
   formatNotice,
   type JobContext,
   type JobEvent,
@@ -15,11 +16,16 @@ import { shortId } from './waiting.ts'
 /**
  * Returns the context of a job that runs in the current folder and prints its events.
  * @param onWaiting starts reporting on the campaigns that the job waits for, and returns a function that stops it
+ * @param onEvent also receives every event
  */
-export function createTerminalContext(onWaiting?: (awaited: AwaitedCampaigns) => () => void): JobContext {
+export function createTerminalContext(
+  onWaiting?: (awaited: AwaitedCampaigns) => () => void,
+  onEvent?: Emit,
+): JobContext {
   let line: ProgressLine | undefined
   let stopReporting: (() => void) | undefined
   const emit = (event: JobEvent): void => {
+    onEvent?.(event)
     switch (event.type) {
       case 'note':
       case 'warning':

@@ -4,6 +4,7 @@ import {
   collectCampaignResults,
   explainTraps,
   type FailureAdviceContext,
+  formatLostWork,
   formatTaskList,
   formatUndecidedReasons,
 } from '@askee/jobs'
@@ -20,6 +21,7 @@ import {
 import { formatOutputCell } from '../terminal/output-cell.ts'
 import { alignRight, formatTable } from '../terminal/table.ts'
 import { type ClientOptions, createClient } from './client.ts'
+import { InterruptNotice } from './interrupt-notice.ts'
 import { OutputFolder } from './output-folder.ts'
 import { type AwaitedCampaigns, reportWhileWaiting } from './waiting.ts'
 
@@ -40,7 +42,9 @@ export function createResultsCommand(): Command {
       const { id, purpose, f, engines, assurance } = await client.overview(given)
       const folder =
         options.outputDir === undefined ? undefined : await OutputFolder.open(options.outputDir, id)
-      await showResults(client, { ids: [id], purpose, f, engines, assurance }, options, folder)
+      const notice = new InterruptNotice()
+      using _listener = notice.listen()
+      await showResults(client, { ids: [id], purpose, f, engines, assurance }, options, notice, folder)
     })
 }
 
@@ -49,11 +53,14 @@ export async function showResults(
   client: ControlClient,
   campaign: AwaitedCampaigns,
   options: JsonOption,
+  notice: InterruptNotice,
   folder?: OutputFolder,
 ): Promise<void> {
   const [id = ''] = campaign.ids
-  const stopReporting = reportWhileWaiting(client, campaign)
+  notice.onEvent({ type: 'waiting', awaited: campaign })
+  const stopReporting = reportWhileWaiting(client, { ...campaign, onPoll: notice.onPoll })
   const cells = await takeResults(client, id, folder).finally(stopReporting)
+  notice.onEvent({ type: 'step-ended' })
   const view = await client.overview(id)
   for (const { index, withdrawn } of view.tasks) {
     if (!withdrawn) continue
@@ -65,7 +72,7 @@ export async function showResults(
   const printReason = options.json === true ? printNote : printToStdout
   for (const line of formatUndecidedReasons(view.tasks, campaign.context)) printReason(line)
   for (const line of formatTrappedTasks(view.tasks, campaign.context)) printNote(line)
-  for (const line of confidenceLines(view)) printNote(line)
+  for (const line of [...formatLostWork(view.lost), ...confidenceLines(view)]) printNote(line)
   const changed = folder?.changed ?? []
   if (changed.length > 0) {
     const names = changed.slice(0, 10).map(escapeTerminalText).join(', ') + (changed.length > 10 ? ' …' : '')

@@ -19,6 +19,7 @@ import { EXIT_CODES, usageError } from '../exit.ts'
 import { printNote, printToStdout } from '../terminal/output.ts'
 import { addCampaignOptions } from './campaign-options.ts'
 import { type ClientOptions, createClient } from './client.ts'
+import { InterruptNotice } from './interrupt-notice.ts'
 import { createTerminalContext } from './job-events.ts'
 import { parseTaskTime } from './limits.ts'
 import { collectOptionValues, createExecutorOption } from './options.ts'
@@ -131,13 +132,18 @@ async function run(program: string, args: readonly string[], options: RunCommand
     options.outputDir === undefined
       ? ', but only this command receives its results: --output-dir would keep them'
       : ', and the same command resumes it'
-  const context = createTerminalContext((awaited) =>
-    reportWhileWaiting(createClient(options), { ...awaited, again }),
+  const notice = new InterruptNotice(again)
+  const context = createTerminalContext(
+    (awaited) => reportWhileWaiting(createClient(options), { ...awaited, again, onPoll: notice.onPoll }),
+    notice.onEvent,
   )
   const job = await planJob(program, args, { ...options, ...legacyPythonOptions(options.files) }, context)
   if (options.dryRun === true) printTaskCommands(job)
   else if (options.local === true) process.exitCode ||= await runJobLocally(job)
-  else if (!(await runJobOnMesh(job, createClient(options)))) process.exitCode = EXIT_CODES.failure
+  else {
+    using _listener = notice.listen()
+    if (!(await runJobOnMesh(job, createClient(options)))) process.exitCode = EXIT_CODES.failure
+  }
 }
 
 /** `askee run --dry-run`: prints each task's command in shell syntax, with the files that would be sent with it. */

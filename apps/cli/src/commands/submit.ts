@@ -22,6 +22,7 @@ import { extractAgentOptions, printNpxHint } from '../terminal/hints.ts'
 import { printNote, printResult } from '../terminal/output.ts'
 import { addCampaignOptions } from './campaign-options.ts'
 import { type ClientOptions, createClient } from './client.ts'
+import { InterruptNotice } from './interrupt-notice.ts'
 import { createTerminalContext } from './job-events.ts'
 import { OutputFolder } from './output-folder.ts'
 import { showResults } from './results.ts'
@@ -56,7 +57,8 @@ export function createSubmitCommand(): Command {
 
 async function submit(file: string, options: SubmitOptions): Promise<void> {
   if (options.outputDir !== undefined && options.wait !== true) throw usageError('--output-dir needs --wait')
-  const { emit } = createTerminalContext()
+  const notice = new InterruptNotice()
+  const { emit } = createTerminalContext(undefined, notice.onEvent)
   const client = createClient(options)
   const work = await resolveCampaignTerms(client, options)
   const given = toExecutionLimits(options)
@@ -70,6 +72,7 @@ async function submit(file: string, options: SubmitOptions): Promise<void> {
       : await readNamedInputs(options.input, emit)
   const folder = options.outputDir === undefined ? undefined : await OutputFolder.open(options.outputDir)
   const plan = {
+    program: file,
     task,
     checker: await readCheckerModule(options, emit),
     work,
@@ -78,6 +81,7 @@ async function submit(file: string, options: SubmitOptions): Promise<void> {
     options,
   }
 
+  using _listener = notice.listen()
   const id = await sendCampaign(client, plan, inputs, emit)
   await folder?.belongTo(id)
   await warnAboutOtherCampaigns(client, emit, new Set([id]))
@@ -90,7 +94,7 @@ async function submit(file: string, options: SubmitOptions): Promise<void> {
     return
   }
   printNote(`campaign ${id}: ${formatCount(inputs.length, 'task')}, f = ${options.f}`)
-  await showResults(client, toAwaitedCampaigns([id], plan), options, folder)
+  await showResults(client, toAwaitedCampaigns([id], plan), options, notice, folder)
 }
 
 async function readNamedInputs(names: readonly string[], emit: Emit): Promise<TaskInput[]> {

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { CampaignSummaryView, ControlClient, VolunteerCountsView } from '@askee/client'
 import { shellQuote } from '@askee/core'
 import { formatDuration } from '@askee/core/text'
-import { formatTaskFailure, type AwaitedCampaigns as SubmittedCampaigns } from '@askee/jobs'
+import { formatLostWork, formatTaskFailure, type AwaitedCampaigns as SubmittedCampaigns } from '@askee/jobs'
 import { formatCount } from '../terminal/count.ts'
 import { extractAgentOptions, printNpxHint } from '../terminal/hints.ts'
 import { escapeTerminalText } from '../terminal/output.ts'
@@ -17,6 +17,8 @@ const POLL_MS_PER_VOLUNTEER = 3
 export interface AwaitedCampaigns extends SubmittedCampaigns {
   /** How to get the results later, as text appended to "Ctrl-C leaves the campaign running". Default: ": askee results ID". */
   readonly again?: string
+  /** Called with the campaigns' summaries at each poll. */
+  readonly onPoll?: (campaigns: readonly CampaignSummaryView[]) => void
 }
 
 /** Shortens a campaign ID to a prefix that is still unique among millions of campaigns. */
@@ -57,16 +59,25 @@ async function report(
     signal.throwIfAborted()
     const elapsed = performance.now() - started
     const running = campaigns.filter(({ state }) => state === 'running')
-    for (const { failure } of running) {
+    awaited.onPoll?.(campaigns)
+    for (const { id, held, lost, failure } of running) {
+      if (held) noteOnce(id, formatHold(id))
+      // Lost progress is routine, and is reported at the end. Failing checkpoints may need a remedy now.
+      for (const line of formatLostWork(lost && { ...lost, replicas: 0 }))
+        noteOnce(`${lost?.checkpointCode}`, line)
       if (failure === undefined) continue
       noteOnce(failure.cause, `A task failed at a volunteer: ${formatTaskFailure(failure, awaited.context)}`)
     }
-    const [first] = running
+    const first = running.find(({ held }) => !held)
     if (first !== undefined && elapsed >= (reportTimes[0] ?? Infinity)) {
       reportTimes.shift()
       const text =
         first.accepted > 0 ? null : (describeMissingVolunteers(awaited, first.volunteers) ?? refusals(first))
-      if (text !== null) noteOnce(text, `${text}\n${howToLeave(first.id, awaited)}`)
+      if (text !== null)
+        noteOnce(
+          text,
+          `${text}\nStill waiting. Ctrl-C leaves the campaign running${formatNextSteps(first.id, awaited.again)}`,
+        )
     }
     const line = describe(campaigns, elapsed)
     progress.update(() => line)
@@ -77,10 +88,15 @@ async function report(
   }
 }
 
-function howToLeave(id: string, { again }: AwaitedCampaigns): string {
+export function formatHold(id: string): string {
+  return `${shortId(id)} is held: begun tasks finish, and no other starts. To continue: askee campaigns release ${shortId(id)}${extractAgentOptions(process.argv)}`
+}
+
+/** Formats how to get a running campaign's results and how to end it, as the end of a sentence. */
+export function formatNextSteps(id: string, again: AwaitedCampaigns['again']): string {
   const options = extractAgentOptions(process.argv, ['--data', '--control', '--host', '--output-dir'])
   const resume = again ?? `: askee results ${shortId(id)}${options}`
-  return `Still waiting. Ctrl-C leaves the campaign running${resume}; to end it: askee campaigns cancel ${shortId(id)}${extractAgentOptions(process.argv)}`
+  return `${resume}; to end it: askee campaigns cancel ${shortId(id)}${extractAgentOptions(process.argv)}`
 }
 
 type ProgressFormatter = (campaigns: readonly CampaignSummaryView[], elapsed: number) => string
@@ -106,6 +122,7 @@ export function createProgressFormatter(): ProgressFormatter {
     const ready = maxOf((c) => c.volunteers.ready)
     const frozen = maxOf((c) => c.volunteers.frozen)
     const paused = maxOf((c) => c.volunteers.paused)
+    const unconsented = maxOf((c) => c.volunteers.unconsented)
     const failed = sum((c) => c.failed)
     const refused = sum((c) => c.refused)
     const longest = Math.floor(maxOf((c) => c.progress?.cpuTimeMs) / 1000) * 1000
@@ -113,12 +130,13 @@ export function createProgressFormatter(): ProgressFormatter {
       formatCount(ready, 'volunteer'),
       frozen > 0 && `${frozen} in use by the owner`,
       paused > 0 && `${paused} more paused`,
+      unconsented > 0 && `${unconsented} more whose consent has ended`,
       `${decided} of ${formatCount(tasks, 'task')} decided`,
       failed > 0 && `${failed} failed`,
       provisional > 0 && `${provisional} provisional`,
       refused > 0 && `${formatCount(refused, 'answer')} not right`,
       longest > 0 && `longest task at ${formatDuration(longest)} of CPU time`,
-      formatTimeLeft(done, tasks - before, lastDoneAt, elapsed),
+      campaigns.some(({ held }) => held) ? 'held' : formatTimeLeft(done, tasks - before, lastDoneAt, elapsed),
     ]
     return parts.filter(Boolean).join(', ')
   }
@@ -134,6 +152,7 @@ function refusals({ refused }: Pick<CampaignSummaryView, 'refused'>): string | n
 const UNAVAILABLE_REASONS = [
   ['paused', 'paused by the owner or waiting for the computer to be idle'],
   ['gone', 'gone'],
+  ['unconsented', 'whose consent has ended (they can renew it, or accept a new invitation)'],
   ['ending', 'whose consent ends before --time could pass'],
   ['cramped', 'whose consent allows too little disk for it'],
   ['disreputable', 'below --min-reputation'],
@@ -142,8 +161,14 @@ const UNAVAILABLE_REASONS = [
 ] as const
 
 /** Formats how many volunteers are available, by engine, and how many are not: `1 volunteer so far (v8 1), 2 gone`. */
-export function formatVolunteerCounts({ ready, engines, paused = 0, ...rest }: VolunteerCountsView): string {
-  const others = { ...rest, paused, gone: rest.gone - paused }
+export function formatVolunteerCounts({
+  ready,
+  engines,
+  paused = 0,
+  unconsented = 0,
+  ...rest
+}: VolunteerCountsView): string {
+  const others = { ...rest, paused, unconsented, gone: rest.gone - paused - unconsented }
   const names = Object.entries(engines).map(([engine, n]) => `${engine} ${n}`)
   const here = `${formatCount(ready, 'volunteer')} so far${names.length === 0 ? '' : ` (${names.join(', ')})`}`
   const unable = UNAVAILABLE_REASONS.flatMap(([why, text]) =>

@@ -13,6 +13,12 @@ export interface FailureAdviceContext {
   readonly cpuTimeMs?: number | undefined
 }
 
+const CHECKPOINT_REMEDIES = [
+  ['consent/storage', ' Invite volunteers with a higher --storage-gb.'],
+  ['blocks/full', ' Your agent or a volunteer needs a higher --storage-gb.'],
+  ['checkpoint/disk', ' A volunteer could not write to its disk.'],
+  ['checkpoint/memory', ' A volunteer had too little free memory to save the task.'],
+] as const
 const CRASHED = 'This is a bug in the program, or in how it handles this input.'
 
 /** Returns an explanation of each trap for the program's author, with the option that may fix it. */
@@ -107,6 +113,24 @@ export function listAdvice(context: FailureAdviceContext): Record<string, string
 /** Formats why volunteers could not compute a task, followed by a remedy. */
 export function formatTaskFailure(failure: TaskFailureView, context?: FailureAdviceContext): string {
   return `${escapeTerminalText(failure.message)}. ${formatFailureAdvice(failure, context)}`
+}
+
+/** Formats a campaign's lost progress and its failed checkpoints, with one line for each. */
+export function formatLostWork(lost: CampaignOverviewView['lost']): string[] {
+  if (lost === undefined) return []
+  const { replicas, cpuTimeMs, checkpoints, checkpointCode: code = '' } = lost
+  const lines: string[] = []
+  if (replicas > 0)
+    lines.push(
+      `${formatCount(replicas, 'interruption')} at volunteers cost ${formatCpuTime(cpuTimeMs)} of CPU time. Such work is repeated, and is not a failure.`,
+    )
+  if (checkpoints > 0) {
+    const remedy = CHECKPOINT_REMEDIES.find(([prefix]) => code.startsWith(prefix))?.[1] ?? ''
+    lines.push(
+      `${formatCount(checkpoints, 'checkpoint')} failed (${escapeTerminalText(code)}), so an interruption loses more work.${remedy}`,
+    )
+  }
+  return lines
 }
 
 /** Formats the reasons why tasks are undecided, with one line and a remedy for each distinct reason. */

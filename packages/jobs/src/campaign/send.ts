@@ -1,7 +1,9 @@
+import { basename, resolve } from 'node:path'
 import { type CampaignSubmission, type ControlClient, hasAgentFeature } from '@askee/client'
 import { HOUR, MIB } from '@askee/core/units'
 import type { ExecutionLimits, SharedImageReader } from '@askee/sandbox'
 import type { PreparedTask } from '@askee/wasi'
+import { usageError } from '../errors.ts'
 import { type AwaitedCampaigns, type Emit, withProgress } from '../events.ts'
 import { type CampaignOptions, selectAssuranceLevel } from '../options.ts'
 import { readAndPrepareModule } from '../program/prepare.ts'
@@ -20,6 +22,8 @@ const BASELINE: MemoryAndTimeLimits = { memoryBytes: DEFAULT_MEMORY_AND_TIME.mem
 
 /** A campaign without its inputs. */
 export interface CampaignPlan {
+  /** The path of the program or script. */
+  readonly program?: string
   readonly task: PreparedTask
   readonly checker?: Uint8Array | undefined
   /** The image of the files that all tasks share. */
@@ -28,7 +32,7 @@ export interface CampaignPlan {
   readonly limits: ExecutionLimits
   /** Whether `limits` are upper bounds, so that volunteers with lower limits still receive the tasks that fit. */
   readonly areCeilings: boolean
-  readonly options: CampaignOptions
+  readonly options: CampaignOptions & { readonly outputDir?: string | undefined }
 }
 
 /** Reads and prepares the checker that the options name. @throws AskeeError `cli/usage`, `wasm/*` */
@@ -62,7 +66,11 @@ export async function sendCampaign(
   inputs: readonly TaskInput[],
   emit: Emit,
 ): Promise<string> {
-  const isCurrent = hasAgentFeature(await client.status(undefined, 0), 'large-requests')
+  const status = await client.status(undefined, 0)
+  const hasQueue = hasAgentFeature(status, 'queue')
+  if (!hasQueue && (plan.options.priority ?? plan.options.name) !== undefined)
+    throw usageError('the agent runs an older version without --name and --priority. Restart it: askee agent')
+  const isCurrent = hasAgentFeature(status, 'large-requests')
   const listed = await sendInputs(client, inputs, emit, isCurrent ? undefined : LEGACY_MAX_INLINE_TOTAL_BYTES)
   const module = await sendModule(client, plan.task.module, emit)
   const check = plan.checker && (await client.putBlock(plan.checker))
@@ -71,8 +79,25 @@ export async function sendCampaign(
     ...buildSubmitRequest(module, listed, plan),
     ...(check !== undefined && { check }),
     ...(shared && { shared }),
+    ...(hasQueue && buildQueueFields(plan.program, plan.options)),
   }
-  return (await client.submit(request)).id
+  emit({ type: 'submitting' })
+  const { id } = await client.submit(request)
+  emit({ type: 'submitted', campaign: id })
+  return id
+}
+
+/** The fields of a submission that name the campaign and place it in the queue. */
+export function buildQueueFields(
+  program: string | undefined,
+  { name, priority, outputDir }: CampaignPlan['options'],
+): Pick<CampaignSubmission, 'job' | 'priority'> {
+  const job = {
+    ...(name !== undefined && { name }),
+    ...(program !== undefined && { program: basename(program) }),
+    ...(outputDir !== undefined && { outputDir: resolve(outputDir) }),
+  }
+  return { job, ...(priority !== undefined && { priority }) }
 }
 
 /** Stores a module in the agent, and returns the module's digest. A large module is uploaded only if the agent lacks it. */
@@ -150,7 +175,9 @@ export async function warnAboutOtherCampaigns(
   own: ReadonlySet<string>,
   replaced: ReadonlySet<string> = new Set(),
 ): Promise<void> {
-  const running = (await client.campaigns()).filter(({ state }) => state === 'running').map(({ id }) => id)
+  const running = (await client.campaigns())
+    .filter(({ state, held }) => state === 'running' && !held)
+    .map(({ id }) => id)
   for (const campaign of running.filter((id) => replaced.has(id)))
     emit({ type: 'campaign-replaced', campaign, isAwaited: own.has(campaign) })
   const campaigns = running.filter((id) => !own.has(id) && !replaced.has(id))

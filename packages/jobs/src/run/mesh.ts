@@ -2,8 +2,14 @@ import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type ControlClient, mergeConfidenceReports } from '@askee/client'
+import { errorCode } from '@askee/core'
 import { escapeTerminalText, formatCount } from '@askee/core/text'
-import { explainTraps, formatMemoryLimitAdvice, formatUndecidedReasons } from '../campaign/advice.ts'
+import {
+  explainTraps,
+  formatLostWork,
+  formatMemoryLimitAdvice,
+  formatUndecidedReasons,
+} from '../campaign/advice.ts'
 import { assertInputsFitStorage, MAX_INLINE_INPUT_BYTES, MAX_INLINE_TOTAL_BYTES } from '../campaign/inputs.ts'
 import {
   type CampaignPlan,
@@ -213,6 +219,7 @@ class MeshRun {
     const { limits, options } = this.#plan
     const { memoryBytes, outputBytes, wallTime } = limits
     const recorded = { fuel: Number(limits.fuel), memoryBytes, outputBytes, wallTime }
+    await this.#reprioritize()
     const uploads = this.#unsent.filter(({ length }) => length > MAX_INLINE_INPUT_BYTES)
     await assertInputsFitStorage(this.#client, uploads)
     reserveResultNames(this.#unsent, this.#record, options.outputDir, this.#emit)
@@ -243,6 +250,17 @@ class MeshRun {
     await warnAboutOtherCampaigns(this.#client, this.#emit, new Set(this.#awaited.keys()), this.#replaced)
   }
 
+  /** Gives the resumed campaigns the priority of this run. */
+  async #reprioritize(): Promise<void> {
+    const { priority } = this.#plan.options
+    if (priority === undefined) return
+    for (const id of this.#awaited.keys()) {
+      await this.#client.scheduleCampaign(id, { priority }).catch((error: unknown) => {
+        if (errorCode(error) !== 'compute/over') throw error
+      })
+    }
+  }
+
   async wait(): Promise<void> {
     if (this.#awaited.size === 0) return
     const client = this.#client
@@ -255,6 +273,8 @@ class MeshRun {
     await retryAcrossAgentRestarts(client, followAll, this.#emit)
     // The confidence is informational, so a failure to fetch it is ignored.
     const overviews = await Promise.all(awaited.ids.map((id) => client.overview(id).catch(() => undefined)))
+    for (const line of overviews.flatMap((one) => formatLostWork(one?.lost)))
+      this.#emit(note('lost-work', line))
     this.#confidence = mergeConfidenceReports(overviews.flatMap((one) => one?.confidence ?? []))?.summary
     for (const [id, names] of this.#awaited) {
       if ([...names.values()].every((name) => this.#record.entries.get(name)?.failure !== undefined)) continue

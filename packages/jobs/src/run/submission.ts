@@ -17,6 +17,7 @@ import {
 } from '../campaign/inputs.ts'
 import { MAX_FUEL, MAX_MEMORY_MB, MAX_OUTPUT_KB, MAX_TASK_TIME } from '../campaign/limits.ts'
 import {
+  buildQueueFields,
   buildSubmitRequest,
   type CampaignPlan,
   limitToDeclaredMemory,
@@ -90,7 +91,8 @@ export function submitRun(
     assertWithinInvitationLimits(work, limits)
     const inputs = await sendInputs(client, await encodeInputs(run, kind, readBlock), emit)
     const request = buildSubmitRequest(program.module, inputs, { work, limits, options, areCeilings: true })
-    const { id } = await client.submit({ ...request, ...program })
+    const queued = buildQueueFields(run.label ?? run.args[0], options)
+    const { id } = await client.submit({ ...request, ...program, ...queued })
     const advice = listAdvice({ limits, invited: work.invited })
     return { id, kind, replicas: replicasOf(options), warnings, advice }
   })
