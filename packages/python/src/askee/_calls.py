@@ -15,8 +15,10 @@ from ._errors import AskeeError
 from ._files import Files, user_files
 from ._guest import get_precision
 from ._guest_main import ANSWER_FILE, RUN_SEPARATELY
+from ._interrupts import reporting_interrupts
 from ._modules import Modules
 from ._progress import Progress
+from ._queue import Queued
 from ._request import Options, Submitter, with_keywords
 from ._runtime import CODE_FOLDER, SCRIPT, find_runtime
 from ._shipping import Call, Parcel, Shipment
@@ -90,6 +92,8 @@ class Calls:
         #: Stored so that an interruption during the comparison loses no result.
         self._unchecked: list[Result] | None = None
         self._is_cancelled = False
+        #: The changes of priority and hold, which later campaigns inherit.
+        self._scheduled: dict[str, int] = {}
         self._submitter = None if options.local else Submitter(options)
         self._runtime = find_runtime(options.runtime)
         self._files = user_files(options.files)
@@ -173,6 +177,11 @@ class Calls:
                 if error.code != "compute/over":
                     raise
 
+    def schedule(self, change: dict[str, int]) -> None:
+        for campaign in self.campaigns:
+            campaign._schedule(change)
+        self._scheduled.update(change)
+
     def _batch_size(self, count: int) -> int:
         size = self._options.batch_size
         if self._submitter is None:
@@ -209,6 +218,8 @@ class Calls:
             return
         shared = self._shared_files(_shared_values(batches))
 
+        label = f"{getattr(batches[0].items[0].call[0], '__name__', 'function')}()"
+
         def task(parcel: Parcel) -> dict[str, Any]:
             own = {name: submitter.content(self._shipment.values[name]) for name in sorted(parcel.values) if name not in shared}
             return {"stdin": submitter.content(parcel.pickled), "files": own}
@@ -217,7 +228,7 @@ class Calls:
             stored = runtime.store(submitter.agent.control, submitter.plan["memoryMb"], shared, refresh)
             program = {name: stored[name] for name in ("module", "shared")}
             tasks = [task(batch.parcel) for batch in batches]
-            return submitter.submit(program=program, args=[*runtime.args, SCRIPT], env=runtime.env, tasks=tasks)
+            return submitter.submit(program=program, label=label, args=[*runtime.args, SCRIPT], env=runtime.env, tasks=tasks)
 
         try:
             submitted = submit(refresh=False)
@@ -229,6 +240,8 @@ class Calls:
         campaign = Campaign(submitter.agent, submitted, [b""] * len(batches), runs_function=True)
         self.campaigns.append(campaign)
         self._rounds.append(_Round(batches, splits, campaign))
+        if self._scheduled:
+            campaign._schedule(self._scheduled)
 
     def _run_locally(self, batch: _Batch) -> list[Result]:
         if self._is_cancelled:
@@ -255,7 +268,7 @@ def _failures(batch: _Batch, error: str) -> list[Result]:
     return [Result(item.index, item.value, error=error if "cancelled" in error else error + shared) for item in batch.items]
 
 
-class Results(Iterator[Result]):
+class Results(Iterator[Result], Queued):
     """
     Yields the results in input order. A result is yielded once it and all earlier results are accepted.
 
@@ -313,6 +326,10 @@ class Results(Iterator[Result]):
         """Cancels the remaining work. Results that were already accepted are kept."""
         self._calls.cancel(reason)
 
+    def _schedule(self, change: dict[str, int]) -> None:
+        self._calls.schedule(change)
+
+    @reporting_interrupts()
     def _wait(self, index: int) -> Result | None:
         """Waits for the result at `index`. For an index past the end, waits until all results are final."""
         try:

@@ -1,10 +1,7 @@
 from __future__ import annotations
 
-import atexit
 import base64
-import contextlib
 import logging
-import sys
 import threading
 import time
 import warnings
@@ -13,19 +10,19 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from . import _interrupts
 from ._agent import Agent
 from ._errors import AskeeError, TaskFailed
 from ._inputs import Input
 from ._program import ProgramOutput, read_output
 from ._progress import Progress, duration_text
+from ._queue import Queued
 from ._request import with_keywords
 
 _LOG = logging.getLogger("askee")
 #: The interval between reports while a loop waits. It grows with the elapsed time, within these bounds.
 _MIN_REPORT_SECONDS = 5.0
 _MAX_REPORT_SECONDS = 600.0
-#: The campaigns whose end this process has not seen: each with its agent, and whether it runs a function.
-_unfinished: dict[str, tuple[Agent, bool]] = {}
 
 
 @dataclass(frozen=True)
@@ -98,7 +95,7 @@ class Result:
         return self.output.decode()
 
 
-class Campaign(Iterator[Result]):
+class Campaign(Iterator[Result], Queued):
     """
     Yields each result as it is accepted.
 
@@ -121,10 +118,7 @@ class Campaign(Iterator[Result]):
         self._corrected: set[tuple[int, str | None]] = set()
         self._is_over = False
         self._results: Iterator[Result] | None = None
-        _unfinished[self.id] = agent, runs_function
-        # Handlers run in reverse order, and this one needs the tunnel to a remote agent.
-        atexit.unregister(_leave_unfinished)
-        atexit.register(_leave_unfinished)
+        _interrupts.track(self.id, agent, runs_function)
 
     @property
     def confidence(self) -> dict[str, Any] | None:
@@ -139,6 +133,7 @@ class Campaign(Iterator[Result]):
     def __repr__(self) -> str:
         return f"<askee campaign {self.id[:12]}: {len(self._given)} of {len(self)} results given>"
 
+    @_interrupts.reporting_interrupts()
     def __next__(self) -> Result:
         try:
             while True:
@@ -171,7 +166,14 @@ class Campaign(Iterator[Result]):
 
     def cancel(self, reason: str = "cancelled in Python") -> None:
         """Cancels the remaining work. Results that were already accepted are kept."""
-        self._agent.ask("POST", f"/v1/campaigns/{self.id}/cancel", {"reason": reason, "outputs": "omitted"})
+        _interrupts.cancel(self.id, self._agent, reason)
+
+    def _schedule(self, change: dict[str, int]) -> None:
+        try:
+            self._agent.ask("POST", f"/v1/campaigns/{self.id}/schedule", change)
+        except AskeeError as error:
+            if error.code != "compute/over":
+                raise
 
     def _follow(self) -> Iterator[Result]:
         if self._is_over:
@@ -182,7 +184,7 @@ class Campaign(Iterator[Result]):
             for line in self._agent.lines(f"/v1/campaigns/{self.id}/results"):
                 if line["type"] == "over":
                     self._is_over = True
-                    _unfinished.pop(self.id, None)
+                    _interrupts.untrack(self.id)
                     return
                 version = line["index"], line.get("digest")
                 is_correction = (line.get("corrected") or line.get("withdrawn")) and version not in self._corrected
@@ -245,6 +247,16 @@ class Campaign(Iterator[Result]):
         if "failure" in campaign:
             failure = campaign["failure"]
             yield f"A task failed at a volunteer: {failure['message']}. {self._advice[failure['cause']]}"
+        lost = campaign.get("lost", {})
+        if lost.get("replicas"):
+            yield f"Interruptions at volunteers cost {duration_text(lost['cpuTimeMs'] / 1000)} of CPU time. That work is repeated"
+        if lost.get("checkpoints"):
+            yield f"Checkpoints failed ({lost['checkpointCode']}), so an interruption loses more work"
+        if campaign.get("held"):
+            yield f"Campaign {self.id[:12]} is held. To continue: release(), or askee campaigns release {self.id[:12]}"
+            return
+        if volunteers["ready"] < self._needed and volunteers.get("unconsented"):
+            yield f"The consent of {volunteers['unconsented']} of your volunteers has ended. They can renew it, or accept a new invitation"
         if volunteers["ready"] < self._needed and campaign["accepted"] == 0:
             paused = f" {volunteers['paused']} more are paused." if volunteers.get("paused") else ""
             agreed = f"{volunteers['ready']} volunteers have agreed to {campaign['purpose']!r} so far"
@@ -257,22 +269,6 @@ class Campaign(Iterator[Result]):
         if campaign.get("progress", {}).get("cpuTimeMs", 0) >= 1000:
             text += f", longest task at {duration_text(campaign['progress']['cpuTimeMs'] / 1000)} of CPU time"
         yield text
-
-
-def _leave_unfinished() -> None:
-    """Cancels the function calls of a script that Ctrl-C has ended, and reports other work that outlives the process."""
-    is_interrupted = isinstance(getattr(sys, "last_value", None), KeyboardInterrupt)
-    for agent in {agent.control: agent for agent, _ in list(_unfinished.values())}.values():
-        with contextlib.suppress(AskeeError):
-            for one in agent.ask("GET", "/v1/campaigns"):
-                entry, name = _unfinished.get(one["id"]), one["id"][:12]
-                if entry is None or one["state"] != "running" or one["accepted"] + one["undecided"] == one["tasks"]:
-                    continue
-                if is_interrupted and entry[1]:
-                    agent.ask("POST", f"/v1/campaigns/{one['id']}/cancel", {"reason": "its script was interrupted", "outputs": "omitted"})
-                    _LOG.warning("Campaign %s was cancelled", name)
-                else:
-                    _LOG.warning("Volunteers are still working. To stop them: askee campaigns cancel %s (with your --data or --host)", name)
 
 
 def _exit_text(ending: ProgramOutput) -> str | None:

@@ -11,6 +11,7 @@ from typing import Any, TypeVar
 from ._calls import Calls, Item, Job
 from ._campaign import Result
 from ._errors import AskeeError, TaskFailed
+from ._interrupts import reporting_interrupts
 from ._progress import Progress
 from ._request import Options
 
@@ -24,6 +25,12 @@ _RESTART_SECONDS = 300
 _CALL_ERRORS = ("askee/missing-module", "askee/no-source", "askee/cannot-send")
 
 _Pending = list[tuple[Item, "Future[Any]"]]
+
+
+class _Future(Future[_T]):
+    @reporting_interrupts()
+    def result(self, timeout: float | None = None) -> _T:
+        return super().result(timeout)
 
 
 class Executor(concurrent.futures.Executor):
@@ -65,7 +72,7 @@ class Executor(concurrent.futures.Executor):
         self._progress: Progress | None = None
 
     def submit(self, fn: Callable[..., _T], /, *args: Any, **kwargs: Any) -> Future[_T]:
-        future: Future[_T] = Future()
+        future: Future[_T] = _Future()
         with self._changed:
             if self._is_shut_down:
                 raise RuntimeError("cannot schedule new futures after shutdown")
@@ -105,7 +112,7 @@ class Executor(concurrent.futures.Executor):
             for calls in running:
                 calls.cancel("its executor was shut down")
         if wait:
-            with self._changed:
+            with reporting_interrupts(), self._changed:
                 self._changed.wait_for(lambda: self._threads == 0)
             self._conclude()
 

@@ -35,6 +35,8 @@ def map(  # type: ignore[misc]
     max_workers: int | None = None,
     initializer: Callable[..., object] | None = None,
     initargs: Sequence[Any] = (),
+    name: str | None = None,
+    priority: int | None = None,
     invitation: str | None = None,
     purpose: str | None = None,
     kind: str | None = None,
@@ -82,6 +84,8 @@ def map(  # type: ignore[misc]
     :param compare_seconds: the time limit of that run
     :param max_workers: the maximum number of tasks into which a function's items are batched
     :param initializer: called with `initargs` once in each task, before its items
+    :param name: the campaign's name in `askee campaigns`. It is never sent to volunteers
+    :param priority: from -100 to 100. Your campaigns with a higher priority run first
     :param invitation: the id of the invitation that supplies the purpose, the kind and the limits. Not needed
         if there is only one invitation
     :param purpose: the purpose, exactly as in the volunteers' consents. Needed only without an invitation
@@ -104,6 +108,8 @@ def map(  # type: ignore[misc]
     :raises AskeeError: if a problem is found before any work is sent
     """
     options = Options(
+        name=name,
+        priority=priority,
         invitation=invitation,
         purpose=purpose,
         kind=kind,

@@ -27,6 +27,8 @@ _FLAG = re.compile(r"--(fuel|invitation|kind|memory-mb|output-kb|purpose|time|wa
 class Options:
     """The options that `askee.map` and `Executor` share. `askee.map` documents them."""
 
+    name: str | None = None
+    priority: int | None = None
     invitation: str | None = None
     purpose: str | None = None
     kind: str | None = None
@@ -80,7 +82,7 @@ class Options:
         return {name: value for name, value in limits.items() if value is not None}
 
     def for_agent(self) -> dict[str, Any]:
-        names = "invitation", "purpose", "kind", "f", "engines", "assurance", "referee", "referee_budget", "deadline_minutes"
+        names = "name", "priority", "invitation", "purpose", "kind", "f", "engines", "assurance", "referee", "referee_budget", "deadline_minutes"
         given = {**{name: getattr(self, name) for name in names}, **self.limits()}
         return {re.sub("_(.)", lambda found: found[1].upper(), name): value for name, value in given.items() if value is not None}
 
