@@ -33,7 +33,9 @@ function outlook(work: CampaignsWithTasks): string {
   const failed = countTasksInStates(work, 'failed')
   if (campaign.state === 'finished' && failed > 0) return text.failures.total(failed)
   if (campaign.state !== 'running') return text.over[campaign.state]
-  const { ready, paused = 0, frozen = 0 } = campaign.volunteers
+  if (campaign.held) return text.queue.isHeld
+  const { ready, paused = 0, frozen = 0, unconsented = 0 } = campaign.volunteers
+  if (ready + paused === 0 && unconsented > 0) return text.waitsForConsent
   if (ready === frozen) return paused + frozen > 0 ? text.waitsForPaused : text.waits
   const missing = requiredVolunteerCount(campaign) - ready
   if (missing > 0) return text.waitsForMore(missing)
@@ -79,6 +81,7 @@ export function ProgressDetails({ work }: { work: CampaignsWithTasks }): JSX.Ele
         {work.campaigns.some(({ isComplete }) => !isComplete) && <p role="status">{text.reading}</p>}
         <FailedTasks tasks={work.tasks} />
         {campaign.state === 'running' && <VolunteerSummary campaign={campaign} />}
+        <LostWork work={work} />
         <Throughput work={work} />
         {confidence !== undefined && confidence.results > 0 && (
           <Section title={text.verification}>
@@ -107,6 +110,21 @@ function noteOf(work: CampaignsWithTasks, state: TaskState): string | undefined 
   }
   const provisional = work.tasks.filter((task) => task.provisional).length
   return state === 'running' && provisional > 0 ? notes.provisional(provisional) : undefined
+}
+
+function LostWork({ work }: { work: CampaignsWithTasks }): JSX.Element | null {
+  const losses = work.campaigns.flatMap(({ lost }) => lost ?? [])
+  if (losses.length === 0) return null
+  const text = messages.campaigns.lost
+  const sum = (field: 'replicas' | 'cpuTimeMs' | 'checkpoints'): number =>
+    losses.reduce((total, lost) => total + lost[field], 0)
+  const code = losses.flatMap(({ checkpointCode }) => checkpointCode ?? []).pop()
+  return (
+    <Section title={text.title}>
+      {sum('replicas') > 0 && <p>{text.progress(sum('replicas'), span(sum('cpuTimeMs')))}</p>}
+      {code !== undefined && <p>{text.checkpoints(sum('checkpoints'), code)}</p>}
+    </Section>
+  )
 }
 
 function Throughput({ work }: { work: CampaignsWithTasks }): JSX.Element | null {

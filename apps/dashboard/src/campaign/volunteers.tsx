@@ -9,6 +9,7 @@ const REASONS = [
   'limited',
   'paused',
   'gone',
+  'unconsented',
   'accused',
   'ending',
   'cramped',
@@ -18,9 +19,9 @@ const REASONS = [
 
 /** How many volunteers can work for a running campaign, and why the others are idle. */
 export function VolunteerSummary({ campaign }: { campaign: CompactCampaignView }): JSX.Element {
-  const { paused = 0, frozen = 0, limited = 0, gone, ...others } = campaign.volunteers
-  // The agent counts paused volunteers among those that are gone.
-  const volunteers = { ...others, paused, frozen, limited, gone: gone - paused }
+  const { paused = 0, frozen = 0, limited = 0, unconsented = 0, gone, ...others } = campaign.volunteers
+  // The agent counts paused volunteers and those without consent among those that are gone.
+  const volunteers = { ...others, paused, frozen, limited, unconsented, gone: gone - paused - unconsented }
   const text = messages.campaigns
   const reasons = REASONS.filter((reason) => volunteers[reason] > 0)
   const needed = requiredVolunteerCount(campaign)

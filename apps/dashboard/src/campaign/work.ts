@@ -2,6 +2,7 @@ import {
   type CampaignProgressView,
   type CompactCampaignView,
   type ControlClient,
+  estimateRemainingTime,
   mergeThroughput,
   type TaskFailureView,
   type TaskStatusView,
@@ -42,8 +43,6 @@ const TRAP_CAUSES: Readonly<Record<string, TaskFailure['cause']>> = {
   'out-of-fuel': 'time',
   'output-too-large': 'output',
 }
-/** The remaining time is estimated from the results in this many of the most recent time intervals. */
-const PACE_BUCKETS = 12
 
 /**
  * Fetches the given campaigns and merges their tasks.
@@ -126,16 +125,11 @@ export function countResultsPerInterval(
   return { bucketMs, bars: bars.map((at) => ({ at, results: results.get(at) ?? 0 })) }
 }
 
-/**
- * Estimates the remaining time from the recent result rate, or from the average rate if no result came recently.
- * Returns undefined before the first result.
- */
+/** Estimates the remaining time of all campaigns together. Returns undefined before the first result. */
 export function estimateTimeLeft(work: CampaignsWithTasks, now: number): number | undefined {
   const open = countTasksInStates(work, 'running', 'pending')
   const start = Math.min(...work.campaigns.map(({ submitted }) => submitted))
-  const recent = countResultsPerInterval(work, now).bars.slice(-PACE_BUCKETS)
-  const results = recent.reduce((sum, bar) => sum + bar.results, 0)
-  if (results > 0) return (open * (now - Math.max(start, recent[0]?.at ?? start))) / results
   const done = countTasksInStates(work, 'accepted', 'failed')
-  return done === 0 ? undefined : (open * (now - start)) / done
+  const series = work.campaigns.map(({ throughput }) => throughput)
+  return estimateRemainingTime(series, { start, done, open }, now)
 }

@@ -3,6 +3,7 @@ import { fromBase64, fromUtf8 } from '@askee/core'
 import type { JSX } from 'preact'
 import { usePolledQuery } from '../agent/polling.ts'
 import { ProgressDetails, ProgressHeadline } from '../campaign/progress.tsx'
+import { QueueControls } from '../campaign/queue-controls.tsx'
 import { loadCampaignsWithTasks, mayResultsStillChange } from '../campaign/work.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Loading, saveFile } from '../components/basics.tsx'
@@ -24,9 +25,10 @@ export function CampaignScreen({ id }: { id: string }): JSX.Element {
     saveFile(`askee-${campaign.id.slice(0, 8)}.jsonl`, linesOf(await agent.campaign(id)), 'application/jsonl')
   return (
     <>
-      <ProgressHeadline name={campaign.purpose} work={work} />
+      <ProgressHeadline name={campaign.job?.name ?? campaign.purpose} work={work} />
       <div class="acts">
         {results > 0 && <ActionButton text={text.save(results)} class="button" actions={act} act={save} />}
+        <QueueControls work={work} actions={act} reload={reload} />
         {campaign.state === 'running' && (
           <ActionButton
             text={text.end}

@@ -3,6 +3,7 @@ import type { JSX } from 'preact'
 import { getControlClient } from '../agent/connection.ts'
 import { usePolledQuery } from '../agent/polling.ts'
 import { ProgressDetails, ProgressHeadline } from '../campaign/progress.tsx'
+import { QueueControls } from '../campaign/queue-controls.tsx'
 import { type CampaignsWithTasks, loadCampaignsWithTasks, mayResultsStillChange } from '../campaign/work.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Headline, Loading, ProgramOutput, saveFile } from '../components/basics.tsx'
@@ -57,6 +58,7 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
             act={(agent) => agent.startJob(id, settings).then(reload)}
           />
         )}
+        <QueueControls work={work} actions={act} reload={reload} />
         {isRunning ? (
           <ActionButton
             text={text.end}

@@ -14,10 +14,29 @@ export const researcherMessages: typeof english = {
       'Eine Kampagne ist ein Programm mit seinen Eingaben. Freiwillige rechnen, und gleiche Antworten gelten.',
     state: {
       running: 'läuft',
+      held: 'angehalten',
       finished: 'fertig',
       expired: 'Zeit abgelaufen',
       cancelled: 'von Ihnen beendet',
       unsent: 'konnte nicht starten',
+    },
+    queue: {
+      hold: 'Anhalten',
+      release: 'Freigeben',
+      isHeld: 'Sie ist angehalten. Begonnene Aufgaben laufen zu Ende, neue beginnen nicht.',
+      priority: 'Priorität',
+      high: 'hoch',
+      normal: 'normal',
+      low: 'niedrig',
+      withPriority: (level: string) => `Priorität ${level}`,
+      left: (time: string) => `noch etwa ${time}`,
+    },
+    lost: {
+      title: 'Verlorene Arbeit',
+      progress: (times: number, time: string) =>
+        `${several(times, 'Unterbrechung hat', 'Unterbrechungen haben')} ${time} Rechenzeit gekostet. Diese Arbeit wird wiederholt und gilt nicht als Fehler.`,
+      checkpoints: (failed: number, code: string) =>
+        `${several(failed, 'Zwischenstand wurde', 'Zwischenstände wurden')} nicht gesichert (${code}). Eine Unterbrechung kostet daher mehr Arbeit.`,
     },
     finished: 'Fertige Aufgaben',
     done: (name: string, percent: number) => `${name} ist zu ${count(percent)} % fertig.`,
@@ -30,6 +49,8 @@ export const researcherMessages: typeof english = {
     },
     waits:
       'Kein Freiwilliger kann gerade helfen. Vielleicht sind sie offline oder pausieren. Mit einer Einladung finden Sie weitere.',
+    waitsForConsent:
+      'Niemand kann gerade helfen, und einige Zusageen sind beendet. Verteilen Sie eine neue Einladung.',
     waitsForPaused: 'Ihre Freiwilligen pausieren oder nutzen ihre Computer. Danach geht die Arbeit weiter.',
     waitsForMore: (more: number) =>
       `Es ${more === 1 ? 'fehlt' : 'fehlen'} noch ${several(more, 'Computer', 'Computer')}.`,
@@ -66,6 +87,7 @@ export const researcherMessages: typeof english = {
       frozen: 'Ihre Aufgaben laufen weiter, sobald der Computer wieder frei ist.',
       limited: 'Sie erlauben weniger Speicher oder Zeit, als eine übrige Aufgabe braucht.',
       paused: 'Von Hand, oder durch Regeln wie Zeiten und Akku.',
+      unconsented: 'Sie lässt sich verlängern oder mit einer neuen Einladung erteilen.',
       gone: 'Ausgeschaltet, im Ruhezustand oder ohne Verbindung.',
       accused: 'Sie erhalten keine Aufgaben dieser Kampagne mehr.',
       ending: 'Sie endet, bevor eine Aufgabe fertig wäre, lässt sich aber verlängern.',
@@ -140,6 +162,7 @@ export const researcherMessages: typeof english = {
     limited: 'Davon mit zu engen Grenzen für eine Aufgabe',
     paused: 'Pausiert',
     gone: 'Abwesend',
+    unconsented: 'Zusage beendet',
     accused: 'Gaben falsche Antworten',
     ending: 'Ihre Zusage endet zu früh',
     cramped: 'Zu wenig Platte erlaubt',
