@@ -18,6 +18,7 @@ export { withDeepStack, withMemoryMaximum, withoutCustomSections } from './modul
 export { canStackOverwriteData, withRelocatedStack } from './module/stack.ts'
 export { type ModuleSurvey, surveyModule } from './module/survey.ts'
 export { FUEL_COSTS_V1 } from './opcodes/costs.ts'
+export { referenceDigestOf } from './optimize/module.ts'
 export * from './pass.ts'
 export { type FiberPlan, withFibers } from './resumable/fibers.ts'
 export { type InstrumentationThreadOptions, instrumentInThread } from './thread/instrument-in-thread.ts'

@@ -7,6 +7,7 @@ import { planInstrumentation } from './instrument/plan.ts'
 import { type Abi, type AdmittedModuleInfo, admitModule } from './module/admission.ts'
 import { decodeModule } from './module/decode.ts'
 import { type Module, PAGE_BYTES } from './module/model.ts'
+import { DEFAULT_OPTIMIZER, STRESS_OPTIMIZER } from './optimize/optimizer.ts'
 import { makeResumable } from './resumable/module.ts'
 
 export interface InstrumentationOptions {
@@ -29,6 +30,11 @@ export interface InstrumentationOptions {
    * Default {@link COMPACT_CODE_THRESHOLD_BYTES}; tests use 0.
    */
   readonly compactFrom?: number
+  /**
+   * Whether to optimize a converted task, which changes neither its results nor its checkpoints. Default true. Tests use
+   * `stress`, which treats small functions like large ones.
+   */
+  readonly optimize?: boolean | 'stress'
 }
 
 export interface InstrumentationResult {
@@ -61,8 +67,10 @@ export function instrument(bytes: Uint8Array, options: InstrumentationOptions = 
   const module = maxMemoryBytes === undefined ? decoded : withinMemory(decoded, maxMemoryBytes)
   const admission = admitModule(module, abi)
   if (!checkpoints || admission.entry !== 'run') return { bytes: meteredModule(module, admission), admission }
+  const settings = options.optimize === 'stress' ? STRESS_OPTIMIZER : DEFAULT_OPTIMIZER
+  const optimizer = options.optimize === false ? null : settings
   try {
-    return { bytes: makeResumable(module, admission, { sliceFuel, compactFrom }), admission }
+    return { bytes: makeResumable(module, admission, { sliceFuel, compactFrom, optimizer }), admission }
   } catch (error) {
     if (!isAdmissionError(error)) throw error
     return { bytes: meteredModule(module, admission), admission, withoutCheckpoints: error.message }

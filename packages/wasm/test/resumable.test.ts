@@ -62,14 +62,19 @@ describe('a task that is made resumable', () => {
     )
   })
 
+  const digestOfConversions = (optimize: boolean | 'stress'): string => {
+    const options = { checkpoints: true, compactFrom: optimize === false ? 500 : Infinity, optimize }
+    const converted = [0, 1, 2, 3].map((seed) => instrument(generateModule(seed), options).bytes)
+    return digestOf(Buffer.concat(converted)).slice(0, 16)
+  }
+
+  // Checkpoints and traces name this module's digest, so they would no longer move between releases.
+  it('WSM-7 has exactly the released bytes before it is optimized', () => {
+    expect(digestOfConversions(false)).toBe('63607e29440f48cc')
+  })
+
   it('WSM-7 has exactly the bytes recorded for the current INSTRUMENTATION_CACHE_VERSION', () => {
-    const converted = [0, 1, 2, 3].map(
-      (seed) => instrument(generateModule(seed), { checkpoints: true, compactFrom: 500 }).bytes,
-    )
-    expect([INSTRUMENTATION_CACHE_VERSION, digestOf(Buffer.concat(converted)).slice(0, 16)]).toEqual([
-      1,
-      '63607e29440f48cc',
-    ])
+    expect([INSTRUMENTATION_CACHE_VERSION, digestOfConversions('stress')]).toEqual([2, 'd8711dcfb37b021a'])
   })
 
   it('WSM-7 reports the same fuel at a trap in a loop, however often it was resumed', () => {

@@ -18,7 +18,12 @@ const MEMORY_BYTES = 4 * 65_536
  */
 export function generateModuleForSeed(seed: number): Uint8Array {
   const entry = seed % 2 === 0 ? 'run' : 'step'
-  return generateModule(seed, { entry, nan: 'seen', ...(seed % 11 === 0 ? { calls: ENDLESS_CALLS } : {}) })
+  return generateModule(seed, {
+    entry,
+    nan: 'seen',
+    floats: seed % 3 === 0,
+    ...(seed % 11 === 0 ? { calls: ENDLESS_CALLS } : {}),
+  })
 }
 
 /**
@@ -26,8 +31,13 @@ export function generateModuleForSeed(seed: number): Uint8Array {
  * some tasks exceed them.
  */
 export function buildRequestForSeed(seed: number): ExecutionRequest {
-  // Half of the modules with `run` are converted, and unwind at almost every opportunity.
-  const { bytes } = instrument(generateModuleForSeed(seed), { checkpoints: seed % 4 === 0, sliceFuel: 200 })
+  // Most modules with `run` are converted, and unwind at almost every opportunity.
+  const optimize = seed % 4 === 0 ? 'stress' : true
+  const { bytes } = instrument(generateModuleForSeed(seed), {
+    checkpoints: seed % 8 !== 6,
+    sliceFuel: 200,
+    optimize,
+  })
   const fuel = (seed % 5 === 0 ? 1_000n : 10_000_000n) as Fuel
   const outputBytes = seed % 7 === 0 ? LITTLE_OUTPUT_BYTES : OUTPUT_BYTES
   const limits = { fuel, memoryBytes: MEMORY_BYTES, outputBytes, wallTime: 600_000 }

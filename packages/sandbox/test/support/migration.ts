@@ -37,11 +37,15 @@ export async function expectSameResultAfterResume(
   const random = new Prng(seed)
   const sliceFuel = 1 + Math.floor(fuel / (100 + random.below(900)))
   const compactFrom = seed % 2 === 0 ? Infinity : 0
-  const { bytes: module, withoutCheckpoints } = instrument(source, {
-    checkpoints: true,
-    sliceFuel,
-    compactFrom,
+  const options = { checkpoints: true, sliceFuel, compactFrom }
+  const { bytes, withoutCheckpoints } = instrument(source, {
+    ...options,
+    optimize: seed % 4 === 0 ? 'stress' : true,
   })
+  // For two seeds in three, one engine runs the unoptimized module, as a released volunteer does.
+  const modules = [0, 1].map((engine) =>
+    engine === seed % 3 ? instrument(source, { ...options, optimize: false }).bytes : bytes,
+  )
   expect(withoutCheckpoints).toBeUndefined()
 
   const points = Array.from({ length: stops }, () => Math.floor((fuel * random.below(1000)) / 1000))
@@ -49,7 +53,7 @@ export async function expectSameResultAfterResume(
   for (const [index, point] of [...points.sort((a, b) => a - b), undefined].entries()) {
     const outcomes = await Promise.all(
       [portable, native].map(async (executor, engine) => {
-        const resumeFrom = checkpoints[1 - engine]
+        const [module, resumeFrom] = [modules[engine]!, checkpoints[1 - engine]]
         const stop = point === undefined ? {} : { stopAt: BigInt(point) as Fuel }
         return (await executor.execute({ ...request, module, ...stop, ...(resumeFrom && { resumeFrom }) }))
           .outcome
@@ -73,7 +77,7 @@ export async function expectGeneratedTasksResume(
   let resumed = 0
   for (const seed of seeds) {
     const { input, limits } = buildRequestForSeed(seed)
-    const source = generateModule(seed, seed % 11 === 0 ? { calls: 1_000_000_000 } : {})
+    const source = generateModule(seed, { floats: true, ...(seed % 11 === 0 && { calls: 1_000_000_000 }) })
     resumed += await expectSameResultAfterResume(engines, source, { input, limits }, { seed, stops: 2 })
   }
   expect(resumed).toBeGreaterThan(seeds.length / 2)

@@ -54,14 +54,14 @@ export function chargedFrameBytes(body: BodyValidator): number {
 /**
  * Writes the instrumented form of a validated function body, without the length prefix.
  * @param resultType block type of the function's results, signed LEB128
- * @returns the local that caches the fuel counter, or −1
+ * @returns the locals that were added
  */
 export function emitFunction(
   out: ByteWriter,
   body: BodyValidator,
   globals: InstrumentationGlobals,
   resultType: number,
-): number {
+): ScratchLocals {
   const { tape } = body
   const { bytes } = body.context
   const stackBytes = chargedFrameBytes(body)
@@ -87,7 +87,7 @@ export function emitFunction(
   }
   out.range(bytes, copied, body.reader.end)
   if (stackBytes > 0) releaseFrame(out, globals, stackBytes).u8(OP.end)
-  return scratch.fuel
+  return scratch
 }
 
 function planScratchLocals({ tape, calls, localCount }: BodyValidator, stackBytes: number): ScratchLocals {

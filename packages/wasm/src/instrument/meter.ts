@@ -14,6 +14,10 @@ export interface MeteredFunction extends ByteRange {
   readonly mayUnwind: boolean
   /** The local that caches the fuel counter, or −1. */
   readonly fuelLocal: number
+  /** The scratch locals of NaN canonicalization. */
+  readonly nanLocals: readonly number[]
+  /** The stack budget that a call of this function is charged. */
+  readonly frameBytes: number
 }
 
 /**
@@ -34,15 +38,19 @@ export function meterFunctions(
     const type = typeOfFunction(module, module.importedFunctions + index)!
     validateBody(body, type, start, end)
     one.clear()
-    const fuelLocal = emitFunction(one, body, plan.counters, blockType(type))
+    const { fuel: fuelLocal, nan } = emitFunction(one, body, plan.counters, blockType(type))
+    const nanLocals = nan.filter((local) => local >= 0)
+    const frameBytes = chargedFrameBytes(body)
     // A function whose frame is accounted, because it calls or is large, has a yield point at its entry.
-    const mayUnwind = chargedFrameBytes(body) > 0 || body.tape.loopParent.length > 0
-    return { ...appendBody(code, one.view(), start, limit), mayUnwind, fuelLocal }
+    const mayUnwind = frameBytes > 0 || body.tape.loopParent.length > 0
+    return { ...appendBody(code, one.view(), start, limit), mayUnwind, fuelLocal, nanLocals, frameBytes }
   })
   const added = plan.functions.map((one) => ({
     ...appendBody(code, encodeAddedFunction(one, plan, module), module.bytes.byteLength, limit),
     mayUnwind: one.kind === 'entry',
     fuelLocal: -1,
+    nanLocals: [],
+    frameBytes: 0,
   }))
   return [...own, ...added]
 }

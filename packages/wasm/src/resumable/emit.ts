@@ -12,7 +12,14 @@ import {
   type SharedFrame,
 } from './frames.ts'
 import { isLive } from './liveness.ts'
-import type { ControlAction, Label, LoopOrFunctionBody, LoweredFunction, SuspensionPoint } from './model.ts'
+import type {
+  ControlAction,
+  Label,
+  LoopOrFunctionBody,
+  LoweredFunction,
+  Suspension,
+  SuspensionPoint,
+} from './model.ts'
 import { newLabel } from './model.ts'
 import { type FrameRuntime, MAX_FRAME_WORDS } from './runtime.ts'
 
@@ -22,8 +29,10 @@ import { type FrameRuntime, MAX_FRAME_WORDS } from './runtime.ts'
  *   frame and returns.
  * - `resume` restores a saved frame and continues. It has no parameters, and returns its results in globals.
  * - `compact` does the work of both `normal` and `resume` with less code, and runs slower. Its calls share one frame layout.
+ * - `shadowed` also does both, for a function that the optimizer has given a shadow frame.
+ * - `plain` is for a function that never suspends.
  */
-type FunctionVariant = 'normal' | 'resume' | 'compact'
+export type FunctionVariant = 'normal' | 'resume' | 'compact' | 'shadowed' | 'plain'
 
 interface EmitContext {
   readonly runtime: FrameRuntime
@@ -31,6 +40,8 @@ interface EmitContext {
   readonly ordinal: number
   /** The local that caches the fuel counter, or −1. Saved frames omit it, because a resumed loop gets the new step's fuel. */
   readonly fuelLocal: number
+  /** For the `shadowed` variant, its first code, and the code that saves its frame given a suspension point's id. */
+  readonly shadow?: { readonly enter: Uint8Array; readonly suspend: Uint8Array }
 }
 
 /** Writes the wrapper through which `step` resumes a `compact` function, without the length prefix. */
@@ -56,6 +67,7 @@ const NOTHING_SHARED: SharedFrame = { sites: new Set(), others: [], locals: [], 
 export class VariantEmitter {
   readonly #out: ByteWriter
   readonly #function: LoweredFunction
+  readonly #canSuspend: boolean
   readonly #canResume: boolean
   /** Whether this variant has the original function's signature. */
   readonly #isCallable: boolean
@@ -65,13 +77,15 @@ export class VariantEmitter {
   readonly #unwind = newLabel()
   /** Label of the code that saves the locals of the shared frame layout. A branch to it passes the suspension point's id. */
   readonly #saveShared = newLabel()
+  readonly #afterRestore = new Map<SuspensionPoint, Uint8Array | undefined>()
   #depth = 0
   #largestFrame = 0
 
   constructor(out: ByteWriter, lowered: LoweredFunction, variant: FunctionVariant, context: EmitContext) {
     this.#out = out
     this.#function = lowered
-    this.#canResume = variant !== 'normal'
+    this.#canSuspend = variant !== 'plain'
+    this.#canResume = this.#canSuspend && variant !== 'normal'
     this.#isCallable = variant !== 'resume'
     this.#shared = variant === 'compact' ? planSharedFrame(lowered, context.fuelLocal) : NOTHING_SHARED
     this.#context = context
@@ -84,9 +98,14 @@ export class VariantEmitter {
   run(): number {
     const out = this.#out
     const { code, controls, top, exit, results, type, locals } = this.#function
-    const { runtime, ordinal } = this.#context
+    const { runtime, ordinal, shadow } = this.#context
     this.#declareLocals()
-    this.#open(OP.block, this.#unwind, I32)
+    if (shadow !== undefined) {
+      out.bytes(shadow.enter)
+      for (const { action } of controls)
+        if ('site' in action) this.#afterRestore.set(action.site, action.afterRestore)
+    }
+    if (this.#canSuspend) this.#open(OP.block, this.#unwind, I32)
     const isSharing = this.#shared.sites.size > 0
     if (isSharing) this.#open(OP.block, this.#saveShared, I32)
     this.#open(OP.block, exit)
@@ -98,14 +117,17 @@ export class VariantEmitter {
       copied = codeEnd
       this.#control(action)
     }
+    out.range(code, copied, code.length)
     if (this.#isCallable) for (const local of results) out.op(OP.localGet, local)
     else emitLocalsToGlobals(out, locals, results, runtime.firstResult)
     out.u8(OP.return).u8(OP.end)
+    if (!this.#canSuspend) return 0
     if (isSharing) {
       const header = this.#saveFrame(this.#shared.locals)
       out.u8(OP.i32Const).s32(header).u8(OP.i32Or).u8(OP.end)
     }
-    out.u8(OP.i32Const).s32(ordinal).op(OP.call, runtime.pushFrame)
+    if (shadow !== undefined) out.bytes(shadow.suspend)
+    else out.u8(OP.i32Const).s32(ordinal).op(OP.call, runtime.pushFrame)
     if (this.#isCallable) emitZeros(out, type.results)
     out.u8(OP.end)
     return this.#largestFrame
@@ -131,6 +153,7 @@ export class VariantEmitter {
         break
       case 'loop':
         if (this.#isHoisted(action.level.before)) this.#close()
+        if (action.preheader !== undefined) out.bytes(action.preheader)
         this.#open(OP.loop, action.level.start)
         this.#enter(action.level)
         break
@@ -160,17 +183,17 @@ export class VariantEmitter {
         for (const label of action.labels) this.#branch(out, label)
         break
       case 'call':
-        this.#afterCall(action.site)
+        this.#afterCall(action)
         if (this.#canResume) this.#close()
         break
       case 'yield':
-        this.#save(action.site)
+        this.#save(action)
         break
     }
   }
 
-  #afterCall(site: SuspensionPoint): void {
-    const out = this.#out
+  #afterCall(call: Suspension): void {
+    const [out, { site }] = [this.#out, call]
     const { unwinding } = this.#context.runtime
     if (this.#shared.sites.has(site)) {
       out.u8(OP.i32Const).s32(site.id).op(OP.globalGet, unwinding)
@@ -180,7 +203,7 @@ export class VariantEmitter {
     }
     out.op(OP.globalGet, unwinding)
     this.#openUnlikely()
-    this.#save(site)
+    this.#save(call)
     this.#close()
   }
 
@@ -238,8 +261,10 @@ export class VariantEmitter {
     out.u8(OP.end)
   }
 
-  #save(site: SuspensionPoint): void {
-    const header = this.#saveFrame(localsToSave(site, this.#context.fuelLocal)) | site.id
+  #save({ site, beforeSave = [] }: Suspension): void {
+    for (const code of beforeSave) this.#out.bytes(code)
+    const { shadow, fuelLocal } = this.#context
+    const header = this.#saveFrame(shadow === undefined ? localsToSave(site, fuelLocal) : []) | site.id
     this.#branch(this.#out.u8(OP.i32Const).s32(header).u8(OP.br), this.#unwind)
   }
 
@@ -256,10 +281,11 @@ export class VariantEmitter {
   }
 
   #restore(site: SuspensionPoint): void {
-    const { runtime, fuelLocal } = this.#context
+    const { runtime, fuelLocal, shadow } = this.#context
     const { locals } = this.#function
     this.#checkSize()
-    emitGlobalsToLocals(this.#out, locals, localsToSave(site, fuelLocal), runtime.firstSlot)
+    if (shadow !== undefined) this.#out.bytes(this.#afterRestore.get(site) ?? [])
+    else emitGlobalsToLocals(this.#out, locals, localsToSave(site, fuelLocal), runtime.firstSlot)
     emitGlobalsToLocals(this.#out, locals, site.results, runtime.firstResult)
     if (isLive(site.state, fuelLocal)) this.#out.op(OP.globalGet, runtime.loopFuel).op(OP.localSet, fuelLocal)
   }

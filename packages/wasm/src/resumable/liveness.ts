@@ -1,4 +1,19 @@
+import { refuseModule } from '../errors.ts'
 import type { ControlAction, Label, LocalSet, LoweredFunction } from './model.ts'
+
+/** Maximum estimated work of one pass of an analysis, which can be quadratic. The limit also bounds memory use. */
+const MAX_PASS_WORK = 2 ** 24
+const MAX_TOTAL_WORK = 2 ** 30
+
+/** Returns a function that counts the work spent on one module, and throws `wasm/not-checkpointable` beyond the limits. */
+export function createWorkBudget(): (work: number) => void {
+  let total = 0
+  return (work) => {
+    total += work
+    if (work > MAX_PASS_WORK || total > MAX_TOTAL_WORK)
+      refuseModule('wasm/not-checkpointable', 0, 'function with too many locals and branches')
+  }
+}
 
 /**
  * Computes the live locals at each label, by backward passes until a fixed point. Saving only live locals keeps frames

@@ -39,14 +39,25 @@ export interface LoopOrFunctionBody {
   readonly entries: { readonly label: Label; readonly lastSite: number; readonly site?: SuspensionPoint }[]
 }
 
+/** A call that may unwind, or a fuel check that suspends the task. */
+export interface Suspension {
+  readonly kind: 'call' | 'yield'
+  readonly site: SuspensionPoint
+  /** Code that an optimization has moved off the hot path. It runs before the frame is saved. */
+  readonly beforeSave?: readonly Uint8Array[]
+  /** In a function with a shadow frame, the code that loads locals from it. */
+  readonly afterRestore?: Uint8Array
+}
+
 export type ControlAction =
   | { readonly kind: 'block' | 'br' | 'br-if'; readonly label: Label }
   | { readonly kind: 'if' | 'else'; readonly label: Label; readonly otherwise: Label }
   /** The end of a block. `otherwise` is set only for an `if` without `else`. */
   | { readonly kind: 'end'; readonly label: Label; readonly otherwise: Label | null }
-  | { readonly kind: 'loop'; readonly level: LoopOrFunctionBody }
+  /** `preheader` is code that runs before the loop, also when the function resumes inside it. */
+  | { readonly kind: 'loop'; readonly level: LoopOrFunctionBody; readonly preheader?: Uint8Array }
   | { readonly kind: 'br-table'; readonly labels: readonly Label[] }
-  | { readonly kind: 'call' | 'yield'; readonly site: SuspensionPoint }
+  | Suspension
   | { readonly kind: 'loop-end' | 'trap' }
 
 /** A control instruction, with the positions in `code` and `accesses` at which it occurs. */

@@ -1,5 +1,4 @@
 import { ByteWriter } from '../binary/writer.ts'
-import { refuseModule } from '../errors.ts'
 import { appendBody, maxInstrumentedBytes, meterFunctions, validationContext } from '../instrument/meter.ts'
 import { writeInstrumentedModule } from '../instrument/module.ts'
 import { type InstrumentationPlan, internType, planInstrumentation } from '../instrument/plan.ts'
@@ -7,10 +6,12 @@ import type { AdmittedModuleInfo } from '../module/admission.ts'
 import { zeroGlobal } from '../module/extend.ts'
 import { type Module, PAGE_BYTES } from '../module/model.ts'
 import { I32, I64 } from '../opcodes/types.ts'
+import type { OptimizerSettings } from '../optimize/context.ts'
+import { Optimizer } from '../optimize/optimizer.ts'
 import { BodyValidator } from '../validate/body.ts'
 import { emitResumeWrapper, VariantEmitter } from './emit.ts'
 import { maxResultWords } from './frames.ts'
-import { analyzeLiveness } from './liveness.ts'
+import { analyzeLiveness, createWorkBudget } from './liveness.ts'
 import { lowerFunction } from './lower.ts'
 import {
   encodeDispatchers,
@@ -20,9 +21,12 @@ import {
   type StepRuntime,
 } from './runtime.ts'
 
-/** Maximum estimated work of one pass of the liveness analysis, which can be quadratic. The limit also bounds memory use. */
-const MAX_PASS_WORK = 2 ** 24
-const MAX_TOTAL_WORK = 2 ** 30
+interface ConversionOptions {
+  readonly sliceFuel: number
+  readonly compactFrom: number
+  /** With null, the result is the reference module, whose bytes are the same in all releases. */
+  readonly optimizer: OptimizerSettings | null
+}
 
 /**
  * Converts a task with `run` into a metered task with `step`. Each step runs one slice of fuel and then unwinds the call stack into
@@ -32,8 +36,14 @@ const MAX_TOTAL_WORK = 2 ** 30
 export function makeResumable(
   module: Module,
   admission: AdmittedModuleInfo,
-  { sliceFuel, compactFrom }: { sliceFuel: number; compactFrom: number },
+  options: ConversionOptions,
 ): Uint8Array {
+  const { reference, optimizer, limit } = writeReference(module, admission, options)
+  const optimized = optimizer?.apply(reference) ?? reference
+  return optimized.byteLength > limit ? reference : optimized
+}
+
+function writeReference(module: Module, admission: AdmittedModuleInfo, options: ConversionOptions) {
   const basePlan = planInstrumentation(module, admission, true)
   const types = [...basePlan.types]
   const voidType = internType(types, [], [])
@@ -62,12 +72,9 @@ export function makeResumable(
     popFrame,
     dispatch,
   }
-  const converted = convertFunctions(module, plan, runtime, voidType, compactFrom)
-  const { code, resumeCode, copies, slots, hasCompact } = converted
+  const converted = convertFunctions(module, plan, runtime, { ...options, voidType, firstCopy })
+  const { code, resumeCode, copies, slots, framePages, optimizer } = converted
 
-  // The stack accounting bounds the saved frames, but a shared frame may hold each operand both as i32 and as i64. The extra page
-  // is for the two frames that the accounting leaves out: the entry and a leaf.
-  const framePages = ((hasCompact ? 2 : 1) * plan.stackBudget) / PAGE_BYTES + 1
   const memoryBytes = framePages * PAGE_BYTES
   const { root, leaves } = encodeDispatchers(firstCopy, copies)
   const limit = maxInstrumentedBytes(module, plan)
@@ -75,15 +82,16 @@ export function makeResumable(
   append(encodePushFrame(runtime, slots, memoryBytes))
   append(encodePopFrame(runtime, slots))
   append(root)
-  append(encodeStep(runtime, sliceFuel, memoryBytes))
+  append(encodeStep(runtime, options.sliceFuel, memoryBytes))
   code.bytes(resumeCode.view())
   leaves.forEach(append)
-  return writeInstrumentedModule(module, plan, code.view(), {
+  const reference = writeInstrumentedModule(module, plan, code.view(), {
     functionTypes: [...helperTypes, ...repeat(copies, voidType), ...repeat(leaves.length, dispatchType)],
     globals: [...globals, ...repeat(slots, I64)].map(zeroGlobal),
     step,
     framePages,
   })
+  return { reference, optimizer, limit }
 }
 
 /**
@@ -94,8 +102,12 @@ function convertFunctions(
   module: Module,
   plan: InstrumentationPlan,
   runtime: StepRuntime,
-  voidType: number,
-  compactFrom: number,
+  {
+    compactFrom,
+    optimizer: settings,
+    voidType,
+    firstCopy,
+  }: ConversionOptions & { voidType: number; firstCopy: number },
 ) {
   const meteredCode = new ByteWriter(module.bytes.byteLength * 2 + 1024)
   const metered = meterFunctions(module, plan, meteredCode)
@@ -114,27 +126,38 @@ function convertFunctions(
     mayUnwind: (index: number) => metered[index - module.importedFunctions]?.mayUnwind === true,
     yieldMarker: functions.length - 1,
   }
-  let totalWork = 0
-  const spend = (work: number): void => {
-    totalWork += work
-    if (work > MAX_PASS_WORK || totalWork > MAX_TOTAL_WORK)
-      refuseModule('wasm/not-checkpointable', 0, 'function with too many locals and branches')
-  }
+  const spend = createWorkBudget()
 
   const code = new ByteWriter(bytes.byteLength * 2)
   const resumeCode = new ByteWriter(Math.min(bytes.byteLength, compactFrom) * 3 + 1024)
   const limit = maxInstrumentedBytes(module, plan)
   const one = new ByteWriter(4096)
+  // The stack accounting bounds the saved frames, but a shared frame may hold each operand both as i32 and as i64. The extra page
+  // is for the two frames that the accounting leaves out: the entry and a leaf.
+  const framePages = ((bytes.byteLength > compactFrom ? 2 : 1) * plan.stackBudget) / PAGE_BYTES + 1
+  const optimizer =
+    settings &&
+    new Optimizer(settings, {
+      stackBudget: plan.stackBudget,
+      frameMemoryBytes: framePages * PAGE_BYTES,
+      firstCopy,
+      module: body.context,
+      counters: plan.counters,
+      runtime,
+      functions: metered,
+    })
   let copies = 0
   let slots = 0
   for (const [at, { start, end, mayUnwind, fuelLocal }] of metered.entries()) {
     const offset = module.bodies[at]?.start ?? 0
+    const index = module.importedFunctions + at
+    const lower = () => lowerFunction(body, plan.types[functions[index]!]!, { start, end }, context)
     if (!mayUnwind) {
+      if (start < compactFrom) optimizer?.addPlain(index, lower)
       appendBody(code, bytes.subarray(start, end), offset, limit)
       continue
     }
-    const index = module.importedFunctions + at
-    const lowered = lowerFunction(body, plan.types[functions[index]!]!, { start, end }, context)
+    const lowered = lower()
     analyzeLiveness(lowered, spend)
     const emitContext = { runtime, ordinal: copies++, fuelLocal }
     const variant = start >= compactFrom ? 'compact' : 'normal'
@@ -145,8 +168,9 @@ function convertFunctions(
     if (variant === 'compact') emitResumeWrapper(one, lowered, index, runtime)
     else new VariantEmitter(one, lowered, 'resume', emitContext).run()
     appendBody(resumeCode, one.view(), offset, limit)
+    optimizer?.addResumable(index, lowered, variant, emitContext.ordinal)
   }
-  return { code, resumeCode, copies, slots, hasCompact: bytes.byteLength > compactFrom }
+  return { code, resumeCode, copies, slots, framePages, optimizer }
 }
 
 function repeat(count: number, value: number): number[] {

@@ -47,7 +47,7 @@ export const MAX_FRAME_WORDS = 0x7fff
 const DISPATCHER_INDEX_BITS = 9
 
 /** The immediates that make a load or store access the memory of saved stack frames: alignment flags and memory index. */
-const FRAME_MEMORY = [0x40, 1]
+export const FRAME_MEMORY = [0x40, 1]
 const MEMORY_COPY = [0xfc, 0x0a, 1, 1]
 
 /** Encodes the function that pushes a frame from globals onto the saved stack, and sets the unwinding flag. */

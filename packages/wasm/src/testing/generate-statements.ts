@@ -1,12 +1,17 @@
 import { type Code, get, globalSet, i32, set, type as t, tee, u32 } from './builder.ts'
 import { generateAddress, generateExpression } from './generate-expressions.ts'
+import { generateFloatStatement } from './generate-floats.ts'
 import { type FunctionScope, VALUE_TYPES } from './generate-scope.ts'
 
 const MAX_NESTED_LOOPS = 3
 
 /** Generates `count` statements, which leave the operand stack unchanged. */
 export function generateStatements(scope: FunctionScope, count: number, depth: number): Code {
-  return Array.from({ length: count }, () => statement(scope, depth))
+  const floats = (): Code =>
+    scope.module.floats
+      ? Array.from({ length: scope.random.below(4) }, () => generateFloatStatement(scope))
+      : []
+  return Array.from({ length: count }, () => [floats(), statement(scope, depth), floats()])
 }
 
 function statement(scope: FunctionScope, depth: number): Code {

@@ -48,6 +48,7 @@ export function runInV8(
     shared?: Uint8Array
     fuel?: bigint
     outputBytes?: number
+    afterStep?: (exports: EngineExports) => void
   } = {},
 ): RunResult {
   const { entry = 'run', input = new Uint8Array(0), fuel = 10_000_000n, outputBytes = 65_536 } = options
@@ -88,7 +89,7 @@ export function runInV8(
   let trap: TrapCode | 'host-shortage' | null = null
   try {
     const main = exported[entry] as () => unknown
-    if (entry === 'step') while (main() !== 0);
+    if (entry === 'step') while (main() !== 0) options.afterStep?.(exported)
     else main()
   } catch (error) {
     trap = trapOf(error)

@@ -1,0 +1,40 @@
+import type { MeteredFunction } from '../instrument/meter.ts'
+import type { InstrumentationGlobals } from '../instrument/sequences.ts'
+import type { Module } from '../module/model.ts'
+import type { LoweredFunction } from '../resumable/model.ts'
+import type { StepRuntime } from '../resumable/runtime.ts'
+import type { Instruction } from './instructions.ts'
+
+export interface ModuleContext {
+  /** The metered module, whose `bytes` hold the bodies of `functions`. */
+  readonly module: Module
+  readonly functions: readonly MeteredFunction[]
+  readonly counters: InstrumentationGlobals
+  readonly runtime: StepRuntime
+  readonly stackBudget: number
+  readonly frameMemoryBytes: number
+  /** Index of the first `resume` variant. */
+  readonly firstCopy: number
+}
+
+export interface FunctionContext extends ModuleContext, OptimizerSettings {
+  readonly metered: MeteredFunction
+  readonly lowered: LoweredFunction
+  /** Returns a temporary local, which no frame saves. Equal arguments give the same local. */
+  scratch(type: number, ordinal?: number): number
+  /** Counts work that is not linear in the function's size. Beyond the budget it throws, and the step is skipped. */
+  spend(work: number): void
+}
+
+export interface OptimizerSettings {
+  readonly optimizations: readonly Optimization[]
+  /** Whether suspension points that save this many locals in all should each have their own code for that. */
+  isCheapToSave(locals: number, sites: number): boolean
+}
+
+/** Rewrites a function without changing its effects, its fuel at any trap, or the frames that it saves. */
+export type Optimization = (
+  list: Instruction[],
+  context: FunctionContext,
+  hasShadowFrame: boolean,
+) => Instruction[]
