@@ -1,5 +1,6 @@
 import { createHash, type Hash } from 'node:crypto'
-import { utf8 } from '@askee/core'
+import { digestToBytes, utf8 } from '@askee/core'
+import { referenceDigestOf } from '@askee/wasm'
 import type { Checkpoint, SpooledCheckpoint } from './executor.ts'
 import { badCheckpoint, type SavedStateLimits, SavedStateValidator } from './saved-state.ts'
 
@@ -111,7 +112,7 @@ export function checkpointId(checkpoint: Checkpoint | SpooledCheckpoint): Checkp
 }
 
 function moduleDigest(module: Uint8Array): Uint8Array {
-  const digest = moduleDigests.get(module) ?? sha256(module)
+  const digest = moduleDigests.get(module) ?? digestToBytes(referenceDigestOf(module))
   moduleDigests.set(module, digest)
   return digest
 }

@@ -9,7 +9,7 @@ import {
 } from '@askee/core'
 import { readDocumentSigner } from '@askee/keys'
 import type { Executor } from '@askee/sandbox'
-import { instrumentInThread, surveyModule } from '@askee/wasm'
+import { instrumentInThread, referenceDigestOf, surveyModule } from '@askee/wasm'
 import { z } from 'zod'
 import { MAX_RECEIPTS_BYTES, verifyReceipts } from '../protocol/documents.ts'
 import { boundedBytesField } from '../protocol/fields.ts'
@@ -75,7 +75,7 @@ export async function verifyFraudProof(bytes: Uint8Array, executor: Executor): P
   const memoryBytes = Math.max(resources.memoryBytes, readMemoryGuardLimit(proof.module) ?? 0)
   const options = { abi: 'askee', maxMemoryBytes: memoryBytes, checkpoints } as const
   const { bytes: instrumented } = await instrumentInThread(proof.module, options)
-  const conversion = checkpoints ? { converted: digestOf(instrumented) } : {}
+  const conversion = checkpoints ? { converted: referenceDigestOf(instrumented) } : {}
   const subject = { node, campaign: campaign.id, input, module, ...conversion }
   const from = proof.from === null ? 0n : startingFuel(proof.from, subject)
   const claimed = claimedPointsAfter(from, proof.said, subject, resources.fuel)

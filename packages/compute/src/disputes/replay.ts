@@ -15,7 +15,7 @@ export interface ReplayableTask {
   readonly module: Digest
   /** The instrumented module. */
   readonly bytes: Uint8Array
-  /** Digest of `bytes`. Set only if instrumentation converted the module from `run` to `step`. */
+  /** Reference digest of `bytes`. Set only if instrumentation converted the module from `run` to `step`. */
   readonly converted?: Digest
   readonly input: Uint8Array
   /** Fuel limit of the whole task. */

@@ -13,7 +13,7 @@ import { boundedBytesField, digestField } from '../protocol/fields.ts'
 import type { WorkerContext } from './context.ts'
 import type { Permit } from './gated-work.ts'
 
-/** A module that passed admission, and its digest. */
+/** A module that passed admission, and the digest of its unoptimized form. */
 export interface InstrumentedModule {
   readonly bytes: Uint8Array
   readonly digest: Digest
