@@ -56,7 +56,7 @@ const { values, positionals: selected } = parseArgs({
     tasks: { type: 'string', default: benchmarkSize('10000', '4') },
     // M-19 and M-23: runs of each program. M-19: size of the inputs, and a comma-separated subset of the programs.
     rounds: { type: 'string', default: benchmarkSize('3', '1') },
-    scale: { type: 'string', default: benchmarkSize('4', '0.01') },
+    scale: { type: 'string', default: benchmarkSize('1', '0.01') },
     programs: { type: 'string' },
     // M-20: native CPU time of the task.
     minutes: { type: 'string', default: '3' },
