@@ -34,6 +34,7 @@ export type {
   LeaseRecord,
 } from './coordinator/state.ts'
 export type { StateRecordKey } from './coordinator/types.ts'
+export { findQueueChange } from './coordinator/waiting-leases.ts'
 export * from './machines/deprecated.ts'
 export { MAX_CAMPAIGN_DURATION } from './protocol/manifest.ts'
 export { computeResultCommitment, digestOfResultClaim } from './protocol/result.ts'
@@ -46,4 +47,5 @@ export { planNextCheckpoint } from './worker/checkpoint-policy.ts'
 export type { WorkerEffect, WorkerEvent } from './worker/events.ts'
 export { resolveWorkerInit } from './worker/init.ts'
 export { transitionWorker as stepWorker } from './worker/machine.ts'
+export { calculateSlotLimits, countSlots } from './worker/slot-count.ts'
 export { initialWorkerState, type WorkerLease, type WorkerState } from './worker/state.ts'

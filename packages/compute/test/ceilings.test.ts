@@ -120,7 +120,7 @@ describe('resource limits as ceilings', () => {
 
   it('CMP-4 a queued task moves from a busy volunteer to an idle one', async () => {
     const requester = await cluster.requester()
-    const { worker } = await cluster.volunteer(neverEndingTask, { init: { queueTimeout: 100 } })
+    const { worker } = await cluster.volunteer(neverEndingTask)
     await requester.submit(campaign(2))
     await expect.poll(() => worker.status().leases.length).toBeGreaterThan(0)
     await cluster.volunteer()

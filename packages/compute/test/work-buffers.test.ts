@@ -73,7 +73,7 @@ describe("a volunteer's buffer", () => {
   it('CMP-13 holds 16 hours of work, unless the volunteer runs an older release', () => {
     const driver = new Driver('a', { count: 100 })
     driver.arrive('older', ['long-tasks'])
-    driver.start().finish(driver.held('a').slice(0, 1))
+    driver.start().finish(driver.held('a').slice(0, 2))
     driver.round()
     expect([driver.held('a').length, driver.held('older').length]).toEqual([17, 2])
   })

@@ -5,3 +5,4 @@
 export { FAULT_KINDS, type FaultKind } from './fault-kinds.ts'
 export type { MeshInit } from './mesh.ts'
 export { type MeshReport, simulateMesh } from './simulate.ts'
+export { simulateWeek } from './week/simulate.ts'

@@ -100,7 +100,7 @@ export class LongTaskRunner {
   }
 
   #plan(lease: WorkerLease, fuel: number, cpuTime: Milliseconds): Milliseconds {
-    const last = fuel === 0 ? undefined : { fuel: BigInt(fuel), bytes: CHECKPOINT_BYTES }
+    const last = fuel === 0 ? undefined : { fuel: BigInt(fuel), bytes: CHECKPOINT_BYTES, cpuTime }
     const { stopAt, period } = planNextCheckpoint(POLICY, last)
     const target = Math.min(this.#total, Number(stopAt), fuel + Math.ceil(period * this.#rate))
     this.#segment = { lease, fuel, cpuTime, target }

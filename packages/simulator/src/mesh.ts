@@ -32,6 +32,8 @@ export interface MeshInit {
   readonly span: Milliseconds
   /** Simulates long tasks with checkpoints. Without this, tasks take about two minutes. */
   readonly longTasks?: LongTasksInit
+  /** Whether volunteers have the feature `work-buffer`, and requesters rebalance. Default false. */
+  readonly hasBuffers?: boolean
 }
 
 /** Default number of volunteers per requester. */
@@ -71,7 +73,7 @@ export function createVirtualMesh(init: MeshInit): VirtualMesh {
   const tasksEach = longTasks ? 1 : Math.min(MAX_TASKS_EACH, Math.ceil(faultsEnd / PERIOD_PER_TASK))
   const massRevocationAt = faultsEnd * (0.4 + 0.2 * random.unit())
   const settings = { f, assurance, refereeShare, tasksEach, faultsEnd, massRevocationAt, longTasks }
-  const { requesters = Math.ceil(nodes / GROUP_SIZE) } = init
+  const { requesters = Math.ceil(nodes / GROUP_SIZE), hasBuffers = false } = init
   const maxConnections = connectionLimitOf(init.maxConnections)
   const startOf = (i: number): number =>
     init.requesters === undefined ? i * GROUP_SIZE : Math.floor((i * nodes) / requesters)
@@ -82,7 +84,7 @@ export function createVirtualMesh(init: MeshInit): VirtualMesh {
       seed: random.below(SEEDS),
       hasJournal: i % KILLED_ONE_IN === 0,
     }
-    return new RequesterGroup({ ...settings, ...group, maxConnections, checker, log, network })
+    return new RequesterGroup({ ...settings, ...group, hasBuffers, maxConnections, checker, log, network })
   })
   const spread = (now: Milliseconds): Milliseconds => {
     const present = groups.flatMap(({ volunteers }) => volunteers.filter(({ isOn }) => isOn))

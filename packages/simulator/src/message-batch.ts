@@ -8,7 +8,7 @@ export function* batchMessages(
   effects: readonly CoordinatorEffect[],
 ): Iterable<readonly [NodeId, Message]> {
   const sent = effects.filter(
-    (one) => one.type === 'assign' || one.type === 'reveal' || one.type === 'settle',
+    (one) => one.type === 'assign' || one.type === 'reveal' || one.type === 'recall' || one.type === 'settle',
   )
   for (const [node, batch] of Map.groupBy(sent, ({ node }) => node)) {
     const assignments = batch.filter((effect) => effect.type === 'assign')
@@ -21,7 +21,6 @@ export function* batchMessages(
         ...(agreed && { checkpoint: { ...agreed, fuel: BigInt(agreed.fuel) } }),
       }
     })
-    const reveals = batch.filter(({ type }) => type === 'reveal').map(({ lease }) => lease)
     const settlements = batch
       .filter((effect) => effect.type === 'settle')
       .map(({ lease, outcome, credit, receipt }) => ({
@@ -32,7 +31,10 @@ export function* batchMessages(
       }))
     const [first] = assignments
     if (first) yield [node, { type: 'assign', campaign, consent: first.consent, deadline, leases: assigned }]
-    if (reveals.length > 0) yield [node, { type: 'reveal', campaign, leases: reveals }]
+    for (const type of ['reveal', 'recall'] as const) {
+      const asked = batch.filter((effect) => effect.type === type).map(({ lease }) => lease)
+      if (asked.length > 0) yield [node, { type, campaign, leases: asked }]
+    }
     if (settlements.length > 0) yield [node, { type: 'settle', campaign, settlements }]
   }
 }

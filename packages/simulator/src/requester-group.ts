@@ -49,6 +49,7 @@ const UNANSWERED = new Set<Message['type']>([
 
 export interface RequesterGroupInit extends CampaignSettings {
   readonly hasJournal: boolean
+  readonly hasBuffers: boolean
   readonly maxConnections: number
   /** Node index of the group's first volunteer. The other volunteers and then the requester have the next indexes. */
   readonly first: NodeIndex
@@ -71,6 +72,7 @@ export class RequesterGroup implements NodeEnvironment {
   readonly checker: InvariantChecker
   readonly faultsEnd: Milliseconds
   readonly longTasks: LongTasksInit | undefined
+  readonly hasBuffers: boolean
   readonly volunteers: readonly Volunteer[]
   readonly requester: Requester
   readonly heartbeats: HeartbeatTiming
@@ -87,6 +89,7 @@ export class RequesterGroup implements NodeEnvironment {
     this.random = random
     this.checker = init.checker
     this.faultsEnd = init.faultsEnd
+    this.hasBuffers = init.hasBuffers
     this.longTasks = init.longTasks
     this.heartbeats = heartbeatTimingOf(faults.length)
     this.connections = new ConnectionTable(init.maxConnections)

@@ -17,7 +17,7 @@ export interface RequesterTrust extends TrustComponents {
 }
 
 /** Creates one requester's trust store, with the agent's real rules and an in-memory table. */
-export function createRequesterTrust(world: NodeEnvironment): RequesterTrust {
+export function createRequesterTrust(world: Pick<NodeEnvironment, 'now'>): RequesterTrust {
   const trust = createMemoryTrustStore({ now: () => Math.floor(START_TIME + world.now) })
   // In the simulation, a signed document is represented by its signer's id.
   const signerOf = (document: Uint8Array): NodeId => Buffer.from(document).toString() as NodeId

@@ -4,6 +4,7 @@ import {
   CoordinatorPacer,
   type CoordinatorState,
   findLostLeases,
+  findQueueChange,
   initialCoordinatorState,
   initialLivenessState,
   isInContact,
@@ -44,6 +45,7 @@ import {
   type NodeIndex,
   parseNodeIndex,
   START_TIME,
+  type Timeless,
 } from './world.ts'
 
 const { policy, retryFor } = REQUESTER_DEFAULTS
@@ -59,8 +61,6 @@ const ANNOUNCE_EVERY = 30
 const COMMIT_DURATION: Milliseconds = 8
 /** Minimum time until a killed process restarts. */
 const RESTART_DELAY: Milliseconds = 5000
-
-type Timeless<Event = CoordinatorEvent> = Event extends unknown ? Omit<Event, 'now'> : never
 
 export interface RequesterInit extends CampaignSettings {
   readonly nodeIndex: NodeIndex
@@ -279,6 +279,8 @@ export class Requester implements AttackerViewOfRequester {
       this.#world.answer(envelope, null)
     } else if (message.type === 'heartbeat' || message.type === 'frozen') {
       const isFrozen = message.type === 'frozen'
+      const { waiting } = message
+      if (waiting) this.#recordWaiting(node, message.leases, waiting)
       const record = isFrozen ? recordFrozenLeases : recordHeartbeat
       record(this.#liveness, node, message.leases, now)
       const changed = message.leases.filter((id) => (leases.get(id)?.away === true) !== isFrozen)
@@ -306,6 +308,13 @@ export class Requester implements AttackerViewOfRequester {
     }
   }
 
+  #recordWaiting(node: NodeId, listed: readonly LeaseId[], waiting: readonly LeaseId[]): void {
+    recordFrozenLeases(this.#liveness, node, waiting, this.#world.now)
+    const started = listed.filter((id) => !waiting.includes(id))
+    const change = findQueueChange(this.#state, node, { started, waiting, isPaused: false })
+    if (change !== undefined) this.#feed(change)
+  }
+
   #offered(node: NodeId, { consent, expires }: Message & { type: 'offer' }): void {
     if (this.#revoked.has(consent) || expires <= this.#now() || !this.#trust.mayWork(node)) return
     if (this.#state.nodes[node]?.accused) return
@@ -321,6 +330,7 @@ export class Requester implements AttackerViewOfRequester {
       slots: 1,
       queue: 512,
       ...(this.#world.longTasks && { features: ['long-tasks'] as const }),
+      ...(this.#world.hasBuffers && { features: ['long-tasks', 'work-buffer'] as const }),
       ...(failures && { failures }),
       replaces: null,
     })
@@ -349,7 +359,8 @@ export class Requester implements AttackerViewOfRequester {
       const { trusted, familiar, stopped } = this.#trust
       const route = this.#campaignRoutes.next()
       const entropy = this.#world.random.hex()
-      apply({ type: 'assign', now: this.#now(), entropy, trusted, familiar, stopped, route })
+      const rebalances = this.#world.hasBuffers && this.#pacer.shouldRebalance(this.#state, this.#now())
+      apply({ type: 'assign', now: this.#now(), entropy, trusted, familiar, stopped, route, rebalances })
     }
     reportLeasesToRouter(this.#campaignRoutes, effects, this.#now())
     if (changes.size === 0) this.#execute(effects)

@@ -1,6 +1,7 @@
 import {
   computeResultCommitment,
   digestOfResultClaim,
+  heartbeatListOf,
   initialWorkerState,
   type ReportedCheckpoint,
   type RevealedResult,
@@ -30,6 +31,7 @@ import type { LongTaskRunner } from './long-task-runner.ts'
 import {
   computesTasksDespiteFault,
   correctResultDigest,
+  MEDIAN_TASK_DURATION,
   reportedResult,
   sharedWrongResultDigest,
   TASK_FUEL,
@@ -104,6 +106,7 @@ export class SimulatedWorker {
     else if (message.type === 'fetch') this.#world.answer(envelope, { ...message, type: 'chunk' })
     else if (message.type === 'reveal') this.#reveal(envelope, message)
     else if (message.type === 'drop') this.#step({ type: 'dropped', now, from, leases: message.leases })
+    else if (message.type === 'recall') this.#step({ type: 'recalled', now, from, leases: message.leases })
     else if (message.type === 'settle') {
       const { campaign, settlements } = message
       this.#step({ type: 'settled', now, from, campaign, settlements: [...settlements] })
@@ -156,7 +159,12 @@ export class SimulatedWorker {
   /** Whether the task is complete. A long task that has only reached a checkpoint reports it and continues. */
   #isComplete(run: RunningTask, campaign: CampaignId): boolean {
     const { longRunner, fault } = this.#owner
-    if (longRunner === null || !computesTasksDespiteFault(fault)) return true
+    if (longRunner === null || !computesTasksDespiteFault(fault)) {
+      // Liars report the usual time too, which earns them a buffer.
+      const reached = { index: MODULE, fuel: TASK_FUEL, cpuTime: MEDIAN_TASK_DURATION }
+      if (this.#world.hasBuffers) this.#send({ type: 'progress', campaign, lease: run.lease, reached, isSaved: false })
+      return true
+    }
     const { report: reached, next } = longRunner.advance()
     const isSaved = next !== null && this.#world.longTasks?.checkpoints === 'on'
     this.#send({ type: 'progress', campaign, lease: run.lease, reached, isSaved })
@@ -288,8 +296,9 @@ export class SimulatedWorker {
       outputBytes: 64,
       leases: leases.map((lease) => ({ ...lease, inputBytes: 8 })),
     })
-    if (this.#owner.longRunner !== null)
-      this.#step({ type: 'renewable', now: this.#owner.now(), leases: leases.map(({ lease }) => lease) })
+    const isBuffered = this.#world.hasBuffers
+    if (this.#owner.longRunner !== null || isBuffered)
+      this.#step({ type: 'renewable', now: this.#owner.now(), leases: leases.map(({ lease }) => lease), isBuffered })
     return effects.find((effect) => effect.type === 'answer')?.refused ?? []
   }
 
@@ -342,18 +351,15 @@ export class SimulatedWorker {
   }
 
   #sendHeartbeats(type: 'heartbeat' | 'frozen', isMeant: (lease: LeaseId) => boolean): void {
-    let campaign: CampaignId | undefined
-    let leases: LeaseId[] = []
+    const beats: { type: typeof type; campaign: CampaignId; leases: LeaseId[]; waiting?: LeaseId[] }[] = []
     for (const lease of this.#state.leases.values()) {
-      if (!isMeant(lease.id)) continue
-      if (campaign !== undefined && campaign !== lease.campaign) {
-        this.#send({ type, campaign, leases })
-        leases = []
-      }
-      campaign = lease.campaign
-      leases.push(lease.id)
+      const { id, campaign } = lease
+      if (!isMeant(id)) continue
+      if (beats.at(-1)?.campaign !== campaign) beats.push(lease.isBuffered && type === 'heartbeat' ? { type, campaign, leases: [], waiting: [] } : { type, campaign, leases: [] })
+      beats.at(-1)?.leases.push(id)
+      if (heartbeatListOf(this.#state, lease) === 'waiting') beats.at(-1)?.waiting?.push(id)
     }
-    if (campaign !== undefined) this.#send({ type, campaign, leases })
+    for (const beat of beats) this.#send(beat)
   }
 
   #freeze(): void {

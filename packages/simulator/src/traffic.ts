@@ -53,6 +53,7 @@ const BODIES: Readonly<Record<Type, (leases: readonly string[]) => object>> = {
   },
   drop: (leases) => ({ drop: leases }),
   reveal: (leases) => ({ v: 1, campaign: DIGEST, leases }),
+  recall: (leases) => ({ v: 1, campaign: DIGEST, leases }),
   receipts: (leases) => {
     const receipt = { task: TASK, input: DIGEST, output: DIGEST, trap: null, fuel: FUEL }
     const receipts = leases.map((lease) => ({ ...receipt, nonce: new Uint8Array(32), lease }))

@@ -1,4 +1,4 @@
-import type { ReportedCheckpoint, RevealedResult } from '@askee/compute/machines'
+import type { CoordinatorEvent, ReportedCheckpoint, RevealedResult } from '@askee/compute/machines'
 import type { CampaignId, Digest, Fuel, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
 import type { HeartbeatTiming } from './heartbeats.ts'
 import type { InvariantChecker } from './invariant-checker.ts'
@@ -12,6 +12,9 @@ export type NodeIndex = number
 export function parseNodeIndex(node: NodeId): NodeIndex {
   return Number.parseInt(node.slice(1), 10)
 }
+
+/** An event without its time. */
+export type Timeless<Event = CoordinatorEvent> = Event extends unknown ? Omit<Event, 'now'> : never
 
 type LeaseError = Readonly<{ lease: LeaseId; code: string }>
 type Assignment = Readonly<{
@@ -34,12 +37,14 @@ type CampaignMessage = { campaign: CampaignId } & (
   | { type: 'refusals'; refusals: readonly LeaseError[] }
   | { type: 'commit'; lease: LeaseId; hash: Digest }
   | { type: 'failure'; lease: LeaseId; code: string }
-  | { type: 'heartbeat' | 'frozen'; leases: readonly LeaseId[] }
+  /** `waiting` are those of the leases that have no slot. */
+  | { type: 'heartbeat' | 'frozen'; leases: readonly LeaseId[]; waiting?: readonly LeaseId[] }
   /** `isSaved` is whether the worker saved a checkpoint at the reported progress. */
   | { type: 'progress'; lease: LeaseId; reached: ReportedCheckpoint; isSaved: boolean }
   /** The request for the last chunk of a checkpoint, and its answer. */
   | { type: 'fetch' | 'chunk'; lease: LeaseId }
   | { type: 'reveal'; leases: readonly LeaseId[] }
+  | { type: 'recall'; leases: readonly LeaseId[] }
   | { type: 'receipts'; reveals: readonly RevealedResult[]; lost: readonly LeaseError[] }
   | { type: 'settle'; settlements: readonly Settlement[] }
   | { type: 'settled'; leases: readonly LeaseId[] }
@@ -77,6 +82,7 @@ export interface NodeEnvironment {
   readonly faultsEnd: Milliseconds
   /** Undefined unless long tasks are simulated. */
   readonly longTasks: LongTasksInit | undefined
+  readonly hasBuffers: boolean
   readonly heartbeats: HeartbeatTiming
   /** The current id of a volunteer. */
   nameOf(nodeIndex: NodeIndex): NodeId

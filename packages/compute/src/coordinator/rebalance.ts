@@ -12,7 +12,7 @@ import type { OpenTask } from './task.ts'
 import { updateLease } from './updates.ts'
 import { isRecallable, isRecallIgnored, recallLease } from './waiting-leases.ts'
 
-/** A spare lease or a randomly drawn one is recalled only after this wait. Idle nodes could otherwise take over every check. */
+/** A lease that checks other replicas is recalled only after this wait. Idle nodes could otherwise take over every check. */
 const RECALL_DELAY: Milliseconds = 30_000
 /** Maximum idle nodes considered for one task. */
 const SAMPLE_SIZE = 64
@@ -104,8 +104,7 @@ function isMovable(ctx: StepContext, lease: LeaseRecord): boolean {
   const task = state.tasks[lease.task]
   if (task?.status !== 'open' || !isRecallable(ctx, lease)) return false
   const isDrawn = lease.isAuditor || task.replication.kind === 'released'
-  const isBuffered = state.nodes[lease.node]?.bufferLimit !== undefined
-  return now - lease.issued >= (isBuffered && !isDrawn ? state.config.policy.stragglerFloor : RECALL_DELAY)
+  return now - lease.issued >= (isDrawn ? RECALL_DELAY : state.config.policy.stragglerFloor)
 }
 
 /** The CPU time that another node would repeat. Among leases that have not started, those that would wait longest cost least. */

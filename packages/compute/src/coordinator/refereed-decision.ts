@@ -32,7 +32,7 @@ import {
  * How long a task's last replica may be held back until another replica has a result. The delay is limited because a long task
  * needs f+1 running replicas to agree on its checkpoints.
  */
-const MAX_HOLD: Milliseconds = 600_000
+export const MAX_HOLD: Milliseconds = 600_000
 /** Minimum time before a replica that reports no progress is considered late. */
 const MIN_LATENESS: Milliseconds = 30_000
 

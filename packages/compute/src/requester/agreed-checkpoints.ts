@@ -1,4 +1,4 @@
-import { AskeeError, type Digest, errorText, type Fuel, type LeaseId, type NodeId } from '@askee/core'
+import { AskeeError, type Digest, errorCode, errorText, type Fuel, type LeaseId, type NodeId } from '@askee/core'
 import { CheckpointVotes, type ReportedCheckpoint } from '../coordinator/checkpoint-votes.ts'
 import type { CoordinatorEffect, EffectOf } from '../coordinator/events.ts'
 import type { LeaseRecord } from '../coordinator/state.ts'
@@ -164,6 +164,9 @@ export class AgreedCheckpointService {
       pinned.users++
     } catch (error) {
       logger.debug({ lease: id, error: errorText(error) }, 'a checkpoint could not be downloaded')
+      const code = errorCode(error) ?? 'compute/checkpoint'
+      if (!campaign.abort.signal.aborted && campaign.state.leases.get(id)?.stage === 'live')
+        loop.post(campaign, { type: 'checkpoint-failed', now: clock.now(), code })
     } finally {
       cancelTimeout()
       this.#release(pinned)

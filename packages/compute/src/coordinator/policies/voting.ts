@@ -11,6 +11,7 @@ import {
 } from '../assignment.ts'
 import { findOverloadedNewcomers, shouldDeferLastReplica } from '../auditors.ts'
 import type { StepContext, VerificationPolicy } from '../context.ts'
+import { MAX_HOLD } from '../refereed-decision.ts'
 import type { CoordinatorConfig } from '../state.ts'
 import type { VerificationPlan } from '../types.ts'
 import { updateTask } from '../updates.ts'
@@ -48,6 +49,9 @@ function startStaggered(ctx: StepContext, pool: Pool): TaskStarter {
   if (!shouldDeferLastReplica(ctx.state, pool.available)) return startTogether(ctx, pool)
   const overloaded = findOverloadedNewcomers(ctx.state, pool.withCapacity.filter(pool.isUnknown))
   pool.withCapacity = pool.withCapacity.filter(({ id }) => !overloaded.has(id))
+  // A long task's last replica would be released before any answer, and could not be buffered until then.
+  const { computed, cpuTime } = ctx.state.referee
+  if (computed > 0 && cpuTime / computed >= MAX_HOLD) return startTogether(ctx, pool)
   return {
     requiredNodes: ({ wanted }) => wanted - 1,
     start(task) {
