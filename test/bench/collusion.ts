@@ -62,7 +62,11 @@ export function measureCollusion(log: ProgressLogger, nodes: number): BenchmarkR
         return (100 * wrong) / accepted
       }
       // Colluders who have taken over a requester answer its tasks at once, which makes a long run very slow.
-      const majority = run('strict', { referee: false, hasBuffers: false, ...(fault === 'colluder' && { span: SPAN }) })
+      const majority = run('strict', {
+        referee: false,
+        hasBuffers: false,
+        ...(fault === 'colluder' && { span: SPAN }),
+      })
       const boinc = 100 * measureBoincErrorRate(fault, share / 100)
       log(`M-22: ${fault} ${share} %, BOINC's rule: ${boinc.toFixed(1)} % wrong`)
       for (const [assurance, [least, aim]] of Object.entries(LIMITS)) {

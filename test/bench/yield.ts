@@ -15,7 +15,12 @@ export function measureYield(log: ProgressLogger): BenchmarkResult[] {
   const seed = benchmarkSize(randomInt(2 ** 32), 1)
   return CASES.map(({ night, ...row }) => {
     const run = (isBaseline: boolean): number => {
-      const { yieldPercent, tasks, duration, tail } = simulateWeek({ volunteers: VOLUNTEERS, seed, night, isBaseline })
+      const { yieldPercent, tasks, duration, tail } = simulateWeek({
+        volunteers: VOLUNTEERS,
+        seed,
+        night,
+        isBaseline,
+      })
       log(
         `M-25: ${row.what}, ${isBaseline ? 'baseline' : 'current'}, seed ${seed}: ${yieldPercent.toFixed(1)} %, ` +
           `${tasks} tasks in ${(duration / DAY).toFixed(1)} days, ${(tail / HOUR).toFixed(1)} h from 90 % to the end`,

@@ -162,7 +162,8 @@ export class SimulatedWorker {
     if (longRunner === null || !computesTasksDespiteFault(fault)) {
       // Liars report the usual time too, which earns them a buffer.
       const reached = { index: MODULE, fuel: TASK_FUEL, cpuTime: MEDIAN_TASK_DURATION }
-      if (this.#world.hasBuffers) this.#send({ type: 'progress', campaign, lease: run.lease, reached, isSaved: false })
+      if (this.#world.hasBuffers)
+        this.#send({ type: 'progress', campaign, lease: run.lease, reached, isSaved: false })
       return true
     }
     const { report: reached, next } = longRunner.advance()
@@ -298,7 +299,12 @@ export class SimulatedWorker {
     })
     const isBuffered = this.#world.hasBuffers
     if (this.#owner.longRunner !== null || isBuffered)
-      this.#step({ type: 'renewable', now: this.#owner.now(), leases: leases.map(({ lease }) => lease), isBuffered })
+      this.#step({
+        type: 'renewable',
+        now: this.#owner.now(),
+        leases: leases.map(({ lease }) => lease),
+        isBuffered,
+      })
     return effects.find((effect) => effect.type === 'answer')?.refused ?? []
   }
 
@@ -355,7 +361,12 @@ export class SimulatedWorker {
     for (const lease of this.#state.leases.values()) {
       const { id, campaign } = lease
       if (!isMeant(id)) continue
-      if (beats.at(-1)?.campaign !== campaign) beats.push(lease.isBuffered && type === 'heartbeat' ? { type, campaign, leases: [], waiting: [] } : { type, campaign, leases: [] })
+      if (beats.at(-1)?.campaign !== campaign)
+        beats.push(
+          lease.isBuffered && type === 'heartbeat'
+            ? { type, campaign, leases: [], waiting: [] }
+            : { type, campaign, leases: [] },
+        )
       beats.at(-1)?.leases.push(id)
       if (heartbeatListOf(this.#state, lease) === 'waiting') beats.at(-1)?.waiting?.push(id)
     }

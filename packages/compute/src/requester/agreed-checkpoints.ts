@@ -1,4 +1,12 @@
-import { AskeeError, type Digest, errorCode, errorText, type Fuel, type LeaseId, type NodeId } from '@askee/core'
+import {
+  AskeeError,
+  type Digest,
+  errorCode,
+  errorText,
+  type Fuel,
+  type LeaseId,
+  type NodeId,
+} from '@askee/core'
 import { CheckpointVotes, type ReportedCheckpoint } from '../coordinator/checkpoint-votes.ts'
 import type { CoordinatorEffect, EffectOf } from '../coordinator/events.ts'
 import type { LeaseRecord } from '../coordinator/state.ts'

@@ -12,7 +12,15 @@ export const WEEK: Milliseconds = 7 * DAY
 export const STEP: Milliseconds = 10 * MINUTE
 
 /** CPUs and GiB of memory. */
-const HARDWARE = [[4, 4], [4, 8], [8, 8], [8, 8], [8, 16], [12, 8], [16, 32]] as const
+const HARDWARE = [
+  [4, 4],
+  [4, 8],
+  [8, 8],
+  [8, 8],
+  [8, 16],
+  [12, 8],
+  [16, 32],
+] as const
 const TASK_MEMORY = 0.75 * GIB
 /** The log-normal spread of the machines' speeds. */
 const SPEED_SPREAD = 0.3

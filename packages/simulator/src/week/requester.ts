@@ -1,5 +1,11 @@
 import {
-  type CoordinatorEffect, type CoordinatorEvent, type CoordinatorState, findQueueChange, initialCoordinatorState, reportLeasesToRouter, stepCoordinator,
+  type CoordinatorEffect,
+  type CoordinatorEvent,
+  type CoordinatorState,
+  findQueueChange,
+  initialCoordinatorState,
+  reportLeasesToRouter,
+  stepCoordinator,
 } from '@askee/compute/machines'
 import { getOrInsert, type LeaseId, type Milliseconds, type NodeId } from '@askee/core'
 import type { CampaignRouter } from '@askee/routing'
@@ -34,7 +40,11 @@ export class WeekRequester {
     this.#volunteers = volunteers
     this.#random = random
     this.state = initialCoordinatorState(world.config)
-    this.#trust = createRequesterTrust({ get now() { return world.now - START_TIME } })
+    this.#trust = createRequesterTrust({
+      get now() {
+        return world.now - START_TIME
+      },
+    })
     this.#routes = this.#trust.routes.open('scientific-compute')
   }
 
@@ -62,7 +72,14 @@ export class WeekRequester {
     // The second round assigns what the first one recalled.
     for (const rebalances of [!this.#world.isBaseline, false]) {
       const { trusted, familiar } = this.#trust
-      this.feed({ type: 'assign', entropy: this.#random.hex(), trusted, familiar, route: this.#routes.next(), rebalances })
+      this.feed({
+        type: 'assign',
+        entropy: this.#random.hex(),
+        trusted,
+        familiar,
+        route: this.#routes.next(),
+        rebalances,
+      })
       this.#exchange()
     }
   }
@@ -72,7 +89,8 @@ export class WeekRequester {
     const { id: node } = volunteer
     const { leases, nodes } = this.state
     if (!volunteer.isConnected) {
-      if (nodes[node]?.present || nodes[node]?.paused) this.feed({ type: 'departed', node, reason: 'disconnected' })
+      if (nodes[node]?.present || nodes[node]?.paused)
+        this.feed({ type: 'departed', node, reason: 'disconnected' })
       return
     }
     for (const event of volunteer.outbox.splice(0)) this.feed(event)
@@ -89,7 +107,11 @@ export class WeekRequester {
     const drop = [...started, ...waiting].filter((id) => !leases.has(id))
     if (drop.length > 0) volunteer.receive({ type: 'drop', leases: drop })
     if (this.#world.isBaseline || started.length + waiting.length === 0) return
-    const change = findQueueChange(this.state, node, { started, waiting, isPaused: volunteer.state !== 'idle' })
+    const change = findQueueChange(this.state, node, {
+      started,
+      waiting,
+      isPaused: volunteer.state !== 'idle',
+    })
     if (change !== undefined) this.feed(change)
   }
 
@@ -116,7 +138,8 @@ export class WeekRequester {
       for (const effect of effects) this.#observe(effect)
       for (const [node, message] of [...batchMessages(this.state, effects)]) {
         const volunteer = this.#volunteerOf(node)
-        if (message.type === 'settle') this.feed({ type: 'settled', leases: message.settlements.map(({ lease }) => lease) })
+        if (message.type === 'settle')
+          this.feed({ type: 'settled', leases: message.settlements.map(({ lease }) => lease) })
         if (volunteer.isConnected) {
           volunteer.receive(message)
           for (const event of volunteer.outbox.splice(0)) this.feed(event)

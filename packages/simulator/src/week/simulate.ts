@@ -41,12 +41,21 @@ export function simulateWeek({ volunteers: size, seed, night, isBaseline = false
   const random = new SeededRandom(seed)
   const machines = Array.from({ length: size }, () => createMachine(random.below(2 ** 32), isBaseline))
   const tasks = countTasksOfWeek(machines)
-  const taskTimes = Array.from({ length: tasks }, () => SHORTEST_TASK + random.unit() * (LONGEST_TASK - SHORTEST_TASK))
-  const world: WeekEnvironment = { now: START_TIME, config: createConfig(tasks, random), isBaseline, taskTimes }
+  const taskTimes = Array.from(
+    { length: tasks },
+    () => SHORTEST_TASK + random.unit() * (LONGEST_TASK - SHORTEST_TASK),
+  )
+  const world: WeekEnvironment = {
+    now: START_TIME,
+    config: createConfig(tasks, random),
+    isBaseline,
+    taskTimes,
+  }
   const volunteers = machines.map((machine, i) => new WeekVolunteer(world, `n${i}` as NodeId, machine))
   const requester = new WeekRequester(world, volunteers, random)
   const { state } = requester
-  const isAwake = (time: Milliseconds): boolean => time < FIRST_EVENING || (time - FIRST_EVENING) % DAY >= night
+  const isAwake = (time: Milliseconds): boolean =>
+    time < FIRST_EVENING || (time - FIRST_EVENING) % DAY >= night
   let [allowed, tail] = [0, 0]
   for (let time = 0; ; time += STEP) {
     world.now = START_TIME + time
@@ -62,14 +71,21 @@ export function simulateWeek({ volunteers: size, seed, night, isBaseline = false
     }
   }
   const failed = state.tasks.find((task) => task.status === 'undecidable')
-  if (failed) throw new AskeeError('simulate/violated', `seed ${seed}, task ${failed.index}: ${failed.outcome.reason}`)
-  return { tasks, yieldPercent: (100 * requester.neededTime()) / allowed, duration: world.now - START_TIME, tail }
+  if (failed)
+    throw new AskeeError('simulate/violated', `seed ${seed}, task ${failed.index}: ${failed.outcome.reason}`)
+  return {
+    tasks,
+    yieldPercent: (100 * requester.neededTime()) / allowed,
+    duration: world.now - START_TIME,
+    tail,
+  }
 }
 
 function countTasksOfWeek(machines: readonly Machine[]): number {
   let capacity = 0
   for (const { slots, cpuShare, speed, stateAt } of machines) {
-    for (let time = 0; time < WEEK; time += STEP) if (stateAt(time) === 'idle') capacity += slots * cpuShare * speed * STEP
+    for (let time = 0; time < WEEK; time += STEP)
+      if (stateAt(time) === 'idle') capacity += slots * cpuShare * speed * STEP
   }
   return Math.ceil(capacity / REPLICAS_PER_TASK / ((SHORTEST_TASK + LONGEST_TASK) / 2))
 }

@@ -1,8 +1,23 @@
 import {
-  type CoordinatorConfig, computeResultCommitment, heartbeatListOf, initialWorkerState, resolveWorkerInit, stepWorker,
-  type WorkerEvent, type WorkerLease, type WorkerState,
+  type CoordinatorConfig,
+  computeResultCommitment,
+  heartbeatListOf,
+  initialWorkerState,
+  resolveWorkerInit,
+  stepWorker,
+  type WorkerEvent,
+  type WorkerLease,
+  type WorkerState,
 } from '@askee/compute/machines'
-import { digestOf, fromHex, type LeaseId, type Milliseconds, type NodeId, type Timestamp, utf8 } from '@askee/core'
+import {
+  digestOf,
+  fromHex,
+  type LeaseId,
+  type Milliseconds,
+  type NodeId,
+  type Timestamp,
+  utf8,
+} from '@askee/core'
 import { CHECKPOINT_CPU_TIME } from '../long-tasks.ts'
 import { correctResultDigest, TASK_FUEL } from '../task-results.ts'
 import type { Message, Timeless } from '../world.ts'
@@ -90,7 +105,8 @@ export class WeekVolunteer {
 
   heartbeat(): Record<ReturnType<typeof heartbeatListOf>, LeaseId[]> {
     const lists: ReturnType<WeekVolunteer['heartbeat']> = { campaigns: [], frozen: [], waiting: [] }
-    for (const lease of this.#worker.leases.values()) lists[heartbeatListOf(this.#worker, lease)].push(lease.id)
+    for (const lease of this.#worker.leases.values())
+      lists[heartbeatListOf(this.#worker, lease)].push(lease.id)
     return lists
   }
 
@@ -106,16 +122,23 @@ export class WeekVolunteer {
       const refusal = this.state === 'idle' ? null : 'consent/suspended'
       const terms = { count, wallTime, module: DIGEST, outputBytes: 64, disk: { room: 1, each: 0 } }
       this.#step({ ...message, ...terms, type: 'assigned', from, requester: from, refusal, leases })
-      this.#step({ type: 'renewable', leases: leases.map(({ lease }) => lease), isBuffered: !this.#world.isBaseline })
+      this.#step({
+        type: 'renewable',
+        leases: leases.map(({ lease }) => lease),
+        isBuffered: !this.#world.isBaseline,
+      })
     } else if (message.type === 'reveal') this.#step({ ...message, type: 'reveal-asked', from })
     else if (message.type === 'recall') this.#step({ ...message, type: 'recalled', from })
     else if (message.type === 'drop') this.#step({ ...message, type: 'dropped', from })
-    else if (message.type === 'settle') this.#step({ type: 'settled', from, campaign, settlements: [...message.settlements] })
+    else if (message.type === 'settle')
+      this.#step({ type: 'settled', from, campaign, settlements: [...message.settlements] })
   }
 
   /** In the baseline, only running tasks are on disk. */
   #restart(): void {
-    const leases = [...this.#worker.leases.values()].filter(({ id }) => !this.#world.isBaseline || this.#running.has(id))
+    const leases = [...this.#worker.leases.values()].filter(
+      ({ id }) => !this.#world.isBaseline || this.#running.has(id),
+    )
     this.outbox.length = 0
     this.#running.clear()
     this.#worker = initialWorkerState(this.#worker.config)
@@ -123,10 +146,19 @@ export class WeekVolunteer {
   }
 
   #offer(): void {
-    const { id: node, machine: { slots } } = this
+    const {
+      id: node,
+      machine: { slots },
+    } = this
     const { config, isBaseline } = this.#world
     this.outbox.push({
-      type: 'offered', node, operator: node, consent: node, consentExpires: config.deadline, reputation: 1, slots,
+      type: 'offered',
+      node,
+      operator: node,
+      consent: node,
+      consentExpires: config.deadline,
+      reputation: 1,
+      slots,
       queue: DEFAULTS.queue * DEFAULTS.share,
       features: isBaseline ? ['long-tasks'] : ['long-tasks', 'work-buffer'],
       replaces: null,
@@ -150,7 +182,8 @@ export class WeekVolunteer {
         this.#step({ type: 'started', lease: effect.lease }, now)
       } else if (effect.type === 'forget' || effect.type === 'suspend') this.#running.delete(effect.lease)
       else if (effect.type === 'answer') outbox.push({ type: 'refused', node, refusals: effect.refused })
-      else if (effect.type === 'report') outbox.push({ type: 'lost', losses: [{ lease: effect.lease, node, reason: effect.code }] })
+      else if (effect.type === 'report')
+        outbox.push({ type: 'lost', losses: [{ lease: effect.lease, node, reason: effect.code }] })
       else if (effect.type === 'commit') {
         const { lease } = effect
         const hash = computeResultCommitment(DIGEST, fromHex(DIGEST), node, lease)
