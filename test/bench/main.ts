@@ -41,6 +41,7 @@ import { measureThirdPartyPrograms } from './third-party.ts'
 import { measureTransfers } from './transfers.ts'
 import { measureBehaviorTrackingMemory, measureFaultDetection, measureTrustStateMemory } from './trust.ts'
 import { measureVolunteerThroughput } from './volunteer.ts'
+import { measureYield } from './yield.ts'
 
 type Results = BenchmarkResult | readonly BenchmarkResult[] | null
 type Benchmark = (log: ProgressLogger) => Results | Promise<Results>
@@ -101,6 +102,7 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-22': [(log) => measureCollusion(log, nodes)],
   'M-23': [(log) => measurePythonTasks(log, rounds)],
   'M-24': [(log) => measureCrowd(log, positiveNumber('volunteers'), runs, { smoke: IS_SMOKE_RUN })],
+  'M-25': [measureYield],
   'NET-7': [measureSharedCrowd, measureCrowdViews, measureCrowdRecords],
   'CMP-10': [(log) => measureLargeInputs(log, tasks)],
   'STO-1': [measureDatabaseEncryption],
