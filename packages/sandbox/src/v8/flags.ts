@@ -5,9 +5,14 @@ import { RUNNER_FOLDER_IN_SANDBOX } from './files.ts'
 /** Folder of the runner's script, with a slash at its end. */
 export const RUNNER_SCRIPT_DIRECTORY = fileURLToPath(new URL('../../child/', import.meta.url))
 
-/** Raises V8's inlining limits, because instrumentation makes functions several times longer, mostly with cold code. */
 const COMPILER_FLAGS = [
   '--experimental-wasm-branch-hinting',
+  // Otherwise slow baseline code keeps using the CPU while its replacement is compiled.
+  '--wasm-sync-tier-up',
+  // The program's compiler has already unrolled its loops. Copies of their fuel checks would only take time to compile.
+  '--no-wasm-loop-unrolling',
+  '--no-wasm-loop-peeling',
+  // Instrumentation makes functions several times longer, mostly with cold code.
   '--wasm-inlining-max-size=3000',
   '--wasm-inlining-min-budget=1000',
   '--wasm-inlining-budget=20000',
