@@ -21,7 +21,7 @@ const times = (count: number, text: (index: number) => string): string =>
 
 describe('an optimized task', () => {
   it('WSM-7 has the state of the reference module after every step, and its result', () => {
-    for (let seed = 0; seed < chooseCaseCount(150, 500); seed++) {
+    for (let seed = 0; seed < chooseCaseCount(100, 300); seed++) {
       const expected = traceGeneratedTask(seed, false)
       expect(traceGeneratedTask(seed, true), `seed ${seed}`).toBe(expected)
       expect(traceGeneratedTask(seed, 'stress'), `seed ${seed}, stress`).toBe(expected)

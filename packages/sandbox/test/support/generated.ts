@@ -21,7 +21,7 @@ export function generateModuleForSeed(seed: number): Uint8Array {
   return generateModule(seed, {
     entry,
     nan: 'seen',
-    floats: seed % 3 === 0,
+    forOptimizer: seed % 12 === 0,
     ...(seed % 11 === 0 ? { calls: ENDLESS_CALLS } : {}),
   })
 }
@@ -31,10 +31,10 @@ export function generateModuleForSeed(seed: number): Uint8Array {
  * some tasks exceed them.
  */
 export function buildRequestForSeed(seed: number): ExecutionRequest {
-  // Most modules with `run` are converted, and unwind at almost every opportunity.
-  const optimize = seed % 4 === 0 ? 'stress' : true
+  // Half of the modules with `run` are converted, and unwind at almost every opportunity.
+  const optimize = seed % 8 === 0 ? 'stress' : true
   const { bytes } = instrument(generateModuleForSeed(seed), {
-    checkpoints: seed % 8 !== 6,
+    checkpoints: seed % 4 === 0,
     sliceFuel: 200,
     optimize,
   })

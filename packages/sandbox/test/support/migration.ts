@@ -77,7 +77,10 @@ export async function expectGeneratedTasksResume(
   let resumed = 0
   for (const seed of seeds) {
     const { input, limits } = buildRequestForSeed(seed)
-    const source = generateModule(seed, { floats: true, ...(seed % 11 === 0 && { calls: 1_000_000_000 }) })
+    const source = generateModule(seed, {
+      forOptimizer: true,
+      ...(seed % 11 === 0 && { calls: 1_000_000_000 }),
+    })
     resumed += await expectSameResultAfterResume(engines, source, { input, limits }, { seed, stops: 2 })
   }
   expect(resumed).toBeGreaterThan(seeds.length / 2)

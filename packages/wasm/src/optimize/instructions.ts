@@ -2,7 +2,7 @@ import { ByteReader } from '../binary/reader.ts'
 import { ByteWriter } from '../binary/writer.ts'
 import { OP } from '../instrument/sequences.ts'
 import { skipImmediates } from '../link/instructions.ts'
-import type { ControlAction, ControlInstruction, LoweredFunction } from '../resumable/model.ts'
+import type { ControlAction, ControlInstruction, Label, LoweredFunction } from '../resumable/model.ts'
 
 /** Pseudo-opcodes for a control instruction, and for code that an optimization has written. */
 export const [CONTROL, GENERATED] = [-1, -2]
@@ -78,4 +78,12 @@ export function encodeInstructions(list: readonly Instruction[]): Pick<LoweredFu
     else controls.push({ action, codeEnd: code.length, accessEnd: 0 })
   }
   return { code: code.view(), controls }
+}
+
+/** The labels to which a control instruction branches or falls through. */
+export function successors(action: ControlAction): readonly Label[] {
+  if (action.kind === 'loop') return [action.level.start]
+  if (action.kind === 'if') return [action.otherwise]
+  if (action.kind === 'br-table') return action.labels
+  return 'label' in action && action.kind !== 'block' ? [action.label] : []
 }

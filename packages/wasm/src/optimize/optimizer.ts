@@ -5,13 +5,16 @@ import { analyzeLiveness, createWorkBudget } from '../resumable/liveness.ts'
 import type { LoweredFunction } from '../resumable/model.ts'
 import type { FunctionContext, ModuleContext, OptimizerSettings } from './context.ts'
 import { decodeInstructions, encodeInstructions, generated, type Instruction } from './instructions.ts'
+import { forwardFuel } from './fuel.ts'
+import { threadJumps } from './jumps.ts'
 import { writeOptimizedModule } from './module.ts'
 import { deferNaNChecks } from './nan.ts'
 import { ShadowFrame } from './shadow-frame.ts'
 import { Spiller } from './spill.ts'
 
 export const DEFAULT_OPTIMIZER: OptimizerSettings = {
-  optimizations: [deferNaNChecks],
+  // The order matters, because no optimization can analyze the code that an earlier one has generated.
+  optimizations: [deferNaNChecks, threadJumps, forwardFuel],
   isCheapToSave: (locals, sites) => locals <= 300 + 10 * sites,
 }
 export const STRESS_OPTIMIZER: OptimizerSettings = {

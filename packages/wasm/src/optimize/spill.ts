@@ -2,7 +2,7 @@ import { OP } from '../instrument/sequences.ts'
 import { isLive, liveLocals } from '../resumable/liveness.ts'
 import { type ControlAction, type Label, newLabel, type SuspensionPoint } from '../resumable/model.ts'
 import type { FunctionContext } from './context.ts'
-import { control, generated, type Instruction } from './instructions.ts'
+import { control, generated, type Instruction, successors } from './instructions.ts'
 import type { ShadowFrame } from './shadow-frame.ts'
 
 /** A loop with its nested loops. The sets hold only locals of the shadow frame. */
@@ -159,12 +159,4 @@ export class Spiller {
     this.#context.spend(locals.length)
     return generated((out) => this.#frame.emitStores(out, locals))
   }
-}
-
-/** The labels to which a control instruction branches or falls through. */
-function successors(action: ControlAction): readonly Label[] {
-  if (action.kind === 'loop') return [action.level.start]
-  if (action.kind === 'if') return [action.otherwise]
-  if (action.kind === 'br-table') return action.labels
-  return 'label' in action && action.kind !== 'block' ? [action.label] : []
 }

@@ -13,7 +13,7 @@ export interface ModuleScope {
   readonly random: Prng
   /** Whether the generated code may observe the bits of a NaN (`seen`) or never does (`hidden`). */
   readonly nan: 'hidden' | 'seen'
-  readonly floats: boolean
+  readonly forOptimizer: boolean
   readonly functions: readonly GeneratedFunction[]
   readonly globals: readonly { readonly index: number; readonly type: number }[]
   readonly tableSize: number

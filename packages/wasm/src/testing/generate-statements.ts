@@ -8,7 +8,7 @@ const MAX_NESTED_LOOPS = 3
 /** Generates `count` statements, which leave the operand stack unchanged. */
 export function generateStatements(scope: FunctionScope, count: number, depth: number): Code {
   const floats = (): Code =>
-    scope.module.floats
+    scope.module.forOptimizer
       ? Array.from({ length: scope.random.below(4) }, () => generateFloatStatement(scope))
       : []
   return Array.from({ length: count }, () => [floats(), statement(scope, depth), floats()])
@@ -19,6 +19,7 @@ function statement(scope: FunctionScope, depth: number): Code {
   const type = random.pick(VALUE_TYPES)
   const choice = random.below(100)
   if (choice < 22 || depth <= 0) return [generateExpression(scope, type, depth), set(scope.local(type))]
+  if (choice < 32 && scope.module.forOptimizer) return dispatchLoop(scope, depth)
   if (choice < 38) return store(scope, depth)
   if (choice < 46) return ifStatement(scope, depth)
   if (choice < 58) return loop(scope, depth)
@@ -78,6 +79,26 @@ function loop(scope: FunctionScope, depth: number): Code {
   scope.loops--
   const times = i32(1 + scope.random.below(5))
   return [times, set(counter), 0x02, 0x40, 0x03, 0x40, header, body, 0x0b, 0x0b]
+}
+
+/** Generates jumps as Go's compiler writes them: each case sets the number of the next one, and restarts a loop around a table. */
+function dispatchLoop(scope: FunctionScope, depth: number): Code {
+  const next = scope.newLocal(t.i32)
+  const successors = scope.random.pick([
+    [1, 2, 3],
+    [2, 3, 1],
+    [2, 0, 4],
+  ])
+  const cases = successors.map((successor, index) => {
+    // Statements never branch to a label that is listed with a result, so the loop ends.
+    const outer = scope.labels.length
+    for (let open = index; open < 4; open++) scope.labels.push([t.i32])
+    const body = generateStatements(scope, 1, depth - 2)
+    scope.labels.length = outer
+    return [0x0b, body, i32(successor), set(next), 0x0c, 3 - index]
+  })
+  const blocks = [0, 1, 2, 3].map(() => [0x02, 0x40])
+  return [i32(0), set(next), 0x03, 0x40, blocks, get(next), 0x0e, 3, 0, 1, 2, 3, cases, 0x0b, 0x0b]
 }
 
 function blockStatement(scope: FunctionScope, depth: number): Code {

@@ -11,8 +11,8 @@ export interface ModuleGeneratorOptions {
   readonly nan?: 'hidden' | 'seen'
   /** Maximum number of calls that the module makes at run time. Default 40. Use millions to reach fuel and stack limits. */
   readonly calls?: number
-  /** Whether to add many calls, and many NaNs that pass through locals, to exercise the optimizer. Needs `nan: 'seen'`. */
-  readonly floats?: boolean
+  /** Whether to add calls, jump tables and NaNs that pass through locals, to exercise the optimizer. Needs `nan: 'seen'`. */
+  readonly forOptimizer?: boolean
 }
 
 const TABLE_SIZE = 8
@@ -22,7 +22,7 @@ const TABLE_SIZE = 8
  * calls, recursion, all numeric instructions, memory, bulk memory, multiple results, globals and occasional traps.
  */
 export function generateModule(seed: number, options: ModuleGeneratorOptions = {}): Uint8Array {
-  const { entry = 'run', nan = 'seen', calls: maxCalls = 40, floats = false } = options
+  const { entry = 'run', nan = 'seen', calls: maxCalls = 40, forOptimizer = false } = options
   const random = new Prng(seed)
   const builder = new ModuleBuilder()
   const imports = entry === 'main' ? new Map<string, number>() : importAll(builder)
@@ -32,7 +32,7 @@ export function generateModule(seed: number, options: ModuleGeneratorOptions = {
   const scope: ModuleScope = {
     random,
     nan,
-    floats,
+    forOptimizer,
     functions,
     globals: VALUE_TYPES.filter((type) => entry !== 'step' || type !== t.v128).map((type) => ({
       type,

@@ -22,7 +22,7 @@ export function traceSteps(bytes: Uint8Array, limit: bigint): string {
 /** Traces the task of a seed. Some seeds recurse until the stack overflows, and some have compact functions. */
 export function traceGeneratedTask(seed: number, optimize: boolean | 'stress'): string {
   const isDeep = seed % 7 === 0
-  const module = generateModule(seed, { floats: seed % 4 !== 0, calls: isDeep ? 1_000_000 : 40 })
+  const module = generateModule(seed, { forOptimizer: seed % 4 !== 0, calls: isDeep ? 1_000_000 : 40 })
   const sliceFuel = isDeep ? 20_000 : 1 + (seed % 3) * 70
   const compactFrom = seed % 5 === 0 ? 1000 : Infinity
   const { bytes } = instrument(module, { checkpoints: true, sliceFuel, compactFrom, optimize })
