@@ -79,7 +79,11 @@ describe('limits of askee run', () => {
     const program = await client.putBlock(programWithoutMemoryMaximum())
     const tasks = [{ files: { a: await client.putBlock(Buffer.from('1')) } }]
     const { advice } = await client.submitRun({ options: { time: '90m' }, program, args: ['p', 'a'], tasks })
-    expect(agent.requests[1]).toEqual({ ...agent.requests[0], module: expect.any(String) })
+    expect(agent.requests[1]).toEqual({
+      ...agent.requests[0],
+      job: { program: 'p' },
+      module: expect.any(String),
+    })
     expect(advice.time).toContain('--time 3h')
     await expect(client.planRun({ time: '9h' })).rejects.toMatchObject({ code: 'job/limit' })
     await expect(client.planRun({ kind: 'ml-training' })).rejects.toMatchObject({ code: 'job/which-kind' })

@@ -1,7 +1,10 @@
 import { encode } from '@askee/core'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
+import type { Campaign } from '../src/requester/campaign.ts'
+import { changedLoads, listActivities } from '../src/requester/volunteer-activity.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
+import { CoordinatorDriver } from './support/coordinator-driver.ts'
 import { honestTask, neverEndingTask } from './support/function-executor.ts'
 
 const TASKS = 30
@@ -42,8 +45,11 @@ async function startBufferedCampaign() {
 
 it('CMP-14 takes back the buffered tasks of a held campaign, and computes each task once', async () => {
   const { requester, id, started, proceed, leasesOf } = await startBufferedCampaign()
+  const running = () => requester.report(id).tasks.filter(({ state }) => state === 'running')
+  await expect.poll(running, POLL).toHaveLength(1)
   await requester.schedule(id, { held: true })
   await expect.poll(() => leasesOf(id), POLL).toBe(1)
+  await expect.poll(running, POLL).toHaveLength(1)
   proceed()
   await requester.wait(await requester.submit(tagged(1, 3, -1)))
   expect(started).toEqual([0, 0, 0, 0, 1, 1, 1])
@@ -64,6 +70,17 @@ it.each([1, -1])('CMP-14 orders buffered tasks by a priority that was changed to
   proceed()
   await Promise.all([requester.wait(id), requester.wait(other)])
   expect(started.slice(4, 6)).toEqual(priority > 0 ? [1, 1] : [0, 0])
+})
+
+it('CMP-13 does not count a paused volunteer with buffered tasks as working', () => {
+  const driver = new CoordinatorDriver({ f: 0, count: 2 })
+  driver.join('a')
+  const { node } = driver.assign()[0]!
+  const waiting = [...driver.state.leases.keys()]
+  driver.feed({ type: 'queue-changed', node, started: [], waiting, isPaused: true })
+  const campaign = { signed: {}, state: driver.state, turnedAway: new Map() } as Campaign
+  expect([...listActivities([campaign], 0)]).toEqual([[node, 'paused']])
+  expect([...changedLoads(campaign, [`node/${node}`])]).toMatchObject([{ tasks: 0 }])
 })
 
 it('GOV-8 keeps the machine awake only while a campaign runs and is not held', async () => {

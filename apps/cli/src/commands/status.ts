@@ -156,9 +156,13 @@ function campaignLines({ running, over }: NodeStatusView['campaigns'], mode: Mod
   if (running.length + over === 0) return []
   return [
     `campaigns ${running.length} ${mode === 'normal' ? 'running' : 'frozen'}, ${over} over`,
-    ...listSome(running, 'askee campaigns', ({ id, accepted, provisional, tasks, volunteers, purpose }) => [
-      `          ${id.slice(0, 12)}  ${accepted} of ${formatCount(tasks, 'task')} accepted, ${provisional === 0 ? '' : `${provisional} provisional, `}${formatCount(volunteers.ready, 'volunteer')}, "${escapeTerminalText(purpose)}"`,
-    ]),
+    ...listSome(
+      running,
+      'askee campaigns',
+      ({ id, held, accepted, provisional, tasks, volunteers, purpose }) => [
+        `          ${id.slice(0, 12)}  ${held ? 'held, ' : ''}${accepted} of ${formatCount(tasks, 'task')} accepted, ${provisional === 0 ? '' : `${provisional} provisional, `}${formatCount(volunteers.ready, 'volunteer')}, "${escapeTerminalText(purpose)}"`,
+      ],
+    ),
   ]
 }
 

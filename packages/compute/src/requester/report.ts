@@ -117,6 +117,13 @@ export function buildCampaignOverview(
   }
 }
 
+/** A task has not begun while it only waits in volunteers' buffers, or after a hold has taken it back. */
+function hasBegun(state: CoordinatorState, task: TaskRecord): boolean {
+  if (task.leases.length === 0) return task.replicas > 0 && !state.isHeld
+  const leases = task.leases.flatMap((id) => state.leases.get(id) ?? [])
+  return leases.some(({ isWaiting, progress }) => !isWaiting || progress !== undefined)
+}
+
 /** Builds one task's report without its output. */
 export function buildTaskOverview(
   campaign: CampaignReportInput,
@@ -124,7 +131,7 @@ export function buildTaskOverview(
   index: number,
 ): TaskOverview {
   const { outcome } = task
-  const undecided = task.replicas > 0 ? 'running' : 'pending'
+  const undecided = hasBegun(campaign.state, task) ? 'running' : 'pending'
   const failure = summarizeTaskFailure(task)
   const progress = taskProgress(campaign.state, task)
   return {

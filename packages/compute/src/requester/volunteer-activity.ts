@@ -16,7 +16,8 @@ export function* changedLoads(
     if (!key.startsWith(NODE_KEY_PREFIX)) continue
     const record = campaign.state.nodes[key.slice(NODE_KEY_PREFIX.length) as NodeId]
     if (record === undefined) continue
-    const { id: node, slots, inFlight: tasks, consent, consentExpires } = record
+    const { id: node, slots, consent, consentExpires } = record
+    const tasks = countActiveTasks(record)
     yield { campaign: campaign.signed.id, node, slots, tasks, consent, consentExpires }
   }
 }
@@ -32,11 +33,16 @@ export function* listActivities(
     for (const node of Object.values(state.nodes)) {
       if (node.accused || node.isStopped) yield [node.id, 'excluded']
       else if (frozen.has(node.id)) yield [node.id, 'frozen']
-      else if (node.inFlight > 0) yield [node.id, 'working']
+      else if (countActiveTasks(node) > 0) yield [node.id, 'working']
       else yield [node.id, turnedAway.get(node.id) ?? idleActivity(state, node, now)]
     }
     for (const refused of turnedAway) if (!Object.hasOwn(state.nodes, refused[0])) yield refused
   }
+}
+
+/** A paused volunteer keeps its buffered tasks, but computes none. */
+function countActiveTasks({ paused, inFlight }: NodeRecord): number {
+  return paused ? 0 : inFlight
 }
 
 function idleActivity(state: CoordinatorState, node: NodeRecord, now: Timestamp): VolunteerActivity {

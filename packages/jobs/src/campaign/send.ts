@@ -175,11 +175,13 @@ export async function warnAboutOtherCampaigns(
   own: ReadonlySet<string>,
   replaced: ReadonlySet<string> = new Set(),
 ): Promise<void> {
-  const running = (await client.campaigns())
-    .filter(({ state, held }) => state === 'running' && !held)
+  const running = (await client.campaigns()).filter(({ state, held }) => state === 'running' && !held)
+  for (const { id } of running) {
+    if (replaced.has(id)) emit({ type: 'campaign-replaced', campaign: id, isAwaited: own.has(id) })
+  }
+  const ownPriority = running.find(({ id }) => own.has(id))?.priority ?? 0
+  const campaigns = running
+    .filter(({ id, priority = 0 }) => !own.has(id) && !replaced.has(id) && priority >= ownPriority)
     .map(({ id }) => id)
-  for (const campaign of running.filter((id) => replaced.has(id)))
-    emit({ type: 'campaign-replaced', campaign, isAwaited: own.has(campaign) })
-  const campaigns = running.filter((id) => !own.has(id) && !replaced.has(id))
   if (campaigns.length > 0) emit({ type: 'other-campaigns', campaigns })
 }
