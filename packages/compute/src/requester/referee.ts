@@ -4,6 +4,8 @@ import { instrumentInThread } from '@askee/wasm'
 import type { CoordinatorEffect } from '../coordinator/events.ts'
 import type { EngineName, RefereeRun } from '../coordinator/types.ts'
 import { readMemoryGuardLimit } from '../protocol/memory-guard.ts'
+import { programDigestOf } from '../protocol/shared-image.ts'
+import { ResidentImage } from '../resident-image.ts'
 import { Semaphore } from '../semaphore.ts'
 import { type Campaign, openCampaignSharedData, readInput } from './campaign.ts'
 import type { PreparedModule } from './checking.ts'
@@ -23,6 +25,7 @@ export class Referee {
   readonly #modules = new Map<CampaignId, Promise<PreparedModule>>()
   /** The current run of each campaign. */
   readonly #runs = new Map<CampaignId, { readonly task: number; readonly abort: AbortController }>()
+  readonly #image = new ResidentImage()
   #last: { readonly key: string; readonly module: PreparedModule; readonly cancel: () => void } | undefined
 
   /** @param executor provides the requester's own sandbox */
@@ -46,12 +49,14 @@ export class Referee {
   forget({ signed: { id } }: Campaign): void {
     this.#runs.delete(id)
     this.#modules.delete(id)
+    if (this.#last === undefined) this.#image.release()
   }
 
-  /** Releases the module that is kept for later campaigns. */
+  /** Releases the module and the shared data that are kept for later campaigns. */
   stop(): void {
     this.#last?.cancel()
     this.#last = undefined
+    this.#image.release()
   }
 
   /** Runs one task and reports the result or failure to the coordinator. Never rejects. */
@@ -108,6 +113,7 @@ export class Referee {
     const { fuel, outputBytes, wallTime } = manifest.resources
     const input = await readInput(this.#ctx, campaign, task)
     const { bytes, memoryBytes } = await this.#module(campaign)
+    const { shared } = await openCampaignSharedData(this.#ctx.blocks, campaign)
     // An executor started after the requester has stopped would never be shut down.
     signal.throwIfAborted()
     const executor = await this.#executor()
@@ -117,7 +123,7 @@ export class Referee {
       limits: { fuel, memoryBytes, outputBytes, wallTime: Math.min(wallTime, timeLimit) },
       compiled: 'not-kept',
       series: 'referee',
-      ...(await openCampaignSharedData(this.#ctx.blocks, campaign)),
+      ...(shared && { shared: this.#image.open(programDigestOf(manifest), shared) }),
       ...(campaign.state.config.engines === 'diverse' && { engine: 'described' }),
     })
     const kill = (): void => void execution.kill('the task is decided').catch(() => undefined)

@@ -9,6 +9,7 @@ import {
   sizeOfChunk,
   sizeOfChunkList,
 } from '../protocol/shared-image.ts'
+import { ResidentImage } from '../resident-image.ts'
 import type { Permit } from './gated-work.ts'
 import { type ImageContext, ImageDownload } from './image-download.ts'
 
@@ -32,6 +33,7 @@ export class SharedImageCache {
   readonly #context: ImageContext
   readonly #open = new Map<string, OpenImage>()
   readonly #loads = new Set<Promise<unknown>>()
+  readonly #resident = new ResidentImage()
 
   constructor(context: ImageContext) {
     this.#context = context
@@ -62,7 +64,10 @@ export class SharedImageCache {
       signal.removeEventListener('abort', onAbort)
       const { timers, isPaused } = this.#context
       if (--image.users === 0 && !image.closing.signal.aborted) {
-        image.cancelClose = timers.after(isPaused() ? 0 : LINGER, () => this.#close(key, image))
+        image.cancelClose = timers.after(isPaused() ? 0 : LINGER, () => {
+          this.#close(key, image)
+          if (this.#open.size === 0) this.#resident.release()
+        })
       }
     }
   }
@@ -72,6 +77,7 @@ export class SharedImageCache {
    * erased right afterwards and pinned blocks would be left behind.
    */
   close(consents?: readonly string[]): void {
+    this.#resident.release()
     for (const [key, image] of this.#open)
       if (consents?.includes(image.consent) ?? true) this.#close(key, image)
   }
@@ -130,12 +136,13 @@ export class SharedImageCache {
       await pin(chunks[index] as Digest, sizeOfChunk(ref, index), from, until)
     }
     await new ImageDownload(this.#context, { permit, missing, fetch }).run(signal)
-    return createImageReader(ref, chunks, async (digest, offset, length) => {
+    const reader = createImageReader(ref, chunks, async (digest, offset, length) => {
       const stored = await gated.keptRange(permit, digest, offset, length)
       if (stored !== undefined) return stored
       // The file was damaged or deleted.
       const chunk = await gated.fetch(permit, digest, { maxBytes: IMAGE_CHUNK_BYTES, signal })
       return chunk.slice(offset, offset + length)
     })
+    return this.#resident.open(`${permit.consent}/${ref.digest}/${ref.bytes}`, reader)
   }
 }
