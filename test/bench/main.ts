@@ -75,6 +75,7 @@ const rounds = positiveNumber('rounds')
 const minutes = positiveNumber('minutes')
 const runs = values.runs?.split(',') ?? benchmarkSize(undefined, ['direct'])
 const programs = values.programs?.split(',') ?? []
+const measurePython: Benchmark = (log) => measurePythonTasks(log, rounds)
 
 /** The benchmarks by measure id, in running order. A benchmark that is listed under two ids runs once. */
 const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
@@ -100,7 +101,8 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-20': [(log) => measureInterruptions(log, minutes)],
   'M-21': [(log) => measureTransfers(log, positiveNumber('megabytes'))],
   'M-22': [(log) => measureCollusion(log, nodes)],
-  'M-23': [(log) => measurePythonTasks(log, rounds)],
+  'M-23': [measurePython],
+  'M-26': [measurePython],
   'M-24': [(log) => measureCrowd(log, positiveNumber('volunteers'), runs, { smoke: IS_SMOKE_RUN })],
   'M-25': [measureYield],
   'NET-7': [measureSharedCrowd, measureCrowdViews, measureCrowdRecords],

@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs'
+import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { AgentMeshFixture, grantTestConsent, TEST_CONSENT_PURPOSE } from '../e2e/mesh.ts'
@@ -7,119 +7,132 @@ import { readProcessCpuTime, readProcFile } from './cpu-time.ts'
 import { type BenchmarkResult, formatFigure, type ProgressLogger } from './measure.ts'
 import { median } from './statistics.ts'
 
-/** A Python script that reads a backend and a function name from each input line, and prints that function's result. */
-const SCRIPT = `import sys, askee, joblib
+/** The backends and functions of python-calls.py. */
+type Backend = 'askee' | 'joblib' | 'executor' | 'pool'
+type Name = 'trivial' | 'start' | 'learn' | 'job' | 'loop' | 'product'
+/** Makes one call for each seed from `first` to `last`. */
+type Time = (backend: Backend, name: Name, first: number, last?: number) => Promise<Timing>
 
-def start(seed):
-    import numpy
-    return float(numpy.float64(seed))
+/** More calls than a burst of announcements allows. */
+const TRIVIAL_CALLS = 40
+const LEARNING_CALLS = 15
 
-def job(seed):
-    import numpy as np
-    from scipy import integrate, linalg, optimize, signal
-    rng = np.random.default_rng(seed)
-    sample = rng.lognormal(size=20_000)
-    total = sum(np.median(rng.choice(sample, sample.size)) for _ in range(1500))
-    total += sum(linalg.eigvalsh(np.cov(rng.normal(size=(200, 600))))[-1] for _ in range(30))
-    total += sum(signal.fftconvolve(sample, rng.normal(size=20_000)).std() for _ in range(200))
-    total += integrate.solve_ivp(lambda t, y: [y[1], (1 - y[0] ** 2) * y[1] - y[0]], (0, 500), [2, 0], rtol=1e-8).t[-1]
-    return float(total + optimize.minimize(optimize.rosen, np.zeros(30)).fun)
-
-for line in sys.stdin:
-    place, name, seed = line.split()
-    if place == "askee":
-        print(askee.map(globals()[name], [int(seed)], f=0, compare="off").values()[0], flush=True)
-    else:
-        print(joblib.Parallel(n_jobs=2)([joblib.delayed(globals()[name])(int(seed))])[0], flush=True)
-        joblib.externals.loky.get_reusable_executor().shutdown()
-`
-
+/** The last value and the median times of some calls. */
 interface Timing {
   readonly value: number
-  /** CPU seconds of the volunteer or the joblib worker. */
+  /** CPU seconds of the volunteer or the native worker. */
   readonly cpu: number
   readonly wall: number
 }
 
-/** M-23: start-up time and speed of Python tasks on one volunteer, compared with joblib on native CPython. */
+/** M-23 and M-26: the fixed costs and the speed of Python tasks on one volunteer, compared with native CPython. */
 export async function measurePythonTasks(log: ProgressLogger, rounds: number): Promise<BenchmarkResult[]> {
   const mesh = new AgentMeshFixture()
   try {
-    log('M-23: installing NumPy, SciPy and joblib …')
-    const environment = new PythonEnvironment(mesh.directory, ['numpy', 'scipy', 'joblib'])
+    log('M-23: installing NumPy, SciPy and scikit-learn …')
+    const environment = new PythonEnvironment(mesh.directory, ['numpy', 'scipy', 'joblib', 'scikit-learn'])
     const requester = await mesh.start('requester')
     const volunteer = await mesh.start('volunteer', requester.addresses)
     await grantTestConsent(volunteer, requester, { ramMbMax: 2048 })
     await requester.client.createInvitation({ purpose: TEST_CONSENT_PURPOSE, kinds: ['scientific-compute'] })
-    writeFileSync(join(mesh.directory, 'bench.py'), SCRIPT)
+    copyFileSync(new URL('python-calls.py', import.meta.url), join(mesh.directory, 'bench.py'))
     const python = environment.start('bench.py')
     python.stderr.pipe(process.stderr)
     const answers = createInterface({ input: python.stdout })[Symbol.asyncIterator]()
 
-    const time = async (place: 'askee' | 'joblib', name: 'start' | 'job', seed: number): Promise<Timing> => {
+    const call = async (backend: Backend, name: Name, seed: number): Promise<Timing> => {
       const spent = (): number => {
-        const { own, descendants } = readProcessCpuTime(place === 'askee' ? volunteer.pid : (python.pid ?? 0))
+        const isNative = backend === 'joblib' || backend === 'pool'
+        const { own, descendants } = readProcessCpuTime(isNative ? (python.pid ?? 0) : volunteer.pid)
         return (own + descendants) / 1000
       }
       const [before, started] = [spent(), performance.now()]
-      python.stdin.write(`${place} ${name} ${seed}\n`)
+      python.stdin.write(`${backend} ${name} ${seed}\n`)
       const { value, done } = await answers.next()
       if (done === true) throw new Error('Python ended early')
-      const timing = {
-        value: Number(value),
-        cpu: spent() - before,
-        wall: (performance.now() - started) / 1000,
-      }
+      return { value: Number(value), wall: (performance.now() - started) / 1000, cpu: spent() - before }
+    }
+    const time: Time = async (backend, name, first, last = first) => {
+      const calls: Timing[] = []
+      for (let seed = first; seed <= last; seed++) calls.push(await call(backend, name, seed))
+      const walls = calls.map(({ wall }) => wall)
+      const [cpu, wall] = [median(calls.map((one) => one.cpu)), median(walls)]
       log(
-        `M-23: ${name} with ${place}: ${formatFigure(timing.cpu)} s of CPU time, ${formatFigure(timing.wall)} s elapsed`,
+        `Python: ${calls.length} × ${name} with ${backend}: ${formatFigure(cpu)} s of CPU time, ${formatFigure(wall)} s elapsed, at most ${formatFigure(Math.max(...walls))} s`,
       )
-      return timing
+      return { value: calls.at(-1)?.value ?? Number.NaN, cpu, wall }
     }
-    const cold = await time('askee', 'job', 0)
-    // Python compiles the packages when it first imports them.
-    const expected = await time('joblib', 'job', 0)
-    if (!(Math.abs(cold.value / expected.value - 1) < 1e-6))
-      throw new Error(`expected ${expected.value}, received ${cold.value}`)
-    const medianOf = async (place: 'askee' | 'joblib', name: 'start' | 'job'): Promise<number> => {
-      const times: number[] = []
-      for (let seed = 1; seed <= rounds; seed++) times.push((await time(place, name, seed)).cpu)
-      return median(times)
-    }
-    const [start, nativeStart] = [await medianOf('askee', 'start'), await medianOf('joblib', 'start')]
     const sandbox = watchSandbox(volunteer.pid)
-    const job = await medianOf('askee', 'job').finally(sandbox.stop)
-    const nativeJob = await medianOf('joblib', 'job')
+    const results = await measureCalls(time, rounds).finally(sandbox.stop)
     log(
       `M-23: peak memory: requester's agent ${formatFigure(peakMb(requester.pid))} MB, its Python ${formatFigure(peakMb(python.pid ?? 0))} MB, volunteer's agent ${formatFigure(peakMb(volunteer.pid))} MB, its sandbox ${formatFigure(sandbox.peak())} MB`,
     )
     python.stdin.end()
-    const common = { id: 'M-23', better: 'lower' } as const
-    const control = 'the first job, which also installs the runtime'
-    return [
-      {
-        ...common,
-        what: "volunteer's CPU time for a task that imports NumPy",
-        value: start,
-        unit: 's',
-        least: 3,
-        aim: 0.3,
-        references: [{ what: 'a new joblib worker', value: nativeStart }],
-        control: { what: control, value: cold.cpu },
-      },
-      {
-        ...common,
-        what: 'CPU time of a NumPy and SciPy job, divided by native',
-        value: job / nativeJob,
-        unit: '×',
-        least: 4,
-        aim: 2,
-        references: [{ what: 'joblib with one BLAS thread', value: 1 }],
-        control: { what: control, value: cold.cpu / nativeJob },
-      },
-    ]
+    return results
   } finally {
     await mesh.stop()
   }
+}
+
+async function measureCalls(time: Time, rounds: number): Promise<BenchmarkResult[]> {
+  /** The first call on each side makes the snapshot or compiles the packages, and is not counted. */
+  const compare = async (name: Name, backend: Backend, reference: Backend, count: number) => {
+    const [first, warm] = [await time(backend, name, 0), await time(backend, name, 1, count)]
+    await time(reference, name, 0)
+    const native = await time(reference, name, 1, count)
+    if (!(Math.abs(warm.value / native.value - 1) < 1e-6))
+      throw new Error(`${name}: expected ${native.value}, received ${warm.value}`)
+    return { first, warm, native }
+  }
+  const job = await compare('job', 'askee', 'joblib', rounds)
+  const start = await compare('start', 'askee', 'joblib', rounds)
+  const trivial = await compare('trivial', 'executor', 'pool', TRIVIAL_CALLS)
+  const learn = await compare('learn', 'executor', 'pool', LEARNING_CALLS)
+  // These have no minimum, and appear only in the log.
+  for (const name of ['loop', 'product'] as const) await compare(name, 'askee', 'pool', rounds)
+
+  const control = 'the first job, which also installs the runtime'
+  const latency = (
+    what: string,
+    { warm, native }: typeof job,
+    least: number,
+    aim: number,
+  ): BenchmarkResult => ({
+    id: 'M-26',
+    what,
+    value: warm.wall,
+    unit: 's',
+    least,
+    aim,
+    better: 'lower',
+    references: [{ what: 'ProcessPoolExecutor', value: native.wall }],
+    control: { what: control, value: job.first.wall },
+  })
+  const common = { id: 'M-23', better: 'lower' } as const
+  return [
+    {
+      ...common,
+      what: "volunteer's CPU time for a task that imports NumPy",
+      value: start.warm.cpu,
+      unit: 's',
+      least: 3,
+      aim: 0.3,
+      references: [{ what: 'a new joblib worker', value: start.native.cpu }],
+      control: { what: control, value: job.first.cpu },
+    },
+    {
+      ...common,
+      what: 'CPU time of a NumPy and SciPy job, divided by native',
+      value: job.warm.cpu / job.native.cpu,
+      unit: '×',
+      least: 4,
+      aim: 2,
+      references: [{ what: 'joblib with one BLAS thread', value: 1 }],
+      control: { what: control, value: job.first.cpu / job.native.cpu },
+    },
+    latency('a call through a warm Executor, from submit to result', trivial, 1, 0.2),
+    latency('the same for a call that imports scikit-learn', learn, 2, 0.5),
+  ]
 }
 
 function peakMb(pid: number): number {
