@@ -2,6 +2,7 @@
 
 import datetime
 import pathlib
+import sys
 import tempfile
 import unittest
 import warnings
@@ -42,6 +43,31 @@ class Sandbox(unittest.TestCase):
         self.assertEqual(np.unique(whole.values()).size, 9)
         self.assertEqual([one.files for one in whole], [{"work/out": text} for text in (b"0", b"1", b"2")])
         self.assertEqual((whole.comparison["compared"], whole.comparison["differing"]), (3, 0))
+
+    def test_a_snapshot_has_the_imports_and_changes_no_result(self):
+        def draw(item):
+            is_preloaded = "sympy" in sys.modules
+            from sympy.core.random import random
+
+            numbers = [random(), np.random.rand(), np.random.default_rng().random()]
+            sys.unflushed = open("unflushed", "w")  # noqa: SIM115
+            sys.unflushed.write("text")
+            return is_preloaded, numbers, list({"a", "b", "c"})
+
+        fast, slow = (next(askee.map(draw, [0], snapshot=wanted, local=True, compare="off")) for wanted in (True, False))
+        self.assertEqual((fast.value[0], slow.value[0]), (True, False))
+        self.assertEqual(fast.value[1:], slow.value[1:])
+        self.assertEqual(fast.files, {"unflushed": b"text"})
+
+    def test_each_item_of_a_batch_can_save_a_plot(self):
+        def plot(item):
+            import matplotlib.pyplot as plt
+
+            plt.plot([0, item])
+            plt.savefig("plot.png")
+
+        for result in askee.map(plot, [1, 2], local=True, compare="off"):
+            self.assertEqual((result.value, result.files["plot.png"][1:4]), (None, b"PNG"))
 
     def test_arrays_formulas_exceptions_and_dates(self):
         array, frame = np.zeros(300_000), pd.DataFrame({"x": [1.0]})

@@ -6,6 +6,7 @@ import {
   withMergedDataSegments,
   withoutCustomSections,
   withRelocatedStack,
+  withSnapshotEntry,
 } from '@askee/wasm'
 
 export const WASI_IMPORT_MODULE_NAME = 'wasi_snapshot_preview1'
@@ -45,7 +46,7 @@ export async function linkAdapter(
     moved === undefined
       ? { size: 'memory_size', grow: 'memory_grow' }
       : { size: 'memory_size_below_stack', grow: 'memory_grow_above_stack' }
-  const bare = withMergedDataSegments(withoutCustomSections(moved ?? program))
+  const bare = withMergedDataSegments(withoutCustomSections(moved ?? withSnapshotEntry(program)))
   const module = linkLibrary(bare, await loadAdapter(shared), {
     provides: WASI_IMPORT_MODULE_NAME,
     start: '_start',

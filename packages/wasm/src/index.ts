@@ -15,6 +15,7 @@ export { extractCustomSectionRecords, withCustomSectionRecord } from './module/c
 export { withMergedDataSegments } from './module/join-data.ts'
 export { withPauseAtFuel } from './module/pause.ts'
 export { withDeepStack, withMemoryMaximum, withoutCustomSections } from './module/rewrite.ts'
+export { withSnapshotEntry } from './module/snapshot-entry.ts'
 export { canStackOverwriteData, withRelocatedStack } from './module/stack.ts'
 export { type ModuleSurvey, surveyModule } from './module/survey.ts'
 export { FUEL_COSTS_V1 } from './opcodes/costs.ts'

@@ -55,7 +55,8 @@ async function show(options: RuntimeOptions): Promise<void> {
   const contents = await listRuntimeContents(runtime)
   if (options.json === true) {
     const stored = options.store === true && (await store(runtime, options, context))
-    return printJson({ path: runtime.module, args: runtime.args, env: runtime.env, ...contents, ...stored })
+    const { module: path, args, env, snapshots } = runtime
+    return printJson({ path, args, env, snapshots, ...contents, ...stored })
   }
   printToStdout(formatTable(['package', 'version'], Object.entries(contents.packages)))
   printNote(`These come with the standard library of ${runtime.module}`)

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { escapeTerminalText } from '@askee/core/text'
+import { toolchainCachePath } from '@askee/toolchain/cache'
 import { type DownloadListener, fetchWheel, type PinnedWheel } from '@askee/toolchain/wheel'
 import { createUnreadableFileError, usageError } from '../errors.ts'
 import { type JobContext, note } from '../events.ts'
@@ -42,6 +43,8 @@ export interface InterpreterRuntime {
   /** The arguments that precede the script's path. */
   readonly args: readonly string[]
   readonly env: Readonly<Record<string, string>>
+  /** The folder in which the Python package caches snapshots. Only the default runtime can start from one. */
+  readonly snapshots?: string
 }
 
 /** The modules and packages that a runtime provides. */
@@ -79,7 +82,9 @@ export async function findRuntime(
     : [...(folder === undefined ? [] : walkFiles(folder, LIBRARY, emit))]
   // Compiled modules would become output. Matplotlib needs a folder that it can write.
   const env = { PYTHONDONTWRITEBYTECODE: '1', HOME: '/tmp', MPLBACKEND: 'agg' }
-  return { module, library, args: ['/usr/local/bin/python.wasm', '-c', LAUNCHER], env }
+  const args = ['/usr/local/bin/python.wasm', '-c', LAUNCHER]
+  const snapshots = join(toolchainCachePath(), `python-snapshots-${DEFAULT_RUNTIME.version}`)
+  return { module, library, args, env, ...(path === undefined && { snapshots }) }
 }
 
 function moduleAt(path: string): string {

@@ -22,6 +22,7 @@ from ._queue import Queued
 from ._request import Options, Submitter, with_keywords
 from ._runtime import CODE_FOLDER, SCRIPT, find_runtime
 from ._shipping import Call, Parcel, Shipment
+from ._snapshot import snapshot_files
 
 #: A batch with more input than this is split.
 _BATCH_BYTES = 16 * 1024 * 1024
@@ -108,7 +109,9 @@ class Calls:
         if job.seed is None:
             job.seed = self._shipment.derive_seed([item.call for item in (items if is_whole_job else items[:1])])
         self._shipment.seed = job.seed
-        self._send(self._batches(items, self._batch_size(len(items))), splits=0)
+        batches = self._batches(items, self._batch_size(len(items)))
+        self._names = {name for batch in batches for name in batch.parcel.names}
+        self._send(batches, splits=0)
         if job.comparison.is_due(items[0].call[0]):
             # Overflows are likeliest at an end of a sweep.
             parcel = self._shipment.pack({items[at].index: items[at].call for at in (0, -1, len(items) // 2)})
@@ -211,12 +214,18 @@ class Calls:
         code = {f"{CODE_FOLDER}/{path}": file for path, file in self._shipment.modules.files.items()}
         return {**self._files, **code, **{name: self._shipment.values[name] for name in sorted(values)}}
 
+    def _sandbox_files(self, values: Iterable[str]) -> Files:
+        files = self._shared_files(values)
+        if not self._options.snapshot:
+            return files
+        return {**files, **snapshot_files(self._runtime, self._shipment.modules.imports, self._names, files)}
+
     def _send(self, batches: list[_Batch], splits: int) -> None:
         submitter, runtime = self._submitter, self._runtime
         if submitter is None:
             self._rounds.append(_Round(batches, splits))
             return
-        shared = self._shared_files(_shared_values(batches))
+        shared = self._sandbox_files(_shared_values(batches))
 
         label = f"{getattr(batches[0].items[0].call[0], '__name__', 'function')}()"
 
@@ -246,7 +255,7 @@ class Calls:
     def _run_locally(self, batch: _Batch) -> list[Result]:
         if self._is_cancelled:
             return _failures(batch, "cancelled")
-        files = self._shared_files(batch.parcel.values)
+        files = self._sandbox_files(batch.parcel.values)
         made, messages = self._runtime.run_locally(files, batch.parcel.pickled, self._options.for_command())
         return self._results(batch, made) if ANSWER_FILE in made else _failures(batch, with_keywords(messages.strip()[-1000:]))
 

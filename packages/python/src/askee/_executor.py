@@ -19,6 +19,8 @@ _LOG = logging.getLogger("askee")
 _T = TypeVar("_T")
 #: A campaign collects calls until none has arrived for `_QUIET_SECONDS`, but for at most `_GATHER_SECONDS`.
 _QUIET_SECONDS, _GATHER_SECONDS = 0.1, 2.0
+#: Replaces `_QUIET_SECONDS` once a caller waits for a result, because then only other threads can submit more.
+_AWAITED_QUIET_SECONDS = 0.01
 #: How long to wait for a stopped agent. It is longer than an upgrade or a reboot takes.
 _RESTART_SECONDS = 300
 #: Errors that a single call can cause. They must not fail the calls that were submitted with it.
@@ -28,8 +30,16 @@ _Pending = list[tuple[Item, "Future[Any]"]]
 
 
 class _Future(Future[_T]):
+    """Sets `awaited` when a caller waits for a call that has not been sent."""
+
+    def __init__(self, awaited: threading.Event) -> None:
+        super().__init__()
+        self._awaited = awaited
+
     @reporting_interrupts()
     def result(self, timeout: float | None = None) -> _T:
+        if not (self.running() or self.done()):
+            self._awaited.set()
         return super().result(timeout)
 
 
@@ -63,6 +73,7 @@ class Executor(concurrent.futures.Executor):
         self._job = Job(Options(max_workers=max_workers, initializer=initializer, initargs=tuple(initargs), **options))
         self._changed = threading.Condition()
         self._pending: _Pending = []
+        self._awaited = threading.Event()
         self._running: set[Calls] = set()
         self._threads = 0
         self._is_gathering = False
@@ -72,7 +83,7 @@ class Executor(concurrent.futures.Executor):
         self._progress: Progress | None = None
 
     def submit(self, fn: Callable[..., _T], /, *args: Any, **kwargs: Any) -> Future[_T]:
-        future: Future[_T] = _Future()
+        future: Future[_T] = _Future(self._awaited)
         with self._changed:
             if self._is_shut_down:
                 raise RuntimeError("cannot schedule new futures after shutdown")
@@ -138,8 +149,10 @@ class Executor(concurrent.futures.Executor):
         end, seen = time.monotonic() + _GATHER_SECONDS, -1
         while seen != self._submitted and time.monotonic() < end:
             seen = self._submitted
-            time.sleep(_QUIET_SECONDS)
+            if self._awaited.wait(_QUIET_SECONDS):
+                time.sleep(_AWAITED_QUIET_SECONDS)
         with self._changed:
+            self._awaited.clear()
             gathered, self._pending, self._is_gathering = self._pending, [], False
         return gathered
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import atexit
 import contextlib
 import functools
 import io
@@ -25,6 +26,8 @@ RUN_SEPARATELY = b"run separately"
 MAX_WARNINGS = 100
 #: Only this many generators in variables are checked for use by several calls, because there may be one for each item.
 _MAX_GENERATORS = 16
+#: The sandbox's descriptors after the standard streams and the root folder.
+_FILE_DESCRIPTORS = range(4, 1024)
 
 
 class SharedState(Exception):
@@ -33,6 +36,7 @@ class SharedState(Exception):
 
 def main() -> None:
     path = os.path.abspath(ANSWER_FILE)
+    sys.meta_path.insert(0, _ImportHook(lambda name: name == "matplotlib", _unpack_matplotlib_data, lambda _: None))
     try:
         batch = Batch(sys.stdin.buffer.read())
         content = _codec.dumps(list(dict(batch.answers()).values()))
@@ -42,6 +46,26 @@ def main() -> None:
         content = _codec.dumps(describe(error))
     with open(path, "wb") as file:
         file.write(content)
+    # Python's shutdown frees every object, which can take longer than the calls. Only open files need it, to be flushed.
+    if sys.platform == "wasi" and not has_open_files():
+        atexit._run_exitfuncs()
+        os._exit(0)
+
+
+def _unpack_matplotlib_data(module: Any) -> None:
+    """Matplotlib looks for its fonts and settings beside its `__file__`, but the default runtime has them in a nested archive."""
+    import zipfile
+
+    try:
+        archive = module.__loader__.get_data(f"{module.__path__[0]}/mpl-data.zip")
+    except OSError:
+        return
+    zipfile.ZipFile(io.BytesIO(archive)).extractall("/tmp/.matplotlib/mpl-data")
+    module.__file__ = "/tmp/.matplotlib/__init__.py"
+
+
+def has_open_files() -> bool:
+    return any(map(os.path.exists, _FILE_DESCRIPTORS))
 
 
 class Batch:
@@ -188,7 +212,7 @@ class _ImportHook:
 
     def find_spec(self, name: str, path: Any, target: Any = None) -> Any:
         for finder in sys.meta_path if self._is_wanted(name) else ():
-            spec: Any = None if finder is self else finder.find_spec(name, path, target)
+            spec: Any = None if isinstance(finder, _ImportHook) else finder.find_spec(name, path, target)
             if spec is not None:
                 if spec.loader is not None:
                     self._loaders[name], spec.loader = spec.loader, self

@@ -12,6 +12,10 @@ from typing import Any
 #: The generators behind `random.random()` and `np.random.rand()`.
 GLOBAL_GENERATORS = (("random", "_inst"), ("numpy.random.mtrand", "_rand"))
 
+_seed_generator = random.Random.seed
+#: What imports have drawn so far: the module, the number of bytes, and the generator that they seeded, if any.
+_import_draws: list[tuple[str, int, random.Random | None]] = []
+
 
 class Entropy:
     """Replaces the operating system as the source of unseeded random numbers."""
@@ -20,10 +24,14 @@ class Entropy:
         self._seed = seed
         self._imports: dict[str, random.Random] = {}
         self.start(-1)
-        seed_generator = random.Random.seed
+        # A snapshot's imports ran before the job's seed was known.
+        for name, size, generator in _import_draws:
+            drawn = self._read_for_import(name, size)
+            if generator is not None:
+                _seed_generator(generator, int.from_bytes(drawn, "little"))
 
         def seed_from_stream(generator: Any, a: Any = None, version: int = 2) -> None:
-            seed_generator(generator, int.from_bytes(self._read(16), "little") if a is None else a, version)
+            _seed_generator(generator, int.from_bytes(self._read(16, generator), "little") if a is None else a, version)
 
         random.Random.seed = seed_from_stream  # type: ignore[method-assign, assignment]
         vars(random).update(_urandom=self._read, seed=vars(random)["_inst"].seed)
@@ -40,16 +48,20 @@ class Entropy:
         if "numpy.random" in sys.modules:
             sys.modules["numpy.random"].seed(self._numpy_seed)
 
-    def _read(self, size: int) -> bytes:
+    def _read(self, size: int, generator: random.Random | None = None) -> bytes:
         # A module is imported by only one call of a batch, so the import must not advance that call's stream.
         # Nor must `tempfile`, which seeds its names on first use.
         frame: Any = sys._getframe()
         while frame is not None:
             name = frame.f_globals.get("__name__", "__main__")
             if name == "tempfile" or (name != "__main__" and frame.f_code.co_name == "<module>"):
-                return self._imports.setdefault(name, random.Random(self._seed << 32 | zlib.crc32(name.encode()))).randbytes(size)
+                _import_draws.append((name, size, generator))
+                return self._read_for_import(name, size)
             frame = frame.f_back
         return self._stream.randbytes(size)
+
+    def _read_for_import(self, name: str, size: int) -> bytes:
+        return self._imports.setdefault(name, random.Random(self._seed << 32 | zlib.crc32(name.encode()))).randbytes(size)
 
 
 def is_generator(value: Any) -> bool:

@@ -27,6 +27,7 @@ def map(  # type: ignore[misc]
     files: Iterable[str | os.PathLike[str]] = (),
     modules: Iterable[Any] = (),
     runtime: str | os.PathLike[str] | None = None,
+    snapshot: bool = True,
     local: bool = False,
     batch_size: int | None = None,
     progress: bool = True,
@@ -76,6 +77,7 @@ def map(  # type: ignore[misc]
     :param modules: installed pure-Python packages to send with a function. Your own modules are sent
         automatically
     :param runtime: the .wasm file or the folder of a Python for WASI, to use instead of the default
+    :param snapshot: whether tasks start from a snapshot in which the function's libraries are already imported
     :param local: runs the function on this machine, in the sandbox that volunteers use, without an agent
     :param batch_size: the number of calls in one task. By default each volunteer gets about four tasks
     :param progress: whether to show a progress bar in a terminal or a notebook
@@ -130,6 +132,7 @@ def map(  # type: ignore[misc]
         files=listed("files", files),
         modules=listed("modules", modules),
         runtime=runtime,
+        snapshot=snapshot,
         local=local,
         batch_size=batch_size,
         progress=progress,

@@ -39,6 +39,8 @@ class Modules:
         self.own: list[str] = []
         #: Those of them and their submodules that the session has loaded, each with its source text.
         self.loaded: list[tuple[Any, bytes]] = []
+        #: The full names that the code imports. Those from `from a import b` may be no modules.
+        self.imports: set[str] = set()
         self._provided = set(provided)
         self._runtime = runtime
         self._known = {"askee", "__main__", *provided}
@@ -54,6 +56,7 @@ class Modules:
         :param user: the name of the code that imports the module, for the error message
         :raises AskeeError: `askee/missing-module`
         """
+        self.imports.add(name)
         top = name.partition(".")[0]
         if top in self._provided:
             self._provided.remove(top)
@@ -125,7 +128,8 @@ class Modules:
         for file in filter(Path.is_file, _roots_of(top)):
             with contextlib.suppress(SyntaxError):
                 for name, _ in _imports(ast.parse(self._read(top, file)), True):
-                    if name in self._provided:
+                    self.imports.add(name)
+                    if name.partition(".")[0] in self._provided:
                         self.require(name, top)
 
     def _read(self, name: str, file: Path) -> bytes:
@@ -152,7 +156,7 @@ def _imports(node: Any, is_optional: bool, is_root: bool = True) -> Iterator[tup
     if isinstance(node, ast.Import):
         yield from ((alias.name, is_optional) for alias in node.names)
     elif isinstance(node, ast.ImportFrom) and node.level == 0:
-        yield node.module or "", is_optional
+        yield from ((f"{node.module}.{alias.name}", is_optional) for alias in node.names)
     is_conditional = not is_root and isinstance(node, (ast.Try, ast.If, ast.FunctionDef, ast.AsyncFunctionDef))
     for child in ast.iter_child_nodes(node):
         yield from _imports(child, is_optional or is_conditional, is_root=False)

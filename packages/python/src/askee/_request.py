@@ -49,6 +49,7 @@ class Options:
     files: Sequence[str | os.PathLike[str]] = ()
     modules: Sequence[Any] = ()
     runtime: str | os.PathLike[str] | None = None
+    snapshot: bool = True
     local: bool = False
     batch_size: int | None = None
     progress: bool = True

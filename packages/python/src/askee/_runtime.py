@@ -25,7 +25,7 @@ from ._files import Files, lay_out
 #: The folder of a task with the code that is sent. Python imports from the folder of its script.
 CODE_FOLDER = ".askee"
 SCRIPT = f"{CODE_FOLDER}/main.py"
-_GUEST_FILES: Files = {
+GUEST_FILES: Files = {
     SCRIPT: b"from askee._guest_main import main\n\nmain()\n",
     f"{CODE_FOLDER}/askee/__init__.py": b"",
     **{f"{CODE_FOLDER}/askee/{file.name}": file for name in ("_codec*.py", "_guest*.py") for file in Path(__file__).parent.glob(name)},
@@ -50,6 +50,8 @@ class Runtime:
     modules: frozenset[str] | None
     #: Versions, by distribution name.
     packages: Mapping[str, str]
+    #: The folder that caches its snapshots; None if it cannot start from one.
+    snapshots: str | None = None
 
     def has(self, module: str) -> bool:
         return self.modules is None or module in self.modules or (module.startswith("_") and module in _standard_modules())
@@ -84,7 +86,7 @@ def find_runtime(path: str | os.PathLike[str] | None) -> Runtime:
             options = [] if name is None else ["--runtime", name]
             found = json.loads(_checked(_askee(["runtime", "--json", *options], None, relays=True)))
             modules = None if found["modules"] is None else frozenset(found["modules"])
-            _runtimes[name] = Runtime(options, found["args"], found["env"], modules, found["packages"])
+            _runtimes[name] = Runtime(options, found["args"], found["env"], modules, found["packages"], found.get("snapshots"))
         return _runtimes[name]
 
 
@@ -103,7 +105,7 @@ def staged(files: Files, may_link: bool = True) -> Iterator[tuple[Path, list[str
     """Yields a temporary folder with the files as a task sees them, and the values of `--files` that send all of them."""
     with tempfile.TemporaryDirectory(prefix="askee-") as scratch:
         folder = Path(scratch, "task")
-        yield folder, [".", *(f"./{link}" for link in lay_out({**files, **_GUEST_FILES}, folder, may_link))]
+        yield folder, [".", *(f"./{link}" for link in lay_out({**files, **GUEST_FILES}, folder, may_link))]
 
 
 def _askee(words: Sequence[str], folder: Path | None, relays: bool = False) -> subprocess.CompletedProcess[str]:

@@ -156,6 +156,7 @@ class _Pickler(pickle.Pickler):
             return _guest.make_module, (value.__name__, [])
         if isinstance(value, _Import):
             self._modules.require(value.name, "the function")
+            self._modules.imports.update(value.submodules)
             return _guest.make_module, (value.name, value.submodules)
         if isinstance(value, (types.MethodType, types.BuiltinFunctionType)) and is_generator(value.__self__):
             return getattr, (value.__self__, value.__name__)
@@ -174,6 +175,7 @@ class _Pickler(pickle.Pickler):
             encoded = self._shipment.encode(value)
         except _codec.NotData:
             return NotImplemented
+        self._modules.imports.add(type(value).__module__)
         if isinstance(encoded, bytes):
             return _codec.loads, (encoded,)
         self.values.add(encoded)

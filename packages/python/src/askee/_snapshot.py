@@ -1,0 +1,138 @@
+"""Makes and caches snapshots of the interpreter's memory with a job's imports: docs/internals/python-snapshots.md."""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import logging
+import os
+import re
+import struct
+import sys
+import tempfile
+import threading
+import time
+import zlib
+from collections.abc import Iterable
+from pathlib import Path
+
+from ._errors import AskeeError
+from ._files import Files
+from ._runtime import CODE_FOLDER, GUEST_FILES, Runtime
+
+SNAPSHOT_FILE = f"{CODE_FOLDER}/snapshot"
+
+#: These match packages/wasm/src/module/snapshot-entry.ts.
+_FIRST_ADDRESS, _PAGE_BYTES, _HEADER_BYTES = 16 * 1024 * 1024, 65_536, 65_536
+_BLOCK_BYTES = 16_384
+#: The packages that are slow to import. For those in `_PARTS`, the subpackages that a job uses are imported too.
+#: Matplotlib is left out, because its import creates files.
+_PARTS = ("scipy", "sklearn", "statsmodels")
+_PACKAGES = (*_PARTS, "networkx", "numpy", "pandas", "patsy", "sympy")
+_WITH_NUMPY = ("numpy", "numpy.fft", "numpy.ma", "numpy.random", "askee._codec_science")
+_MAX_CACHED = 12
+_PRELOAD = """import os, sys
+os.environ.update({env!r})
+sys.dont_write_bytecode = True
+sys.path.insert(0, "/{folder}")
+from askee._guest_preload import preload
+preload({modules!r})
+sys.path.remove("/{folder}")
+"""
+
+_LOG = logging.getLogger("askee")
+_lock = threading.Lock()
+#: Whether each snapshot that this process has made, checked or failed to make can be used.
+_is_usable: dict[Path, bool] = {}
+
+
+def snapshot_files(runtime: Runtime, imports: Iterable[str], names: Iterable[str], files: Files) -> Files:
+    """
+    Returns the file that makes tasks start from a snapshot, or none if they must start without one.
+
+    :param imports: the modules that the job imports
+    :param names: the names that its code uses
+    :param files: its other files
+    """
+    sent = {path.split("/")[1].removesuffix(".py") for path in files if path.startswith(f"{CODE_FOLDER}/")}
+    # A module in the snapshot would hide one of the same name that is sent.
+    if runtime.snapshots is None or any(map(runtime.has, sent)):
+        return {}
+    modules = [] if _may_configure_imports(names, files) else _select_modules(imports)
+    source = _PRELOAD.format(env=dict(runtime.env), folder=CODE_FOLDER, modules=modules).encode()
+    guest = [one if isinstance(one, bytes) else one.read_bytes() for _, one in sorted(GUEST_FILES.items())]
+    path = Path(runtime.snapshots, f"{hashlib.sha256(b''.join([source, *guest])).hexdigest()[:32]}.snapshot")
+    with _lock:
+        if _is_usable.get(path) is False:
+            return {}
+        try:
+            if not (path.exists() and (path in _is_usable or _is_intact(path.read_bytes()))):
+                packages = ", ".join(name for name in modules if "." not in name) or "its standard library"
+                print(f"Preparing a snapshot of Python with {packages}. This happens once for each set of imports.", file=sys.stderr)
+                _store(path, _make(runtime, source))
+            # The access time orders the cache. Another modification time would cause another upload.
+            os.utime(path, ns=(time.time_ns(), path.stat().st_mtime_ns))
+            _is_usable[path] = True
+        except (OSError, AskeeError) as error:
+            _LOG.warning("Tasks start more slowly, because no snapshot of their imports could be made: %s", error)
+            _is_usable[path] = False
+    return {SNAPSHOT_FILE: path} if _is_usable[path] else {}
+
+
+def _may_configure_imports(names: Iterable[str], files: Files) -> bool:
+    """Whether the job may change settings that a library reads when it is imported."""
+    # Installed packages, which are given by path, do not count.
+    own = [one for path, one in files.items() if path.endswith(".py") and (isinstance(one, bytes) or not path.startswith(CODE_FOLDER))]
+    texts = [" ".join(names).encode(), *(one if isinstance(one, bytes) else one.read_bytes() for one in own)]
+    return any(re.search(rb"\b(environ|putenv)\b", text) for text in texts)
+
+
+def _select_modules(imports: Iterable[str]) -> list[str]:
+    """Returns the modules to preload. The choice is coarse, so that similar jobs share a snapshot."""
+    selected = set()
+    for parts in (name.split(".") for name in imports):
+        if parts[0] in _PACKAGES:
+            selected.update([parts[0], *(() if parts[0] in ("networkx", "sympy") else _WITH_NUMPY)])
+        if parts[0] in _PARTS and len(parts) > 1 and parts[1][0].islower():
+            selected.add(".".join(parts[: 3 if parts[2:3] == ["api"] else 2]))
+    return sorted(selected)
+
+
+def encode_snapshot(before: bytes, after: bytes) -> bytes:
+    """Encodes the blocks of memory that the imports have changed."""
+    ranges: list[list[int]] = []
+    zeros = bytes(_BLOCK_BYTES)
+    for start in range(0, len(after), _BLOCK_BYTES):
+        end = start + _BLOCK_BYTES
+        if after[start:end] == (before[start:end] or zeros):
+            continue
+        if ranges and (ranges[-1][1] == start or len(ranges) == _HEADER_BYTES // 8 - 1):
+            ranges[-1][1] = end
+        else:
+            ranges.append([start, end])
+    pairs = [((len(after) - len(before)) // _PAGE_BYTES, len(ranges)), *((_FIRST_ADDRESS + start, end - start) for start, end in ranges)]
+    header = b"".join(struct.pack("<II", *pair) for pair in pairs).ljust(_HEADER_BYTES, b"\0")
+    content = b"".join([header, *(memoryview(after)[start:end] for start, end in ranges)])
+    return content + struct.pack("<I", zlib.crc32(content))
+
+
+def _is_intact(snapshot: bytes) -> bool:
+    return len(snapshot) > _HEADER_BYTES and snapshot[-4:] == struct.pack("<I", zlib.crc32(memoryview(snapshot)[:-4]))
+
+
+def _make(runtime: Runtime, source: bytes) -> bytes:
+    made, messages = runtime.run_locally({".askee-preload": source}, b"", [])
+    if ".askee-after" not in made:
+        raise AskeeError("askee/runtime", messages.strip()[-1000:])
+    return encode_snapshot(made[".askee-before"], made[".askee-after"])
+
+
+def _store(path: Path, snapshot: bytes) -> None:
+    path.parent.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(dir=path.parent) as scratch:
+        Path(scratch, path.name).write_bytes(snapshot)
+        os.replace(Path(scratch, path.name), path)
+    # Another process may be evicting or reading the same files.
+    with contextlib.suppress(OSError):
+        for old in sorted(path.parent.glob("*.snapshot"), key=lambda one: one.stat().st_atime_ns)[:-_MAX_CACHED]:
+            old.unlink()

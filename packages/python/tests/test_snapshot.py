@@ -1,0 +1,71 @@
+"""Tests the choice, format and cache of snapshots. `test_sandbox` starts real tasks from them."""
+
+import pathlib
+import random
+import struct
+import tempfile
+import unittest
+from unittest import mock
+
+from askee import _snapshot
+from askee._runtime import Runtime
+
+PAGE = 65_536
+
+
+class Snapshots(unittest.TestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.folder = pathlib.Path(folder.name)
+        self.runtime = Runtime([], [], {}, frozenset(["numpy", "statistics"]), {}, folder.name)
+        patch = mock.patch.object(Runtime, "run_locally", return_value=({".askee-before": bytes(PAGE), ".askee-after": b"x" * PAGE}, ""))
+        self.sandbox = patch.start()
+        self.addCleanup(patch.stop)
+
+    def find(self, *imports, names=(), files=None):
+        return _snapshot.snapshot_files(self.runtime, imports, names, files or {}).get(_snapshot.SNAPSHOT_FILE)
+
+    def test_a_snapshot_restores_any_change(self):
+        for rng in map(random.Random, range(50)):
+            memory = bytearray(rng.randbytes(3 * PAGE))
+            after = memory + bytes(rng.randrange(4) * PAGE)
+            for at in rng.sample(range(len(after) - PAGE), rng.randrange(6)):
+                change = rng.choice([bytes, rng.randbytes])(rng.choice([1, PAGE]))
+                after[at : at + len(change)] = change
+            snapshot = _snapshot.encode_snapshot(bytes(memory), bytes(after))
+            (pages, count), *ranges = struct.iter_unpack("<II", snapshot[:PAGE])
+            memory, rest = memory + bytes(pages * PAGE), snapshot[PAGE:]
+            for address, size in ranges[:count]:
+                memory[address - 2**24 : address - 2**24 + size], rest = rest[:size], rest[size:]
+            self.assertTrue(memory == after)
+
+    def test_similar_jobs_share_a_snapshot(self):
+        self.assertEqual(self.find("sklearn.svm.SVC", "json"), self.find("numpy.linalg", "sklearn.svm._classes"))
+        self.assertEqual(self.sandbox.call_count, 1)
+        self.assertNotEqual(self.find("sklearn.svm"), self.find("sklearn.tree"))
+
+    def test_libraries_that_the_job_may_configure_are_not_preloaded(self):
+        for job in ({"names": ["environ"]}, {"files": {".askee/setup.py": b"os.environ['A'] = '1'"}}):
+            self.assertEqual(self.find("scipy", **job), self.find())
+
+    def test_a_module_that_replaces_one_of_the_runtime_prevents_a_snapshot(self):
+        self.assertIsNone(self.find("numpy", files={".askee/statistics.py": b""}))
+
+    def test_a_later_process_replaces_only_a_damaged_snapshot(self):
+        whole = self.find().read_bytes()
+        for content, runs in ((whole, 1), (whole.replace(b"x", b"y", 1), 2), (b"", 3)):
+            self.find().write_bytes(content)
+            _snapshot._is_usable.clear()
+            self.assertEqual((self.find().read_bytes() == whole, self.sandbox.call_count), (True, runs))
+
+    def test_a_failure_is_reported_once(self):
+        self.sandbox.return_value = {}, "no space left"
+        with self.assertLogs("askee") as logs:
+            self.assertEqual([self.find(), self.find()], [None, None])
+        self.assertEqual(["no space left" in line for line in logs.output], [True])
+
+    def test_the_cache_is_bounded(self):
+        for number in range(14):
+            self.find(f"scipy.part{number}")
+        self.assertEqual(len(list(self.folder.iterdir())), 12)
