@@ -167,7 +167,7 @@ describe('a task run', () => {
     const kill = vi.fn(async (reason: string) => resolve({ kind: 'killed', reason }))
     const warnings: string[] = []
     const logger = { warn: ({ reason }: { reason: string }) => warnings.push(reason) }
-    const usage = { cpuTime: 5000, peakMemoryBytes }
+    const usage = { cpuTime: 5000, peakMemoryBytes, spooledBytes: 0 }
     const { promise: asked, resolve: ask } = Promise.withResolvers<void>()
     const execution = { outcome, kill, usage: async () => ({ ...usage }), checkpoint: async () => ask() }
     const data = { signed: {}, abort: new AbortController(), suspension: new AbortController() }
@@ -175,10 +175,21 @@ describe('a task run', () => {
       { ...supervision(time), logger } as never,
       { lease: {}, data } as never,
       execution as never,
+      () => usage.spooledBytes,
     )
     data.abort.abort()
     return { time, usage, kill, warnings, asked, ended }
   }
+
+  it('WSM-7 lets an interrupted task save for as long as its checkpoint grows', async () => {
+    const { time, usage, warnings, asked } = suspendStuckTask(0)
+    await asked
+    usage.spooledBytes += 10 * MIB
+    await time.advance(39_000)
+    expect(warnings).toEqual([])
+    await time.advance(1000)
+    expect(warnings).toEqual(['saving it took too long'])
+  })
 
   it.each([
     { bytes: 0, allowance: 1000 },

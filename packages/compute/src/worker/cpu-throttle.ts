@@ -95,11 +95,6 @@ export class CpuThrottle {
     return this.#all.perSecond / 1000
   }
 
-  /** The peak memory of all running tasks together. */
-  get memoryBytes(): number {
-    return [...this.#running].reduce((sum, { memoryBytes }) => sum + memoryBytes, 0)
-  }
-
   /** The CPU limit, or infinity if there is none. */
   get limited(): number {
     return this.#processors

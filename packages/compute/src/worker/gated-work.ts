@@ -233,7 +233,8 @@ export class ConsentCheckedOperations {
     }
     try {
       // Stored without announcing it: the digest would leak the result before the reveal.
-      unpin = await storeAndPinBlock(blocks, bytes, () => blocks.put(bytes, digest))
+      // A closure over `bytes` would share its scope with `release`, and keep them in memory until the block is unpinned.
+      unpin = await storeAndPinBlock(blocks, bytes, (block) => blocks.put(block, digest))
     } catch (error) {
       release()
       throw error
@@ -311,7 +312,7 @@ export class ConsentCheckedOperations {
     return prover.generateZKProof(claim, answer, limits, follow)
   }
 
-  /** Stops the idle processes that are kept for reuse under an ended consent. */
+  /** Stops the idle processes that are kept for reuse under a consent. */
   ended(consent: string): void {
     this.#components.executor.endSeries?.(consent)
   }

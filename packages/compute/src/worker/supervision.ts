@@ -25,6 +25,7 @@ export interface TaskProcessOutcome {
 /** How long an interrupted task may take to save its checkpoint before it is killed. Large tasks get longer. */
 const SUSPEND_TIMEOUT: Milliseconds = 20_000
 const SUSPEND_TIMEOUT_PER_GIB: Milliseconds = 60_000
+const MIN_SPOOL_PROGRESS_BYTES = 8 * 1024 ** 2
 /** CPU time that an interrupted task may use to finish its current step. Large tasks get more. */
 const SUSPEND_CPU_TIME: Milliseconds = 1000
 const SUSPEND_CPU_TIME_PER_GIB: Milliseconds = 2000
@@ -35,6 +36,7 @@ export async function superviseExecution(
   context: SupervisionContext,
   { lease, data }: { readonly lease: WorkerLease; readonly data: LeaseData },
   execution: RunningTaskHandle,
+  spooledBytes = (): number => 0,
 ): Promise<TaskProcessOutcome> {
   const { throttle, cpuTimeTracker, timers, logger, lostWork, onMemory } = context
   const { signal } = data.abort
@@ -57,12 +59,14 @@ export async function superviseExecution(
     if (!canSave(context, lease.consent, peakMemoryBytes))
       return abandon('checkpoint/memory', 'not enough free memory')
     const gib = peakMemoryBytes / 1024 ** 3
-    // The other tasks may be writing to the same disk.
-    const timeout =
-      SUSPEND_TIMEOUT + Math.max(gib, throttle.memoryBytes / 1024 ** 3) * SUSPEND_TIMEOUT_PER_GIB
-    void execution.outcome.then(
-      timers.after(timeout, () => abandon('checkpoint/timeout', 'saving it took too long')),
-    )
+    // A slow disk must not cost the checkpoint, so the timeout starts again while the checkpoint grows.
+    let spooled = spooledBytes()
+    const checkProgress = (): void => {
+      if (spooledBytes() < spooled + MIN_SPOOL_PROGRESS_BYTES)
+        abandon('checkpoint/timeout', 'saving it took too long')
+      spooled = spooledBytes()
+    }
+    void execution.outcome.then(timers.every(SUSPEND_TIMEOUT + gib * SUSPEND_TIMEOUT_PER_GIB, checkProgress))
     // A task with very long steps must not keep computing while the owner uses the machine.
     const maxCpuTime = cpuTime + SUSPEND_CPU_TIME + gib * SUSPEND_CPU_TIME_PER_GIB
     const poll = async (): Promise<void> => {

@@ -62,6 +62,7 @@ export class TaskRun {
   #reportedAt: Milliseconds
   #progress: TaskSnapshot | undefined
   #fuel = 0n as Fuel
+  #spooledBytes = 0
   /** The newest spooled checkpoint. The run holds a reference, because it resumes from it even if it could not be recorded. */
   #spooled: Promise<StoredCheckpoint | undefined> | undefined
 
@@ -110,6 +111,8 @@ export class TaskRun {
     const { outcome, spent } = await this.#runSegment(onStart)
     if (outcome.kind === 'checkpointed') {
       await this.#save(outcome, spent)
+      // The process may be waiting to continue, with all the task's memory.
+      if (signal.aborted) this.#context.gated.ended(permit.consent)
       return undefined
     }
     if (outcome.kind === 'fault' && outcome.code === 'fault/bad-checkpoint' && this.#progress) {
@@ -237,7 +240,12 @@ export class TaskRun {
     // A poll fails only when the process or the consent has ended, which ends the segment too.
     const stopPolling = timers.every(every, () => void poll().catch(() => undefined))
     try {
-      const { outcome, spent } = await superviseExecution(this.#context, this.#task, execution)
+      const { outcome, spent } = await superviseExecution(
+        this.#context,
+        this.#task,
+        execution,
+        () => this.#spooledBytes,
+      )
       return { outcome, spent: before + spent }
     } finally {
       stopPolling()
@@ -246,12 +254,19 @@ export class TaskRun {
 
   #spool(parts: AsyncIterable<Uint8Array>, bytes: number): Promise<StoredCheckpoint | Checkpoint> {
     void this.#spooled?.then((previous) => previous?.release('delete'))
-    const spooling = this.#context.saved.spool(this.#task.permit, parts, bytes)
+    const spooling = this.#context.saved.spool(this.#task.permit, this.#counted(parts), bytes)
     this.#spooled = spooling.then(
       (result) => ('release' in result ? result : undefined),
       () => undefined,
     )
     return spooling
+  }
+
+  async *#counted(parts: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    for await (const part of parts) {
+      this.#spooledBytes += part.byteLength
+      yield part
+    }
   }
 
   async #save(
