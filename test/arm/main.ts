@@ -4,8 +4,11 @@
  * volunteers agree on every output byte and on the fuel.
  */
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { dirname, join } from 'node:path'
 import { locateNativeBinaries } from '@askee/sandbox'
 import { loadModule, runWorkloadPlan, WORKLOADS, type Workload } from '@askee/workloads'
+import { traceGeneratedTask } from '../../packages/wasm/test/support/steps.ts'
 import {
   AgentMeshFixture,
   grantTestConsent,
@@ -23,10 +26,13 @@ if (missing !== null) {
 }
 process.env.ASKEE_UNATTENDED = '1'
 
+const armAskee = installArmAskee()
+compareGeneratedTasks(join(dirname(armAskee), 'node'))
+
 const mesh = new AgentMeshFixture()
 try {
   const requester = await mesh.host('requester', [], { executor: 'portable' })
-  const arm = await mesh.start('arm64', requester.addresses, ['--executor', 'portable'], installArmAskee())
+  const arm = await mesh.start('arm64', requester.addresses, ['--executor', 'portable'], armAskee)
   // At the lowest priority, an emulated runner would not start in time on a busy machine.
   for (const pid of [arm.pid, process.pid]) raiseChildPriorities(pid)
   await grantTestConsent(arm, requester)
@@ -50,6 +56,23 @@ try {
   await mesh.stop()
 }
 process.exit(0)
+
+/** The two architectures produce NaNs of opposite sign, so any canonicalization that the optimizer drops shows here. */
+function compareGeneratedTasks(armNode: string): void {
+  const seeds = Array.from({ length: 60 }, (_, seed) => seed)
+  const script = `
+    const { traceGeneratedTask } = await import(process.argv[1])
+    for (const seed of [${seeds}]) console.log(traceGeneratedTask(seed, seed % 2 === 0 ? 'stress' : true))`
+  const steps = import.meta.resolve('../../packages/wasm/test/support/steps.ts')
+  const traces = execFileSync(armNode, ['--input-type=module', '-e', script, steps], { encoding: 'utf8' })
+  assert.deepEqual(
+    traces.trim().split('\n'),
+    seeds.map((seed) => traceGeneratedTask(seed, false)),
+  )
+  console.log(
+    `${seeds.length} generated tasks: optimized on arm64 and unoptimized on x64 agree after every step`,
+  )
+}
 
 async function compute(
   { client }: InProcessAgent,

@@ -5,7 +5,8 @@ import { RUNNER_FOLDER_IN_SANDBOX } from './files.ts'
 /** Folder of the runner's script, with a slash at its end. */
 export const RUNNER_SCRIPT_DIRECTORY = fileURLToPath(new URL('../../child/', import.meta.url))
 
-const COMPILER_FLAGS = [
+/** @internal Exported for benchmarks. */
+export const COMPILER_FLAGS = [
   '--experimental-wasm-branch-hinting',
   // Otherwise slow baseline code keeps using the CPU while its replacement is compiled.
   '--wasm-sync-tier-up',

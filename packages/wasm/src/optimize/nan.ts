@@ -14,7 +14,7 @@ export function deferNaNChecks(
   context: FunctionContext,
   hasShadowFrame: boolean,
 ): Instruction[] {
-  const { metered } = context
+  const { metered, lowered } = context
   if (metered.nanLocals.length === 0) return original
   const list = withoutNaNChecks(original, metered.nanLocals)
   const { values, results, uses, escapes } = new FloatFlowBuilder(context).build(list)
@@ -49,12 +49,17 @@ export function deferNaNChecks(
     const value = checks.get(at)
     checked.push(instruction)
     if (value === undefined) return
-    checked.push(generated((out) => emitCanonicalNaNBranch(out, nanKind(value), context.scratch(value.type))))
+    const local =
+      metered.nanLocals.find((one) => lowered.locals[one] === value.type) ?? context.scratch(value.type)
+    checked.push(generated((out) => emitCanonicalNaNBranch(out, nanKind(value), local)))
   })
   return checked
 }
 
-/** Removes the code of `emitCanonicalNaNBranch`, including the operands that lowering has spilled around its `if`. */
+/**
+ * Removes the code of `emitCanonicalNaNBranch`, including the operands that lowering has spilled around its `if`.
+ * @internal Exported for benchmarks.
+ */
 export function withoutNaNChecks(list: readonly Instruction[], nanLocals: readonly number[]): Instruction[] {
   const rest: Instruction[] = []
   for (let at = 0; at < list.length; at++) {
