@@ -70,6 +70,8 @@ const RAXML: ThirdPartyProgram = {
     args: ['-m', 'PROTGAMMAWAG', '-p', '7', '-s', 'family.fasta', '-n', 'tree'],
     files: { 'family.fasta': generateProteinAlignment(10, Math.ceil(160 * scale)) },
     resultFile: 'RAxML_bestTree.tree',
+    // glibc's exp and log use fused multiply-add, which changes the branch lengths from the eighth place on.
+    decimals: 5,
   }),
 }
 

@@ -24,6 +24,8 @@ export interface ProgramJob {
   readonly exitCode?: number
   /** Matches the output lines that are left out of the comparison, because they contain timings or the program's path. */
   readonly varyingLines?: RegExp
+  /** The decimal places to which numbers are rounded for the comparison. Default: no rounding. */
+  readonly decimals?: number
 }
 
 /** The compilers of one build. */

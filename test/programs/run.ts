@@ -57,12 +57,17 @@ export async function runJobTimed(command: readonly string[], job: ProgramJob): 
 
 /** @throws Error with the first line that differs, apart from the job's varying lines */
 export function assertSameResult(
-  { varyingLines }: ProgramJob,
+  { varyingLines, decimals }: ProgramJob,
   expected: string,
   received: string,
   label: string,
 ): void {
-  const linesOf = (text: string): string[] => text.split('\n').filter((line) => !varyingLines?.test(line))
+  const round = (text: string): string =>
+    decimals === undefined ? text : text.replace(/\d+\.\d+/g, (number) => Number(number).toFixed(decimals))
+  const linesOf = (text: string): string[] =>
+    round(text)
+      .split('\n')
+      .filter((line) => !varyingLines?.test(line))
   const [want, got] = [linesOf(expected), linesOf(received)]
   if (want.join('') === '') throw new Error(`${label}: the native run has no output to compare with`)
   for (let line = 0; line < Math.max(want.length, got.length); line++) {
