@@ -7,7 +7,7 @@ import { F32, F64, I32, NAN_KIND_F32, NAN_KIND_F32X4, V128 } from '../opcodes/ty
 import { liveLocals } from '../resumable/liveness.ts'
 import type { ControlAction, Label, LoweredFunction } from '../resumable/model.ts'
 import type { FunctionContext } from './context.ts'
-import { BULK_PREFIX, type Instruction, VECTOR_PREFIX } from './instructions.ts'
+import { BULK_PREFIX, type Instruction, successors, VECTOR_PREFIX } from './instructions.ts'
 
 /** Bit flags for what a value may hold: floats of 32 bits, floats of 64 bits, and a NaN whose bits must be preserved. */
 export const [NARROW, WIDE, EXACT] = [1, 2, 4]
@@ -111,8 +111,7 @@ export class FloatFlowBuilder {
         break
       case 'br':
       case 'br-table':
-        for (const label of action.kind === 'br' ? [action.label] : new Set(action.labels))
-          this.#branch(label)
+        for (const label of new Set(successors(action))) this.#branch(label)
         this.#isReachable = false
         break
       case 'call':
