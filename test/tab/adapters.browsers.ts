@@ -1,5 +1,6 @@
 /** The browser adapters and engines, apart from the page. */
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { stripTypeScriptTypes } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { silentLogger } from '@askee/core'
@@ -8,24 +9,39 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { bundleForWorker } from '../../apps/tab/scripts/bundle.ts'
 import { computeKnownAnswers, solveGeneratedModule } from '../../apps/tab/scripts/known-answers.ts'
 import { assertEngineAgrees } from '../../apps/tab/src/sandbox/self-test.ts'
-import { createLoopbackNode } from '../../packages/network/test/nodes.ts'
+import type { AddressInfo } from 'node:net'
+import { type WebSocket, WebSocketServer } from 'ws'
 import { createJavaScriptCoreExecutor } from './javascriptcore.ts'
 import { BROWSERS, type BrowserName, launchBrowser } from './launch.ts'
 
+const WORKER_HOST = 'apps/dashboard/src/invitation-page/tab/worker-host.ts'
 const MODULES = 1500
-/** Firefox has one message for two traps. The runner then reports a fault, which is no vote. */
-const UNCLEAR_TRAP = /RuntimeError: (index out of bounds|integer overflow)/
+/** Where an agent reports a trap, a tab may report a fault, which is no vote: its stack is smaller, or a message is unclear. */
+const ALLOWED_FAULTS = {
+  Chromium: /stack-overflow.*Maximum call stack/,
+  Firefox: /stack-overflow.*too much recursion|RuntimeError: (index out of bounds|integer overflow)/,
+}
 
-const relay = createLoopbackNode({ listen: ['/ip4/127.0.0.1/tcp/0/ws'], relayServer: 'on', dht: 'client' })
+/** Joins each two consecutive WebSockets. */
+const joiner = new WebSocketServer({ host: '127.0.0.1', port: 0 })
+let unpaired: WebSocket | undefined
+joiner.on('connection', (socket) => {
+  const other = unpaired
+  unpaired = other === undefined ? socket : undefined
+  if (other === undefined) return
+  other.on('message', (data) => socket.send(data)).on('close', () => socket.close())
+  socket.on('message', (data) => other.send(data)).on('close', () => other.close())
+})
 const server = new WebServer({ isBehindProxy: true, agentPort: 0, site, logger: silentLogger })
 let port: number
 let suites: string
 let modules: string | undefined
 
 async function site(name: string): Promise<SiteFile> {
+  if (name === '/host.js') return { name, content: `${stripTypeScriptTypes(readFileSync(WORKER_HOST, 'utf8'))}; self.hostWorkers = hostWorkers` }
   if (name === '/suites.js') return { name, content: suites }
   if (/^\/tab-[\w.-]+$/.test(name)) return { name: `apps/tab/build${name}` }
-  if (name !== '/modules.json') return { name: 'index.html', content: '<!doctype html>' }
+  if (name !== '/modules.json') return { name: 'index.html', content: '<!doctype html><script type="module" src="host.js"></script>' }
   modules ??= JSON.stringify(
     Array.from({ length: MODULES }, (_, seed) => solveGeneratedModule(seed, seed % 2 === 1)),
   )
@@ -33,35 +49,36 @@ async function site(name: string): Promise<SiteFile> {
 }
 
 beforeAll(async () => {
-  const alias = { vitest: resolve('apps/tab/test/browser/vitest.ts') }
+  const alias = { vitest: resolve('apps/tab/test/browser/vitest.ts'), '@libp2p/websockets': resolve('apps/tab/test/browser/websockets.ts') }
   suites = (await bundleForWorker('apps/tab/test/browser/main.ts', alias)).code
   port = await server.listen(0, '127.0.0.1')
-  await relay.start()
 })
-afterAll(async () => {
+afterAll(() => {
   server.close()
-  await relay.stop()
+  joiner.close()
 })
 
 /** Runs a suite of apps/tab/test/browser, and returns its failures. */
 async function runSuite(browser: BrowserName, suite: string): Promise<string[]> {
   const page = await (await launchBrowser(browser)).newPage()
   await page.goto(`http://127.0.0.1:${port}/`)
+  // With an IP address, the mesh would check that the port is free.
+  const address = `/dns4/localhost/tcp/${(joiner.address() as AddressInfo).port}/ws`
   const results: Record<string, string | null> = await page.evaluate(`new Promise((resolve, reject) => {
     const worker = (globalThis.worker = new Worker('suites.js'))
-    worker.onmessage = ({ data }) => resolve(data)
+    hostWorkers(worker)
+    worker.onmessage = ({ data }) => data.type !== 'spawn' && resolve(data)
     worker.onerror = ({ message }) => reject(new Error(message))
-    worker.postMessage(${JSON.stringify([suite, relay.addresses()[0]])})
+    worker.postMessage(${JSON.stringify([suite, address])})
   })`)
   const errors = Object.entries(results).flatMap(([name, error]) =>
     error === null ? [] : `${name}: ${error}`,
   )
-  const failures = errors.filter((error) => browser !== 'Firefox' || !UNCLEAR_TRAP.test(error))
+  const failures = errors.filter((error) => !ALLOWED_FAULTS[browser].test(error))
   const passed = Object.keys(results).length - errors.length
   console.log(
-    `${browser}, ${suite}: ${passed} passed, ${errors.length - failures.length} unclear traps, ${failures.length} failed`,
+    `${browser}, ${suite}: ${passed} passed, ${errors.length - failures.length} faults instead of traps, ${failures.length} failed`,
   )
-  for (const failure of failures) console.log(failure)
   expect(passed).toBeGreaterThan(0)
   return failures
 }

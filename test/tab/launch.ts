@@ -4,7 +4,8 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { type BrowserContext, chromium, firefox } from 'playwright-core'
+import { type BrowserContext, chromium } from 'playwright-core'
+import { firefox } from 'playwright-for-firefox'
 import { onTestFinished } from 'vitest'
 import { DOMAIN } from '../../packages/server/test/support.ts'
 import { CHROMIUM, QUIET_CHROMIUM_FLAGS } from '../e2e/browser/chromium.ts'
@@ -18,6 +19,8 @@ export async function launchBrowser(name: BrowserName): Promise<BrowserContext> 
   onTestFinished(() => rmSync(profile, { recursive: true, force: true, maxRetries: 10 }))
   const context = await (name === 'Chromium' ? launchChromium : launchFirefox)(profile)
   context.setDefaultTimeout(120_000)
+  context.on('console', (message) => console.log(`${name}: ${message.text()}`))
+  context.on('weberror', (error) => console.log(`${name}: ${error.error().stack}`))
   return context
 }
 
@@ -42,6 +45,7 @@ async function launchChromium(profile: string): Promise<BrowserContext> {
   return (await chromium.connectOverCDP(endpoint, { noDefaults: true })).contexts()[0] as BrowserContext
 }
 
+/** This uses an older Playwright, because the current one sends a command that Firefox ESR does not know. */
 async function launchFirefox(profile: string): Promise<BrowserContext> {
   const context = await firefox.launchPersistentContext(profile, {
     channel: 'moz-firefox',
@@ -54,5 +58,5 @@ async function launchFirefox(profile: string): Promise<BrowserContext> {
     },
   })
   onTestFinished(() => context.close())
-  return context
+  return context as unknown as BrowserContext
 }

@@ -10,7 +10,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { findAccessibilityViolations } from '../e2e/browser/chromium.ts'
 import { grantTestConsent } from '../e2e/mesh.ts'
 import { BROWSERS, type BrowserName, launchBrowser } from './launch.ts'
-import { createFixture, invite, PURPOSE, runLua, startServer } from './project.ts'
+import { createFixture, invite, PURPOSE, runLua, startServer, tcpAddresses } from './project.ts'
 import {
   agree,
   countFinishedTasks,
@@ -33,8 +33,8 @@ const DEVICE = `
 /** Publishes an invitation page on a web server that sends no special headers. */
 async function publish(browser: BrowserName = 'Chromium') {
   const mesh = createFixture()
-  const relay = await mesh.host('relay', [], { listen: ['/ip4/127.0.0.1/tcp/0/ws'], relay: 'on' })
-  const requester = await mesh.host('requester', relay.addresses, { network: 'public' })
+  const relay = await startServer(mesh, 'relay')
+  const requester = await mesh.host('requester', tcpAddresses(relay), { network: 'public' })
   await expect.poll(async () => (await requester.client.status()).addresses.join()).toContain('p2p-circuit')
   const site = join(mesh.directory, 'site')
   await invite(mesh, '--page', site, '--url', 'https://lab.example/')
@@ -148,7 +148,7 @@ it('CON-1 a tab grants nothing for a withdrawn invitation', async () => {
 
 it('DSK-3 askee serve --no-tab turns the offer off', async () => {
   const mesh = createFixture()
-  await startServer(mesh, '--no-tab')
+  await startServer(mesh, 'requester', '--no-tab')
   const page = await (await launchBrowser('Chromium')).newPage()
   await page.goto((await invite(mesh)).url)
   await page.getByRole('link', { name: 'Open in Askee' }).waitFor()

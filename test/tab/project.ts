@@ -23,12 +23,17 @@ export function createFixture(): AgentMeshFixture {
   return mesh
 }
 
-/** Starts `askee serve` on port 443 as the agent `requester`. */
-export function startServer(mesh: AgentMeshFixture, ...options: string[]): Promise<RunningAgent> {
+/** Starts `askee serve` on port 443. */
+export function startServer(mesh: AgentMeshFixture, name = 'requester', ...options: string[]): Promise<RunningAgent> {
   const pem = join(mesh.directory, 'server.pem')
   writeFileSync(pem, Object.values(createCertificate()).join(''))
   const serve = ['serve', '--domain', DOMAIN, '--tls-cert', pem, '--tls-key', pem]
-  return mesh.start('requester', [], options, undefined, serve)
+  return mesh.start(name, [], options, undefined, serve)
+}
+
+/** The server's TCP addresses, for agents, which cannot resolve its domain. */
+export function tcpAddresses({ addresses }: RunningAgent): string[] {
+  return addresses.filter((address) => /^\/ip4\/.*\d\/p2p/.test(address))
 }
 
 export async function invite(

@@ -7,7 +7,7 @@ import { raiseSandboxPriority } from '../../packages/sandbox/test/support/sandbo
 import { DOMAIN } from '../../packages/server/test/support.ts'
 import { grantTestConsent } from '../e2e/mesh.ts'
 import { BROWSERS, launchBrowser } from './launch.ts'
-import { createFixture, invite, PURPOSE, runLua, startServer } from './project.ts'
+import { createFixture, invite, PURPOSE, runLua, startServer, tcpAddresses } from './project.ts'
 import {
   agree,
   countFinishedTasks,
@@ -51,18 +51,17 @@ describe.each(BROWSERS)('%s', (browser) => {
     onTestFinished(raiseSandboxPriority())
     const server = await startServer(mesh)
     await invite(mesh)
-    const direct = server.addresses.filter((address) => /^\/ip4\/.*\d\/p2p/.test(address))
+    const direct = tcpAddresses(server)
     const [agent, liar] = [await mesh.host('agent', direct), await mesh.hostLiar('liar', direct)]
     for (const volunteer of [agent, liar]) await grantTestConsent(volunteer, server, { purpose: PURPOSE })
-    const finished = runLua(mesh, { tasks: 12, f: 1 })
     const page = await (await launchBrowser(browser)).newPage()
     await page.goto(`https://${DOMAIN}/poster.html`)
     const address = readLinkFromFile(await page.locator('.code').screenshot())
-    await expect.poll(() => server.client.campaigns()).toHaveLength(1)
 
     await page.goto(address)
     await agree(page)
-    await finished
+    await waitForHeadline(page, 'Waiting for work')
+    await runLua(mesh, { tasks: 12, f: 1 })
     const { accused, credit } = await server.client.campaign(String((await server.client.campaigns())[0]?.id))
     expect(new Set(accused.map(({ node }) => node))).toEqual(new Set([liar.node]))
     const tabs = Object.keys(credit).filter((node) => ![agent.node, liar.node, server.node].includes(node))
@@ -91,7 +90,7 @@ describe.each(BROWSERS)('%s', (browser) => {
     const measure = () => timeCampaign(server.client, () => runLua(mesh, { millions: TIMED_MILLIONS }))
     const inTab = await measure()
     await page.close()
-    const direct = server.addresses.filter((address) => /^\/ip4\/.*\d\/p2p/.test(address))
+    const direct = tcpAddresses(server)
     await grantTestConsent(await mesh.host('agent', direct), server, { purpose: PURPOSE })
     await runLua(mesh, {})
     const inAgent = await measure()

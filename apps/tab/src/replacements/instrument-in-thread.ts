@@ -12,14 +12,9 @@ export async function instrumentInThread(
   const { promise, resolve, reject } = Promise.withResolvers<InstrumentationResult | WasmError>()
   const abort = (): void => reject(signal?.reason)
   signal?.addEventListener('abort', abort, { once: true })
-  const thread = startWorker('tab-pass.js')
-  thread.onmessage = ({ data }) => resolve(data)
-  thread.onerror = (event) => {
-    event.preventDefault()
-    reject(
-      new AskeeError('fault/pass-thread', `the thread that instruments a module failed: ${event.message}`),
-    )
-  }
+  const thread = startWorker('tab-pass.js', resolve, (text) =>
+    reject(new AskeeError('fault/pass-thread', `the thread that instruments a module failed: ${text}`)),
+  )
   try {
     thread.postMessage({ bytes, options })
     const reply = await promise

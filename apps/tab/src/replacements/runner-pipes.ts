@@ -86,9 +86,11 @@ export function requestData(offset: number, target: Uint8Array): number {
 export function suspendRequested(): boolean {
   const { cells } = channel
   throttle()
-  while (Atomics.load(cells, CELL.freeze) === 1) {
+  for (;;) {
+    const freeze = Atomics.load(cells, CELL.freeze)
+    if (freeze === 0) break
     write('frozen')
-    Atomics.wait(cells, CELL.freeze, 1)
+    Atomics.wait(cells, CELL.freeze, freeze)
   }
   busySince = performance.now()
   return Atomics.exchange(cells, CELL.suspend, 0) === 1

@@ -8,6 +8,7 @@ export const CELL = {
   /** The length of DATA plus 1, or 0 while there is none. */
   dataLength: 0,
   suspend: 1,
+  /** The number of the current freeze, or 0. With a flag, the runner could miss a thaw that another freeze follows. */
   freeze: 2,
   cpuPercent: 3,
 } as const

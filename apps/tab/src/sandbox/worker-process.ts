@@ -9,7 +9,7 @@ import {
   type RunnerListener,
   readModuleMetadata,
 } from '@askee/sandbox/runner'
-import { startWorker } from '../assets.ts'
+import { type HostedWorker, startWorker } from '../assets.ts'
 import { CELL, createSharedChannel, type FrameMessage, type SharedChannel } from './channel.ts'
 
 /** Usage is polled more often than this, so a longer gap means that the device slept or the browser froze the tab. */
@@ -22,7 +22,7 @@ export class WorkerProcess implements ReusableProcess {
   readonly exited = this.#exit.promise
   isGone = false
   readonly #clock: Clock
-  #worker!: Worker
+  #worker!: HostedWorker
   #channel!: SharedChannel
   /** The channel of the worker that sent the last READ. */
   #reader: SharedChannel | undefined
@@ -36,6 +36,7 @@ export class WorkerProcess implements ReusableProcess {
   #replay: Map<FrameName, readonly Uint8Array[]> | undefined
   /** Set while frozen. Resolves when the runner has stopped. */
   #freezing: PromiseWithResolvers<void> | undefined
+  #freezes = 0
   #isComputing = false
   #cpuTime: Milliseconds = 0
   #sampledAt: Milliseconds = 0
@@ -85,7 +86,7 @@ export class WorkerProcess implements ReusableProcess {
   async freeze(): Promise<void> {
     this.#sample()
     this.#freezing ??= Promise.withResolvers()
-    this.#signal(CELL.freeze, 1)
+    this.#signal(CELL.freeze, ++this.#freezes)
     if (this.#replay !== undefined) this.#terminate()
     else if (this.#isComputing) await this.#freezing.promise
   }
@@ -104,7 +105,7 @@ export class WorkerProcess implements ReusableProcess {
     if (this.isGone) return
     this.isGone = true
     // Chromium lets a terminated worker compute for two more seconds. This stops it after the current step.
-    this.#signal(CELL.freeze, 1)
+    this.#signal(CELL.freeze, ++this.#freezes)
     this.#terminate()
     this.#exit.resolve()
     this.#listener.onFault('fault/child-died', 'the worker was terminated')
@@ -126,18 +127,15 @@ export class WorkerProcess implements ReusableProcess {
 
   #spawn(): void {
     this.#channel = createSharedChannel()
-    this.#worker = startWorker('tab-runner.js')
-    this.#worker.onmessage = ({ data }) => this.#receive(data)
-    this.#worker.onerror = (event) => {
-      event.preventDefault()
-      this.#listener.onFault('fault/child-died', event.message ?? 'the worker did not start')
+    const onError = (text: string): void => {
+      this.#listener.onFault('fault/child-died', text)
       void this.kill()
     }
+    this.#worker = startWorker('tab-runner.js', (frame: FrameMessage) => this.#receive(frame), onError)
     this.#worker.postMessage(this.#channel)
   }
 
   #terminate(): void {
-    this.#worker.onmessage = null
     this.#worker.terminate()
     this.#setComputing(false)
   }

@@ -16,8 +16,8 @@ import { runTests } from './vitest.ts'
 
 const ports = { ...PORTS, logger: silentLogger }
 
-/** Tabs cannot listen, so they reach each other through a relay. */
-function createRelayedNetwork(relay: string): MeshTestNetwork {
+/** @param server the address of the server that joins WebSockets (websockets.ts) */
+function createNetwork(server: string): MeshTestNetwork {
   const nodes: Mesh[] = []
   return {
     async start(count, topics) {
@@ -25,13 +25,14 @@ function createRelayedNetwork(relay: string): MeshTestNetwork {
         const blocks = await openBrowserBlockStore(await createFolder(), GIB)
         const node = createLibp2pMesh(
           { ...ports, identity: createIdentity(ports.random), blocks },
-          { network: 'local', listen: [], bootstrap: [relay], mdns: 'off', relayClient: 'on', topics },
+          { network: 'local', listen: [server], mdns: 'off', topics },
         )
         await node.start()
-        await eventually(() => node.addresses().length > 0)
         for (const other of nodes) await node.dial(other.addresses()[0] as string)
         nodes.push(node)
       }
+      for (const node of nodes)
+        await eventually(async () => (await node.closestPeers(new Uint8Array(1), count)).length === count - 1)
       return nodes
     },
     strangerId: () => createIdentity(ports.random).id,
@@ -42,9 +43,9 @@ function createRelayedNetwork(relay: string): MeshTestNetwork {
 const SUITES = {
   executor: () => registerExecutorTests('browser', () => createBrowserExecutor(ports)),
   storage: registerStorageTests,
-  mesh: (relay: string) =>
+  mesh: (server: string) =>
     defineMeshAcceptanceTests({ describe, it, expect, beforeAll, afterAll }, 'browser', () =>
-      createRelayedNetwork(relay),
+      createNetwork(server),
     ),
   async modules() {
     const executor = createBrowserExecutor(ports)
@@ -54,10 +55,10 @@ const SUITES = {
   },
 }
 
-self.onmessage = async ({ data: [suite, relay] }: MessageEvent<[keyof typeof SUITES, string]>): Promise<void> => {
+self.onmessage = async ({ data: [suite, server] }: MessageEvent<[keyof typeof SUITES, string]>): Promise<void> => {
   try {
     await downloadAssets(location.origin)
-    await SUITES[suite](relay)
+    await SUITES[suite](server)
     postMessage(await runTests())
   } catch (error) {
     reportError(error)

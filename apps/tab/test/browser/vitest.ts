@@ -27,6 +27,7 @@ export async function runTests(): Promise<TestResults> {
       if (!isHook) results[name] = null
     } catch (error) {
       results[name] = `${error} ${(error as { actual?: { message?: string } }).actual?.message ?? ''}`
+      console.log(`${name}: ${results[name]}`.slice(0, 200))
     }
   }
   return results

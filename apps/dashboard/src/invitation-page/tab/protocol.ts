@@ -48,3 +48,7 @@ export type TabEvent =
   | { readonly type: 'status'; readonly status: TabStatus }
   | { readonly type: 'failed'; readonly code: string; readonly message: string }
   | { readonly type: 'revoked' }
+  /** Requests a worker. The event carries a port for the worker's messages, on which `null` terminates it. */
+  | { readonly type: 'spawn'; readonly url: string }
+
+export type HostedWorkerEvent<T = unknown> = { readonly data: T } | { readonly error: string }

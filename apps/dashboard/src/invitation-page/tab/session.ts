@@ -2,6 +2,7 @@ import { AskeeError, errorCode, errorText } from '@askee/core'
 import { type PauseReason, watchConditions } from './conditions.ts'
 import type { TabAgreement, TabCommand, TabEvent, TabStatus } from './protocol.ts'
 import { eraseStorage, installIsolation, readSettings, type TabSettings, writeSettings } from './storage.ts'
+import { hostWorkers } from './worker-host.ts'
 
 /** A node that has not confirmed the revocation by then is terminated anyway. */
 const REVOKE_TIMEOUT_MS = 5000
@@ -34,6 +35,7 @@ export class TabSession {
   #reasons: readonly PauseReason[] = []
   #node: Worker | undefined
   #earlierCompleted = 0
+  #terminateWorkers = (): void => {}
   #releaseLock = (): void => {}
   /** Set while the node is being stopped. */
   #onStopped: (() => void) | undefined
@@ -174,6 +176,7 @@ export class TabSession {
     if (!response.ok) throw new AskeeError('tab/download', `tab-node.js: HTTP ${response.status}`)
     // A worker from a blob inherits the page's content security policy.
     this.#node = new Worker(URL.createObjectURL(await response.blob()), { name: 'tab-node.js' })
+    this.#terminateWorkers = hostWorkers(this.#node)
     this.#node.onmessage = ({ data }) => this.#receive(data)
     this.#node.onerror = ({ message }) => this.#receive({ type: 'failed', code: 'tab/internal', message })
     this.#send({ type: 'load', pageUrl: location.href })
@@ -181,7 +184,7 @@ export class TabSession {
 
   #receive(event: TabEvent): void {
     if (this.#onStopped !== undefined) {
-      if (event.type !== 'status') this.#onStopped()
+      if (event.type === 'revoked' || event.type === 'failed') this.#onStopped()
     } else if (event.type === 'failed') void this.#fail(event.code, event.message)
     else if (event.type === 'terms') this.#init.onChange({ ...event, step: 'review' })
     else if (event.type === 'status') {
@@ -221,6 +224,7 @@ export class TabSession {
 
   #terminate(): void {
     this.#node?.terminate()
+    this.#terminateWorkers()
     this.#node = undefined
   }
 }
