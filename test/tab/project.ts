@@ -61,7 +61,7 @@ export function runLua(
 ): Promise<void> {
   const cwd = mkdtempSync(join(directory, 'job-'))
   writeFileSync(join(cwd, 'drift.lua'), SCRIPT)
-  writeFileSync(join(cwd, 'currents.bin'), Buffer.alloc(sharedBytes, 'The currents of the Coral Sea..'))
+  writeFileSync(join(cwd, 'currents.bin'), Buffer.alloc(sharedBytes, 'The currents of the Coral Sea...'))
   const command = [
     ...['run', String(process.env.LUA_WASM), '--data', join(directory, 'requester'), '--output-dir', 'out'],
     ...['--f', String(f), ...(f === 0 ? ['--no-referee'] : []), '--sweep', `seed=1..${tasks}`],

@@ -17,7 +17,7 @@ import {
   waitForHeadline,
 } from './visitor.ts'
 
-const TIMED_MILLIONS = 40
+const TIMED_MILLIONS = 20
 /** A tab saves a task after 20 seconds. */
 const CHECKPOINT_SECONDS = 20
 const LONG_TASK_SECONDS = 60

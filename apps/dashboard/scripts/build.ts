@@ -29,10 +29,19 @@ const dropRouteSummaries: Plugin = {
   },
 }
 
+/** Removes the messages of screens that the invitation page does not have. */
+const dropWindowMessages: Plugin = {
+  name: 'drop-window-messages',
+  transform: {
+    filter: { id: /i18n[\\/]\w\w[\\/](machine|researcher|rules|tray|trust|volunteers)\.ts$/ },
+    handler: (code) => `${/^export const \w+Messages/m.exec(code)} = {}`,
+  },
+}
+
 /** The style sheets of the static invitation page and its poster. */
 const PAGE_STYLES = ['tokens', 'text', 'controls', 'lists', 'invitation-page']
 
-async function bundle(input: string, format: 'esm' | 'iife'): Promise<{ code: string; sources: string[] }> {
+async function bundle(input: string, format: 'esm' | 'iife', ...plugins: Plugin[]): Promise<{ code: string; sources: string[] }> {
   const { rolldown } = await import('rolldown')
   const build = await rolldown({
     input: `${root}src/${input}`,
@@ -40,7 +49,7 @@ async function bundle(input: string, format: 'esm' | 'iife'): Promise<{ code: st
     // The oldest supported browser, the Chromium of Electron 9.
     transform: { target: 'chrome83' },
     logLevel: 'warn',
-    plugins: [dropRouteSummaries],
+    plugins: [dropRouteSummaries, ...plugins],
   })
   const { output } = await build.generate({ format, minify: true })
   const sources = await build.watchFiles
@@ -55,7 +64,7 @@ function styles(names: readonly string[]): string {
 await buildIfChanged(`${root}build`, async () => {
   const app = await bundle('main.tsx', 'esm')
   // Not a module, so that the page can be previewed from a disk.
-  const invitation = await bundle('invitation-page/main.tsx', 'iife')
+  const invitation = await bundle('invitation-page/main.tsx', 'iife', dropWindowMessages)
 
   rmSync(`${root}build`, { recursive: true, force: true })
   mkdirSync(`${root}build/invitation`, { recursive: true })

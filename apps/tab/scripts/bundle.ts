@@ -16,6 +16,10 @@ const REPLACEMENTS = new Map(
     'keys/src/aead.ts': 'replacements/aead.ts',
     'network/src/fast-noise.ts': 'replacements/transports.ts',
     'network/src/reach/relay-server.ts': 'replacements/transports.ts',
+    'network/src/listening-ports.ts': 'replacements/transports.ts',
+    'network/src/peer-store-file.ts': 'replacements/transports.ts',
+    'network/src/reach/stun.ts': 'replacements/transports.ts',
+    'network/src/transports/http.ts': 'replacements/transports.ts',
     'network/src/reach/webrtc.ts': 'replacements/transports.ts',
     'network/src/transports/tcp.ts': 'replacements/transports.ts',
     'network/src/transports/websocket.ts': 'replacements/transports.ts',
@@ -33,7 +37,7 @@ const NODE_MODULES: Readonly<Record<string, string>> = {
 }
 const RUNTIME = inTab('compat/runtime.ts')
 /** Libraries of features that a tab turns off, and what libraries load only in Node. */
-const OMITTED = /^(@libp2p\/(autonat|mdns|upnp-nat)|@napi-rs\/keyring|better-sqlite3-multiple-ciphers|o1js|fs)$/
+const OMITTED = /^(@libp2p\/(autonat|mdns|upnp-nat)|@multiformats\/dns|@napi-rs\/keyring|better-sqlite3-multiple-ciphers|o1js|fs)$/
 
 /** Returns a module with the exports of a Node module. Those that have no browser version throw when they are called. */
 async function generateNodeModule(name: string): Promise<string> {

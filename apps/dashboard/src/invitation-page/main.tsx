@@ -33,7 +33,7 @@ function PageWithTab({ manifest, data }: { manifest: Manifest; data: PageData })
   if (state.step === 'review') {
     return (
       <>
-        <Invitation manifest={manifest} />
+        <Invitation manifest={manifest} about={tabMessages.readFirst} />
         <TabReview session={session} {...state} />
       </>
     )

@@ -1,4 +1,4 @@
-/** Replaces the transports of @askee/network. A Web Worker can only dial WebSockets. */
+/** Replaces the files of @askee/network that use sockets or the disk. A Web Worker can only dial WebSockets. */
 import { noise } from '@chainsafe/libp2p-noise'
 import { webSockets } from '@libp2p/websockets'
 

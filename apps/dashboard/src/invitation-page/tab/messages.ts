@@ -8,6 +8,7 @@ const en = {
   offer: 'Without installing anything',
   help: 'Help in this tab',
   offerNote: 'Your browser computes while this page is open. You read the terms first.',
+  readFirst: 'Read the terms, and decide at the end of this page.',
   processors: 'Processors',
   outOf: (part: number, whole: number) => `${count(part)} of ${count(whole)}`,
   caveats: [
@@ -74,6 +75,7 @@ const de: typeof en = {
   offer: 'Ohne Installation',
   help: 'In diesem Tab helfen',
   offerNote: 'Ihr Browser rechnet, solange diese Seite offen ist. Zuerst lesen Sie die Bedingungen.',
+  readFirst: 'Lesen Sie die Bedingungen und entscheiden Sie am Ende dieser Seite.',
   processors: 'Prozessoren',
   outOf: (part, whole) => `${count(part)} von ${count(whole)}`,
   caveats: [
