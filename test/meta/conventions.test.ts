@@ -87,7 +87,8 @@ describe('the codebase', () => {
     for (const file of manifests) {
       const { dependencies = {}, devDependencies = {} } = JSON.parse(readFileSync(file, 'utf8'))
       for (const [name, range] of Object.entries({ ...dependencies, ...devDependencies })) {
-        if (!/^(npm:[\w-]+@)?\d+\.\d+\.\d+(-\w+)?$/.test(range as string)) loose.push(`${file}: ${name} ${range}`)
+        if (!/^(npm:[\w-]+@)?\d+\.\d+\.\d+(-\w+)?$/.test(range as string))
+          loose.push(`${file}: ${name} ${range}`)
       }
     }
     expect(loose).toEqual([])

@@ -1,16 +1,16 @@
 /** The browser adapters and engines, apart from the page. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { stripTypeScriptTypes } from 'node:module'
+import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { silentLogger } from '@askee/core'
 import { type SiteFile, WebServer } from '@askee/server'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { type WebSocket, WebSocketServer } from 'ws'
 import { bundleForWorker } from '../../apps/tab/scripts/bundle.ts'
 import { computeKnownAnswers, solveGeneratedModule } from '../../apps/tab/scripts/known-answers.ts'
 import { assertEngineAgrees } from '../../apps/tab/src/sandbox/self-test.ts'
-import type { AddressInfo } from 'node:net'
-import { type WebSocket, WebSocketServer } from 'ws'
 import { createJavaScriptCoreExecutor } from './javascriptcore.ts'
 import { BROWSERS, type BrowserName, launchBrowser } from './launch.ts'
 
@@ -38,10 +38,15 @@ let suites: string
 let modules: string | undefined
 
 async function site(name: string): Promise<SiteFile> {
-  if (name === '/host.js') return { name, content: `${stripTypeScriptTypes(readFileSync(WORKER_HOST, 'utf8'))}; self.hostWorkers = hostWorkers` }
+  if (name === '/host.js')
+    return {
+      name,
+      content: `${stripTypeScriptTypes(readFileSync(WORKER_HOST, 'utf8'))}; self.hostWorkers = hostWorkers`,
+    }
   if (name === '/suites.js') return { name, content: suites }
   if (/^\/tab-[\w.-]+$/.test(name)) return { name: `apps/tab/build${name}` }
-  if (name !== '/modules.json') return { name: 'index.html', content: '<!doctype html><script type="module" src="host.js"></script>' }
+  if (name !== '/modules.json')
+    return { name: 'index.html', content: '<!doctype html><script type="module" src="host.js"></script>' }
   modules ??= JSON.stringify(
     Array.from({ length: MODULES }, (_, seed) => solveGeneratedModule(seed, seed % 2 === 1)),
   )
@@ -49,7 +54,10 @@ async function site(name: string): Promise<SiteFile> {
 }
 
 beforeAll(async () => {
-  const alias = { vitest: resolve('apps/tab/test/browser/vitest.ts'), '@libp2p/websockets': resolve('apps/tab/test/browser/websockets.ts') }
+  const alias = {
+    vitest: resolve('apps/tab/test/browser/vitest.ts'),
+    '@libp2p/websockets': resolve('apps/tab/test/browser/websockets.ts'),
+  }
   suites = (await bundleForWorker('apps/tab/test/browser/main.ts', alias)).code
   port = await server.listen(0, '127.0.0.1')
 })

@@ -24,7 +24,11 @@ export function createFixture(): AgentMeshFixture {
 }
 
 /** Starts `askee serve` on port 443. */
-export function startServer(mesh: AgentMeshFixture, name = 'requester', ...options: string[]): Promise<RunningAgent> {
+export function startServer(
+  mesh: AgentMeshFixture,
+  name = 'requester',
+  ...options: string[]
+): Promise<RunningAgent> {
   const pem = join(mesh.directory, 'server.pem')
   writeFileSync(pem, Object.values(createCertificate()).join(''))
   const serve = ['serve', '--domain', DOMAIN, '--tls-cert', pem, '--tls-key', pem]

@@ -18,9 +18,10 @@ import {
 } from './visitor.ts'
 
 const TIMED_MILLIONS = 20
+const SAMPLE_MILLIONS = 8
 /** A tab saves a task after 20 seconds. */
 const CHECKPOINT_SECONDS = 20
-const LONG_TASK_SECONDS = 60
+const LONG_TASK_SECONDS = 90
 
 /** Returns the seconds from the submission of the next campaign to its end. */
 async function timeCampaign(client: ControlClient, run: () => Promise<void>): Promise<number> {
@@ -109,8 +110,8 @@ describe.each(BROWSERS)('%s', (browser) => {
     await page.goto(url)
     await agree(page)
     await runLua(mesh, {})
-    const seconds = await timeCampaign(server.client, () => runLua(mesh, { millions: TIMED_MILLIONS }))
-    const finished = runLua(mesh, { millions: Math.ceil((TIMED_MILLIONS * LONG_TASK_SECONDS) / seconds) })
+    const seconds = await timeCampaign(server.client, () => runLua(mesh, { millions: SAMPLE_MILLIONS }))
+    const finished = runLua(mesh, { millions: Math.ceil((SAMPLE_MILLIONS * LONG_TASK_SECONDS) / seconds) })
     await expect.poll(() => countFinishedTasks(page)).toBe(2)
     await expect.poll(() => readTaskSeconds(page)).toBeGreaterThan(CHECKPOINT_SECONDS + 2)
 

@@ -41,7 +41,11 @@ const dropWindowMessages: Plugin = {
 /** The style sheets of the static invitation page and its poster. */
 const PAGE_STYLES = ['tokens', 'text', 'controls', 'lists', 'invitation-page']
 
-async function bundle(input: string, format: 'esm' | 'iife', ...plugins: Plugin[]): Promise<{ code: string; sources: string[] }> {
+async function bundle(
+  input: string,
+  format: 'esm' | 'iife',
+  ...plugins: Plugin[]
+): Promise<{ code: string; sources: string[] }> {
   const { rolldown } = await import('rolldown')
   const build = await rolldown({
     input: `${root}src/${input}`,

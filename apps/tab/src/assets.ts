@@ -28,10 +28,15 @@ export function getAsset(name: AssetName): Blob {
 export type HostedWorker = Pick<Worker, 'postMessage' | 'terminate'>
 
 /** Has the page start a worker. Neither listener is called after `terminate`. */
-export function startWorker<T>(name: AssetName, onMessage: (message: T) => void, onError: (text: string) => void): HostedWorker {
+export function startWorker<T>(
+  name: AssetName,
+  onMessage: (message: T) => void,
+  onError: (text: string) => void,
+): HostedWorker {
   const { port1: port, port2 } = new MessageChannel()
   postMessage({ type: 'spawn', url: assets[name].url } satisfies TabEvent, [port2])
-  port.onmessage = ({ data: event }: MessageEvent<HostedWorkerEvent<T>>) => 'error' in event ? onError(event.error) : onMessage(event.data)
+  port.onmessage = ({ data: event }: MessageEvent<HostedWorkerEvent<T>>) =>
+    'error' in event ? onError(event.error) : onMessage(event.data)
   return {
     postMessage: port.postMessage.bind(port),
     terminate() {

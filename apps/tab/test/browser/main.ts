@@ -55,7 +55,9 @@ const SUITES = {
   },
 }
 
-self.onmessage = async ({ data: [suite, server] }: MessageEvent<[keyof typeof SUITES, string]>): Promise<void> => {
+self.onmessage = async ({
+  data: [suite, server],
+}: MessageEvent<[keyof typeof SUITES, string]>): Promise<void> => {
   try {
     await downloadAssets(location.origin)
     await SUITES[suite](server)

@@ -33,12 +33,18 @@ export const webSockets: typeof dialOnly = () => (components) => {
   transport.dial = async (address, options) => {
     const listener = listeners.get(String(address).split('/').at(-1))
     if (listener === undefined) throw new Error('no node listens there')
-    const raw = { signal: new AbortController().signal, upgrader: { upgradeOutbound: (socket: Socket) => socket } }
+    const raw = {
+      signal: new AbortController().signal,
+      upgrader: { upgradeOutbound: (socket: Socket) => socket },
+    }
     const open = () => dial(address, raw as never) as unknown as Promise<Socket>
     const [inbound, outbound] = await dials.run(async () => [await open(), await open()] as const)
     const [connection] = await Promise.all([
       options.upgrader.upgradeOutbound(outbound, options),
-      listener.upgradeInbound(Object.assign(inbound, { direction: 'inbound', remoteAddr: address.decapsulateCode(P2P_CODE) }), { signal: options.signal }),
+      listener.upgradeInbound(
+        Object.assign(inbound, { direction: 'inbound', remoteAddr: address.decapsulateCode(P2P_CODE) }),
+        { signal: options.signal },
+      ),
     ])
     return connection
   }
