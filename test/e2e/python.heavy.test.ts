@@ -61,6 +61,7 @@ print(sorted([first.index, *(result.index for result in results)]), list(results
 waiting = askee.map("my-task/task.wasm", ["1"], purpose="nobody agreed to this")
 show = logging.lastResort.handle
 def interrupt(told):
+    logging.lastResort.handle = show
     show(told)
     signal.pthread_kill(threading.main_thread().ident, signal.SIGINT)
 logging.lastResort.handle = interrupt
@@ -71,6 +72,7 @@ except KeyboardInterrupt:
 print(*(result.error for result in waiting))
 `)
     expect(stderr).toContain("0 volunteers have agreed to 'nobody agreed to this' so far; 2 are needed.")
+    expect(stderr).toMatch(/Campaign (\w+) goes on.*\nCampaign \1 was cancelled/)
     expect(stdout.split('\n')).toEqual([
       '[0, 1, 2, 3, 4, 5] []',
       'no result: cancelled by its requester: cancelled in Python',

@@ -60,7 +60,7 @@ it('CMP-14 takes back the buffered tasks of a held campaign, and computes each t
 
 it.each([1, -1])('CMP-14 orders buffered tasks by a priority that was changed to %i', async (priority) => {
   const { requester, mesh, id, started, proceed, leasesOf } = await startBufferedCampaign()
-  const other = await requester.submit(tagged(1, 2))
+  const other = await requester.submit(tagged(1, 2, -priority))
   await expect.poll(() => leasesOf(other), POLL).toBe(2)
   await requester.schedule(other, { priority })
   const { mock } = vi.spyOn(mesh, 'request')
