@@ -87,7 +87,8 @@ describe('long tasks on real agents', () => {
             executor: (executor) =>
               overrideMethods(executor, {
                 execute: (request) => {
-                  resumed.push(request.resumeFrom !== undefined && (request.stopAt ?? 0n) > saved)
+                  const from = request.resumeFrom ?? request.resumeFromSpool
+                  resumed.push(from !== undefined && (request.stopAt ?? 0n) > saved)
                   return executor.execute(request)
                 },
               }),

@@ -137,7 +137,7 @@ print(askee.map(count, [${rounds}], f=0).values())`
     const executor = (real: Executor): Executor =>
       overrideMethods(real, {
         execute: (request) => {
-          resumed.push(request.resumeFrom !== undefined)
+          resumed.push((request.resumeFrom ?? request.resumeFromSpool) !== undefined)
           return real.execute(request)
         },
       })
