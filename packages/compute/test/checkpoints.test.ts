@@ -1,12 +1,20 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { AskeeError, type BlockStore, type CampaignId, type Digest, decode, digestOf } from '@askee/core'
+import {
+  AskeeError,
+  type BlockStore,
+  type CampaignId,
+  type Digest,
+  decode,
+  digestOf,
+  type Mesh,
+} from '@askee/core'
 import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { CampaignSpec, Requester } from '../src/api.ts'
 import { verifyReceipts } from '../src/protocol/documents.ts'
-import { revealResponseSchema } from '../src/protocol/messages.ts'
+import { lostWorkReportSchema, revealResponseSchema } from '../src/protocol/messages.ts'
 import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
 import { openLedger } from '../src/worker/ledger.ts'
 import { Cluster, createCampaignSpec, TEST_PERMISSIONS } from './support/cluster.ts'
@@ -38,17 +46,31 @@ function campaign(f: number): CampaignSpec {
 /** Starts a volunteer whose task saves a checkpoint every ten steps and pauses at step `allowed`. */
 async function volunteer(
   allowed: number,
-  { forges = false, blocks = createMemoryBlockStore(), journal = ':memory:', storageGbMax = 1 } = {},
+  {
+    forges = false,
+    blocks = createMemoryBlockStore(),
+    journal = ':memory:',
+    storageGbMax = 1,
+    queueTimeout = 30_000,
+  } = {},
 ) {
   const executor = new SteppingExecutor(STEPS, { allowed, forges })
-  const init = { journal, checkpointFuel: 10n * STEP_FUEL, progressPeriod: 50 }
+  const init = { journal, queueTimeout, checkpointFuel: 10n * STEP_FUEL, progressPeriod: 50 }
   const permissions = { ...HIGH_BANDWIDTH, resources: { ...HIGH_BANDWIDTH.resources, storageGbMax } }
-  const node = await cluster.volunteer(undefined, { executor, blocks, init, permissions })
+  const lostWork: unknown[] = []
+  const wrapMesh = (mesh: Mesh): Mesh =>
+    overrideMethods(mesh, {
+      request: (to, protocol, body, options) => {
+        if (protocol === COMPUTE_PROTOCOL_IDS.lostWork) lostWork.push(decode(body, lostWorkReportSchema, MIB))
+        return mesh.request(to, protocol, body, options)
+      },
+    })
+  const node = await cluster.volunteer(undefined, { executor, blocks, init, permissions, wrapMesh })
   const leave = async (): Promise<void> => {
     await node.mesh.stop()
     await node.worker.stop()
   }
-  return { ...node, executor, blocks, leave }
+  return { ...node, executor, blocks, lostWork, leave }
 }
 
 /** Returns the step number of the agreed checkpoint that the requester has downloaded. */
@@ -126,6 +148,31 @@ describe('local checkpoints', () => {
     await worker.start()
     await expectRightResult(requester, id)
     expect(executor.starts.slice(0, 3)).toEqual([0, 10, 0])
+  })
+
+  it('CMP-13 let a retained task continue under the same lease after a pause', async () => {
+    const requester = await cluster.requester()
+    const { worker, executor, consent } = await volunteer(17, { queueTimeout: 1 })
+    const id = await requester.submit(campaign(0))
+    await expect.poll(() => requester.task(id, 0).progress?.fuel).toBe(`${17n * STEP_FUEL}`)
+    worker.admit('nothing')
+    await worker.untilStopped([consent])
+    executor.advanceTo(STEPS)
+    worker.admit('all')
+    await expectRightResult(requester, id)
+    expect([executor.starts, requester.task(id, 0).replicas]).toEqual([[0, 10, 17, 20, 30], 1])
+  })
+
+  it('CMP-13 that cannot be saved are reported to the requester once', async () => {
+    const requester = await cluster.requester()
+    const { executor, lostWork, worker } = await volunteer(35, { storageGbMax: 0.002 })
+    await requester.submit(campaign(0))
+    await expect.poll(() => executor.step).toBe(35)
+    await worker.stop()
+    expect(lostWork).toMatchObject([
+      { kind: 'checkpoint-failed', code: 'consent/storage', cpuTime: 0 },
+      { kind: 'progress-lost', code: 'consent/storage', cpuTime: 35 * STEP_CPU_TIME_MS },
+    ])
   })
 
   it('CON-2 store each unchanged chunk only once, and are erased when the consent is revoked', async () => {

@@ -143,7 +143,7 @@ async function waitForRestart({ client, data }: UpdatedAgent, version: string): 
           `The running agent belongs to another installation of Askee and restarted in version ${status.version}. Update that one, or stop the agent and repeat this command.`,
         )
       }
-      const running = status.worker.leases.length
+      const running = status.worker.leases.filter(({ state }) => state !== 'queued').length
       if (running > 0 && running !== reportedTasks)
         printNote(`waiting for ${formatCount(running, 'task')} to end`)
       reportedTasks = running

@@ -35,8 +35,8 @@ export interface Worker extends Startable {
   /** Disk use and limit of the consent that a token belongs to, or undefined if the consent is unknown. */
   storageUse(consent: string): Promise<ConsentStorageUsage | undefined>
   /**
-   * Sets which work is allowed from now on. The worker at once hands back the leases that are no longer allowed, and notifies
-   * their requesters as if the consent were suspended. It keeps finished results, and reveals them on request.
+   * Sets which work is allowed from now on. Tasks that are no longer allowed stop at once. Retained leases stay queued;
+   * the others are handed back as if the consent were suspended. Finished results are kept, and revealed on request.
    */
   admit(work: AllowedWorkLevel): void
   /** Limits all tasks together to a percentage of all CPUs (initially 100), if the system can freeze tasks. */

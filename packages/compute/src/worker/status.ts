@@ -12,24 +12,29 @@ const TIMEOUT: Milliseconds = 3000
 
 export function buildWorkerStatus(context: WorkerContext, worked: Map<NodeId, Milliseconds>): WorkerStatus {
   const { config, completed, failed, refused, credit } = context.leases.state
-  const leases = context.leases.all().map((lease) => {
-    const data = context.leaseData.get(lease.id)
-    const manifest = data?.signed.manifest
-    return {
-      lease: lease.id,
-      campaign: lease.campaign,
-      task: taskIdOf(lease.campaign, lease.task),
-      requester: lease.requester,
-      consent: lease.consent,
-      module: lease.module,
-      purpose: manifest?.purpose ?? '',
-      kind: manifest?.kind ?? 'scientific-compute',
-      state: lease.stage,
-      since: lease.since,
-      wallTime: manifest?.resources.wallTime ?? 0,
-      ends: lease.stage === 'running' ? (data?.ends ?? null) : null,
-    }
-  })
+  // Tasks in progress come first, because displays show only the start of a long list.
+  const rank = (lease: WorkerLease): number => (context.leases.state.active.has(lease) ? 0 : 1)
+  const leases = context.leases
+    .all()
+    .sort((a, b) => rank(a) - rank(b))
+    .map((lease) => {
+      const data = context.leaseData.get(lease.id)
+      const manifest = data?.signed.manifest
+      return {
+        lease: lease.id,
+        campaign: lease.campaign,
+        task: taskIdOf(lease.campaign, lease.task),
+        requester: lease.requester,
+        consent: lease.consent,
+        module: lease.module,
+        purpose: manifest?.purpose ?? '',
+        kind: manifest?.kind ?? 'scientific-compute',
+        state: lease.stage,
+        since: lease.since,
+        wallTime: manifest?.resources.wallTime ?? 0,
+        ends: lease.stage === 'running' ? (data?.ends ?? null) : null,
+      }
+    })
   return { slots: config.slots, leases, completed, failed, refused, credit: new Map(credit), worked }
 }
 
