@@ -2,9 +2,9 @@ import { expect, it } from 'vitest'
 import { burn, program, submit } from './long-tasks.ts'
 import { AgentMeshFixture, grantTestConsent, waitForCondition } from './mesh.ts'
 
-const TASKS = 14
-/** 2³² − 1 turns as a signed integer. They take more than a second, and shorter tasks are not buffered. */
-const TURNS = -1
+const TASKS = 13
+/** Enough for a second of CPU time, because shorter tasks are not buffered. */
+const TURNS = 2_000_000_000
 
 it('CMP-13 a volunteer finishes ten tasks without its researcher and is killed, and none is computed twice', async ({
   onTestFinished,
@@ -41,6 +41,7 @@ it('CMP-13 a volunteer finishes ten tasks without its researcher and is killed, 
 
   // It finishes the rest with nobody reachable.
   volunteer = await mesh.start('volunteer')
+  expect((await worker()).leases.length).toBeGreaterThanOrEqual(10 + left)
   await waitForCondition('the remaining tasks', async () => (await count()).left === 0)
   expect((await count()).completed).toBeLessThanOrEqual(left)
   await volunteer.kill()

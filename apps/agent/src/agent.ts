@@ -201,7 +201,7 @@ async function compose(
   const computeParts = {
     ...executors,
     nodeKeys,
-    gate,
+    gate: { ...gate, isAwaitingWitness: () => !watch.inquiry.isAnswered() },
     trust,
     routes,
     proofs,

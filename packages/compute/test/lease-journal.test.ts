@@ -138,3 +138,23 @@ it('CMP-13 a result is kept when its commitment meets a stale session', async ()
   await requester.wait(await requester.submit(createCampaignSpec(1, { f: 0 })))
   expect(worker.status().completed).toBe(1)
 })
+
+it('STO-1 a worker accepts no lease and reveals no result while a rollback is not ruled out', async () => {
+  let isAwaiting = true
+  let checks = 0
+  const isAwaitingWitness = (): boolean => ++checks > 0 && isAwaiting
+  const task: TaskFunction = (request) => {
+    isAwaiting = true
+    checks = 0
+    return honestTask(request)
+  }
+  const requester = await cluster.requester()
+  const { worker } = await cluster.volunteer(task, { isAwaitingWitness })
+  const id = await requester.submit(createCampaignSpec(1, { f: 0 }))
+  await expect.poll(() => worker.status().refused).toBeGreaterThan(0)
+  isAwaiting = false
+  await expect.poll(() => worker.status().completed > 0 && checks > 0).toBe(true)
+  expect(worker.status().leases).toMatchObject([{ state: 'committed' }])
+  isAwaiting = false
+  expect((await requester.wait(id)).tasks).toMatchObject([{ state: 'accepted' }])
+})

@@ -23,6 +23,8 @@ export interface WorkerComponents {
   readonly prover?: Prover
   /** Checked on every offer, assignment, fetch, task start, reveal and heartbeat. */
   readonly consents: ConsentGate
+  /** Whether a rollback of this node's data is not ruled out yet. Stored tasks then run, but none is accepted or revealed. */
+  readonly isAwaitingWitness?: () => boolean
   /** Whether a peer holds a live consent. The worker asks such peers for their campaigns. Default: it awaits announcements. */
   readonly hasLiveConsent?: (requester: NodeId) => boolean
   /** Whether a task may reuse the process of an earlier task under the same consent. Default: always. */

@@ -27,7 +27,9 @@ export function acceptLeases(
   const image = sharedImageOf(manifest)
   const refusal = (): string | null => {
     if (isFromFuture(manifest, now)) return 'compute/future'
-    return isPaused() ? WORKER_PAUSED_CODE : consentRefusal(context, manifest, consent)
+    if (isPaused()) return WORKER_PAUSED_CODE
+    const code = consentRefusal(context, manifest, consent)
+    return code ?? (context.isAwaitingWitness?.() ? WORKER_PAUSED_CODE : null)
   }
   const effects = leases.decide({
     type: 'assigned',

@@ -22,6 +22,7 @@ export async function revealResults(
   campaign: CampaignId,
   requested: readonly LeaseId[],
 ): Promise<RevealResponseMessage> {
+  if (context.isAwaitingWitness?.()) throw new AskeeError('compute/busy', 'this node is still starting')
   const { clock, leases, leaseData } = context
   const now = clock.now()
   const refused = findEnded(context, from, requested)

@@ -185,6 +185,7 @@ export class Cluster {
       prover?: Prover
       /** Whether the volunteer asks its requester for campaigns, like an agent. By default it awaits announcements. */
       asksForCampaigns?: boolean
+      isAwaitingWitness?: () => boolean
     } = {},
   ): Promise<Volunteer> {
     const identity = createIdentity(this.random)
@@ -209,6 +210,7 @@ export class Cluster {
         ...(options.prover && { prover: options.prover }),
         consents: options.gate?.(registry) ?? registry,
         ...(options.asksForCampaigns && { hasLiveConsent: (peer: NodeId) => registry.hasLiveConsent(peer) }),
+        isAwaitingWitness: options.isAwaitingWitness ?? (() => false),
         endings: registry,
         uses: registry,
         holdings,

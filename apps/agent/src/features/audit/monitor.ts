@@ -50,7 +50,10 @@ export interface AuditMonitor {
   readonly evidence: EvidenceStore
   /** The monitor's services. Start them after the mesh, and stop them before the mesh and the databases. */
   readonly parts: readonly Startable[]
-  /** Wraps the consent gate to suspend work during an audit alarm, and until peers were asked whether our log was rolled back. */
+  /**
+   * Wraps the consent gate to suspend all work during an audit alarm. Until a peer was asked whether our log was rolled back, no
+   * consent covers new work, but stored tasks continue (CMP-13).
+   */
   gate(consents: ConsentGate): ConsentGate
   /** Subscribes to alerts, and returns a function that unsubscribes. */
   onAlert(listener: (alert: AuditAlert) => void): () => void
@@ -93,7 +96,10 @@ export async function createAuditMonitor(components: AuditMonitorComponents): Pr
     witness,
     evidence,
     parts: [witness, inquiry, exchange, checkpointing],
-    gate: (gate) => createSuspendableGate(gate, () => suspensionReason(health, inquiry)),
+    gate(inner) {
+      const gate = createSuspendableGate(inner, () => suspensionReason(health))
+      return { ...gate, covering: (work) => (inquiry.isAnswered() ? gate.covering(work) : undefined) }
+    },
     onAlert(listener) {
       const subscriptions = [
         health.onAlarm(({ code, text, witness }) => listener({ type: 'audit-alarm', code, text, witness })),
@@ -106,8 +112,7 @@ export async function createAuditMonitor(components: AuditMonitorComponents): Pr
   }
 }
 
-function suspensionReason(health: LogHealthTracker, inquiry: RollbackDetector): string | undefined {
+function suspensionReason(health: LogHealthTracker): string | undefined {
   const [alarm] = health.alarms()
-  if (alarm !== undefined) return `${alarm.code}: ${alarm.text}`
-  return inquiry.isAnswered() ? undefined : 'nobody has said yet how old the state of this node is'
+  return alarm && `${alarm.code}: ${alarm.text}`
 }

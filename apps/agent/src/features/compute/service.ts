@@ -52,7 +52,7 @@ export interface ComputeComponents extends NodeExecutors {
   /** Provides the encrypted sessions in which requester and worker communicate. */
   readonly nodeKeys: NodeKeyService
   /** Checks each task's consent, and decides whether a task may reuse the previous task's process. */
-  readonly gate: Pick<WorkerComponents, 'consents' | 'mayFollow'>
+  readonly gate: Pick<WorkerComponents, 'consents' | 'mayFollow' | 'isAwaitingWitness'>
   /** Decides which nodes may receive work. */
   readonly trust: TrustStore
   /** Ranks the nodes, to decide which receive work first. */

@@ -64,7 +64,7 @@ async function until(condition: () => boolean): Promise<void> {
 }
 
 describe('the consent gate of a node with a witnessed log', () => {
-  it('STO-1 CON-1 blocks work before the start-up check for a rollback has passed, and after a peer proves that the log was forked', async () => {
+  it('STO-1 CON-1 CMP-13 blocks new work before the start-up check for a rollback has passed, and all work after a peer proves that the log was forked', async () => {
     const network = createMemoryMeshNetwork()
     const [node, peer] = [await nodeOn(network), await nodeOn(network)]
     const { id } = grantForTest(node.consents, requester.id)
@@ -73,7 +73,8 @@ describe('the consent gate of a node with a witnessed log', () => {
     const isOpen = () => gate.covering(QUESTION) !== undefined
     await peer.start()
     expect(isOpen()).toBe(false)
-    expect(() => gate.check(id, QUESTION)).toThrow(closed)
+    // Stored tasks continue.
+    expect(gate.check(id, QUESTION).resources).toBeDefined()
     await node.start()
     await until(isOpen)
     expect(gate.check(id, QUESTION).resources).toBeDefined()
