@@ -15,7 +15,7 @@ const LONG = [
   'packages/store/test/hostile-disk.heavy.test.ts',
   'test/cgroup/cgroup.heavy.test.ts',
   'test/crowd/whole-agents.heavy.test.ts',
-  'test/e2e/{interpreters,proofs,released-relay,run-languages,sleep,snakemake}.heavy.test.ts',
+  'test/e2e/{interpreters,night,proofs,released-relay,run-languages,sleep,snakemake}.heavy.test.ts',
   'test/internet/{own-traffic,server}.heavy.test.ts',
   'test/python/python.heavy.test.ts',
 ]

@@ -3,8 +3,8 @@ import { burn, program, submit } from './long-tasks.ts'
 import { AgentMeshFixture, grantTestConsent, waitForCondition } from './mesh.ts'
 
 const TASKS = 13
-/** Enough for a second of CPU time, because shorter tasks are not buffered. */
-const TURNS = 2_000_000_000
+/** Enough for a second of CPU time on a fast machine, because shorter tasks are not buffered. */
+const TURNS = 4_000_000_000 | 0
 
 it('CMP-13 a volunteer finishes ten tasks without its researcher and is killed, and none is computed twice', async ({
   onTestFinished,
