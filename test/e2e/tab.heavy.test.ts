@@ -17,7 +17,7 @@ it.skipIf(!isChromiumInstalled)(
     const page = await browser.newPage()
     page.setDefaultTimeout(120_000)
     const errors = collectPageErrors(page)
-    await page.goto(String(/http\S+/.exec((await lines.next()).value)))
+    await page.goto(String(/http\S+/.exec(`${(await lines.next()).value}`)))
 
     await press(page, 'Help in this tab')
     await page.getByText('You trust the script of this website:').waitFor()

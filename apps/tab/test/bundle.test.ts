@@ -7,7 +7,8 @@ it('DSK-3 the page and its node take less than 1 MB gzipped', async () => {
   const files = globSync(['../build/*.{js,json,wasm}', '../../dashboard/build/invitation/*'], {
     cwd: import.meta.dirname,
   })
-  const sizes = files.map((file) => gzipSync(readFileSync(`${import.meta.dirname}/${file}`)).length)
+  const contents = files.map((file) => readFileSync(`${import.meta.dirname}/${file}`))
+  const sizes = contents.map((bytes) => gzipSync(bytes, { level: 9 }).length)
   expect(files.join()).toContain('tab-node.js')
   expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(1_000_000)
 })

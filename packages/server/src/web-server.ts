@@ -125,7 +125,8 @@ export class WebServer {
   }
 
   #compress(path: string): Promise<Uint8Array> {
-    const compressed = this.#compressed.get(path) ?? readFile(path).then(promisify(gzip))
+    const compressed =
+      this.#compressed.get(path) ?? readFile(path).then((bytes) => promisify(gzip)(bytes, { level: 9 }))
     this.#compressed.set(path, compressed)
     compressed.catch(() => this.#compressed.delete(path))
     return compressed

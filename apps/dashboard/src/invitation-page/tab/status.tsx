@@ -51,7 +51,7 @@ function Work({ session, state }: { session: TabSession; state: Helping }): JSX.
     <>
       <Headline say={say} because={because} />
       <div class="acts">
-        <Button text={text.stop} class="button" onClick={() => session.stop()} />
+        <Button text={text.stop} onClick={() => session.stop()} />
         {pause !== undefined && <Button text={text.anyway} onClick={() => session.ignore(pause)} />}
         {pause === undefined && download !== null && (
           <Button text={text.download(bytes(download))} onClick={() => session.allowDownload(download)} />
