@@ -25,19 +25,22 @@ const HOST = fileURLToPath(new URL('host.ts', import.meta.url))
 /** Volunteers per process. More would saturate its thread while they join, and a whole agent has two dozen open files. */
 const PER_PROCESS = 500
 
-/** Volunteers with one slot each and pretended CPUs, in a few processes. They end when this process does. */
+/**
+ * Volunteers with one slot each and pretended CPUs, in a few processes. They end when this process does.
+ * A process starts when a sample finds the earlier ones full, because ten at once would starve the requester of CPU time.
+ */
 export class Crowd {
   readonly #hosts: ChildProcess[] = []
+  readonly #init: CrowdInit
+  readonly #prefix: readonly string[]
+  /** The number of volunteers that have a process. */
+  #hosted = 0
 
   /** @param prefix the command that runs a program on the volunteers' host, such as a network namespace */
   constructor(init: CrowdInit, prefix: readonly string[] = []) {
-    const processes = Math.ceil(init.count / PER_PROCESS)
-    for (let index = 0; index < processes; index++) {
-      const count = Math.floor((init.count + index) / processes)
-      const own = JSON.stringify({ ...init, count, directory: join(init.directory, String(index)) })
-      const [program = '', ...args] = [...prefix, process.execPath, '--max-semi-space-size=64', HOST, own]
-      this.#hosts.push(spawn(program, args, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] }))
-    }
+    this.#init = init
+    this.#prefix = prefix
+    this.#addHost()
   }
 
   get pids(): number[] {
@@ -48,13 +51,15 @@ export class Crowd {
   async sample(): Promise<CrowdSample> {
     const samples = await Promise.all(this.#hosts.map(askForSample))
     const sum = (field: keyof CpuTotals): number => samples.reduce((total, one) => total + one[field], 0)
+    const connections = samples.flatMap((one) => one.connections)
+    if (connections.length === this.#hosted && this.#hosted < this.#init.count) this.#addHost()
     return {
       volunteers: sum('volunteers'),
       running: sum('running'),
       started: sum('started'),
       killed: sum('killed'),
       busyTime: sum('busyTime'),
-      connections: samples.flatMap(({ connections }) => connections),
+      connections,
     }
   }
 
@@ -66,6 +71,15 @@ export class Crowd {
   async stop(): Promise<void> {
     const running = this.#hosts.filter(({ exitCode, signalCode }) => exitCode === null && signalCode === null)
     await Promise.all(running.map((host) => host.kill('SIGKILL') && once(host, 'exit')))
+  }
+
+  #addHost(): void {
+    const count = Math.min(PER_PROCESS, this.#init.count - this.#hosted)
+    const directory = join(this.#init.directory, String(this.#hosts.length))
+    const own = JSON.stringify({ ...this.#init, count, directory })
+    const [program = '', ...args] = [...this.#prefix, process.execPath, '--max-semi-space-size=64', HOST, own]
+    this.#hosts.push(spawn(program, args, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] }))
+    this.#hosted += count
   }
 }
 
