@@ -7,10 +7,13 @@ import { PUBLISH_SCORE } from './scoring.ts'
 export const PRUNE_BACKOFF_MS = 300_000
 /** How long a peer outside the mesh receives all messages. A peer that lacks mesh peers grafts within 16 s of its backoff's end. */
 const DEPENDENT_PEER_MS = PRUNE_BACKOFF_MS + 40_000
+/** Subscribers per topic among which one heartbeat chooses its dozen mesh and gossip peers. */
+const HEARTBEAT_SAMPLE = 100
 
 /** gossipsub internals that are not part of its public interface. */
 interface GossipSubInternals {
-  readonly topics?: ReadonlyMap<string, ReadonlySet<string>>
+  topics?: ReadonlyMap<string, ReadonlySet<string>>
+  heartbeat?(): Promise<void>
   /** For each topic, the peers that may not graft yet. */
   readonly backoff?: ReadonlyMap<string, Map<string, number>>
   getScore(peer: string): number
@@ -24,6 +27,7 @@ interface GossipSubInternals {
  *   mesh. The mesh has at most 12 peers, and the others may reach no other node. A peer that has enough mesh peers does not
  *   graft again, so it soon stops costing anything.
  * - Streams to new peers are opened concurrently. gossipsub opens one at a time, which takes a round trip for each.
+ * - A heartbeat examines a part of the subscribers, in turn. gossipsub shuffles and scores all of them every second.
  * @throws AskeeError `mesh/internal` if gossipsub's internals have changed
  */
 export function patchGossipForCrowds(pubsub: GossipSub, clock: Clock): void {
@@ -31,7 +35,8 @@ export function patchGossipForCrowds(pubsub: GossipSub, clock: Clock): void {
   const { topics, backoff } = internals
   const select = internals.selectPeersToForward?.bind(pubsub)
   const openStream = internals.createOutboundStream?.bind(pubsub)
-  if (topics === undefined || backoff === undefined || select === undefined || openStream === undefined) {
+  const heartbeat = internals.heartbeat?.bind(pubsub)
+  if (!topics || !backoff || !select || !openStream || !heartbeat) {
     throw new AskeeError('mesh/internal', 'expected the forwarding of gossipsub, received another version')
   }
 
@@ -71,5 +76,29 @@ export function patchGossipForCrowds(pubsub: GossipSub, clock: Clock): void {
     if (opening.has(id)) return
     opening.add(id)
     void openStream(peer, connection).finally(() => opening.delete(id))
+  }
+
+  const sample = createSampler(HEARTBEAT_SAMPLE)
+  internals.heartbeat = () => {
+    internals.topics = new Map([...topics].map(([topic, subscribers]) => [topic, sample(subscribers)]))
+    // The heartbeat reads the subscribers before its first `await`.
+    const finished = heartbeat()
+    internals.topics = topics
+    return finished
+  }
+}
+
+/** Returns a function that takes `size` members of a set, and continues after them on its next call. */
+function createSampler(size: number): (set: ReadonlySet<string>) => ReadonlySet<string> {
+  const cursors = new WeakMap<ReadonlySet<string>, Iterator<string>>()
+  return (set) => {
+    if (set.size <= size) return set
+    const sample = new Set<string>()
+    while (sample.size < size) {
+      const next = cursors.get(set)?.next()
+      if (next === undefined || next.done) cursors.set(set, set.values())
+      else sample.add(next.value)
+    }
+    return sample
   }
 }
