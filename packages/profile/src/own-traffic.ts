@@ -15,8 +15,10 @@ export interface OwnTrafficCounter {
 export function createOwnTrafficCounter(): OwnTrafficCounter {
   const open = new Set<Socket>()
   let ended = 0
+  let own: Set<string> | undefined
   const add = (socket: Socket): void => {
-    if (!isRemoteAddress(socket.remoteAddress)) return
+    own ??= ownAddresses()
+    if (!isRemoteAddress(socket.remoteAddress, own)) return
     open.add(socket)
     socket.once('close', () => {
       open.delete(socket)
@@ -30,7 +32,11 @@ export function createOwnTrafficCounter(): OwnTrafficCounter {
   }
   for (const channel of CHANNELS) subscribe(channel, onSocket)
   return {
-    bytes: () => [...open].reduce((sum, socket) => sum + bytesOf(socket), ended),
+    bytes() {
+      // Listing the interfaces is too slow to repeat for each connection of a crowd.
+      own = undefined
+      return [...open].reduce((sum, socket) => sum + bytesOf(socket), ended)
+    },
     close() {
       for (const channel of CHANNELS) unsubscribe(channel, onSocket)
     },
@@ -42,9 +48,13 @@ function bytesOf({ bytesRead, bytesWritten }: Socket): number {
 }
 
 /** Whether an address belongs to another machine. Traffic over a pipe or to our own addresses never reaches the network. */
-export function isRemoteAddress(address: string | undefined): boolean {
+export function isRemoteAddress(address: string | undefined, own = ownAddresses()): boolean {
   if (address === undefined) return false
   const plain = address.replace(/^::ffff:(?=\d+\.)/, '')
   if (plain === '::1' || plain.startsWith('127.')) return false
-  return !Object.values(networkInterfaces()).some((all) => all?.some((own) => own.address === plain))
+  return !own.has(plain)
+}
+
+function ownAddresses(): Set<string> {
+  return new Set(Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address)))
 }
