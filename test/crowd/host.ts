@@ -1,5 +1,6 @@
 /** A process that hosts many volunteers. `crowd.ts` starts it, and sends the messages `sample` and `finish`. */
 import { mkdirSync } from 'node:fs'
+import { constants, setPriority } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { DEFAULT_AGENT_INIT, startAgent } from '@askee/agent'
@@ -25,6 +26,8 @@ const LOAD_SAMPLE_MS = 50
 const MAX_UTILIZATION = 0.9
 
 const init = JSON.parse(process.argv[2] as string) as CrowdInit
+// A real requester does not share its core with its volunteers.
+setPriority(constants.priority.PRIORITY_BELOW_NORMAL)
 const cpus = new PretendedCpus(init.taskSeconds * 1000)
 const meshes: Mesh[] = []
 

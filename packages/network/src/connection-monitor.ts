@@ -39,11 +39,9 @@ export function monitorConnections(
     const batches = Math.ceil(connections.length / PINGS_PER_BATCH)
     const slowdown = Math.min(batches, MAX_SLOWDOWN)
     roundsToSkip = slowdown - 1
-    probe(
-      connections,
-      (slowdown * CONNECTION_PING_INTERVAL_MS) / batches,
-      slowdown * CONNECTION_PING_TIMEOUT_MS,
-    )
+    // A ping may take until the next one. Otherwise a short stall of a requester would make its whole crowd reconnect.
+    const interval = slowdown * CONNECTION_PING_INTERVAL_MS
+    probe(connections, interval / batches, interval)
   })
   return () => {
     cancel()

@@ -115,7 +115,7 @@ export const WAKE_PING_TIMEOUT_MS = 5 * SECOND
 export const CONNECTION_PING_INTERVAL_MS = 20 * SECOND
 /** Interval of yamux's keep-alive pings. It is long because only the first is needed; `monitorConnections` sends the rest. */
 export const MUXER_PING_INTERVAL_MS = DAY
-/** Timeout of a connection's ping, long enough to tolerate a stall on a busy machine. */
+/** Timeout of a ping that checks a suspect connection, long enough to tolerate a stall on a busy machine. */
 export const CONNECTION_PING_TIMEOUT_MS = 10 * SECOND
 
 /**

@@ -4,7 +4,7 @@ import type { Connection } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { afterEach, expect, it } from 'vitest'
 import { monitorConnections } from '../src/connection-monitor.ts'
-import { CONNECTION_PING_INTERVAL_MS, CONNECTION_PING_TIMEOUT_MS } from '../src/defaults.ts'
+import { CONNECTION_PING_INTERVAL_MS } from '../src/defaults.ts'
 import { connectTo, startHostileNode } from './hostile.ts'
 import { createLoopbackNode, randomNodeId } from './nodes.ts'
 
@@ -36,8 +36,10 @@ it('NET-4 the connection monitor aborts only the connections that do not answer 
   const alive = [connection(async () => 7, 'muxer'), connection(async () => 7, 'stream')]
   const libp2p = { getConnections: () => [...dead, ...alive] }
   stops.push(monitorConnections({ libp2p, timers: time, logger: silentLogger }))
-  await time.advance(CONNECTION_PING_INTERVAL_MS + CONNECTION_PING_TIMEOUT_MS)
-  expect(dead.map(({ aborted }) => aborted.length)).toEqual([1, 1])
+  await time.advance(2 * CONNECTION_PING_INTERVAL_MS - 1)
+  expect(dead[0]?.aborted).toEqual([])
+  await time.advance(1)
+  expect(dead.map(({ aborted }) => aborted.length > 0)).toEqual([true, true])
   expect(alive.map(({ aborted }) => aborted.length)).toEqual([0, 0])
   expect(alive[0]?.rtt).toBe(7)
 })
@@ -47,7 +49,7 @@ it('NET-7 the connection monitor of a crowd pings less often, and waits longer f
   let pings = 0
   const slow = async ({ signal }: { signal: AbortSignal }) => {
     pings++
-    await time.sleep(2 * CONNECTION_PING_TIMEOUT_MS, signal)
+    await time.sleep(2 * CONNECTION_PING_INTERVAL_MS, signal)
     return 7
   }
   const crowd = Array.from({ length: 300 }, () => connection(slow, 'muxer'))
