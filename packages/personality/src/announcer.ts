@@ -32,14 +32,16 @@ const NAMESPACE = 'personality'
 const NAME = 'genesis'
 /** Lifetime of the DHT record. Once the record expires, the DHT holds no trace of an agent that is gone or has opted out. */
 const LIFETIME: Milliseconds = 48 * 3_600_000
-/** Minimum delay between attempts to publish the record. */
-const RETRY_DELAY: Milliseconds = 60_000
+/** The delay between attempts to publish the record doubles, because each opens dozens of connections. */
+const MIN_RETRY_DELAY: Milliseconds = 60_000
+const MAX_RETRY_DELAY: Milliseconds = 3_600_000
 
 export function createPersonalityAnnouncer(components: PersonalityAnnouncerComponents): PersonalityAnnouncer {
   const { mesh, clock, logger } = components
   const records = new RecordPublisher({ mesh, clock })
   let publishedUntil = 0
   let notBefore = Number.NEGATIVE_INFINITY
+  let retryDelay = MIN_RETRY_DELAY
 
   const read = ({ owner, value }: SignedRecord): PersonalityAnnouncement | undefined => {
     try {
@@ -53,7 +55,8 @@ export function createPersonalityAnnouncer(components: PersonalityAnnouncerCompo
     async announce(genesis) {
       const now = clock.now()
       if (clock.monotonic() < notBefore || publishedUntil - now > LIFETIME / 2) return
-      notBefore = clock.monotonic() + RETRY_DELAY
+      notBefore = clock.monotonic() + retryDelay
+      retryDelay = Math.min(2 * retryDelay, MAX_RETRY_DELAY)
       const value = signAnnouncement(genesis, mesh.self, null)
       const { personality, birth } = verifyAnnouncement(value)
       let expires = now + LIFETIME
@@ -68,6 +71,7 @@ export function createPersonalityAnnouncer(components: PersonalityAnnouncerCompo
         const draft = { namespace: NAMESPACE, name: NAME, value, expires }
         await records.putNext(draft, { quorum: 1, suffices })
         publishedUntil = expires
+        retryDelay = MIN_RETRY_DELAY
       } catch (error) {
         logger.debug({ error: errorText(error) }, 'the personality was not announced')
       }
