@@ -28,15 +28,20 @@ export async function expectAllToWork(
   })
   onTestFinished(() => crowd.stop())
   const peak: number[] = []
+  let reported = 0
   const sample = async () => {
     const one = await crowd.sample()
     for (const [i, connections] of one.connections.entries()) peak[i] = Math.max(peak[i] ?? 0, connections)
+    if (one.connections.length >= reported + 10) {
+      reported = one.connections.length
+      console.log(`${reported} started, ${one.running} working, at most ${Math.max(...peak)} connections`)
+    }
     return one
   }
 
   // The campaign begins first, so that volunteers join it as they would from a poster.
   const campaign = runSweep(data, join(mesh.directory, 'results'), 2 * count)
-  await waitForCondition('a task on every volunteer', async () => (await sample()).running === count, 900)
+  await waitForCondition('a task on every volunteer', async () => (await sample()).running === count, 1500)
   crowd.finishTasks()
   expect(await campaign).toMatchObject({ code: 0, results: 2 * count })
   return { last: (await sample()).connections, peak }

@@ -27,7 +27,7 @@ const PER_PROCESS = 500
 
 /**
  * Volunteers with one slot each and pretended CPUs, in a few processes. They end when this process does.
- * A process starts when a sample finds the earlier ones full, because ten at once would starve the requester of CPU time.
+ * Processes start in pairs, when a sample finds the earlier ones full, because ten at once would starve the requester of CPU time.
  */
 export class Crowd {
   readonly #hosts: ChildProcess[] = []
@@ -40,7 +40,7 @@ export class Crowd {
   constructor(init: CrowdInit, prefix: readonly string[] = []) {
     this.#init = init
     this.#prefix = prefix
-    this.#addHost()
+    this.#addHosts()
   }
 
   get pids(): number[] {
@@ -52,7 +52,7 @@ export class Crowd {
     const samples = await Promise.all(this.#hosts.map(askForSample))
     const sum = (field: keyof CpuTotals): number => samples.reduce((total, one) => total + one[field], 0)
     const connections = samples.flatMap((one) => one.connections)
-    if (connections.length === this.#hosted && this.#hosted < this.#init.count) this.#addHost()
+    if (connections.length === this.#hosted) this.#addHosts()
     return {
       volunteers: sum('volunteers'),
       running: sum('running'),
@@ -73,8 +73,12 @@ export class Crowd {
     await Promise.all(running.map((host) => host.kill('SIGKILL') && once(host, 'exit')))
   }
 
-  #addHost(): void {
-    const count = Math.min(PER_PROCESS, this.#init.count - this.#hosted)
+  #addHosts(): void {
+    const half = Math.min(PER_PROCESS, (this.#init.count - this.#hosted) / 2)
+    for (const count of [Math.ceil(half), Math.floor(half)]) if (count > 0) this.#addHost(count)
+  }
+
+  #addHost(count: number): void {
     const directory = join(this.#init.directory, String(this.#hosts.length))
     const own = JSON.stringify({ ...this.#init, count, directory })
     const [program = '', ...args] = [...this.#prefix, process.execPath, '--max-semi-space-size=64', HOST, own]

@@ -12,8 +12,6 @@ import type { CrowdInit, CrowdSample } from './crowd.ts'
 import { startLightVolunteer } from './light-volunteer.ts'
 import { PretendedCpus } from './pretended-cpus.ts'
 
-/** A start waits for the disk several times. */
-const CONCURRENT_STARTS = 4
 /** No peer discovery, DHT service or WebRTC, and rare upkeep. For a large crowd these would take the requester's CPU. */
 const MINIMAL_MESH = {
   network: 'local',
@@ -22,10 +20,13 @@ const MINIMAL_MESH = {
   minimumPeers: 0,
   keepingPeriod: 30_000,
 } as const
-const LOAD_SAMPLE_MS = 50
-const MAX_UTILIZATION = 0.9
 
 const init = JSON.parse(process.argv[2] as string) as CrowdInit
+// A light start mostly waits. A whole agent goes on to open dozens of short connections for the DHT.
+const pace =
+  init.kind === 'whole'
+    ? { concurrentStarts: 1, sampleMs: 1000, maxUtilization: 0.8 }
+    : { concurrentStarts: 4, sampleMs: 50, maxUtilization: 0.9 }
 // A real requester does not share its core with its volunteers.
 setPriority(constants.priority.PRIORITY_BELOW_NORMAL)
 const cpus = new PretendedCpus(init.taskSeconds * 1000)
@@ -61,8 +62,8 @@ function startLight(directory: string): Promise<Mesh> {
 async function spareTime(): Promise<void> {
   for (;;) {
     const before = performance.eventLoopUtilization()
-    await sleep(LOAD_SAMPLE_MS)
-    if (performance.eventLoopUtilization(before).utilization < MAX_UTILIZATION) return
+    await sleep(pace.sampleMs)
+    if (performance.eventLoopUtilization(before).utilization < pace.maxUtilization) return
   }
 }
 
@@ -76,7 +77,7 @@ process.on('message', (message) => {
 const start = init.kind === 'whole' ? startWholeAgent : startLight
 const indices = Array.from({ length: init.count }).keys()
 await Promise.all(
-  Array.from({ length: CONCURRENT_STARTS }, async () => {
+  Array.from({ length: pace.concurrentStarts }, async () => {
     for (const index of indices) {
       await spareTime()
       meshes.push(await start(join(init.directory, String(index))))
