@@ -11,6 +11,8 @@ export default {
     // An unused re-export is reported where it is defined.
     '**/{index,browser,machines,all,deprecated,testing}.ts': ['exports'],
     '**/{deprecated,testing}/**': ['exports'],
+    // The bundler imports these in place of other modules.
+    'apps/tab/src/{compat,replacements}/**': ['exports'],
     // Only the maintainers' scripts use these.
     '{scripts,packages/updates/src/maintain}/**': ['exports'],
   },

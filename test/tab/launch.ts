@@ -4,8 +4,9 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { type BrowserContext, chromium } from 'playwright-core'
-import { firefox } from 'playwright-for-firefox'
+import type { BrowserContext } from 'playwright-core'
+// The current Playwright keeps hidden Chromium tabs visible, and sends a command that Firefox ESR does not know.
+import { chromium, firefox } from 'playwright-for-firefox'
 import { onTestFinished } from 'vitest'
 import { DOMAIN } from '../../packages/server/test/support.ts'
 import { CHROMIUM, QUIET_CHROMIUM_FLAGS } from '../e2e/browser/chromium.ts'
@@ -42,10 +43,11 @@ async function launchChromium(profile: string): Promise<BrowserContext> {
       if (line.startsWith('DevTools listening')) resolve(line.slice(line.indexOf('ws:')))
     })
   })
-  return (await chromium.connectOverCDP(endpoint, { noDefaults: true })).contexts()[0] as BrowserContext
+  return (
+    await chromium.connectOverCDP(endpoint, { noDefaults: true })
+  ).contexts()[0] as unknown as BrowserContext
 }
 
-/** This uses an older Playwright, because the current one sends a command that Firefox ESR does not know. */
 async function launchFirefox(profile: string): Promise<BrowserContext> {
   const context = await firefox.launchPersistentContext(profile, {
     channel: 'moz-firefox',
