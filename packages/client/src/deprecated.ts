@@ -111,6 +111,7 @@ export {
   /** @deprecated */ type PersonalitySplitRequest as SplitPersonalityRequest,
   /** @deprecated */ personalitySplitRequestSchema as splitPersonalitySchema,
 } from './api/personality.ts'
+export type { /** @deprecated */ VolunteerCountsView as VolunteersView } from './api/queue.ts'
 export {
   /** @deprecated */ backupHostingSchema as keepForSchema,
   /** @deprecated */ backupTargetSchema as backupPlaceSchema,
@@ -134,4 +135,3 @@ export {
   /** @deprecated */ type WorkStateView as StateView,
   /** @deprecated */ workStateSchema as stateSchema,
 } from './api/work.ts'
-export type { /** @deprecated */ VolunteerCountsView as VolunteersView } from './api/queue.ts'

@@ -36,6 +36,7 @@ export interface WeekReport {
  * Runs one campaign with the defaults of `askee run` on honest volunteers of mixed speed, memory and habits. It has as many
  * tasks as their slots could compute in a week.
  * @throws AskeeError `simulate/violated` if a task gets no result
+ * @internal
  */
 export function simulateWeek({ volunteers: size, seed, night, isBaseline = false }: WeekInit): WeekReport {
   const random = new SeededRandom(seed)
