@@ -213,4 +213,16 @@ describe('the end of a campaign', () => {
     expect(state.accusations).not.toEqual([])
     expect(state.tasks.filter(({ review }) => review.hasFailedAudit).length).toBeGreaterThan(3)
   })
+
+  it('CMP-3 waits for the last replica of a strict task that an early draw spared', () => {
+    const driver = new Driver('abcd', { f: 1, referee: { secret: 's', share: 0 }, count: 40 })
+    const last = (): Lease[] =>
+      [...'abcd'].flatMap((name) => driver.held(name)).filter(({ task }) => task === 39)
+    for (let round = 0; round < 100; round++) driver.finish(driver.round(1).filter(({ task }) => task !== 39))
+    const liars = last()
+    for (const lease of liars) driver.advance(lease, 10 * MINUTE)
+    expect([liars.length, driver.round(10 * MINUTE).length]).toEqual([2, 1])
+    driver.finish(liars, 10 * MINUTE, 'wrong')
+    expect(driver.task(39).status).toBe('open')
+  })
 })

@@ -33,7 +33,12 @@ export function isSuspiciouslyFast(state: CoordinatorState, task: TaskRecord, vo
  * referee: while it is busy, volunteers take over.
  */
 export function decideAudit(ctx: StepContext, task: OpenTask, votes: Leases): void {
-  if (task.review.audit === 'undrawn') drawAudit(ctx, task, votes, isSuspiciouslyFast(ctx.state, task, votes))
+  if (task.review.audit !== 'undrawn') return
+  const isSuspicious = isSuspiciouslyFast(ctx.state, task, votes)
+  if (task.review.isSpared && !isSuspicious) updateTaskPart(ctx, task, 'review', { audit: 'none' })
+  else drawAudit(ctx, task, votes, isSuspicious)
+  // A reopened task is drawn again.
+  if (task.review.isSpared) updateTaskPart(ctx, task, 'review', { isSpared: false })
 }
 
 /**
@@ -42,6 +47,7 @@ export function decideAudit(ctx: StepContext, task: OpenTask, votes: Leases): vo
  */
 export function drawAuditEarly(ctx: StepContext, task: OpenTask): void {
   const { review, replication, needsAuditor, reference } = task
+  if (review.isSpared) return
   if (!ctx.verification.arbiter.runsTasks || review.audit !== 'undrawn' || needsAuditor || reference !== null)
     return
   if (replication.kind === 'single' || replication.kind === 'held' || task.wanted >= maxReplicas(ctx)) return
@@ -49,7 +55,8 @@ export function drawAuditEarly(ctx: StepContext, task: OpenTask): void {
   if (!live.some((lease) => lease.progress && ctx.now - startOf(lease) >= EARLY_ANSWER)) return
   if (revealed.length > 0 && isSuspiciouslyFast(ctx.state, task, revealed)) return
   drawAudit(ctx, task, live, false)
-  if (task.review.audit !== 'none') updateTaskPart(ctx, task, 'review', { isDrawnEarly: true })
+  if (task.review.audit === 'none') updateTaskPart(ctx, task, 'review', { audit: 'undrawn', isSpared: true })
+  else updateTaskPart(ctx, task, 'review', { isDrawnEarly: true })
   if (task.needsAuditor) requestReplicas(ctx, task, task.wanted + 1)
 }
 

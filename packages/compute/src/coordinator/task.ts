@@ -109,6 +109,8 @@ interface TaskReview {
   readonly audit: 'undrawn' | 'none' | 'referee' | 'volunteer'
   /** Set if the audit was drawn while the replicas were still running. */
   readonly isDrawnEarly?: true
+  /** Whether such a draw chose no audit. `audit` stays `undrawn`, so that the checks before a draw still apply. */
+  readonly isSpared?: boolean
   /** Whether the task had a single replica and was drawn for a spot check. */
   readonly isSpotChecked: boolean
   /** Whether an audit or a spot check contradicted the earlier answers. */
