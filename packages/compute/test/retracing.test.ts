@@ -74,6 +74,7 @@ function volunteer(counted: () => Promise<void>) {
     // Disable the response timeout.
     timers: overrideMethods(systemTimers, { sleep: () => new Promise(() => {}) }),
     cpuTimeTracker,
+    onMemory: () => {},
   } as never)
   return {
     /** Requests the task's trace points. */

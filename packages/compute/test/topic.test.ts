@@ -4,5 +4,5 @@ import { CAMPAIGN_TOPIC, createCampaignTopicRules } from '../src/protocol/topic.
 
 it("NET-3 NET-5 the campaign topic rate-limits each requester's announcements before verifying them", () => {
   const rules = createCampaignTopicRules(systemClock).get(CAMPAIGN_TOPIC)!
-  expect(getAuthorRateLimit(rules)).toEqual({ perSecond: 2, burst: 20 })
+  expect(getAuthorRateLimit(rules)).toEqual({ perSecond: 5, burst: 20 })
 })
