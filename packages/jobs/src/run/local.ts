@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { AskeeError, systemTimers } from '@askee/core'
 import { escapeTerminalText, formatCpuTime } from '@askee/core/text'
-import type { Executor } from '@askee/sandbox'
+import type { ExecutionOutcome, ExecutionRequest, Executor } from '@askee/sandbox'
 import { instrument } from '@askee/wasm'
 import { explainTraps, formatMemoryLimitAdvice, formatTimeLimitAdvice } from '../campaign/advice.ts'
 import { type Emit, type JobContext, type JobNotice, note, warning, withProgress } from '../events.ts'
@@ -187,30 +187,22 @@ async function instrumented({ task, limits }: LocalPlan, emit: Emit): Promise<Ui
  */
 async function execute(
   executor: Executor,
-  { task, limits, shared, signal }: LocalPlan,
+  { task, limits, shared, signal, options }: LocalPlan,
   module: Uint8Array,
   input: Uint8Array,
   emit: Emit,
 ): Promise<LocalResult> {
-  const execution = await executor.execute({ module, input, limits, ...(shared && { shared }) })
-  const kill = (): void => void execution.kill('cancelled').catch(() => undefined)
-  if (signal?.aborted) kill()
-  signal?.addEventListener('abort', kill)
-  const outcome = await withProgress(emit, async (progress) => {
-    let isRunning = true
-    const show = async (): Promise<void> => {
-      const { cpuTime } = await execution.usage()
-      if (isRunning) progress({ step: 'run', done: cpuTime, total: limits.wallTime })
-    }
-    const cancel = systemTimers.every(1000, () => void show().catch(() => undefined))
-    return execution.outcome.finally(() => {
-      isRunning = false
-      cancel()
-      signal?.removeEventListener('abort', kill)
-    })
-  })
+  const request = { module, input, limits, ...(shared && { shared }) }
+  const runOn = (engine: Executor) => runAttempt(engine, request, signal, emit)
+  let attempt = await runOn(executor)
+  if (options.executor === 'best' && mayBeCompilerFailure(attempt.outcome)) {
+    emit(note('module', 'V8 could not run the program; trying wasmtime, which compiles all of it first'))
+    // If wasmtime is missing or fails too, V8's fault is reported.
+    const second = await withExecutor('native', runOn).catch(() => undefined)
+    if (second !== undefined && !mayBeCompilerFailure(second.outcome)) attempt = second
+  }
+  const { outcome, cpuTime } = attempt
   if (outcome.kind === 'completed') {
-    const { cpuTime } = await execution.usage()
     const ending = await decodeOutcome(task.kind, outcome.result)
     return { ending, fuel: outcome.result.fuel, cpuTimeMs: cpuTime }
   }
@@ -221,4 +213,38 @@ async function execute(
         ? `it did not finish in time. ${formatTimeLimitAdvice({ limits })}`
         : `${outcome.message} (${outcome.code})`
   throw new AskeeError('run/local', `the program could not be run here: ${why}`)
+}
+
+/** V8 compiles each function in the task's process at its first call, so a failure of its compiler can look like any crash. */
+function mayBeCompilerFailure(outcome: ExecutionOutcome): boolean {
+  return (
+    outcome.kind === 'fault' &&
+    ['fault/module', 'fault/engine', 'fault/host-memory', 'fault/child-died'].includes(outcome.code)
+  )
+}
+
+async function runAttempt(
+  executor: Executor,
+  request: ExecutionRequest,
+  signal: AbortSignal | undefined,
+  emit: Emit,
+): Promise<{ outcome: ExecutionOutcome; cpuTime: number }> {
+  const execution = await executor.execute(request)
+  const kill = (): void => void execution.kill('cancelled').catch(() => undefined)
+  if (signal?.aborted) kill()
+  signal?.addEventListener('abort', kill)
+  const outcome = await withProgress(emit, async (progress) => {
+    let isRunning = true
+    const show = async (): Promise<void> => {
+      const { cpuTime } = await execution.usage()
+      if (isRunning) progress({ step: 'run', done: cpuTime, total: request.limits.wallTime })
+    }
+    const cancel = systemTimers.every(1000, () => void show().catch(() => undefined))
+    return execution.outcome.finally(() => {
+      isRunning = false
+      cancel()
+      signal?.removeEventListener('abort', kill)
+    })
+  })
+  return { outcome, cpuTime: (await execution.usage()).cpuTime }
 }
