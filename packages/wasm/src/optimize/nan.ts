@@ -34,12 +34,14 @@ export function deferNaNChecks(
   for (const { value, at } of results) if (canonical.has(value)) checks.set(at, value)
   for (const { value, at } of revealing) if (unchecked.has(value)) checks.set(at, value)
   const exit = list.length - 1
-  for (const { value, at, local } of escapes) {
-    if (!unchecked.has(value)) continue
+  const deferred = escapes.filter(({ value }) => unchecked.has(value))
+  for (const [at, locals] of Map.groupBy(deferred, ({ at }) => at)) {
     const emit = at === exit ? emitCanonicalNaNBranch : emitCanonicalNaN
     const check = generated((out) => {
-      emit(out.op(OP.localGet, local), nanKind(value), local)
-      out.op(OP.localSet, local)
+      for (const { value, local } of locals) {
+        emit(out.op(OP.localGet, local), nanKind(value), local)
+        out.op(OP.localSet, local)
+      }
     })
     if (at === exit) list.push(check)
     else list[at] = withCodeBeforeSave(list[at]!, check)
