@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { AskeeError, digestOf, type Mesh } from '@askee/core'
 import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
-import { afterEach, beforeEach, expect, it } from 'vitest'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
 import { openLedger } from '../src/worker/ledger.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
@@ -47,6 +47,7 @@ async function startNight(size: number) {
     blocks,
     runs,
     outputs,
+    requester,
     async finish() {
       gate.resolve()
       await expect
@@ -114,6 +115,52 @@ it('CMP-13 only the result whose block is missing is computed again', async () =
   await collect()
   expect(runs.count).toBe(3)
 })
+
+it.for(['throws', 'finds nothing'])('CMP-13 results survive a start at which a read %s', async (fault) => {
+  const { worker, blocks, runs, finish, collect, expectNothingStored } = await startNight(10)
+  await finish()
+  await worker.stop()
+  const get = vi.spyOn(blocks, 'get').mockResolvedValue(undefined)
+  if (fault === 'throws') get.mockRejectedValue(new Error('EIO'))
+  await worker.start()
+  await worker.stop()
+  get.mockRestore()
+  await worker.start()
+  await collect()
+  await expectNothingStored()
+  expect(runs.count).toBe(2)
+})
+
+it.for([
+  { size: 10, starts: 'nobody' },
+  { size: 10, starts: 'the requester' },
+  { size: 0, starts: 'the volunteer' },
+  { size: 70_000, starts: 'the volunteer' },
+])(
+  'CMP-13 results of $size bytes survive a suspension during which $starts starts',
+  async ({ size, starts }) => {
+    const { worker, requester, registry, consent, runs, finish, collect, expectNothingStored } =
+      await startNight(size)
+    await finish()
+    registry.suspend(consent, 'a test')
+    if (starts === 'the volunteer') {
+      await worker.stop()
+      await worker.start()
+    } else if (starts === 'the requester') {
+      const lost = new Promise<void>((resolve) =>
+        requester.onEvent(({ type }) => type === 'lease-lost' && resolve()),
+      )
+      await requester.mesh.start()
+      await requester.start()
+      await lost
+    }
+    expect(worker.status().leases).toEqual([])
+    registry.resume(consent)
+    await collect()
+    await expectNothingStored()
+    expect(runs.count).toBe(2)
+  },
+)
 
 it('CON-5 stored results are erased with their consent', async () => {
   const { registry, holdings, consent, blocks, finish, expectNothingStored } = await startNight(10)

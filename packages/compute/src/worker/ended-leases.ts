@@ -19,6 +19,10 @@ export class EndedLeaseTracker {
     this.#requesters.clear()
   }
 
+  delete(lease: LeaseId): void {
+    this.#codes.delete(lease)
+  }
+
   /** Whether some lease from this requester ended because its consent ended. O(1). */
   has(requester: NodeId): boolean {
     return this.#requesters.has(requester)

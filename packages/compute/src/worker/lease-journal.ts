@@ -4,6 +4,7 @@ import {
   decode,
   digestOf,
   encode,
+  errorCode,
   errorText,
   getOrInsert,
   type LeaseId,
@@ -15,6 +16,7 @@ import { MAX_MANIFEST_BYTES, type SignedManifest, verifyManifest } from '../prot
 import { agreedCheckpointAssignmentSchema } from '../protocol/messages.ts'
 import { MAX_EMBEDDED_OUTPUT_BYTES } from '../protocol/names.ts'
 import { isRetained } from './admitted.ts'
+import { consentRefusal } from './consent-admission.ts'
 import type { WorkerContext } from './context.ts'
 import { type CommittedResult, type LeaseData, permitOf } from './lease-data.ts'
 import type { WorkerLease } from './state.ts'
@@ -51,10 +53,16 @@ export interface RestoredLease
   extends Omit<LeaseRecord, 'manifest' | 'isInline' | 'result'>,
     Pick<LeaseData, 'signed' | 'bytes' | 'result'> {}
 
+interface StoredLease {
+  readonly record: LeaseRecord
+  readonly signed: SignedManifest
+}
+
 interface Entry {
   readonly consent: string
   /** Identifies what was written last. */
   version: string
+  stored?: StoredLease
   /** The unpin functions of the lease's inline input and output. */
   readonly pins: Map<Digest, () => void>
 }
@@ -66,6 +74,8 @@ interface Entry {
 export class LeaseJournal {
   readonly #context: WorkerContext
   readonly #entries = new Map<LeaseId, Entry>()
+  /** Results that are only on disk, because their consent is suspended or their output could not be read. */
+  readonly #deferred = new Map<LeaseId, StoredLease>()
   /** Records to write in the next transaction. Null deletes one. */
   readonly #changes = new Map<LeaseId, Uint8Array | null>()
   #flushing: Promise<void> | null = null
@@ -75,7 +85,7 @@ export class LeaseJournal {
     this.#context = context
   }
 
-  /** Loads the stored leases. Deletes those that are damaged, or that their consent no longer allows. */
+  /** Loads the stored leases. Defers the results that cannot be loaded now, and deletes the other unusable records. */
   async restore(): Promise<RestoredLease[]> {
     const { ledger, logger } = this.#context
     const manifests = new Map<string, SignedManifest>()
@@ -86,9 +96,53 @@ export class LeaseJournal {
         const signed = getOrInsert(manifests, toHex(record.manifest), () => verifyManifest(record.manifest))
         restored.push(await this.#load(record, signed))
       } catch (error) {
-        logger.warn({ lease, error: errorText(error) }, 'a stored task or result could not be restored')
+        if (errorCode(error) !== 'consent/suspended')
+          logger.warn({ lease, error: errorText(error) }, 'a stored task or result could not be restored')
+        if (this.defer(lease, errorCode(error))) continue
         this.forget(lease)
         this.#changes.set(lease, null)
+      }
+    }
+    return restored
+  }
+
+  /**
+   * Leaves a lease's result on disk for `restoreDeferred`. Returns false if no result is stored.
+   * @param code the error that prevents its use; a consent error is returned to reveal requests meanwhile
+   */
+  defer(lease: LeaseId, code = 'compute/internal'): boolean {
+    const entry = this.#entries.get(lease)
+    if (!entry?.stored?.record.result) return false
+    this.#entries.delete(lease)
+    for (const unpin of entry.pins.values()) unpin()
+    this.#deferred.set(lease, entry.stored)
+    this.#context.endedLeases.add(lease, entry.stored.signed.manifest.requester, code)
+    return true
+  }
+
+  isDeferred(lease: LeaseId): boolean {
+    return this.#deferred.has(lease)
+  }
+
+  /** Loads the deferred results that are usable again. Deletes those whose consent or campaign has ended. */
+  async restoreDeferred(): Promise<RestoredLease[]> {
+    const { clock, gated, endedLeases } = this.#context
+    const restored: RestoredLease[] = []
+    for (const [lease, { record, signed }] of [...this.#deferred]) {
+      const refusal = consentRefusal(this.#context, signed.manifest, record.consent)
+      const isExpired = clock.now() >= signed.manifest.deadline
+      if (refusal === 'consent/suspended' && !isExpired) continue
+      this.#deferred.delete(lease)
+      if (refusal !== null || isExpired) {
+        this.#changes.set(lease, null)
+        if (record.result !== null) gated.discard(record.consent, record.result.outputDigest)
+        continue
+      }
+      try {
+        restored.push(await this.#load(record, signed))
+        endedLeases.delete(lease)
+      } catch (error) {
+        this.defer(lease, errorCode(error))
       }
     }
     return restored
@@ -140,6 +194,7 @@ export class LeaseJournal {
     await this.save(this.#context.leases.all())
     for (const { pins } of this.#entries.values()) for (const unpin of pins.values()) unpin()
     this.#entries.clear()
+    this.#deferred.clear()
   }
 
   async #stage(lease: WorkerLease): Promise<void> {
@@ -160,17 +215,19 @@ export class LeaseJournal {
       if (!isCurrent) return
     }
     entry.version = version
-    this.#changes.set(lease.id, encode(toRecord(lease, data)))
+    entry.stored = { record: toRecord(lease, data), signed: data.signed }
+    this.#changes.set(lease.id, encode(entry.stored.record))
   }
 
   async #load(record: LeaseRecord, signed: SignedManifest): Promise<RestoredLease> {
     const { gated } = this.#context
     const permit = permitOf({ signed, consent: record.consent })
-    const { pins } = this.#entryOf(record.lease, record.consent)
+    const entry = this.#entryOf(record.lease, record.consent)
+    entry.stored = { record, signed }
     const read = async (digest: Digest): Promise<Uint8Array> => {
       if (digest === EMPTY_DIGEST) return new Uint8Array()
       const bytes = required(await gated.kept(permit, digest))
-      pins.set(digest, required(await gated.pin(permit, digest, bytes.byteLength)))
+      entry.pins.set(digest, required(await gated.pin(permit, digest, bytes.byteLength)))
       return bytes
     }
     if (record.result === null)
@@ -190,7 +247,7 @@ export class LeaseJournal {
 
 function required<T>(block: T | undefined): T {
   if (block === undefined)
-    throw new AskeeError('compute/missing-block', 'its input or output is missing or damaged')
+    throw new AskeeError('compute/missing-block', 'its input or output is missing, damaged or unreadable')
   return block
 }
 

@@ -91,6 +91,8 @@ export class Outbox {
   }
 
   push(notice: OutboxNotice): void {
+    // A result returns when its suspended consent is resumed.
+    if (notice.type === 'commitment') this.#cancelled.delete(notice.lease)
     this.#queue.push(notice)
     if (this.#running) return
     this.#running = true
@@ -143,12 +145,12 @@ export class Outbox {
     }
   }
 
-  /** Filters out expired and cancelled notices, and drops the leases of the expired ones. */
+  /** Filters out expired, cancelled and repeated notices, and drops the leases of the expired ones. */
   #current(batch: readonly OutboxNotice[]): OutboxNotice[] {
     const now = this.#context.clock.now()
     const expired = batch.filter(({ until }) => now >= until).map(({ lease }) => lease)
     this.#context.leases.drop(this.target.requester, expired)
-    return batch.filter(
+    return [...new Map(batch.map((notice) => [notice.lease, notice])).values()].filter(
       ({ type, lease, until }) => now < until && (type === 'failure' || !this.#cancelled.has(lease)),
     )
   }

@@ -10,22 +10,35 @@ import type { WorkerLease } from './state.ts'
 
 /** Takes up the leases and results from before a restart. It needs no network: heartbeats later notify the requesters. */
 export async function restoreLeases(context: ExecutionContext): Promise<void> {
-  const { journal, saved, leases, leaseData, storage, clock } = context
+  const { journal, saved } = context
   const stored = new Map((await journal.restore()).map((record) => [record.lease, record]))
   // Earlier versions stored a lease only with its checkpoint.
   for (const { manifest, left, ...task } of saved.read()) {
-    if (stored.has(task.lease)) continue
+    if (stored.has(task.lease) || journal.isDeferred(task.lease)) continue
     const unknown = { checkpoint: null, isBuffered: false, receipts: [], result: null }
     stored.set(task.lease, { ...task, ...unknown, signed: verifyManifest(manifest), expiresIn: left })
   }
+  addRestoredLeases(context, stored.values())
+}
+
+/** Takes up the stored results whose consent was resumed, or whose output has become readable. */
+export async function restoreDeferredResults(context: ExecutionContext): Promise<void> {
+  const records = await context.journal.restoreDeferred()
+  if (records.length > 0) addRestoredLeases(context, records)
+}
+
+function addRestoredLeases(context: ExecutionContext, records: Iterable<RestoredLease>): void {
+  const { journal, saved, leases, leaseData, storage, clock } = context
   const now = clock.now()
   const restored: WorkerLease[] = []
-  for (const record of stored.values()) {
+  for (const record of records) {
     const { signed, consent, task, input, bytes, checkpoint, result } = record
     const lease = toLease(record, now)
-    if (now >= lease.deadline || consentRefusal(context, signed.manifest, consent) !== null) {
+    const refusal = consentRefusal(context, signed.manifest, consent)
+    // A requester could have reused the id of a deferred lease for another task.
+    if (now >= lease.deadline || refusal !== null || leases.get(lease.id) !== undefined) {
       result?.release()
-      journal.forget(lease.id)
+      if (refusal !== 'consent/suspended' || !journal.defer(lease.id, refusal)) journal.forget(lease.id)
       saved.detach(lease)
       continue
     }

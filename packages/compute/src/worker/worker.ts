@@ -42,7 +42,7 @@ import { createNonceSource } from './nonces.ts'
 import { OfferService } from './offer-service.ts'
 import { OutboxRegistry } from './outbox.ts'
 import { Prefetcher } from './prefetcher.ts'
-import { restoreLeases } from './restore.ts'
+import { restoreDeferredResults, restoreLeases } from './restore.ts'
 import { assertRevealable, revealResults } from './reveal.ts'
 import { SavedTaskStore } from './saved-tasks.ts'
 import { SharedImageCache } from './shared-images.ts'
@@ -75,6 +75,7 @@ class VolunteerWorker implements Worker {
   #limits: SlotLimits
   #abort = new AbortController()
   #ledger: Ledger | null = null
+  #restoring: Promise<void> | null = null
   #stopBeating = (): void => {}
   #lastBeat: Timestamp | null = null
 
@@ -183,7 +184,7 @@ class VolunteerWorker implements Worker {
   async stop(): Promise<void> {
     const { leaseData, leases, journal, prefetcher, images, saved, storage, cpuTimeTracker } = this.#context
     this.#stopBeating()
-    await this.#saveAndHandOver()
+    await Promise.all([this.#saveAndHandOver(), this.#restoring])
     for (const clean of this.#cleanup.splice(0)) clean()
     this.#abort.abort(new AskeeError('compute/stopped', 'the worker has stopped'))
     await journal.close()
@@ -340,6 +341,7 @@ class VolunteerWorker implements Worker {
       const { lease, requester, code, until } = effect
       endedLeases.add(lease, requester, code)
       this.#onLeaseRefused(requester, code)
+      if (code === 'consent/suspended' && journal.defer(lease, code)) return
       this.#outboxes.of(effect).push({ type: 'failure', lease, code, until })
     } else if (effect.type === 'forget') {
       const data = leaseData.forget(
@@ -416,6 +418,11 @@ class VolunteerWorker implements Worker {
       )
     })
     this.#heartbeats.beat()
+    this.#restoring ??= restoreDeferredResults(this.#context)
+      .catch((error: unknown) => logger.warn({ error: errorText(error) }, 'a result could not be restored'))
+      .finally(() => {
+        this.#restoring = null
+      })
     journal.flush()
     prefetcher.update()
     void lostWork.flush()
