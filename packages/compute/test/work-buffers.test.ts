@@ -17,9 +17,13 @@ class Driver extends CoordinatorDriver {
     for (const name of names) this.arrive(name)
   }
 
-  arrive(name: string, features: ('long-tasks' | 'work-buffer')[] = ['long-tasks', 'work-buffer']): void {
+  arrive(
+    name: string,
+    features: ('long-tasks' | 'work-buffer')[] = ['long-tasks', 'work-buffer'],
+    consentExpires = 90 * DAY,
+  ): void {
     const node = name as NodeId
-    const terms = { consent: 'c', consentExpires: 90 * DAY, reputation: 1, slots: 1, queue: 256 }
+    const terms = { consent: 'c', consentExpires, reputation: 1, slots: 1, queue: 256 }
     this.feed({ type: 'offered', node, operator: node, ...terms, features, replaces: null })
   }
 
@@ -76,6 +80,17 @@ describe("a volunteer's buffer", () => {
     driver.start().finish(driver.held('a').slice(0, 2))
     driver.round()
     expect([driver.held('a').length, driver.held('older').length]).toEqual([17, 2])
+  })
+
+  it('CMP-13 holds only the tasks that can finish before the consent expires, and grows with a renewal', () => {
+    const driver = new Driver('', { count: 100 })
+    driver.arrive('a', undefined, 10.5 * HOUR)
+    driver.start().finish(driver.held('a').slice(0, 2))
+    driver.round()
+    expect(driver.held('a')).toHaveLength(10)
+    driver.arrive('a')
+    driver.round()
+    expect(driver.held('a')).toHaveLength(17)
   })
 
   it('CMP-13 is not filled beyond what the volunteer refused', () => {

@@ -57,6 +57,11 @@ export function fullBufferSize(state: CoordinatorState, node: NodeRecord): numbe
   return Math.min(Math.ceil(node.slots * perSlot), node.bufferLimit, Math.floor(QUEUE_FRACTION * node.queue))
 }
 
+/** How many tasks the node is expected to finish before its consent expires. */
+export function tasksWithinConsent({ state, now }: StepContext, node: NodeRecord): number {
+  return node.slots * Math.floor((node.consentExpires - now) / expectedTaskTime(state))
+}
+
 /** The number of leases for each slot if the remaining work were spread evenly over these nodes. */
 export function fairLeasesPerSlot(state: CoordinatorState, nodes: readonly NodeRecord[]): number {
   let work = (state.config.count - state.nextFresh) * state.plan.expectedReplicas + state.retry.size

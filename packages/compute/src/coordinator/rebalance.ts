@@ -1,7 +1,7 @@
 import type { Milliseconds } from '@askee/core'
 import { drawAuditEarly } from './audits.ts'
 import { backUpLateReplicas } from './backups.ts'
-import { fairLeasesPerSlot, fullBufferSize } from './buffers.ts'
+import { fairLeasesPerSlot, fullBufferSize, tasksWithinConsent } from './buffers.ts'
 import type { StepContext } from './context.ts'
 import { evaluateTask } from './decision.ts'
 import type { EventOf } from './events.ts'
@@ -44,7 +44,7 @@ export function rebalance(ctx: StepContext, event: EventOf<'assign'>): void {
   for (const node of nodes) {
     if (node.bufferLimit === undefined) continue
     const share = Math.max(node.slots, Math.round(perSlot * node.slots))
-    buffers.set(node.id, Math.min(share, fullBufferSize(state, node)))
+    buffers.set(node.id, Math.min(share, fullBufferSize(state, node), tasksWithinConsent(ctx, node)))
     if (node.inFlight > EXCESS_FACTOR * Math.max(share, node.window)) recallExcess(ctx, node, share)
   }
   if (buffers.size > 0) verification.assign(ctx, { ...event, entropy: `${event.entropy}/buffers`, buffers })
