@@ -74,13 +74,15 @@ export function createGovernorService(
 ): GovernorService {
   const { clock, timers, init } = base
   let isDraining = false
+  /** The worker starts before this service, and must not run its stored tasks until the rules apply. */
+  let hasRules = false
   const file = openStateFile(base, 'governor', stateSchema)
   const governor = createGovernor({
     clock,
     admit(work) {
       if (work === 'frozen') freezer?.freeze()
       else freezer?.thaw()
-      worker.admit(work)
+      worker.admit(hasRules ? work : 'nothing')
     },
     memory: {
       read(): UserOverride | null {
@@ -128,6 +130,9 @@ export function createGovernorService(
       applyLimits()
       governor.report('safety', safetyReports())
       governor.report('rules', rules)
+      if (hasRules) return
+      hasRules = true
+      worker.admit(governor.verdict().admitted)
     },
   })
 

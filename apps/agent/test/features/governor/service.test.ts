@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createControlClient, type EventView } from '@askee/client'
 import { errorCode } from '@askee/core'
-import { afterAll, afterEach, describe, expect, it } from 'vitest'
+import { afterAll, afterEach, describe, expect, it, vi } from 'vitest'
 import { type Agent, DEFAULT_AGENT_INIT, startAgent } from '../../../src/index.ts'
 
 const dataDirectory = mkdtempSync(join(tmpdir(), 'askee-governing-'))
@@ -35,6 +35,19 @@ async function next(events: AsyncGenerator<EventView>): Promise<EventView> {
 }
 
 describe('the governor service', () => {
+  it('GOV-4 admits no work while the worker restores its tasks, before the rules are loaded', async () => {
+    await start()
+    const worker: Agent['worker'] = Object.getPrototypeOf(agent?.worker)
+    await agent?.stop()
+    const [admit, restore] = [vi.spyOn(worker, 'admit'), vi.spyOn(worker, 'start')]
+    await start()
+    const [restoredAt = 0] = restore.mock.invocationCallOrder
+    const lastBefore = admit.mock.invocationCallOrder.findLastIndex((order) => order < restoredAt)
+    expect(admit.mock.calls[lastBefore]).toEqual(['nothing'])
+    expect(admit.mock.calls.at(-1)).not.toEqual(['nothing'])
+    vi.restoreAllMocks()
+  })
+
   it('DSH-2 GOV-4 streams every state change, including those that a client missed while disconnected', async () => {
     const client = await start()
     const [first, second] = [new AbortController(), new AbortController()]
