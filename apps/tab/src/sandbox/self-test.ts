@@ -25,7 +25,7 @@ export function summarizeResult(result: { output: Uint8Array; trap: string | nul
 
 /**
  * Checks that this browser computes what agents compute. Otherwise its visitor would be accused of lying.
- * @throws AskeeError `tab/engine`
+ * @throws AskeeError `tab/engine`, or `fault/*` if the test could not run
  */
 export async function assertEngineAgrees(
   executor: Pick<Executor, 'execute'>,
@@ -39,6 +39,9 @@ export async function assertEngineAgrees(
       // The runner can be reused once its usage has been read.
       await execution.usage()
       if (mayFault && outcome.kind === 'fault' && outcome.code === 'fault/engine') continue
+      // A lack of time or memory proves nothing about the engine, and a refusal erases the visitor's work.
+      if (outcome.kind === 'fault' && !['fault/engine', 'fault/module'].includes(outcome.code))
+        throw new AskeeError(outcome.code, outcome.message)
       const received =
         outcome.kind === 'completed' ? summarizeResult(outcome.result) : JSON.stringify(outcome)
       if (received !== expected)
