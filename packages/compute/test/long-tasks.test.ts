@@ -212,6 +212,18 @@ describe('a task that fails on volunteers', () => {
     expect(driver.task().outcome).toBeNull()
   })
 
+  it('WSM-1 waits for an offline agent however many tabs cannot compute it, and blames no tab', () => {
+    const driver = new Driver(['a', 'b', 'c', 'd', 'agent'], { f: 0 })
+    driver.feed({ type: 'departed', node: 'agent' as NodeId, reason: 'disconnected' })
+    const attempts = driver.run(HOUR, 'fault/browser-limit')
+    expect(driver.task().outcome).toBeNull()
+    expect(attempts).toBe(4)
+    expect(observationForLostLease('fault/browser-limit')).toBeUndefined()
+    driver.arrive('agent')
+    driver.vote(driver.assign(), () => 'x')
+    expect(driver.task().outcome?.kind).toBe('accepted')
+  })
+
   it('CMP-4 waits five minutes for a volunteer with more memory before it becomes undecidable', () => {
     const driver = new Driver(['a', 'b', 'c', 'd'], { f: 0 })
     expect(driver.run(4 * MINUTE, 'consent/task-memory')).toBe(4)

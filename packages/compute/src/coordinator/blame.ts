@@ -1,11 +1,11 @@
-import { classifyFailure, isVolunteerLimitCode } from './failures.ts'
+import { BROWSER_LIMIT_CODE, classifyFailure, isVolunteerLimitCode } from './failures.ts'
 
 /**
  * Who or what is to blame for a lost lease, and what follows for its node.
  * - `failure`: the node is at fault. The loss counts as a failure of the task, and against the node's attempts at that task.
  * - `strike`: the node or the network is at fault. The node gets less work and a backoff, but is never excluded.
  * - `rest`: the node is overloaded, and gets a backoff.
- * - `misfit`: the node's consent can never allow this task. The node's backoff grows until it completes another task.
+ * - `misfit`: the node's consent or browser can never allow this task. The node's backoff grows until it completes another task.
  * - `away`: the node is unreachable or its tasks are frozen. The result still counts if the node returns in time.
  * - `none`: the node is not at fault.
  */
@@ -44,7 +44,12 @@ const ABSENCES: ReadonlySet<string> = new Set([
   'interrupted',
 ])
 /** Loss reasons that come from normal use of a volunteer's machine, and carry no penalty. */
-const BLAMELESS: ReadonlySet<string> = new Set(['frozen', 'interrupted', 'compute/queued'])
+const BLAMELESS: ReadonlySet<string> = new Set([
+  'frozen',
+  'interrupted',
+  'compute/queued',
+  BROWSER_LIMIT_CODE,
+])
 const UNATTRIBUTED: ReadonlySet<string> = new Set(['accused', 'not-needed', 'undelivered'])
 
 /**
@@ -54,10 +59,10 @@ const UNATTRIBUTED: ReadonlySet<string> = new Set(['accused', 'not-needed', 'und
  * @param reason the requester's loss reason, or an error code from the worker or the mesh
  */
 export function classifyLeaseLoss(reason: string): LeaseLossCategory {
+  if (reason === 'consent/storage-never' || isVolunteerLimitCode(reason)) return 'misfit'
   if (FAILURES.has(reason) || /^(fault|wasm|codec|signature)\//.test(reason)) return 'failure'
   if (OVERLOADS.has(reason)) return 'rest'
   if (ABSENCES.has(reason)) return 'away'
-  if (reason === 'consent/storage-never' || isVolunteerLimitCode(reason)) return 'misfit'
   if (UNATTRIBUTED.has(reason) || reason.startsWith('consent/')) return 'none'
   return 'strike'
 }

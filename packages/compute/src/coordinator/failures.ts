@@ -25,6 +25,8 @@ export interface TaskFailure {
 /** Error code for a task that exceeded a volunteer's time limit, where that limit is lower than the campaign's. */
 export const VOLUNTEER_TIME_LIMIT_CODE = 'consent/task-time'
 export const VOLUNTEER_MEMORY_LIMIT_CODE = 'consent/task-memory'
+/** Error code for a task that an agent may well compute: a browser has a smaller stack, and leaves some traps unclear. */
+export const BROWSER_LIMIT_CODE = 'fault/browser-limit'
 
 const MESSAGES: Readonly<Record<FailureCause, string>> = {
   time: 'the task exceeded its time limit',
@@ -56,7 +58,7 @@ export function attemptsUsedByFailure(code: string): number {
 }
 
 export function isVolunteerLimitCode(code: string): boolean {
-  return code === VOLUNTEER_TIME_LIMIT_CODE || code === VOLUNTEER_MEMORY_LIMIT_CODE
+  return [VOLUNTEER_TIME_LIMIT_CODE, VOLUNTEER_MEMORY_LIMIT_CODE, BROWSER_LIMIT_CODE].includes(code)
 }
 
 /** Records a task failure that a worker reported, for the campaign report and for deciding when to give up. */

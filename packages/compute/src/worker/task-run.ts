@@ -6,7 +6,11 @@ import type {
   RunningTaskHandle,
   SharedImageReader,
 } from '@askee/sandbox'
-import { VOLUNTEER_MEMORY_LIMIT_CODE, VOLUNTEER_TIME_LIMIT_CODE } from '../coordinator/failures.ts'
+import {
+  BROWSER_LIMIT_CODE,
+  VOLUNTEER_MEMORY_LIMIT_CODE,
+  VOLUNTEER_TIME_LIMIT_CODE,
+} from '../coordinator/failures.ts'
 import type { CheckpointExchange } from './checkpoint-exchange.ts'
 import { planNextCheckpoint, shouldReportCheckpoint } from './checkpoint-policy.ts'
 import type { StoredCheckpoint } from './checkpoint-store.ts'
@@ -136,6 +140,8 @@ export class TaskRun {
         { lease: lease.id, ...this.#position(spent), checkpoint: null },
         signal,
       )
+      if (outcome.code === 'fault/engine' && this.#context.executor.describe().name === 'browser')
+        throw new AskeeError(BROWSER_LIMIT_CODE, outcome.message)
       this.#assertWithinOwnLimits(outcome.code)
     }
     return { outcome, spent }
