@@ -205,3 +205,21 @@ it('STO-1 a worker accepts no lease and reveals no result while a rollback is no
   isAwaiting = false
   expect((await requester.wait(id)).tasks).toMatchObject([{ state: 'accepted' }])
 })
+
+it('CMP-14 a worker offers again if it refused a lease before its offer was answered', async () => {
+  const refused = Promise.withResolvers<void>()
+  let offers = 0
+  const wrapMesh = (mesh: Mesh): Mesh =>
+    overrideMethods(mesh, {
+      async request(to, protocol, ...rest) {
+        const response = await mesh.request(to, protocol, ...rest)
+        if (protocol === COMPUTE_PROTOCOL_IDS.featuredOffer && offers++ === 0) await refused.promise
+        return response
+      },
+    })
+  const requester = await cluster.requester()
+  requester.onEvent(({ type }) => type === 'lease-lost' && refused.resolve())
+  await cluster.volunteer(honestTask, { wrapMesh, isAwaitingWitness: () => true })
+  await requester.submit(createCampaignSpec(1, { f: 0 }))
+  await expect.poll(() => offers, { timeout: 15_000 }).toBeGreaterThan(1)
+})

@@ -72,6 +72,8 @@ export class OfferService {
   readonly #extensions = new BoundedMap<CampaignId, SignedManifest>(MAX_EXTENSIONS)
   /** Campaigns with an offer in flight, so that repeated announcements do not duplicate it. */
   readonly #inFlight = new Set<CampaignId>()
+  /** The requester of each offer in flight that is still valid. A lease may be refused before the offer's response arrives. */
+  readonly #unanswered = new Map<CampaignId, NodeId>()
   readonly #registrations = new BoundedMap<CampaignId, Registration>(MAX_REGISTRATIONS)
   /** The requester of each unanswered offer that lists this node's features. Only these may ask for its software claims. */
   readonly #pending: NodeId[] = []
@@ -120,6 +122,9 @@ export class OfferService {
 
   /** Makes the next announcement of a requester, or of any, lead to an offer even if nothing in it has changed. */
   invalidate(peer?: NodeId): void {
+    for (const [campaign, requester] of this.#unanswered) {
+      if (peer === undefined || peer === requester) this.#unanswered.delete(campaign)
+    }
     for (const [campaign, { requester }] of this.#registrations) {
       if (peer === undefined || peer === requester) this.#registrations.delete(campaign)
     }
@@ -192,6 +197,7 @@ export class OfferService {
       )
     } finally {
       this.#inFlight.delete(signed.id)
+      this.#unanswered.delete(signed.id)
     }
   }
 
@@ -213,6 +219,7 @@ export class OfferService {
 
   /** Records an accepted offer or pause notice. */
   #register({ id, manifest: { requester } }: SignedManifest, terms: string): void {
+    if (!this.#unanswered.has(id)) return
     const known = this.#registrations.get(id)
     const refreshAfter = known?.terms === terms ? Math.min(MAX_REFRESH, 2 * known.refreshAfter) : MIN_REFRESH
     this.#registrations.set(id, { requester, terms, sentAt: this.#context.clock.monotonic(), refreshAfter })
@@ -235,6 +242,7 @@ export class OfferService {
     if (covering === undefined) return 'done'
     const { token, conduct } = covering
     const terms = this.#termsOf(signed)
+    this.#unanswered.set(campaign, requester)
     if (isPaused()) {
       if (!this.#acceptsPausedNotice(signed)) return 'done'
       await request('paused', { v: 1, campaign, token })
