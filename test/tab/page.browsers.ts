@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { basename, extname, join } from 'node:path'
+import { extname, join } from 'node:path'
 import type { Page } from 'playwright-core'
 import { expect, it, onTestFinished } from 'vitest'
 import { findAccessibilityViolations } from '../e2e/browser/chromium.ts'
@@ -30,16 +30,16 @@ const DEVICE = `
   Object.defineProperty(navigator.connection, 'type', { value: 'cellular' })
   globalThis.setCharging = (charging) => Object.assign(battery, { charging }).dispatchEvent(new Event('chargingchange'))`
 
-/** Publishes an invitation page on a web server that sends no special headers. */
-async function publish(browser: BrowserName = 'Chromium') {
+/** Publishes an invitation page in a folder of a web server that sends no special headers, and opens the poster's address. */
+async function publish(browser: BrowserName = 'Chromium', ...options: string[]) {
   const mesh = createFixture()
   const relay = await startServer(mesh, 'relay')
   const requester = await mesh.host('requester', tcpAddresses(relay), { network: 'public' })
   await expect.poll(async () => (await requester.client.status()).addresses.join()).toContain('p2p-circuit')
-  const site = join(mesh.directory, 'site')
-  await invite(mesh, '--page', site, '--url', 'https://lab.example/')
+  const site = join(mesh.directory, 'help')
+  const poster = await invite(mesh, '--page', site, '--url', 'https://lab.example/help/', ...options)
   const server = createServer(({ url = '/' }, response) => {
-    const file = join(site, basename(url) || 'index.html')
+    const file = join(mesh.directory, url.replace(/\/$/, '/index.html'))
     response.setHeader('content-type', TYPES[extname(file)] ?? 'application/octet-stream')
     readFile(file).then(
       (content) => response.end(content),
@@ -49,7 +49,8 @@ async function publish(browser: BrowserName = 'Chromium') {
   await once(server.listen(0, '127.0.0.1'), 'listening')
   onTestFinished(() => void server.close())
   const page = await (await launchBrowser(browser)).newPage()
-  await page.goto(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`)
+  const { port } = server.address() as AddressInfo
+  await page.goto(poster.url.replace('https://lab.example', `http://127.0.0.1:${port}`))
   return { mesh, requester, site, page }
 }
 
@@ -71,6 +72,8 @@ async function inspect(page: Page, name: string): Promise<void> {
 it.each(BROWSERS)('DSK-3 %s computes from a static website, through a relay', async (browser) => {
   const { mesh, page } = await publish(browser)
   await agree(page)
+  await waitForHeadline(page, 'Waiting for work')
+  await page.reload()
   await waitForHeadline(page, 'Waiting for work')
   await runLua(mesh, { tasks: 2 })
   await stopAndErase(page)
@@ -152,6 +155,12 @@ it('DSK-3 askee serve --no-tab turns the offer off', async () => {
   await startServer(mesh, 'requester', '--no-tab')
   const page = await (await launchBrowser('Chromium')).newPage()
   await page.goto((await invite(mesh)).url)
+  await page.getByRole('link', { name: 'Open in Askee' }).waitFor()
+  expect(await page.getByText('Help in this tab').count()).toBe(0)
+})
+
+it('DSK-3 askee invite create --no-tab turns the offer off', async () => {
+  const { page } = await publish('Chromium', '--no-tab')
   await page.getByRole('link', { name: 'Open in Askee' }).waitFor()
   expect(await page.getByText('Help in this tab').count()).toBe(0)
 })
