@@ -116,7 +116,7 @@ describe('the explanation of why a campaign expired', () => {
     }
   })
 
-  it('CON-5 CMP-3 tells a suspended consent from one that was revoked or has expired', () => {
+  it('CON-5 CMP-3 distinguishes a suspended consent from one that was revoked or has expired', () => {
     for (const end of ['consent/suspended', 'consent/revoked', 'consent/expired']) {
       const driver = new CoordinatorDriver({ f: 0 })
       driver.join('a')
