@@ -118,6 +118,9 @@ describe('askee consent', () => {
     const running = async (): Promise<boolean> =>
       (await worker.client.status()).worker.leases.some(({ state }) => state === 'running')
     await waitForCondition('a task runs', running)
+    const compiled = join(mesh.directory, 'worker', 'compiled')
+    if ((await worker.client.status()).executor.name === 'native')
+      await waitForCondition('its code is cached', async () => filesIn(compiled).length > 0)
     const blocks = join(mesh.directory, 'worker', 'blocks')
     expect(filesIn(blocks)).not.toEqual([])
     const held = (await worker.client.consents()).find(({ live }) => live)
@@ -126,7 +129,7 @@ describe('askee consent', () => {
     expect(revoked.erasedBlocks).toBeGreaterThan(0)
     expect(revoked.killMs).toBeGreaterThan(0)
     expect(filesIn(blocks)).toEqual([])
-    expect(filesIn(join(mesh.directory, 'worker', 'compiled'))).toEqual([])
+    expect(filesIn(compiled)).toEqual([])
     expect((await worker.client.status()).worker.leases).toEqual([])
     await worker.kill()
     const again = await mesh.host('worker', requester.addresses)

@@ -1,6 +1,6 @@
 import { AskeeError, digestOf, type Milliseconds } from '@askee/core'
 import type { ExecutionOutcome, RunningTaskHandle, TaskResult } from '@askee/sandbox'
-import { surveyModule } from '@askee/wasm'
+import { referenceDigestOf, surveyModule } from '@askee/wasm'
 import type { ReplayableTask } from '../disputes/replay.ts'
 import { requiresZkProof } from '../protocol/manifest.ts'
 import { MAX_EMBEDDED_OUTPUT_BYTES, MAX_INPUT_BYTES } from '../protocol/names.ts'
@@ -126,7 +126,7 @@ export async function prepareReplay(
   return {
     module: programDigestOf(manifest),
     bytes: module.bytes,
-    ...(isConverted && { converted: module.digest }),
+    ...(isConverted && { converted: referenceDigestOf(module.bytes) }),
     input,
     fuel: manifest.resources.fuel,
     async run(variant, range) {

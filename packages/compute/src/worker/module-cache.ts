@@ -1,4 +1,5 @@
-import { instrumentInThread, referenceDigestOf, surveyModule } from '@askee/wasm'
+import { digestOf } from '@askee/core'
+import { instrumentInThread, surveyModule } from '@askee/wasm'
 import { readMemoryGuardLimit } from '../protocol/memory-guard.ts'
 import { MAX_MODULE_BYTES } from '../protocol/names.ts'
 import { Semaphore } from '../semaphore.ts'
@@ -66,6 +67,6 @@ export class ModuleCache {
     const { bytes, withoutCheckpoints: reason } = await this.#passes.use(1, pass, signal)
     if (reason !== undefined) logger.warn({ module, reason }, 'tasks of this module have no checkpoints')
     const entry = surveyModule(fetched).exports.includes('run') ? 'run' : 'step'
-    return { bytes, digest: referenceDigestOf(bytes), memoryBytes, entry }
+    return { bytes, digest: digestOf(bytes), memoryBytes, entry }
   }
 }

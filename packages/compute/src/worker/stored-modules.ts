@@ -13,9 +13,10 @@ import { boundedBytesField, digestField } from '../protocol/fields.ts'
 import type { WorkerContext } from './context.ts'
 import type { Permit } from './gated-work.ts'
 
-/** A module that passed admission, and the digest of its unoptimized form. */
+/** A module that passed admission. */
 export interface InstrumentedModule {
   readonly bytes: Uint8Array
+  /** The digest of `bytes`, under which the executor caches compiled code. */
   readonly digest: Digest
   /** Maximum size of the module's linear memory. */
   readonly memoryBytes: number
