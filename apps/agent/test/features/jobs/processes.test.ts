@@ -1,10 +1,11 @@
 import { readFileSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
 import { expect, it, onTestFinished } from 'vitest'
 import { listDescendants } from '../../../../../packages/sandbox/bench/processes.ts'
 import { AgentMeshFixture, TEST_CONSENT_PURPOSE } from '../../../../../test/e2e/mesh.ts'
 import { compileModules } from '../../../../../test/e2e/modules.ts'
 
-it.skipIf(process.platform !== 'linux')('DSH-1 a job from the window starts no second process', async () => {
+it.skipIf(process.platform !== 'linux')('DSH-1 a job from the window starts no Node process', async () => {
   const mesh = new AgentMeshFixture()
   const modules = await compileModules(['echo'])
   onTestFinished(() => mesh.stop())
@@ -19,5 +20,11 @@ it.skipIf(process.platform !== 'linux')('DSH-1 a job from the window starts no s
   // Without volunteers, the job keeps waiting for its results.
   await expect.poll(() => client.job(id)).toMatchObject({ state: 'running', campaigns: [expect.any(String)] })
 
-  expect(listDescendants(pid).filter((child) => !before.includes(child))).toEqual([])
+  const started = listDescendants(pid).filter((child) => !before.includes(child))
+  const commands = await Promise.all(started.map(commandOf))
+  // The sleep inhibitor is a child too, and shows the agent's command between its fork and exec.
+  const own = await commandOf(pid)
+  expect(commands.filter((command) => command !== own && /^[^\0]*node\0/.test(command))).toEqual([])
 })
+
+const commandOf = (pid: number) => readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')
