@@ -202,10 +202,14 @@ describe('the checkpoint schedule', () => {
     (rate) => {
       const [slow, fast] = [checkpoints(rate), checkpoints(3 * rate)]
       expect(slow.length).toBeGreaterThanOrEqual(60)
-      expect(slow.length).toBeLessThanOrEqual(121)
+      expect(slow.length).toBeLessThanOrEqual(122)
       expect(slow).toEqual(expect.arrayContaining(fast.slice(1, 15)))
     },
   )
+
+  it('WSM-5 replicas of usual speeds share their first checkpoint', () => {
+    expect(checkpoints(2.7e6)[0]).toBe(checkpoints(1e7)[0])
+  })
 
   it('NET-5 reports checkpoints no more often than a large pool sends heartbeats', () => {
     const reported = checkpoints(2.7e6).filter((fuel, i, all) =>

@@ -17,6 +17,11 @@ const CHEAP_BYTES = 64 * 1024 ** 2
 /** Caps the factor by which large checkpoints lengthen the fuel interval, so that a task is still saved every few minutes. */
 const MAX_FUEL_SCALE = 4
 const MAX_PERIOD_SCALE = 2
+/**
+ * Fuel per millisecond, assumed until a task's speed is known. It errs on the slow side, because a stop by the clock ends the
+ * task's process and yields a checkpoint that no replica shares.
+ */
+const INITIAL_FUEL_RATE = 2.5e6
 
 /** An interrupted task is checkpointed only if it has this much unsaved CPU time. Less work is as quick to redo as to save. */
 export const MIN_CPU_TIME_TO_CHECKPOINT: Milliseconds = 500
@@ -55,8 +60,7 @@ export function shouldReportCheckpoint(
 
 /** Halves a fuel interval until the task, at its average speed, covers it within `period`. */
 function shortenToFit(longest: bigint, { fuel, cpuTime }: Position, period: Milliseconds): bigint {
-  if (!cpuTime || fuel === 0n) return longest
-  const reachable = (Number(fuel) / cpuTime) * period
+  const reachable = (!cpuTime || fuel === 0n ? INITIAL_FUEL_RATE : Number(fuel) / cpuTime) * period
   let interval = longest
   while (interval > 1n && interval > reachable) interval /= 2n
   return interval
