@@ -1,8 +1,9 @@
 import type { ExecutionOutcome, RunningTaskHandle } from './executor.ts'
+import { isCrash } from './native/warden-frames.ts'
 
 /**
- * Runs a task a second time if its engine cannot compile the module. No instruction has run by then. The returned handle controls
- * whichever attempt is current, and a freeze, kill or checkpoint request carries over to the second.
+ * Runs a task a second time if its engine cannot compile the module, or crashes: V8 compiles while the task runs. The returned
+ * handle controls whichever attempt is current, and a freeze, kill or checkpoint request carries over to the second.
  * @param retry starts the task on another engine. If it rejects or resolves to null, the first fault is the outcome.
  */
 export function withCompilerFallback(
@@ -23,7 +24,8 @@ export function withCompilerFallback(
   }
 
   async function finish(outcome: ExecutionOutcome): Promise<ExecutionOutcome> {
-    if (isKilled || outcome.kind !== 'fault' || outcome.code !== 'fault/module') return outcome
+    if (isKilled || outcome.kind !== 'fault') return outcome
+    if (outcome.code !== 'fault/module' && !isCrash(outcome)) return outcome
     current = startSecond()
     return (await current).outcome
   }

@@ -19,7 +19,7 @@ const ON_V8 =
 
 /**
  * Runs each task on the engine that is expected to finish it sooner: V8 for large modules and long tasks, otherwise wasmtime,
- * which starts faster. If that engine cannot compile the module, the other one runs it.
+ * which starts faster. If that engine cannot compile the module or crashes, the other one runs it.
  * `describe()` reports wasmtime, and requests with `engine: 'described'` always run on wasmtime.
  * @param startV8 called on first use of V8; resolves to null if V8 cannot be sandboxed
  */
@@ -58,11 +58,13 @@ export function createFastestEngineExecutor(
     const executor = fallbacks.get(request.module) ?? (await fastestFor(request))
     // A retry would keep the checkpoint, which can take gigabytes, in memory for the whole run.
     if (request.resumeFrom !== undefined) return executor.execute(request)
-    return withCompilerFallback(await executor.execute(request), async () => {
+    const first = await executor.execute(request)
+    return withCompilerFallback(first, async () => {
       const other = executor === wasmtime ? await ensureV8() : wasmtime
       if (other === null) return null
       fallbacks.set(request.module, other)
-      return other.execute(request)
+      const wallTime = Math.max(1, Math.ceil(request.limits.wallTime - (await first.usage()).cpuTime))
+      return other.execute({ ...request, limits: { ...request.limits, wallTime } })
     })
   }
 

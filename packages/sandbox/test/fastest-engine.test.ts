@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { createFastestEngineExecutor } from '../src/fastest-engine.ts'
 import {
   createNativeExecutor,
@@ -7,6 +7,7 @@ import {
   type Executor,
   locateNativeBinaries,
 } from '../src/index.ts'
+import { decodeExitFrame } from '../src/native/warden-frames.ts'
 import {
   buildExecutionRequest,
   buildTaskFromInstructions,
@@ -86,6 +87,17 @@ describe.skipIf('missing' in binaries)('the executor that picks the faster engin
     const next = await executor.execute(buildExecutionRequest(module, LITTLE_MEMORY))
     expect(onV8).toBe(2)
     await next.outcome
+  })
+
+  it.for([
+    { signal: 5, kind: 'completed' },
+    { signal: 9, kind: 'fault' },
+  ])('SBX-3 falls back to wasmtime if V8 crashes, but not if it is killed: signal $signal', async ({ signal, kind }) => {
+    const fault = decodeExitFrame(Uint8Array.of(1, signal, 0, 0, 0, 0))
+    const ended = { outcome: Promise.resolve({ kind: 'fault', ...fault }), usage: async () => ({ cpuTime: 1 }) }
+    vi.spyOn(v8, 'execute').mockResolvedValueOnce(ended as never)
+    const module = await buildTaskFromInstructions(WRITE, LARGE)
+    expect(await executeToOutcome(executor, module)).toMatchObject({ kind })
   })
 
   it('SBX-3 reports the failed compiler if the task must run on wasmtime', async () => {

@@ -119,6 +119,11 @@ export function decodeExitFrame(payload: Uint8Array): Fault {
     : { code: 'fault/child-died', message: `the runner ended without a result: ${how}` }
 }
 
+/** Whether a fault from `decodeExitFrame` names SIGILL, SIGTRAP, SIGABRT, SIGBUS, SIGSEGV or SIGSYS, by their numbers on Linux. */
+export function isCrash({ code, message }: Fault): boolean {
+  return code === 'fault/child-died' && /signal (4|5|6|7|11|31)$/.test(message)
+}
+
 /** Converts a REFUSED frame to an error: `sandbox/policy`, `sandbox/tier` or `sandbox/start`. */
 export function decodeRefusedFrame(payload: Uint8Array): AskeeError {
   const text = new TextDecoder().decode(payload)
