@@ -68,15 +68,14 @@ function employIdleNodes(ctx: StepContext, idle: readonly NodeRecord[]): void {
   const openTask = (index: number): OpenTask[] =>
     state.tasks[index]?.status === 'open' ? [state.tasks[index]] : []
   const takeSlot = createSlotAllocator(ctx, idle)
-  const leases = indexes
-    .flatMap(openTask)
-    .flatMap(({ leases }) => leases.flatMap((id) => state.leases.get(id) ?? []))
+  const leases = leasesOfOpenTasks(ctx, indexes)
   // No slot waits for a node that has ignored a recall. Its tasks get backups instead.
   const unresponsive = new Set(leases.filter((lease) => isRecallIgnored(ctx, lease)).map(({ node }) => node))
   const movable = leases
     .filter((lease) => isMovable(ctx, lease))
-    .sort((a, b) => costOfMoving(ctx, a) - costOfMoving(ctx, b))
-  for (const lease of movable) {
+    .map((lease) => ({ lease, cost: costOfMoving(ctx, lease) }))
+    .sort((a, b) => a.cost - b.cost)
+  for (const { lease } of movable) {
     const [task] = openTask(lease.task)
     if (task === undefined || !(unresponsive.has(lease.node) || takeSlot(task) || (lease.away && !isEnding)))
       continue
@@ -87,10 +86,24 @@ function employIdleNodes(ctx: StepContext, idle: readonly NodeRecord[]): void {
     } else recallLease(ctx, lease)
   }
   if (isReconnecting(ctx)) return
-  for (const task of indexes.flatMap(openTask)) {
+  const started = leases.filter((lease) => lease.stage === 'live' && !isRecallable(ctx, lease))
+  for (const task of [...new Set(started.map(({ task }) => task))].flatMap(openTask)) {
     if (isEnding) drawAuditEarly(ctx, task)
     backUpLateReplicas(ctx, task, () => takeSlot(task))
   }
+}
+
+function leasesOfOpenTasks({ state }: StepContext, indexes: readonly number[]): LeaseRecord[] {
+  const leases: LeaseRecord[] = []
+  for (const index of indexes) {
+    const task = state.tasks[index]
+    if (task?.status !== 'open') continue
+    for (const id of task.leases) {
+      const lease = state.leases.get(id)
+      if (lease !== undefined) leases.push(lease)
+    }
+  }
+  return leases
 }
 
 function isMovable(ctx: StepContext, lease: LeaseRecord): boolean {
