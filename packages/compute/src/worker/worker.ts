@@ -1,5 +1,5 @@
 import type { EndedTokensNotice } from '@askee/consent'
-import { AskeeError, type Digest, errorText, type NodeId, type Timestamp } from '@askee/core'
+import { AskeeError, type Digest, type NodeId } from '@askee/core'
 import type {
   AllowedWorkLevel,
   ConsentResourceUsage,
@@ -16,7 +16,7 @@ import { WORKER_PAUSED_CODE } from './admitted.ts'
 import { CampaignFinder } from './campaign-finder.ts'
 import { CheckpointExchange } from './checkpoint-exchange.ts'
 import type { WorkerComponents } from './components.ts'
-import { endLeasesWithoutConsent } from './consent-admission.ts'
+import { Maintenance } from './maintenance.ts'
 import { ConsentBandwidthLimiter } from './consent-bandwidth.ts'
 import { StorageQuotaManager } from './consent-storage.ts'
 import type { WorkerContext } from './context.ts'
@@ -30,7 +30,7 @@ import { registerWorkerHandlers } from './handlers.ts'
 import { HeartbeatSender } from './heartbeat.ts'
 import { ImageSwarm } from './image-swarm.ts'
 import { resolveWorkerInit, type WorkerInit } from './init.ts'
-import { acceptLeases, markRenewableLeases } from './lease-acceptor.ts'
+import { acceptLeases } from './lease-acceptor.ts'
 import { LeaseDataStore, permitOf } from './lease-data.ts'
 import { LeaseJournal } from './lease-journal.ts'
 import { LeaseManager } from './lease-manager.ts'
@@ -42,7 +42,7 @@ import { createNonceSource } from './nonces.ts'
 import { OfferService } from './offer-service.ts'
 import { OutboxRegistry } from './outbox.ts'
 import { Prefetcher } from './prefetcher.ts'
-import { restoreDeferredResults, restoreLeases } from './restore.ts'
+import { restoreLeases } from './restore.ts'
 import { assertRevealable, revealResults } from './reveal.ts'
 import { SavedTaskStore } from './saved-tasks.ts'
 import { SharedImageCache } from './shared-images.ts'
@@ -67,6 +67,7 @@ class VolunteerWorker implements Worker {
   readonly #traces: TraceService
   readonly #outboxes: OutboxRegistry
   readonly #heartbeats: HeartbeatSender
+  readonly #maintenance: Maintenance
   readonly #offers: OfferService
   readonly #finder: CampaignFinder
   readonly #cleanup: (() => void)[] = []
@@ -75,9 +76,7 @@ class VolunteerWorker implements Worker {
   #limits: SlotLimits
   #abort = new AbortController()
   #ledger: Ledger | null = null
-  #restoring: Promise<void> | null = null
   #stopBeating = (): void => {}
-  #lastBeat: Timestamp | null = null
 
   constructor(components: WorkerComponents, init: Required<WorkerInit>) {
     const { slots, processors, memoryBytes, requesterReputation } = init
@@ -123,6 +122,7 @@ class VolunteerWorker implements Worker {
     this.#traces = new TraceService(this.#context)
     this.#outboxes = new OutboxRegistry(this.#context)
     this.#heartbeats = new HeartbeatSender(context)
+    this.#maintenance = new Maintenance(this.#context, this.#heartbeats, this.#outboxes)
     this.#offers = new OfferService(context)
     this.#finder = new CampaignFinder(context, (manifest) => this.#offers.onAnnouncement(manifest))
   }
@@ -141,7 +141,11 @@ class VolunteerWorker implements Worker {
     leases.step({ type: 'admitted', now: clock.now(), work: this.#allowedWork })
     // Restore first, or a request for a stored result would be answered with "unknown".
     await restoreLeases(context)
-    this.#stopBeating = timers.every(init.heartbeatPeriod, () => this.#beat())
+    this.#stopBeating = timers.every(init.heartbeatPeriod, () => {
+this.#maintenance.run()
+this.#planSlots()
+this.#finder.poll()
+})
     this.#cleanup.push(
       this.#offers.registerClaimsHandler(),
       this.#swarm.open(),
@@ -184,7 +188,7 @@ class VolunteerWorker implements Worker {
   async stop(): Promise<void> {
     const { leaseData, leases, journal, prefetcher, images, saved, storage, cpuTimeTracker } = this.#context
     this.#stopBeating()
-    await Promise.all([this.#saveAndHandOver(), this.#restoring])
+    await Promise.all([this.#saveAndHandOver(), this.#maintenance.stop()])
     for (const clean of this.#cleanup.splice(0)) clean()
     this.#abort.abort(new AskeeError('compute/stopped', 'the worker has stopped'))
     await journal.close()
@@ -192,7 +196,6 @@ class VolunteerWorker implements Worker {
     this.#outboxes.clear()
     this.#offers.invalidate()
     this.#heartbeats.hurry()
-    this.#lastBeat = null
     leases.clear()
     prefetcher.update()
     images.close()
@@ -392,43 +395,5 @@ class VolunteerWorker implements Worker {
     if (thaw === undefined) return
     thaw()
     void running.settled().then(timers.every(THAW_PERIOD_MS, () => void (isStopping() && thaw())))
-  }
-
-  /** Periodic maintenance: rechecks consents, expires leases, prunes state and sends heartbeats. */
-  #beat(): void {
-    const { clock, logger, init, consents, leases, saved, storage, journal, prefetcher, lostWork } =
-      this.#context
-    const now = clock.now()
-    const late = this.#lastBeat === null ? 0 : now - this.#lastBeat - init.heartbeatPeriod
-    this.#lastBeat = now
-    // The timer is whole periods late only if the machine slept, and early only if the clock was set back.
-    const slept = Math.abs(late) > 2 * init.heartbeatPeriod ? late : 0
-    // Time spent frozen does not count against a lease either.
-    const span = slept + (this.#allowedWork === 'frozen' ? init.heartbeatPeriod : 0)
-    if (slept !== 0) this.#heartbeats.hurry()
-    if (span !== 0) leases.step({ type: 'slept', now, span })
-    endLeasesWithoutConsent(this.#context, leases.all())
-    markRenewableLeases(this.#context)
-    leases.step({ type: 'sweep', now })
-    saved.prune((consent) => consents.hasEnded(consent))
-    void storage.trim().catch((error: unknown) => {
-      logger.warn(
-        { error: errorText(error) },
-        'data over the storage limit of a consent could not be removed',
-      )
-    })
-    this.#heartbeats.beat()
-    this.#restoring ??= restoreDeferredResults(this.#context)
-      .catch((error: unknown) => logger.warn({ error: errorText(error) }, 'a result could not be restored'))
-      .finally(() => {
-        this.#restoring = null
-      })
-    journal.flush()
-    prefetcher.update()
-    void lostWork.flush()
-    this.#planSlots()
-    this.#finder.poll()
-    this.#context.bandwidth.prune()
-    this.#outboxes.prune(new Set(leases.all().map(({ campaign }) => campaign)))
   }
 }

@@ -1,0 +1,63 @@
+import { errorText, type Timestamp } from '@askee/core'
+import { endLeasesWithoutConsent } from './consent-admission.ts'
+import type { ExecutionContext } from './execution.ts'
+import type { HeartbeatSender } from './heartbeat.ts'
+import { markRenewableLeases } from './lease-acceptor.ts'
+import type { OutboxRegistry } from './outbox.ts'
+import { restoreDeferredResults } from './restore.ts'
+
+/** A worker's periodic maintenance: rechecks consents, expires leases, prunes state and sends heartbeats. */
+export class Maintenance {
+  readonly #context: ExecutionContext
+  readonly #heartbeats: HeartbeatSender
+  readonly #outboxes: OutboxRegistry
+  #restoring: Promise<void> | null = null
+  #lastRun: Timestamp | null = null
+
+  constructor(context: ExecutionContext, heartbeats: HeartbeatSender, outboxes: OutboxRegistry) {
+    this.#context = context
+    this.#heartbeats = heartbeats
+    this.#outboxes = outboxes
+  }
+
+  run(): void {
+    const { clock, logger, init, consents, leases, saved, storage, journal, prefetcher, lostWork } =
+      this.#context
+    const now = clock.now()
+    const late = this.#lastRun === null ? 0 : now - this.#lastRun - init.heartbeatPeriod
+    this.#lastRun = now
+    // The timer is whole periods late only if the machine slept, and early only if the clock was set back.
+    const slept = Math.abs(late) > 2 * init.heartbeatPeriod ? late : 0
+    // Time spent frozen does not count against a lease either.
+    const span = slept + (leases.state.allowedWork === 'frozen' ? init.heartbeatPeriod : 0)
+    if (slept !== 0) this.#heartbeats.hurry()
+    if (span !== 0) leases.step({ type: 'slept', now, span })
+    endLeasesWithoutConsent(this.#context, leases.all())
+    markRenewableLeases(this.#context)
+    leases.step({ type: 'sweep', now })
+    saved.prune((consent) => consents.hasEnded(consent))
+    void storage.trim().catch((error: unknown) => {
+      logger.warn(
+        { error: errorText(error) },
+        'data over the storage limit of a consent could not be removed',
+      )
+    })
+    this.#heartbeats.beat()
+    this.#restoring ??= restoreDeferredResults(this.#context)
+      .catch((error: unknown) => logger.warn({ error: errorText(error) }, 'a result could not be restored'))
+      .finally(() => {
+        this.#restoring = null
+      })
+    journal.flush()
+    prefetcher.update()
+    void lostWork.flush()
+    this.#context.bandwidth.prune()
+    this.#outboxes.prune(new Set(leases.all().map(({ campaign }) => campaign)))
+  }
+
+  /** Resolves when the last run has finished. The time until the next run does not count as sleep. */
+  async stop(): Promise<void> {
+    this.#lastRun = null
+    await this.#restoring
+  }
+}
