@@ -80,6 +80,26 @@ it.each(BROWSERS)('DSK-3 %s computes from a static website, through a relay', as
   expect(await listStorage(page)).toEqual(EMPTY_STORAGE)
 })
 
+it('DSK-3 two tabs that agree at once on a static website become one volunteer', async () => {
+  const { page } = await publish()
+  const pages = [page, await page.context().newPage()]
+  await pages[1]?.goto(page.url())
+  for (const one of pages) await press(one, 'Help in this tab')
+  // The first tab reloads only when the second waits for its lock.
+  await page.evaluate(`{
+    const register = navigator.serviceWorker.register.bind(navigator.serviceWorker)
+    navigator.serviceWorker.register = async (...args) => {
+      while ((await navigator.locks.query()).pending.length === 0);
+      return register(...args)
+    }
+    undefined
+  }`)
+  for (const one of pages) await press(one, 'Agree and start')
+  await expect
+    .poll(async () => (await Promise.all(pages.map((one) => one.innerText('h1')))).sort())
+    .toEqual([expect.stringContaining('Another tab is'), expect.stringContaining('Waiting for work')])
+})
+
 it('CON-1 pauses on battery and mobile data, asks before a large download, and is accessible', async () => {
   const { mesh, page } = await publish()
   await page.addInitScript(DEVICE)

@@ -8,6 +8,8 @@ import { hostWorkers } from './worker-host.ts'
 const REVOKE_TIMEOUT_MS = 5000
 /** Failures that a retry cannot mend. Nothing stays stored after them. */
 const FINAL_FAILURES = /^(tab\/(engine|expired|storage|unsupported)|invitation\/.*|consent\/expired)$/
+/** Marks a tab that is reloading to become cross-origin isolated, so that it does so only once. Other tabs must not see it. */
+const ISOLATING = 'isolating'
 
 export type TabState =
   | { readonly step: 'offer' | 'loading' | 'starting' | 'elsewhere' | 'erasing' | 'erased' }
@@ -66,7 +68,6 @@ export class TabSession {
           agreement: { manifest, terms, processors },
           allowedDownloadBytes: 0,
           completed: 0,
-          isIsolating: false,
         })
       await this.resume()
     })
@@ -84,8 +85,8 @@ export class TabSession {
       }
       const settings = readSettings(storage)
       if (settings === undefined) return this.stop()
-      if (!crossOriginIsolated) return this.#reloadIsolated(settings)
-      this.#update({ isIsolating: false })
+      if (!crossOriginIsolated) return this.#reloadIsolated()
+      history.replaceState(null, '')
       this.#earlierCompleted = settings.completed
       await this.#load()
       await watchConditions((reasons) => {
@@ -158,11 +159,11 @@ export class TabSession {
     })
   }
 
-  async #reloadIsolated({ isIsolating }: TabSettings): Promise<void> {
-    if (isIsolating || !('serviceWorker' in navigator))
+  async #reloadIsolated(): Promise<void> {
+    if (history.state === ISOLATING || !('serviceWorker' in navigator))
       throw new AskeeError('tab/unsupported', 'the page is not cross-origin isolated')
     await installIsolation()
-    this.#update({ isIsolating: true })
+    history.replaceState(ISOLATING, '')
     location.reload()
   }
 

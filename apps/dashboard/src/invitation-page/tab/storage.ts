@@ -16,8 +16,6 @@ const settingsSchema = z.object({
   allowedDownloadBytes: z.number(),
   /** Tasks finished in all visits. */
   completed: z.number(),
-  /** Set while the page reloads to become cross-origin isolated, so that it does not reload for ever. */
-  isIsolating: z.boolean(),
 })
 export type TabSettings = z.output<typeof settingsSchema>
 
