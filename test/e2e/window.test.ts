@@ -100,6 +100,8 @@ describe.skipIf(!isChromiumInstalled)('the dashboard (needs Chromium at /usr/bin
 
     await page.selectOption('#limit-cpuPercentMax', '25 %')
     await page.waitForSelector('#processors:has-text("Up to 0.25 of your")')
+    // Agents in tests are unattended.
+    expect(await page.innerText('#processors')).toContain('up to 0.25 while you are here')
     await page.check('#rule-stayAwake')
     await page.click('text=Full terms')
     await page.waitForSelector('pre:has-text("up to 25 %")')

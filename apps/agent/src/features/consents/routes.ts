@@ -38,9 +38,12 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
     // Rules can change, and one hash must serve machines of any size, so these numbers are not part of the text.
     const machine = { processors: availableParallelism(), slots: components.init.slots }
     const taskPercent = processor === 'held' ? preview.terms.permissions.resources.cpuPercentMax : 100
+    const { rulesService } = components.governorService
     const allowed = (when: 'away' | 'here'): number =>
-      countAllowedProcessors(machine, components.governorService.rulesService.rules()[when], taskPercent)
-    const processors = { total: machine.processors, away: allowed('away'), here: allowed('here') }
+      countAllowedProcessors(machine, rulesService.rules()[when], taskPercent)
+    // An unattended machine does not notice its user.
+    const here = allowed(rulesService.signals().input === 'nobody' ? 'away' : 'here')
+    const processors = { total: machine.processors, away: allowed('away'), here }
     return { ...preview, domainConfirmed, processors }
   }
 
