@@ -1,11 +1,14 @@
 /**
- * `npm run test:tab -- [arguments of vitest]`: installs the browsers, builds Lua from Debian's sources, and runs the tests in a
+ * `npm run test:tab -- [arguments of vitest]`: installs the browsers and Python's runtime, builds Lua from Debian's sources, and runs the tests in a
  * network namespace of their own. There the server can have port 443, and the browsers reach nothing else.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
-import { existsSync } from 'node:fs'
+import { existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { buildProgram } from '../programs/build.ts'
 import { selectPrograms, type ThirdPartyProgram, WELL_KNOWN_PROGRAMS } from '../programs/catalog.ts'
+import { PythonEnvironment } from '../python/environment.ts'
 
 /** Debian's packages, by a program that each provides. */
 const PACKAGES = {
@@ -32,6 +35,13 @@ const lua = await buildProgram(
   selectPrograms(['lua'], WELL_KNOWN_PROGRAMS)[0] as ThirdPartyProgram,
   console.log,
 )
+const folder = mkdtempSync(join(tmpdir(), 'askee-tab-'))
+process.on('exit', () => rmSync(folder, { recursive: true }))
+console.log('Preparing Python. The first time takes some minutes.')
+await new PythonEnvironment(folder, ['numpy']).run(
+  '-c',
+  'import askee; askee.map(abs, [1], local=True).values()',
+)
 const vitest = ['vitest', 'run', '--config', 'test/tab/vitest.config.ts', ...process.argv.slice(2)]
 const { status } = spawnSync(
   'unshare',
@@ -44,6 +54,14 @@ const { status } = spawnSync(
     'sh',
     ...vitest,
   ],
-  { stdio: 'inherit', env: { ...process.env, LUA_WASM: lua.wasm, LUA_NATIVE: lua.native } },
+  {
+    stdio: 'inherit',
+    env: {
+      ...process.env,
+      LUA_WASM: lua.wasm,
+      LUA_NATIVE: lua.native,
+      PYTHON: join(folder, 'venv/bin/python'),
+    },
+  },
 )
 process.exitCode = status ?? 1

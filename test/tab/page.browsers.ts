@@ -84,7 +84,10 @@ it('DSK-3 two tabs that agree at once on a static website become one volunteer',
   const { page } = await publish()
   const pages = [page, await page.context().newPage()]
   await pages[1]?.goto(page.url())
-  for (const one of pages) await press(one, 'Help in this tab')
+  const pressInBoth = async (name: string) => {
+    for (const one of pages) await one.getByRole('button', { name }).dispatchEvent('click')
+  }
+  await pressInBoth('Help in this tab')
   // The first tab reloads only when the second waits for its lock.
   await page.evaluate(`{
     const register = navigator.serviceWorker.register.bind(navigator.serviceWorker)
@@ -94,7 +97,7 @@ it('DSK-3 two tabs that agree at once on a static website become one volunteer',
     }
     undefined
   }`)
-  for (const one of pages) await press(one, 'Agree and start')
+  await pressInBoth('Agree and start')
   await expect
     .poll(async () => (await Promise.all(pages.map((one) => one.innerText('h1')))).sort())
     .toEqual([expect.stringContaining('Another tab is'), expect.stringContaining('Waiting for work')])

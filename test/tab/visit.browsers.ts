@@ -19,7 +19,7 @@ import {
 
 const TIMED_MILLIONS = 20
 const SAMPLE_MILLIONS = 8
-/** A tab saves a task after 20 seconds. */
+/** A tab saves a task every 10 to 20 seconds. */
 const CHECKPOINT_SECONDS = 20
 const LONG_TASK_SECONDS = 90
 
@@ -116,7 +116,7 @@ describe.each(BROWSERS)('%s', (browser) => {
     await expect.poll(() => readTaskSeconds(page)).toBeGreaterThan(CHECKPOINT_SECONDS + 2)
 
     await page.reload()
-    expect(await readTaskSeconds(page)).toBeGreaterThanOrEqual(CHECKPOINT_SECONDS)
+    expect(await readTaskSeconds(page)).toBeGreaterThanOrEqual(CHECKPOINT_SECONDS / 2)
 
     const [second] = await Promise.all([
       context.waitForEvent('page'),
