@@ -6,6 +6,7 @@ import { admitModule } from '../src/module/admission.ts'
 import { decodeModule } from '../src/module/decode.ts'
 import type { Optimization } from '../src/optimize/context.ts'
 import { forwardFuel } from '../src/optimize/fuel.ts'
+import { predictNaNTests } from '../src/optimize/hints.ts'
 import { generated, matches } from '../src/optimize/instructions.ts'
 import { threadJumps } from '../src/optimize/jumps.ts'
 import { deferNaNChecks, withoutNaNChecks } from '../src/optimize/nan.ts'
@@ -43,6 +44,7 @@ export function instrumentWithout(task: Uint8Array, parts: readonly ('stack' | '
   const module = decodeModule(task)
   const optimizations = [
     parts.includes('nan') ? removeNaNChecks : deferNaNChecks,
+    predictNaNTests,
     threadJumps,
     forwardFuel,
     removeSuspensions,

@@ -49,6 +49,20 @@ describe('an optimized task', () => {
     expect(traceSteps(optimized, 10_000_000n)).toBe(traceSteps(reference, 10_000_000n))
   })
 
+  it.for(['f32.eq', 'f32.ne', 'f64.eq', 'f64.ne'])('WSM-1 takes both sides of a NaN test with %s', (test) => {
+    const type = test.slice(0, 3)
+    const { optimized, reference } = convert(
+      `(func $count (loop) (i32.store (i32.const 0) (i32.add (i32.load (i32.const 0)) (i32.const 1))))
+      (func (export "run") (local i32 ${type})
+        (loop
+          (local.set 1 (${type}.sqrt (${type}.convert_i32_s (i32.sub (local.get 0) (i32.const 3)))))
+          (block (br_if 0 (${test} (local.get 1) (local.get 1))) (call $count))
+          (br_if 0 (i32.lt_u (local.tee 0 (i32.add (local.get 0) (i32.const 1))) (i32.const 20)))))`,
+      100,
+    )
+    expect(traceSteps(optimized, 10_000n)).toBe(traceSteps(reference, 10_000n))
+  })
+
   it('WSM-1 canonicalizes a chain of arithmetic once, where it is stored', () => {
     const { optimized, reference } = convert(
       `(func (export "run") (local f64)

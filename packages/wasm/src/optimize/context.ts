@@ -20,6 +20,8 @@ export interface ModuleContext {
 export interface FunctionContext extends ModuleContext, OptimizerSettings {
   readonly metered: MeteredFunction
   readonly lowered: LoweredFunction
+  /** Code that runs first, also when the function resumes. */
+  readonly prologue: Uint8Array[]
   /** Returns a temporary local, which no frame saves. Equal arguments give the same local. */
   scratch(type: number, ordinal?: number): number
   /** Counts work that is not linear in the function's size. Beyond the budget it throws, and the step is skipped. */

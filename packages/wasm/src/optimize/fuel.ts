@@ -1,33 +1,34 @@
 import { OP } from '../instrument/sequences.ts'
 import { I64 } from '../opcodes/types.ts'
-import type { Label } from '../resumable/model.ts'
 import type { FunctionContext } from './context.ts'
-import { generated, type Instruction, matches, successors } from './instructions.ts'
+import { generated, type Instruction, matches } from './instructions.ts'
 
 /**
- * Reads the fuel counter from a local wherever no call or loop header lies between that read and the last write. The writes
+ * Reads the fuel counter from a local, which is current at every label. Only a call makes it load the global again. The writes
  * remain, because any trap reports the global.
  */
-export function forwardFuel(list: Instruction[], { counters, scratch }: FunctionContext): Instruction[] {
+export function forwardFuel(
+  list: Instruction[],
+  { counters, scratch, metered, prologue }: FunctionContext,
+): Instruction[] {
   const read = generated((out) => out.op(OP.localGet, scratch(I64)))
   const write = generated((out) => out.op(OP.localTee, scratch(I64)).op(OP.globalSet, counters.fuel))
-  const outdatedAt = new Set<Label | null>()
-  let isOutdated = true
-  return list.map((instruction) => {
+  const load = generated((out) => out.op(OP.globalGet, counters.fuel).op(OP.localSet, scratch(I64)))
+  prologue.push(load.bytes)
+  const out: Instruction[] = []
+  let isOutdated = false
+  list.forEach((instruction, at) => {
     const { opcode, action } = instruction
-    if (matches(instruction, OP.globalGet, counters.fuel)) return isOutdated ? instruction : read
-    if (matches(instruction, OP.globalSet, counters.fuel)) {
-      isOutdated = false
-      return write
-    }
-    if (opcode === OP.call || opcode === OP.callIndirect || action?.kind === 'loop') isOutdated = true
-    else if (action !== null) {
-      if (isOutdated) for (const label of successors(action)) outdatedAt.add(label)
-      if (action.kind === 'else') isOutdated = outdatedAt.has(action.otherwise)
-      else if (action.kind === 'end')
-        isOutdated = outdatedAt.has(action.label) || outdatedAt.has(action.otherwise)
-      else if (['br', 'br-table', 'trap', 'yield'].includes(action.kind)) isOutdated = false
-    }
-    return instruction
+    const isWrite = matches(instruction, OP.globalSet, counters.fuel)
+    // A loop that counts in its own local reads the global only to suspend, which is not worth a register.
+    const isRead =
+      matches(instruction, OP.globalGet, counters.fuel) &&
+      !matches(list[at + 1], OP.localGet, metered.fuelLocal)
+    const isBranch = action !== null && !('site' in action)
+    if (isOutdated && (isRead || isBranch)) out.push(load)
+    out.push(isWrite ? write : isRead ? read : instruction)
+    if (opcode === OP.call || opcode === OP.callIndirect) isOutdated = true
+    else if (isWrite || isRead || isBranch) isOutdated = false
   })
+  return out
 }

@@ -5,6 +5,7 @@ import { analyzeLiveness, createWorkBudget } from '../resumable/liveness.ts'
 import type { LoweredFunction } from '../resumable/model.ts'
 import type { FunctionContext, ModuleContext, OptimizerSettings } from './context.ts'
 import { forwardFuel } from './fuel.ts'
+import { predictNaNTests } from './hints.ts'
 import { decodeInstructions, encodeInstructions, generated, type Instruction } from './instructions.ts'
 import { threadJumps } from './jumps.ts'
 import { writeOptimizedModule } from './module.ts'
@@ -14,7 +15,7 @@ import { Spiller } from './spill.ts'
 
 export const DEFAULT_OPTIMIZER: OptimizerSettings = {
   // The order matters, because no optimization can analyze the code that an earlier one has generated.
-  optimizations: [deferNaNChecks, threadJumps, forwardFuel],
+  optimizations: [deferNaNChecks, predictNaNTests, threadJumps, forwardFuel],
   isCheapToSave: (locals, sites) => locals <= 300 + 10 * sites,
 }
 export const STRESS_OPTIMIZER: OptimizerSettings = {
@@ -109,6 +110,7 @@ export class Optimizer {
       ...this.#context,
       lowered: { ...lowered, locals },
       metered: this.#metered(index),
+      prologue: [],
       scratch(type, ordinal = 0) {
         const key = ordinal * 128 + type
         if (!scratch.has(key)) scratch.set(key, locals.push(type) - 1)
@@ -128,13 +130,13 @@ export class Optimizer {
 
 function encodeVariant(
   list: readonly Instruction[],
-  { lowered, runtime, metered: { fuelLocal } }: FunctionContext,
+  { lowered, runtime, prologue, metered: { fuelLocal } }: FunctionContext,
   variant: FunctionVariant,
   ordinal: number,
   shadow?: { enter: Uint8Array; suspend: Uint8Array },
 ): Uint8Array {
   const optimized = { ...lowered, ...encodeInstructions(list) }
-  const context = { runtime, ordinal, fuelLocal, ...(shadow && { shadow }) }
+  const context = { runtime, ordinal, fuelLocal, prologue, ...(shadow && { shadow }) }
   return checkedBody(generated((out) => new VariantEmitter(out, optimized, variant, context).run()))
 }
 

@@ -40,6 +40,7 @@ interface EmitContext {
   readonly ordinal: number
   /** The local that caches the fuel counter, or −1. Saved frames omit it, because a resumed loop gets the new step's fuel. */
   readonly fuelLocal: number
+  readonly prologue?: readonly Uint8Array[]
   /** For the `shadowed` variant, its first code, and the code that saves its frame given a suspension point's id. */
   readonly shadow?: { readonly enter: Uint8Array; readonly suspend: Uint8Array }
 }
@@ -98,8 +99,9 @@ export class VariantEmitter {
   run(): number {
     const out = this.#out
     const { code, controls, top, exit, results, type, locals } = this.#function
-    const { runtime, ordinal, shadow } = this.#context
+    const { runtime, ordinal, shadow, prologue = [] } = this.#context
     this.#declareLocals()
+    for (const bytes of prologue) out.bytes(bytes)
     if (shadow !== undefined) {
       out.bytes(shadow.enter)
       for (const { action } of controls)
@@ -176,7 +178,8 @@ export class VariantEmitter {
         break
       case 'br':
       case 'br-if':
-        this.#branch(out.u8(action.kind === 'br' ? OP.br : OP.brIf), action.label)
+        if (action.isLikely !== undefined) this.#hintedBranch(action.label, action.isLikely)
+        else this.#branch(out.u8(action.kind === 'br' ? OP.br : OP.brIf), action.label)
         break
       case 'br-table':
         out.u8(OP.brTable).u32(action.labels.length - 1)
@@ -190,6 +193,14 @@ export class VariantEmitter {
         this.#save(action)
         break
     }
+  }
+
+  #hintedBranch(label: Label, isLikely: boolean): void {
+    if (isLikely) this.#out.u8(OP.i32Eqz)
+    this.#openUnlikely()
+    if (isLikely) this.#out.u8(OP.else)
+    this.#branch(this.#out.u8(OP.br), label)
+    this.#close()
   }
 
   #afterCall(call: Suspension): void {

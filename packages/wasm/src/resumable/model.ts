@@ -50,7 +50,7 @@ export interface Suspension {
 }
 
 export type ControlAction =
-  | { readonly kind: 'block' | 'br' | 'br-if'; readonly label: Label }
+  | { readonly kind: 'block' | 'br' | 'br-if'; readonly label: Label; readonly isLikely?: boolean }
   | { readonly kind: 'if' | 'else'; readonly label: Label; readonly otherwise: Label }
   /** The end of a block. `otherwise` is set only for an `if` without `else`. */
   | { readonly kind: 'end'; readonly label: Label; readonly otherwise: Label | null }
