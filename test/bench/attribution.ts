@@ -15,6 +15,7 @@ import { BENCHMARK_PROGRAMS } from '../programs/benchmarks.ts'
 import { type BuiltProgram, buildProgram } from '../programs/build.ts'
 import { selectPrograms } from '../programs/catalog.ts'
 import { runTimed, writeJobFiles } from '../programs/run.ts'
+import { pinToOneCpu } from './affinity.ts'
 import { median } from './statistics.ts'
 
 const RUNNER = join(import.meta.dirname, 'attribution-runner.ts')
@@ -51,7 +52,7 @@ async function measure(program: BuiltProgram, folder: string): Promise<string[]>
     return { command, warm: [] as number[], warmUp: [] as number[] }
   })
   for (let round = 0; round < Number(values.rounds); round++) {
-    // The stages run at the same time, so that the machine's load affects them alike.
+    // The stages share one CPU, so that the machine's load affects them alike.
     await Promise.all(
       stages.map(async ({ command, warm, warmUp }) => {
         const { stdout } = await runTimed(command, work)
@@ -71,6 +72,7 @@ const printRow = (cells: readonly string[]): void => console.log(`| ${cells.join
 const header = ['program', ...Object.keys(STAGES), 'compiling, bare', 'compiling, Askee']
 const folder = mkdtempSync(join(tmpdir(), 'askee-bench-'))
 try {
+  pinToOneCpu()
   printRow(header)
   printRow(header.map(() => '---'))
   for (const program of selectPrograms(positionals, BENCHMARK_PROGRAMS))

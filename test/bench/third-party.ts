@@ -10,11 +10,11 @@ import { chooseExecutor, createPortableExecutor, type Executor } from '@askee/sa
 import { decodeProgramOutput, encodeProgramInput, prepareTask } from '@askee/wasi'
 import { instrument } from '@askee/wasm'
 import { BENCHMARK_COMPONENTS, withExecutor } from '../../packages/sandbox/bench/sample.ts'
-import { raiseSandboxPriority } from '../../packages/sandbox/test/support/sandbox-priority.ts'
 import { BENCHMARK_PROGRAMS, HELD_OUT_PROGRAMS } from '../programs/benchmarks.ts'
 import { type BuiltProgram, buildProgram, findMissingBuildTools } from '../programs/build.ts'
 import { type ProgramJob, selectPrograms } from '../programs/catalog.ts'
 import { assertSameResult, runJobTimed, type TimedResult } from '../programs/run.ts'
+import { pinToOneCpu } from './affinity.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 import { buildSmallProgram } from './small-program.ts'
 import { geometricMean, median } from './statistics.ts'
@@ -33,7 +33,7 @@ const BARE_V8 = `
   const module = new WebAssembly.Module(require('node:fs').readFileSync(process.argv[1]))
   wasi.start(new WebAssembly.Instance(module, wasi.getImportObject()))`
 
-/** The ways to run a program, in the order of a round. */
+/** The ways to run a program. */
 const EVERY_ROUND = ['native', 'bare V8', 'Askee'] as const
 const VARIANTS = [...EVERY_ROUND, 'tiered V8', 'control'] as const
 type Variant = (typeof VARIANTS)[number]
@@ -71,8 +71,7 @@ export async function measureThirdPartyPrograms(
     for (const program of selectPrograms(programs, BENCHMARK_PROGRAMS))
       built.push(await buildProgram(program, log))
   const rows: Row[] = []
-  // At idle priority, tasks would hardly advance on a busy machine.
-  const restorePriority = raiseSandboxPriority()
+  const unpin = pinToOneCpu()
   try {
     log('| program | native, s | bare V8, s | with default flags, s | Askee, s | ÷ native | ÷ bare V8 |')
     for (const program of built) {
@@ -90,7 +89,7 @@ export async function measureThirdPartyPrograms(
       rows.push(row)
     }
   } finally {
-    restorePriority()
+    unpin()
   }
   const heldOut = rows.filter((row) => HELD_OUT_PROGRAMS.some(({ name }) => name === row.name))
   const means = (group: readonly Row[], noun: string): BenchmarkResult[] =>
@@ -127,7 +126,7 @@ function summarize(
   }
 }
 
-/** Times the variants in turn, so that a change in the machine's load affects all of them. */
+/** The variants of a round share one CPU in time slices, because a virtual CPU's speed changes by a third within seconds. */
 async function measureProgram(program: BuiltProgram, job: ProgramJob, rounds: number): Promise<Row> {
   const runners = await createRunners(program, job)
   const times: Record<Variant, number[]> = {
@@ -137,14 +136,14 @@ async function measureProgram(program: BuiltProgram, job: ProgramJob, rounds: nu
     'tiered V8': [],
     control: [],
   }
-  let expected: string | undefined
+  const { result: expected } = await runners.native()
   for (let round = 1; round <= rounds; round++) {
-    for (const variant of round === 1 ? VARIANTS : EVERY_ROUND) {
+    const runs = (round === 1 ? VARIANTS : EVERY_ROUND).map(async (variant) => {
       const { result, cpuTime } = await runners[variant]()
-      expected ??= result
       assertSameResult(job, expected, result, `${program.name}, ${variant}`)
       times[variant].push(cpuTime)
-    }
+    })
+    await Promise.all(runs)
   }
   const medians = VARIANTS.map((variant) => [variant, median(times[variant])])
   return { name: program.name, ...Object.fromEntries(medians) }
@@ -179,7 +178,7 @@ async function createRunners(
     'bare V8': () => runJobTimed([process.execPath, '--no-liftoff', '-e', BARE_V8, program.wasm], job),
     // Optimizing only the hot functions saves compile time, but a long-running call stays in baseline code.
     'tiered V8': () => runJobTimed([process.execPath, '-e', BARE_V8, program.wasm], job),
-    Askee: () => runOn(chooseExecutor(BENCHMARK_COMPONENTS, { policy: 'best' })),
+    Askee: () => runOn(chooseExecutor(BENCHMARK_COMPONENTS, { policy: 'best', priority: 'normal' })),
     control: () =>
       runOn(createPortableExecutor(BENCHMARK_COMPONENTS, { niceness: 0, v8Flags: ['--liftoff-only'] })),
   }
