@@ -88,15 +88,6 @@ it('DSK-3 two tabs that agree at once on a static website become one volunteer',
     for (const one of pages) await one.getByRole('button', { name }).dispatchEvent('click')
   }
   await pressInBoth('Help in this tab')
-  // The first tab reloads only when the second waits for its lock.
-  await page.evaluate(`{
-    const register = navigator.serviceWorker.register.bind(navigator.serviceWorker)
-    navigator.serviceWorker.register = async (...args) => {
-      while ((await navigator.locks.query()).pending.length === 0);
-      return register(...args)
-    }
-    undefined
-  }`)
   await pressInBoth('Agree and start')
   await expect
     .poll(async () => (await Promise.all(pages.map((one) => one.innerText('h1')))).sort())

@@ -6,6 +6,7 @@ import { hostWorkers } from './worker-host.ts'
 
 /** A node that has not confirmed the revocation by then is terminated anyway. */
 const REVOKE_TIMEOUT_MS = 5000
+const LOCK_RETRY_MS = 1000
 /** Failures that a retry cannot mend. Nothing stays stored after them. */
 const FINAL_FAILURES = /^(tab\/(engine|expired|storage|unsupported)|invitation\/.*|consent\/expired)$/
 /** Marks a tab that is reloading to become cross-origin isolated, so that it does so only once. Other tabs must not see it. */
@@ -78,9 +79,10 @@ export class TabSession {
     const { storage, peers, onChange } = this.#init
     if (readSettings(storage) === undefined) return
     await this.#attempt('starting', async () => {
-      if (!(await this.#lock({ ifAvailable: true }))) {
+      if (!(await this.#tryLock())) {
         onChange({ step: 'elsewhere' })
-        await this.#lock({})
+        // Chromium can leave a queued request pending for good when the holder reloads.
+        while (!(await this.#tryLock())) await new Promise((resolve) => setTimeout(resolve, LOCK_RETRY_MS))
         onChange({ step: 'starting' })
       }
       const settings = readSettings(storage)
@@ -146,7 +148,7 @@ export class TabSession {
   }
 
   /** Resolves to whether the lock was granted. It is held until the data is erased or the page is closed. */
-  #lock(options: LockOptions): Promise<boolean> {
+  #tryLock(): Promise<boolean> {
     return new Promise((resolve, reject) => {
       const hold = async (lock: Lock | null): Promise<void> => {
         resolve(lock !== null)
@@ -155,7 +157,7 @@ export class TabSession {
           this.#releaseLock = release
         })
       }
-      navigator.locks.request(this.#init.storage, options, hold).catch(reject)
+      navigator.locks.request(this.#init.storage, { ifAvailable: true }, hold).catch(reject)
     })
   }
 
