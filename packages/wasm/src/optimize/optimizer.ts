@@ -16,7 +16,7 @@ import { Spiller } from './spill.ts'
 export const DEFAULT_OPTIMIZER: OptimizerSettings = {
   // The order matters, because no optimization can analyze the code that an earlier one has generated.
   optimizations: [deferNaNChecks, predictNaNTests, threadJumps, forwardFuel],
-  isCheapToSave: (locals, sites) => locals <= 300 + 10 * sites,
+  isCheapToSave: (locals, sites) => locals <= 1000 + 10 * sites,
 }
 export const STRESS_OPTIMIZER: OptimizerSettings = {
   ...DEFAULT_OPTIMIZER,
