@@ -92,13 +92,19 @@ describe.skipIf('missing' in binaries)('the executor that picks the faster engin
   it.for([
     { signal: 5, kind: 'completed' },
     { signal: 9, kind: 'fault' },
-  ])('SBX-3 falls back to wasmtime if V8 crashes, but not if it is killed: signal $signal', async ({ signal, kind }) => {
-    const fault = decodeExitFrame(Uint8Array.of(1, signal, 0, 0, 0, 0))
-    const ended = { outcome: Promise.resolve({ kind: 'fault', ...fault }), usage: async () => ({ cpuTime: 1 }) }
-    vi.spyOn(v8, 'execute').mockResolvedValueOnce(ended as never)
-    const module = await buildTaskFromInstructions(WRITE, LARGE)
-    expect(await executeToOutcome(executor, module)).toMatchObject({ kind })
-  })
+  ])(
+    'SBX-3 falls back to wasmtime if V8 crashes, but not if it is killed: signal $signal',
+    async ({ signal, kind }) => {
+      const fault = decodeExitFrame(Uint8Array.of(1, signal, 0, 0, 0, 0))
+      const ended = {
+        outcome: Promise.resolve({ kind: 'fault', ...fault }),
+        usage: async () => ({ cpuTime: 1 }),
+      }
+      vi.spyOn(v8, 'execute').mockResolvedValueOnce(ended as never)
+      const module = await buildTaskFromInstructions(WRITE, LARGE)
+      expect(await executeToOutcome(executor, module)).toMatchObject({ kind })
+    },
+  )
 
   it('SBX-3 reports the failed compiler if the task must run on wasmtime', async () => {
     const module = await buildManuallyMeteredTask(WRITE, UNCOMPILABLE)

@@ -16,7 +16,6 @@ import { WORKER_PAUSED_CODE } from './admitted.ts'
 import { CampaignFinder } from './campaign-finder.ts'
 import { CheckpointExchange } from './checkpoint-exchange.ts'
 import type { WorkerComponents } from './components.ts'
-import { Maintenance } from './maintenance.ts'
 import { ConsentBandwidthLimiter } from './consent-bandwidth.ts'
 import { StorageQuotaManager } from './consent-storage.ts'
 import type { WorkerContext } from './context.ts'
@@ -37,6 +36,7 @@ import { LeaseManager } from './lease-manager.ts'
 import { LeaseRunner } from './lease-runner.ts'
 import { type Ledger, openLedger } from './ledger.ts'
 import { LostWorkReporter } from './lost-work.ts'
+import { Maintenance } from './maintenance.ts'
 import { ModuleCache } from './module-cache.ts'
 import { createNonceSource } from './nonces.ts'
 import { OfferService } from './offer-service.ts'
@@ -142,10 +142,10 @@ class VolunteerWorker implements Worker {
     // Restore first, or a request for a stored result would be answered with "unknown".
     await restoreLeases(context)
     this.#stopBeating = timers.every(init.heartbeatPeriod, () => {
-this.#maintenance.run()
-this.#planSlots()
-this.#finder.poll()
-})
+      this.#maintenance.run()
+      this.#planSlots()
+      this.#finder.poll()
+    })
     this.#cleanup.push(
       this.#offers.registerClaimsHandler(),
       this.#swarm.open(),
