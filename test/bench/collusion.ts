@@ -12,6 +12,17 @@ const SHARES = benchmarkSize([10, 30, 50], [30])
 const SPAN = benchmarkSize(HOUR, MINUTE)
 /** One requester with a crowd. Its campaigns have 12,000 tasks. */
 const CROWD = { nodes: benchmarkSize(2000, 10), faulty: benchmarkSize(600, 3), requesters: 1, span: 2 * SPAN }
+/** Even majority voting accuses honest nodes only in some runs, so this control has a fixed seed. */
+const ACCUSATION_CONTROL: MeshInit = {
+  nodes: benchmarkSize(120, 10),
+  faulty: benchmarkSize(60, 3),
+  faults: ['conspirator'],
+  f: 1,
+  assurance: 'strict',
+  referee: false,
+  seed: 1,
+  span: 6 * SPAN,
+}
 /** Limits on the percentage of wrong results when 30 % of the volunteers collude, as `[worst acceptable, target]`. */
 const LIMITS: Readonly<Record<AssuranceMode, readonly [number, number]>> = {
   strict: [0.2, 0.02],
@@ -26,7 +37,7 @@ const LIMITS: Readonly<Record<AssuranceMode, readonly [number, number]>> = {
  */
 export function measureCollusion(log: ProgressLogger, nodes: number): BenchmarkResult[] {
   const measures: BenchmarkResult[] = []
-  const accused = { refereed: 0, byMajority: 0 }
+  let accused = 0
   for (const fault of FAULTS) {
     for (const share of SHARES) {
       const size = share === 30 ? nodes : 20 * Math.ceil(nodes / 60)
@@ -53,7 +64,7 @@ export function measureCollusion(log: ProgressLogger, nodes: number): BenchmarkR
           replicasPerTask,
           confidence,
         } = report
-        accused[more.referee === false ? 'byMajority' : 'refereed'] += honestAccused
+        if (more.referee !== false) accused += honestAccused
         log(
           `M-22: ${fault} ${share} %${setting}, ${more.referee === false ? 'majority' : assurance}, seed ${seed}: ${wrong} of ${accepted} wrong ` +
             `(reported bound ${confidence.wrongAtMost}), ` +
@@ -88,9 +99,12 @@ export function measureCollusion(log: ProgressLogger, nodes: number): BenchmarkR
     }
   }
   const honest: BenchmarkResult = {
-    ...{ id: 'M-22', what: 'honest nodes accused, at any share', value: accused.refereed, unit: '' },
+    ...{ id: 'M-22', what: 'honest nodes accused, at any share', value: accused, unit: '' },
     ...{ least: 0, aim: 0, better: 'lower', references: [] },
-    control: { what: 'majority voting', value: accused.byMajority },
+    control: {
+      what: 'majority voting, 50 % conspirator',
+      value: simulateMesh(ACCUSATION_CONTROL).honestAccused,
+    },
   }
   return [...measures, honest]
 }
