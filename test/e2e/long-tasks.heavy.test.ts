@@ -7,8 +7,7 @@ import { AgentMeshFixture, grantTestConsent, waitForCondition } from './mesh.ts'
 import { buildReleasedVersion, releasedVersionSkipReason, SECOND_RELEASE_COMMIT } from './released.ts'
 
 const TIMEOUT_MS = 600_000
-/** Fuel between consecutive checkpoints, at which replicas compare their states. */
-const INTERVAL = 2n ** 38n
+const FIRST_CHECKPOINT_FUEL = 2n ** 37n
 
 let mesh: AgentMeshFixture
 afterEach(() => mesh.stop())
@@ -29,7 +28,7 @@ describe('long tasks on real agents', () => {
       await waitForCondition('an agreed checkpoint', async () => (await progress())?.checkpoint !== undefined)
       await Promise.all(first.map((worker) => worker.kill()))
       const saved = BigInt((await progress())?.checkpoint?.fuel ?? 0)
-      expect(saved).toBeGreaterThanOrEqual(INTERVAL)
+      expect(saved).toBeGreaterThanOrEqual(FIRST_CHECKPOINT_FUEL)
 
       const resumed: boolean[] = []
       for (const name of ['d', 'e']) {
