@@ -11,7 +11,7 @@ CONSTANTS
   Answers    \* "right" and the wrong answers
 
 VARIABLES
-  willing,     \* nodes that are online with a live consent
+  willing,     \* nodes that are online with a live consent; a paused node counts while it holds leases
   lease,       \* each node's progress on the task
   commitment,  \* what each node committed to
   revealed,    \* what each node revealed

@@ -26,11 +26,12 @@ export class CampaignRecorder {
   }
 
   /** Records an event and the step that it caused. */
-  record(event: CoordinatorEvent, { state, effects }: CoordinatorStep): void {
+  record(event: CoordinatorEvent, { state, effects }: Pick<CoordinatorStep, 'state' | 'effects'>): void {
     while (this.traces.length < state.tasks.length) this.traces.push([])
     const before = this.#leases
     this.#leases = leasesOf(state)
     const present = presentIn(state)
+    if (event.type === 'departed') present.delete(event.node)
     for (const node of present) if (!this.#present.has(node)) this.#writeAll('offered', node)
     this.#writeReturns(before)
     if (event.type === 'revealed') this.#writeReveals(event, before)
@@ -47,6 +48,7 @@ export class CampaignRecorder {
         this.#write(effect.accusation.task, 'accused', effect.accusation.node)
       }
     }
+    this.#writeCancellations(before, effects)
     for (const node of this.#present) if (!present.has(node)) this.#writeAll('departed', node)
     this.#present = present
   }
@@ -60,7 +62,15 @@ export class CampaignRecorder {
       const now = this.#leases.get(id)
       if (away !== true || now?.away === true) continue
       if (now === undefined) this.#write(task, 'lost', node)
-      else if (now.stage === stage) this.#write(task, 'returned', node)
+      else if (stage !== 'live' || now.stage === 'live') this.#write(task, 'returned', node)
+    }
+  }
+
+  /** Records the running leases that were cancelled without being reported as lost. */
+  #writeCancellations(before: ReadonlyMap<LeaseId, LeaseRecord>, effects: CoordinatorStep['effects']): void {
+    const lost = new Set(effects.flatMap((effect) => (effect.type === 'lease-lost' ? [effect.lease] : [])))
+    for (const { id, task, node, away, stage } of before.values()) {
+      if (stage === 'live' && !away && !this.#leases.has(id) && !lost.has(id)) this.#write(task, 'lost', node)
     }
   }
 
@@ -88,8 +98,9 @@ function leasesOf({ leases }: CoordinatorState): Map<LeaseId, LeaseRecord> {
   return new Map([...leases.values()].map((lease) => [lease.id, { ...lease }]))
 }
 
+/** A node that pauses or refuses a lease gets no new work, but has not left while it holds other leases. */
 function presentIn({ nodes }: CoordinatorState): Set<NodeId> {
-  return new Set(Object.values(nodes).flatMap((node) => (node.present ? [node.id] : [])))
+  return new Set(Object.values(nodes).flatMap((node) => (node.present || node.inFlight > 0 ? [node.id] : [])))
 }
 
 /**

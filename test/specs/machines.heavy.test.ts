@@ -9,7 +9,12 @@ import { recordConsentTraces } from './consent-recording.ts'
 import { recordFragmentTraces } from './fragments-recording.ts'
 import { type GovernorMessage, GovernorRecorder, STOP_REASON_SOURCES } from './governor-recorder.ts'
 import { createGovernorRecording } from './models.ts'
-import { recordAdaptiveCampaigns, recordTrustStoreTrace, recordVotingTraces } from './recordings.ts'
+import {
+  recordAdaptiveCampaigns,
+  recordRandomCampaigns,
+  recordTrustStoreTrace,
+  recordVotingTraces,
+} from './recordings.ts'
 import { recordRefereeTraces } from './referee-recording.ts'
 import { findUnrecordedEvents, findViolation, type TraceEvent } from './replay.ts'
 
@@ -78,6 +83,10 @@ describe.skipIf(missing !== null)('traces of the state machines conform to the s
     ['voting with a crashing node', recordVotingTraces],
   ])('SPC-1 %s conforms to its specification', async (_, record) => {
     expect(await findViolation(await record())).toBeNull()
+  })
+
+  it.each([0, 1])('SPC-1 voting with f = %i conforms to its specification under random events', async (f) => {
+    expect(await findViolation(recordRandomCampaigns(f))).toBeNull()
   })
 
   it.each([

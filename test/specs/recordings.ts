@@ -8,6 +8,7 @@ import {
   type CrowdNodeBehavior,
   simulateCrowd,
 } from '../../packages/compute/test/support/crowd.ts'
+import { RandomCampaign } from '../../packages/compute/test/support/random-campaign.ts'
 import { AdaptiveCampaignRecorder } from './adaptive-recorder.ts'
 import { CampaignRecorder, labelAnswersByCorrectness } from './campaign-recorder.ts'
 import { createReplicationRecording } from './models.ts'
@@ -28,6 +29,21 @@ export function recordVotingTraces(): TraceRecording {
     labelAnswersByCorrectness(trace, (output) => output === CORRECT_OUTPUT_DIGEST),
   )
   return createReplicationRecording(nodes, [], traces)
+}
+
+/** Records campaigns whose honest nodes pause, leave, fail and return, in orders that real agents produce only by chance. */
+export function recordRandomCampaigns(f: number, count = 60): TraceRecording {
+  const traces: TraceEvent[][] = []
+  for (let seed = 1; seed <= count; seed++) {
+    const campaign = new RandomCampaign(seed, { f, count: 10, engines: 'any' }, { hasLiars: false })
+    const { driver } = campaign
+    const recorder = new CampaignRecorder()
+    driver.watch = (event, effects) => recorder.record(event, { state: driver.state, effects })
+    campaign.run()
+    traces.push(...recorder.traces.map((trace) => labelAnswersByCorrectness(trace, () => true)))
+  }
+  const nodes = new Set(traces.flat().flatMap(({ node }) => (node === '' ? [] : [String(node)])))
+  return createReplicationRecording([...nodes], [], traces, f)
 }
 
 /** Records adaptive campaigns in which a trusted node starts lying. */

@@ -24,6 +24,7 @@ export const VERIFICATION_SETTINGS: Readonly<Record<string, Partial<CoordinatorC
 const LOSS_REASONS = [
   ...['silent', 'silent', 'frozen', 'expired', 'forgotten', 'compute/busy'],
   ...['fault/wall-time', 'fault/engine', 'consent/storage-never', 'consent/suspended'],
+  ...['consent/revoked', 'compute/queued'],
 ]
 const RIGHT: Vote = { output: outputDigestOf('right'), trap: null, fuel: '5' }
 
@@ -39,10 +40,10 @@ export class RandomCampaign {
   readonly #requests: CoordinatorEffect[] = []
   #seed: number
 
-  constructor(seed: number, settings: Partial<CoordinatorConfig>) {
+  constructor(seed: number, settings: Partial<CoordinatorConfig>, { hasLiars = true } = {}) {
     this.#seed = Math.imul(seed, 0x9e3779b1)
     this.#nodes = Array.from({ length: this.#pick([3, 6, 12, 40]) }, (_, i) => `n${i}` as NodeId)
-    this.#liars = new Set(this.#nodes.filter(() => this.#oneIn(3)))
+    this.#liars = new Set(this.#nodes.filter(() => hasLiars && this.#oneIn(3)))
     this.#liesOneIn = this.#pick([1, 2, 8])
     this.driver = new CoordinatorDriver({
       f: this.#pick([0, 1, 1, 1, 2]),
@@ -62,7 +63,14 @@ export class RandomCampaign {
       const trusted = new Set(this.#nodes.filter((_, i) => i % 3 > 0 && !this.#oneIn(30)))
       const familiar = new Set(this.#nodes.slice(0, round))
       const stopped = new Set(this.#oneIn(40) ? [this.#pick(this.#nodes)] : [])
-      this.#feed({ type: 'assign', entropy: `${round}`, trusted, familiar, stopped })
+      this.#feed({
+        type: 'assign',
+        entropy: `${round}`,
+        trusted,
+        familiar,
+        stopped,
+        rebalances: this.#oneIn(2),
+      })
       driver.now += this.#pick([100, 1000, 4000, 4000, 300 * round])
       for (const lease of [...driver.state.leases.values()]) this.#work(lease)
       for (const request of this.#requests.splice(0)) {
@@ -72,6 +80,10 @@ export class RandomCampaign {
       this.#offer(this.#pick(this.#nodes))
       if (this.#oneIn(8))
         this.#feed({ type: 'departed', node: this.#pick(this.#nodes), reason: 'disconnected' })
+      if (this.#oneIn(4)) this.#reportQueue(this.#pick(this.#nodes))
+      if (this.#oneIn(30)) this.#feed({ type: 'slept', span: 4000 })
+      if (this.#oneIn(driver.state.isHeld ? 2 : 30))
+        this.#feed({ type: 'scheduled', isHeld: !driver.state.isHeld })
       if (this.#oneIn(200)) this.#feed({ type: 'cancelled', reason: 'enough' })
       if (this.#oneIn(12)) {
         driver.restart()
@@ -85,7 +97,15 @@ export class RandomCampaign {
   #offer(node: NodeId): void {
     const i = this.#nodes.indexOf(node)
     const isOlder = i % 4 === 2
-    this.driver.join(node, i % 2 ? 'v8' : 'wasmtime', 'c0', isOlder ? [] : ['disputes', 'long-tasks'])
+    const features = ['disputes', 'long-tasks', 'work-buffer'] as const
+    this.driver.join(node, i % 2 ? 'v8' : 'wasmtime', 'c0', isOlder ? [] : features)
+  }
+
+  #reportQueue(node: NodeId): void {
+    const isPaused = this.#oneIn(2)
+    const waiting = this.driver.state.leases.ofNode(node).map(({ id }) => id)
+    const started = waiting.splice(0, isPaused ? 0 : 1)
+    this.#feed({ type: 'queue-changed', node, started, waiting, isPaused })
   }
 
   #work({ id: lease, node, task, stage, away, issued }: LeaseRecord): void {
@@ -136,7 +156,7 @@ export class RandomCampaign {
   }
 
   #voteOf(node: NodeId): Vote {
-    if (node === 'n2' && this.#oneIn(10)) return { ...RIGHT, trap: MEMORY_GUARD_TRAP }
+    if (node === 'n2' && this.#liars.size > 0 && this.#oneIn(10)) return { ...RIGHT, trap: MEMORY_GUARD_TRAP }
     if (!this.#liars.has(node) || !this.#oneIn(this.#liesOneIn)) return RIGHT
     return { ...RIGHT, output: outputDigestOf(this.#oneIn(4) ? node : 'wrong') }
   }
