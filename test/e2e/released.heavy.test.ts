@@ -50,6 +50,9 @@ describe.skipIf(missing !== undefined)(
         await Promise.all(workers.map((worker) => grantTestConsent(worker, requester)))
         const first = await requester.client.wait(await submitPrimes(requester))
         expect(first.tasks.every(({ state }) => state === 'accepted')).toBe(true)
+        // The last settlements may arrive after the campaign has ended.
+        for (const { client } of workers)
+          await expect.poll(async () => (await client.status()).worker.leases).toEqual([])
         const consents = await Promise.all(workers.map(({ client }) => client.consents()))
         const credit = await Promise.all(
           workers.map(async ({ client }) => (await client.status()).worker.credit),
