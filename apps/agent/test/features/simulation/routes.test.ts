@@ -19,13 +19,14 @@ let address = ''
 const SIMULATOR = `
 import { writeFileSync } from 'node:fs'
 const args = process.argv.slice(2)
-console.log(JSON.stringify({ type: 'workers', nodes: args }))
+// The handler must exist before the first line, after which the client may disconnect.
 if (args.includes('--nodes=3')) process.once('SIGTERM', () => {
   writeFileSync(import.meta.dirname + '/ending', '')
   setTimeout(() => process.exit(), 500)
 }) && setInterval(() => {}, 1000)
-else if (args.includes('--nodes=5')) { console.error('no room'); process.exitCode = 1 }
-else console.log(JSON.stringify({ type: 'report', report: {} }))
+console.log(JSON.stringify({ type: 'workers', nodes: args }))
+if (args.includes('--nodes=5')) { console.error('no room'); process.exitCode = 1 }
+else if (!args.includes('--nodes=3')) console.log(JSON.stringify({ type: 'report', report: {} }))
 `
 
 const simulate = (request: object, signal: AbortSignal | null = null): Promise<Response> =>
