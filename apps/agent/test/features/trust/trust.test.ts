@@ -145,10 +145,12 @@ describe("a requester's trust in its volunteers", () => {
       signReport(identity, evidence.at, seen),
     )
     await other.mesh.publish('/askee/topic/proofs/1', encodeProof('two-reports', reports))
-    const client = createControlClient((honest[0] as Agent).socket)
-    await expect
-      .poll(() => client.trustHistory(requester.node).then(({ zone }) => zone, String))
-      .toBe('isolated')
+    for (const { socket } of honest) {
+      const client = createControlClient(socket)
+      await expect
+        .poll(() => client.trustHistory(requester.node).then(({ zone }) => zone, String))
+        .toBe('isolated')
+    }
     const offers = new Set<string>()
     requester.requester.onEvent((event) => event.type === 'offer' && offers.add(event.node))
     await submit(requester, 1)
