@@ -85,7 +85,8 @@ describe('the data directory', () => {
         'SQLite format 3',
         module.subarray(0, 64),
         'output_write',
-        '\x7fELF',
+        // The start of a 64-bit little-endian ELF file. The first four bytes alone occur by chance in ciphertext.
+        '\x7fELF\x02\x01\x01',
         'wasmtime',
         ...[requester, worker].flatMap(tracesOf),
       ]

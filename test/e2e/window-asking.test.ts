@@ -98,6 +98,8 @@ describe.skipIf(!isChromiumInstalled)(
 
       await other.evaluate(`location.hash = 'join'`)
       await other.waitForSelector('.drop')
+      // The title and the paste listener are both set after the screen is painted.
+      await expect.poll(() => other.title()).toContain(await heading(other))
       await other.context().grantPermissions(['clipboard-read', 'clipboard-write'])
       await other.evaluate(`navigator.clipboard.write([new ClipboardItem({ 'image/png': new Blob(
       [Uint8Array.from(atob('${readFileSync(path).toString('base64')}'), (sign) => sign.charCodeAt(0))],

@@ -80,6 +80,7 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     const page = await openDashboardPage(requester, browser)
     const complaints = collectPageErrors(page)
     await page.click('nav >> text=New job')
+    await page.waitForSelector('#purpose')
     await page.click('button:text-is("Start 1 task")')
     await page.waitForSelector('text=No program is chosen.')
     await choose(page, 'Choose a file: Program', modules.path('prefix'))

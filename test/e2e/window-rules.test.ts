@@ -102,7 +102,7 @@ describe.skipIf(!isChromiumInstalled)(
       const small = { locale: 'de-DE', viewport: { width: 390, height: 800 } }
       const page = await openDashboardPage(volunteer, browser, 'rules/battery', small)
       await page.waitForSelector('h1:has-text("Ihr Computer darf 39 Stunden in der Woche rechnen.")')
-      expect(await page.evaluate('document.activeElement.id')).toBe('rule-battery')
+      await expect.poll(() => page.evaluate('document.activeElement.id')).toBe('rule-battery')
       expect(await page.textContent('#rule-battery option:checked')).toBe('45 %')
       expect(await page.textContent('li:has(#rule-away)')).toContain('33 %')
       expect(await page.getAttribute('#hour-0-22', 'aria-label')).toBe('Mo 22:00, teilweise')

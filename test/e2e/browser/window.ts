@@ -57,11 +57,12 @@ export async function openDashboardPage(
  */
 export async function releaseBrowserWindows(browser: Browser): Promise<void> {
   for (const page of pagesOf(browser)) {
+    // The page fetches on its own, so a route handler may still be running. Its error would be an unhandled rejection.
+    await page.unrouteAll({ behavior: 'ignoreErrors' })
     if (!reusablePages.has(page)) {
       await page.context().close()
       continue
     }
-    await page.unrouteAll()
     await page.setViewportSize(DEFAULT_PAGE_OPTIONS.viewport)
     await page.goto(new URL(NOTHING, page.url()).href)
   }
