@@ -160,7 +160,7 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
     // Machine code as wasmtime keeps it: an ELF file with sections of that name.
     expect(compiled?.subarray(1, 4).toString()).toBe('ELF')
     expect(compiled?.includes('wasmtime')).toBe(true)
-    for (const clear of ['ELF', 'wasmtime', compiled!.subarray(64, 96)])
+    for (const clear of ['\x7fELF', 'wasmtime', compiled!.subarray(64, 96)])
       expect(file.includes(clear)).toBe(false)
     expect(encryptCacheFile(KEY, identity, compiled!).equals(file)).toBe(true)
     expect(decryptCacheFile(KEY, compiledModuleId(hello, digestOf(compiled!)), file)).toBeUndefined()
