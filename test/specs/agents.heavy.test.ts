@@ -38,15 +38,15 @@ async function expectAllowed(...recordings: readonly TraceRecording[]): Promise<
   }
 }
 
-/** Submits the primes workload, whose tasks take some tenths of a second each. */
+/** Submits short tasks that count primes. There are so many that the campaign outlasts the test even on a fast machine. */
 async function submit(requester: RunningAgent): Promise<void> {
   const workload = WORKLOADS.get('primes')!
-  const inputs = workload.plan('default').next().value as readonly Uint8Array[]
+  const range = new Uint8Array(BigUint64Array.of(0n, 50_000_000n).buffer)
   await requester.client.submit({
     purpose: TEST_CONSENT_PURPOSE,
     kind: 'scientific-compute',
     module: await requester.client.putBlock(await loadModule(workload.moduleName)),
-    inputs: await Promise.all(inputs.map((input) => requester.client.putBlock(input))),
+    inputs: Array(300).fill(await requester.client.putBlock(range)),
     resources: { fuel: '10000000000', memoryBytes: 64 * 1_048_576, outputBytes: 4096, wallTimeMs: 60_000 },
     ...{ f: 0, deadlineMs: 300_000, minReputation: 0 },
   })

@@ -56,6 +56,11 @@ describe('a restarted requester', () => {
       id ??= await requester.submit(spec)
       const target = (life + 1) * 8
       await expect.poll(() => accepted.size, { interval: 5 }).toBeGreaterThanOrEqual(target)
+      // A requester that stops during a journal sync emits no events for the results in that batch.
+      for (const [index, { state }] of requester.report(id).tasks.entries()) {
+        const task = `${id}/${index}`
+        if (state === 'accepted' && !accepted.has(task)) accepted.set(task, 1)
+      }
       const before = accepted.size
       await requester.stop()
       await requester.mesh.stop()

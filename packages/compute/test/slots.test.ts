@@ -90,6 +90,7 @@ describe('a volunteer that allows half of its CPUs', () => {
     }
     await expect.poll(running).toEqual([false, false, true, true])
     expect(tasks.map(({ steps }) => steps.starts)).toEqual([[0], [0], [0, 2], [0, 2]])
-    expect(worker.status()).toMatchObject({ slots: 4, failed: 0 })
+    // The two tasks can resume before the next heartbeat raises the number of slots.
+    await expect.poll(() => worker.status()).toMatchObject({ slots: 4, failed: 0 })
   })
 })
