@@ -75,6 +75,10 @@ it.skipIf(releasedVersionSkipReason() !== undefined)(
     const job = await startWindowJob(old.client, modules.path('prefix'))
     await waitForCondition('the job’s campaign', async () => (await old.client.job(job)).campaigns.length > 0)
     await waitForCondition('all campaigns', async () => (await old.client.campaigns()).length === 6)
+    // The agent lists a campaign before the command has recorded it.
+    await expect
+      .poll(() => readFileSync(path('out/.askee-run.jsonl'), 'utf8'))
+      .toMatch(/^\["two",.*"campaign":"\w/m)
     const oldStatus = await old.client.status(undefined, 0)
     const consents = await a.client.consents()
     interrupted.kill('SIGKILL')
