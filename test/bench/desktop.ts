@@ -50,6 +50,7 @@ export async function measureDesktopApp(log: ProgressLogger): Promise<BenchmarkR
       purpose: PURPOSE,
       kinds: ['scientific-compute'],
     })
+    await machine.waitUntilReady()
     log('DSK-1: from a double click on an invitation to its consent screen …')
     const opened: { seconds: number; memory: number }[] = []
     for (let index = 0; index < STARTS; index++) {

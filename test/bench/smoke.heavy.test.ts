@@ -5,7 +5,8 @@ import { raiseSandboxPriority } from '../../packages/sandbox/test/support/sandbo
 import { waitForCommandExit } from '../e2e/askee.ts'
 import { compileModules } from '../e2e/modules.ts'
 
-const TIMEOUT_MS = 900_000
+/** The benchmarks take six minutes beside other tests, and have taken fifteen on a busy machine. */
+const TIMEOUT_MS = 1_800_000
 /** The benchmarks that neither `npm run bench` nor another test runs, with their smallest arguments. */
 const STANDALONE = [
   'packages/audit/bench/turns.ts 1000',

@@ -53,13 +53,7 @@ describe.skipIf(missing !== undefined)(`the app${missing === undefined ? '' : `:
 
   it('DSK-1 DSK-2 the desktop app takes a volunteer from installation and invitation to computing and revoking', async () => {
     for (const file of packages) cpSync(file, join(machine.shared, file.split('/').at(-1) as string))
-    await waitForCondition('the desktop', async () => {
-      try {
-        return machine.run('xdotool', 'getdisplaygeometry') !== ''
-      } catch {
-        return false
-      }
-    })
+    await machine.waitUntilReady()
     machine.run('bash', '-c', `dpkg --install ${machine.shared}/*.deb >&2`)
     machine.run(
       'env',

@@ -3,6 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { waitForCondition } from '../e2e/mesh.ts'
 
 const SCRIPT = fileURLToPath(new URL('machine.sh', import.meta.url))
 const DISPLAY = `:${100 + (process.pid % 800)}`
@@ -20,6 +21,17 @@ export class DesktopTestMachine {
     this.#child = spawn('unshare', [...ALONE, 'bash', SCRIPT, DISPLAY, this.shared, 'sleep', 'infinity'], {
       stdio: ['ignore', 'inherit', 'inherit'],
       detached: true,
+    })
+  }
+
+  /** Waits for the desktop session. Until it has started, `run` and `start` throw. */
+  async waitUntilReady(): Promise<void> {
+    await waitForCondition('the desktop', async () => {
+      try {
+        return this.run('xdotool', 'getdisplaygeometry') !== ''
+      } catch {
+        return false
+      }
     })
   }
 
