@@ -18,10 +18,12 @@ exec node "$file" "$@"
 const { npm_lifecycle_event: npm, ASKEE_ENDS_WITH_STARTER: older } = process.env
 if (npm !== undefined || older !== undefined) {
   const parent = process.ppid
-  setInterval(() => {
+  const watch = setInterval(() => {
     if (process.ppid === parent && isRunning(parent)) return
-    // On Windows a signal kills the process without running its handlers.
-    if (process.platform !== 'win32' || !process.emit('SIGTERM')) process.kill(process.pid, 'SIGTERM')
+    clearInterval(watch)
+    // A second signal ends the process at once, so it is only for a shutdown that hangs.
+    setInterval(terminate, 60_000).unref()
+    terminate()
   }, 1000).unref()
 }
 
@@ -33,6 +35,11 @@ if (major > 24 || (major === 24 && minor >= 15)) {
 } else {
   const { runOnInstalledNode } = await import('./installed-node.js')
   runOnInstalledNode(process.argv.slice(1))
+}
+
+function terminate() {
+  // On Windows a signal kills the process without running its handlers.
+  if (process.platform !== 'win32' || !process.emit('SIGTERM')) process.kill(process.pid, 'SIGTERM')
 }
 
 function isRunning(pid) {

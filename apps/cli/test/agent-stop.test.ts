@@ -20,6 +20,10 @@ const BIN = fileURLToPath(new URL('../bin/askee.js', import.meta.url))
 const OLD_NODE =
   'data:text/javascript,Object.defineProperty(process,"versions",{value:{...process.versions,node:"20.1.0"}})'
 
+/** A module that makes the shutdown take longer than the interval at which `askee` looks for its parent process. */
+const SLOW_STOP =
+  'data:text/javascript,process.once(`SIGTERM`,()=>Atomics.wait(new(Int32Array)(new(SharedArrayBuffer)(4)),0,0,1500))'
+
 describe('askee agent', () => {
   it.each([
     ['SIGINT', 'this Node', []],
@@ -63,7 +67,8 @@ describe('askee agent', () => {
       const more = ['--network', 'local', '--no-mdns', '--log-level', 'silent', '--json']
       const listen = ['--listen', '/ip4/127.0.0.1/tcp/0']
       const args = [...start, 'agent', '--data', data, ...listen, ...more]
-      const starter = spawn(command, args, { stdio: ['ignore', 'pipe', 'ignore'], cwd: ROOT })
+      const env = { ...process.env, NODE_OPTIONS: `--import=${SLOW_STOP}` }
+      const starter = spawn(command, args, { stdio: ['ignore', 'pipe', 'ignore'], cwd: ROOT, env })
       await once(starter.stdout, 'data')
       expect(() => lockDirectory(data)).toThrow(/in use/)
       starter.kill(signal)
