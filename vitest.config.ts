@@ -10,6 +10,8 @@ const TASKS = [
 const MOCKING = globSync('{apps,packages}/*/test/**/*.test.ts', { cwd: import.meta.dirname })
   .filter((file) => readFileSync(`${import.meta.dirname}/${file}`, 'utf8').includes('vi.mock('))
   .map((file) => file.replaceAll('\\', '/'))
+/** Test files that need a process of their own. The keychain library keeps its first bus address until the process ends. */
+const ISOLATED = [...MOCKING, 'packages/keys/test/{device-key,no-keychain}.test.ts']
 /**
  * Test files that take more than ten seconds each. Plain `npm test` skips them; CI, `npm test -- --heavy` and `npx vitest` run
  * them.
@@ -61,11 +63,11 @@ export default defineConfig({
           ...shared,
           name: 'parts',
           include: ['packages/*/test/**/*.test.ts', 'apps/*/test/**/*.test.ts', 'test/meta/**/*.test.ts'],
-          exclude: [...exclude, ...TASKS, ...MOCKING],
+          exclude: [...exclude, ...TASKS, ...ISOLATED],
           sequence: { groupOrder: 0 },
         },
       },
-      { test: { ...common, name: 'mocking', include: MOCKING, sequence: { groupOrder: 0 } } },
+      { test: { ...common, name: 'isolated', include: ISOLATED, sequence: { groupOrder: 0 } } },
       { test: { ...shared, name: 'tasks', include: TASKS, maxWorkers: 2, sequence: { groupOrder: 1 } } },
       {
         // Whole meshes of processes run last, with no other tests beside them.
