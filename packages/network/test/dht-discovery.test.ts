@@ -55,7 +55,7 @@ function advertisePeers(hostile: HostileNode, names: readonly NodeId[], addresse
 /** Starts a libp2p node configured like the mesh's and exposes its peer store. */
 async function startRawNode(self = createIdentity(systemRandom)) {
   const datastore = new ValidatingDhtDatastore(systemClock, self.id)
-  const gater = { denyDialMultiaddr: () => false }
+  const gater = { denyDialMultiaddr: (target: unknown) => !String(target).startsWith('/ip4/127.0.0.1/') }
   const components = { identity: self, clock: systemClock, datastore, gater, topics: new Map() }
   const node = await createLibp2pNode(
     { ...components, onMulticast: () => {} },
