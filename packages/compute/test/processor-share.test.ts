@@ -120,10 +120,15 @@ describe.skipIf('missing' in binaries)('CPU limits in the native sandbox', () =>
       quarter = await measure(25)
     }
     expect(quarter).toBeLessThan(0.35)
+    if (quarter > 0.1) return
     await cluster.stop()
     cluster = new Cluster()
     // On a busy machine a task at the lowest priority gets less than its limit, so measure a baseline.
     const whole = await measure(100)
-    if (whole > 0.8) expect(quarter).toBeGreaterThan(0.1)
+    if (whole <= 0.8) return
+    // The machine may have become free only now.
+    await cluster.stop()
+    cluster = new Cluster()
+    expect(await measure(25)).toBeGreaterThan(0.1)
   }, 300_000)
 })

@@ -290,7 +290,7 @@ describe('the peer store file', () => {
       peer.self,
       'what I say',
       '/peers/',
-      'ip4',
+      '/ip4/',
     ]
     for (const name of await readdir(directory)) {
       const bytes = await readFile(join(directory, name))

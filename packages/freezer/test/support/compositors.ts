@@ -1,7 +1,7 @@
 /** Real Wayland compositors without a screen, each with a way to simulate input. */
 import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { chownSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { chownSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -67,13 +67,15 @@ export async function simulateSystemdUserUnit(): Promise<string> {
   const policy =
     '<policy context="default"><allow send_destination="*"/><allow receive_sender="*"/><allow own="*"/></policy>'
   writeFileSync(join(runtime, 'bus.conf'), `<busconfig><listen>${address}</listen>${policy}</busconfig>`)
-  const bus = spawn('dbus-daemon', [`--config-file=${runtime}/bus.conf`], { stdio: 'ignore' })
+  const bus = spawn('dbus-daemon', [`--config-file=${runtime}/bus.conf`, '--print-address'], {
+    stdio: ['ignore', 'pipe', 'ignore'],
+  })
   onTestFinished(async () => {
     vi.unstubAllEnvs()
     await end(bus)
     rmSync(runtime, { recursive: true, force: true })
   })
-  await expect.poll(() => existsSync(join(runtime, 'bus'))).toBe(true)
+  await once(bus.stdout, 'data')
   return runtime
 }
 
