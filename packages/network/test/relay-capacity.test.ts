@@ -62,6 +62,9 @@ it('NET-7 a relay counts its circuits and their traffic, and frees the place of 
   expect(relay.relayStats()).toMatchObject({ circuits: 1, circuitsOpened })
   expect(relay.relayStats()!.bytes - bytes).toBeGreaterThan(100_000)
   expect(relay.relayStats()!.bytes - bytes).toBeLessThan(120_000)
+  // Small messages are acknowledged together. These add up to several windows.
+  for (let i = 0; i < 60; i++)
+    expect(await volunteer.request(requester.self, ECHO, new Uint8Array(20_000))).toHaveLength(20_000)
   await volunteer.stop()
   await eventually(() => relay.relayStats()?.reservations === 1 && relay.relayStats()?.circuits === 0)
   expect(requester.relayStats()).toBeUndefined()

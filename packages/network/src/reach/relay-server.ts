@@ -3,6 +3,7 @@ import type { Clock } from '@askee/core'
 import { type CircuitRelayService, circuitRelayServer } from '@libp2p/circuit-relay-v2'
 import type { Connection, PeerId, Stream } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
+import { batchWindowUpdates } from '../window-updates.ts'
 import {
   CIRCUITS_PER_CONNECTION,
   GUARANTEED_CIRCUITS_PER_PEER,
@@ -124,9 +125,9 @@ function meterCircuits(server: ServerInternals, maxCircuits: number): () => Omit
     }
     if (destination?.status !== 'open') return destination
     stats.circuitsOpened++
-    countSentBytes(destination)
+    batchWindowUpdates(countSentBytes(destination))
     const unwrap = stream.unwrap.bind(stream)
-    stream.unwrap = () => countSentBytes(unwrap())
+    stream.unwrap = () => batchWindowUpdates(countSentBytes(unwrap()))
     destination.addEventListener('close', () => count(source, -1), { once: true })
     return destination
   }

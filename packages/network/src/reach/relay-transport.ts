@@ -1,7 +1,8 @@
 import { circuitRelayTransport } from '@libp2p/circuit-relay-v2'
-import type { TopologyFilter } from '@libp2p/interface'
+import type { StreamHandler, TopologyFilter } from '@libp2p/interface'
 import type { Libp2pOptions } from 'libp2p'
 import { MAX_PEERS_ON_PROBATION } from '../defaults.ts'
+import { batchWindowUpdates } from '../window-updates.ts'
 import { withDirectConnectionsFirst, withoutHostlessAddresses } from './libp2p-workarounds.ts'
 
 /**
@@ -25,6 +26,9 @@ export function createRelayTransport(
     // The options reach the stream to the relay, of which libp2p otherwise allows 64.
     transport.dial = (address, options) =>
       dial(address, Object.assign({ maxOutboundStreams: maxConnections }, options))
+    const listener = transport as unknown as { onStop: StreamHandler }
+    const { onStop } = listener
+    listener.onStop = (stream, connection) => onStop(batchWindowUpdates(stream), connection)
     return transport
   }
 }

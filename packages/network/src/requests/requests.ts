@@ -18,11 +18,11 @@ import { refusalToError, toDialError } from '../errors.ts'
 import type { MeshParts } from '../parts.ts'
 import { isDirect } from '../reach/addresses.ts'
 import type { RelayFailover } from '../reach/relay-failover.ts'
+import { batchWindowUpdates } from '../window-updates.ts'
 import { RequestChannel } from './channel.ts'
 import { serveRequestStream } from './inbound.ts'
 import { InboundRequestQuota } from './inbound-quota.ts'
 import type { RequestDispatcher } from './serving.ts'
-import { batchWindowUpdates } from './window-updates.ts'
 
 const KINDS = [REQUEST_PROTOCOL, BULK_REQUEST_PROTOCOL]
 const MAX_BUSY_PEERS = 256

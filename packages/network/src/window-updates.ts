@@ -11,11 +11,12 @@ interface YamuxInternals {
 }
 
 /** Makes an open stream acknowledge small messages together. yamux answers each with a window update, which doubles the packets. */
-export function batchWindowUpdates(stream: Stream): void {
+export function batchWindowUpdates(stream: Stream): Stream {
   const internals = stream as unknown as YamuxInternals
   const send = internals.sendWindowUpdate?.bind(stream)
-  if (send === undefined) return
+  if (send === undefined) return stream
   internals.sendWindowUpdate = () => {
     if (internals.recvWindow - internals.recvWindowCapacity >= MIN_UPDATE_BYTES) send()
   }
+  return stream
 }
