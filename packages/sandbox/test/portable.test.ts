@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { getPriority } from 'node:os'
 import type { Fuel } from '@askee/core'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { listLeafDescendants, readMainThreadCpuTime } from '../bench/processes.ts'
 import { createPortableExecutor } from '../src/index.ts'
 import {
@@ -38,6 +38,7 @@ describe.skipIf(!existsSync('/proc/self/autogroup'))(
     it('GOV-7 is throttled to about 25 % of a core when that is its limit', async () => {
       const executor = createPortableExecutor(testComponents, { spares: 0, niceness })
       await executor.start()
+      onTestFinished(() => executor.stop())
       const module = await buildTaskFromInstructions('(loop $again (br $again))')
       const limits = { cpuPercent: 25, wallTime: 100_000, fuel: (10n ** 15n) as Fuel }
       const execution = await executor.execute(buildExecutionRequest(module, { limits }))
@@ -57,7 +58,6 @@ describe.skipIf(!existsSync('/proc/self/autogroup'))(
       // A stall of the throttling process distorts a measurement, which is then repeated.
       await measure().catch(measure).catch(measure)
       await execution.kill('measured')
-      await executor.stop()
     })
   },
 )
