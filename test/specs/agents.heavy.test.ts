@@ -38,7 +38,7 @@ async function expectAllowed(...recordings: readonly TraceRecording[]): Promise<
   }
 }
 
-/** Submits short tasks that count primes. There are so many that the campaign outlasts the test even on a fast machine. */
+/** Submits short tasks that count primes. There are enough to keep the campaign running until the test ends. */
 async function submit(requester: RunningAgent): Promise<void> {
   const workload = WORKLOADS.get('primes')!
   const range = new Uint8Array(BigUint64Array.of(0n, 50_000_000n).buffer)
