@@ -4,7 +4,8 @@ import { defineConfig } from 'vitest/config'
 /** Test files that measure tasks. Tasks run at idle priority, so at most two of these files run at a time. */
 const TASKS = [
   'packages/{sandbox,wasi}/test/**/*.test.ts',
-  'packages/compute/test/{disputes,processor-share,retracing,saved-tasks}.test.ts',
+  'packages/compute/test/{disputes,processor-share,saved-tasks}.test.ts',
+  'packages/worker/test/retracing.test.ts',
 ]
 /** Test files that use `vi.mock`, and so cannot share loaded modules with other test files. */
 const MOCKING = globSync('{apps,packages}/*/test/**/*.test.ts', { cwd: import.meta.dirname })

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { COMPUTE_PROTOCOL_IDS } from '@askee/compute'
 import { describe, expect, it } from 'vitest'
-import { campaignStatusRequestSchema } from '../../packages/compute/src/protocol/campaign-status.ts'
-import * as imageSources from '../../packages/compute/src/protocol/image-sources.ts'
-import * as messages from '../../packages/compute/src/protocol/messages.ts'
+import { campaignStatusRequestSchema } from '../../packages/compute-protocol/src/campaign-status.ts'
+import * as imageSources from '../../packages/compute-protocol/src/image-sources.ts'
+import * as messages from '../../packages/compute-protocol/src/messages.ts'
 import { buildProtocolVectors, formatVectorsJson, VECTORS_FILE_PATH } from '../vectors/protocol/make.ts'
 
 describe('the protocol test vectors', () => {

@@ -10,31 +10,31 @@ const ALLOWED: readonly (readonly [call: RegExp, files: Readonly<Record<string, 
   [
     /\bexecutor\??\.execute\(/,
     {
-      'packages/compute/src/worker/gated-work.ts': 'the consent gate',
+      'packages/worker/src/gated-work.ts': 'the consent gate',
       'apps/cli/src/simulate/reference.ts': 'reference results of a local simulation',
       'packages/jobs/src/run/local.ts': 'the user asked for a local run',
-      'packages/compute/src/requester/checking.ts': 'the user’s own checker',
-      'packages/compute/src/requester/referee.ts': 'the requester repeats its own task',
-      'packages/compute/src/disputes/proof.ts': 'the requester replays a disputed task',
+      'packages/requester/src/checking.ts': 'the user’s own checker',
+      'packages/requester/src/referee.ts': 'the requester repeats its own task',
+      'packages/compute-protocol/src/disputes/proof.ts': 'the requester replays a disputed task',
       'packages/sandbox/src/fastest-engine.ts': 'an executor that delegates to one of two engines',
       'apps/tab/src/sandbox/self-test.ts': 'built-in known answers, after the visitor has agreed',
       'apps/cli/src/commands/profile/speed.ts': 'a built-in benchmark that the user asked for',
     },
   ],
-  [/\bprover\??\.generateZKProof\(/, { 'packages/compute/src/worker/gated-work.ts': 'the consent gate' }],
+  [/\bprover\??\.generateZKProof\(/, { 'packages/worker/src/gated-work.ts': 'the consent gate' }],
   [
     /\.(?:getBlock|putBlock)\(|\bstoreAndPinBlock\(|\bblocks\??\.(?:put|receive)\(/,
     {
-      'packages/compute/src/worker/gated-work.ts': 'the consent gate',
-      'packages/compute/src/requester/draft.ts': 'programs of this node’s campaigns',
-      'packages/compute/src/requester/task-module.ts': 'programs of this node’s campaigns',
-      'packages/compute/src/requester/inputs.ts': 'inputs of this node’s campaigns',
-      'packages/compute/src/requester/shared-image.ts': "shared data of this node's campaigns",
-      'packages/compute/src/requester/revealing.ts': 'results of this node’s campaigns',
-      'packages/compute/src/requester/checkpoints.ts': 'checkpoints of this node’s campaigns',
-      'packages/compute/src/requester/agreed-checkpoints.ts': 'checkpoints of this node’s campaigns',
-      'packages/compute/src/requester/outputs.ts': 'results of this node’s campaigns',
-      'packages/compute/src/pinned-block.ts': 'a helper of the files above',
+      'packages/worker/src/gated-work.ts': 'the consent gate',
+      'packages/requester/src/draft.ts': 'programs of this node’s campaigns',
+      'packages/requester/src/task-module.ts': 'programs of this node’s campaigns',
+      'packages/requester/src/inputs.ts': 'inputs of this node’s campaigns',
+      'packages/requester/src/shared-image.ts': "shared data of this node's campaigns",
+      'packages/requester/src/revealing.ts': 'results of this node’s campaigns',
+      'packages/requester/src/checkpoints.ts': 'checkpoints of this node’s campaigns',
+      'packages/requester/src/agreed-checkpoints.ts': 'checkpoints of this node’s campaigns',
+      'packages/requester/src/outputs.ts': 'results of this node’s campaigns',
+      'packages/compute-protocol/src/pinned-block.ts': 'a helper of the files above',
       'packages/network/src/mesh.ts': 'the mesh itself',
       'packages/network/src/blocks/fetching.ts': 'the mesh itself',
       'packages/keys/src/sessions/sealed-mesh.ts': 'a mesh decorator, whose callers are listed here too',
@@ -74,7 +74,7 @@ describe('the consent gate', () => {
   })
 
   it('CON-1 control: the check notices a call that bypasses the gate on purpose', () => {
-    const worker = 'packages/compute/src/worker/execution.ts'
+    const worker = 'packages/worker/src/execution.ts'
     const planted = [
       { path: worker, code: 'const x = await components.executor.execute({ module })' },
       { path: worker, code: 'return mesh.getBlock(input, { providers })' },

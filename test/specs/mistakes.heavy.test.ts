@@ -10,7 +10,7 @@ const RECORD_MUTANT = fileURLToPath(new URL('record-mutant.ts', import.meta.url)
 const mistakes: readonly (SourceMutation & { readonly mistake: string; readonly refused: object })[] = [
   {
     mistake: 'f equal answers are enough',
-    file: 'packages/compute/src/coordinator/arbiters/majority.ts',
+    file: 'packages/requester/src/coordinator/arbiters/majority.ts',
     replace: 'if (leading.length > config.f) {',
     with: 'if (leading.length >= config.f) {',
     ...{ module: './recordings.ts', record: 'recordVotingTraces' },
@@ -18,7 +18,7 @@ const mistakes: readonly (SourceMutation & { readonly mistake: string; readonly 
   },
   {
     mistake: 'the majority decides although there is a referee',
-    file: 'packages/compute/src/coordinator/refereed-decision.ts',
+    file: 'packages/requester/src/coordinator/refereed-decision.ts',
     replace: 'if (second.length > 0) return',
     with: 'if (second.length >= leading.length && second.length > 0) return',
     ...{ module: './referee-recording.ts', record: 'recordRefereeTraces' },
@@ -26,7 +26,7 @@ const mistakes: readonly (SourceMutation & { readonly mistake: string; readonly 
   },
   {
     mistake: 'the results of a proven liar are not computed again',
-    file: 'packages/compute/src/coordinator/review.ts',
+    file: 'packages/requester/src/coordinator/review.ts',
     replace: 'updateReferee(ctx, { reviewFrom: 0 })',
     with: '{}',
     ...{ module: './referee-recording.ts', record: 'recordRefereeTraces' },
@@ -34,7 +34,7 @@ const mistakes: readonly (SourceMutation & { readonly mistake: string; readonly 
   },
   {
     mistake: 'a verified answer vouches for all other answers of its node',
-    file: 'packages/compute/src/coordinator/provisional.ts',
+    file: 'packages/requester/src/coordinator/provisional.ts',
     replace: 'return orderOf(one, other) < 0',
     with: 'return true',
     ...{ module: './recordings.ts', record: 'recordAdaptiveCampaigns' },

@@ -7,8 +7,8 @@ import {
   CORRECT_OUTPUT_DIGEST,
   type CrowdNodeBehavior,
   simulateCrowd,
-} from '../../packages/compute/test/support/crowd.ts'
-import { RandomCampaign } from '../../packages/compute/test/support/random-campaign.ts'
+} from '../../packages/requester/test/support/crowd.ts'
+import { RandomCampaign } from '../../packages/requester/test/support/random-campaign.ts'
 import { AdaptiveCampaignRecorder } from './adaptive-recorder.ts'
 import { CampaignRecorder, labelAnswersByCorrectness } from './campaign-recorder.ts'
 import { createReplicationRecording } from './models.ts'

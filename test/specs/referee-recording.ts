@@ -1,13 +1,13 @@
 import type { NodeId } from '@askee/core'
-import type { CoordinatorConfig } from '../../packages/compute/src/coordinator/state.ts'
-import { disputingLeasesOf } from '../../packages/compute/src/coordinator/task.ts'
-import { outputDigestOf } from '../../packages/compute/test/support/coordinator-driver.ts'
+import type { CoordinatorConfig } from '../../packages/requester/src/coordinator/state.ts'
+import { disputingLeasesOf } from '../../packages/requester/src/coordinator/task.ts'
+import { outputDigestOf } from '../../packages/requester/test/support/coordinator-driver.ts'
 import {
   commitAndReveal,
   createRefereedCampaign,
   finishRefereeRun,
   runCampaignToEnd,
-} from '../../packages/compute/test/support/refereed.ts'
+} from '../../packages/requester/test/support/refereed.ts'
 import { createRefereeRecording, RefereeRecorder } from './referee-recorder.ts'
 import type { TraceRecording } from './replay.ts'
 

@@ -1,5 +1,5 @@
 import { benchmarkSize, seededRandom } from '@askee/core/testing'
-import { type CrowdNodeBehavior, simulateCrowd } from '../test/support/crowd.ts'
+import { type CrowdNodeBehavior, simulateCrowd } from '../../requester/test/support/crowd.ts'
 
 const NODES = 20
 /** Number of tasks in one simulated campaign. */

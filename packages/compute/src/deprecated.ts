@@ -1,22 +1,26 @@
-export { /** @deprecated Import it from `@askee/trust`. */ wilsonLowerBound } from '@askee/trust'
+export {
+  /** @deprecated */ type VerifiedFraud as Fraud,
+  /** @deprecated */ verifyFraudProof as verifyFraud,
+} from '@askee/compute-protocol/disputes/proof'
+export type { /** @deprecated */ ReceiptBatch as Receipts } from '@askee/compute-protocol/documents'
+export { /** @deprecated */ MAX_DURATION_BY_KIND as KIND_DEADLINES } from '@askee/compute-protocol/manifest'
+export { /** @deprecated */ COMPUTE_PROTOCOL_IDS as PROTOCOLS } from '@askee/compute-protocol/names'
+export { /** @deprecated */ computeResultCommitment as commitmentOf } from '@askee/compute-protocol/result'
+export { /** @deprecated */ createCampaignTopicRules as computeTopics } from '@askee/compute-protocol/topic'
 export type {
-  /** @deprecated */ AllowedWorkLevel as AdmittedWork,
   /** @deprecated */ AssuranceMode as Assurance,
-  /** @deprecated */ ConsentResourceUsage as ConsentUse,
-  /** @deprecated */ ConsentStorageUsage as StorageUse,
-} from './api.ts'
+} from '@askee/requester/api'
 export {
   /** @deprecated */ classifyLeaseLoss as blameOf,
   /** @deprecated */ type LeaseLossCategory as Blame,
   /** @deprecated */ observationForLostLease as mishapOf,
-} from './coordinator/blame.ts'
-export { /** @deprecated */ DEFAULT_COORDINATOR_POLICY as DEFAULT_POLICY } from './coordinator/state.ts'
+} from '@askee/requester/coordinator/blame'
 export {
-  /** @deprecated */ type VerifiedFraud as Fraud,
-  /** @deprecated */ verifyFraudProof as verifyFraud,
-} from './disputes/proof.ts'
-export type { /** @deprecated */ ReceiptBatch as Receipts } from './protocol/documents.ts'
-export { /** @deprecated */ MAX_DURATION_BY_KIND as KIND_DEADLINES } from './protocol/manifest.ts'
-export { /** @deprecated */ COMPUTE_PROTOCOL_IDS as PROTOCOLS } from './protocol/names.ts'
-export { /** @deprecated */ computeResultCommitment as commitmentOf } from './protocol/result.ts'
-export { /** @deprecated */ createCampaignTopicRules as computeTopics } from './protocol/topic.ts'
+  /** @deprecated */ DEFAULT_COORDINATOR_POLICY as DEFAULT_POLICY,
+} from '@askee/requester/coordinator/state'
+export { /** @deprecated Import it from `@askee/trust`. */ wilsonLowerBound } from '@askee/trust'
+export type {
+  /** @deprecated */ AllowedWorkLevel as AdmittedWork,
+  /** @deprecated */ ConsentResourceUsage as ConsentUse,
+  /** @deprecated */ ConsentStorageUsage as StorageUse,
+} from '@askee/worker/api'

@@ -2,36 +2,42 @@
  * Replicated computation. A requester's node coordinates its own campaigns, and volunteers' nodes work for the requesters they
  * consented to help. Volunteers commit to their results and then reveal them. A vote decides, with the requester as referee.
  */
-export * from './api.ts'
-export { classifyLeaseLoss, type LeaseLossCategory, observationForLostLease } from './coordinator/blame.ts'
-export { type CoordinatorPolicy, DEFAULT_COORDINATOR_POLICY } from './coordinator/state.ts'
-export * from './deprecated.ts'
-export { type VerifiedFraud, verifyFraudProof } from './disputes/proof.ts'
-export { verifyBrokenCommitment } from './protocol/broken-commitment.ts'
+
+export { verifyBrokenCommitment } from '@askee/compute-protocol/broken-commitment'
+export { type VerifiedFraud, verifyFraudProof } from '@askee/compute-protocol/disputes/proof'
 export {
   type Commitment,
   type Receipt,
   type ReceiptBatch,
   verifyCommitment,
   verifyReceipts,
-} from './protocol/documents.ts'
+} from '@askee/compute-protocol/documents'
 export {
   MAX_CAMPAIGN_DURATION,
   MAX_DURATION_BY_KIND,
   type Manifest,
   type SignedManifest,
   verifyManifest,
-} from './protocol/manifest.ts'
-export { COMPUTE_PROTOCOL_IDS } from './protocol/names.ts'
-export { computeResultCommitment } from './protocol/result.ts'
-export { CAMPAIGN_TOPIC, createCampaignTopicRules } from './protocol/topic.ts'
-export type { RequesterComponents } from './requester/components.ts'
-export type { RequesterInit } from './requester/init.ts'
-export type { ReputationSource } from './requester/reputation.ts'
-export { createRequester } from './requester/requester.ts'
-export { storeImage } from './requester/shared-image.ts'
-export * from './requester/trust-wiring.ts'
-export type { WorkerComponents } from './worker/components.ts'
-export type { WorkerInit } from './worker/init.ts'
-export { calculateSlotLimits } from './worker/slot-count.ts'
-export { createWorker } from './worker/worker.ts'
+} from '@askee/compute-protocol/manifest'
+export { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
+export { computeResultCommitment } from '@askee/compute-protocol/result'
+export { CAMPAIGN_TOPIC, createCampaignTopicRules } from '@askee/compute-protocol/topic'
+export type * from '@askee/requester/api'
+export type { RequesterComponents } from '@askee/requester/components'
+export {
+  classifyLeaseLoss,
+  type LeaseLossCategory,
+  observationForLostLease,
+} from '@askee/requester/coordinator/blame'
+export { type CoordinatorPolicy, DEFAULT_COORDINATOR_POLICY } from '@askee/requester/coordinator/state'
+export type { RequesterInit } from '@askee/requester/init'
+export type { ReputationSource } from '@askee/requester/reputation'
+export { createRequester } from '@askee/requester/requester'
+export { storeImage } from '@askee/requester/shared-image'
+export * from '@askee/requester/trust-wiring'
+export type * from '@askee/worker/api'
+export type { WorkerComponents } from '@askee/worker/components'
+export type { WorkerInit } from '@askee/worker/init'
+export { calculateSlotLimits } from '@askee/worker/slot-count'
+export { createWorker } from '@askee/worker/worker'
+export * from './deprecated.ts'

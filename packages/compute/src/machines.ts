@@ -2,9 +2,13 @@
  * The requester's and worker's state machines without I/O, for a simulator that supplies its own time, network, disk
  * and randomness. The caller executes the effects that they return.
  */
-export { CheckpointVotes, type ReportedCheckpoint } from './coordinator/checkpoint-votes.ts'
-export { computeVerificationStats } from './coordinator/confidence.ts'
-export type { CoordinatorEffect, CoordinatorEvent, RevealedResult } from './coordinator/events.ts'
+
+export { MAX_CAMPAIGN_DURATION } from '@askee/compute-protocol/manifest'
+export { computeResultCommitment, digestOfResultClaim } from '@askee/compute-protocol/result'
+export { toCampaignEvent } from '@askee/requester/campaign-events'
+export { CheckpointVotes, type ReportedCheckpoint } from '@askee/requester/coordinator/checkpoint-votes'
+export { computeVerificationStats } from '@askee/requester/coordinator/confidence'
+export type { CoordinatorEffect, CoordinatorEvent, RevealedResult } from '@askee/requester/coordinator/events'
 export {
   allowHeartbeatInterval,
   findLostLeases,
@@ -18,34 +22,31 @@ export {
   recordHeartbeat,
   renewLease,
   stopMonitoring,
-} from './coordinator/liveness.ts'
-export { applyCoordinatorEvent as stepCoordinator } from './coordinator/machine.ts'
-export { CoordinatorPacer } from './coordinator/pacing.ts'
+} from '@askee/requester/coordinator/liveness'
+export { applyCoordinatorEvent as stepCoordinator } from '@askee/requester/coordinator/machine'
+export { CoordinatorPacer } from '@askee/requester/coordinator/pacing'
 export {
   initialCoordinatorState,
   restoreState,
   type StateRecord,
   serializeStateRecords,
-} from './coordinator/records.ts'
-export { DEFAULT_REFEREE_SHARE } from './coordinator/referee.ts'
+} from '@askee/requester/coordinator/records'
+export { DEFAULT_REFEREE_SHARE } from '@askee/requester/coordinator/referee'
 export type {
   CoordinatorConfig,
   CoordinatorState,
   LeaseRecord,
-} from './coordinator/state.ts'
-export type { StateRecordKey } from './coordinator/types.ts'
-export { findQueueChange } from './coordinator/waiting-leases.ts'
+} from '@askee/requester/coordinator/state'
+export type { StateRecordKey } from '@askee/requester/coordinator/types'
+export { findQueueChange } from '@askee/requester/coordinator/waiting-leases'
+export { runGeneratorToEnd } from '@askee/requester/generators'
+export { resolveRequesterInit } from '@askee/requester/init'
+export { reportLeasesToRouter } from '@askee/requester/routing-feedback'
+export { heartbeatListOf, selectLeasesToEnd, WORKER_PAUSED_CODE } from '@askee/worker/admitted'
+export { planNextCheckpoint } from '@askee/worker/checkpoint-policy'
+export type { WorkerEffect, WorkerEvent } from '@askee/worker/events'
+export { resolveWorkerInit } from '@askee/worker/init'
+export { transitionWorker as stepWorker } from '@askee/worker/machine'
+export { calculateSlotLimits, countSlots } from '@askee/worker/slot-count'
+export { initialWorkerState, type WorkerLease, type WorkerState } from '@askee/worker/state'
 export * from './machines/deprecated.ts'
-export { MAX_CAMPAIGN_DURATION } from './protocol/manifest.ts'
-export { computeResultCommitment, digestOfResultClaim } from './protocol/result.ts'
-export { toCampaignEvent } from './requester/campaign-events.ts'
-export { runGeneratorToEnd } from './requester/generators.ts'
-export { resolveRequesterInit } from './requester/init.ts'
-export { reportLeasesToRouter } from './requester/routing-feedback.ts'
-export { heartbeatListOf, selectLeasesToEnd, WORKER_PAUSED_CODE } from './worker/admitted.ts'
-export { planNextCheckpoint } from './worker/checkpoint-policy.ts'
-export type { WorkerEffect, WorkerEvent } from './worker/events.ts'
-export { resolveWorkerInit } from './worker/init.ts'
-export { transitionWorker as stepWorker } from './worker/machine.ts'
-export { calculateSlotLimits, countSlots } from './worker/slot-count.ts'
-export { initialWorkerState, type WorkerLease, type WorkerState } from './worker/state.ts'

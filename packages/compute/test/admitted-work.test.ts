@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import type { Worker } from '../src/api.ts'
+import type { Worker } from '../../worker/src/api.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import { honestTask, type TaskFunction } from './support/function-executor.ts'
 

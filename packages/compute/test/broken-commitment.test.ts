@@ -1,18 +1,18 @@
-import { decode, digestOf, encode, type Fuel, type LeaseId, type Mesh } from '@askee/core'
-import { overrideMethods } from '@askee/core/testing'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { encodeProof, MAX_PROOF_BYTES } from '../../trust/src/proofs/proof.ts'
-import type { Accusation } from '../src/api.ts'
-import { verifyBrokenCommitment } from '../src/protocol/broken-commitment.ts'
+import { verifyBrokenCommitment } from '@askee/compute-protocol/broken-commitment'
 import {
   MAX_COMMITMENTS_PER_DOCUMENT,
   signCommitment,
   signReceipts,
   verifyCommitment,
   verifyReceipts,
-} from '../src/protocol/documents.ts'
-import { commitmentMessageSchema, revealResponseSchema } from '../src/protocol/messages.ts'
-import { COMPUTE_PROTOCOL_IDS, MAX_MESSAGE_BYTES } from '../src/protocol/names.ts'
+} from '@askee/compute-protocol/documents'
+import { commitmentMessageSchema, revealResponseSchema } from '@askee/compute-protocol/messages'
+import { COMPUTE_PROTOCOL_IDS, MAX_MESSAGE_BYTES } from '@askee/compute-protocol/names'
+import { decode, digestOf, encode, type Fuel, type LeaseId, type Mesh } from '@askee/core'
+import { overrideMethods } from '@askee/core/testing'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import type { Accusation } from '../../requester/src/api.ts'
+import { encodeProof, MAX_PROOF_BYTES } from '../../trust/src/proofs/proof.ts'
 import { Cluster, createCampaignSpec, type Volunteer } from './support/cluster.ts'
 import { EMPTY_MODULE } from './support/function-executor.ts'
 import { signTestManifest } from './support/manifest.ts'

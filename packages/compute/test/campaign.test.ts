@@ -1,6 +1,6 @@
+import { verifyCommitment, verifyReceipts } from '@askee/compute-protocol/documents'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import type { CampaignReport } from '../src/api.ts'
-import { verifyCommitment, verifyReceipts } from '../src/protocol/documents.ts'
+import type { CampaignReport } from '../../requester/src/api.ts'
 import { Cluster, createCampaignSpec, FAST_REQUESTER_OPTIONS } from './support/cluster.ts'
 import { createCheatingTask, honestTask, neverEndingTask } from './support/function-executor.ts'
 

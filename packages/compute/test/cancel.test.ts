@@ -1,14 +1,18 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import { digestOf, encode, systemTimers } from '@askee/core'
 import { overrideMethods } from '@askee/core/testing'
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
-import { type ChaosNodeBehavior, ChaosSimulation, FAULTY_BEHAVIORS } from './support/chaos.ts'
+import {
+  type ChaosNodeBehavior,
+  ChaosSimulation,
+  FAULTY_BEHAVIORS,
+} from '../../requester/test/support/chaos.ts'
+import { CoordinatorDriver, type Lease } from '../../requester/test/support/coordinator-driver.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
-import { CoordinatorDriver, type Lease } from './support/coordinator-driver.ts'
 import { honestTask, neverEndingTask } from './support/function-executor.ts'
 
 const WHY = 'a wrong input'

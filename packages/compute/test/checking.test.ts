@@ -2,7 +2,7 @@ import { type Fuel, systemTimers, utf8 } from '@askee/core'
 import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import type { TaskResult } from '@askee/sandbox'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import type { CampaignReport, CampaignSpec } from '../src/api.ts'
+import type { CampaignReport, CampaignSpec } from '../../requester/src/api.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import {
   createCheatingTask,

@@ -1,6 +1,9 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { verifyReceipts } from '@askee/compute-protocol/documents'
+import { lostWorkReportSchema, revealResponseSchema } from '@askee/compute-protocol/messages'
+import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import {
   AskeeError,
   type BlockStore,
@@ -12,11 +15,8 @@ import {
 } from '@askee/core'
 import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import type { CampaignSpec, Requester } from '../src/api.ts'
-import { verifyReceipts } from '../src/protocol/documents.ts'
-import { lostWorkReportSchema, revealResponseSchema } from '../src/protocol/messages.ts'
-import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
-import { openLedger } from '../src/worker/ledger.ts'
+import type { CampaignSpec, Requester } from '../../requester/src/api.ts'
+import { openLedger } from '../../worker/src/ledger.ts'
 import { Cluster, createCampaignSpec, TEST_PERMISSIONS } from './support/cluster.ts'
 import { STEP_CPU_TIME_MS, STEP_FUEL, SteppingExecutor } from './support/stepping-executor.ts'
 

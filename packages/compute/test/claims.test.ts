@@ -1,9 +1,9 @@
+import { signSoftwareClaims, verifySoftwareClaims } from '@askee/compute-protocol/claims'
+import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import { encode, type Mesh } from '@askee/core'
 import { overrideMethods } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { afterAll, describe, expect, it } from 'vitest'
-import { signSoftwareClaims, verifySoftwareClaims } from '../src/protocol/claims.ts'
-import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import { createFunctionExecutor, honestTask, type TaskFunction } from './support/function-executor.ts'
 

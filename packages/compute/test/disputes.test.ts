@@ -1,3 +1,5 @@
+import { verifyFraudProof } from '@askee/compute-protocol/disputes/proof'
+import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import {
   type CampaignId,
   type Digest,
@@ -20,9 +22,7 @@ import { type Code, get, i32, ModuleBuilder, type } from '@askee/wasm/testing'
 import { loadModule, WORKLOADS, type Workload } from '@askee/workloads'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import type { CampaignReport, CampaignSpec, Requester } from '../src/api.ts'
-import { verifyFraudProof } from '../src/disputes/proof.ts'
-import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
+import type { CampaignReport, CampaignSpec, Requester } from '../../requester/src/api.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 
 /** A small workload with several steps. */

@@ -1,10 +1,10 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { verifyManifest } from '@askee/compute-protocol/manifest'
+import { CAMPAIGN_TOPIC } from '@askee/compute-protocol/topic'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import type { EngineName } from '../src/api.ts'
-import { verifyManifest } from '../src/protocol/manifest.ts'
-import { CAMPAIGN_TOPIC } from '../src/protocol/topic.ts'
+import type { EngineName } from '../../requester/src/api.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import { createCheatingTask, honestTask, type TaskFunction } from './support/function-executor.ts'
 

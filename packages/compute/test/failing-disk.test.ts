@@ -9,8 +9,8 @@ import {
 } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { expect, it } from 'vitest'
-import { StorageQuotaManager } from '../src/worker/consent-storage.ts'
-import type { Permit } from '../src/worker/gated-work.ts'
+import { StorageQuotaManager } from '../../worker/src/consent-storage.ts'
+import type { Permit } from '../../worker/src/gated-work.ts'
 import { createFunctionExecutor, EMPTY_MODULE, honestTask } from './support/function-executor.ts'
 import { createConsentCheckedOperations } from './support/gated.ts'
 

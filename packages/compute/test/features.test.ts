@@ -1,21 +1,21 @@
-import { decode, encode, type Mesh, type ProtocolName, systemClock, systemTimers } from '@askee/core'
-import { overrideMethods, seededRandom } from '@askee/core/testing'
-import { createIdentity, signDocument } from '@askee/keys'
-import { afterEach, describe, expect, it } from 'vitest'
 import {
   chooseManifestVersion,
   requiredFeatures,
   signManifest,
   verifyManifest,
-} from '../src/protocol/manifest.ts'
-import { offerWithFeaturesSchema } from '../src/protocol/messages.ts'
-import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
+} from '@askee/compute-protocol/manifest'
+import { offerWithFeaturesSchema } from '@askee/compute-protocol/messages'
+import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import {
   CAMPAIGN_TOPIC,
   CAMPAIGN_TOPIC_V2,
   createCampaignTopicRules,
   topicForManifest,
-} from '../src/protocol/topic.ts'
+} from '@askee/compute-protocol/topic'
+import { decode, encode, type Mesh, type ProtocolName, systemClock, systemTimers } from '@askee/core'
+import { overrideMethods, seededRandom } from '@askee/core/testing'
+import { createIdentity, signDocument } from '@askee/keys'
+import { afterEach, describe, expect, it } from 'vitest'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 
 /** The protocols that the first release supports. */

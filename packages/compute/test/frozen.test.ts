@@ -1,7 +1,7 @@
+import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import { overrideMethods } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
-import type { Requester } from '../src/api.ts'
-import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
+import type { Requester } from '../../requester/src/api.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import { honestTask, type TaskFunction } from './support/function-executor.ts'
 

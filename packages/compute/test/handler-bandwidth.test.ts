@@ -1,8 +1,8 @@
+import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import { digestOf, encode, type NodeId } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
-import { registerWorkerHandlers, type WorkerHandlers } from '../src/worker/handlers.ts'
+import { registerWorkerHandlers, type WorkerHandlers } from '../../worker/src/handlers.ts'
 import { Cluster } from './support/cluster.ts'
 import { signTestManifest } from './support/manifest.ts'
 

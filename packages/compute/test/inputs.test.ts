@@ -1,10 +1,10 @@
+import { BASELINE_MAX_INPUT_BYTES, MAX_INPUT_BYTES } from '@askee/compute-protocol/names'
 import { type Digest, digestOf } from '@askee/core'
 import { createMemoryBlockStore, seededRandom, VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { afterEach, describe, expect, it } from 'vitest'
-import { BASELINE_MAX_INPUT_BYTES, MAX_INPUT_BYTES } from '../src/protocol/names.ts'
-import { storeInputs } from '../src/requester/inputs.ts'
-import { buildSignedManifest } from '../src/requester/submit.ts'
+import { storeInputs } from '../../requester/src/inputs.ts'
+import { buildSignedManifest } from '../../requester/src/submit.ts'
 import { Cluster, createCampaignSpec, describeModule } from './support/cluster.ts'
 
 const time = new VirtualTime()

@@ -1,6 +1,9 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { campaignListSchema } from '@askee/compute-protocol/messages'
+import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
+import { CAMPAIGN_TOPIC } from '@askee/compute-protocol/topic'
 import {
   AskeeError,
   decode,
@@ -13,7 +16,7 @@ import {
 import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import type { CampaignEvent, Requester } from '../src/api.ts'
+import type { CampaignEvent, Requester } from '../../requester/src/api.ts'
 import {
   allowHeartbeatInterval,
   findLostLeases,
@@ -21,13 +24,10 @@ import {
   initialLivenessState,
   monitorLease,
   recordHeartbeat,
-} from '../src/coordinator/liveness.ts'
-import { CoordinatorPacer } from '../src/coordinator/pacing.ts'
-import { campaignListSchema } from '../src/protocol/messages.ts'
-import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
-import { CAMPAIGN_TOPIC } from '../src/protocol/topic.ts'
+} from '../../requester/src/coordinator/liveness.ts'
+import { CoordinatorPacer } from '../../requester/src/coordinator/pacing.ts'
+import { CoordinatorDriver } from '../../requester/test/support/coordinator-driver.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
-import { CoordinatorDriver } from './support/coordinator-driver.ts'
 import { honestTask, type TaskFunction } from './support/function-executor.ts'
 
 const MINUTE = 60_000

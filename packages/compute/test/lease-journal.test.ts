@@ -1,11 +1,11 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import { AskeeError, digestOf, type Mesh } from '@askee/core'
 import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
-import { openLedger } from '../src/worker/ledger.ts'
+import { openLedger } from '../../worker/src/ledger.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import { honestTask, type TaskFunction } from './support/function-executor.ts'
 

@@ -1,9 +1,9 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { verifySettlement } from '@askee/compute-protocol/documents'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { verifySettlement } from '../src/protocol/documents.ts'
-import { openLedger } from '../src/worker/ledger.ts'
+import { openLedger } from '../../worker/src/ledger.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import { honestTask } from './support/function-executor.ts'
 

@@ -1,8 +1,8 @@
+import { signManifest } from '@askee/compute-protocol/manifest'
+import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import { digestOf, encode, systemClock } from '@askee/core'
 import { instrument } from '@askee/wasm'
 import { expect, it } from 'vitest'
-import { signManifest } from '../src/protocol/manifest.ts'
-import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
 import { Cluster } from './support/cluster.ts'
 import { EMPTY_MODULE } from './support/function-executor.ts'
 

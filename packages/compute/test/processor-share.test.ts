@@ -8,7 +8,7 @@ import {
 } from '@askee/sandbox'
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { taskCpuPercent } from '../src/worker/task-cpu-percent.ts'
+import { taskCpuPercent } from '../../worker/src/task-cpu-percent.ts'
 import { Cluster, createCampaignSpec, TEST_PERMISSIONS } from './support/cluster.ts'
 import { honestTask } from './support/function-executor.ts'
 

@@ -1,12 +1,12 @@
+import { assignmentResponseSchema, leasesToDropSchema } from '@askee/compute-protocol/messages'
+import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '@askee/compute-protocol/names'
+import { CAMPAIGN_TOPIC } from '@askee/compute-protocol/topic'
 import type { ConsentGate } from '@askee/consent'
 import { AskeeError, decode, digestOf, encode, type Mesh, type NodeId, toHex } from '@askee/core'
 import { overrideMethods } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
 import type { ExecutionRequest, TaskResult } from '@askee/sandbox'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { assignmentResponseSchema, leasesToDropSchema } from '../src/protocol/messages.ts'
-import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '../src/protocol/names.ts'
-import { CAMPAIGN_TOPIC } from '../src/protocol/topic.ts'
 import {
   Cluster,
   createCampaignSpec,

@@ -2,7 +2,7 @@ import { type Fuel, fromUtf8, utf8 } from '@askee/core'
 import type { Prover } from '@askee/proofs'
 import { createFakeProver } from '@askee/proofs/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import type { CampaignSpec, Requester } from '../src/api.ts'
+import type { CampaignSpec, Requester } from '../../requester/src/api.ts'
 import { Cluster, createCampaignSpec, TEST_PERMISSIONS, type Volunteer } from './support/cluster.ts'
 import { createFunctionExecutor, type TaskFunction } from './support/function-executor.ts'
 

@@ -1,10 +1,10 @@
+import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import { encode } from '@askee/core'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
-import type { Campaign } from '../src/requester/campaign.ts'
-import { changedLoads, listActivities } from '../src/requester/volunteer-activity.ts'
+import type { Campaign } from '../../requester/src/campaign.ts'
+import { changedLoads, listActivities } from '../../requester/src/volunteer-activity.ts'
+import { CoordinatorDriver } from '../../requester/test/support/coordinator-driver.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
-import { CoordinatorDriver } from './support/coordinator-driver.ts'
 import { honestTask, neverEndingTask } from './support/function-executor.ts'
 
 const TASKS = 30

@@ -1,10 +1,10 @@
+import { revealResponseSchema } from '@askee/compute-protocol/messages'
+import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import { decode, digestOf, encode, type Mesh } from '@askee/core'
 import { overrideMethods } from '@askee/core/testing'
 import { type Identity, signDocument, verifyDocument } from '@askee/keys'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { z } from 'zod'
-import { revealResponseSchema } from '../src/protocol/messages.ts'
-import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import { honestTask } from './support/function-executor.ts'
 

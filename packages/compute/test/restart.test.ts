@@ -1,14 +1,14 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { leasesToDropSchema } from '@askee/compute-protocol/messages'
+import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import { decode, digestOf, encode, type Fuel, type Mesh, systemClock } from '@askee/core'
 import { overrideMethods } from '@askee/core/testing'
 import { createBlockStore, openDatabase } from '@askee/store'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { leasesToDropSchema } from '../src/protocol/messages.ts'
-import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
-import type { RequesterInit } from '../src/requester/init.ts'
-import { JOURNAL_MIGRATIONS } from '../src/requester/migrations.ts'
+import type { RequesterInit } from '../../requester/src/init.ts'
+import { JOURNAL_MIGRATIONS } from '../../requester/src/migrations.ts'
 import { Cluster, createCampaignSpec, FAST_REQUESTER_OPTIONS, type Volunteer } from './support/cluster.ts'
 import {
   createCheatingTask,

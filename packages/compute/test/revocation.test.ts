@@ -1,7 +1,7 @@
+import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import { encode } from '@askee/core'
 import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import { honestTask } from './support/function-executor.ts'
 import { createLargeOutputCampaign } from './support/large-tasks.ts'

@@ -12,7 +12,7 @@ import {
 import { instrument } from '@askee/wasm'
 import { loadModule } from '@askee/workloads'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { openLedger } from '../src/worker/ledger.ts'
+import { openLedger } from '../../worker/src/ledger.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 
 const MIB = 1024 * 1024

@@ -1,6 +1,10 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { signImageAccessTicket } from '@askee/compute-protocol/image-sources'
+import { requiredFeatures, verifyManifest } from '@askee/compute-protocol/manifest'
+import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
+import { openImage, programDigestOf, readChunkDigests } from '@askee/compute-protocol/shared-image'
 import {
   AskeeError,
   type CampaignId,
@@ -16,12 +20,8 @@ import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { MAX_SHARED_BYTES } from '@askee/sandbox'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { signImageAccessTicket } from '../src/protocol/image-sources.ts'
-import { requiredFeatures, verifyManifest } from '../src/protocol/manifest.ts'
-import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
-import { openImage, programDigestOf, readChunkDigests } from '../src/protocol/shared-image.ts'
-import { storeImage } from '../src/requester/shared-image.ts'
-import { buildSignedManifest } from '../src/requester/submit.ts'
+import { storeImage } from '../../requester/src/shared-image.ts'
+import { buildSignedManifest } from '../../requester/src/submit.ts'
 import { Cluster, createCampaignSpec, describeModule, TEST_PERMISSIONS } from './support/cluster.ts'
 import type { TaskFunction } from './support/function-executor.ts'
 

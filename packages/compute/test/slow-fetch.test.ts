@@ -1,3 +1,6 @@
+import { signSettlement } from '@askee/compute-protocol/documents'
+import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
+import { Semaphore } from '@askee/compute-protocol/semaphore'
 import { grantForTest } from '@askee/consent/testing'
 import {
   type CampaignId,
@@ -12,9 +15,6 @@ import {
 import { overrideMethods } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { signSettlement } from '../src/protocol/documents.ts'
-import { COMPUTE_PROTOCOL_IDS } from '../src/protocol/names.ts'
-import { Semaphore } from '../src/semaphore.ts'
 import { Cluster, TEST_PERMISSIONS, type Volunteer } from './support/cluster.ts'
 import { EMPTY_MODULE, honestTask } from './support/function-executor.ts'
 import { signTestManifest } from './support/manifest.ts'

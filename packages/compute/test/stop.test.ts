@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { overrideMethods } from '@askee/core/testing'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { openLedger } from '../src/worker/ledger.ts'
+import { openLedger } from '../../worker/src/ledger.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import { createFunctionExecutor, neverEndingTask } from './support/function-executor.ts'
 

@@ -18,7 +18,7 @@ function signed(document: object): Uint8Array {
   return encode({ body: encode(document), signer: NODE, signature: new Uint8Array(64) })
 }
 
-/** Sample bodies for a list of leases, in the format of `packages/compute/src/protocol/messages.ts`. */
+/** Sample bodies for a list of leases, in the format of `packages/compute-protocol/src/messages.ts`. */
 const BODIES: Readonly<Record<Type, (leases: readonly string[]) => object>> = {
   offer: () => ({
     v: 2,

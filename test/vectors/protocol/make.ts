@@ -14,12 +14,12 @@ import {
   signCommitment,
   signReceipts,
   signSettlement,
-} from '../../../packages/compute/src/protocol/documents.ts'
-import { signManifest } from '../../../packages/compute/src/protocol/manifest.ts'
+} from '../../../packages/compute-protocol/src/documents.ts'
+import { signManifest } from '../../../packages/compute-protocol/src/manifest.ts'
 import {
   computeResultCommitment,
   digestOfResultClaim,
-} from '../../../packages/compute/src/protocol/result.ts'
+} from '../../../packages/compute-protocol/src/result.ts'
 import { deriveSealingKeyPair } from '../../../packages/keys/src/sealing/suites.ts'
 import { decryptAllLayers, encryptAllLayers } from '../../../packages/keys/src/sessions/cipher.ts'
 import { encodeFrameContent } from '../../../packages/keys/src/sessions/content.ts'

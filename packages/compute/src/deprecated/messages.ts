@@ -1,5 +1,5 @@
 // The entry point `@askee/compute/protocol/messages`, with the aliases of its renamed exports.
-export * from '../protocol/messages.ts'
+export * from '@askee/compute-protocol/messages'
 export {
   /** @deprecated */ type AssignmentMessage as Assign,
   /** @deprecated */ type AssignmentResponse as AssignAnswer,
@@ -22,4 +22,4 @@ export {
   /** @deprecated */ type TraceResponse as TraceAnswer,
   /** @deprecated */ traceRequestSchema as traceQuestionSchema,
   /** @deprecated */ traceResponseSchema as traceAnswerSchema,
-} from '../protocol/messages.ts'
+} from '@askee/compute-protocol/messages'

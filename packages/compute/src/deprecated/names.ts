@@ -1,5 +1,5 @@
 // The entry point `@askee/compute/protocol/names`, with the aliases of its renamed exports.
-export * from '../protocol/names.ts'
+export * from '@askee/compute-protocol/names'
 export {
   /** @deprecated */ BASELINE_MAX_INPUT_BYTES as COMMON_INPUT_BYTES,
   /** @deprecated */ COMPUTE_PROTOCOL_IDS as PROTOCOLS,
@@ -10,4 +10,4 @@ export {
   /** @deprecated */ MAX_LEGACY_CHECKPOINT_BYTES as MAX_CHECKPOINT_BYTES,
   /** @deprecated */ MAX_REVEAL_OUTPUT_BYTES as REVEAL_OUTPUT_BYTES,
   /** @deprecated */ MAX_UNSOLICITED_ASSIGNMENT_BYTES as STRANGE_ASSIGN_BYTES,
-} from '../protocol/names.ts'
+} from '@askee/compute-protocol/names'

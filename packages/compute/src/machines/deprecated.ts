@@ -1,4 +1,8 @@
-export type { /** @deprecated */ RevealedResult as Reveal } from '../coordinator/events.ts'
+export {
+  /** @deprecated */ computeResultCommitment as commitmentOf,
+  /** @deprecated */ digestOfResultClaim as claimDigest,
+} from '@askee/compute-protocol/result'
+export type { /** @deprecated */ RevealedResult as Reveal } from '@askee/requester/coordinator/events'
 export {
   /** @deprecated */ findLostLeases as checkLiveness,
   /** @deprecated */ initialLivenessState as initialLiveness,
@@ -8,20 +12,16 @@ export {
   /** @deprecated */ recordHeartbeat as heard,
   /** @deprecated */ renewLease as renew,
   /** @deprecated */ stopMonitoring as unwatch,
-} from '../coordinator/liveness.ts'
+} from '@askee/requester/coordinator/liveness'
 export {
   /** @deprecated */ initialCoordinatorState as initialState,
   /** @deprecated */ serializeStateRecords as recordsOf,
-} from '../coordinator/records.ts'
-export type { /** @deprecated */ StateRecordKey as RecordKey } from '../coordinator/types.ts'
-export {
-  /** @deprecated */ computeResultCommitment as commitmentOf,
-  /** @deprecated */ digestOfResultClaim as claimDigest,
-} from '../protocol/result.ts'
-export { /** @deprecated */ runGeneratorToEnd as atOnce } from '../requester/generators.ts'
-export { /** @deprecated */ reportLeasesToRouter as learnFrom } from '../requester/routing-feedback.ts'
+} from '@askee/requester/coordinator/records'
+export type { /** @deprecated */ StateRecordKey as RecordKey } from '@askee/requester/coordinator/types'
+export { /** @deprecated */ runGeneratorToEnd as atOnce } from '@askee/requester/generators'
+export { /** @deprecated */ reportLeasesToRouter as learnFrom } from '@askee/requester/routing-feedback'
 export {
   /** @deprecated */ selectLeasesToEnd as endedBy,
   /** @deprecated */ WORKER_PAUSED_CODE as NOT_NOW,
-} from '../worker/admitted.ts'
-export { /** @deprecated */ initialWorkerState as initialWorker } from '../worker/state.ts'
+} from '@askee/worker/admitted'
+export { /** @deprecated */ initialWorkerState as initialWorker } from '@askee/worker/state'

@@ -1,3 +1,5 @@
+import { readMemoryGuardLimit } from '@askee/compute-protocol/memory-guard'
+import { createCampaignTopicRules } from '@askee/compute-protocol/topic'
 import {
   type ConsentGate,
   type ConsentInventory,
@@ -25,15 +27,14 @@ import { createIdentity, type Identity } from '@askee/keys'
 import type { Prover } from '@askee/proofs'
 import type { Executor } from '@askee/sandbox'
 import { createStallFreeTime } from '../../../core/test/stall-free-time.ts'
-import type { CampaignSpec, EngineName, Requester, Worker } from '../../src/api.ts'
-import { readMemoryGuardLimit } from '../../src/protocol/memory-guard.ts'
-import { createCampaignTopicRules } from '../../src/protocol/topic.ts'
-import type { RequesterInit } from '../../src/requester/init.ts'
-import { createRequester } from '../../src/requester/requester.ts'
-import type { TaskModuleInfo } from '../../src/requester/task-module.ts'
-import type { WorkerInit } from '../../src/worker/init.ts'
-import { createWorker } from '../../src/worker/worker.ts'
-import { CORRECT_RESULTS_UNTIL_TRUSTED } from './crowd.ts'
+import type { CampaignSpec, EngineName, Requester } from '../../../requester/src/api.ts'
+import type { RequesterInit } from '../../../requester/src/init.ts'
+import { createRequester } from '../../../requester/src/requester.ts'
+import type { TaskModuleInfo } from '../../../requester/src/task-module.ts'
+import { CORRECT_RESULTS_UNTIL_TRUSTED } from '../../../requester/test/support/crowd.ts'
+import type { Worker } from '../../../worker/src/api.ts'
+import type { WorkerInit } from '../../../worker/src/init.ts'
+import { createWorker } from '../../../worker/src/worker.ts'
 import { createFunctionExecutor, EMPTY_MODULE, honestTask, type TaskFunction } from './function-executor.ts'
 
 const HOUR = 3_600_000

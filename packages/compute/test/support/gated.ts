@@ -2,12 +2,12 @@ import { createConsentInventory } from '@askee/consent'
 import { testRegistry } from '@askee/consent/testing'
 import { silentLogger, systemClock, systemTimers } from '@askee/core'
 import { createMemoryBlockStore } from '@askee/core/testing'
-import { ConsentBandwidthLimiter } from '../../src/worker/consent-bandwidth.ts'
-import { StorageQuotaManager } from '../../src/worker/consent-storage.ts'
+import { ConsentBandwidthLimiter } from '../../../worker/src/consent-bandwidth.ts'
+import { StorageQuotaManager } from '../../../worker/src/consent-storage.ts'
 import {
   ConsentCheckedOperations,
   type ConsentCheckedOperationsComponents,
-} from '../../src/worker/gated-work.ts'
+} from '../../../worker/src/gated-work.ts'
 import { createFunctionExecutor, honestTask } from './function-executor.ts'
 
 /** Creates a `ConsentCheckedOperations` for a test. Components that the test does not supply get in-memory defaults. */

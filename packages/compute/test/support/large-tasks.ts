@@ -1,4 +1,4 @@
-import type { CampaignSpec } from '../../src/api.ts'
+import type { CampaignSpec } from '../../../requester/src/api.ts'
 import { createCampaignSpec } from './cluster.ts'
 
 /** An output size above the inline limit of a reveal. */

@@ -1,6 +1,6 @@
+import { type Manifest, type SignedManifest, signManifest } from '@askee/compute-protocol/manifest'
 import { digestOf, type Fuel, type Random } from '@askee/core'
 import type { Identity } from '@askee/keys'
-import { type Manifest, type SignedManifest, signManifest } from '../../src/protocol/manifest.ts'
 import { EMPTY_MODULE } from './function-executor.ts'
 
 /**

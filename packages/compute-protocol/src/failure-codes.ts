@@ -1,0 +1,25 @@
+/**
+ * Why a task failed. `time` and `memory` mean that it exceeded the campaign's limit; `volunteer-time` and
+ * `volunteer-memory`, that it exceeded a volunteer's lower limit.
+ */
+export type FailureCause = 'time' | 'memory' | 'volunteer-time' | 'volunteer-memory' | 'module' | 'engine'
+
+/** Error code for a task that exceeded a volunteer's time limit, where that limit is lower than the campaign's. */
+export const VOLUNTEER_TIME_LIMIT_CODE = 'consent/task-time'
+export const VOLUNTEER_MEMORY_LIMIT_CODE = 'consent/task-memory'
+/** Error code for a task that an agent may well compute: a browser has a smaller stack, and leaves some traps unclear. */
+export const BROWSER_LIMIT_CODE = 'fault/browser-limit'
+
+/** Maps a worker's error code to a failure cause; undefined if the code does not mean that the task itself failed. */
+export function classifyFailure(code: string): FailureCause | undefined {
+  if (code === 'fault/wall-time') return 'time'
+  if (code === 'fault/host-memory') return 'memory'
+  if (code === VOLUNTEER_TIME_LIMIT_CODE) return 'volunteer-time'
+  if (code === VOLUNTEER_MEMORY_LIMIT_CODE) return 'volunteer-memory'
+  if (code === 'fault/module' || code.startsWith('wasm/')) return 'module'
+  return code.startsWith('fault/') || code === 'compute/internal' ? 'engine' : undefined
+}
+
+export function isVolunteerLimitCode(code: string): boolean {
+  return [VOLUNTEER_TIME_LIMIT_CODE, VOLUNTEER_MEMORY_LIMIT_CODE, BROWSER_LIMIT_CODE].includes(code)
+}

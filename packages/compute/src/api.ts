@@ -1,3 +1,0 @@
-export type * from './api/campaign.ts'
-export type * from './api/requester.ts'
-export type * from './api/worker.ts'

@@ -1,0 +1,2 @@
+export type * from './api/campaign.ts'
+export type * from './api/requester.ts'

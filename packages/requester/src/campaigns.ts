@@ -1,0 +1,78 @@
+import { verifyManifest } from '@askee/compute-protocol/manifest'
+import type { CampaignId, Timestamp } from '@askee/core'
+import type { CampaignSummary } from './api.ts'
+import type { Campaign } from './campaign.ts'
+import type { Journal } from './journal.ts'
+import { type CampaignLookupFields, findCampaign } from './lookup.ts'
+import { buildCampaignSummary, type CampaignReportInput } from './report.ts'
+
+/** The in-memory summary of a campaign that has ended and is fully settled. Its full state is in the journal. */
+interface EndedCampaign extends CampaignLookupFields {
+  readonly summary: CampaignSummary
+}
+
+/** All campaigns of this node, in the order in which they were submitted. */
+export class CampaignRegistry {
+  readonly #all = new Map<CampaignId, Campaign | EndedCampaign>()
+
+  add(campaign: Campaign): void {
+    this.#all.set(campaign.signed.id, campaign)
+  }
+
+  /** Replaces a fully settled campaign with its summary to free memory. */
+  end(campaign: Campaign, now: Timestamp): void {
+    const { id, manifest } = campaign.signed
+    const signed = { id, manifest: { purpose: manifest.purpose } }
+    this.#all.set(id, { signed, summary: buildCampaignSummary(campaign, now) })
+  }
+
+  clear(): void {
+    this.#all.clear()
+  }
+
+  /** The campaign, if it is still running or has undelivered settlements. O(1). */
+  current(id: CampaignId): Campaign | undefined {
+    const campaign = this.#all.get(id)
+    return campaign === undefined || isEnded(campaign) ? undefined : campaign
+  }
+
+  currents(): Campaign[] {
+    return [...this.#all.values()].filter((campaign): campaign is Campaign => !isEnded(campaign))
+  }
+
+  running(): Campaign[] {
+    return this.currents().filter(({ state }) => state.phase === 'running')
+  }
+
+  /** The running campaigns by descending priority, with the held ones last. */
+  byUrgency(): Campaign[] {
+    return this.running().sort(
+      ({ state: a }, { state: b }) =>
+        Number(!b.isHeld) - Number(!a.isHeld) || (b.priority ?? 0) - (a.priority ?? 0),
+    )
+  }
+
+  /** Resolves an id or id prefix, and throws like `findCampaign`. */
+  find(id: string): CampaignId {
+    return findCampaign(this.#all, id).signed.id
+  }
+
+  /** Reads an active campaign from memory. Reads an ended campaign from the journal, yielding after each page of records. */
+  *read(id: CampaignId, journal: Journal): Generator<void, CampaignReportInput> {
+    const found = findCampaign(this.#all, id)
+    if (!isEnded(found)) return found
+    const { manifest, ...held } = yield* journal.reading(found.signed.id)
+    return { ...held, signed: verifyManifest(manifest) }
+  }
+
+  /** Summaries of all campaigns, newest first. */
+  list(now: Timestamp): CampaignSummary[] {
+    return [...this.#all.values()]
+      .reverse()
+      .map((campaign) => (isEnded(campaign) ? campaign.summary : buildCampaignSummary(campaign, now)))
+  }
+}
+
+function isEnded(campaign: Campaign | EndedCampaign): campaign is EndedCampaign {
+  return 'summary' in campaign
+}

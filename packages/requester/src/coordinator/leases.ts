@@ -1,0 +1,194 @@
+import { classifyFailure, isVolunteerLimitCode } from '@askee/compute-protocol/failure-codes'
+import type { LeaseId, Milliseconds, NodeId } from '@askee/core'
+import { DAY } from '@askee/core/units'
+import { classifyLeaseLoss, hasConsentEnded, isBlamelessLoss, type LeaseLossCategory } from './blame.ts'
+import { keepsWaitingLeases } from './buffers.ts'
+import type { StepContext } from './context.ts'
+import { recordFailure } from './failures.ts'
+import { recordLostWork } from './losses.ts'
+import { isReconnecting } from './outages.ts'
+import { backOffAfterFailure, backOffBusyNode, penalizeNode } from './pool.ts'
+import type { LeaseRecord, NodeRecord, SettlementRecord } from './state.ts'
+import type { TaskRecord } from './task.ts'
+import { putEntry, putLease, updateLease, updateNode, updateTask, updateTaskPart } from './updates.ts'
+
+/** How long a task waits at most for an unreachable or frozen node before the task is also assigned to another node. */
+const MAX_ABSENCE_WAIT: Milliseconds = 600_000
+/** How long it waits for a node with a buffer while all others are busy. Most machines are back within a day or a weekend. */
+const MAX_RESERVATION: Milliseconds = 3 * DAY
+
+/** Creates a lease, and emits its assignment to the node. */
+export function issueLease(
+  ctx: StepContext,
+  id: LeaseId,
+  task: TaskRecord,
+  node: NodeRecord,
+  flags: Pick<LeaseRecord, 'isAuditor' | 'isProbe'>,
+): LeaseRecord {
+  const { wallTime, policy } = ctx.state.config
+  const { consent, engine } = node
+  const { index } = task
+  const record: LeaseRecord = {
+    id,
+    task: index,
+    node: node.id,
+    engine,
+    consent,
+    issued: ctx.now,
+    stage: 'live',
+    commitment: null,
+    committedAt: 0,
+    askedAt: 0,
+    vote: null,
+    receipt: null,
+    ...flags,
+    ...(node.inFlight >= node.slots && keepsWaitingLeases(node) && { isWaiting: true }),
+  }
+  putLease(ctx, id, record)
+  updateTask(ctx, task, { replicas: task.replicas + 1 })
+  updateNode(ctx, node, { inFlight: node.inFlight + 1 })
+  const expiresIn = wallTime * Math.ceil(node.inFlight / node.slots) + policy.leaseSlack
+  ctx.effects.push({ type: 'assign', node: node.id, consent, lease: id, task: index, expiresIn })
+  return record
+}
+
+/** Returns the lease only if this node holds it, so that a node's messages cannot affect other nodes' leases. */
+export function findLeaseHeldBy(ctx: StepContext, lease: LeaseId, node: NodeId): LeaseRecord | undefined {
+  const record = ctx.state.leases.get(lease)
+  return record?.node === node ? record : undefined
+}
+
+/** Stops monitoring a lease that has committed or ended, and subtracts the lease from its node's count of uncommitted leases. */
+export function releaseLeaseSlot(ctx: StepContext, lease: LeaseRecord): void {
+  if (lease.stage === 'live' || lease.away) ctx.effects.push({ type: 'unwatch', lease: lease.id })
+  if (lease.stage === 'live' && !lease.away) changeLoad(ctx, lease.node, -1)
+}
+
+function changeLoad(ctx: StepContext, id: NodeId, by: 1 | -1): void {
+  const node = ctx.state.nodes[id]
+  if (node === undefined) return
+  updateNode(ctx, node, { inFlight: node.inFlight + by, isBehind: undefined })
+}
+
+function removeLease(ctx: StepContext, lease: LeaseRecord): void {
+  releaseLeaseSlot(ctx, lease)
+  putLease(ctx, lease.id, undefined)
+  const task = ctx.state.tasks[lease.task]
+  if (task !== undefined) updateTask(ctx, task, { leases: task.leases.filter((id) => id !== lease.id) })
+}
+
+/**
+ * Removes a lost lease. If its node is only unreachable or frozen and the task is undecided, the lease becomes an away lease
+ * instead, because the node may return. In both cases the caller must re-evaluate the task, which may need another replica.
+ * @param blame overrides the classification derived from `cause`
+ */
+export function handleLostLease(
+  ctx: StepContext,
+  lease: LeaseRecord,
+  cause: string,
+  blame: LeaseLossCategory = classifyLeaseLoss(cause),
+): void {
+  const task = ctx.state.tasks[lease.task]
+  const node = ctx.state.nodes[lease.node]
+  const isExcused = lease.progress !== undefined || node?.bufferLimit !== undefined || isReconnecting(ctx)
+  const reason = blame === 'away' && cause !== 'frozen' && isExcused ? 'interrupted' : cause
+  const isNewLoss = !lease.away
+  if (blame === 'away' && task?.status === 'open') setAway(ctx, task, lease, reason === 'frozen')
+  else {
+    if (lease.commitment !== null) ctx.verification.onWithheld?.(ctx, lease)
+    if (task?.status === 'open' && classifyFailure(reason) === undefined)
+      recordLostWork(ctx, (lease.progress?.cpuTime ?? 0) - (task.checkpoints.agreed?.cpuTime ?? 0))
+    removeLease(ctx, lease)
+  }
+  if (task !== undefined) recordFailure(ctx, task, lease, reason)
+  if (task !== undefined && blame === 'failure') backOffAfterFailure(ctx, task, lease, reason)
+  if (node !== undefined) {
+    if (task !== undefined && blame === 'misfit') {
+      updateTaskPart(ctx, task, 'attempts', {
+        misfits: { ...task.attempts.misfits, [node.id]: node.consent },
+      })
+      if (!isVolunteerLimitCode(reason)) updateNode(ctx, node, { cramped: true })
+    }
+    if (blame === 'away') {
+      if (isNewLoss && !isBlamelessLoss(reason)) penalizeNode(ctx, node)
+    } else if (reason === 'compute/queued' && lease.recalledAt !== undefined)
+      // Without a spare lease, the node does not get the task back.
+      updateNode(ctx, node, { window: Math.min(node.window, node.slots) })
+    else if (blame === 'rest' || isBlamelessLoss(reason)) backOffBusyNode(ctx, node)
+    else if (blame !== 'none') penalizeNode(ctx, node)
+    // A node without consent gets no more requests. It offers again once it has a new consent.
+    if (reason.startsWith('consent/') && blame === 'none') {
+      updateNode(ctx, node, { present: false })
+      if (reason === 'consent/suspended') updateNode(ctx, node, { paused: true })
+      else if (hasConsentEnded(reason)) updateNode(ctx, node, { unconsented: true })
+    }
+  }
+  if (!isNewLoss) return
+  ctx.effects.push({ type: 'lease-lost', task: lease.task, node: lease.node, lease: lease.id, reason })
+}
+
+function setAway(ctx: StepContext, task: TaskRecord, lease: LeaseRecord, isFrozen: boolean): void {
+  if (lease.away) return
+  if (isFrozen) updateLease(ctx, lease, { frozen: true })
+  if (lease.stage === 'live' && lease.progress !== undefined) {
+    // Waits as long as a replacement would need to catch up. A frozen task usually continues soon, so it gets longer.
+    const saved = isFrozen ? 0 : (task.checkpoints.agreed?.cpuTime ?? 0)
+    updateLease(ctx, lease, {
+      awaitedUntil: ctx.now + Math.min(MAX_ABSENCE_WAIT, lease.progress.cpuTime - saved),
+    })
+  }
+  if (ctx.state.nodes[lease.node]?.bufferLimit !== undefined)
+    updateLease(ctx, lease, {
+      replaceableAt: lease.awaitedUntil ?? ctx.now,
+      awaitedUntil: ctx.now + MAX_RESERVATION,
+    })
+  if (lease.stage === 'live') changeLoad(ctx, lease.node, -1)
+  else {
+    // The reveal is requested again when the node returns. Until then only heartbeats show whether it has the result.
+    updateLease(ctx, lease, { stage: 'committed' })
+    ctx.effects.push({ type: 'watch', lease: lease.id, node: lease.node })
+  }
+  updateLease(ctx, lease, { away: true })
+}
+
+/** Makes an away lease active again after its node has returned. The caller must then re-evaluate the lease's task. */
+export function restoreLease(ctx: StepContext, lease: LeaseRecord): void {
+  if (!lease.away) return
+  if (lease.stage === 'live') changeLoad(ctx, lease.node, 1)
+  else ctx.effects.push({ type: 'unwatch', lease: lease.id })
+  clearAwayState(ctx, lease)
+}
+
+export function clearAwayState(ctx: StepContext, lease: LeaseRecord): void {
+  updateLease(ctx, lease, {
+    away: undefined,
+    awaitedUntil: undefined,
+    replaceableAt: undefined,
+    recalledAt: undefined,
+    frozen: undefined,
+  })
+}
+
+/** Ends a lease and emits the settlement for its worker. */
+export function settleLease(
+  ctx: StepContext,
+  lease: LeaseRecord,
+  outcome: SettlementRecord['outcome'],
+): void {
+  const credit = outcome === 'accepted' && lease.vote !== null ? lease.vote.fuel : '0'
+  removeLease(ctx, lease)
+  if (lease.isSettled) {
+    const isForfeit = outcome === 'rejected' || ctx.state.nodes[lease.node]?.accused
+    if (isForfeit) addCredit(ctx, lease.node, -BigInt(lease.vote?.fuel ?? 0))
+    return
+  }
+  const settlement: SettlementRecord = { node: lease.node, outcome, credit, receipt: lease.receipt }
+  putEntry(ctx, 'settlement', lease.id, settlement)
+  addCredit(ctx, lease.node, BigInt(credit))
+  ctx.effects.push({ type: 'settle', lease: lease.id, ...settlement })
+}
+
+function addCredit(ctx: StepContext, node: NodeId, fuel: bigint): void {
+  if (fuel === 0n) return
+  putEntry(ctx, 'credit', node, (BigInt(ctx.state.credit[node] ?? '0') + fuel).toString())
+}

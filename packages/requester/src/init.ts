@@ -1,0 +1,53 @@
+import type { Milliseconds } from '@askee/core'
+import { type CoordinatorPolicy, DEFAULT_COORDINATOR_POLICY } from './coordinator/state.ts'
+
+/** Options of a requester. All times in milliseconds; the defaults suit the open internet. */
+export interface RequesterInit {
+  /** Path of the journal's database file, or `:memory:`. */
+  readonly journal: string
+  /** This node's Askee version. In campaigns that require software claims, older nodes get no work. Default 0.0. */
+  readonly version?: string
+  /** Scheduling timeouts and limits. Each campaign keeps the policy that it was submitted with. */
+  readonly policy?: Partial<CoordinatorPolicy>
+  /** How long events are batched before they are journaled. Default 5. */
+  readonly commitPeriod?: Milliseconds
+  /** Interval between checks for deadlines and silent workers. Default 200. */
+  readonly sweepPeriod?: Milliseconds
+  /** A lease without a heartbeat for this long is lost. Default 5,000: five heartbeats. */
+  readonly silence?: Milliseconds
+  /** How long a disconnected worker has to reconnect. Default 1,500. */
+  readonly disconnectGrace?: Milliseconds
+  /** How long a worker may take to answer one request. Default 5,000. */
+  readonly requestTimeout?: Milliseconds
+  /** How long reveals and settlements are retried, and the delay between attempts. Defaults 8,000 and 300. */
+  readonly retryFor?: Milliseconds
+  readonly retryDelay?: Milliseconds
+  /** Minimum and maximum interval between announcements of a campaign. Defaults 1,000 and 60,000. */
+  readonly announceFirst?: Milliseconds
+  readonly announceLongest?: Milliseconds
+  /** Maximum number of registered nodes per campaign. Default 100,000. */
+  readonly maxNodes?: number
+  /** Maximum total size of stored checkpoints. At the limit, tasks keep their older checkpoints. Default 512 MiB. */
+  readonly checkpointBytes?: number
+}
+
+export type ResolvedRequesterInit = Required<Omit<RequesterInit, 'policy'>> & { policy: CoordinatorPolicy }
+
+export function resolveRequesterInit(init: RequesterInit): Readonly<ResolvedRequesterInit> {
+  return {
+    version: '0.0',
+    commitPeriod: 5,
+    sweepPeriod: 200,
+    silence: 5000,
+    disconnectGrace: 1500,
+    requestTimeout: 5000,
+    retryFor: 8000,
+    retryDelay: 300,
+    announceFirst: 1000,
+    announceLongest: 60_000,
+    maxNodes: 100_000,
+    checkpointBytes: 512 * 1024 ** 2,
+    ...init,
+    policy: { ...DEFAULT_COORDINATOR_POLICY, ...init.policy },
+  }
+}

@@ -1,0 +1,399 @@
+import { Semaphore } from '@askee/compute-protocol/semaphore'
+import { AskeeError, type CampaignId, type Digest, errorText, ListenerSet, type NodeId } from '@askee/core'
+import { createRouter, type Router } from '@askee/routing'
+import { createDeferredSync, type Database, type DeferredSync, openDatabase } from '@askee/store'
+import { AgreedCheckpointService } from './agreed-checkpoints.ts'
+import { startAnnouncingCampaign } from './announcer.ts'
+import type {
+  CampaignEvent,
+  CampaignOverview,
+  CampaignReport,
+  CampaignRequest,
+  CampaignSchedule,
+  CampaignSummary,
+  Requester,
+  TaskOverview,
+  VolunteerActivity,
+  VolunteerLoad,
+} from './api.ts'
+import { type Campaign, createCampaign, untilFinished } from './campaign.ts'
+import { CampaignBlockIndex } from './campaign-blocks.ts'
+import { toCampaignEvent } from './campaign-events.ts'
+import { registerCampaignStatusHandler } from './campaign-status.ts'
+import { CampaignRegistry } from './campaigns.ts'
+import { ResultChecker } from './checking.ts'
+import { LegacyCheckpointService } from './checkpoints.ts'
+import type { RequesterComponents } from './components.ts'
+import type { RequesterContext } from './context.ts'
+import type { CoordinatorEffect } from './coordinator/events.ts'
+import { initialCoordinatorState } from './coordinator/records.ts'
+import type { StateRecordKey } from './coordinator/types.ts'
+import { DisputeResolver } from './dispute-resolver.ts'
+import { prepareCampaign } from './draft.ts'
+import { EffectSender } from './effect-sender.ts'
+import { runCooperatively, runGeneratorToEnd } from './generators.ts'
+import { registerRequesterHandlers } from './handlers.ts'
+import { registerImageTracker } from './image-tracker.ts'
+import { type RequesterInit, type ResolvedRequesterInit, resolveRequesterInit } from './init.ts'
+import { createJournal, type JournaledCampaign } from './journal.ts'
+import { CoordinatorLoop } from './loop.ts'
+import { registerLostWorkHandler } from './lost-work.ts'
+import { JOURNAL_MIGRATIONS } from './migrations.ts'
+import { type ByteRange, OutputStore } from './outputs.ts'
+import { Referee } from './referee.ts'
+import {
+  buildAccusation,
+  buildCampaignOverview,
+  buildCampaignReport,
+  buildCampaignSummary,
+  buildTaskOverview,
+  type CampaignReportInput,
+} from './report.ts'
+import { createJournalReputationSource } from './reputation.ts'
+import { restoreCampaign } from './restore.ts'
+import { changedLoads, listActivities } from './volunteer-activity.ts'
+import { WorkerMonitor } from './worker-monitor.ts'
+
+export function createRequester(components: RequesterComponents, init: RequesterInit): Requester {
+  return new JournalingRequester(components, init)
+}
+
+class JournalingRequester implements Requester {
+  readonly #components: RequesterComponents
+  readonly #init: ResolvedRequesterInit
+  readonly #listeners = new ListenerSet<[CampaignEvent]>((error) =>
+    this.#components.logger.warn({ error: errorText(error) }, 'a listener of campaign events failed'),
+  )
+  readonly #loadListeners = new ListenerSet<[VolunteerLoad]>((error) =>
+    this.#components.logger.warn({ error: errorText(error) }, 'a listener of volunteer loads failed'),
+  )
+  /** Lets only one module be validated at a time, because validation may take a thread and much memory. */
+  readonly #admissions = new Semaphore(1)
+  readonly #campaigns = new CampaignRegistry()
+  readonly #campaignBlocks = new CampaignBlockIndex()
+  readonly #routes: Router
+  /** Nodes that registered for any campaign. */
+  readonly #registered = new Set<NodeId>()
+  readonly #cleanup: (() => void)[] = []
+  #services: Services | null = null
+
+  constructor(components: RequesterComponents, init: RequesterInit) {
+    this.#components = components
+    this.#init = resolveRequesterInit(init)
+    this.#routes = components.routes ?? createRouter()
+  }
+
+  async start(signal?: AbortSignal): Promise<void> {
+    signal?.throwIfAborted()
+    if (this.#services !== null) return
+    const components = this.#components
+    const init = this.#init
+    const { mesh, revocations, sealing } = components
+    const database = openDatabase(init.journal, JOURNAL_MIGRATIONS, sealing && { ...sealing, late: true })
+    const log = createDeferredSync(database)
+    const journal = createJournal(database)
+    const loop = new CoordinatorLoop(
+      { ...components, journal, log },
+      init.commitPeriod,
+      this.#carryOut.bind(this),
+    )
+    const outputs = new OutputStore(journal, components.results)
+    const find = (id: CampaignId): Campaign | undefined => this.#campaigns.current(id)
+    const isRegistered = (node: NodeId): boolean => this.#registered.has(node)
+    const ctx: RequesterContext = { ...components, init, journal, outputs, loop, find, isRegistered }
+    const checkpoints = new LegacyCheckpointService(ctx)
+    const agreedCheckpoints = new AgreedCheckpointService(ctx)
+    const monitor = new WorkerMonitor(ctx, this.#campaigns)
+    const delivery = new EffectSender(ctx, checkpoints, agreedCheckpoints)
+    const checking = new ResultChecker(ctx)
+    const disputing = new DisputeResolver(ctx, () => checking.executor())
+    const referee = new Referee(ctx, () => checking.executor())
+    const parts = { delivery, checkpoints, agreedCheckpoints, monitor, checking, disputing, referee }
+    this.#services = { database, log, journal, outputs, loop, ...parts }
+    // Volunteers may reconnect while the campaigns are being loaded.
+    this.#cleanup.push(mesh.onPeer((peer, state) => monitor[state](peer)))
+    // Delete output files that a crash left without a journal entry.
+    await outputs.tidy()
+    for (const stored of journal.load()) await this.#resume(stored)
+    const reputation = createJournalReputationSource(database, components.reputation)
+    this.#cleanup.push(
+      ...registerRequesterHandlers({
+        ...ctx,
+        reputation,
+        routes: this.#routes,
+        campaigns: this.#campaigns,
+        peerCount: () => monitor.peerCount,
+      }),
+      registerCampaignStatusHandler(ctx),
+      registerImageTracker(ctx),
+      registerLostWorkHandler(ctx),
+      checkpoints.open(),
+      agreedCheckpoints.open(),
+      () => monitor.stop(),
+      revocations?.onRevoked(({ tokens }) => monitor.revoked(tokens)) ?? (() => {}),
+    )
+  }
+
+  async stop(): Promise<void> {
+    const services = this.#services
+    if (services === null) return
+    this.#services = null
+    for (const clean of this.#cleanup.splice(0)) clean()
+    for (const { announcer } of this.#campaigns.currents()) announcer?.end()
+    services.loop.stop()
+    const stopped = new AskeeError('compute/stopped', 'the requester has stopped')
+    for (const campaign of this.#campaigns.currents()) {
+      campaign.abort.abort(stopped)
+      for (const unpin of campaign.unpin.splice(0)) unpin()
+      campaign.finished.reject(stopped)
+    }
+    this.#campaignBlocks.clear()
+    this.#registered.clear()
+    this.#campaigns.clear()
+    services.referee.stop()
+    this.#updateSleepInhibitor()
+    await services.checking.stop()
+    await services.log.close()
+    services.database.close()
+  }
+
+  async submit(request: CampaignRequest): Promise<CampaignId> {
+    const { journal } = this.#started()
+    const draft = await prepareCampaign(this.#components, request, this.#init, this.#admissions)
+    const { signed, submitted, config, inputs, blobs, unpin } = draft
+    try {
+      const written = { id: signed.id, manifest: signed.bytes, submitted }
+      await this.#runCooperatively(journal.create(written, config, blobs))
+      const routes = this.#routes.open(signed.manifest.kind)
+      const about = { signed, inputs, submitted, state: initialCoordinatorState(config), routes }
+      const campaign = createCampaign(about, this.#init.silence)
+      campaign.chunks = draft.chunks
+      // One by one: a spread of 100,000 arguments can overflow the stack.
+      for (const release of unpin) campaign.unpin.push(release)
+      this.#open(campaign)
+      return signed.id
+    } catch (error) {
+      for (const release of unpin) release()
+      throw error
+    }
+  }
+
+  list(): readonly CampaignSummary[] {
+    return this.#campaigns.list(this.#components.clock.now())
+  }
+
+  report(id: CampaignId): CampaignReport {
+    const { journal } = this.#started()
+    const overview = buildCampaignOverview(journal, this.#read(id), this.#components.clock.now())
+    return buildCampaignReport(overview, (digest) => {
+      if (!journal.hasFile(overview.id, digest)) return journal.blob(overview.id, digest)
+      throw new AskeeError('compute/large-results', 'results above 64 KiB are read one by one, with output()')
+    })
+  }
+
+  async overview(id: CampaignId): Promise<CampaignOverview> {
+    const { journal } = this.#started()
+    const campaign = await this.#runCooperatively(this.#campaigns.read(id, journal))
+    return buildCampaignOverview(journal, campaign, this.#components.clock.now())
+  }
+
+  task(id: CampaignId, index: number): TaskOverview {
+    const campaign = this.#read(id)
+    const task = campaign.state.tasks[index]
+    if (task === undefined) throw new AskeeError('compute/unknown-task', `the campaign has no task ${index}`)
+    return buildTaskOverview(campaign, task, index)
+  }
+
+  async output(id: CampaignId, digest: Digest, range?: ByteRange): Promise<Uint8Array | undefined> {
+    return this.#started().outputs.read(this.find(id), digest, range)
+  }
+
+  proof(id: CampaignId, digest: Digest): Uint8Array | undefined {
+    return this.#started().journal.document(this.find(id), digest)
+  }
+
+  async outputSize(id: CampaignId, digest: Digest): Promise<number | undefined> {
+    return this.#started().outputs.sizeOf(this.find(id), digest)
+  }
+
+  find(id: string): CampaignId {
+    return this.#campaigns.find(id)
+  }
+
+  async cancel(id: CampaignId, reason: string): Promise<void> {
+    const campaign = this.#campaigns.current(this.find(id))
+    const now = this.#components.clock.now()
+    if (campaign !== undefined) await this.#started().loop.feed(campaign, { type: 'cancelled', now, reason })
+    if ((campaign ?? this.#read(id)).state.phase === 'cancelled') return
+    const text = `every task of the campaign ${id} is decided: nothing is left to cancel`
+    throw new AskeeError('compute/over', text)
+  }
+
+  async schedule(id: CampaignId, { held, ...change }: CampaignSchedule): Promise<CampaignSummary> {
+    const campaign = this.#campaigns.current(this.find(id))
+    if (campaign?.state.phase !== 'running') throw new AskeeError('compute/over', `campaign ${id} has ended`)
+    const now = this.#components.clock.now()
+    const hold = held !== undefined && { isHeld: held }
+    await this.#started().loop.feed(campaign, { type: 'scheduled', now, ...change, ...hold })
+    this.#updateSleepInhibitor()
+    return buildCampaignSummary(campaign, now)
+  }
+
+  async wait(id: CampaignId, signal?: AbortSignal): Promise<CampaignReport> {
+    await this.ended(id, signal)
+    const overview = await this.overview(id)
+    const outputs = new Map<Digest, Uint8Array | undefined>()
+    for (const { result } of overview.tasks) {
+      if (result !== null) outputs.set(result.output, await this.output(id, result.output))
+    }
+    return buildCampaignReport(overview, (digest) => outputs.get(digest))
+  }
+
+  async ended(id: CampaignId, signal?: AbortSignal): Promise<void> {
+    const campaign = this.#campaigns.current(this.find(id))
+    signal?.throwIfAborted()
+    if (campaign !== undefined) await untilFinished(campaign, signal)
+  }
+
+  onEvent(listener: (event: CampaignEvent) => void): () => void {
+    return this.#listeners.add(listener)
+  }
+
+  onVolunteerLoad(listener: (load: VolunteerLoad) => void): () => void {
+    return this.#loadListeners.add(listener)
+  }
+
+  volunteerActivities(): Iterable<readonly [NodeId, VolunteerActivity]> {
+    return listActivities(this.#campaigns.currents(), this.#components.clock.now())
+  }
+
+  needs(): { readonly blocks: readonly Digest[]; readonly results: readonly Digest[] } {
+    return { blocks: this.#campaignBlocks.digests(), results: [...this.#started().journal.files()] }
+  }
+
+  mayFetch(peer: NodeId, digest: Digest): boolean {
+    return (
+      this.#campaignBlocks.isFor(peer, digest, this.#components.clock.now()) ||
+      (this.#services?.checkpoints.isFor(peer, digest) ?? false) ||
+      (this.#services?.agreedCheckpoints.isFor(peer, digest) ?? false)
+    )
+  }
+
+  #started(): Services {
+    if (this.#services === null) throw new AskeeError('compute/stopped', 'the requester is not started')
+    return this.#services
+  }
+
+  #read(id: CampaignId): CampaignReportInput {
+    return runGeneratorToEnd(this.#campaigns.read(id, this.#started().journal))
+  }
+
+  /** Resumes a journaled campaign from its last durable state. */
+  async #resume(stored: JournaledCampaign): Promise<void> {
+    const { journal, loop, agreedCheckpoints, monitor } = this.#started()
+    const { blocks, clock } = this.#components
+    const campaign = await restoreCampaign(
+      { journal, blocks, router: this.#routes },
+      stored,
+      this.#init.silence,
+    )
+    const { state } = campaign
+    for (const node of Object.keys(state.nodes)) this.#registered.add(node as NodeId)
+    if (state.phase !== 'running') {
+      this.#campaigns.add(campaign)
+      campaign.finished.resolve()
+      if (Object.keys(state.unsettled).length === 0) return this.#end(campaign, stored.isTidy)
+    } else {
+      await agreedCheckpoints.restore(campaign)
+      this.#open(campaign)
+      const nodeKeys = Object.values(state.nodes).map(({ id }) => `node/${id}` as const)
+      for (const load of changedLoads(campaign, nodeKeys)) this.#loadListeners.emit(load)
+      monitor.resume(campaign)
+    }
+    loop.post(campaign, { type: 'resumed', now: clock.now() })
+  }
+
+  #open(campaign: Campaign): void {
+    this.#campaigns.add(campaign)
+    this.#campaignBlocks.add(campaign)
+    campaign.finished.promise.catch(() => undefined)
+    const { monitor } = this.#started()
+    campaign.announcer = startAnnouncingCampaign(
+      this.#components,
+      this.#init,
+      campaign.signed,
+      // Before the first offers, only the connections show how large the crowd is.
+      () => Math.max(campaign.state.present.size, monitor.peerCount),
+    )
+    monitor.begin()
+    this.#updateSleepInhibitor()
+  }
+
+  #updateSleepInhibitor(): void {
+    this.#components.sleepInhibitor?.set(this.#campaigns.running().some(({ state }) => !state.isHeld))
+  }
+
+  #carryOut(
+    campaign: Campaign,
+    effects: readonly CoordinatorEffect[],
+    changes: Iterable<StateRecordKey>,
+  ): void {
+    const services = this.#services
+    if (services === null) return
+    const { delivery, agreedCheckpoints, checking, disputing, referee, journal } = services
+    const { id } = campaign.signed
+    for (const service of [delivery, agreedCheckpoints, checking, disputing, referee])
+      service.carryOut(campaign, effects)
+    for (const load of changedLoads(campaign, changes)) this.#loadListeners.emit(load)
+    for (const effect of effects) {
+      if (effect.type === 'finished') this.#finish(campaign)
+      if (effect.type === 'registered') this.#registered.add(effect.node)
+      const event = toCampaignEvent(id, effect, (record) => buildAccusation(journal, id, record))
+      if (event !== undefined) this.#listeners.emit(event)
+    }
+    const { state } = campaign
+    const isOver = state.phase !== 'running' && Object.keys(state.unsettled).length === 0
+    if (isOver && this.#campaigns.current(id) === campaign) this.#end(campaign, false)
+  }
+
+  /** Frees a fully settled campaign's memory, and deletes the stored data that only a running campaign needs. */
+  #end(campaign: Campaign, isTidy: boolean): void {
+    const { journal, outputs, delivery, checking, referee } = this.#started()
+    for (const service of [delivery, checking, referee]) service.forget(campaign)
+    this.#campaigns.end(campaign, this.#components.clock.now())
+    if (isTidy) return
+    this.#runCooperatively(journal.tidy(campaign.signed.id, campaign.state))
+      .then(() => outputs.tidy())
+      .catch((error: unknown) => {
+        // The cleanup is retried at the next start.
+        this.#components.logger.debug({ error: errorText(error) }, 'some data of a campaign was not deleted')
+      })
+  }
+
+  #runCooperatively<T>(steps: Generator<void, T>): Promise<T> {
+    const { journal } = this.#started()
+    return runCooperatively(this.#components, steps, () => this.#services?.journal === journal)
+  }
+
+  #finish(campaign: Campaign): void {
+    campaign.announcer?.end()
+    delete campaign.announcer
+    this.#updateSleepInhibitor()
+    this.#campaignBlocks.remove(campaign)
+    for (const unpin of campaign.unpin.splice(0)) unpin()
+    campaign.finished.resolve()
+  }
+}
+
+/** The resources and services that exist between `start` and `stop`. */
+interface Services extends Pick<RequesterContext, 'journal' | 'outputs' | 'loop'> {
+  readonly monitor: WorkerMonitor
+  readonly database: Database
+  readonly log: DeferredSync
+  readonly delivery: EffectSender
+  readonly checkpoints: LegacyCheckpointService
+  readonly agreedCheckpoints: AgreedCheckpointService
+  readonly checking: ResultChecker
+  readonly disputing: DisputeResolver
+  readonly referee: Referee
+}

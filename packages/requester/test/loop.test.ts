@@ -1,0 +1,50 @@
+import type { SignedManifest } from '@askee/compute-protocol/manifest'
+import { silentLogger, systemClock, systemRandom, systemTimers } from '@askee/core'
+import { createRouter } from '@askee/routing'
+import { openDatabase } from '@askee/store'
+import { expect, it } from 'vitest'
+import { createCampaign } from '../src/campaign.ts'
+import { initialCoordinatorState } from '../src/coordinator/records.ts'
+import { DEFAULT_COORDINATOR_POLICY } from '../src/coordinator/state.ts'
+import { createJournal } from '../src/journal.ts'
+import { CoordinatorLoop } from '../src/loop.ts'
+import { JOURNAL_MIGRATIONS } from '../src/migrations.ts'
+
+it('CMP-9 the coordinator loop runs effects only after a successful journal sync', async () => {
+  const database = openDatabase(':memory:', JOURNAL_MIGRATIONS)
+  const disk = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+  let asked = 0
+  const log = {
+    late: <T>(run: () => T) => run(),
+    synced: () => disk[asked++]!.promise,
+    close: async () => {},
+  }
+  const config = { campaign: 'c' as never, f: 0, count: 1, deadline: 1e15, minReputation: 0, wallTime: 1000 }
+  const signed = { id: 'c', manifest: {} } as unknown as SignedManifest
+  const state = initialCoordinatorState({ ...config, policy: DEFAULT_COORDINATOR_POLICY })
+  const routes = createRouter().open('scientific-compute')
+  const campaign = createCampaign({ signed, submitted: 0, inputs: [], state, routes }, 1000)
+  const carriedOut: string[] = []
+  const errors: unknown[] = []
+  const loop = new CoordinatorLoop(
+    {
+      ...{ journal: createJournal(database), log, trusted: new Set() },
+      ...{ clock: systemClock, timers: systemTimers, random: systemRandom },
+      logger: { ...silentLogger, error: (about) => void errors.push(about) },
+    },
+    1,
+    (_, effects) => carriedOut.push(...effects.map(({ type }) => type)),
+  )
+  const done = loop.feed(campaign, { type: 'cancelled', now: 1, reason: 'enough' })
+  await expect.poll(() => asked).toBe(1)
+  expect(campaign.state.phase).toBe('cancelled')
+  disk[0]!.reject(new Error('refused'))
+  await expect.poll(() => asked).toBe(2)
+  expect(errors).toEqual([{ error: 'Error: refused' }])
+  expect(carriedOut).toEqual([])
+  disk[1]!.resolve()
+  await done
+  expect(carriedOut).toContain('finished')
+  loop.stop()
+  database.close()
+})

@@ -1,0 +1,88 @@
+import { campaignListSchema } from '@askee/compute-protocol/messages'
+import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '@askee/compute-protocol/names'
+import { decode, encode, errorText, type Milliseconds, type NodeId } from '@askee/core'
+import type { WorkerContext } from './context.ts'
+import { retryWhileBusy } from './retry.ts'
+
+/** A crowd grows, so its spread is requested again after this time, and then at doubling intervals up to the maximum. */
+const MIN_REFRESH: Milliseconds = 120_000
+const MAX_REFRESH: Milliseconds = 3_600_000
+
+interface Listing {
+  /** The time over which the requester wants offers to be spread. */
+  readonly spread: Milliseconds
+  readonly refreshAfter: Milliseconds
+  /** On the monotonic clock. */
+  refreshAt: Milliseconds
+}
+
+/**
+ * Asks each connected requester that holds a consent for its running campaigns when it connects. A volunteer thus gets work
+ * without an announcement to all the others.
+ */
+export class CampaignFinder {
+  readonly #context: WorkerContext
+  readonly #onManifest: (manifest: Uint8Array) => void
+  /** Connected peers that were not asked yet. Any of them may be granted a consent later. */
+  readonly #unasked = new Set<NodeId>()
+  /** Connected peers that have responded. */
+  readonly #listed = new Map<NodeId, Listing>()
+
+  constructor(context: WorkerContext, onManifest: (manifest: Uint8Array) => void) {
+    this.#context = context
+    this.#onManifest = onManifest
+  }
+
+  connected(peer: NodeId): void {
+    this.#unasked.add(peer)
+  }
+
+  disconnected(peer: NodeId): void {
+    this.#unasked.delete(peer)
+    this.#listed.delete(peer)
+  }
+
+  /** Makes the next `poll` ask the requesters again. Those of earlier versions are left out, because they penalize the request. */
+  repeat(): void {
+    for (const peer of this.#listed.keys()) this.#unasked.add(peer)
+  }
+
+  spreadOf(requester: NodeId): Milliseconds {
+    return this.#listed.get(requester)?.spread ?? 0
+  }
+
+  poll(): void {
+    const { hasLiveConsent, clock } = this.#context
+    for (const [peer, listing] of this.#listed) {
+      if (listing.spread === 0 || clock.monotonic() < listing.refreshAt) continue
+      listing.refreshAt = clock.monotonic() + MAX_REFRESH
+      this.#unasked.add(peer)
+    }
+    for (const peer of this.#unasked) {
+      if (!hasLiveConsent?.(peer)) continue
+      this.#unasked.delete(peer)
+      void this.#ask(peer)
+    }
+  }
+
+  /** Never rejects. */
+  async #ask(peer: NodeId): Promise<void> {
+    const { mesh, clock, logger, init, stopping, hasLiveConsent } = this.#context
+    const { maxResponseBytes } = PROTOCOL_LIMITS.campaigns
+    const options = { timeout: init.requestTimeout, signal: stopping(), maxResponseBytes }
+    try {
+      await retryWhileBusy(this.#context, async () => {
+        if (!hasLiveConsent?.(peer) || !mesh.isConnected(peer)) return
+        const body = await mesh.request(peer, COMPUTE_PROTOCOL_IDS.campaigns, encode({ v: 1 }), options)
+        const { manifests, spread } = decode(body, campaignListSchema, maxResponseBytes)
+        const last = this.#listed.get(peer)
+        const refreshAfter = last ? Math.min(MAX_REFRESH, 2 * last.refreshAfter) : MIN_REFRESH
+        this.#listed.set(peer, { spread, refreshAfter, refreshAt: clock.monotonic() + refreshAfter })
+        for (const manifest of manifests) this.#onManifest(manifest)
+      })
+    } catch (error) {
+      // The next announcement makes up for it.
+      logger.debug({ peer, error: errorText(error) }, 'the campaigns of a requester were not listed')
+    }
+  }
+}

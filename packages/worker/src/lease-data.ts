@@ -1,0 +1,173 @@
+import {
+  allowsSingleNodeCheckpoints,
+  baseManifestOf,
+  requiresZkProof,
+  type SignedManifest,
+} from '@askee/compute-protocol/manifest'
+import type { ChunkedCheckpoint, LegacyCheckpointRef } from '@askee/compute-protocol/messages'
+import {
+  AskeeError,
+  type Digest,
+  type Fuel,
+  type LeaseId,
+  type Milliseconds,
+  type NodeId,
+  type Timestamp,
+} from '@askee/core'
+import type { TrapCode } from '@askee/wasm'
+import type { Permit } from './gated-work.ts'
+
+/** The permit for operations on a lease's behalf. */
+export function permitOf({ signed, consent }: Pick<LeaseData, 'signed' | 'consent'>): Permit {
+  return { consent, campaign: signed.id, manifest: signed.manifest }
+}
+
+/** A lease's data that is kept outside the worker's state machine, such as its input and result. */
+export interface LeaseData {
+  readonly signed: SignedManifest
+  /** The consent token that the lease was assigned under. */
+  readonly consent: string
+  readonly input: Digest
+  /** The input's bytes if they were sent inline with the assignment. Null otherwise, and once there is a result. */
+  bytes: Uint8Array | null
+  readonly task: number
+  /** The checkpoint to resume from, made by other nodes and named in the assignment; null if there is none. */
+  readonly saved: LegacyCheckpointRef | ChunkedCheckpoint | null
+  /** Aborts fetching and execution. */
+  readonly abort: AbortController
+  /** Set if the task gets time to save a checkpoint after `abort` fires. Aborting `suspension` kills the task at once. */
+  suspension: AbortController | null
+  /** When the running task will reach its time limit. */
+  ends: Timestamp | null
+  /** The running task's fuel and CPU time at the last poll, and its CPU time limit on this node. */
+  position?: { readonly fuel: Fuel; readonly cpuTime: Milliseconds; readonly limit: Milliseconds }
+  result: CommittedResult | null
+  /** Whether the finished task's CPU time has been reported, or need not be. */
+  isReported?: boolean
+}
+
+/** A result that is committed to and not yet settled. */
+export interface CommittedResult {
+  /** The output's bytes, or null if the output is in the block store. */
+  readonly output: Uint8Array | null
+  readonly outputBytes: number
+  readonly outputDigest: Digest
+  readonly trap: TrapCode | null
+  readonly fuel: Fuel
+  /** The commitment's 32-byte nonce. */
+  readonly nonce: Uint8Array
+  readonly commitment: Digest
+  /** Whether the task resumed from an agreed checkpoint of other nodes. */
+  readonly isResumed: boolean
+  /** The task's CPU time, including that of a checkpoint that it resumed from. */
+  readonly cpuTime: Milliseconds
+  /** Unpins the output in the block store. */
+  readonly release: () => void
+}
+
+/** An index of the outputs that each requester may fetch, with the consents they are stored under. */
+class ServedOutputIndex {
+  readonly #consents = new Map<string, string[]>()
+
+  add(requester: NodeId, output: Digest, consent: string): void {
+    const key = `${requester}/${output}`
+    const consents = this.#consents.get(key)
+    if (consents === undefined) this.#consents.set(key, [consent])
+    else consents.push(consent)
+  }
+
+  /** Removes one reference to the output. */
+  remove(requester: NodeId, output: Digest, consent: string): void {
+    const key = `${requester}/${output}`
+    const consents = this.#consents.get(key) ?? []
+    const at = consents.indexOf(consent)
+    if (at >= 0) consents.splice(at, 1)
+    if (consents.length === 0) this.#consents.delete(key)
+  }
+
+  /** One of the consents under which the output is stored for the requester. O(1). */
+  consentOf(requester: NodeId, output: Digest): string | undefined {
+    return this.#consents.get(`${requester}/${output}`)?.[0]
+  }
+
+  clear(): void {
+    this.#consents.clear()
+  }
+}
+
+export class LeaseDataStore {
+  readonly #data = new Map<LeaseId, LeaseData>()
+  readonly outputs = new ServedOutputIndex()
+
+  get(lease: LeaseId): LeaseData | undefined {
+    return this.#data.get(lease)
+  }
+
+  add(
+    lease: LeaseId,
+    data: Omit<LeaseData, 'abort' | 'suspension' | 'ends' | 'result'>,
+    result: CommittedResult | null = null,
+  ): void {
+    // Another node's checkpoint could make this node sign two results for one task, so it is used only where such
+    // signatures are not evidence.
+    const isAgreed = data.saved !== null && 'index' in data.saved
+    const mayResume = isAgreed
+      ? !requiresZkProof(data.signed.manifest)
+      : allowsSingleNodeCheckpoints(baseManifestOf(data.signed).manifest)
+    const initial = { abort: new AbortController(), suspension: null, ends: null, result: null }
+    const added = { ...data, ...initial, saved: mayResume ? data.saved : null }
+    this.#data.set(lease, added)
+    if (result !== null) this.complete(lease, added, result)
+  }
+
+  /** Aborts the lease's task, which may first save a checkpoint. The next run gets fresh data. */
+  suspend(lease: LeaseId): void {
+    const data = this.#data.get(lease)
+    if (data === undefined) return
+    this.#data.set(lease, { ...data, abort: new AbortController(), suspension: null, ends: null })
+    data.suspension ??= new AbortController()
+    data.abort.abort(new AskeeError('compute/interrupted', 'the task was suspended'))
+  }
+
+  /** Stores a task's result. If the lease has ended or has a result already, releases the result and returns false. */
+  complete(lease: LeaseId, run: LeaseData, result: CommittedResult): boolean {
+    const data = this.#data.get(lease)
+    // A requester could reuse the id of an ended lease for another task.
+    const isSameTask =
+      run.signed.id === data?.signed.id && run.input === data.input && run.saved === data.saved
+    if (data?.result !== null || !isSameTask) {
+      result.release()
+      return false
+    }
+    data.result = result
+    data.bytes = null
+    this.outputs.add(data.signed.manifest.requester, result.outputDigest, data.consent)
+    return true
+  }
+
+  /** Aborts the lease's task, if it is running, then removes and returns its data. */
+  forget(lease: LeaseId, reason: string, maySave = false): LeaseData | undefined {
+    const data = this.#data.get(lease)
+    if (data === undefined) return undefined
+    const { signed, consent, result, abort } = data
+    // A paused task saves a checkpoint, in case it is assigned again.
+    if (maySave) data.suspension ??= new AbortController()
+    abort.abort(new AskeeError('compute/dropped', reason))
+    if (result !== null) {
+      this.outputs.remove(signed.manifest.requester, result.outputDigest, consent)
+      result.release()
+    }
+    this.#data.delete(lease)
+    return data
+  }
+
+  /** Aborts all tasks and drops their data. */
+  clear(reason: unknown): void {
+    for (const { abort, result } of this.#data.values()) {
+      abort.abort(reason)
+      result?.release()
+    }
+    this.#data.clear()
+    this.outputs.clear()
+  }
+}

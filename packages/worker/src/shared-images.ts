@@ -1,0 +1,148 @@
+import { ResidentImage } from '@askee/compute-protocol/resident-image'
+import {
+  createImageReader,
+  decodeChunkList,
+  IMAGE_CHUNK_BYTES,
+  type ImageRef,
+  sharedImageOf,
+  sizeOfChunk,
+  sizeOfChunkList,
+} from '@askee/compute-protocol/shared-image'
+import { AskeeError, type Digest, type Milliseconds, type NodeId } from '@askee/core'
+import type { SharedImageReader } from '@askee/sandbox'
+import type { Permit } from './gated-work.ts'
+import { type ImageContext, ImageDownload } from './image-download.ts'
+
+interface OpenImage {
+  readonly consent: string
+  readonly data: Promise<SharedImageReader>
+  /** Ends the download and releases the chunks. */
+  readonly closing: AbortController
+  users: number
+  cancelClose: () => void
+}
+
+/** How long an image stays open after its last task ends. Reopening is slow, because every chunk must be pinned. */
+const LINGER: Milliseconds = 5000
+
+/**
+ * Downloads the shared data of campaigns, and protects it from eviction while tasks need it. Afterwards its chunks stay in the
+ * consent's cache, where a later campaign or an interrupted download finds them.
+ */
+export class SharedImageCache {
+  readonly #context: ImageContext
+  readonly #open = new Map<string, OpenImage>()
+  readonly #loads = new Set<Promise<unknown>>()
+  readonly #resident = new ResidentImage()
+
+  constructor(context: ImageContext) {
+    this.#context = context
+  }
+
+  /**
+   * Runs `work` once the campaign's shared data, if it has any, is completely stored. Concurrent tasks share one download.
+   * @throws AskeeError `consent/*`, `mesh/*`, `blocks/full`, `compute/shared`, the signal's reason, or what `work` throws
+   */
+  async use<T>(
+    permit: Permit,
+    signal: AbortSignal,
+    work: (shared: SharedImageReader | undefined) => Promise<T>,
+  ): Promise<T> {
+    const ref = sharedImageOf(permit.manifest)
+    if (ref === undefined) return work(undefined)
+    signal.throwIfAborted()
+    const key = `${permit.consent}/${permit.campaign}`
+    const image = this.#open.get(key) ?? this.#start(key, permit, ref)
+    image.cancelClose()
+    image.users++
+    const aborted = Promise.withResolvers<never>()
+    const onAbort = (): void => aborted.reject(signal.reason)
+    signal.addEventListener('abort', onAbort, { once: true })
+    try {
+      return await work(await Promise.race([image.data, aborted.promise]))
+    } finally {
+      signal.removeEventListener('abort', onAbort)
+      const { timers, isPaused } = this.#context
+      if (--image.users === 0 && !image.closing.signal.aborted) {
+        image.cancelClose = timers.after(isPaused() ? 0 : LINGER, () => {
+          this.#close(key, image)
+          if (this.#open.size === 0) this.#resident.release()
+        })
+      }
+    }
+  }
+
+  /**
+   * Closes and unpins the images of these consents (by default all). It must finish synchronously, because a consent's data is
+   * erased right afterwards and pinned blocks would be left behind.
+   */
+  close(consents?: readonly string[]): void {
+    this.#resident.release()
+    for (const [key, image] of this.#open)
+      if (consents?.includes(image.consent) ?? true) this.#close(key, image)
+  }
+
+  /** Resolves when all downloads have stopped writing. Call `close` first. */
+  async settled(): Promise<void> {
+    await Promise.all(this.#loads)
+  }
+
+  #close(key: string, image: OpenImage): void {
+    if (this.#open.get(key) === image) this.#open.delete(key)
+    image.cancelClose()
+    image.closing.abort(new AskeeError('compute/dropped', 'the shared data is no longer needed'))
+  }
+
+  #start(key: string, permit: Permit, ref: ImageRef): OpenImage {
+    // The new image may need their disk space.
+    for (const [other, idle] of this.#open) if (idle.users === 0) this.#close(other, idle)
+    const closing = new AbortController()
+    const data = this.#load(permit, ref, closing.signal)
+    const image = { consent: permit.consent, data, closing, users: 0, cancelClose: (): void => {} }
+    this.#open.set(key, image)
+    const load = data.catch(() => this.#close(key, image)).finally(() => this.#loads.delete(load))
+    this.#loads.add(load)
+    return image
+  }
+
+  async #load(permit: Permit, ref: ImageRef, signal: AbortSignal): Promise<SharedImageReader> {
+    const { gated, swarm } = this.#context
+    const releases: (() => void)[] = []
+    const pinned = new Set<Digest>()
+    const releaseAll = (): void => {
+      for (const release of releases.splice(0)) release()
+    }
+    signal.addEventListener('abort', releaseAll, { once: true })
+    const pin = async (digest: Digest, bytes: number, from?: NodeId, until = signal): Promise<boolean> => {
+      const release = await gated.pin(permit, digest, bytes, from && { from, signal: until })
+      if (release !== undefined) {
+        releases.push(release)
+        pinned.add(digest)
+      }
+      if (signal.aborted) releaseAll()
+      signal.throwIfAborted()
+      return release !== undefined
+    }
+    const list = await gated.fetch(permit, ref.digest, { maxBytes: sizeOfChunkList(ref), signal })
+    await pin(ref.digest, list.byteLength)
+    const chunks = decodeChunkList(ref, list)
+    // Cached chunks are pinned first, so that no download evicts one.
+    const missing: number[] = []
+    for (const [digest, index] of new Map(chunks.map((digest, index) => [digest, index]))) {
+      if (!(await pin(digest, sizeOfChunk(ref, index)))) missing.push(index)
+    }
+    swarm.seed(permit, chunks, pinned)
+    const fetch = async (index: number, from: NodeId, until: AbortSignal): Promise<void> => {
+      await pin(chunks[index] as Digest, sizeOfChunk(ref, index), from, until)
+    }
+    await new ImageDownload(this.#context, { permit, missing, fetch }).run(signal)
+    const reader = createImageReader(ref, chunks, async (digest, offset, length) => {
+      const stored = await gated.keptRange(permit, digest, offset, length)
+      if (stored !== undefined) return stored
+      // The file was damaged or deleted.
+      const chunk = await gated.fetch(permit, digest, { maxBytes: IMAGE_CHUNK_BYTES, signal })
+      return chunk.slice(offset, offset + length)
+    })
+    return this.#resident.open(`${permit.consent}/${ref.digest}/${ref.bytes}`, reader)
+  }
+}

@@ -1,0 +1,326 @@
+import {
+  BROWSER_LIMIT_CODE,
+  VOLUNTEER_MEMORY_LIMIT_CODE,
+  VOLUNTEER_TIME_LIMIT_CODE,
+} from '@askee/compute-protocol/failure-codes'
+import { AskeeError, type Fuel, type Milliseconds } from '@askee/core'
+import type {
+  Checkpoint,
+  ExecutionOutcome,
+  ExecutionRequest,
+  RunningTaskHandle,
+  SharedImageReader,
+} from '@askee/sandbox'
+import type { CheckpointExchange } from './checkpoint-exchange.ts'
+import { planNextCheckpoint, shouldReportCheckpoint } from './checkpoint-policy.ts'
+import type { StoredCheckpoint } from './checkpoint-store.ts'
+import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
+import type { LeaseData } from './lease-data.ts'
+import type { SavedTaskStore, TaskSnapshot } from './saved-tasks.ts'
+import type { WorkerLease } from './state.ts'
+import type { InstrumentedModule } from './stored-modules.ts'
+import {
+  canSave,
+  requestCheckpoint,
+  type SupervisionContext,
+  superviseExecution,
+  type TaskProcessOutcome,
+} from './supervision.ts'
+
+export interface TaskRunContext extends SupervisionContext {
+  readonly saved: SavedTaskStore
+  readonly exchange: CheckpointExchange
+}
+
+export interface RunnableTask extends Pick<InstrumentedModule, 'bytes' | 'memoryBytes'> {
+  /** Cache key of the module's compiled code; null if the compiled code is not cached. */
+  readonly digest: InstrumentedModule['digest'] | null
+  readonly permit: Permit
+  readonly lease: WorkerLease
+  readonly data: LeaseData
+  readonly input: Uint8Array
+  readonly shared?: SharedImageReader | undefined
+}
+
+/** Interval between checks of a running task's CPU time. */
+const POLL_PERIOD: Milliseconds = 1000
+/** Maximum interval between progress reports. The interval grows with the task's running time. */
+const MAX_PROGRESS_PERIOD: Milliseconds = 30_000
+/** Reports are no more frequent than heartbeats, up to this interval. A report renews a lease for at most ten minutes. */
+const MAX_PACED_PERIOD: Milliseconds = 240_000
+
+interface Segment {
+  readonly execution: RunningTaskHandle
+  /** CPU time that the task had used before its current process started. */
+  readonly before: Milliseconds
+  readonly period: Milliseconds
+  /** The volunteer's resource limits when the task's current process started. */
+  readonly limits: ReturnType<ConsentCheckedOperations['limitsOf']>
+}
+
+/** Runs one lease's task to its end: resumes it from a checkpoint, saves it regularly, and reports its progress. */
+export class TaskRun {
+  readonly #context: TaskRunContext
+  readonly #task: RunnableTask
+  readonly #started: Milliseconds
+  #reportedAt: Milliseconds
+  #progress: TaskSnapshot | undefined
+  #fuel = 0n as Fuel
+  #spooledBytes = 0
+  /** The newest spooled checkpoint. The run holds a reference, because it resumes from it even if it could not be recorded. */
+  #spooled: Promise<StoredCheckpoint | undefined> | undefined
+
+  constructor(context: TaskRunContext, task: RunnableTask) {
+    this.#context = context
+    this.#task = task
+    this.#started = context.clock.monotonic()
+    this.#reportedAt = this.#started
+  }
+
+  /**
+   * Runs the task to its end. The returned `isResumed` is true if the task resumed from a checkpoint that other nodes agreed on.
+   * @param onStart called whenever a process of the task starts
+   * @throws AskeeError `consent/*`, `mesh/*`, or the reason for which the lease was aborted
+   */
+  async run(
+    onStart: () => void,
+  ): Promise<TaskProcessOutcome & { readonly isResumed: boolean; readonly cpuTime: Milliseconds }> {
+    const { saved, exchange } = this.#context
+    const { lease } = this.#task
+    // A suspended async function keeps its dead variables alive, and a checkpoint can take gigabytes. So those that hold one are
+    // confined to methods that return before the task runs.
+    try {
+      await this.#load().then((snapshot) => {
+        this.#progress = snapshot
+      })
+      saved.attach(lease)
+      for (;;) {
+        const ended = await this.#advance(onStart)
+        if (ended === undefined) continue
+        const { cpuTime } = this.#position(ended.spent)
+        return { ...ended, cpuTime, isResumed: (this.#progress?.inherited ?? null) !== null }
+      }
+    } finally {
+      exchange.withdraw(lease.id)
+      await this.#spooled?.then((stored) => stored?.release('delete'))
+    }
+  }
+
+  /** Runs the task up to its next checkpoint. Returns its outcome, or undefined if it has not finished. */
+  async #advance(onStart: () => void): Promise<TaskProcessOutcome | undefined> {
+    const { saved, exchange, lostWork } = this.#context
+    const { permit, lease, data } = this.#task
+    const { signal } = data.abort
+    signal.throwIfAborted()
+    const { outcome, spent } = await this.#runSegment(onStart)
+    if (outcome.kind === 'checkpointed') {
+      await this.#save(outcome, spent)
+      // The process may be waiting to continue, with all the task's memory.
+      if (signal.aborted) this.#context.gated.ended(permit.consent)
+      return undefined
+    }
+    if (outcome.kind === 'fault' && outcome.code === 'fault/bad-checkpoint' && this.#progress) {
+      // A read that failed because the consent is suspended must not delete the checkpoint.
+      this.#context.gated.check(permit)
+      // The checkpoint is damaged, or was made by another version of the determinism pass.
+      lostWork.add(permit, {
+        task: lease.task,
+        kind: 'progress-lost',
+        code: outcome.code,
+        cpuTime: this.#position(spent).cpuTime,
+      })
+      saved.forget(lease)
+      // Damage to a large local checkpoint shows only now, and the requester may have another.
+      this.#progress = 'read' in this.#progress.checkpoint ? await this.#load() : undefined
+      return undefined
+    }
+    if (outcome.kind === 'fault') {
+      await exchange.reportEnd(
+        permit,
+        { lease: lease.id, ...this.#position(spent), checkpoint: null },
+        signal,
+      )
+      if (outcome.code === 'fault/engine' && this.#context.executor.describe().name === 'browser')
+        throw new AskeeError(BROWSER_LIMIT_CODE, outcome.message)
+      this.#assertWithinOwnLimits(outcome.code)
+    }
+    return { outcome, spent }
+  }
+
+  /** Loads the local checkpoint or the requester's, whichever has made more progress. */
+  async #load(): Promise<TaskSnapshot | undefined> {
+    const { saved, exchange, gated } = this.#context
+    const { permit, lease, data, memoryBytes } = this.#task
+    const remote = data.saved
+    const download = async (): Promise<TaskSnapshot | undefined> => {
+      if (remote === null) return undefined
+      // Besides the memory, a checkpoint contains the output so far and the call stack.
+      const maxBytes = gated.limitsOf(permit).processBytes + permit.manifest.resources.outputBytes
+      const limit = Math.min(maxBytes, 2 * memoryBytes + 64 * 1024 ** 2)
+      return exchange.download(permit, remote, { maxBytes: limit, signal: data.abort.signal })
+    }
+    const { fuel, spent } = saved.positionOf(lease)
+    const isRemoteAhead = remote !== null && 'fuel' in remote && remote.fuel > fuel
+    if (!isRemoteAhead) return (await saved.load(permit, lease)) ?? download()
+    const downloaded = await download()
+    if (downloaded === undefined) return saved.load(permit, lease)
+    // The time that this machine has already spent still counts against its limit.
+    return { ...downloaded, spent, inherited: Math.max(0, remote.cpuTime - spent) }
+  }
+
+  /** Starts a process from the newest checkpoint, and frees the in-memory copy of that checkpoint. */
+  async #startSegment(): Promise<Segment> {
+    const { gated, clock } = this.#context
+    const { permit, data } = this.#task
+    const from = this.#progress
+    const before = from?.spent ?? 0
+    const limits = gated.limitsOf(permit)
+    const left = Math.max(1, Math.ceil(limits.cpuTime - before))
+    const last = from && { ...this.#position(before), fuel: from.fuel, bytes: from.checkpoint.byteLength }
+    const { stopAt, period } = planNextCheckpoint(this.#context.init, last)
+    this.#fuel = from?.fuel ?? (0n as Fuel)
+    // A scheduled stop cannot be cancelled, so the largest size is assumed until the first checkpoint is made.
+    const expectedBytes = last?.bytes ?? Math.min(this.#task.memoryBytes, limits.processBytes)
+    const execution = await startTask(gated, this.#task, left, {
+      ...(stopAt < permit.manifest.resources.fuel &&
+        canSave(this.#context, permit.consent, expectedBytes) && { stopAt }),
+      ...(from &&
+        ('read' in from.checkpoint ? { resumeFromSpool: from.checkpoint } : { resumeFrom: from.checkpoint })),
+      ...(this.#context.exchange.formOf(permit, last?.bytes ?? 0) === 'chunks' && {
+        spool: (parts, bytes) => this.#spool(parts, bytes),
+      }),
+      onProgress: ({ fuel }) => {
+        this.#fuel = fuel
+      },
+    })
+    if (from?.checkpoint instanceof Uint8Array) this.#progress = { ...from, checkpoint: new Uint8Array() }
+    data.ends = clock.now() + left
+    return { execution, before, limits, period }
+  }
+
+  /** Runs one process of the task, until the task ends or the next checkpoint is due. */
+  async #runSegment(onStart: () => void): Promise<TaskProcessOutcome> {
+    const { gated, clock, timers, exchange, intervalOf } = this.#context
+    const { progressPeriod, checkpointPeriod } = this.#context.init
+    const { permit, lease, data } = this.#task
+    const { execution, before, limits, period } = await this.#startSegment()
+    onStart()
+    const poll = async (): Promise<void> => {
+      const { cpuTime, peakMemoryBytes } = await execution.usage()
+      data.position = { fuel: this.#fuel, cpuTime: before + cpuTime, limit: limits.cpuTime }
+      const current = gated.limitsOf(permit)
+      // Limits that the owner has lowered meanwhile apply from the next process on.
+      const isNarrowed = current.cpuTime < limits.cpuTime || current.processBytes < limits.processBytes
+      const isDue = cpuTime >= period
+      const shouldSave = isDue && canSave(this.#context, permit.consent, peakMemoryBytes)
+      if (isDue && !shouldSave)
+        this.#context.lostWork.add(permit, {
+          task: lease.task,
+          kind: 'checkpoint-failed',
+          code: 'checkpoint/memory',
+          cpuTime: 0,
+        })
+      if (shouldSave || isNarrowed) {
+        if (!(await requestCheckpoint(execution)) && isNarrowed)
+          await execution.kill('the consent was narrowed')
+      }
+      const now = clock.monotonic()
+      const interval = Math.min(MAX_PROGRESS_PERIOD, Math.max(progressPeriod, (now - this.#started) / 120))
+      // The lease is renewed only by reports, so one must arrive well before it expires.
+      const paced = Math.min(
+        intervalOf(lease.requester),
+        MAX_PACED_PERIOD,
+        permit.manifest.resources.wallTime / 2,
+      )
+      if (
+        now - this.#reportedAt < Math.max(interval, paced) ||
+        cpuTime === 0 ||
+        this.#context.throttle.isFrozen
+      )
+        return
+      this.#reportedAt = now
+      const report = { lease: lease.id, ...this.#position(before + cpuTime), checkpoint: null }
+      await exchange.report(permit, report, data.abort.signal)
+    }
+    const every = Math.min(POLL_PERIOD, checkpointPeriod, progressPeriod)
+    // A poll fails only when the process or the consent has ended, which ends the segment too.
+    const stopPolling = timers.every(every, () => void poll().catch(() => undefined))
+    try {
+      const { outcome, spent } = await superviseExecution(
+        this.#context,
+        this.#task,
+        execution,
+        () => this.#spooledBytes,
+      )
+      return { outcome, spent: before + spent }
+    } finally {
+      stopPolling()
+    }
+  }
+
+  #spool(parts: AsyncIterable<Uint8Array>, bytes: number): Promise<StoredCheckpoint | Checkpoint> {
+    void this.#spooled?.then((previous) => previous?.release('delete'))
+    const spooling = this.#context.saved.spool(this.#task.permit, this.#counted(parts), bytes)
+    this.#spooled = spooling.then(
+      (result) => ('release' in result ? result : undefined),
+      () => undefined,
+    )
+    return spooling
+  }
+
+  async *#counted(parts: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    for await (const part of parts) {
+      this.#spooledBytes += part.byteLength
+      yield part
+    }
+  }
+
+  async #save(
+    { fuel, ...outcome }: ExecutionOutcome & { kind: 'checkpointed' },
+    spent: Milliseconds,
+  ): Promise<void> {
+    const { saved, exchange, leases, clock, init, intervalOf } = this.#context
+    const { permit, lease, data } = this.#task
+    const previous = this.#progress?.fuel ?? 0n
+    const checkpoint = (outcome.spooled && (await this.#spooled)) ?? outcome.checkpoint
+    this.#progress = { checkpoint, fuel, spent, inherited: this.#progress?.inherited ?? null }
+    this.#fuel = fuel
+    const form = exchange.formOf(permit, checkpoint.byteLength)
+    const stored = await saved.save(permit, lease, data, { ...this.#progress, checkpoint }, form)
+    if (stored === undefined || data.abort.signal.aborted) return
+    leases.step({ type: 'checkpointed', now: clock.now(), lease: lease.id })
+    const position = this.#position(spent)
+    if (shouldReportCheckpoint(init, previous, position, intervalOf(lease.requester)))
+      void exchange.offer(permit, lease.id, stored, position, data.abort.signal)
+  }
+
+  #position(spent: Milliseconds): { readonly cpuTime: Milliseconds; readonly fuel: Fuel } {
+    return { cpuTime: Math.floor(spent + (this.#progress?.inherited ?? 0)), fuel: this.#fuel }
+  }
+
+  /** Throws an AskeeError if the task hit a limit of this volunteer that is lower than the campaign's. */
+  #assertWithinOwnLimits(code: string): void {
+    const { permit, memoryBytes } = this.#task
+    const { ceilings, resources } = permit.manifest
+    if (!ceilings) return
+    const own = this.#context.gated.limitsOf(permit)
+    if (code === 'fault/wall-time' && own.cpuTime < resources.wallTime) {
+      throw new AskeeError(VOLUNTEER_TIME_LIMIT_CODE, 'the task needs more time than the consent allows')
+    }
+    if (code === 'fault/host-memory' && own.processBytes < memoryBytes) {
+      throw new AskeeError(VOLUNTEER_MEMORY_LIMIT_CODE, 'the task needs more memory than this machine allows')
+    }
+  }
+}
+
+/** Starts one process of a task that has `cpuTime` left. */
+export function startTask(
+  gated: ConsentCheckedOperations,
+  { permit, digest, bytes, input, shared, memoryBytes }: RunnableTask,
+  cpuTime: Milliseconds,
+  options: Pick<ExecutionRequest, 'resumeFrom' | 'resumeFromSpool' | 'spool' | 'stopAt' | 'onProgress'>,
+): Promise<RunningTaskHandle> {
+  const { fuel, outputBytes } = permit.manifest.resources
+  const limits = { fuel, memoryBytes, outputBytes, wallTime: cpuTime }
+  return gated.run(permit, digest, { module: bytes, input, limits, ...(shared && { shared }), ...options })
+}

@@ -1,0 +1,399 @@
+import type { Settlement } from '@askee/compute-protocol/documents'
+import { Semaphore } from '@askee/compute-protocol/semaphore'
+import { CAMPAIGN_TOPIC, CAMPAIGN_TOPIC_V2 } from '@askee/compute-protocol/topic'
+import type { EndedTokensNotice } from '@askee/consent'
+import { AskeeError, type Digest, type NodeId } from '@askee/core'
+import { ActiveRuns } from './active-runs.ts'
+import { WORKER_PAUSED_CODE } from './admitted.ts'
+import type {
+  AllowedWorkLevel,
+  ConsentResourceUsage,
+  ConsentStorageUsage,
+  RunningTaskProgress,
+  Worker,
+  WorkerStatus,
+} from './api.ts'
+import { CampaignFinder } from './campaign-finder.ts'
+import { CheckpointExchange } from './checkpoint-exchange.ts'
+import type { WorkerComponents } from './components.ts'
+import { ConsentBandwidthLimiter } from './consent-bandwidth.ts'
+import { StorageQuotaManager } from './consent-storage.ts'
+import type { WorkerContext } from './context.ts'
+import { CpuThrottle } from './cpu-throttle.ts'
+import { CpuTimeTracker } from './cpu-time-tracker.ts'
+import { EndedLeaseTracker } from './ended-leases.ts'
+import type { WorkerEffect } from './events.ts'
+import type { ExecutionContext } from './execution.ts'
+import { ConsentCheckedOperations } from './gated-work.ts'
+import { registerWorkerHandlers } from './handlers.ts'
+import { HeartbeatSender } from './heartbeat.ts'
+import { ImageSwarm } from './image-swarm.ts'
+import { resolveWorkerInit, type WorkerInit } from './init.ts'
+import { acceptLeases } from './lease-acceptor.ts'
+import { LeaseDataStore, permitOf } from './lease-data.ts'
+import { LeaseJournal } from './lease-journal.ts'
+import { LeaseManager } from './lease-manager.ts'
+import { LeaseRunner } from './lease-runner.ts'
+import { type Ledger, openLedger } from './ledger.ts'
+import { LostWorkReporter } from './lost-work.ts'
+import { Maintenance } from './maintenance.ts'
+import { ModuleCache } from './module-cache.ts'
+import { createNonceSource } from './nonces.ts'
+import { OfferService } from './offer-service.ts'
+import { OutboxRegistry } from './outbox.ts'
+import { Prefetcher } from './prefetcher.ts'
+import { restoreLeases } from './restore.ts'
+import { assertRevealable, revealResults } from './reveal.ts'
+import { SavedTaskStore } from './saved-tasks.ts'
+import { SharedImageCache } from './shared-images.ts'
+import type { SlotLimits } from './slot-count.ts'
+import { SlotPlanner } from './slot-planner.ts'
+import type { WorkerLease } from './state.ts'
+import { buildWorkerStatus, estimateRunningTaskProgress } from './status.ts'
+import { TraceService } from './trace-service.ts'
+
+/** Maximum time that a block response waits for bandwidth. After that the request fails, and the peer retries. */
+const SERVING_WAIT_MS = 15_000
+const THAW_PERIOD_MS = 250
+
+export function createWorker(components: WorkerComponents, init: WorkerInit = {}): Worker {
+  return new VolunteerWorker(components, resolveWorkerInit(init))
+}
+
+class VolunteerWorker implements Worker {
+  readonly #context: ExecutionContext
+  readonly #swarm: ImageSwarm
+  readonly #runner: LeaseRunner
+  readonly #traces: TraceService
+  readonly #outboxes: OutboxRegistry
+  readonly #heartbeats: HeartbeatSender
+  readonly #maintenance: Maintenance
+  readonly #offers: OfferService
+  readonly #finder: CampaignFinder
+  readonly #cleanup: (() => void)[] = []
+  #allowedWork: AllowedWorkLevel = 'all'
+  readonly #planner = new SlotPlanner()
+  #limits: SlotLimits
+  #abort = new AbortController()
+  #ledger: Ledger | null = null
+  #stopBeating = (): void => {}
+
+  constructor(components: WorkerComponents, init: Required<WorkerInit>) {
+    const { slots, processors, memoryBytes, requesterReputation } = init
+    this.#limits = { slots, memoryBytes: Number.POSITIVE_INFINITY }
+    const limiters = {
+      bandwidth: new ConsentBandwidthLimiter(components),
+      storage: new StorageQuotaManager(components),
+    }
+    const options = { slots, processors, memoryBytes, requesterReputation }
+    const context: WorkerContext = {
+      ...components,
+      ...limiters,
+      init,
+      gated: new ConsentCheckedOperations({ ...components, ...limiters, ...options }),
+      leases: new LeaseManager(components.clock, init, (effect) => this.#runEffect(effect)),
+      leaseData: new LeaseDataStore(),
+      endedLeases: new EndedLeaseTracker(),
+      running: new ActiveRuns(),
+      ledger: () => this.#ledger,
+      stopping: () => this.#abort.signal,
+      isPaused: () => context.leases.state.allowedWork !== 'all',
+      supports: (requester, feature) => this.#offers.supports(requester, feature),
+      intervalOf: (requester) => this.#heartbeats.intervalOf(requester),
+    }
+    this.#swarm = new ImageSwarm(context)
+    const lostWork = new LostWorkReporter(context)
+    this.#context = {
+      ...context,
+      lostWork,
+      journal: new LeaseJournal(context),
+      prefetcher: new Prefetcher(context),
+      exchange: new CheckpointExchange(context),
+      saved: new SavedTaskStore({ ...context, lostWork }),
+      modules: new ModuleCache(context),
+      images: new SharedImageCache({ ...context, swarm: this.#swarm }),
+      slots: new Semaphore(slots),
+      onMemory: (lease, bytes) => this.#onMemory(lease, bytes),
+      throttle: new CpuThrottle(context),
+      cpuTimeTracker: new CpuTimeTracker(context),
+      nonces: createNonceSource(components.identity),
+    }
+    this.#runner = new LeaseRunner(this.#context)
+    this.#traces = new TraceService(this.#context)
+    this.#outboxes = new OutboxRegistry(this.#context)
+    this.#heartbeats = new HeartbeatSender(context)
+    this.#maintenance = new Maintenance(this.#context, this.#heartbeats, this.#outboxes)
+    this.#offers = new OfferService(context)
+    this.#finder = new CampaignFinder(context, (manifest) => this.#offers.onAnnouncement(manifest))
+  }
+
+  async start(signal?: AbortSignal): Promise<void> {
+    signal?.throwIfAborted()
+    if (this.#cleanup.length > 0) return
+    const context = this.#context
+    const { mesh, clock, timers, endings, init, leases, endedLeases, bandwidth } = context
+    await context.storage.start()
+    signal?.throwIfAborted()
+    this.#abort = new AbortController()
+    this.#ledger = openLedger(init.journal, context.sealing)
+    for (const [requester, fuel] of this.#ledger.credit()) leases.state.credit.set(requester, fuel)
+    context.cpuTimeTracker.persistTo(this.#ledger)
+    leases.step({ type: 'admitted', now: clock.now(), work: this.#allowedWork })
+    // Restore first, or a request for a stored result would be answered with "unknown".
+    await restoreLeases(context)
+    this.#stopBeating = timers.every(init.heartbeatPeriod, () => {
+      this.#maintenance.run()
+      this.#planSlots()
+      this.#finder.poll()
+    })
+    this.#cleanup.push(
+      this.#offers.registerClaimsHandler(),
+      this.#swarm.open(),
+      registerWorkerHandlers(mesh, {
+        holdsLeaseOf: (requester) => leases.state.usage.has(requester) || endedLeases.has(requester),
+        offeredTo: (requester) => this.#offers.offeredTo.has(requester),
+        assign: (from, signed, message) => {
+          const response = acceptLeases(context, from, signed, message)
+          for (const { code } of response.refused) this.#onLeaseRefused(from, code)
+          return response
+        },
+        reveal: (from, campaign, ids) => revealResults(context, from, campaign, ids),
+        recall: (from, ids) => void leases.step({ type: 'recalled', now: clock.now(), from, leases: ids }),
+        trace: async (from, request) => this.#traces.answer(leases.of(from, [request.lease])[0], request),
+        settle: (from, settlement, document) => this.#settle(from, settlement, document),
+        consentOf: (from, ids) => leases.of(from, ids)[0]?.consent,
+        received: (from, consent, bytes) => bandwidth.received(from, consent, bytes),
+        pace: (from, consent, bytes, signal) => bandwidth.takeForResponse(from, consent, bytes, signal),
+        assertRevealable: (from, ids) => assertRevealable(context, from, ids),
+      }),
+      ...[CAMPAIGN_TOPIC, CAMPAIGN_TOPIC_V2].map((topic) =>
+        mesh.subscribe(topic, ({ body }) =>
+          this.#offers.onAnnouncement(body, (requester) => this.#finder.spreadOf(requester)),
+        ),
+      ),
+      mesh.onPeer((peer, state) => {
+        this.#finder[state](peer)
+        leases.setReachable(peer, state === 'connected')
+        if (state === 'disconnected') this.#offers.forget(peer)
+        else for (const sender of [this.#heartbeats, this.#outboxes]) sender.hurry(peer)
+      }),
+      endings.onEnded((notice) => this.#onConsentsEnded(notice)),
+    )
+    for (const peer of mesh.peers()) {
+      this.#finder.connected(peer)
+      leases.setReachable(peer, true)
+    }
+  }
+
+  async stop(): Promise<void> {
+    const { leaseData, leases, journal, prefetcher, images, saved, storage, cpuTimeTracker } = this.#context
+    this.#stopBeating()
+    await Promise.all([this.#saveAndHandOver(), this.#maintenance.stop()])
+    for (const clean of this.#cleanup.splice(0)) clean()
+    this.#abort.abort(new AskeeError('compute/stopped', 'the worker has stopped'))
+    await journal.close()
+    leaseData.clear(this.#abort.signal.reason)
+    this.#outboxes.clear()
+    this.#offers.invalidate()
+    this.#heartbeats.hurry()
+    leases.clear()
+    prefetcher.update()
+    images.close()
+    await images.settled()
+    saved.clear()
+    await storage.settled()
+    cpuTimeTracker.stop()
+    this.#ledger?.close()
+    this.#ledger = null
+  }
+
+  /** Suspends all tasks, and offers their checkpoints to the requesters. Requests are still answered meanwhile. */
+  async #saveAndHandOver(): Promise<void> {
+    const { clock, throttle, leases, leaseData, journal, prefetcher, running, saved, exchange, lostWork } =
+      this.#context
+    leases.step({ type: 'stopping', now: clock.now() })
+    this.#traces.abort()
+    prefetcher.update()
+    throttle.setFrozen(false)
+    this.#thawUntilStopped(() => true)
+    // The leases are stored first, because a system that shuts down may not wait for the rest.
+    await journal.save(leases.all())
+    await running.settled()
+    const handovers = leases.all().map(async (lease) => {
+      const [data, checkpoint] = [leaseData.get(lease.id), saved.newestOf(lease)]
+      if (data && checkpoint) await exchange.handOver(permitOf(data), lease.id, checkpoint)
+    })
+    await Promise.all([...handovers, lostWork.flush()])
+  }
+
+  status(): WorkerStatus {
+    return buildWorkerStatus(this.#context, this.#context.cpuTimeTracker.sums())
+  }
+
+  progress(): Promise<RunningTaskProgress[]> {
+    return estimateRunningTaskProgress(this.#context)
+  }
+
+  hasUncovered(requester: NodeId): boolean {
+    return this.#offers.hasUncovered(requester)
+  }
+
+  processorUse(): { used: number; allowed: number } {
+    const { init, throttle } = this.#context
+    const onePercent = init.processors / 100
+    return { used: throttle.processors / onePercent, allowed: Math.min(100, throttle.limited / onePercent) }
+  }
+
+  mayFetch(peer: NodeId, digest: Digest): boolean {
+    return this.#consentToServe(peer, digest) !== undefined
+  }
+
+  async paceServing(peer: NodeId, digest: Digest, bytes: number, signal?: AbortSignal): Promise<void> {
+    const consent = this.#consentToServe(peer, digest)
+    if (consent === undefined) return
+    await this.#context.bandwidth.take(consent, bytes, 'block', { within: SERVING_WAIT_MS, signal })
+  }
+
+  async use(consents: readonly string[]): Promise<ConsentResourceUsage> {
+    const [token = ''] = consents
+    return {
+      ...this.#context.throttle.useOf(consents),
+      bytesPerSecond: this.#context.bandwidth.bytesPerSecond(token),
+      storageBytes: (await this.storageUse(token))?.used ?? 0,
+    }
+  }
+
+  async storageUse(consent: string): Promise<ConsentStorageUsage | undefined> {
+    return this.#context.storage.use(consent)
+  }
+
+  admit(work: AllowedWorkLevel): void {
+    const { clock, leases, throttle, prefetcher } = this.#context
+    if (work === 'all' && this.#allowedWork !== 'all') {
+      this.#offers.invalidate()
+      this.#finder.repeat()
+    }
+    this.#allowedWork = work
+    throttle.setFrozen(work === 'frozen')
+    if (work === 'nothing') this.#traces.abort()
+    const effects = leases.step({ type: 'admitted', now: clock.now(), work })
+    if (work === 'nothing' && effects.length > 0)
+      this.#thawUntilStopped(() => this.#allowedWork === 'nothing')
+    prefetcher.update()
+  }
+
+  limit(percent: number): void {
+    const { throttle, init } = this.#context
+    throttle.limit(percent >= 100 ? Number.POSITIVE_INFINITY : (percent / 100) * init.processors)
+  }
+
+  setSlots(slots: number, memoryBytes = Number.POSITIVE_INFINITY): void {
+    this.#limits = { slots, memoryBytes }
+    this.#planSlots()
+  }
+
+  transferredBytes(): number {
+    return this.#context.bandwidth.transferred
+  }
+
+  quiet(consents: readonly string[]): Promise<void> {
+    return this.untilStopped(consents)
+  }
+
+  untilStopped(consents: readonly string[]): Promise<void> {
+    return this.#context.running.settled(consents)
+  }
+
+  #onMemory(lease: WorkerLease, bytes: number): void {
+    const { slots, memoryBytes } = this.#limits
+    // Small tasks can wait for the next heartbeat.
+    if (this.#planner.record(lease, bytes) && bytes > memoryBytes / slots) this.#planSlots()
+  }
+
+  #planSlots(): void {
+    const { clock, logger, leases, slots } = this.#context
+    const { slots: count, suspend } = this.#planner.plan(this.#limits, leases.all())
+    if (leases.state.config.slots !== count) {
+      leases.setSlots(count)
+      slots.resize(count)
+      this.#finder.repeat()
+      leases.step({ type: 'sweep', now: clock.now() })
+    }
+    // A frozen task could not save itself, and does not grow.
+    if (suspend.length === 0 || leases.state.allowedWork === 'frozen') return
+    logger.info(
+      { leases: suspend, slots: count },
+      'the newest tasks are suspended until there is memory for them',
+    )
+    leases.step({ type: 'preempted', now: clock.now(), leases: suspend })
+  }
+
+  #consentToServe(peer: NodeId, digest: Digest): string | undefined {
+    return this.#context.leaseData.outputs.consentOf(peer, digest) ?? this.#swarm.consentOf(peer, digest)
+  }
+
+  /** Executes an effect of the state machine. Other effects are handled by the caller that applied the event. */
+  #runEffect(effect: WorkerEffect): void {
+    const { leaseData, endedLeases, storage, journal, isPaused } = this.#context
+    if (effect.type === 'start') this.#runner.begin(effect.lease)
+    else if (effect.type === 'suspend') leaseData.suspend(effect.lease)
+    else if (effect.type === 'commit') {
+      this.#planner.complete(this.#context.leases.get(effect.lease))
+      this.#outboxes.commit(effect)
+    } else if (effect.type === 'report') {
+      const { lease, requester, code, until } = effect
+      endedLeases.add(lease, requester, code)
+      this.#onLeaseRefused(requester, code)
+      if (code === 'consent/suspended' && journal.defer(lease, code)) return
+      this.#outboxes.of(effect).push({ type: 'failure', lease, code, until })
+    } else if (effect.type === 'forget') {
+      const data = leaseData.forget(
+        effect.lease,
+        effect.reason,
+        isPaused() && effect.reason === WORKER_PAUSED_CODE,
+      )
+      journal.forget(effect.lease)
+      storage.withdraw(effect.lease)
+      this.#traces.forget(effect.lease)
+      if (data === undefined) return
+      this.#runner.ended(effect.lease, data, effect.reason)
+      this.#outboxes.cancel(data.signed.id, data.consent, effect.lease)
+    }
+  }
+
+  /** A requester assigns nothing more to a node that lacked consent for a lease, until the node offers again. */
+  #onLeaseRefused(requester: NodeId, code: string): void {
+    if (code.startsWith('consent/')) this.#offers.invalidate(requester)
+  }
+
+  #settle(from: NodeId, { campaign, settlements }: Settlement, document: Uint8Array): void {
+    const now = this.#context.clock.now()
+    const effects = this.#context.leases.step({ type: 'settled', now, from, campaign, settlements })
+    const credited = effects.find((effect) => effect.type === 'credited')
+    if (credited === undefined) return
+    const { credit, requester } = credited
+    this.#ledger?.take({ requester, campaign, received: now, document, credit })
+  }
+
+  /** Stops all work under the consents. Called synchronously when the owner ends them (CON-5). */
+  #onConsentsEnded({ tokens, code }: EndedTokensNotice): void {
+    const { clock, consents, leases, modules, gated, storage, images, saved } = this.#context
+    const ids = leases.all().flatMap(({ id, consent }) => (tokens.includes(consent) ? [id] : []))
+    if (ids.length > 0) leases.step({ type: 'consent-ended', now: clock.now(), leases: ids, code })
+    this.#runner.kill(tokens)
+    this.#context.prefetcher.update()
+    modules.clear()
+    for (const token of tokens) gated.ended(token)
+    storage.forget(tokens.filter((token) => consents.hasEnded(token)))
+    images.close(tokens)
+    saved.prune((consent) => consents.hasEnded(consent))
+  }
+
+  /** Repeatedly unfreezes the tasks that are being stopped, or user input would freeze them before they save a checkpoint. */
+  #thawUntilStopped(isStopping: () => boolean): void {
+    const { thaw, timers, running } = this.#context
+    if (thaw === undefined) return
+    thaw()
+    void running.settled().then(timers.every(THAW_PERIOD_MS, () => void (isStopping() && thaw())))
+  }
+}
