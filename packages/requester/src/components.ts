@@ -4,7 +4,7 @@ import type { Identity } from '@askee/keys'
 import type { Prover } from '@askee/proofs'
 import type { Router } from '@askee/routing'
 import type { Executor } from '@askee/sandbox'
-import type { DatabaseEncryptionOptions } from '@askee/store'
+import type { DatabaseEncryptionOptions, openDatabase } from '@askee/store'
 import type { ReputationSource } from './reputation.ts'
 
 export interface RequesterComponents {
@@ -50,4 +50,6 @@ export interface RequesterComponents {
   readonly sleepInhibitor?: { set(isWanted: boolean): void }
   /** Encrypts the journal. Without it, the file is plaintext. */
   readonly sealing?: DatabaseEncryptionOptions
+  /** Opens the journal. Default: a database on the real disk. */
+  readonly openDatabase?: typeof openDatabase
 }

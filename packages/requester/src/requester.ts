@@ -89,7 +89,8 @@ class JournalingRequester implements Requester {
     const components = this.#components
     const init = this.#init
     const { mesh, revocations, sealing } = components
-    const database = openDatabase(init.journal, JOURNAL_MIGRATIONS, sealing && { ...sealing, late: true })
+    const open = components.openDatabase ?? openDatabase
+    const database = open(init.journal, JOURNAL_MIGRATIONS, sealing && { ...sealing, late: true })
     const log = createDeferredSync(database)
     const journal = createJournal(database)
     const loop = new CoordinatorLoop(

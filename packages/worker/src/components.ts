@@ -9,7 +9,7 @@ import type { BlockStore, Clock, Logger, Mesh, NodeId, Random, Timers } from '@a
 import type { Identity } from '@askee/keys'
 import type { Prover } from '@askee/proofs'
 import type { Executor } from '@askee/sandbox'
-import type { DatabaseEncryptionOptions } from '@askee/store'
+import type { DatabaseEncryptionOptions, openDatabase } from '@askee/store'
 
 export interface WorkerComponents {
   readonly mesh: Mesh
@@ -43,4 +43,6 @@ export interface WorkerComponents {
   readonly blocks: BlockStore
   /** Encrypts the ledger. Without it, the file is unencrypted. */
   readonly sealing?: DatabaseEncryptionOptions
+  /** Opens the ledger. Default: a database on the real disk. */
+  readonly openDatabase?: typeof openDatabase
 }

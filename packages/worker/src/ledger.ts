@@ -111,8 +111,8 @@ export interface Ledger {
 }
 
 /** Opens or creates the ledger at a file path or `:memory:`. `sealing` encrypts the file. @throws AskeeError `store/*` */
-export function openLedger(path: string, sealing?: DatabaseEncryptionOptions): Ledger {
-  const database = openDatabase(path, MIGRATIONS, sealing)
+export function openLedger(path: string, sealing?: DatabaseEncryptionOptions, open = openDatabase): Ledger {
+  const database = open(path, MIGRATIONS, sealing)
   const select = database.prepare('SELECT fuel FROM credit WHERE requester = ?').pluck()
   const upsert = database.prepare(
     'INSERT INTO credit (requester, fuel) VALUES (?, ?) ON CONFLICT (requester) DO UPDATE SET fuel = excluded.fuel',

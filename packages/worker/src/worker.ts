@@ -135,7 +135,7 @@ class VolunteerWorker implements Worker {
     await context.storage.start()
     signal?.throwIfAborted()
     this.#abort = new AbortController()
-    this.#ledger = openLedger(init.journal, context.sealing)
+    this.#ledger = openLedger(init.journal, context.sealing, context.openDatabase)
     for (const [requester, fuel] of this.#ledger.credit()) leases.state.credit.set(requester, fuel)
     context.cpuTimeTracker.persistTo(this.#ledger)
     leases.step({ type: 'admitted', now: clock.now(), work: this.#allowedWork })
