@@ -1,14 +1,47 @@
+import { AskeeError } from '../errors.ts'
+import type { Milliseconds } from '../ids.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Random } from '../ports/random.ts'
 import type { Timers } from '../ports/timers.ts'
+import { HOUR } from '../units.ts'
+import { TimerHeap } from './timer-heap.ts'
 
-/** A clock and timers that advance only on `advance`, for tests and simulation. */
-export class VirtualTime implements Clock, Timers {
+/** Implements `every` and `sleep` with `after`. */
+export abstract class BaseTimers implements Timers {
+  abstract after(delay: Milliseconds, callback: () => void): () => void
+
+  every(period: Milliseconds, callback: () => void): () => void {
+    const tick = (): void => {
+      cancel = this.after(period, tick)
+      callback()
+    }
+    let cancel = this.after(period, tick)
+    return () => cancel()
+  }
+
+  sleep(delay: Milliseconds, signal?: AbortSignal): Promise<void> {
+    return new Promise((resolve, reject) => {
+      signal?.throwIfAborted()
+      const onAbort = (): void => {
+        cancel()
+        reject(signal?.reason)
+      }
+      const cancel = this.after(delay, () => {
+        signal?.removeEventListener('abort', onAbort)
+        resolve()
+      })
+      signal?.addEventListener('abort', onAbort, { once: true })
+    })
+  }
+}
+
+/** A clock and timers that advance only on `advance`, `until` and `run`, for tests and simulation. */
+export class VirtualTime extends BaseTimers implements Clock {
   #now: number
-  #sequence = 0
-  readonly #pending = new Map<number, { at: number; callback: () => void }>()
+  readonly #timers = new TimerHeap()
 
   constructor(start = 1_700_000_000_000) {
+    super()
     this.#now = start
   }
 
@@ -20,48 +53,44 @@ export class VirtualTime implements Clock, Timers {
     return this.#now
   }
 
-  after(delay: number, callback: () => void): () => void {
-    const id = this.#sequence++
-    this.#pending.set(id, { at: this.#now + Math.max(0, delay), callback })
-    return () => this.#pending.delete(id)
+  after(delay: Milliseconds, callback: () => void): () => void {
+    return this.#timers.add(this.#now + Math.max(0, delay), callback)
   }
 
-  every(period: number, callback: () => void): () => void {
-    let cancel = (): void => {}
-    const again = (): void => {
-      cancel = this.after(period, () => {
-        again()
-        callback()
-      })
-    }
-    again()
-    return () => cancel()
-  }
-
-  sleep(delay: number, signal?: AbortSignal): Promise<void> {
-    return new Promise((resolve, reject) => {
-      signal?.throwIfAborted()
-      const cancel = this.after(delay, resolve)
-      signal?.addEventListener('abort', () => {
-        cancel()
-        reject(signal.reason)
-      })
-    })
-  }
-
-  /** Runs every callback due within `span`, in order of time, letting promises settle between them. */
-  async advance(span: number): Promise<void> {
+  /**
+   * Runs every callback due within `span`, in order of time, letting promises settle between them.
+   * @param isDone checked between callbacks; time stops as soon as it holds
+   * @returns whether `isDone` held
+   */
+  async advance(span: Milliseconds, isDone?: () => boolean): Promise<boolean> {
     const end = this.#now + span
     for (;;) {
       await new Promise<void>((resolve) => setImmediate(resolve))
-      let next: [number, { at: number; callback: () => void }] | undefined
-      for (const entry of this.#pending) if (next === undefined || entry[1].at < next[1].at) next = entry
-      if (next === undefined || next[1].at > end) break
-      this.#pending.delete(next[0])
-      this.#now = next[1].at
-      next[1].callback()
+      if (isDone?.()) return true
+      const timer = this.#timers.takeDue(end)
+      if (timer === undefined) break
+      this.#now = timer.at
+      timer.callback()
     }
-    this.#now = end
+    this.#now = Math.max(this.#now, end)
+    return false
+  }
+
+  /** Advances until `condition` holds. @throws AskeeError `time/timeout` */
+  async until(condition: () => boolean, timeout: Milliseconds = HOUR): Promise<void> {
+    if (await this.advance(timeout, condition)) return
+    throw new AskeeError('time/timeout', `still false after ${timeout} ms of virtual time: ${condition}`)
+  }
+
+  /** Advances until `promise` settles, and returns its result. @throws AskeeError `time/timeout` */
+  async run<T>(promise: Promise<T>, timeout: Milliseconds = HOUR): Promise<T> {
+    let isSettled = false
+    const settle = (): void => {
+      isSettled = true
+    }
+    promise.then(settle, settle)
+    await this.until(() => isSettled, timeout)
+    return promise
   }
 }
 
