@@ -2,7 +2,7 @@ import { verifyManifest } from '@askee/compute-protocol/manifest'
 import type { CampaignId, Timestamp } from '@askee/core'
 import type { CampaignSummary } from './api.ts'
 import type { Campaign } from './campaign.ts'
-import type { Journal } from './journal.ts'
+import type { Journal, JournaledKey } from './journal.ts'
 import { type CampaignLookupFields, findCampaign } from './lookup.ts'
 import { buildCampaignSummary, type CampaignReportInput } from './report.ts'
 
@@ -14,6 +14,31 @@ interface EndedCampaign extends CampaignLookupFields {
 /** All campaigns of this node, in the order in which they were submitted. */
 export class CampaignRegistry {
   readonly #all = new Map<CampaignId, Campaign | EndedCampaign>()
+  /** The campaign of each idempotency key, including those that are still being created. */
+  readonly #byKey = new Map<string, Promise<CampaignId>>()
+  readonly #keys = new Map<CampaignId, string>()
+
+  restoreKeys(keys: Iterable<JournaledKey>): void {
+    for (const { id, key } of keys) {
+      this.#byKey.set(key, Promise.resolve(id))
+      this.#keys.set(id, key)
+    }
+  }
+
+  /** Calls `create`, unless a call with the same idempotency key has succeeded or is under way. A failure frees the key. */
+  createOnce(key: string | undefined, create: () => Promise<CampaignId>): Promise<CampaignId> {
+    if (key === undefined) return create()
+    const earlier = this.#byKey.get(key)
+    if (earlier !== undefined) return earlier
+    const created = create()
+    this.#byKey.set(key, created)
+    created.then(
+      (id) => this.#keys.set(id, key),
+      // After a restart, the key may belong to a later call.
+      () => this.#byKey.get(key) === created && this.#byKey.delete(key),
+    )
+    return created
+  }
 
   add(campaign: Campaign): void {
     this.#all.set(campaign.signed.id, campaign)
@@ -28,6 +53,8 @@ export class CampaignRegistry {
 
   clear(): void {
     this.#all.clear()
+    this.#byKey.clear()
+    this.#keys.clear()
   }
 
   /** The campaign, if it is still running or has undelivered settlements. O(1). */
@@ -67,9 +94,11 @@ export class CampaignRegistry {
 
   /** Summaries of all campaigns, newest first. */
   list(now: Timestamp): CampaignSummary[] {
-    return [...this.#all.values()]
-      .reverse()
-      .map((campaign) => (isEnded(campaign) ? campaign.summary : buildCampaignSummary(campaign, now)))
+    return [...this.#all.values()].reverse().map((campaign) => {
+      const summary = isEnded(campaign) ? campaign.summary : buildCampaignSummary(campaign, now)
+      const idempotencyKey = this.#keys.get(summary.id)
+      return idempotencyKey === undefined ? summary : { ...summary, idempotencyKey }
+    })
   }
 }
 

@@ -31,6 +31,11 @@ export interface JournaledCampaign {
   readonly isTidy: boolean
 }
 
+export interface JournaledKey {
+  readonly id: CampaignId
+  readonly key: string
+}
+
 type Blob = readonly [Digest, Uint8Array]
 
 /** Rows read or written per transaction. */
@@ -43,7 +48,7 @@ const PAGE_SIZE = 500
 export interface Journal {
   /** Writes a new campaign, yielding between transactions. The campaign exists only once the last one has committed. */
   create(
-    campaign: Omit<JournaledCampaign, 'state' | 'isTidy'>,
+    campaign: Omit<JournaledCampaign, 'state' | 'isTidy'> & { readonly idempotencyKey?: string | undefined },
     config: CoordinatorConfig,
     blobs: readonly Blob[],
   ): Generator<void>
@@ -51,6 +56,8 @@ export interface Journal {
   append(entries: readonly JournalEntry[]): void
   /** All campaigns, oldest first. They are read lazily, because together they may not fit in memory. */
   load(): Iterable<JournaledCampaign>
+  /** The idempotency key of each campaign that has one. */
+  idempotencyKeys(): Iterable<JournaledKey>
   /** Reads a campaign, yielding after each page of records. */
   reading(campaign: CampaignId): Generator<void, JournaledCampaign>
   state(campaign: CampaignId): CoordinatorState
@@ -104,6 +111,9 @@ export function createJournal(database: Database): Journal {
     `SELECT key, value FROM records WHERE campaign = ? AND key > ? ORDER BY key LIMIT ${PAGE_SIZE}`,
   )
   const selectCampaign = database.prepare('SELECT config FROM campaigns WHERE id = ?')
+  const selectKeys = database.prepare(
+    "SELECT id, config ->> 'idempotencyKey' AS key FROM campaigns WHERE key IS NOT NULL",
+  )
   const bytesOf = (value: unknown): Uint8Array | undefined =>
     value === undefined ? undefined : new Uint8Array(value as Uint8Array)
 
@@ -119,7 +129,8 @@ export function createJournal(database: Database): Journal {
 
   function* stateOf(id: CampaignId): Generator<void, CoordinatorState> {
     const row = selectCampaign.get(id) as { config: string }
-    return yield* restoreState(JSON.parse(row.config), recordsOf(id))
+    const { idempotencyKey: _, ...config } = JSON.parse(row.config)
+    return yield* restoreState(config, recordsOf(id))
   }
 
   function* reading(id: CampaignId): Generator<void, JournaledCampaign> {
@@ -147,11 +158,12 @@ export function createJournal(database: Database): Journal {
   return {
     *create(campaign, config, blobs) {
       const last = Math.max(0, Math.ceil(blobs.length / PAGE_SIZE) - 1) * PAGE_SIZE
+      // The key is part of the campaign's row, so a crash leaves both or neither.
+      const settings = JSON.stringify({ ...config, idempotencyKey: campaign.idempotencyKey })
       const write = database.transaction((from: number) => {
         for (const [digest, bytes] of blobs.slice(from, from + PAGE_SIZE))
           insertBlob.run(campaign.id, digest, bytes)
-        if (from === last)
-          insertCampaign.run(campaign.id, campaign.manifest, JSON.stringify(config), campaign.submitted)
+        if (from === last) insertCampaign.run(campaign.id, campaign.manifest, settings, campaign.submitted)
       })
       for (let from = 0; from <= last; from += PAGE_SIZE) {
         write(from)
@@ -167,6 +179,7 @@ export function createJournal(database: Database): Journal {
       const rows = database.prepare('SELECT id FROM campaigns ORDER BY submitted, id').all()
       for (const { id } of rows as { id: CampaignId }[]) yield runGeneratorToEnd(reading(id))
     },
+    idempotencyKeys: () => selectKeys.all() as JournaledKey[],
     reading,
     state: (id) => runGeneratorToEnd(stateOf(id)),
     blob: (campaign, digest) => bytesOf(selectBlob.get(campaign, digest)),

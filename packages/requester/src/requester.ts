@@ -93,6 +93,7 @@ class JournalingRequester implements Requester {
     const database = open(init.journal, JOURNAL_MIGRATIONS, sealing && { ...sealing, late: true })
     const log = createDeferredSync(database)
     const journal = createJournal(database)
+    this.#campaigns.restoreKeys(journal.idempotencyKeys())
     const loop = new CoordinatorLoop(
       { ...components, journal, log },
       init.commitPeriod,
@@ -158,20 +159,20 @@ class JournalingRequester implements Requester {
     services.database.close()
   }
 
-  async submit(request: CampaignRequest): Promise<CampaignId> {
+  submit(request: CampaignRequest): Promise<CampaignId> {
+    return this.#campaigns.createOnce(request.idempotencyKey, () => this.#create(request))
+  }
+
+  async #create({ idempotencyKey, ...request }: CampaignRequest): Promise<CampaignId> {
     const { journal } = this.#started()
     const draft = await prepareCampaign(this.#components, request, this.#init, this.#admissions)
-    const { signed, submitted, config, inputs, blobs, unpin } = draft
+    const { signed, submitted, config, inputs, blobs, chunks, unpin } = draft
     try {
-      const written = { id: signed.id, manifest: signed.bytes, submitted }
+      const written = { id: signed.id, manifest: signed.bytes, submitted, idempotencyKey }
       await this.#runCooperatively(journal.create(written, config, blobs))
       const routes = this.#routes.open(signed.manifest.kind)
       const about = { signed, inputs, submitted, state: initialCoordinatorState(config), routes }
-      const campaign = createCampaign(about, this.#init.silence)
-      campaign.chunks = draft.chunks
-      // One by one: a spread of 100,000 arguments can overflow the stack.
-      for (const release of unpin) campaign.unpin.push(release)
-      this.#open(campaign)
+      this.#open({ ...createCampaign(about, this.#init.silence), chunks, unpin })
       return signed.id
     } catch (error) {
       for (const release of unpin) release()
@@ -352,8 +353,7 @@ class JournalingRequester implements Requester {
       const event = toCampaignEvent(id, effect, (record) => buildAccusation(journal, id, record))
       if (event !== undefined) this.#listeners.emit(event)
     }
-    const { state } = campaign
-    const isOver = state.phase !== 'running' && Object.keys(state.unsettled).length === 0
+    const isOver = campaign.state.phase !== 'running' && Object.keys(campaign.state.unsettled).length === 0
     if (isOver && this.#campaigns.current(id) === campaign) this.#end(campaign, false)
   }
 

@@ -135,6 +135,11 @@ export interface CampaignSpec extends Pick<QueueEntry, 'job' | 'priority'> {
 export interface CampaignRequest extends Omit<CampaignSpec, 'inputs' | 'module'> {
   readonly module: Uint8Array | Digest
   readonly inputs: readonly (Uint8Array | Digest)[]
+  /**
+   * Makes the request safe to repeat. If a request with this key has created a campaign or is doing so, `submit` returns that
+   * campaign's id and ignores the other fields, also after a restart. The key is never sent to volunteers.
+   */
+  readonly idempotencyKey?: string
 }
 
 export type TaskState = 'pending' | 'running' | 'accepted' | 'undecidable'
@@ -244,6 +249,7 @@ export type CampaignEvent = { readonly campaign: CampaignId } & (
 
 export interface CampaignSummary
   extends QueueEntry,
+    Pick<CampaignRequest, 'idempotencyKey'>,
     Pick<CampaignReport, 'id' | 'purpose' | 'state' | 'cancelled' | 'submitted' | 'volunteers'> {
   readonly tasks: number
   readonly accepted: number
