@@ -26,10 +26,9 @@ subscribe('askee:campaign', (message) => {
 })
 
 const missing = await prepareTlc()
-const SILENCE = 2000
 const HOUR = 3_600_000
 /** Milliseconds to wait after suspending a consent, so that work that wrongly starts would appear in the trace. */
-const PAUSE = 500
+const PAUSE = 10_000
 
 let cluster: Cluster
 beforeEach(() => {
@@ -48,7 +47,7 @@ describe.skipIf(missing !== null)('traces of in-process nodes conform to the spe
       await open.promise
       return honestTask(request)
     }
-    const requester = await cluster.requester(':memory:', { silence: SILENCE })
+    const requester = await cluster.requester()
     const [sleeper, leaver, ...others] = await cluster.volunteers(5, whenOpen)
     const liar = await cluster.volunteer(createCheatingTask(1))
     const spec = createCampaignSpec(8, { deadline: HOUR })
@@ -57,15 +56,15 @@ describe.skipIf(missing !== null)('traces of in-process nodes conform to the spe
     )
     const id = await requester.submit(spec)
     const isBusy = (one = sleeper): boolean => (one?.worker.status().leases.length ?? 0) > 0
-    await expect.poll(() => isBusy(sleeper) && isBusy(leaver)).toBe(true)
+    await cluster.eventually(() => isBusy(sleeper) && isBusy(leaver)).toBe(true)
     cluster.network.partition([sleeper!.id])
     const seen = (): Set<string> => eventsIn(recorders.get(id)?.traces ?? [])
-    await expect.poll(() => seen().has('missed')).toBe(true)
+    await cluster.eventually(() => seen().has('missed')).toBe(true)
     cluster.network.heal()
     await requester.mesh.dial(sleeper!.mesh.addresses()[0]!)
-    await expect.poll(() => seen().has('returned')).toBe(true)
+    await cluster.eventually(() => seen().has('returned')).toBe(true)
     leaver!.registry.revoke(leaver!.consent, 'a test')
-    await expect.poll(() => seen().has('departed')).toBe(true)
+    await cluster.eventually(() => seen().has('departed')).toBe(true)
     open.resolve()
     await requester.wait(id)
     await requester.cancel(await requester.submit(spec), 'a test')
@@ -77,6 +76,7 @@ describe.skipIf(missing !== null)('traces of in-process nodes conform to the spe
     )
     const nodes = [sleeper!, leaver!, ...others, liar].map((volunteer) => volunteer.id)
     const recording = createReplicationRecording(nodes, [liar.id], traces)
+    await cluster.stop()
     expect(await findViolation(recording)).toBeNull()
     // `test/e2e/restart.heavy.test.ts` kills requesters.
     expect(findUnrecordedEvents(recording)).toEqual(['restarted'])
@@ -93,7 +93,7 @@ describe.skipIf(missing !== null)('traces of in-process nodes conform to the spe
     await run()
     registry.suspend(consent, 'a test')
     const waiting = run()
-    await new Promise((resolve) => setTimeout(resolve, PAUSE))
+    await cluster.time.sleep(PAUSE)
     registry.resume(consent)
     await waiting
     registry.renew(consent)
@@ -107,9 +107,10 @@ describe.skipIf(missing !== null)('traces of in-process nodes conform to the spe
       registry.sweep()
       return eventsIn(recorder.traces()).has('expired')
     }
-    await expect.poll(isExpired).toBe(true)
+    await cluster.eventually(isExpired).toBe(true)
 
     const recording = createConsentRecording(recorder.traces())
+    await cluster.stop()
     expect(await findViolation(recording)).toBeNull()
     expect(findUnrecordedEvents(recording)).toEqual([])
   })

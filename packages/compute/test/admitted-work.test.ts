@@ -19,11 +19,11 @@ function gated(): { task: TaskFunction; open: () => void } {
 
 describe('a worker that is paused or limited', () => {
   it('GOV-4 drops its tasks at once when paused, and resumes later without a penalty', async () => {
-    const requester = await cluster.requester(':memory:', { silence: 10_000 })
+    const requester = await cluster.requester()
     const { task, open } = gated()
     const { worker } = await cluster.volunteer(task)
     const id = await requester.submit(createCampaignSpec(4, { f: 0 }))
-    await expect.poll(() => statesOf(worker)).toContain('running')
+    await cluster.eventually(() => statesOf(worker)).toContain('running')
     const [running] = worker.status().leases
     expect(running).toMatchObject({ purpose: 'tests', kind: 'scientific-compute' })
     worker.admit('nothing')
@@ -35,15 +35,15 @@ describe('a worker that is paused or limited', () => {
   })
 
   it('GOV-3 changes its number of slots without losing running tasks', async () => {
-    const requester = await cluster.requester(':memory:', { silence: 10_000 })
+    const requester = await cluster.requester()
     const { task, open } = gated()
     const { worker } = await cluster.volunteer(task)
     const id = await requester.submit(createCampaignSpec(6, { f: 0 }))
     const running = () => statesOf(worker).filter((state) => state === 'running').length
-    await expect.poll(running).toBe(1)
+    await cluster.eventually(running).toBe(1)
     worker.setSlots(2)
     expect(worker.status().slots).toBe(2)
-    await expect.poll(running).toBe(2)
+    await cluster.eventually(running).toBe(2)
     worker.setSlots(1)
     open()
     expect(await requester.wait(id)).toMatchObject({ state: 'finished', accused: [] })
@@ -51,17 +51,17 @@ describe('a worker that is paused or limited', () => {
   })
 
   it('GOV-4 finishes started tasks and drops queued ones when told to start no new work', async () => {
-    const requester = await cluster.requester(':memory:', { silence: 10_000 })
+    const requester = await cluster.requester()
     const { task, open } = gated()
     const { worker } = await cluster.volunteer(task)
     const id = await requester.submit(createCampaignSpec(4, { f: 0 }))
-    await expect.poll(() => statesOf(worker).toSorted()).toEqual(['queued', 'running'])
+    await cluster.eventually(() => statesOf(worker).toSorted()).toEqual(['queued', 'running'])
     worker.admit('begun')
     expect(statesOf(worker)).toEqual(['running'])
     open()
     const accepted = (): number =>
       requester.report(id).tasks.filter(({ state }) => state === 'accepted').length
-    await expect.poll(accepted).toBe(1)
+    await cluster.eventually(accepted).toBe(1)
     expect(worker.status()).toMatchObject({ completed: 1, failed: 0 })
     worker.admit('all')
     expect(await requester.wait(id)).toMatchObject({ state: 'finished' })

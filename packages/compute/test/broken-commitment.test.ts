@@ -98,7 +98,7 @@ describe('a proof of a broken commitment', () => {
       ...{ task: 99_999, lease, nonce: new Uint8Array(32) },
     }))
     const documents = [
-      signCommitment(identity, { v: 2, campaign, deadline: Date.now(), commitments }),
+      signCommitment(identity, { v: 2, campaign, deadline: cluster.time.now(), commitments }),
       signReceipts(identity, {
         ...{ v: 1, campaign, node: identity.id, consent: 'f'.repeat(32), module: digest },
         receipts,
@@ -139,8 +139,8 @@ describe('a proof of a broken commitment', () => {
     const { bytes: manifest } = signTestManifest(cluster.requesterIdentity, cluster.random)
     for (const [round, leases] of [[first], again].entries()) {
       await mesh.request(id, COMPUTE_PROTOCOL_IDS.assign, encode({ v: 1, manifest, consent, leases }))
-      await expect.poll(() => promised.length).toBe(round + 1)
-      await expect.poll(() => worker.status().leases).toEqual([])
+      await cluster.eventually(() => promised.length).toBe(round + 1)
+      await cluster.eventually(() => worker.status().leases).toEqual([])
     }
     expect(promised[1]).toBe(promised[0])
   })

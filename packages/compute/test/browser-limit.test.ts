@@ -1,4 +1,4 @@
-import { expect, it, onTestFinished } from 'vitest'
+import { it, onTestFinished } from 'vitest'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import { createFunctionExecutor } from './support/function-executor.ts'
 
@@ -13,5 +13,5 @@ it.each([
   const requester = await cluster.requester()
   await cluster.volunteer(undefined, { executor })
   await requester.submit(createCampaignSpec(1, { f: 0 }))
-  await expect.poll(() => requester.list()[0]?.failure?.code).toBe(code)
+  await cluster.eventually(() => requester.list()[0]?.failure?.code).toBe(code)
 })

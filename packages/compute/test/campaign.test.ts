@@ -1,7 +1,7 @@
 import { verifyCommitment, verifyReceipts } from '@askee/compute-protocol/documents'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { CampaignReport } from '../../requester/src/api.ts'
-import { Cluster, createCampaignSpec, FAST_REQUESTER_OPTIONS } from './support/cluster.ts'
+import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import { createCheatingTask, honestTask, neverEndingTask } from './support/function-executor.ts'
 
 let cluster: Cluster
@@ -20,10 +20,7 @@ function expectRight(report: CampaignReport, inputs: readonly Uint8Array[]): voi
 
 describe('a campaign over the mesh', () => {
   it('CMP-3 CMP-6 finishes with correct results and credits all three replicas of each task', async () => {
-    // No replica may be replaced, however slow it is.
-    const policy = { ...FAST_REQUESTER_OPTIONS.policy, stragglerFloor: 20_000, revealTimeout: 20_000 }
-    const patient = { policy, silence: 20_000, requestTimeout: 20_000, retryFor: 20_000 }
-    const requester = await cluster.requester(':memory:', patient)
+    const requester = await cluster.requester()
     const workers = await cluster.volunteers(3)
     const spec = createCampaignSpec(20)
     const report = await requester.wait(await requester.submit(spec))
@@ -31,8 +28,8 @@ describe('a campaign over the mesh', () => {
     expect(report.tasks.every((task) => task.replicas === 3)).toBe(true)
     expect(report.accused).toEqual([])
     for (const { id } of workers) expect(report.credit.get(id)).toBe(80n)
-    await expect
-      .poll(() => workers.map(({ worker }) => worker.status().credit.get(cluster.requesterIdentity.id)))
+    await cluster
+      .eventually(() => workers.map(({ worker }) => worker.status().credit.get(cluster.requesterIdentity.id)))
       .toEqual([80n, 80n, 80n])
     expect(workers.every(({ worker }) => worker.status().leases.length === 0)).toBe(true)
   })

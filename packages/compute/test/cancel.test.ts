@@ -1,8 +1,5 @@
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
-import { digestOf, encode, systemTimers } from '@askee/core'
+import { digestOf, encode } from '@askee/core'
 import { overrideMethods } from '@askee/core/testing'
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -164,15 +161,10 @@ describe('campaign cancellation', () => {
 
 describe('campaign cancellation over the mesh', () => {
   let cluster: Cluster
-  let directory: string
-  beforeEach(async () => {
+  beforeEach(() => {
     cluster = new Cluster()
-    directory = await mkdtemp(join(tmpdir(), 'askee-compute-'))
   })
-  afterEach(async () => {
-    await cluster.stop()
-    await rm(directory, { recursive: true })
-  })
+  afterEach(() => cluster.stop())
 
   it('CMP-4 stops the running tasks on every worker', async () => {
     const requester = await cluster.requester()
@@ -181,11 +173,11 @@ describe('campaign cancellation over the mesh', () => {
     const held = () => workers.map(({ worker }) => worker.status().leases.length)
     const runs = () =>
       workers.every(({ worker }) => worker.status().leases.some(({ state }) => state === 'running'))
-    await expect.poll(runs).toBe(true)
+    await cluster.eventually(runs).toBe(true)
     const waiting = requester.wait(id)
     await requester.cancel(id, WHY)
     expect(await waiting).toMatchObject({ state: 'cancelled', cancelled: WHY, accused: [] })
-    await expect.poll(held).toEqual([0, 0, 0])
+    await cluster.eventually(held).toEqual([0, 0, 0])
     await Promise.all(workers.map(({ worker, consent }) => worker.untilStopped([consent])))
     expect(requester.list()).toMatchObject([{ id, state: 'cancelled', cancelled: WHY, undecided: 6 }])
     await requester.cancel(id, 'again')
@@ -195,12 +187,12 @@ describe('campaign cancellation over the mesh', () => {
   })
 
   it('CMP-2 reaches a disconnected worker after the requester restarts', async () => {
-    const journal = join(directory, 'journal.db')
-    const first = await cluster.requester(journal, { silence: 30_000 })
+    const journal = 'journal.db'
+    const first = await cluster.requester(journal)
     const volunteer = await cluster.volunteer(neverEndingTask)
     const id = await first.submit(createCampaignSpec(1, { f: 0 }))
     const states = () => volunteer.worker.status().leases.map(({ state }) => state)
-    await expect.poll(states).toEqual(['running'])
+    await cluster.eventually(states).toEqual(['running'])
     cluster.network.partition([volunteer.id])
     await first.cancel(id, WHY)
     await first.stop()
@@ -210,7 +202,7 @@ describe('campaign cancellation over the mesh', () => {
     const second = await cluster.requester(journal)
     expect(second.report(id)).toMatchObject({ state: 'cancelled', cancelled: WHY })
     expect((await second.wait(id)).state).toBe('cancelled')
-    await expect.poll(states).toEqual([])
+    await cluster.eventually(states).toEqual([])
   })
 
   it('CMP-4 does not pin a checkpoint whose download finishes after the cancellation', async () => {
@@ -230,7 +222,7 @@ describe('campaign cancellation over the mesh', () => {
     const { worker, mesh } = await cluster.volunteer(neverEndingTask)
     const spec = createCampaignSpec(1, { f: 0, deadline: 500_000 })
     const id = await requester.submit({ ...spec, resources: { ...spec.resources, wallTime: 400_000 } })
-    await expect.poll(() => worker.status().leases).toHaveLength(1)
+    await cluster.eventually(() => worker.status().leases).toHaveLength(1)
     const lease = worker.status().leases[0]?.lease
     const saved = { checkpoint: digestOf(checkpoint), bytes: 2, spent: 1 }
     const body = encode({ v: 1, campaign: id, lease, saved })
@@ -238,7 +230,7 @@ describe('campaign cancellation over the mesh', () => {
     await asked.promise
     await requester.cancel(id, WHY)
     proceed.resolve()
-    await systemTimers.sleep(20)
+    await cluster.time.sleep(1000)
     expect(await cluster.blocks.remove(saved.checkpoint)).toBe('removed')
   })
 

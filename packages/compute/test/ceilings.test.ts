@@ -81,8 +81,8 @@ describe('resource limits as ceilings', () => {
     const permissions = { ...TEST_PERMISSIONS, tasks: { ...TEST_PERMISSIONS.tasks, maxDurationHours: 0.005 } }
     await cluster.volunteer(undefined, { executor: small, permissions })
     const id = await requester.submit(campaign(1))
-    await expect
-      .poll(() => requester.list()[0])
+    await cluster
+      .eventually(() => requester.list()[0])
       .toMatchObject({
         failure: { cause: 'volunteer-time', cpuTimeMs: 19_000, volunteers: 1 },
         volunteers: { ready: 1, limited: 1 },
@@ -102,8 +102,8 @@ describe('resource limits as ceilings', () => {
     await cluster.volunteer(cramped, { wrapMesh: older })
     const baseline = { memoryBytes: 256 * MIB, wallTime: HOUR }
     const id = await requester.submit(campaign(2, { module: guardedModule(), baseline }))
-    await expect
-      .poll(() => requester.list()[0])
+    await cluster
+      .eventually(() => requester.list()[0])
       .toMatchObject({ accepted: 1, failure: { cause: 'volunteer-memory' } })
     const memory: number[] = []
     await cluster.volunteer((request) => {
@@ -122,9 +122,9 @@ describe('resource limits as ceilings', () => {
     const requester = await cluster.requester()
     const { worker } = await cluster.volunteer(neverEndingTask)
     await requester.submit(campaign(2))
-    await expect.poll(() => worker.status().leases.length).toBeGreaterThan(0)
+    await cluster.eventually(() => worker.status().leases.length).toBeGreaterThan(0)
     await cluster.volunteer()
-    await expect.poll(() => requester.list()[0]?.accepted).toBe(1)
+    await cluster.eventually(() => requester.list()[0]?.accepted).toBe(1)
   })
 
   it('GOV-5 a volunteer that was paused before the campaign started is reported as paused', async () => {
@@ -132,7 +132,9 @@ describe('resource limits as ceilings', () => {
     const { worker } = await cluster.volunteer()
     worker.admit('nothing')
     const id = await requester.submit(campaign(1))
-    await expect.poll(() => requester.list()[0]?.volunteers).toMatchObject({ ready: 0, gone: 1, paused: 1 })
+    await cluster
+      .eventually(() => requester.list()[0]?.volunteers)
+      .toMatchObject({ ready: 0, gone: 1, paused: 1 })
     worker.admit('all')
     expect((await requester.wait(id)).volunteers.paused).toBeUndefined()
   })

@@ -1,4 +1,4 @@
-import { type Fuel, systemTimers, utf8 } from '@askee/core'
+import { type Fuel, utf8 } from '@askee/core'
 import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import type { TaskResult } from '@askee/sandbox'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -45,7 +45,7 @@ describe('a requester with a checker', () => {
   it('CMP-7 accepts no wrong result even when most volunteers collude', async () => {
     const liars = await cluster.volunteers(3, createCheatingTask(1))
     await cluster.volunteers(2, async (request) => {
-      await new Promise((resolve) => setTimeout(resolve, 5))
+      await cluster.time.sleep(200)
       return honestTask(request)
     })
     const spec = createCampaignSpec(100, CHECKED)
@@ -95,7 +95,7 @@ describe('a requester with a checker', () => {
     await asked.promise
     await requester.stop()
     goOn.resolve()
-    await systemTimers.sleep(20)
+    await cluster.time.sleep(1000)
     expect(starts).toBe(0)
   })
 

@@ -1,6 +1,3 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { verifyReceipts } from '@askee/compute-protocol/documents'
 import { lostWorkReportSchema, revealResponseSchema } from '@askee/compute-protocol/messages'
 import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
@@ -16,7 +13,6 @@ import {
 import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { CampaignSpec, Requester } from '../../requester/src/api.ts'
-import { openLedger } from '../../worker/src/ledger.ts'
 import { Cluster, createCampaignSpec, TEST_PERMISSIONS } from './support/cluster.ts'
 import { STEP_CPU_TIME_MS, STEP_FUEL, SteppingExecutor } from './support/stepping-executor.ts'
 
@@ -28,15 +24,10 @@ const HIGH_BANDWIDTH = {
 }
 
 let cluster: Cluster
-let directory: string
 beforeEach(() => {
   cluster = new Cluster()
-  directory = mkdtempSync(join(tmpdir(), 'askee-checkpoints-'))
 })
-afterEach(async () => {
-  await cluster.stop()
-  rmSync(directory, { recursive: true })
-})
+afterEach(() => cluster.stop())
 
 function campaign(f: number): CampaignSpec {
   const spec = createCampaignSpec(1, { f })
@@ -55,7 +46,7 @@ async function volunteer(
   } = {},
 ) {
   const executor = new SteppingExecutor(STEPS, { allowed, forges })
-  const init = { journal, queueTimeout, checkpointFuel: 10n * STEP_FUEL, progressPeriod: 50 }
+  const init = { journal, queueTimeout, checkpointFuel: 10n * STEP_FUEL }
   const permissions = { ...HIGH_BANDWIDTH, resources: { ...HIGH_BANDWIDTH.resources, storageGbMax } }
   const lostWork: unknown[] = []
   const wrapMesh = (mesh: Mesh): Mesh =>
@@ -104,9 +95,9 @@ function damageable(): { blocks: BlockStore; damage: () => void } {
 describe('local checkpoints', () => {
   it('WSM-5 let a task continue under the same lease after the worker restarts', async () => {
     const requester = await cluster.requester()
-    const { worker, executor } = await volunteer(17, { journal: join(directory, 'ledger.db') })
+    const { worker, executor } = await volunteer(17, { journal: 'ledger.db' })
     const id = await requester.submit(campaign(0))
-    await expect.poll(() => executor.step).toBe(17)
+    await cluster.eventually(() => executor.step).toBe(17)
     await worker.stop()
     executor.advanceTo(STEPS)
     await worker.start()
@@ -119,29 +110,29 @@ describe('local checkpoints', () => {
   it('WSM-5 let a paused task continue under a new lease, even across a restart', async () => {
     const requester = await cluster.requester()
     const { worker, executor, blocks, consent } = await volunteer(17, {
-      journal: join(directory, 'ledger.db'),
+      journal: 'ledger.db',
     })
     const id = await requester.submit(campaign(0))
-    await expect.poll(() => executor.step).toBe(17)
+    await cluster.eventually(() => executor.step).toBe(17)
     worker.admit('nothing')
-    await expect.poll(() => requester.list()[0]?.volunteers).toMatchObject({ ready: 0, paused: 1 })
+    await cluster.eventually(() => requester.list()[0]?.volunteers).toMatchObject({ ready: 0, paused: 1 })
     await worker.untilStopped([consent])
     worker.admit('all')
-    await expect.poll(() => executor.starts).toEqual([0, 10, 17])
+    await cluster.eventually(() => executor.starts).toEqual([0, 10, 17])
     await worker.stop()
     executor.advanceTo(STEPS)
     await worker.start()
     await expectRightResult(requester, id)
     expect(requester.task(id, 0).replicas).toBe(2)
-    await expect.poll(() => blocks.size()).toBeLessThan(1024)
+    await cluster.eventually(() => blocks.size()).toBeLessThan(1024)
   })
 
   it('WSM-5 are not used when a chunk is damaged', async () => {
     const requester = await cluster.requester(':memory:', { checkpointBytes: 0 })
     const { blocks, damage } = damageable()
-    const { worker, executor } = await volunteer(17, { blocks, journal: join(directory, 'ledger.db') })
+    const { worker, executor } = await volunteer(17, { blocks, journal: 'ledger.db' })
     const id = await requester.submit(campaign(0))
-    await expect.poll(() => executor.step).toBe(17)
+    await cluster.eventually(() => executor.step).toBe(17)
     await worker.stop()
     damage()
     executor.advanceTo(STEPS)
@@ -154,7 +145,7 @@ describe('local checkpoints', () => {
     const requester = await cluster.requester()
     const { worker, executor, consent } = await volunteer(17, { queueTimeout: 1 })
     const id = await requester.submit(campaign(0))
-    await expect.poll(() => requester.task(id, 0).progress?.fuel).toBe(`${17n * STEP_FUEL}`)
+    await cluster.eventually(() => requester.task(id, 0).progress?.fuel).toBe(`${17n * STEP_FUEL}`)
     worker.admit('nothing')
     await worker.untilStopped([consent])
     executor.advanceTo(STEPS)
@@ -167,7 +158,7 @@ describe('local checkpoints', () => {
     const requester = await cluster.requester()
     const { executor, lostWork, worker } = await volunteer(35, { storageGbMax: 0.002 })
     await requester.submit(campaign(0))
-    await expect.poll(() => executor.step).toBe(35)
+    await cluster.eventually(() => executor.step).toBe(35)
     await worker.stop()
     expect(lostWork).toMatchObject([
       { kind: 'checkpoint-failed', code: 'consent/storage', cpuTime: 0 },
@@ -185,10 +176,10 @@ describe('local checkpoints', () => {
         return store.put(bytes)
       },
     })
-    const journal = join(directory, 'ledger.db')
+    const journal = 'ledger.db'
     const { worker, executor, registry, holdings, consent } = await volunteer(35, { blocks, journal })
     await requester.submit(campaign(0))
-    await expect.poll(() => executor.step).toBe(35)
+    await cluster.eventually(() => executor.step).toBe(35)
     expect(written).toBeLessThan(6 * MIB)
     expect((await worker.storageUse(consent))?.used).toBeGreaterThan(3 * MIB)
     registry.revoke(consent, 'a test')
@@ -196,7 +187,7 @@ describe('local checkpoints', () => {
     await holdings.erase([consent], blocks, async () => {})
     expect(blocks.size()).toBe(0)
     await worker.stop()
-    const ledger = openLedger(journal)
+    const ledger = cluster.openLedger(journal)
     expect(ledger.savedTasks()).toEqual([])
     ledger.close()
   })
@@ -216,7 +207,7 @@ describe('local checkpoints', () => {
       )
       await expectRightResult(requester, await requester.submit(campaign(0)))
       expect(executor.starts).toEqual([0, 10, 20, 30])
-      await expect.poll(() => store.size()).toBeLessThan(1024)
+      await cluster.eventually(() => store.size()).toBeLessThan(1024)
     },
   )
 })
@@ -231,37 +222,37 @@ describe('agreed checkpoints', () => {
       const requester = await cluster.requester()
       const nodes = await Promise.all(stops.map((step) => volunteer(step)))
       const id = await requester.submit(campaign(f))
-      await expect.poll(() => nodes.map(({ executor }) => executor.step)).toEqual(stops)
-      await expect.poll(() => agreedStep(requester, id)).toBe(10)
+      await cluster.eventually(() => nodes.map(({ executor }) => executor.step)).toEqual(stops)
+      await cluster.eventually(() => agreedStep(requester, id)).toBe(10)
       await nodes[0]?.worker.stop()
       expect(agreedStep(requester, id)).toBe(agreed)
     },
   )
 
   it('CMP-4 let a task continue after all its volunteers leave and its requester restarts', async () => {
-    const journal = join(directory, 'journal.db')
+    const journal = 'journal.db'
     const before = await cluster.requester(journal)
     const first = [await volunteer(11), await volunteer(11), await volunteer(1)]
     const id = await before.submit(campaign(1))
-    await expect.poll(() => agreedStep(before, id)).toBe(10)
+    await cluster.eventually(() => agreedStep(before, id)).toBe(10)
     for (const node of first) await node.leave()
     await before.stop()
     await before.start()
     const next = [await volunteer(STEPS), await volunteer(STEPS)]
     await expectRightResult(before, id)
     expect(next.map(({ executor }) => executor.starts[0])).toEqual([10, 10])
-    await expect.poll(() => cluster.blocks.size()).toBeLessThan(1024)
+    await cluster.eventually(() => cluster.blocks.size()).toBeLessThan(1024)
   })
 
   it('CMP-3 are never taken from a node that forges them, even if it is the fastest replica', async () => {
     const requester = await cluster.requester()
     const first = [await volunteer(31, { forges: true }), await volunteer(21), await volunteer(1)]
     const id = await requester.submit(campaign(1))
-    await expect.poll(() => first.map(({ executor }) => executor.step)).toEqual([31, 21, 1])
-    await expect.poll(() => requester.task(id, 0).progress?.fuel).toBe(`${31n * STEP_FUEL}`)
+    await cluster.eventually(() => first.map(({ executor }) => executor.step)).toEqual([31, 21, 1])
+    await cluster.eventually(() => requester.task(id, 0).progress?.fuel).toBe(`${31n * STEP_FUEL}`)
     expect(agreedStep(requester, id)).toBe(0)
     first[2]?.executor.advanceTo(11)
-    await expect.poll(() => agreedStep(requester, id)).toBe(10)
+    await cluster.eventually(() => agreedStep(requester, id)).toBe(10)
   })
 
   it('CMP-3 make a node that resumes from them sign version 2 receipts, which fraud proofs cannot use', async () => {
@@ -279,7 +270,7 @@ describe('agreed checkpoints', () => {
     )
     const first = await volunteer(10)
     const id = await requester.submit(campaign(0))
-    await expect.poll(() => agreedStep(requester, id)).toBe(10)
+    await cluster.eventually(() => agreedStep(requester, id)).toBe(10)
     await first.leave()
     await volunteer(STEPS)
     await expectRightResult(requester, id)
@@ -288,11 +279,11 @@ describe('agreed checkpoints', () => {
 
   it('CMP-9 are not used when the requester has a damaged copy', async () => {
     const { blocks, damage } = damageable()
-    cluster = new Cluster(blocks)
+    cluster = new Cluster({ blocks })
     const requester = await cluster.requester()
     const first = await volunteer(10)
     const id = await requester.submit(campaign(0))
-    await expect.poll(() => agreedStep(requester, id)).toBe(10)
+    await cluster.eventually(() => agreedStep(requester, id)).toBe(10)
     await first.leave()
     damage()
     const { executor } = await volunteer(STEPS)

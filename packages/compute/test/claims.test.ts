@@ -3,12 +3,15 @@ import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import { encode, type Mesh } from '@askee/core'
 import { overrideMethods } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
-import { afterAll, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import { createFunctionExecutor, honestTask, type TaskFunction } from './support/function-executor.ts'
 
-const cluster = new Cluster()
-afterAll(() => cluster.stop())
+let cluster: Cluster
+beforeEach(() => {
+  cluster = new Cluster()
+})
+afterEach(() => cluster.stop())
 
 const contained = (task: TaskFunction = honestTask) => {
   const executor = createFunctionExecutor(task)
@@ -42,31 +45,27 @@ describe('a campaign that requires signed software claims', () => {
     await expect(
       requester.mesh.request(fit.id, COMPUTE_PROTOCOL_IDS.claims, question, { maxResponseBytes: 2048 }),
     ).rejects.toMatchObject({ details: { code: 'compute/not-offered' } })
-    await requester.stop()
   })
 
   it('UPD-2 CMP-10 counts the volunteers that it refused because their version of Askee is too old', async () => {
-    const small = new Cluster()
-    const requester = await small.requester(':memory:', { version: '1.10.0' })
+    const requester = await cluster.requester(':memory:', { version: '1.10.0' })
     for (const version of ['1.9.8', '1.9.9']) {
-      await small.volunteer(honestTask, { executor: contained(), init: { version } })
+      await cluster.volunteer(honestTask, { executor: contained(), init: { version } })
     }
     const attested = await requester.submit(createCampaignSpec(1, { f: 0, claims: true }))
     const trusted = await requester.submit(createCampaignSpec(1, { f: 0, minReputation: 0.9 }))
     const volunteers = () => requester.list().map((campaign) => campaign.volunteers)
-    await expect.poll(volunteers).toMatchObject([
+    await cluster.eventually(volunteers).toMatchObject([
       { ready: 0, unattested: 0, disreputable: 2 },
       { ready: 0, unattested: 2, disreputable: 0 },
     ])
     await requester.cancel(trusted, 'enough')
-    await small.volunteer(honestTask, { executor: contained(), init: { version: '1.10.0' } })
+    await cluster.volunteer(honestTask, { executor: contained(), init: { version: '1.10.0' } })
     expect((await requester.wait(attested)).state).toBe('finished')
-    await small.stop()
   })
 
   it("CMP-10 stays within its node limit when one node joins while another node's claims are being verified", async () => {
-    const small = new Cluster()
-    const requester = await small.requester(':memory:', { maxNodes: 1 })
+    const requester = await cluster.requester(':memory:', { maxNodes: 1 })
     const [secondAsked, firstWorks] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
     const answering = (wait: () => Promise<void>) => (mesh: Mesh) =>
       overrideMethods(mesh, {
@@ -76,14 +75,14 @@ describe('a campaign that requires signed software claims', () => {
             return handler(request)
           }),
       })
-    const first = await small.volunteer(honestTask, {
+    const first = await cluster.volunteer(honestTask, {
       executor: contained((...task) => {
         firstWorks.resolve()
         return honestTask(...task)
       }),
       wrapMesh: answering(() => secondAsked.promise),
     })
-    await small.volunteer(honestTask, {
+    await cluster.volunteer(honestTask, {
       executor: contained(),
       wrapMesh: answering(() => {
         secondAsked.resolve()
@@ -94,7 +93,6 @@ describe('a campaign that requires signed software claims', () => {
       await requester.submit(createCampaignSpec(200, { f: 0, claims: true })),
     )
     expect([...credit.keys()]).toEqual([first.id])
-    await small.stop()
   })
 
   it('UPD-2 rejects claims that are replayed, signed by another node, or different from the offer', () => {

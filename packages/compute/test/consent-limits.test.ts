@@ -1,6 +1,6 @@
 import { assignmentResponseSchema } from '@askee/compute-protocol/messages'
 import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '@askee/compute-protocol/names'
-import { decode, digestOf, encode, systemClock, systemTimers } from '@askee/core'
+import { decode, digestOf, encode } from '@askee/core'
 import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ConsentBandwidthLimiter } from '../../worker/src/consent-bandwidth.ts'
@@ -69,8 +69,8 @@ describe('a volunteer with tight consent limits', () => {
     expect(report.accused).toEqual([])
     expect(peakBytes()).toBeGreaterThan(140_000)
     expect(peakBytes()).toBeLessThanOrEqual(230_000)
-    await expect
-      .poll(async () => (await volunteer.worker.storageUse(volunteer.consent))?.used)
+    await cluster
+      .eventually(async () => (await volunteer.worker.storageUse(volunteer.consent))?.used)
       .toBe(blocks.size())
   })
 
@@ -79,7 +79,7 @@ describe('a volunteer with tight consent limits', () => {
     const { volunteer, blocks } = await volunteerWith({ storageGbMax: 0.00005 })
     const events: string[] = []
     requester.onEvent(({ type }) => events.push(type))
-    await requester.wait(await requester.submit({ ...createLargeOutputCampaign(1), deadline: 400 }))
+    await requester.wait(await requester.submit({ ...createLargeOutputCampaign(1), deadline: 10_000 }))
     expect(events).not.toContain('offer')
     expect(await assigned(volunteer, requester, 70_000)).toMatchObject([{ code: 'consent/storage-never' }])
     expect(volunteer.worker.status().leases).toEqual([])
@@ -94,9 +94,10 @@ describe('a volunteer with tight consent limits', () => {
     requester.onEvent(({ type }) => {
       if (type === 'assigned') assigned++
     })
-    const id = await requester.submit({ ...createLargeOutputCampaign(1), f: 0, deadline: 20_000 })
-    await expect.poll(() => requester.report(id).volunteers).toMatchObject({ ready: 0, cramped: 1 })
-    await cluster.time.sleep(1500)
+    const id = await requester.submit({ ...createLargeOutputCampaign(1), f: 0 })
+    await cluster.eventually(() => requester.report(id).volunteers).toMatchObject({ ready: 0, cramped: 1 })
+    // Three times the longest backoff.
+    await cluster.time.sleep(180_000)
     expect(assigned).toBe(1)
   })
 
@@ -105,7 +106,7 @@ describe('a volunteer with tight consent limits', () => {
     const { volunteer } = await volunteerWith({ bandwidthMbpsMax: 0 })
     const events: string[] = []
     requester.onEvent(({ type }) => events.push(type))
-    await requester.wait(await requester.submit(createCampaignSpec(1, { deadline: 400 })))
+    await requester.wait(await requester.submit(createCampaignSpec(1, { deadline: 10_000 })))
     expect(events).not.toContain('offer')
     expect(volunteer.worker.status().leases).toEqual([])
   })
@@ -120,7 +121,7 @@ describe('a volunteer with tight consent limits', () => {
       .submit({ ...createLargeOutputCampaign(0), inputs, f: 0, deadline: 20_000 })
       .catch(() => undefined)
     const waiting = () => volunteer.worker.status().leases.filter(({ state }) => state === 'fetching')
-    await expect.poll(() => waiting().some(({ since }) => cluster.time.now() - since > 500)).toBe(true)
+    await cluster.eventually(() => waiting().some(({ since }) => cluster.time.now() - since > 500)).toBe(true)
     const { tokens } = volunteer.registry.revoke(volunteer.consent, 'a test')
     await volunteer.worker.untilStopped(tokens)
     expect(volunteer.worker.status().leases).toEqual([])
@@ -129,7 +130,7 @@ describe('a volunteer with tight consent limits', () => {
   it('CON-5 aborts a throttled fetch when the last task that needs it ends', async () => {
     const { volunteer } = await volunteerWith({ bandwidthMbpsMax: 0.000001 })
     const { registry: consents, consent, mesh } = volunteer
-    const bandwidth = new ConsentBandwidthLimiter({ consents, clock: systemClock, timers: systemTimers })
+    const bandwidth = new ConsentBandwidthLimiter({ consents, clock: cluster.time, timers: cluster.time })
     await bandwidth.take(consent, 1024 * 1024, 'block')
     const gated = createConsentCheckedOperations({ mesh, consents, bandwidth })
     const { id: campaign, manifest } = manifestOf(10)
@@ -137,7 +138,7 @@ describe('a volunteer with tight consent limits', () => {
     const options = { maxBytes: 1024 * 1024, signal: wanted.signal }
     const fetching = gated.fetch({ consent, campaign, manifest }, manifest.module, options)
     const failed = expect(fetching).rejects.toBe('consent/revoked')
-    await systemTimers.sleep(20)
+    await cluster.time.sleep(20)
     wanted.abort('consent/revoked')
     await failed
   })

@@ -24,29 +24,32 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { z } from 'zod'
 import type { CampaignReport, CampaignSpec, Requester } from '../../requester/src/api.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
+import { onVirtualTime } from './support/real-executor.ts'
 
 /** A small workload with several steps. */
 const WORKLOAD = WORKLOADS.get('softmax-regression') as Workload
 const [INPUT, OTHER] = WORKLOAD.plan('small').next().value as [Uint8Array, Uint8Array]
 const RESOURCES = { ...WORKLOAD.resources, wallTime: 20_000 }
 
-let executor: Executor
+let sandbox: Executor
 let spec: CampaignSpec
 beforeAll(async () => {
-  executor = createPortableExecutor(
+  sandbox = createPortableExecutor(
     { clock: systemClock, timers: systemTimers, logger: silentLogger },
     { niceness: 0, spares: 2 },
   )
-  await executor.start()
+  await sandbox.start()
   const module = await loadModule(WORKLOAD.moduleName)
   const more = { module, inputs: [INPUT], resources: RESOURCES, deadline: 60_000 }
   spec = createCampaignSpec(0, { ...more, assurance: 'adaptive' })
 })
-afterAll(() => executor.stop())
+afterAll(() => sandbox.stop())
 
 let cluster: Cluster
+let executor: Executor
 beforeEach(() => {
   cluster = new Cluster()
+  executor = onVirtualTime(cluster.time, sandbox, 'instant')
 })
 afterEach(() => cluster.stop())
 
@@ -98,7 +101,7 @@ async function wasiSpec(): Promise<CampaignSpec> {
 
 async function begin(request = spec): Promise<{ requester: Requester; id: CampaignId }> {
   const checkExecutor = overrideMethods(executor, { stop: async () => {} })
-  const requester = await cluster.requester(':memory:', { checkExecutor, requestTimeout: 5000 })
+  const requester = await cluster.requester(':memory:', { checkExecutor })
   return { requester, id: await requester.submit(request) }
 }
 
@@ -127,7 +130,7 @@ describe('a dispute between two volunteers', () => {
   it("CMP-12 narrows a WASI program's run down to a single step", async () => {
     const guilty = await cluster.volunteer(undefined, { executor: forger() })
     await cluster.volunteer(undefined, { executor })
-    const { requester, id } = await begin(await wasiSpec())
+    const { requester, id } = await begin(await cluster.time.hold(wasiSpec()))
     const { accused } = await requester.wait(id)
     expect(accused).toMatchObject([{ node: guilty.id, proof: expect.any(String) }])
     const proof = requester.proof(id, accused[0]?.proof as Digest) as Uint8Array

@@ -1,6 +1,3 @@
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { verifyManifest } from '@askee/compute-protocol/manifest'
 import { CAMPAIGN_TOPIC } from '@askee/compute-protocol/topic'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -9,15 +6,10 @@ import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import { createCheatingTask, honestTask, type TaskFunction } from './support/function-executor.ts'
 
 let cluster: Cluster
-let directory: string
-beforeEach(async () => {
+beforeEach(() => {
   cluster = new Cluster()
-  directory = await mkdtemp(join(tmpdir(), 'askee-compute-'))
 })
-afterEach(async () => {
-  await cluster.stop()
-  await rm(directory, { recursive: true })
-})
+afterEach(() => cluster.stop())
 
 async function volunteers(count: number, engine: EngineName, task: TaskFunction = honestTask): Promise<void> {
   for (let i = 0; i < count; i++) await cluster.volunteer(task, { engine })
@@ -66,9 +58,8 @@ describe('a campaign that asks for engine diversity', () => {
   })
 
   it('CMP-2 still waits for the other engine after a restart', async () => {
-    const journal = join(directory, 'journal.db')
-    const init = { silence: 5000, requestTimeout: 5000 }
-    const first = await cluster.requester(journal, init)
+    const journal = 'journal.db'
+    const first = await cluster.requester(journal)
     await volunteers(3, 'wasmtime')
     const offered = Promise.withResolvers<void>()
     first.onEvent(({ type }) => {
@@ -78,7 +69,7 @@ describe('a campaign that asks for engine diversity', () => {
     await offered.promise
     await first.stop()
     await first.mesh.stop()
-    const second = await cluster.requester(journal, init)
+    const second = await cluster.requester(journal)
     expect(second.report(id)).toMatchObject({ engines: 'diverse', tasks: [{ result: null }] })
     await volunteers(1, 'v8')
     const { tasks } = await second.wait(id)
@@ -94,7 +85,7 @@ describe('a campaign that asks for engine diversity', () => {
     })
     const plain = await requester.submit(createCampaignSpec(1))
     const diverse = await requester.submit(createCampaignSpec(1, DIVERSE))
-    await expect.poll(() => announced.size).toBe(2)
+    await cluster.eventually(() => announced.size).toBe(2)
     expect(announced.get(plain)).toMatchObject({ v: 1 })
     expect(announced.get(plain)).not.toHaveProperty('engines')
     expect(announced.get(diverse)).toMatchObject({ v: 2, engines: 'diverse' })

@@ -1,7 +1,6 @@
 import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '@askee/compute-protocol/names'
 import { CAMPAIGN_TOPIC } from '@askee/compute-protocol/topic'
 import { type CampaignId, digestOf, encode, type LeaseId, type Mesh } from '@askee/core'
-import { VirtualTime } from '@askee/core/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ConsentBandwidthLimiter } from '../../worker/src/consent-bandwidth.ts'
 import { Cluster, TEST_PERMISSIONS, type Volunteer } from './support/cluster.ts'
@@ -68,17 +67,17 @@ describe('a consent whose bandwidth is exhausted', () => {
     const first = await assign(mesh, volunteer, leaseOf(1))
     await mesh.publish(CAMPAIGN_TOPIC, manifestOf().bytes)
     await assign(mesh, volunteer, leaseOf(2))
-    await expect.poll(() => Object.values(received).every((times) => times > 0), LONG).toBe(true)
+    await cluster.eventually(() => Object.values(received).every((times) => times > 0)).toBe(true)
     expect(received.commit).toBe(1)
     await spend(mesh, volunteer)
     proceed.resolve()
-    await expect.poll(() => volunteer.worker.status().completed, LONG).toBe(2)
+    await cluster.eventually(() => volunteer.worker.status().completed).toBe(2)
     // Let messages in flight arrive.
     await cluster.time.sleep(200)
     const before = { ...received }
     await mesh.publish(CAMPAIGN_TOPIC, manifestOf().bytes)
     const asked = encode({ v: 1, campaign: first, leases: [leaseOf(1)] })
-    const answer = mesh.request(volunteer.id, COMPUTE_PROTOCOL_IDS.reveal, asked, { timeout: 500 })
+    const answer = mesh.request(volunteer.id, COMPUTE_PROTOCOL_IDS.reveal, asked, { timeout: 10_000 })
     await expect(answer).rejects.toMatchObject({ code: 'mesh/timeout' })
     expect(received).toEqual({ ...before, commit: 1 })
     // The reveal was processed, and only its response is delayed.
@@ -88,7 +87,7 @@ describe('a consent whose bandwidth is exhausted', () => {
   it('CON-1 reveals no result if the consent ends while the response waits for bandwidth', async () => {
     const { mesh, volunteer } = await pairOf(2)
     const campaign = await assign(mesh, volunteer, leaseOf(1))
-    await expect.poll(() => volunteer.worker.status().completed, LONG).toBe(1)
+    await cluster.eventually(() => volunteer.worker.status().completed).toBe(1)
     await spend(mesh, volunteer)
     const asked = encode({ v: 1, campaign, leases: [leaseOf(1)] })
     const answer = expect(
@@ -98,7 +97,7 @@ describe('a consent whose bandwidth is exhausted', () => {
       details: { code: 'consent/suspended' },
     })
     const states = () => volunteer.worker.status().leases.map(({ state }) => state)
-    await expect.poll(states, { interval: 5 }).toEqual(['revealed'])
+    await cluster.eventually(states).toEqual(['revealed'])
     volunteer.registry.suspend(volunteer.consent, 'a test')
     await answer
   })
@@ -106,7 +105,7 @@ describe('a consent whose bandwidth is exhausted', () => {
   it('CON-1 requests no block if the consent ends while the fetch waits for bandwidth', async () => {
     const { mesh, volunteer } = await pairOf(1)
     const { registry: consents, consent } = volunteer
-    const time = new VirtualTime()
+    const { time } = cluster
     const bandwidth = new ConsentBandwidthLimiter({ consents, clock: time, timers: time })
     const gated = createConsentCheckedOperations({ mesh: volunteer.mesh, consents, bandwidth })
     await bandwidth.take(consent, 1024 * 1024, 'block')
@@ -118,9 +117,8 @@ describe('a consent whose bandwidth is exhausted', () => {
     ).rejects.toMatchObject({
       code: 'consent/suspended',
     })
-    await time.advance(1000)
+    await time.sleep(1000)
     consents.suspend(consent, 'a test')
-    await time.advance(60_000)
     await fetching
   })
 })

@@ -6,6 +6,7 @@ import {
   createMemoryMeshNetwork,
   overrideMethods,
   seededRandom,
+  VirtualTime,
 } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { expect, it } from 'vitest'
@@ -20,10 +21,11 @@ const LEASE = 'l' as LeaseId
 
 /** Storage for a consent with a 2,500-byte quota, with injectable disk failures. */
 function setUp() {
+  const time = new VirtualTime()
   const random = seededRandom(8)
   const identity = createIdentity(random)
   const requester = createIdentity(random).id
-  const { registry: consents, database } = testRegistry(identity.id, { random })
+  const { registry: consents, database } = testRegistry(identity.id, { clock: time, random })
   const { permissions } = TEST_TERMS
   const { id: token } = grantForTest(consents, requester, {
     permissions: { ...permissions, resources: { ...permissions.resources, storageGbMax: 2.5e-6 } },
@@ -47,7 +49,7 @@ function setUp() {
   const storage = new StorageQuotaManager({ consents, holdings, blocks, executor })
   const warnings: unknown[] = []
   const logger: Logger = { ...silentLogger, warn: (details) => void warnings.push(details) }
-  const mesh = createMemoryMeshNetwork().node(identity.id, { topics: new Map() })
+  const mesh = createMemoryMeshNetwork({ clock: time, timers: time }).node(identity.id, { topics: new Map() })
   const gated = createConsentCheckedOperations({
     mesh,
     blocks,
@@ -65,7 +67,7 @@ function setUp() {
     resources: { memoryBytes: 65_536, wallTime: 1000 },
   }
   const permit = { consent: token, campaign: DIGEST, manifest } as unknown as Permit
-  return { token, failing, storage, store, gated, permit, warnings, notes }
+  return { time, token, failing, storage, store, gated, permit, warnings, notes }
 }
 
 it('CON-2 keeps the storage usage correct when a full disk prevents deleting an inventory record', async () => {
@@ -97,14 +99,14 @@ it('CON-2 still counts and evicts a block whose size could not be read', async (
 })
 
 it('CON-2 logs a warning instead of throwing when releasing a storage reservation hits a disk error', async () => {
-  const { failing, gated, permit, warnings } = setUp()
+  const { time, failing, gated, permit, warnings } = setUp()
   const limits = { fuel: 1n as never, memoryBytes: 65_536, outputBytes: 10, wallTime: 1000 as never }
   const request = { module: EMPTY_MODULE, input: Uint8Array.of(1), limits }
   const release = await gated.keep(permit, LEASE, BYTES)
   failing.sizes = true
   const execution = await gated.run(permit, digestOf(EMPTY_MODULE), request)
   await execution.outcome
-  await expect.poll(() => warnings).toHaveLength(1)
+  await time.until(() => warnings.length === 1)
   release()
-  await expect.poll(() => warnings).toHaveLength(2)
+  await time.until(() => warnings.length === 2)
 })

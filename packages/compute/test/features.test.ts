@@ -12,8 +12,8 @@ import {
   createCampaignTopicRules,
   topicForManifest,
 } from '@askee/compute-protocol/topic'
-import { decode, encode, type Mesh, type ProtocolName, systemClock, systemTimers } from '@askee/core'
-import { overrideMethods, seededRandom } from '@askee/core/testing'
+import { decode, encode, type Mesh, type ProtocolName } from '@askee/core'
+import { overrideMethods, seededRandom, VirtualTime } from '@askee/core/testing'
 import { createIdentity, signDocument } from '@askee/keys'
 import { afterEach, describe, expect, it } from 'vitest'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
@@ -49,7 +49,7 @@ describe('protocol features', () => {
         request: async (to, protocol, body, options) => {
           asked.push(protocol)
           // Meanwhile the campaign is announced again.
-          if (protocol === COMPUTE_PROTOCOL_IDS.featuredOffer) await systemTimers.sleep(200)
+          if (protocol === COMPUTE_PROTOCOL_IDS.featuredOffer) await cluster.time.sleep(2000)
           return mesh.request(to, protocol, body, options)
         },
       })
@@ -83,10 +83,11 @@ describe('protocol features', () => {
 })
 
 describe('campaigns that need a feature', () => {
+  const time = new VirtualTime()
   const random = seededRandom(1)
   const identity = createIdentity(random)
   const manifest = (version: object, more: object = {}) => {
-    const now = Date.now()
+    const now = time.now()
     const { purpose, kind, resources, f, minReputation } = createCampaignSpec(1)
     const digest = '00'.repeat(32)
     return {
@@ -99,7 +100,7 @@ describe('campaigns that need a feature', () => {
   const signed = (value: object): Uint8Array => signDocument(identity, 'askee/campaign/1', value)
   const verdict = async (topic: typeof CAMPAIGN_TOPIC, body: Uint8Array): Promise<string> => {
     try {
-      return await createCampaignTopicRules(systemClock).get(topic)!.validate({ from: identity.id, body })
+      return await createCampaignTopicRules(time).get(topic)!.validate({ from: identity.id, body })
     } catch {
       return 'reject'
     }

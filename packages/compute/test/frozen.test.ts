@@ -5,7 +5,6 @@ import type { Requester } from '../../requester/src/api.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import { honestTask, type TaskFunction } from './support/function-executor.ts'
 
-const SILENCE = 1000
 const MINUTE = 60_000
 
 function reasonsOfLosses(requester: Requester): string[] {
@@ -17,8 +16,7 @@ function reasonsOfLosses(requester: Requester): string[] {
 }
 
 describe('a volunteer who uses the computer', () => {
-  // The cases run concurrently, because they mostly wait.
-  it.concurrent.for([
+  it.for([
     { who: 'a current requester', reasons: ['frozen'], known: true },
     { who: 'an older requester', reasons: ['silent'], known: false },
   ])(
@@ -26,7 +24,7 @@ describe('a volunteer who uses the computer', () => {
     async ({ reasons, known }, { onTestFinished }) => {
       const cluster = new Cluster()
       onTestFinished(() => cluster.stop())
-      const requester = await cluster.requester(':memory:', { silence: SILENCE }, (mesh) =>
+      const requester = await cluster.requester(':memory:', {}, (mesh) =>
         known
           ? mesh
           : overrideMethods(mesh, {
@@ -43,16 +41,12 @@ describe('a volunteer who uses the computer', () => {
       }
       const { worker } = await cluster.volunteer(task)
       const lost = reasonsOfLosses(requester)
-      const spec = createCampaignSpec(1, { f: 0, deadline: MINUTE })
-      const id = await requester.submit({
-        ...spec,
-        resources: { ...spec.resources, wallTime: SILENCE },
-      })
-      await expect.poll(() => worker.status().leases.map(({ state }) => state)).toEqual(['running'])
+      const id = await requester.submit(createCampaignSpec(1, { f: 0 }))
+      await cluster.eventually(() => worker.status().leases.map(({ state }) => state)).toEqual(['running'])
       worker.admit('frozen')
-      await expect.poll(() => lost).toEqual(reasons)
+      await cluster.eventually(() => lost).toEqual(reasons)
       // Longer than the task's time limit and its lease.
-      await cluster.time.sleep(4 * SILENCE)
+      await cluster.time.sleep(MINUTE)
       expect(lost).toEqual(reasons)
       expect(worker.status()).toMatchObject({ leases: [{ state: 'running' }], failed: 0 })
       worker.admit('all')

@@ -53,10 +53,10 @@ describe('bandwidth accounting in the protocol handlers of a worker', () => {
     const leases = [{ lease, task: 0, input: campaign, bytes, expiresIn: 1000 }]
     const assign = encode({ v: 1, manifest, consent: cited, leases })
     expect(await ask('assign', assign)).toBe('not answered')
-    await expect.poll(() => received.length).toBe(1)
+    await cluster.eventually(() => received.length).toBe(1)
     const reveal = encode({ v: 1, campaign, leases: [lease] })
     expect(await ask('reveal', reveal)).toBe('not answered')
-    await expect.poll(() => received.length).toBe(2)
+    await cluster.eventually(() => received.length).toBe(2)
     expect(received).toEqual([
       [requester.id, cited, assign.byteLength],
       [requester.id, 'held', reveal.byteLength],

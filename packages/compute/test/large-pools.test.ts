@@ -1,6 +1,3 @@
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { campaignListSchema } from '@askee/compute-protocol/messages'
 import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import { CAMPAIGN_TOPIC } from '@askee/compute-protocol/topic'
@@ -32,7 +29,6 @@ import { honestTask, type TaskFunction } from './support/function-executor.ts'
 
 const MINUTE = 60_000
 const HOUR = 60 * MINUTE
-const WAIT = { timeout: 20_000 }
 const RARE_ANNOUNCEMENTS = { announceFirst: HOUR, announceLongest: HOUR }
 const endlessTask: TaskFunction = () => new Promise(() => {})
 
@@ -140,33 +136,20 @@ describe('heartbeats', () => {
     const requester = await cluster.requester(':memory:', { clock })
     const events = eventsOf(requester)
     const { wrapMesh, count } = recordRequests()
-    // The worker checks its consent at each tick of its heartbeat timer.
-    let ticks = 0
-    const { worker } = await cluster.volunteer(endlessTask, {
-      wrapMesh,
-      gate: (gate) =>
-        overrideMethods(gate, {
-          check: (consent, work) => {
-            ticks++
-            return gate.check(consent, work)
-          },
-        }),
-    })
-    const awaitTicks = (more: number, from = ticks) =>
-      expect.poll(() => ticks - from, WAIT).toBeGreaterThan(more)
+    const { worker } = await cluster.volunteer(endlessTask, { wrapMesh })
     await requester.submit(createCampaignSpec(1, { f: 0, deadline: HOUR }))
-    await expect.poll(() => count('bufferedHeartbeat'), WAIT).toBeGreaterThan(2)
+    await cluster.eventually(() => count('bufferedHeartbeat')).toBeGreaterThan(2)
     ahead = 30 * MINUTE
-    await awaitTicks(3)
+    await cluster.time.sleep(3000)
     const before = count('bufferedHeartbeat')
     // Longer than the default silence timeout.
-    await awaitTicks(30)
+    await cluster.time.sleep(10_000)
     expect(count('bufferedHeartbeat')).toBe(before)
     worker.admit('frozen')
-    await awaitTicks(3)
+    await cluster.time.sleep(3000)
     expect(count('bufferedHeartbeat')).toBe(before + 1)
-    await expect
-      .poll(() => events.filter(({ type }) => type === 'lease-lost'))
+    await cluster
+      .eventually(() => events.filter(({ type }) => type === 'lease-lost'))
       .toMatchObject([{ reason: 'frozen' }])
   })
 })
@@ -174,16 +157,16 @@ describe('heartbeats', () => {
 describe('offers', () => {
   it('NET-7 are not repeated at each announcement unless they change', async () => {
     const cluster = startCluster()
-    const requester = await cluster.requester(':memory:', { announceLongest: 50 })
+    const requester = await cluster.requester(':memory:', { announceLongest: 1000 })
     const { wrapMesh, count } = recordRequests()
     const { worker, mesh } = await cluster.volunteer(endlessTask, { wrapMesh })
     let announcements = 0
     mesh.subscribe(CAMPAIGN_TOPIC, () => void announcements++)
     await requester.submit(createCampaignSpec(1, { f: 0 }))
-    await expect.poll(() => announcements, WAIT).toBeGreaterThan(8)
+    await cluster.eventually(() => announcements).toBeGreaterThan(8)
     expect(count('featuredOffer')).toBe(1)
     worker.setSlots(2)
-    await expect.poll(() => count('featuredOffer'), WAIT).toBe(2)
+    await cluster.eventually(() => count('featuredOffer')).toBe(2)
   })
 
   it('NET-7 need no announcement when a volunteer connects or ends a pause', async () => {
@@ -194,7 +177,7 @@ describe('offers', () => {
     await requester.wait(id)
     worker.admit('nothing')
     const next = await requester.submit(createCampaignSpec(2, { f: 0 }))
-    await expect.poll(() => requester.report(next).volunteers.paused, WAIT).toBe(1)
+    await cluster.eventually(() => requester.report(next).volunteers.paused).toBe(1)
     worker.admit('all')
     expect((await requester.wait(next)).state).toBe('finished')
   })
@@ -235,7 +218,7 @@ it('NET-7 a requester sends few first assignments at a time, and loses none of t
   const cluster = startCluster()
   const proceed = Promise.withResolvers<void>()
   let sent = 0
-  const requester = await cluster.requester(':memory:', { silence: 60_000 }, (mesh) =>
+  const requester = await cluster.requester(':memory:', {}, (mesh) =>
     overrideMethods(mesh, {
       request: async (to, protocol, body, options) => {
         if (protocol === COMPUTE_PROTOCOL_IDS.assign && ++sent > 0) await proceed.promise
@@ -246,7 +229,7 @@ it('NET-7 a requester sends few first assignments at a time, and loses none of t
   const events = eventsOf(requester)
   await cluster.volunteers(20, honestTask)
   const id = await requester.submit(createCampaignSpec(40, { f: 0 }))
-  await expect.poll(() => events.filter(({ type }) => type === 'assigned').length, WAIT).toBe(40)
+  await cluster.eventually(() => events.filter(({ type }) => type === 'assigned').length).toBe(40)
   expect(sent).toBe(16)
   proceed.resolve()
   expect((await requester.wait(id)).state).toBe('finished')
@@ -255,19 +238,16 @@ it('NET-7 a requester sends few first assignments at a time, and loses none of t
 
 describe('a requester that restarts with a large pool', () => {
   it('CMP-2 NET-7 waits for its volunteers without dialing them or losing a lease', async () => {
-    const directory = await mkdtemp(join(tmpdir(), 'askee-compute-'))
-    onTestFinished(() => rm(directory, { recursive: true }))
-    const journal = join(directory, 'journal.db')
+    const journal = 'journal.db'
     const cluster = startCluster()
     const proceed = Promise.withResolvers<void>()
     const volunteers = await cluster.volunteers(32, async (request) => {
       await proceed.promise
       return honestTask(request)
     })
-    const init = { silence: 3000, requestTimeout: 10_000, policy: { revealTimeout: 3000 } }
     // Reveal requests are not delivered, so that some are outstanding at the restart.
     const revealing = Promise.withResolvers<void>()
-    const first = await cluster.requester(journal, init, (mesh) =>
+    const first = await cluster.requester(journal, {}, (mesh) =>
       overrideMethods(mesh, {
         request: (to, protocol, body, options) => {
           if (protocol !== COMPUTE_PROTOCOL_IDS.reveal) return mesh.request(to, protocol, body, options)
@@ -278,8 +258,8 @@ describe('a requester that restarts with a large pool', () => {
       }),
     )
     const id = await first.submit(createCampaignSpec(64, { f: 0 }))
-    await expect
-      .poll(() => volunteers.every(({ worker }) => worker.status().leases.length === 2), WAIT)
+    await cluster
+      .eventually(() => volunteers.every(({ worker }) => worker.status().leases.length === 2))
       .toBe(true)
     proceed.resolve()
     await revealing.promise
@@ -287,10 +267,10 @@ describe('a requester that restarts with a large pool', () => {
     await first.mesh.stop()
 
     const { sent, wrapMesh } = recordRequests()
-    const second = await cluster.requester(journal, init, wrapMesh)
+    const second = await cluster.requester(journal, {}, wrapMesh)
     const events = eventsOf(second)
-    // Longer than the silence and reveal timeouts.
-    await cluster.time.sleep(3500)
+    // Longer than the silence and reveal timeouts, but within the time to reconnect.
+    await cluster.time.sleep(62_000)
     expect(sent).toEqual([])
     cluster.network.heal()
     const { tasks } = await second.wait(id)

@@ -1,24 +1,15 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import { AskeeError, digestOf, type Mesh } from '@askee/core'
 import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { openLedger } from '../../worker/src/ledger.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import { honestTask, type TaskFunction } from './support/function-executor.ts'
 
 let cluster: Cluster
-let directory: string
 beforeEach(() => {
   cluster = new Cluster()
-  directory = mkdtempSync(join(tmpdir(), 'askee-leases-'))
 })
-afterEach(async () => {
-  await cluster.stop()
-  rmSync(directory, { recursive: true })
-})
+afterEach(() => cluster.stop())
 
 /** Gives a volunteer two tasks with inputs and outputs of `size` bytes, then stops the requester. Tasks wait for `finish`. */
 async function startNight(size: number) {
@@ -30,16 +21,17 @@ async function startNight(size: number) {
     return honestTask(request)
   }
   const blocks = createMemoryBlockStore()
-  const journal = join(directory, 'ledger.db')
-  const requester = await cluster.requester(join(directory, 'journal.db'))
+  const journal = 'ledger.db'
+  const requester = await cluster.requester('journal.db')
   const volunteer = await cluster.volunteer(task, { blocks, init: { journal, queueTimeout: 200 } })
   const { worker } = volunteer
   const inputs = [1, 5].map((byte) => new Uint8Array(size).fill(byte))
   const outputs = inputs.map((input) => input.map((byte) => byte + 1))
   const resources = { ...createCampaignSpec(0).resources, outputBytes: size + 1, wallTime: 60_000 }
   const id = await requester.submit(createCampaignSpec(0, { f: 0, inputs, resources }))
-  await expect.poll(() => [runs.count, worker.status().leases.length]).toEqual([1, 2])
-  for (const input of size > 0 ? inputs : []) await expect.poll(() => blocks.has(digestOf(input))).toBe(true)
+  await cluster.eventually(() => [runs.count, worker.status().leases.length]).toEqual([1, 2])
+  for (const input of size > 0 ? inputs : [])
+    await cluster.eventually(() => blocks.has(digestOf(input))).toBe(true)
   await requester.mesh.stop()
   await requester.stop()
   return {
@@ -50,8 +42,8 @@ async function startNight(size: number) {
     requester,
     async finish() {
       gate.resolve()
-      await expect
-        .poll(() => worker.status().leases.map(({ state }) => state))
+      await cluster
+        .eventually(() => worker.status().leases.map(({ state }) => state))
         .toEqual(['committed', 'committed'])
     },
     async collect() {
@@ -63,9 +55,9 @@ async function startNight(size: number) {
       )
     },
     async expectNothingStored() {
-      await expect.poll(() => worker.status().leases).toEqual([])
+      await cluster.eventually(() => worker.status().leases).toEqual([])
       await worker.stop()
-      const ledger = openLedger(journal)
+      const ledger = cluster.openLedger(journal)
       expect(ledger.savedLeases()).toEqual([])
       ledger.close()
     },
@@ -83,7 +75,7 @@ it.for([
     await finish()
     await worker.stop()
     if (first === 'volunteer') await worker.start()
-    else cluster.time.after(200, () => void worker.start())
+    else cluster.time.after(2000, () => void worker.start())
     await collect()
     await expectNothingStored()
     expect(runs.count).toBe(2)
@@ -198,9 +190,9 @@ it('STO-1 a worker accepts no lease and reveals no result while a rollback is no
   const requester = await cluster.requester()
   const { worker } = await cluster.volunteer(task, { isAwaitingWitness })
   const id = await requester.submit(createCampaignSpec(1, { f: 0 }))
-  await expect.poll(() => worker.status().refused).toBeGreaterThan(0)
+  await cluster.eventually(() => worker.status().refused).toBeGreaterThan(0)
   isAwaiting = false
-  await expect.poll(() => worker.status().completed > 0 && checks > 0).toBe(true)
+  await cluster.eventually(() => worker.status().completed > 0 && checks > 0).toBe(true)
   expect(worker.status().leases).toMatchObject([{ state: 'committed' }])
   isAwaiting = false
   expect((await requester.wait(id)).tasks).toMatchObject([{ state: 'accepted' }])
@@ -221,5 +213,5 @@ it('CMP-14 a worker offers again if it refused a lease before its offer was answ
   requester.onEvent(({ type }) => type === 'lease-lost' && refused.resolve())
   await cluster.volunteer(honestTask, { wrapMesh, isAwaitingWitness: () => true })
   await requester.submit(createCampaignSpec(1, { f: 0 }))
-  await expect.poll(() => offers, { timeout: 15_000 }).toBeGreaterThan(1)
+  await cluster.eventually(() => offers).toBeGreaterThan(1)
 })

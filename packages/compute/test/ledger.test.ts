@@ -1,35 +1,26 @@
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { verifySettlement } from '@askee/compute-protocol/documents'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { openLedger } from '../../worker/src/ledger.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import { honestTask } from './support/function-executor.ts'
 
 let cluster: Cluster
-let directory: string
-beforeEach(async () => {
+beforeEach(() => {
   cluster = new Cluster()
-  directory = await mkdtemp(join(tmpdir(), 'askee-ledger-'))
 })
-afterEach(async () => {
-  await cluster.stop()
-  await rm(directory, { recursive: true })
-})
+afterEach(() => cluster.stop())
 
 it("CMP-6 a worker's credit and signed settlements survive a restart", async () => {
-  const journal = join(directory, 'ledger.db')
+  const journal = 'ledger.db'
   const requester = await cluster.requester()
   const { worker } = await cluster.volunteer(honestTask, { init: { journal } })
   await cluster.volunteers(2)
   const requesterId = cluster.requesterIdentity.id
   await requester.wait(await requester.submit(createCampaignSpec(5)))
-  await expect.poll(() => worker.status().credit.get(requesterId)).toBe(20n)
+  await cluster.eventually(() => worker.status().credit.get(requesterId)).toBe(20n)
   await requester.wait(await requester.submit(createCampaignSpec(5)))
-  await expect.poll(() => worker.status().credit.get(requesterId)).toBe(40n)
+  await cluster.eventually(() => worker.status().credit.get(requesterId)).toBe(40n)
   await worker.stop()
-  const ledger = openLedger(journal)
+  const ledger = cluster.openLedger(journal)
   expect(ledger.credit()).toEqual(new Map([[requesterId, 40n]]))
   const signed = ledger.documents().flatMap((bytes) => verifySettlement(bytes, requesterId).value.settlements)
   expect(signed.reduce((sum, { credit }) => sum + credit, 0n)).toBe(40n)
@@ -39,14 +30,14 @@ it("CMP-6 a worker's credit and signed settlements survive a restart", async () 
 })
 
 it("DSH-1 a worker's CPU time per requester survives a restart", async () => {
-  const journal = join(directory, 'ledger.db')
+  const journal = 'ledger.db'
   const requester = await cluster.requester()
   const { worker } = await cluster.volunteer(honestTask, { init: { journal } })
   await cluster.volunteers(2)
   const requesterId = cluster.requesterIdentity.id
   await requester.wait(await requester.submit(createCampaignSpec(5)))
   // The function executor reports 3 ms per task.
-  await expect.poll(() => worker.status().worked).toEqual(new Map([[requesterId, 15]]))
+  await cluster.eventually(() => worker.status().worked).toEqual(new Map([[requesterId, 15]]))
   await worker.stop()
   const next = await cluster.volunteer(honestTask, { init: { journal } })
   expect(next.worker.status().worked).toEqual(new Map([[requesterId, 15]]))

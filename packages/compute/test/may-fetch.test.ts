@@ -22,7 +22,7 @@ describe('block access control', () => {
     const artefacts = [digestOf(EMPTY_MODULE), digestOf(encodeInputList(inputs)), ...inputs]
     const open = (peer: NodeId): boolean[] => artefacts.map((digest) => requester.mayFetch(peer, digest))
     expect(open(known.id)).toEqual([false, false, false, false, false])
-    await expect.poll(() => open(known.id)).toEqual([true, true, true, true, true])
+    await cluster.eventually(() => open(known.id)).toEqual([true, true, true, true, true])
     expect(open(unknownPeer)).toEqual([false, false, false, false, false])
     expect(open('constructor' as NodeId)).toEqual([false, false, false, false, false])
     expect(requester.mayFetch(known.id, digestOf(Uint8Array.of(9)))).toBe(false)
@@ -35,13 +35,13 @@ describe('block access control', () => {
     const { id: node, worker } = await cluster.volunteer(neverEndingTask)
     const id = await requester.submit(createCampaignSpec(3))
     const states = (): string[] => worker.status().leases.map(({ state }) => state)
-    await expect.poll(states).toEqual(expect.arrayContaining(['running', 'queued']))
+    await cluster.eventually(states).toEqual(expect.arrayContaining(['running', 'queued']))
     worker.admit('begun')
-    await expect.poll(() => requester.report(id).volunteers.gone).toBe(1)
+    await cluster.eventually(() => requester.report(id).volunteers.gone).toBe(1)
     expect(states()).toContain('running')
     expect(requester.mayFetch(node, digestOf(EMPTY_MODULE))).toBe(true)
     worker.admit('nothing')
-    await expect.poll(() => requester.mayFetch(node, digestOf(EMPTY_MODULE))).toBe(false)
+    await cluster.eventually(() => requester.mayFetch(node, digestOf(EMPTY_MODULE))).toBe(false)
   })
 
   it('CMP-9 serves a module that two campaigns share until both have ended', async () => {
@@ -52,7 +52,7 @@ describe('block access control', () => {
       await requester.submit(createCampaignSpec(1)),
     ]
     for (const id of [first, second]) {
-      await expect.poll(() => requester.report(id).volunteers.ready).toBe(1)
+      await cluster.eventually(() => requester.report(id).volunteers.ready).toBe(1)
     }
     await requester.cancel(first, 'enough')
     expect(requester.mayFetch(known.id, digestOf(EMPTY_MODULE))).toBe(true)
@@ -70,11 +70,11 @@ describe('block access control', () => {
     const output = digestOf(Uint8Array.of(1, 1, 8))
     const requesterId = cluster.requesterIdentity.id
     expect(worker.mayFetch(requesterId, output)).toBe(false)
-    await expect.poll(() => worker.status().leases[0]?.state).toBe('committed')
+    await cluster.eventually(() => worker.status().leases[0]?.state).toBe('committed')
     expect(worker.mayFetch(requesterId, output)).toBe(true)
     expect(worker.mayFetch(unknownPeer, output)).toBe(false)
     expect(worker.mayFetch(requesterId, digestOf(Uint8Array.of(1)))).toBe(false)
     await requester.cancel(id, 'enough')
-    await expect.poll(() => worker.mayFetch(requesterId, output)).toBe(false)
+    await cluster.eventually(() => worker.mayFetch(requesterId, output)).toBe(false)
   })
 })

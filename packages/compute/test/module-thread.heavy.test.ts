@@ -1,6 +1,6 @@
 import { signManifest } from '@askee/compute-protocol/manifest'
 import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
-import { digestOf, encode, systemClock } from '@askee/core'
+import { digestOf, encode } from '@askee/core'
 import { instrument } from '@askee/wasm'
 import { expect, it } from 'vitest'
 import { Cluster } from './support/cluster.ts'
@@ -53,7 +53,7 @@ it('NET-5 instrumenting a large module does not block the worker', async () => {
 
     const volunteer = await cluster.volunteer()
     const requester = await cluster.node(cluster.requesterIdentity, cluster.blocks)
-    const created = systemClock.now()
+    const created = cluster.time.now()
     const manifest = signManifest(cluster.requesterIdentity, {
       v: 1,
       requester: cluster.requesterIdentity.id,

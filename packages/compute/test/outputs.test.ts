@@ -2,22 +2,22 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
-import { type BlockStore, digestOf, systemClock } from '@askee/core'
+import { type BlockStore, digestOf } from '@askee/core'
 import { overrideMethods } from '@askee/core/testing'
-import { createBlockStore, openDatabase } from '@askee/store'
+import { createBlockStore } from '@askee/store'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { JOURNAL_MIGRATIONS } from '../../requester/src/migrations.ts'
 import { Cluster } from './support/cluster.ts'
 import { honestTask, type TaskFunction } from './support/function-executor.ts'
 import { createLargeOutputCampaign, LARGE_OUTPUT_BYTES } from './support/large-tasks.ts'
 
+const journal = 'journal.db'
+
 let cluster: Cluster
 let directory: string
-let journal: string
 beforeEach(() => {
   cluster = new Cluster()
   directory = mkdtempSync(join(tmpdir(), 'askee-outputs-'))
-  journal = join(directory, 'journal.db')
 })
 afterEach(async () => {
   await cluster.stop()
@@ -26,13 +26,13 @@ afterEach(async () => {
 
 const files = (): Promise<BlockStore> =>
   createBlockStore(
-    { clock: systemClock },
+    { clock: cluster.time },
     { directory: join(directory, 'results'), maxBytes: Number.POSITIVE_INFINITY },
   )
 
 /** Bytes of all outputs and inputs in the journal. */
 function journaled(): number {
-  const database = openDatabase(journal, JOURNAL_MIGRATIONS)
+  const database = cluster.openDatabase(journal, JOURNAL_MIGRATIONS)
   try {
     return database.prepare('SELECT coalesce(sum(length(bytes)), 0) FROM blobs').pluck().get() as number
   } finally {
@@ -78,7 +78,7 @@ describe('large outputs', () => {
     })
     await requester.wait(await requester.submit({ ...createLargeOutputCampaign(6), f: 2 }))
     expect(accused).toContain('wrong-result')
-    await expect.poll(() => Math.floor(results.size() / results.diskBytes(LARGE_OUTPUT_BYTES))).toBe(6)
+    await cluster.eventually(() => Math.floor(results.size() / results.diskBytes(LARGE_OUTPUT_BYTES))).toBe(6)
   })
 
   it("STO-2 are retried while the requester's disk is full, without blaming the workers", async () => {
@@ -106,11 +106,9 @@ describe('large outputs', () => {
 describe('an older journal with large outputs stored inline', () => {
   it('STO-2 opens with all its outputs', async () => {
     // The fixture has inline outputs: a finished campaign of three tasks, and one with five of eight tasks decided.
-    writeFileSync(
-      journal,
-      gunzipSync(readFileSync(new URL('fixtures/records-journal.db.gz', import.meta.url))),
-    )
-    const requester = await cluster.requester(journal, { results: await files() })
+    const path = join(directory, journal)
+    writeFileSync(path, gunzipSync(readFileSync(new URL('fixtures/records-journal.db.gz', import.meta.url))))
+    const requester = await cluster.requester(path, { results: await files() })
     const expected = (i: number): Uint8Array => new Uint8Array(i % 2 === 0 ? 100_000 : 100).fill(i + 1)
     const [running, finished] = requester.list()
     expect([running?.accepted, finished?.accepted]).toEqual([5, 3])

@@ -11,6 +11,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { taskCpuPercent } from '../../worker/src/task-cpu-percent.ts'
 import { Cluster, createCampaignSpec, TEST_PERMISSIONS } from './support/cluster.ts'
 import { honestTask } from './support/function-executor.ts'
+import { onVirtualTime } from './support/real-executor.ts'
 
 /** A module with one page of memory whose `run` loops forever. */
 const SPINNING_MODULE = Uint8Array.from([
@@ -76,7 +77,11 @@ describe.skipIf('missing' in binaries)('CPU limits in the native sandbox', () =>
   async function measure(cpuPercentMax: number): Promise<number> {
     if ('missing' in binaries) throw new Error(binaries.missing)
     const components = { clock: systemClock, timers: systemTimers, logger: silentLogger }
-    const native = createNativeExecutor(components, { binaries, spares: 0 })
+    const native = onVirtualTime(
+      cluster.time,
+      createNativeExecutor(components, { binaries, spares: 0 }),
+      'paced',
+    )
     await native.start()
     const running = Promise.withResolvers<RunningTaskHandle>()
     const executor: Executor = overrideMethods(native, {
@@ -87,7 +92,7 @@ describe.skipIf('missing' in binaries)('CPU limits in the native sandbox', () =>
       },
     })
     const volunteer = await cluster.volunteer(honestTask, { executor, permissions: allowing(cpuPercentMax) })
-    const requester = await cluster.requester(':memory:', { silence: 100_000, requestTimeout: 20_000 })
+    const requester = await cluster.requester()
     const spec = createCampaignSpec(1, { f: 0, module: SPINNING_MODULE, deadline: 300_000 })
     const wallTime = 280_000
     await requester.submit({ ...spec, resources: { ...spec.resources, fuel: FUEL, wallTime } })
@@ -106,8 +111,7 @@ describe.skipIf('missing' in binaries)('CPU limits in the native sandbox', () =>
     const after = await execution.usage()
     await requester.stop()
     await volunteer.worker.stop()
-    await execution.kill('measured')
-    await native.stop()
+    await cluster.time.hold(execution.kill('measured').then(() => native.stop()))
     return (after.cpuTime - before.cpuTime) / (after.wallTime - before.wallTime)
   }
 

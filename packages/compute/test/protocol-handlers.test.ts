@@ -7,13 +7,7 @@ import { overrideMethods } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
 import type { ExecutionRequest, TaskResult } from '@askee/sandbox'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import {
-  Cluster,
-  createCampaignSpec,
-  FAST_REQUESTER_OPTIONS,
-  TEST_PERMISSIONS,
-  type Volunteer,
-} from './support/cluster.ts'
+import { Cluster, createCampaignSpec, TEST_PERMISSIONS, type Volunteer } from './support/cluster.ts'
 import { EMPTY_MODULE, honestTask } from './support/function-executor.ts'
 import { signTestManifest } from './support/manifest.ts'
 import { expiringAfterChecks, getRefusalCode as refusal } from './support/refusals.ts'
@@ -30,7 +24,7 @@ async function startUnknownPeer(): Promise<{ identity: Identity; mesh: Mesh }> {
 }
 
 /** A manifest signed by `identity`, as it would be announced. */
-function manifestOf(identity: Identity, created = Date.now(), purpose = 'tests'): Uint8Array {
+function manifestOf(identity: Identity, created = cluster.time.now(), purpose = 'tests'): Uint8Array {
   return signTestManifest(identity, cluster.random, {
     module: digestOf(Uint8Array.of(1)),
     created,
@@ -82,7 +76,7 @@ describe('consent enforcement', () => {
     requester.onEvent(({ type }) => events.push(type))
     expect(worker.hasUncovered(requester.mesh.self)).toBe(false)
     const id = await requester.submit(createCampaignSpec(2))
-    await expect.poll(() => worker.hasUncovered(requester.mesh.self)).toBe(true)
+    await cluster.eventually(() => worker.hasUncovered(requester.mesh.self)).toBe(true)
     await requester.cancel(id, 'enough')
     expect(events).not.toContain('offer')
     expect(worker.status().completed).toBe(0)
@@ -93,9 +87,11 @@ describe('consent enforcement', () => {
     const { id, consent, worker } = await cluster.volunteer()
     const events: string[] = []
     requester.onEvent(({ type }) => events.push(type))
-    await requester.wait(await requester.submit(createCampaignSpec(2, { purpose: 'Tests', deadline: 400 })))
+    await requester.wait(
+      await requester.submit(createCampaignSpec(2, { purpose: 'Tests', deadline: 10_000 })),
+    )
     expect(events).not.toContain('offer')
-    const manifest = manifestOf(cluster.requesterIdentity, Date.now(), 'tests and more')
+    const manifest = manifestOf(cluster.requesterIdentity, cluster.time.now(), 'tests and more')
     const answer = await requester.mesh.request(
       id,
       COMPUTE_PROTOCOL_IDS.assign,
@@ -185,13 +181,13 @@ describe('consent enforcement', () => {
     await cluster.volunteers(2)
     const lost = lossesOf(requester, revoked)
     await requester.submit(createCampaignSpec(0, { inputs: [new Uint8Array(20_000)] }))
-    await expect.poll(() => lost).toContain('consent/expired')
+    await cluster.eventually(() => lost).toContain('consent/expired')
     expect(fetched).toEqual([digestOf(EMPTY_MODULE)])
   })
 
   it('CON-1 reveals no result after the consent has ended, and the worker is not blamed', async () => {
-    for (const heartbeatPeriod of [60, 60_000]) {
-      const requester = await cluster.requester(':memory:', { silence: 10_000 })
+    for (const heartbeatPeriod of [1000, 60_000]) {
+      const requester = await cluster.requester()
       const { gate, end } = closable()
       const revoked = await cluster.volunteer(honestTask, { init: { heartbeatPeriod }, gate })
       const goOn = Promise.withResolvers<void>()
@@ -205,7 +201,7 @@ describe('consent enforcement', () => {
         if (event.type === 'lease-lost' && event.node === revoked.id) lost.push(event.reason)
       })
       const id = await requester.submit(createCampaignSpec(1))
-      await expect.poll(() => revoked.worker.status().leases[0]?.state).toBe('committed')
+      await cluster.eventually(() => revoked.worker.status().leases[0]?.state).toBe('committed')
       end()
       goOn.resolve()
       await requester.wait(id)
@@ -219,15 +215,16 @@ describe('consent enforcement', () => {
   })
 
   it('CON-1 stops a running task when its consent ends', async () => {
-    const policy = { ...FAST_REQUESTER_OPTIONS.policy, stragglerFloor: 2000 }
-    const requester = await cluster.requester(':memory:', { policy, silence: 10_000 })
+    const requester = await cluster.requester()
     const { gate, end } = closable()
     const revoked = await cluster.volunteer(() => new Promise(() => {}), { gate })
     await cluster.volunteers(2)
     const id = await requester.submit(createCampaignSpec(1))
-    await expect.poll(() => revoked.worker.status().leases.map(({ state }) => state)).toEqual(['running'])
+    await cluster
+      .eventually(() => revoked.worker.status().leases.map(({ state }) => state))
+      .toEqual(['running'])
     end()
-    await expect.poll(() => revoked.worker.status().leases).toEqual([])
+    await cluster.eventually(() => revoked.worker.status().leases).toEqual([])
     expect(revoked.worker.status().failed).toBe(0)
     expect((await requester.wait(id)).state).toBe('finished')
   })
@@ -240,21 +237,20 @@ describe('consent enforcement', () => {
     requester.onEvent((event) => {
       if (event.type === 'offer') offers.add(event.node)
     })
-    await expect.poll(() => offers.size).toBe(2)
+    await cluster.eventually(() => offers.size).toBe(2)
     const late = await cluster.volunteer()
-    await cluster.time.sleep(300)
+    await cluster.time.sleep(10_000)
     expect(offers.has(late.id)).toBe(false)
     await gone!.worker.stop()
     await gone!.mesh.stop()
-    await expect.poll(() => offers.has(late.id)).toBe(true)
+    await cluster.eventually(() => offers.has(late.id)).toBe(true)
     expect(requester.report(id).state).toBe('running')
   })
 
   it("CMP-4 announces a campaign early when its nodes' consents end, so that they can rejoin after renewal", async () => {
     let passed = 0
-    const clock = { now: cluster.time.now, monotonic: () => cluster.time.monotonic() + passed }
-    const init = { silence: 10_000, announceLongest: 60_000, clock }
-    const requester = await cluster.requester(':memory:', init)
+    const clock = { now: () => cluster.time.now(), monotonic: () => cluster.time.monotonic() + passed }
+    const requester = await cluster.requester(':memory:', { clock })
     let announced = 0
     requester.mesh.subscribe(CAMPAIGN_TOPIC, () => announced++)
     let open: 'yes' | 'no' = 'yes'
@@ -271,13 +267,17 @@ describe('consent enforcement', () => {
     const volunteers: Volunteer[] = []
     for (let i = 0; i < 3; i++) volunteers.push(await cluster.volunteer(task, { gate }))
     const id = await requester.submit(createCampaignSpec(1))
-    await expect.poll(() => volunteers.every(({ worker }) => worker.status().leases.length === 1)).toBe(true)
+    await cluster
+      .eventually(() => volunteers.every(({ worker }) => worker.status().leases.length === 1))
+      .toBe(true)
     passed = 180_000
     const before = announced
     // The next one is due a minute later.
-    await expect.poll(() => announced).toBeGreaterThan(before)
+    await cluster.eventually(() => announced).toBeGreaterThan(before)
     open = 'no'
-    await expect.poll(() => volunteers.every(({ worker }) => worker.status().leases.length === 0)).toBe(true)
+    await cluster
+      .eventually(() => volunteers.every(({ worker }) => worker.status().leases.length === 0))
+      .toBe(true)
     open = 'yes'
     renewed = true
     expect((await requester.wait(id)).tasks[0]?.reason).toBeNull()
@@ -329,8 +329,8 @@ describe('protocol message validation', () => {
     }
     const rules = cluster.topics.get(CAMPAIGN_TOPIC)!
     const from = cluster.requesterIdentity.id
-    const soon = manifestOf(cluster.requesterIdentity, Date.now() + 240_000)
-    const far = manifestOf(cluster.requesterIdentity, Date.now() + 310_000)
+    const soon = manifestOf(cluster.requesterIdentity, cluster.time.now() + 240_000)
+    const far = manifestOf(cluster.requesterIdentity, cluster.time.now() + 310_000)
     expect(await rules.validate({ from, body: soon })).toBe('accept')
     expect(await rules.validate({ from, body: far })).toBe('ignore')
     expect(await answerTo(far, '0a'.repeat(16))).toMatchObject({ refused: [{ code: 'compute/future' }] })
@@ -358,7 +358,7 @@ describe('protocol message validation', () => {
     const id = await requester.submit(createCampaignSpec(1))
     await cluster.volunteers(1, () => new Promise(() => {}))
     await cluster.volunteers(1, () => new Promise(() => {}))
-    await expect.poll(() => volunteer.worker.status().leases[0]?.state).toBe('committed')
+    await cluster.eventually(() => volunteer.worker.status().leases[0]?.state).toBe('committed')
     const lease = volunteer.worker.status().leases[0]!.lease
     const { mesh } = await startUnknownPeer()
     const question = encode({ v: 1, campaign: id, leases: [lease] })
@@ -378,7 +378,7 @@ describe('protocol message validation', () => {
       COMPUTE_PROTOCOL_IDS.assign,
       encode({ v: 1, manifest, consent: volunteer.consent, leases }),
     )
-    await expect.poll(() => volunteer.worker.status().failed).toBe(1)
+    await cluster.eventually(() => volunteer.worker.status().failed).toBe(1)
     expect(volunteer.worker.status().completed).toBe(0)
   })
 })
@@ -389,7 +389,7 @@ describe('handling of invalid messages', () => {
     const volunteer = await cluster.volunteer(() => new Promise(() => {}))
     await cluster.volunteers(2, () => new Promise(() => {}))
     const id = await requester.submit(createCampaignSpec(1))
-    await expect.poll(() => volunteer.worker.status().leases.length).toBe(1)
+    await cluster.eventually(() => volunteer.worker.status().leases.length).toBe(1)
     const { mesh } = await startUnknownPeer()
     const bodies = [
       new Uint8Array(),
@@ -448,9 +448,10 @@ describe('handling of invalid messages', () => {
       'compute/not-registered',
     )
     const node = await cluster.volunteer()
-    await expect
-      .poll(() => refusal(node.mesh.request(to, COMPUTE_PROTOCOL_IDS.commit, commit)))
-      .not.toBe('compute/not-registered')
+    await cluster.eventually(() => requester.report(id).volunteers.ready).toBe(1)
+    expect(await refusal(node.mesh.request(to, COMPUTE_PROTOCOL_IDS.commit, commit))).not.toBe(
+      'compute/not-registered',
+    )
     const answer = decode(
       await node.mesh.request(to, COMPUTE_PROTOCOL_IDS.heartbeat, beat),
       leasesToDropSchema,
@@ -484,6 +485,6 @@ describe('handling of invalid messages', () => {
     })
     await mesh.request(volunteer.id, COMPUTE_PROTOCOL_IDS.assign, body)
     expect(volunteer.worker.status().leases).toHaveLength(1)
-    await expect.poll(() => volunteer.worker.status().leases).toEqual([])
+    await cluster.eventually(() => volunteer.worker.status().leases).toEqual([])
   })
 })

@@ -62,7 +62,7 @@ describe('a requester that asks for zero-knowledge proofs', () => {
     })
     const asking = await requester()
     const id = await asking.submit(proving())
-    await expect.poll(() => asking.list()[0]?.refused).toBe(1)
+    await cluster.eventually(() => asking.list()[0]?.refused).toBe(1)
     const honest = await volunteer(open)
     const { tasks, accused, credit } = await asking.wait(id)
     expect(tasks).toMatchObject([{ state: 'accepted', replicas: 2 }])

@@ -1,33 +1,19 @@
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { verifyManifest } from '@askee/compute-protocol/manifest'
 import type { Digest } from '@askee/core'
-import { openDatabase } from '@askee/store'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { CampaignReport, CampaignSpec } from '../../requester/src/api.ts'
 import { JOURNAL_MIGRATIONS } from '../../requester/src/migrations.ts'
 import { deriveManifestNonce } from '../../requester/src/submit.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
-import { createCheatingTask, honestTask, type TaskFunction } from './support/function-executor.ts'
+import { createCheatingTask, honestTask } from './support/function-executor.ts'
 
 let cluster: Cluster
-let directory: string
-beforeEach(async () => {
+beforeEach(() => {
   cluster = new Cluster()
-  directory = await mkdtemp(join(tmpdir(), 'askee-compute-'))
 })
-afterEach(async () => {
-  await cluster.stop()
-  await rm(directory, { recursive: true })
-})
+afterEach(() => cluster.stop())
 
 const ADAPTIVE: Partial<CampaignSpec> = { assurance: 'adaptive', provisional: 1000 }
-
-const unhurried: TaskFunction = async (request) => {
-  await new Promise((resolve) => setTimeout(resolve, 10))
-  return honestTask(request)
-}
 
 function expectRight({ tasks }: CampaignReport, { inputs }: CampaignSpec): void {
   const outputs = tasks.map(({ result }) => [...(result?.output ?? [])])
@@ -40,15 +26,15 @@ function replicasOf({ tasks }: CampaignReport): number {
 
 describe('a requester with adaptive replication', () => {
   it('CMP-5 replicates fewer tasks as its volunteers earn trust, across restarts', async () => {
-    const journal = join(directory, 'journal.db')
-    await cluster.volunteers(4, unhurried)
+    const journal = 'journal.db'
+    await cluster.volunteers(4)
     const spec = createCampaignSpec(60, ADAPTIVE)
     let requester = await cluster.requester(journal)
     const first = await requester.wait(await requester.submit(spec))
     expectRight(first, spec)
     const id = await requester.submit(spec)
     // Some results are still unreplicated when it stops.
-    await expect.poll(() => requester.list()[0]?.provisional, { interval: 2 }).toBeGreaterThan(2)
+    await cluster.eventually(() => requester.list()[0]?.provisional).toBeGreaterThan(2)
     const known = requester.report(id).tasks.filter(({ provisional }) => provisional)
     expect(known.map(({ result }) => result)).toEqual(known.map(() => null))
     await requester.stop()
@@ -66,12 +52,12 @@ describe('a requester with adaptive replication', () => {
   })
 
   it('CMP-5 recomputes the unreplicated results of a node that is caught cheating', async () => {
-    await cluster.volunteers(4, unhurried)
+    await cluster.volunteers(4)
     let answers = 0
     const lie = createCheatingTask(3)
     const turncoat = await cluster.volunteer(async (request) => {
       const isTrue = ++answers <= 40
-      const answer = await unhurried(request)
+      const answer = await honestTask(request)
       return isTrue ? answer : lie(request)
     })
     const requester = await cluster.requester()
@@ -82,11 +68,11 @@ describe('a requester with adaptive replication', () => {
   })
 
   it("CMP-5 derives the manifest's nonce from the spot-check secret without needing a newer manifest version", async () => {
-    const journal = join(directory, 'journal.db')
+    const journal = 'journal.db'
     const requester = await cluster.requester(journal)
     await requester.submit(createCampaignSpec(1, ADAPTIVE))
     await requester.stop()
-    const database = openDatabase(journal, JOURNAL_MIGRATIONS)
+    const database = cluster.openDatabase(journal, JOURNAL_MIGRATIONS)
     const row = database.prepare('SELECT manifest, config FROM campaigns').get()
     const { manifest, config } = row as { manifest: Uint8Array; config: string }
     database.close()

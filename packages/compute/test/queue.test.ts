@@ -8,7 +8,6 @@ import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import { honestTask, neverEndingTask } from './support/function-executor.ts'
 
 const TASKS = 30
-const POLL = { timeout: 20_000 }
 
 let cluster: Cluster
 beforeEach(() => {
@@ -38,18 +37,18 @@ async function startBufferedCampaign() {
   const leasesOf = (id: string): number =>
     worker.status().leases.filter(({ campaign }) => campaign === id).length
   const id = await requester.submit(tagged(0, TASKS))
-  await expect.poll(() => requester.list()[0]?.accepted, POLL).toBe(3)
-  await expect.poll(() => leasesOf(id), POLL).toBeGreaterThan(3)
+  await cluster.eventually(() => requester.list()[0]?.accepted).toBe(3)
+  await cluster.eventually(() => leasesOf(id)).toBeGreaterThan(3)
   return { requester, mesh, id, started, proceed, leasesOf }
 }
 
 it('CMP-14 takes back the buffered tasks of a held campaign, and computes each task once', async () => {
   const { requester, id, started, proceed, leasesOf } = await startBufferedCampaign()
   const running = () => requester.report(id).tasks.filter(({ state }) => state === 'running')
-  await expect.poll(running, POLL).toHaveLength(1)
+  await cluster.eventually(running).toHaveLength(1)
   await requester.schedule(id, { held: true })
-  await expect.poll(() => leasesOf(id), POLL).toBe(1)
-  await expect.poll(running, POLL).toHaveLength(1)
+  await cluster.eventually(() => leasesOf(id)).toBe(1)
+  await cluster.eventually(running).toHaveLength(1)
   proceed()
   await requester.wait(await requester.submit(tagged(1, 3, -1)))
   expect(started).toEqual([0, 0, 0, 0, 1, 1, 1])
@@ -61,12 +60,12 @@ it('CMP-14 takes back the buffered tasks of a held campaign, and computes each t
 it.each([1, -1])('CMP-14 orders buffered tasks by a priority that was changed to %i', async (priority) => {
   const { requester, mesh, id, started, proceed, leasesOf } = await startBufferedCampaign()
   const other = await requester.submit(tagged(1, 2, -priority))
-  await expect.poll(() => leasesOf(other), POLL).toBe(2)
+  await cluster.eventually(() => leasesOf(other)).toBe(2)
   await requester.schedule(other, { priority })
   const { mock } = vi.spyOn(mesh, 'request')
   const heartbeats = () =>
     mock.calls.filter(([, protocol]) => protocol === COMPUTE_PROTOCOL_IDS.bufferedHeartbeat)
-  await expect.poll(() => heartbeats().length, POLL).toBeGreaterThan(1)
+  await cluster.eventually(() => heartbeats().length).toBeGreaterThan(1)
   proceed()
   await Promise.all([requester.wait(id), requester.wait(other)])
   expect(started.slice(4, 6)).toEqual(priority > 0 ? [1, 1] : [0, 0])
@@ -104,12 +103,12 @@ it('CMP-13 reports lost progress and failed checkpoints, but no failed task', as
   const requester = await cluster.requester()
   const { mesh, worker } = await cluster.volunteer(neverEndingTask)
   const campaign = await requester.submit(tagged(0, 1))
-  await expect.poll(() => worker.status().leases, POLL).toHaveLength(1)
+  await cluster.eventually(() => worker.status().leases).toHaveLength(1)
   for (const kind of ['progress-lost', 'checkpoint-failed']) {
     const report = { v: 1, campaign, task: 0, kind, code: 'consent/storage', cpuTime: 1e9 }
     await mesh.request(requester.mesh.self, COMPUTE_PROTOCOL_IDS.lostWork, encode(report))
   }
   const lost = { replicas: 1, cpuTimeMs: 60_000, checkpoints: 1, checkpointCode: 'consent/storage' }
-  await expect.poll(() => requester.list()[0]?.lost, POLL).toEqual(lost)
+  await cluster.eventually(() => requester.list()[0]?.lost).toEqual(lost)
   expect(requester.list()[0]).not.toHaveProperty('failure')
 })

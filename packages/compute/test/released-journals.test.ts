@@ -51,13 +51,7 @@ it.each(RELEASES)(
       path,
       gunzipSync(readFileSync(new URL(`fixtures/journal-${commit}.db.gz`, import.meta.url))),
     )
-    const { now } = Date
-    const age = now() - stoppedAt
-    Date.now = () => now() - age
-    onTestFinished(() => {
-      Date.now = now
-    })
-    const cluster = new Cluster()
+    const cluster = new Cluster({ start: stoppedAt })
     onTestFinished(() => cluster.stop())
     await cluster.blocks.put(EMPTY_MODULE)
     const requester = await cluster.requester(path, {

@@ -29,6 +29,6 @@ it('CMP-1 refuses a module that was admitted earlier and has been evicted since'
   const requester = await cluster.requester()
   const request = { ...createCampaignSpec(1), module: await cluster.blocks.put(EMPTY_MODULE) }
   await requester.cancel(await requester.submit(request), 'a test')
-  await expect.poll(() => cluster.blocks.remove(request.module)).toBe('removed')
+  await cluster.eventually(() => cluster.blocks.remove(request.module)).toBe('removed')
   await expect(requester.submit(request)).rejects.toThrow('no longer stored')
 })

@@ -3,51 +3,27 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { leasesToDropSchema } from '@askee/compute-protocol/messages'
 import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
-import { decode, digestOf, encode, type Fuel, type Mesh, systemClock } from '@askee/core'
-import { overrideMethods } from '@askee/core/testing'
-import { createBlockStore, openDatabase } from '@askee/store'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import type { RequesterInit } from '../../requester/src/init.ts'
+import { decode, digestOf, encode, type Fuel, type Mesh } from '@askee/core'
+import { overrideMethods, VirtualTime } from '@askee/core/testing'
+import { createBlockStore } from '@askee/store'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import { JOURNAL_MIGRATIONS } from '../../requester/src/migrations.ts'
-import { Cluster, createCampaignSpec, FAST_REQUESTER_OPTIONS, type Volunteer } from './support/cluster.ts'
-import {
-  createCheatingTask,
-  EMPTY_MODULE,
-  honestTask,
-  type TaskFunction,
-} from './support/function-executor.ts'
+import { Cluster, createCampaignSpec, type Volunteer } from './support/cluster.ts'
+import { createCheatingTask, EMPTY_MODULE } from './support/function-executor.ts'
 
 let cluster: Cluster
-let directory: string
-beforeEach(async () => {
+beforeEach(() => {
   cluster = new Cluster()
-  directory = await mkdtemp(join(tmpdir(), 'askee-compute-'))
 })
-afterEach(async () => {
-  await cluster.stop()
-  await rm(directory, { recursive: true })
-})
-
-const unhurried: TaskFunction = async (request) => {
-  await new Promise((resolve) => setTimeout(resolve, 15))
-  return honestTask(request)
-}
-
-/** Longer timeouts, because a busy machine stalls processes for longer than in-memory tests usually wait. */
-const LONG_TIMEOUTS: Partial<RequesterInit> = {
-  silence: 5000,
-  disconnectGrace: 2000,
-  requestTimeout: 5000,
-  policy: { ...FAST_REQUESTER_OPTIONS.policy, revealTimeout: 10_000 },
-}
+afterEach(() => cluster.stop())
 
 describe('a restarted requester', () => {
   it('CMP-2 finishes its campaign without losing a result or accepting one twice', async () => {
-    const journal = join(directory, 'journal.db')
-    await cluster.volunteers(4, unhurried)
+    const journal = 'journal.db'
+    await cluster.volunteers(4)
     const accepted = new Map<string, number>()
     const spec = createCampaignSpec(40)
-    let requester = await cluster.requester(journal, LONG_TIMEOUTS)
+    let requester = await cluster.requester(journal)
     let id: Awaited<ReturnType<typeof requester.submit>> | undefined
     for (let life = 0; life < 4; life++) {
       requester.onEvent((event) => {
@@ -55,7 +31,7 @@ describe('a restarted requester', () => {
       })
       id ??= await requester.submit(spec)
       const target = (life + 1) * 8
-      await expect.poll(() => accepted.size, { interval: 5 }).toBeGreaterThanOrEqual(target)
+      await cluster.eventually(() => accepted.size).toBeGreaterThanOrEqual(target)
       // A requester that stops during a journal sync emits no events for the results in that batch.
       for (const [index, { state }] of requester.report(id).tasks.entries()) {
         const task = `${id}/${index}`
@@ -64,7 +40,7 @@ describe('a restarted requester', () => {
       const before = accepted.size
       await requester.stop()
       await requester.mesh.stop()
-      requester = await cluster.requester(journal, LONG_TIMEOUTS)
+      requester = await cluster.requester(journal)
       const kept = requester.report(id).tasks.filter(({ state }) => state === 'accepted')
       expect(kept.length).toBeGreaterThanOrEqual(before)
     }
@@ -84,7 +60,7 @@ describe('a restarted requester', () => {
   })
 
   it('CMP-4 does not blame workers for leases that were journaled but never sent', async () => {
-    const journal = join(directory, 'journal.db')
+    const journal = 'journal.db'
     await cluster.volunteers(3)
     const deaf = (mesh: Mesh): Mesh =>
       overrideMethods(mesh, {
@@ -99,7 +75,7 @@ describe('a restarted requester', () => {
       if (type === 'assigned') assigned++
     })
     const id = await requester.submit(createCampaignSpec(1))
-    await expect.poll(() => assigned).toBe(3)
+    await cluster.eventually(() => assigned).toBe(3)
     await requester.stop()
     await requester.mesh.stop()
     requester = await cluster.requester(journal)
@@ -108,18 +84,19 @@ describe('a restarted requester', () => {
       if (event.type === 'lease-lost') lost.add(event.reason)
     })
     expect((await requester.wait(id)).tasks[0]?.state).toBe('accepted')
-    expect(lost).toEqual(new Set(['undelivered']))
+    // A worker without leases sends no heartbeats, so it first counts as away, which is not blamed either.
+    expect(lost).toEqual(new Set(['interrupted', 'undelivered']))
   })
 
   it("CMP-2 keeps a finished campaign's report and evidence, and its nodes' reputations", async () => {
-    const journal = join(directory, 'journal.db')
+    const journal = 'journal.db'
     await cluster.volunteers(4)
     const liar = await cluster.volunteer(createCheatingTask(3))
     let requester = await cluster.requester(journal)
     const id = await requester.submit(createCampaignSpec(12))
     const report = await requester.wait(id)
-    const database = openDatabase(journal, JOURNAL_MIGRATIONS)
-    await expect.poll(() => database.prepare('SELECT tidy FROM campaigns').pluck().get()).toBe(1)
+    const database = cluster.openDatabase(journal, JOURNAL_MIGRATIONS)
+    await cluster.eventually(() => database.prepare('SELECT tidy FROM campaigns').pluck().get()).toBe(1)
     await requester.stop()
     await requester.mesh.stop()
     expect(database.prepare('SELECT agreed FROM conduct WHERE node = ?').get(liar.id)).toEqual({ agreed: 0 })
@@ -130,7 +107,7 @@ describe('a restarted requester', () => {
   })
 
   it('CMP-10 uses only nodes that proved reliable in earlier campaigns when a minimum reputation is set', async () => {
-    const requester = await cluster.requester(join(directory, 'journal.db'))
+    const requester = await cluster.requester('journal.db')
     const known = await cluster.volunteers(3)
     await requester.wait(await requester.submit(createCampaignSpec(30)))
     const newcomers = await cluster.volunteers(3)
@@ -148,8 +125,10 @@ describe('a restarted requester', () => {
 describe('submitting a campaign', () => {
   it('CMP-9 pins its module and all inputs until it ends, or fails without pinning any', async () => {
     const maxBytes = 2_000_000
-    const blocks = await createBlockStore({ clock: systemClock }, { directory, maxBytes })
-    cluster = new Cluster(blocks)
+    const directory = await mkdtemp(join(tmpdir(), 'askee-compute-'))
+    onTestFinished(() => rm(directory, { recursive: true }))
+    const blocks = await createBlockStore({ clock: new VirtualTime() }, { directory, maxBytes })
+    cluster = new Cluster({ blocks })
     const requester = await cluster.requester()
     const inputs = (count: number): Uint8Array[] =>
       Array.from({ length: count }, (_, i) => cluster.random.bytes(200_000 + i))
@@ -195,14 +174,14 @@ describe('submitting a campaign', () => {
 
 describe('a finished campaign', () => {
   it('NET-5 ignores late messages after its temporary data has been deleted', async () => {
-    const journal = join(directory, 'journal.db')
+    const journal = 'journal.db'
     const requester = await cluster.requester(journal)
     const [volunteer] = await cluster.volunteers(3)
     const id = await requester.submit(createCampaignSpec(2))
     const { tasks } = await requester.wait(id)
-    const database = openDatabase(journal, JOURNAL_MIGRATIONS)
+    const database = cluster.openDatabase(journal, JOURNAL_MIGRATIONS)
     const query = (sql: string): unknown[] => database.prepare(sql).pluck().all()
-    await expect.poll(() => query('SELECT tidy FROM campaigns')).toEqual([1])
+    await cluster.eventually(() => query('SELECT tidy FROM campaigns')).toEqual([1])
     const outputs = tasks.map(({ result }) => digestOf(result?.output as Uint8Array))
     expect(query('SELECT digest FROM blobs ORDER BY digest')).toEqual([...new Set(outputs)].sort())
     expect(query("SELECT digest FROM documents WHERE kind = 'commitment'")).toEqual([])
@@ -212,21 +191,21 @@ describe('a finished campaign', () => {
     const to = cluster.requesterIdentity.id
     const answer = await (volunteer as Volunteer).mesh.request(to, COMPUTE_PROTOCOL_IDS.commit, body)
     expect(decode(answer, leasesToDropSchema, 1000).drop).toEqual([lease])
-    await new Promise((resolve) => setTimeout(resolve, 50))
+    await cluster.time.sleep(1000)
     expect(query('SELECT value FROM records')).toEqual(records)
     database.close()
   })
 
   it('STO-2 is cleaned up at the next start if the agent was killed before the cleanup', async () => {
-    const journal = join(directory, 'journal.db')
+    const journal = 'journal.db'
     const id = 'ca'.repeat(32)
     const requester = await cluster.requester(journal)
     await cluster.volunteers(3)
     const finished = await requester.submit(createCampaignSpec(2))
     const report = await requester.wait(finished)
-    const database = openDatabase(journal, JOURNAL_MIGRATIONS)
+    const database = cluster.openDatabase(journal, JOURNAL_MIGRATIONS)
     const tidy = () => database.prepare('SELECT tidy FROM campaigns').pluck().all()
-    await expect.poll(tidy).toEqual([1])
+    await cluster.eventually(tidy).toEqual([1])
     await requester.stop()
     database.exec('UPDATE campaigns SET tidy = 0')
     const put = database.prepare('INSERT INTO blobs (campaign, digest, bytes) VALUES (?, ?, ?)')
@@ -234,7 +213,7 @@ describe('a finished campaign', () => {
     // A blob of a campaign that was only partly written when its agent was killed.
     put.run(id, 'another', Buffer.from('input'))
     await requester.start()
-    await expect.poll(tidy).toEqual([1])
+    await cluster.eventually(tidy).toEqual([1])
     expect(database.prepare("SELECT digest FROM blobs WHERE bytes = CAST('input' AS BLOB)").all()).toEqual([])
     expect(requester.report(finished)).toEqual(report)
     database.close()

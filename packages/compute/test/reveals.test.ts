@@ -5,13 +5,11 @@ import { AskeeError, digestOf, type Fuel, type LeaseId, type Mesh, type NodeId }
 import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { CampaignSpec } from '../../requester/src/api.ts'
+import { DEFAULT_COORDINATOR_POLICY } from '../../requester/src/coordinator/state.ts'
 import { buildRevealResponse } from '../../worker/src/reveal.ts'
-import { Cluster, FAST_REQUESTER_OPTIONS } from './support/cluster.ts'
+import { Cluster } from './support/cluster.ts'
 import { honestTask, neverEndingTask } from './support/function-executor.ts'
 import { createLargeOutputCampaign, LARGE_OUTPUT_BYTES } from './support/large-tasks.ts'
-
-/** Reveal timeout in milliseconds. */
-const REVEAL_TIMEOUT = 1500
 
 let cluster: Cluster
 beforeEach(() => {
@@ -25,12 +23,7 @@ async function run(
   wrap: (mesh: Mesh) => Mesh,
   more: Partial<CampaignSpec> = {},
 ): Promise<string[]> {
-  const policy = { ...FAST_REQUESTER_OPTIONS.policy, revealTimeout: REVEAL_TIMEOUT }
-  const requester = await cluster.requester(
-    ':memory:',
-    { policy, silence: 10_000, requestTimeout: 5000 },
-    wrap,
-  )
+  const requester = await cluster.requester(':memory:', {}, wrap)
   await cluster.volunteers(3)
   const lost: string[] = []
   requester.onEvent((event) => {
@@ -58,7 +51,7 @@ describe('large outputs', () => {
           running.set(node, (running.get(node) ?? 0) + 1)
           peak = Math.max(peak, running.get(node) ?? 0)
           await cluster.time
-            .sleep(REVEAL_TIMEOUT / 5, options?.signal)
+            .sleep(DEFAULT_COORDINATOR_POLICY.revealTimeout / 5, options?.signal)
             .finally(() => running.set(node, (running.get(node) ?? 0) - 1))
           return mesh.getBlock(digest, options)
         },
@@ -160,13 +153,13 @@ describe('large outputs', () => {
     await cluster.volunteer(neverEndingTask)
     const id = await requester.submit(createLargeOutputCampaign(2))
     const output = digestOf(new Uint8Array(LARGE_OUTPUT_BYTES).fill(1))
-    await expect.poll(() => blocks.has(output)).toBe(true)
+    await cluster.eventually(() => blocks.has(output)).toBe(true)
     for (let i = 0; i < 10; i++) await blocks.put(new Uint8Array(60_000).fill(i + 50))
     expect(await blocks.has(output)).toBe(true)
     expect(other.worker.status().completed).toBe(0)
     await requester.cancel(id, 'enough')
-    await expect
-      .poll(async () => {
+    await cluster
+      .eventually(async () => {
         for (let i = 0; i < 10; i++) await blocks.put(new Uint8Array(60_000).fill(i + 50))
         return blocks.has(output)
       })
@@ -183,7 +176,7 @@ describe('large outputs', () => {
         budget.use(bytes, async () => {
           held += Math.min(bytes, 100)
           peak = Math.max(peak, held)
-          await new Promise((resolve) => setTimeout(resolve, 5))
+          await cluster.time.sleep(5)
           held -= Math.min(bytes, 100)
         }),
       ),

@@ -17,8 +17,8 @@ describe('revoking a consent', () => {
     const requester = await cluster.requester()
     const volunteer = await cluster.volunteer(() => new Promise(() => {}), { init: { slots: 2 } })
     await requester.submit(createCampaignSpec(4))
-    await expect
-      .poll(() => volunteer.worker.status().leases.filter(({ state }) => state === 'running').length)
+    await cluster
+      .eventually(() => volunteer.worker.status().leases.filter(({ state }) => state === 'running').length)
       .toBe(2)
     const { tokens } = volunteer.registry.show(volunteer.consent)
     volunteer.registry.revoke(volunteer.consent, 'a test')
@@ -30,7 +30,7 @@ describe('revoking a consent', () => {
   })
 
   it('CON-5 makes the requester reassign the work without a penalty', async () => {
-    const requester = await cluster.requester(':memory:', { silence: 10_000 })
+    const requester = await cluster.requester()
     const lost: { node: string; reason: string }[] = []
     const offers: string[] = []
     requester.onEvent((event) => {
@@ -40,7 +40,7 @@ describe('revoking a consent', () => {
     const stuck = await cluster.volunteer(() => new Promise(() => {}))
     await cluster.volunteers(3)
     const id = await requester.submit(createCampaignSpec(6))
-    await expect.poll(() => stuck.worker.status().leases.length).toBeGreaterThan(0)
+    await cluster.eventually(() => stuck.worker.status().leases.length).toBeGreaterThan(0)
     stuck.registry.revoke(stuck.consent, 'a test')
     const report = await requester.wait(id)
     expect(report.state).toBe('finished')
@@ -48,31 +48,31 @@ describe('revoking a consent', () => {
     const reasons = lost.filter(({ node }) => node === stuck.id).map(({ reason }) => reason)
     expect(reasons.length).toBeGreaterThan(0)
     expect(new Set(reasons)).toEqual(new Set(['consent/revoked']))
-    await expect
-      .poll(() => stuck.registry.history.entries(stuck.consent).map(({ act }) => act))
+    await cluster
+      .eventually(() => stuck.registry.history.entries(stuck.consent).map(({ act }) => act))
       .toContain('told')
   })
 
   it('CON-5 makes the requester reassign the work even if the worker has stopped', async () => {
-    const requester = await cluster.requester(':memory:', { silence: 30_000 })
+    const requester = await cluster.requester()
     const lost: string[] = []
     requester.onEvent((event) => {
       if (event.type === 'lease-lost') lost.push(event.reason)
     })
     const mute = await cluster.volunteer(() => new Promise(() => {}))
     void requester.submit(createCampaignSpec(1)).catch(() => undefined)
-    await expect.poll(() => mute.worker.status().leases.length).toBe(1)
+    await cluster.eventually(() => mute.worker.status().leases.length).toBe(1)
     await mute.worker.stop()
     mute.registry.revoke(mute.consent, 'a test')
-    await expect.poll(() => lost).toEqual(['consent/revoked'])
+    await cluster.eventually(() => lost).toEqual(['consent/revoked'])
   })
 
   it('CON-5 makes the requester refuse later offers that carry the revoked token', async () => {
     const requester = await cluster.requester()
     const volunteer = await cluster.volunteer()
     volunteer.registry.revoke(volunteer.consent, 'a test')
-    await expect
-      .poll(() => volunteer.registry.history.entries(volunteer.consent).map(({ act }) => act))
+    await cluster
+      .eventually(() => volunteer.registry.history.entries(volunteer.consent).map(({ act }) => act))
       .toContain('told')
     const offer = {
       v: 1,
@@ -92,7 +92,7 @@ describe('revoking a consent', () => {
     await cluster.volunteer(() => new Promise(() => {}))
     await cluster.volunteer(() => new Promise(() => {}))
     void requester.submit(createLargeOutputCampaign(2))
-    await expect.poll(() => volunteer.worker.status().completed).toBe(2)
+    await cluster.eventually(() => volunteer.worker.status().completed).toBe(2)
     expect(blocks.size()).toBeGreaterThan(100)
     const { tokens } = volunteer.registry.revoke(volunteer.consent, 'a test')
     await volunteer.worker.untilStopped(tokens)
@@ -129,14 +129,14 @@ describe('revoking a consent', () => {
     volunteer.holdings.note(tokens[0] as string, late)
     proceed.resolve()
     await volunteer.worker.untilStopped(tokens)
-    await expect.poll(() => blocks.size()).toBe(0)
+    await cluster.eventually(() => blocks.size()).toBe(0)
   })
 
   it('CON-1 prevents an offer that was still waiting for its random delay', async () => {
     const requester = await cluster.requester()
     const offers: string[] = []
     requester.onEvent(({ type }) => offers.push(type))
-    const volunteer = await cluster.volunteer(honestTask, { init: { offerJitter: 300 } })
+    const volunteer = await cluster.volunteer()
     let isCovered = false
     const { covering } = volunteer.registry
     volunteer.registry.covering = (question) => {
@@ -144,13 +144,13 @@ describe('revoking a consent', () => {
       // The offer is about to be delayed.
       if (found !== undefined && !isCovered) {
         isCovered = true
-        setImmediate(() => volunteer.registry.suspend(volunteer.consent, 'a test'))
+        cluster.time.after(0, () => volunteer.registry.suspend(volunteer.consent, 'a test'))
       }
       return found
     }
-    void requester.submit(createCampaignSpec(1, { deadline: 1500 })).catch(() => undefined)
-    await expect.poll(() => isCovered).toBe(true)
-    await cluster.time.sleep(600)
+    void requester.submit(createCampaignSpec(1)).catch(() => undefined)
+    await cluster.eventually(() => isCovered).toBe(true)
+    await cluster.time.sleep(10_000)
     expect(offers).not.toContain('offer')
   })
 })

@@ -1,6 +1,3 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { type Fuel, silentLogger, systemClock, systemTimers } from '@askee/core'
 import { overrideMethods } from '@askee/core/testing'
 import {
@@ -12,8 +9,8 @@ import {
 import { instrument } from '@askee/wasm'
 import { loadModule } from '@askee/workloads'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { openLedger } from '../../worker/src/ledger.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
+import { onVirtualTime } from './support/real-executor.ts'
 
 const MIB = 1024 * 1024
 const RESOURCES = {
@@ -28,19 +25,16 @@ const INPUT = new Uint8Array(new BigUint64Array([0n, 480_000_000n]).buffer)
 const SPEC = { inputs: [INPUT], resources: RESOURCES, deadline: 500_000 }
 
 let cluster: Cluster
-let directory: string
 let executor: Executor
 beforeEach(async () => {
   cluster = new Cluster()
-  directory = mkdtempSync(join(tmpdir(), 'askee-saved-'))
   const components = { clock: systemClock, timers: systemTimers, logger: silentLogger }
-  executor = createPortableExecutor(components, { niceness: 0 })
+  executor = onVirtualTime(cluster.time, createPortableExecutor(components, { niceness: 0 }), 'paced')
   await executor.start()
 })
 afterEach(async () => {
   await cluster.stop()
   await executor.stop()
-  rmSync(directory, { recursive: true })
 })
 
 /** Wraps the executor to record the requests that it receives. */
@@ -64,15 +58,15 @@ describe('stepwise tasks', () => {
     const module = await loadModule('twin-primes')
     const expected = await undisturbed(module)
     const { executor: own, requests } = watched()
-    const journal = join(directory, 'ledger.db')
-    const requester = await cluster.requester(':memory:', { silence: 5000 })
+    const journal = 'ledger.db'
+    const requester = await cluster.requester()
     const { worker } = await cluster.volunteer(undefined, {
       executor: own,
       init: { journal, checkpointPeriod: 150 },
     })
     const id = await requester.submit(createCampaignSpec(0, { module, f: 0, ...SPEC }))
     // The second run resumes from the first one's checkpoint, which is on disk by then.
-    await expect.poll(() => requests.length).toBeGreaterThanOrEqual(2)
+    await cluster.eventually(() => requests.length).toBeGreaterThanOrEqual(2)
     await worker.stop()
     const before = requests.length
     await worker.start()
@@ -81,7 +75,7 @@ describe('stepwise tasks', () => {
     expect(tasks[0]).toMatchObject({ state: 'accepted', replicas: 1 })
     expect({ kind: 'completed', result: tasks[0]?.result }).toEqual(expected)
     await worker.stop()
-    const ledger = openLedger(journal)
+    const ledger = cluster.openLedger(journal)
     expect(ledger.savedTasks()).toEqual([])
     ledger.close()
   })
@@ -90,7 +84,7 @@ describe('stepwise tasks', () => {
     const module = await loadModule('twin-primes')
     const expected = await undisturbed(module)
     const fetched: string[] = []
-    const requester = await cluster.requester(':memory:', { silence: 1000 }, (mesh) =>
+    const requester = await cluster.requester(':memory:', {}, (mesh) =>
       overrideMethods(mesh, {
         getBlock: async (digest, options) => {
           const bytes = await mesh.getBlock(digest, options)
@@ -104,7 +98,7 @@ describe('stepwise tasks', () => {
       init: { checkpointPeriod: 50 },
     })
     const id = await requester.submit(createCampaignSpec(0, { module, f: 0, ...SPEC }))
-    await expect.poll(() => fetched.length).toBeGreaterThan(0)
+    await cluster.eventually(() => fetched.length).toBeGreaterThan(0)
     await first.worker.stop()
     await first.mesh.stop()
     const { executor: other, requests } = watched()

@@ -1,6 +1,3 @@
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { signImageAccessTicket } from '@askee/compute-protocol/image-sources'
 import { requiredFeatures, verifyManifest } from '@askee/compute-protocol/manifest'
 import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
@@ -31,7 +28,6 @@ const IMAGE = Buffer.alloc((CHUNKS - 1) * MIB + 5, 'eleven byte')
 for (let i = 0; i < CHUNKS; i++) IMAGE[i * MIB] = i
 /** A byte range that crosses a chunk boundary. */
 const [START, END] = [3 * MIB - 10, 3 * MIB + 10]
-const WAIT = { timeout: 60_000 }
 
 let cluster: Cluster
 beforeEach(() => {
@@ -158,8 +154,7 @@ describe('sending shared data', () => {
   })
 
   it('CMP-11 resumes an interrupted download after the requester restarts', async () => {
-    const directory = mkdtempSync(join(tmpdir(), 'askee-shared-'))
-    const journal = join(directory, 'journal.db')
+    const journal = 'journal.db'
     let [requester, isBroken] = [await cluster.requester(journal), true]
     const cut = Promise.withResolvers<void>()
     const before = async (_: NodeId, count: number): Promise<void> => {
@@ -178,8 +173,6 @@ describe('sending shared data', () => {
     isBroken = false
     expect(await outputsOf(requester, id)).toEqual([IMAGE.subarray(START, END)])
     expect(one.downloads).toHaveLength(CHUNKS)
-    await cluster.stop()
-    rmSync(directory, { recursive: true })
   })
 
   it.each(['serves', 'fails'])(
@@ -190,7 +183,7 @@ describe('sending shared data', () => {
       const task: TaskFunction = (request) => finish.promise.then(() => readRange(request))
       const first = await volunteer({ task })
       const id = await requester.submit(createCampaignSpec(40, { shared: await store(), f: 0 }))
-      await vi.waitFor(() => expect(first.downloads).toHaveLength(CHUNKS), WAIT)
+      await cluster.eventually(() => first.downloads).toHaveLength(CHUNKS)
       // The requester sends nothing until the other volunteer has been asked.
       const asked = Promise.withResolvers<void>()
       const before = async (from: NodeId): Promise<void> => {
@@ -199,7 +192,7 @@ describe('sending shared data', () => {
         if (peer === 'fails') throw new AskeeError('mesh/not-found', 'other bytes')
       }
       const second = await volunteer({ before })
-      await vi.waitFor(() => expect(second.downloads).toHaveLength(CHUNKS), WAIT)
+      await cluster.eventually(() => second.downloads).toHaveLength(CHUNKS)
       const fromPeer = second.downloads.filter(({ from }) => from === first.id)
       expect(fromPeer.length >= 4).toBe(peer === 'serves')
       const [{ digest }] = second.downloads as [{ digest: Digest; from: NodeId }]
@@ -221,7 +214,7 @@ describe('sending shared data', () => {
     await requester.wait(campaign)
     const other = createIdentity(cluster.random)
     const mesh = await cluster.node(other)
-    const valid = { campaign, node: other.id, expires: Date.now() + 60_000 }
+    const valid = { campaign, node: other.id, expires: cluster.time.now() + 60_000 }
     const ask = (ticket: Uint8Array) =>
       mesh.request(one.id, COMPUTE_PROTOCOL_IDS.chunks, encode({ v: 1, ticket }))
     const digest = one.downloads[0]?.digest as Digest
@@ -259,7 +252,7 @@ describe('cached shared data', () => {
         digest === digests[lost] && asked.push(digest) ? undefined : get(digest)
       const task = vi.fn(readRange)
       await volunteer({ task, stored })
-      await vi.waitFor(() => expect(asked.length).toBeGreaterThan(1), WAIT)
+      await cluster.eventually(() => asked.length).toBeGreaterThan(1)
       expect(task).not.toHaveBeenCalled()
       blocks.get = get
       expect(await outputsOf(requester, id)).toEqual([IMAGE.subarray(START, END)])
@@ -283,7 +276,7 @@ describe('cached shared data', () => {
       expect(one.blocks.size()).toBeLessThanOrEqual(20e6)
     }
     await requester.submit(createCampaignSpec(1, { shared: await store(Buffer.alloc(21e6, 'other')), f: 0 }))
-    await vi.waitFor(() => expect(requester.list()[0]?.volunteers.cramped).toBe(1), WAIT)
+    await cluster.eventually(() => requester.list()[0]?.volunteers.cramped).toBe(1)
     expect(one.downloads).toHaveLength(2 * CHUNKS)
   })
 })

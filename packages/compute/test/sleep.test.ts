@@ -1,9 +1,10 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { resolveRequesterInit } from '../../requester/src/init.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import { honestTask, type TaskFunction } from './support/function-executor.ts'
 
 /** How long a reconnected node has to report its leases. */
-const SILENCE = 2000
+const SILENCE = resolveRequesterInit({ journal: ':memory:' }).silence
 /** Duration of the simulated sleep: longer than both `SILENCE` and the disconnect grace period. */
 const SLEEP = 1.5 * SILENCE
 const MINUTE = 60_000
@@ -16,7 +17,7 @@ afterEach(() => cluster.stop())
 
 describe('a campaign with sleeping machines or skewed clocks', () => {
   it('CMP-4 waits for its only volunteer during a long disconnection', async () => {
-    const requester = await cluster.requester(':memory:', { silence: SILENCE })
+    const requester = await cluster.requester()
     const wake = Promise.withResolvers<void>()
     const task: TaskFunction = async (request) => {
       await wake.promise
@@ -29,10 +30,10 @@ describe('a campaign with sleeping machines or skewed clocks', () => {
     })
     const id = await requester.submit(createCampaignSpec(3, { f: 0, deadline: MINUTE }))
     const isRunning = (): boolean => volunteer.worker.status().leases.some(({ state }) => state === 'running')
-    await expect.poll(isRunning).toBe(true)
+    await cluster.eventually(isRunning).toBe(true)
     cluster.network.partition([volunteer.id])
     await cluster.time.sleep(SLEEP)
-    await expect.poll(() => lost.length).toBeGreaterThan(0)
+    await cluster.eventually(() => lost.length).toBeGreaterThan(0)
     expect(requester.report(id).tasks.map(({ state }) => state)).not.toContain('undecidable')
     cluster.network.heal()
     await requester.mesh.dial(volunteer.mesh.addresses()[0]!)
@@ -51,7 +52,7 @@ describe('a campaign with sleeping machines or skewed clocks', () => {
       now: () => cluster.time.now() + slept,
       monotonic: () => cluster.time.monotonic() + slept,
     }
-    const requester = await cluster.requester(':memory:', { silence: SILENCE, clock })
+    const requester = await cluster.requester(':memory:', { clock })
     const wake = Promise.withResolvers<void>()
     const volunteer = await cluster.volunteer(async (request) => {
       await wake.promise
@@ -65,7 +66,9 @@ describe('a campaign with sleeping machines or skewed clocks', () => {
       createCampaignSpec(1, { f: 0, deadline: 2 * MINUTE, deadlineFrom: 'progress' }),
     )
     const isRunning = (): boolean => volunteer.worker.status().leases.some(({ state }) => state === 'running')
-    await expect.poll(isRunning).toBe(true)
+    await cluster.eventually(isRunning).toBe(true)
+    // A sleep is detected by the gap between two sweeps.
+    await cluster.time.sleep(SILENCE)
     slept = 5 * MINUTE
     // Several sweeps.
     await cluster.time.sleep(SILENCE / 2)

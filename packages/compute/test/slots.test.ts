@@ -60,7 +60,7 @@ describe('a volunteer that allows half of its CPUs', () => {
     await requester.submit(
       createCampaignSpec(slots + 1, { f: 0, resources: { ...resources, wallTime: 100_000 } }),
     )
-    await expect.poll(() => tasks.size).toBe(slots)
+    await cluster.eventually(() => tasks.size).toBe(slots)
     return { worker, tasks: [...tasks.values()] }
   }
 
@@ -72,7 +72,7 @@ describe('a volunteer that allows half of its CPUs', () => {
   ])('GOV-8 keeps half of %i CPUs busy with %d GiB', async (processors, gib) => {
     const { worker, tasks } = await start(processors, gib)
     const tokens = worker.status().leases.map(({ consent }) => consent)
-    await expect.poll(async () => (await worker.use(tokens)).memoryBytes).toBe(200 * MIB)
+    await cluster.eventually(async () => (await worker.use(tokens)).memoryBytes).toBe(200 * MIB)
     expect(tasks.filter(({ isRunning }) => isRunning)).toHaveLength(processors / 2)
   })
 
@@ -80,17 +80,17 @@ describe('a volunteer that allows half of its CPUs', () => {
     const { worker, tasks } = await start(8, 7.6)
     const running = () => tasks.map(({ isRunning }) => isRunning)
     tasks[1]!.bytes = 3800 * MIB
-    await expect.poll(running).toEqual([true, true, false, false])
+    await cluster.eventually(running).toEqual([true, true, false, false])
     expect(worker.status().slots).toBe(2)
     // The campaign is judged by the task that it completed last.
     for (const task of [tasks[1]!, tasks[0]!]) {
       const { completed } = worker.status()
       task.steps.advanceTo(3)
-      await expect.poll(() => worker.status().completed).toBe(completed + 1)
+      await cluster.eventually(() => worker.status().completed).toBe(completed + 1)
     }
-    await expect.poll(running).toEqual([false, false, true, true])
+    await cluster.eventually(running).toEqual([false, false, true, true])
     expect(tasks.map(({ steps }) => steps.starts)).toEqual([[0], [0], [0, 2], [0, 2]])
     // The two tasks can resume before the next heartbeat raises the number of slots.
-    await expect.poll(() => worker.status()).toMatchObject({ slots: 4, failed: 0 })
+    await cluster.eventually(() => worker.status()).toMatchObject({ slots: 4, failed: 0 })
   })
 })

@@ -10,7 +10,6 @@ import {
   type Fuel,
   type LeaseId,
   type Mesh,
-  systemTimers,
 } from '@askee/core'
 import { overrideMethods } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
@@ -117,7 +116,7 @@ describe('a worker with a slow block download', () => {
     const slow = await requesterOf(volunteer)
     const other = await requesterOf(volunteer)
     await assign(volunteer, slow, { module: SLOW, tasks: 1 })
-    await expect.poll(fetching).toBe(1)
+    await cluster.eventually(fetching).toBe(1)
     await assign(volunteer, other, { module: QUICK, tasks: 1, input: SLOW })
     const { tokens } = volunteer.registry.revoke(other.consent, 'a test')
     // The released name of `untilStopped`.
@@ -134,9 +133,9 @@ describe('a worker with a slow block download', () => {
     const slow = await requesterOf(volunteer)
     const other = await requesterOf(volunteer)
     await assign(volunteer, slow, batch)
-    await expect.poll(fetching).toBe(1)
+    await cluster.eventually(fetching).toBe(1)
     await assign(volunteer, other, { module: QUICK, tasks: 2 })
-    await expect.poll(() => volunteer.worker.status().completed).toBe(2)
+    await cluster.eventually(() => volunteer.worker.status().completed).toBe(2)
     expect(states(volunteer, slow.consent).sort()).toEqual(['fetching', 'queued', 'queued'])
   })
 
@@ -144,14 +143,14 @@ describe('a worker with a slow block download', () => {
     let [running, peak] = [0, 0]
     const { volunteer } = await volunteerOf(2, async (request) => {
       peak = Math.max(peak, ++running)
-      await systemTimers.sleep(5)
+      await cluster.time.sleep(5)
       running--
       return honestTask(request)
     })
     for (let i = 0; i < 3; i++) {
       await assign(volunteer, await requesterOf(volunteer), { module: QUICK, tasks: 3 })
     }
-    await expect.poll(() => volunteer.worker.status().completed).toBe(9)
+    await cluster.eventually(() => volunteer.worker.status().completed).toBe(9)
     expect(peak).toBe(2)
   })
 
@@ -166,10 +165,10 @@ describe('a worker with a slow block download', () => {
     expect(fetching()).toBe(1)
     await cancel(volunteer, slow, second)
     expect(states(volunteer, slow.consent)).toEqual([])
-    await expect.poll(fetching).toBe(0)
+    await cluster.eventually(fetching).toBe(0)
     // The next lease must not join the aborted fetch.
     await assign(volunteer, slow, { module: SLOW, tasks: 1 })
-    await expect.poll(fetching).toBe(1)
+    await cluster.eventually(fetching).toBe(1)
   })
 })
 

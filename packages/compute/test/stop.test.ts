@@ -1,26 +1,16 @@
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { overrideMethods } from '@askee/core/testing'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { openLedger } from '../../worker/src/ledger.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import { createFunctionExecutor, neverEndingTask } from './support/function-executor.ts'
 
 let cluster: Cluster
-let directory: string
-beforeEach(async () => {
+beforeEach(() => {
   cluster = new Cluster()
-  directory = await mkdtemp(join(tmpdir(), 'askee-stop-'))
 })
-afterEach(async () => {
-  await cluster.stop()
-  await rm(directory, { recursive: true })
-})
+afterEach(() => cluster.stop())
 
 it('SBX-5 DSH-1 Worker.stop() resolves only after all tasks have exited and their CPU time is recorded', async () => {
-  const journal = join(directory, 'ledger.db')
+  const journal = 'ledger.db'
   const tasks = createFunctionExecutor(neverEndingTask)
   let running = 0
   const executor = overrideMethods(tasks, {
@@ -29,7 +19,7 @@ it('SBX-5 DSH-1 Worker.stop() resolves only after all tasks have exited and thei
       running++
       const kill = async (reason: string): Promise<void> => {
         // A killed process takes a moment to exit.
-        await sleep(200)
+        await cluster.time.sleep(200)
         await execution.kill(reason)
         running--
       }
@@ -39,10 +29,10 @@ it('SBX-5 DSH-1 Worker.stop() resolves only after all tasks have exited and thei
   const requester = await cluster.requester()
   const { worker } = await cluster.volunteer(undefined, { executor, init: { journal } })
   await requester.submit(createCampaignSpec(1, { f: 0 }))
-  await expect.poll(() => running).toBe(1)
+  await cluster.eventually(() => running).toBe(1)
   await worker.stop()
   expect(running).toBe(0)
-  const ledger = openLedger(journal)
+  const ledger = cluster.openLedger(journal)
   // The function executor reports 3 ms per task.
   expect([...ledger.worked().values()]).toEqual([3])
   ledger.close()

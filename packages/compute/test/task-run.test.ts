@@ -1,7 +1,7 @@
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { readMemoryGuardLimit } from '@askee/compute-protocol/memory-guard'
-import { type Digest, digestOf, type Fuel, silentLogger, systemClock, systemTimers } from '@askee/core'
+import { type Digest, digestOf, type Fuel, silentLogger } from '@askee/core'
 import { overrideMethods, seededRandom, VirtualTime } from '@askee/core/testing'
 import type { ExecutionOutcome, Executor, RunningTaskHandle } from '@askee/sandbox'
 import { ModuleBuilder } from '@askee/wasm/testing'
@@ -45,7 +45,8 @@ describe('checkpoints that share chunks', () => {
         kept: async (_permit: unknown, digest: Digest) => disk.get(digest),
         check: () => {},
       }
-      const parts = { gated: gated as never, clock: systemClock, timers: systemTimers, logger: silentLogger }
+      const time = new VirtualTime()
+      const parts = { gated: gated as never, clock: time, timers: time, logger: silentLogger }
       const saved = new SavedTaskStore({ ...parts, ledger: () => null, lostWork: { add: () => {} } })
       const permit = { consent: 'c' } as never
       const lease = (task: number) => ({ id: `l${task}`, campaign: 'x', task, consent: 'c' }) as never
@@ -120,7 +121,7 @@ describe('a task run', () => {
       const time = new VirtualTime()
       const executor = new SteppingExecutor(35, { allowed: 15 })
       const { ended } = start(executor, time)
-      await expect.poll(() => executor.step).toBe(15)
+      await time.until(() => executor.step === 15)
       await time.advance(2000)
       executor.advanceTo(35)
       await ended
@@ -146,7 +147,7 @@ describe('a task run', () => {
       collectGarbage()
       return checkpoint.deref() === undefined
     }
-    await expect.poll(isCollected).toBe(true)
+    await time.until(isCollected, 5000)
     // The run is still reachable through its timers, so only the checkpoint was collected.
     expect(await Promise.race([ended, time.advance(1).then(() => 'running')])).toBe('running')
   })
@@ -253,7 +254,7 @@ describe('a worker near its disk limit', () => {
       permissions: { ...TEST_PERMISSIONS, resources },
     })
     await requester.submit(createCampaignSpec(1, { f: 0, limits: 'ceilings', resources: RESOURCES }))
-    await expect.poll(() => requester.list()[0]?.accepted).toBe(1)
+    await cluster.eventually(() => requester.list()[0]?.accepted).toBe(1)
     expect(stepping.starts).toEqual([0, 10])
   })
 })

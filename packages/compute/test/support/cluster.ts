@@ -1,3 +1,4 @@
+import { isAbsolute } from 'node:path'
 import { readMemoryGuardLimit } from '@askee/compute-protocol/memory-guard'
 import { createCampaignTopicRules } from '@askee/compute-protocol/topic'
 import {
@@ -19,25 +20,38 @@ import {
   digestOf,
   type Fuel,
   type Mesh,
+  type Milliseconds,
   type NodeId,
   silentLogger,
+  type TopicName,
+  type TopicRules,
 } from '@askee/core'
-import { createMemoryBlockStore, createMemoryMeshNetwork, seededRandom } from '@askee/core/testing'
+import {
+  createMemoryBlockStore,
+  createMemoryMeshNetwork,
+  type MemoryMeshNetwork,
+  seededRandom,
+} from '@askee/core/testing'
+import { HOUR } from '@askee/core/units'
 import { createIdentity, type Identity } from '@askee/keys'
 import type { Prover } from '@askee/proofs'
 import type { Executor } from '@askee/sandbox'
-import { createStallFreeTime } from '../../../core/test/stall-free-time.ts'
+import { openDatabase } from '@askee/store'
+import { RunningTime } from '../../../core/test/running-time.ts'
 import type { CampaignSpec, EngineName, Requester } from '../../../requester/src/api.ts'
 import type { RequesterInit } from '../../../requester/src/init.ts'
 import { createRequester } from '../../../requester/src/requester.ts'
 import type { TaskModuleInfo } from '../../../requester/src/task-module.ts'
 import { CORRECT_RESULTS_UNTIL_TRUSTED } from '../../../requester/test/support/crowd.ts'
+import { SimulatedDisk } from '../../../simulator/src/mesh/disk.ts'
 import type { Worker } from '../../../worker/src/api.ts'
 import type { WorkerInit } from '../../../worker/src/init.ts'
+import { type Ledger, openLedger } from '../../../worker/src/ledger.ts'
 import { createWorker } from '../../../worker/src/worker.ts'
 import { createFunctionExecutor, EMPTY_MODULE, honestTask, type TaskFunction } from './function-executor.ts'
 
-const HOUR = 3_600_000
+/** How long the default executor takes for a task: long enough for every volunteer's offer to arrive first. */
+const TASK_DURATION: Milliseconds = 100
 
 export const TEST_PERMISSIONS: ConsentPermissions = {
   resources: { cpuPercentMax: 50, ramMbMax: 256, storageGbMax: 1, bandwidthMbpsMax: 10 },
@@ -45,31 +59,13 @@ export const TEST_PERMISSIONS: ConsentPermissions = {
   monitoring: { userActivityYield: true, resourceMonitoring: true, auditLogging: true },
 }
 
-/** Short timeouts for tests on the in-memory mesh. */
-export const FAST_REQUESTER_OPTIONS: Omit<RequesterInit, 'journal'> = {
-  commitPeriod: 1,
-  sweepPeriod: 20,
-  silence: 1500,
-  disconnectGrace: 50,
-  requestTimeout: 500,
-  retryFor: 600,
-  retryDelay: 30,
-  announceFirst: 50,
-  announceLongest: 200,
-  policy: {
-    stragglerFloor: 150,
-    revealTimeout: 1500,
-    poolSettle: 150,
-    backoffBase: 100,
-    backoffCap: 500,
-    busyBackoff: 20,
-  },
-}
-export const FAST_WORKER_OPTIONS: WorkerInit = {
-  heartbeatPeriod: 60,
-  offerJitter: 1,
-  commitPeriod: 1,
-  retryDelay: 30,
+export interface ClusterInit {
+  /** The requester's block store. */
+  readonly blocks?: BlockStore
+  /** The time at which the clock starts. */
+  readonly start?: number
+  /** The virtual time after which the cluster stops and the test fails. Default 2 hours. */
+  readonly timeout?: Milliseconds
 }
 
 export interface Volunteer {
@@ -85,36 +81,51 @@ export interface Volunteer {
   readonly holdings: ConsentInventory
 }
 
-/** A requester and volunteers in one process on the in-memory mesh, with real keys, consents and journal. */
+/**
+ * A requester and volunteers on the in-memory mesh and virtual time, with real keys, consents and journals, and the product's
+ * default timeouts. Time passes by itself while a test awaits, so wait with `eventually` or `time.sleep`, never on real time.
+ */
 export class Cluster {
-  /**
-   * The clock and timers of all nodes. The nodes share one thread, so the clock does not count time during which that thread
-   * is blocked. Otherwise a blocked thread would trigger short timeouts.
-   */
-  readonly time = createStallFreeTime()
-  readonly network = createMemoryMeshNetwork({ clock: this.time, timers: this.time })
+  /** The clock and timers of all nodes. */
+  readonly time: RunningTime
+  readonly network: MemoryMeshNetwork
   readonly random = seededRandom(1)
   readonly blocks: BlockStore
   readonly requesterIdentity = createIdentity(this.random)
-  /** The production topics, with a rate limit high enough for the tests' frequent announcements. */
-  readonly topics = new Map(
-    [...createCampaignTopicRules(this.time), ...createConsentTopicRules(this.time)].map(([name, rules]) => [
-      name,
-      { ...rules, authorRatePerSecond: 1000 },
-    ]),
-  )
+  readonly topics: ReadonlyMap<TopicName, TopicRules>
   /** How many correct results each node has returned in a row. The counts survive restarts of the requester. */
   readonly #streaks = new Map<NodeId, number>()
   readonly #trusted = new Set<NodeId>()
   readonly #stops: (() => Promise<void>)[] = []
 
-  /** @param blocks the requester's block store */
-  constructor(blocks: BlockStore = createMemoryBlockStore()) {
+  readonly #disk = new SimulatedDisk()
+  readonly #timeout: Milliseconds
+
+  constructor({ blocks = createMemoryBlockStore(), start, timeout = 2 * HOUR }: ClusterInit = {}) {
+    const time = new RunningTime(start)
+    this.time = time
+    this.network = createMemoryMeshNetwork({ clock: time, timers: time })
+    this.topics = new Map([...createCampaignTopicRules(time), ...createConsentTopicRules(time)])
     this.blocks = blocks
+    this.#timeout = timeout
   }
+
+  /** Opens a journal or ledger. A relative path is a file on the simulated disk, which survives restarts. */
+  readonly openDatabase: typeof openDatabase = (path, migrations) =>
+    path === ':memory:' || isAbsolute(path)
+      ? openDatabase(path, migrations)
+      : this.#disk.openDatabase(path, migrations)
+
+  openLedger(path: string): Ledger {
+    return openLedger(path, undefined, this.openDatabase)
+  }
+
+  /** Like `expect.poll`, on virtual time. */
+  readonly eventually: RunningTime['eventually'] = (probe, timeout) => this.time.eventually(probe, timeout)
 
   /** Starts a mesh node without a requester or worker. */
   async node(identity: Identity, blocks?: BlockStore): Promise<Mesh> {
+    if (this.#stops.length === 0) this.time.after(this.#timeout, () => void this.#timeOut())
     const mesh = this.network.node(identity.id, { topics: this.topics, ...(blocks && { blocks }) })
     await mesh.start()
     this.#stops.push(() => mesh.stop())
@@ -140,7 +151,10 @@ export class Cluster {
     wrapMesh: (mesh: Mesh) => Mesh = (mesh) => mesh,
   ): Promise<Requester & { mesh: Mesh }> {
     const mesh = await this.node(this.requesterIdentity, this.blocks)
-    const { registry, database } = testRegistry(this.requesterIdentity.id)
+    const { registry, database } = testRegistry(this.requesterIdentity.id, {
+      clock: this.time,
+      random: this.random,
+    })
     const revocations = createRevocationStore({ database, clock: this.time })
     await this.#exchange(mesh, registry, revocations)
     const requester = createRequester(
@@ -155,12 +169,13 @@ export class Cluster {
         revocations,
         blocks: this.blocks,
         trusted: this.#trusted,
+        openDatabase: this.openDatabase,
         ...(results && { results }),
         ...(checkExecutor && { checkExecutor }),
         ...(prover && { prover }),
         ...(sleepInhibitor && { sleepInhibitor }),
       },
-      { ...FAST_REQUESTER_OPTIONS, journal, ...init },
+      { journal, ...init },
     )
     requester.onEvent((event) => {
       if (event.type === 'agreed') this.#judge(event.node, (this.#streaks.get(event.node) ?? 0) + 1)
@@ -192,7 +207,7 @@ export class Cluster {
     const identity = createIdentity(this.random)
     const blocks = options.blocks ?? createMemoryBlockStore()
     const mesh = await this.node(identity, blocks)
-    const { registry, database } = testRegistry(identity.id)
+    const { registry, database } = testRegistry(identity.id, { clock: this.time, random: this.random })
     const holdings = createConsentInventory(database)
     await this.#exchange(mesh, registry, createRevocationStore({ database, clock: this.time }))
     const { id: consent, token } = grantForTest(registry, this.requesterIdentity.id, {
@@ -207,7 +222,7 @@ export class Cluster {
         timers: this.time,
         random: this.random,
         logger: silentLogger,
-        executor: options.executor ?? createFunctionExecutor(task, options.engine),
+        executor: options.executor ?? createFunctionExecutor(this.#takingTime(task), options.engine),
         ...(options.prover && { prover: options.prover }),
         consents: options.gate?.(registry) ?? registry,
         ...(options.asksForCampaigns && { hasLiveConsent: (peer: NodeId) => registry.hasLiveConsent(peer) }),
@@ -216,12 +231,17 @@ export class Cluster {
         uses: registry,
         holdings,
         blocks,
+        openDatabase: this.openDatabase,
       },
-      { ...FAST_WORKER_OPTIONS, ...options.init },
+      options.init,
     )
     await worker.start()
     this.#stops.push(() => worker.stop())
     return { id: identity.id, identity, mesh, worker, registry, holdings, consent, token }
+  }
+
+  #takingTime(task: TaskFunction): TaskFunction {
+    return async (request) => (await Promise.all([task(request), this.time.sleep(TASK_DURATION)]))[0]
   }
 
   #judge(node: NodeId, streak: number): void {
@@ -254,6 +274,13 @@ export class Cluster {
 
   async stop(): Promise<void> {
     for (const stop of this.#stops.splice(0).reverse()) await stop()
+    this.time.stop()
+    this.#disk.erase()
+  }
+
+  async #timeOut(): Promise<never> {
+    await this.stop()
+    throw new Error(`the test was still running after ${this.#timeout} ms of virtual time`)
   }
 }
 

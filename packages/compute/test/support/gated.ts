@@ -1,7 +1,7 @@
 import { createConsentInventory } from '@askee/consent'
 import { testRegistry } from '@askee/consent/testing'
-import { silentLogger, systemClock, systemTimers } from '@askee/core'
-import { createMemoryBlockStore } from '@askee/core/testing'
+import { silentLogger } from '@askee/core'
+import { createMemoryBlockStore, VirtualTime } from '@askee/core/testing'
 import { ConsentBandwidthLimiter } from '../../../worker/src/consent-bandwidth.ts'
 import { StorageQuotaManager } from '../../../worker/src/consent-storage.ts'
 import {
@@ -15,6 +15,7 @@ export function createConsentCheckedOperations(
   given: Pick<ConsentCheckedOperationsComponents, 'mesh' | 'consents'> &
     Partial<ConsentCheckedOperationsComponents>,
 ): ConsentCheckedOperations {
+  const time = new VirtualTime()
   const parts = {
     blocks: createMemoryBlockStore(),
     executor: createFunctionExecutor(honestTask),
@@ -28,7 +29,7 @@ export function createConsentCheckedOperations(
   }
   return new ConsentCheckedOperations({
     storage: new StorageQuotaManager(parts),
-    bandwidth: new ConsentBandwidthLimiter({ ...parts, clock: systemClock, timers: systemTimers }),
+    bandwidth: new ConsentBandwidthLimiter({ ...parts, clock: time, timers: time }),
     ...parts,
   })
 }

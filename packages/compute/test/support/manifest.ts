@@ -1,17 +1,18 @@
 import { type Manifest, type SignedManifest, signManifest } from '@askee/compute-protocol/manifest'
 import { digestOf, type Fuel, type Random } from '@askee/core'
+import { VirtualTime } from '@askee/core/testing'
 import type { Identity } from '@askee/keys'
 import { EMPTY_MODULE } from './function-executor.ts'
 
 /**
  * Signs a campaign manifest for five tasks that run the empty module. The test consents cover this campaign. The manifest
- * expires after a minute.
+ * expires a minute after the start of virtual time.
  */
 export function signTestManifest(
   identity: Identity,
   random: Random,
   {
-    created = Date.now(),
+    created = new VirtualTime().now(),
     outputBytes = 100,
     ...fields
   }: Partial<Pick<Manifest, 'purpose' | 'module' | 'count' | 'created'>> & {
