@@ -42,6 +42,10 @@ export class MockAgent {
   invited: Partial<ConsentLimitValues> | null = {}
   /** Whether the mock refuses request fields that were added later, as an agent of Askee's first release does. */
   isOlder = false
+  /** Whether the mock has idempotency keys. Without them it refuses the field, as an agent of 0.2.0 does. */
+  isIdempotent = true
+  /** Called for each submission, with a function that creates its campaign. Returning `cut` drops the connection. */
+  onSubmit: (create: () => void) => 'cut' | undefined | Promise<'cut' | undefined> = () => undefined
   /** Whether the peers accept outputs above 16 MiB. */
   largeOutputs = true
   /** While set, new campaigns stay running, and reading their results fails as if the command were interrupted. */
@@ -70,6 +74,15 @@ export class MockAgent {
     await once(this.#server.listen(socket), 'listening')
   }
 
+  /** Drops the connection of the next submission, after its campaign is created. */
+  loseNextResponse(): void {
+    this.onSubmit = (create) => {
+      create()
+      this.onSubmit = () => undefined
+      return 'cut'
+    }
+  }
+
   close(): void {
     this.#server.close().closeAllConnections()
   }
@@ -86,12 +99,14 @@ export class MockAgent {
     if (route === 'shared') return { digest: digestOf(body), bytes: body.byteLength }
     if (route === 'programs') return { module: digestOf(body), kind: 'program' }
     if (route === 'invitations') return this.#invitations()
-    if (request.method === 'POST') return this.#submit(JSON.parse(body.toString()))
+    if (request.method === 'POST') return this.#submit(JSON.parse(body.toString()), request)
     return id === undefined ? this.requests.map((_, i) => this.#summary(i)) : this.#results(Number(id[0]))
   }
 
   #status(): unknown {
-    const features = this.isOlder ? undefined : AGENT_FEATURES
+    const features = this.isOlder
+      ? undefined
+      : AGENT_FEATURES.filter((name) => this.isIdempotent || name !== 'idempotency')
     return { ...(emptyValue(statusSchema) as object), features, storage: { bytes: 0, maxBytes: 2 ** 30 } }
   }
 
@@ -115,22 +130,33 @@ export class MockAgent {
       : [{ id: 'aa', purpose: 'tests', kinds: ['data-processing'], limits, ...links }]
   }
 
-  #submit(request: CampaignSubmission): { id: string } {
+  async #submit(request: CampaignSubmission, { socket }: IncomingMessage): Promise<unknown> {
+    if (!this.isIdempotent && 'idempotencyKey' in request)
+      throw new Error('Unrecognized key: "idempotencyKey"')
     if (this.isOlder && request.limits !== undefined) throw new Error('Unrecognized key: "limits"')
-    const index = this.requests.push(request) - 1
-    if (this.isStalled) this.#stalled.add(index)
-    return { id: String(index).repeat(64) }
+    if ((await this.onSubmit(() => void this.#create(request))) === 'cut') return void socket.destroy()
+    return { id: String(this.#create(request)).repeat(64) }
+  }
+
+  #create(request: CampaignSubmission): number {
+    const key = request.idempotencyKey
+    const earlier = this.requests.findIndex((one) => key !== undefined && one.idempotencyKey === key)
+    if (earlier >= 0) return earlier
+    if (this.isStalled) this.#stalled.add(this.requests.length)
+    return this.requests.push(request) - 1
   }
 
   #summary(index: number): unknown {
     const state = this.#stalled.has(index) ? 'running' : 'finished'
-    const counts = { submitted: 0, tasks: 1, accepted: 0, undecided: 0 }
+    const { inputs, idempotencyKey } = this.requests[index] as CampaignSubmission
+    const counts = { submitted: 0, tasks: inputs.length, accepted: 0, undecided: 0 }
     return {
       id: String(index).repeat(64),
       purpose: 'tests',
       state,
       cancelled: null,
       volunteers: NO_VOLUNTEERS,
+      idempotencyKey,
       ...counts,
     }
   }

@@ -33,7 +33,7 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
     await run(['a'], ...words)
     const code = `print(next(askee.map("p.wasm", [pathlib.Path("a")], data=".", ${options})).text)`
     expect(await python(at('.'), code)).toEqual(['1'])
-    const { module: _, job: __, ...fromRun } = agent.requests[0] ?? {}
+    const { module: _, job: __, idempotencyKey: ___, ...fromRun } = agent.requests[0] ?? {}
     expect(agent.requests[1]).toMatchObject(fromRun)
   })
 
@@ -57,6 +57,36 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
     ]
     const code = 'print([result.text for result in list(askee.map("p.wasm", ["1", "2"], data="."))])'
     expect(await python(at('.'), code)).toEqual(["['right', '2']"])
+  })
+
+  it('CMP-2 repeats a submission whose response is lost, without a second campaign', async () => {
+    const { at, agent } = await createResearcherFixture()
+    agent.loseNextResponse()
+    const code = 'print(next(askee.map("p.wasm", ["1"], data=".")).text)'
+    expect([await python(at('.'), code), agent.requests.length]).toEqual([['1'], 1])
+    await python(at('.'), code)
+    expect(agent.requests).toHaveLength(2)
+    agent.isIdempotent = false
+    expect(await python(at('.'), code)).toEqual(['1'])
+  })
+
+  it.each([
+    ['program', '"p.wasm"'],
+    ['function', 'repr, batch_size=1, snapshot=False, compare="off"'],
+  ])('CMP-2 submits a %s again only if its idempotency_key or its inputs are new', async (_, what) => {
+    const { at, agent } = await createResearcherFixture()
+    const counts: number[] = []
+    for (const [key, input] of ['x1', 'x1', 'y1', 'x2']) {
+      const code = `from askee import _runtime
+class Stored(_runtime.Runtime):
+    def store(self, *_):
+        return {"module": "0" * 64, "shared": {"digest": "0" * 64, "bytes": 1}}
+_runtime._runtimes[None] = Stored([], [], {}, frozenset(["builtins"]), {})
+askee.map(${what}, inputs=["${input}"], data=".", idempotency_key="${key}")`
+      await python(at('.'), code)
+      counts.push(agent.requests.length)
+    }
+    expect(counts).toEqual([1, 1, 2, 3])
   })
 
   it('CMP-9 tells how to cancel a campaign that outlives the script', async () => {

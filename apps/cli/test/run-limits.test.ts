@@ -81,6 +81,7 @@ describe('limits of askee run', () => {
     const { advice } = await client.submitRun({ options: { time: '90m' }, program, args: ['p', 'a'], tasks })
     expect(agent.requests[1]).toEqual({
       ...agent.requests[0],
+      idempotencyKey: undefined,
       job: { program: 'p' },
       module: expect.any(String),
     })

@@ -14,6 +14,8 @@ export const AGENT_FEATURES = [
   'runs',
   /** Campaigns accept `job` and `priority`, and can be held. */
   'queue',
+  /** Campaigns and runs accept `idempotencyKey`, and the list of campaigns shows it. */
+  'idempotency',
 ] as const
 export type AgentFeature = (typeof AGENT_FEATURES)[number]
 

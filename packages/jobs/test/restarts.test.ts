@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createControlClient } from '@askee/client'
 import { expect, it } from 'vitest'
-import { retryAcrossAgentRestarts } from '../src/results/collector.ts'
+import { retryAcrossAgentRestarts } from '../src/campaign/restarts.ts'
 import { emit } from './context.ts'
 
 it('CMP-9 CLI-1 a run continues after its agent restarts', async () => {

@@ -15,6 +15,7 @@ export class InterruptNotice {
   }
 
   readonly onEvent = (event: JobEvent): void => {
+    const hasWaited = this.#phase === 'waiting' || this.#phase === 'ended'
     if (event.type === 'submitting') this.#phase = 'submitting'
     else if (event.type === 'submitted') {
       this.#phase = 'preparing'
@@ -23,7 +24,8 @@ export class InterruptNotice {
       this.#phase = 'waiting'
       for (const id of event.awaited.ids) this.#campaigns.set(id, false)
     } else if (event.type === 'step-ended' && this.#phase === 'waiting') this.#phase = 'ended'
-    else if (event.type === 'note' && event.code === 'agent-stopped') this.#phase = 'disconnected'
+    else if (event.type === 'note' && event.code === 'agent-stopped' && hasWaited)
+      this.#phase = 'disconnected'
   }
 
   readonly onPoll = (campaigns: readonly CampaignSummaryView[]): void => {

@@ -1,3 +1,5 @@
+import { hasAgentFeature } from '@askee/client'
+import { digestOf, utf8 } from '@askee/core'
 import type { CampaignOptions, Emit } from '@askee/jobs'
 import {
   assertWithinInvitationLimits,
@@ -29,6 +31,7 @@ import { showResults } from './results.ts'
 import { shortId } from './waiting.ts'
 
 interface SubmitOptions extends CampaignOptions, ClientOptions {
+  idempotencyKey?: string
   input?: string[]
   outputDir?: string
   wait?: boolean
@@ -49,6 +52,10 @@ export function createSubmitCommand(): Command {
     .option(
       '--output-dir <directory>',
       'with --wait: write each accepted output to a file, named by its number',
+    )
+    .option(
+      '--idempotency-key <key>',
+      'any text: repeating the command with it returns the first campaign instead of sending another',
     )
     .option('--json', 'print one object')
     .action(submit)
@@ -82,7 +89,11 @@ async function submit(file: string, options: SubmitOptions): Promise<void> {
   }
 
   using _listener = notice.listen()
-  const id = await sendCampaign(client, plan, inputs, emit)
+  const status = await client.status(undefined, 0)
+  if (options.idempotencyKey !== undefined && !hasAgentFeature(status, 'idempotency'))
+    throw usageError('the agent runs an older version without --idempotency-key. Restart it: askee agent')
+  const idempotencyKey = scopeKey(options.idempotencyKey, task.module, inputs)
+  const id = await sendCampaign(client, plan, inputs, emit, { status, idempotencyKey })
   await folder?.belongTo(id)
   await warnAboutOtherCampaigns(client, emit, new Set([id]))
   if (options.wait !== true) {
@@ -95,6 +106,16 @@ async function submit(file: string, options: SubmitOptions): Promise<void> {
   }
   printNote(`campaign ${id}: ${formatCount(inputs.length, 'task')}, f = ${options.f}`)
   await showResults(client, toAwaitedCampaigns([id], plan), options, notice, folder)
+}
+
+/** Combines the user's key with the work, so that a key that is used again never returns the results of other work. */
+function scopeKey(
+  key: string | undefined,
+  module: Uint8Array,
+  inputs: readonly TaskInput[],
+): string | undefined {
+  if (key === undefined) return undefined
+  return digestOf(utf8(JSON.stringify([key, digestOf(module), inputs.map(({ digest }) => digest)])))
 }
 
 async function readNamedInputs(names: readonly string[], emit: Emit): Promise<TaskInput[]> {

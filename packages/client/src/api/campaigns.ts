@@ -88,6 +88,8 @@ export const campaignSubmissionSchema = z.strictObject({
   minReputation: z.number().min(0).max(1),
   job: jobLabelsSchema.optional(),
   priority: campaignScheduleSchema.shape.priority,
+  /** Makes the request safe to repeat: all requests with one key return the first one's campaign, whatever their other fields. */
+  idempotencyKey: z.string().min(1).max(255).exactOptional(),
 })
 export type CampaignSubmission = z.input<typeof campaignSubmissionSchema>
 
@@ -206,6 +208,7 @@ export type CampaignView = z.output<typeof campaignSchema>
 const campaignSummarySchema = z.object({
   ...campaignSchema.pick({ id: true, purpose: true, state: true, cancelled: true, submitted: true }).shape,
   ...queueEntrySchema.shape,
+  idempotencyKey: campaignSubmissionSchema.shape.idempotencyKey,
   volunteers: volunteerCountsSchema,
   tasks: z.number().int(),
   accepted: z.number().int(),

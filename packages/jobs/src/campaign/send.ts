@@ -1,5 +1,11 @@
+import { randomUUID } from 'node:crypto'
 import { basename, resolve } from 'node:path'
-import { type CampaignSubmission, type ControlClient, hasAgentFeature } from '@askee/client'
+import {
+  type CampaignSubmission,
+  type ControlClient,
+  hasAgentFeature,
+  type NodeStatusView,
+} from '@askee/client'
 import { HOUR, MIB } from '@askee/core/units'
 import type { ExecutionLimits, SharedImageReader } from '@askee/sandbox'
 import type { PreparedTask } from '@askee/wasi'
@@ -9,6 +15,7 @@ import { type CampaignOptions, selectAssuranceLevel } from '../options.ts'
 import { readAndPrepareModule } from '../program/prepare.ts'
 import { inputFromBytes, LEGACY_MAX_INLINE_TOTAL_BYTES, sendInputs, type TaskInput } from './inputs.ts'
 import { DEFAULT_MEMORY_AND_TIME, type MemoryAndTimeLimits, readExplicitLimits } from './limits.ts'
+import { retryAcrossAgentRestarts } from './restarts.ts'
 import type { CampaignTerms } from './terms.ts'
 
 export const MAX_CAMPAIGN_TASKS = 100_000
@@ -59,32 +66,52 @@ export interface CampaignDraft extends Omit<CampaignPlan, 'task'> {
   readonly task: Pick<PreparedTask, 'module'>
 }
 
-/** Uploads the module, the checker, the shared files and the inputs, and submits the campaign. @returns its id */
+export interface SendOptions {
+  /** The agent's status, if the caller has it. */
+  readonly status?: NodeStatusView | undefined
+  /** Identifies the submission across commands. Default: a new key. */
+  readonly idempotencyKey?: string | undefined
+  /** Called after the uploads, before each attempt to submit. If it throws, the attempt is not made. */
+  readonly beforeSubmit?: () => void
+}
+
+/**
+ * Uploads the module, the checker, the shared files and the inputs, and submits the campaign. If the agent restarts or the
+ * response is lost, it sends everything again with the same idempotency key. An agent without such keys gets one attempt.
+ * @returns the campaign's id
+ */
 export async function sendCampaign(
   client: ControlClient,
   plan: CampaignDraft,
   inputs: readonly TaskInput[],
   emit: Emit,
+  { status: known, idempotencyKey = randomUUID(), beforeSubmit }: SendOptions = {},
 ): Promise<string> {
-  const status = await client.status(undefined, 0)
+  const status = known ?? (await client.status(undefined, 0))
   const hasQueue = hasAgentFeature(status, 'queue')
   if (!hasQueue && (plan.options.priority ?? plan.options.name) !== undefined)
     throw usageError('the agent runs an older version without --name and --priority. Restart it: askee agent')
-  const isCurrent = hasAgentFeature(status, 'large-requests')
-  const listed = await sendInputs(client, inputs, emit, isCurrent ? undefined : LEGACY_MAX_INLINE_TOTAL_BYTES)
-  const module = await sendModule(client, plan.task.module, emit)
-  const check = plan.checker && (await client.putBlock(plan.checker))
-  const shared = plan.shared && (await uploadSharedImage(client, plan.shared, emit))
-  const request = {
-    ...buildSubmitRequest(module, listed, plan),
-    ...(check !== undefined && { check }),
-    ...(shared && { shared }),
-    ...(hasQueue && buildQueueFields(plan.program, plan.options)),
+  const inlineBytes = hasAgentFeature(status, 'large-requests') ? undefined : LEGACY_MAX_INLINE_TOTAL_BYTES
+  const isIdempotent = hasAgentFeature(status, 'idempotency')
+  const attempt = async (): Promise<string> => {
+    const listed = await sendInputs(client, inputs, emit, inlineBytes)
+    const module = await sendModule(client, plan.task.module, emit)
+    const check = plan.checker && (await client.putBlock(plan.checker))
+    const shared = plan.shared && (await uploadSharedImage(client, plan.shared, emit))
+    const request = {
+      ...buildSubmitRequest(module, listed, plan),
+      ...(check !== undefined && { check }),
+      ...(shared && { shared }),
+      ...(hasQueue && buildQueueFields(plan.program, plan.options)),
+      ...(isIdempotent && { idempotencyKey }),
+    }
+    beforeSubmit?.()
+    emit({ type: 'submitting' })
+    const { id } = await client.submit(request)
+    emit({ type: 'submitted', campaign: id })
+    return id
   }
-  emit({ type: 'submitting' })
-  const { id } = await client.submit(request)
-  emit({ type: 'submitted', campaign: id })
-  return id
+  return isIdempotent ? retryAcrossAgentRestarts(client, attempt, emit) : attempt()
 }
 
 /** The fields of a submission that name the campaign and place it in the queue. */
@@ -175,7 +202,9 @@ export async function warnAboutOtherCampaigns(
   own: ReadonlySet<string>,
   replaced: ReadonlySet<string> = new Set(),
 ): Promise<void> {
-  const running = (await client.campaigns()).filter(({ state, held }) => state === 'running' && !held)
+  // A command that failed here would be repeated, although its campaign exists.
+  const all = await client.campaigns().catch(() => [])
+  const running = all.filter(({ state, held }) => state === 'running' && !held)
   for (const { id } of running) {
     if (replaced.has(id)) emit({ type: 'campaign-replaced', campaign: id, isAwaited: own.has(id) })
   }

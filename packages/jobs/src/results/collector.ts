@@ -1,6 +1,6 @@
 import { buffer } from 'node:stream/consumers'
 import type { ControlClient } from '@askee/client'
-import { type AskeeError, digestOf, errorCode, systemClock, systemTimers } from '@askee/core'
+import { digestOf, errorCode } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import type { PreparedTask } from '@askee/wasi'
 import { type AcceptedResult, collectCampaignResults, type OutputChunks } from '../campaign/collect.ts'
@@ -64,7 +64,7 @@ export class ResultCollector {
       this.#record.refresh()
       const [name, entry] = entryFor(index, corrected) ?? []
       if (name === undefined || entry === undefined) return
-      if (entry.failure !== undefined) this.#discard(name, 'corrected')
+      if (entry.failure !== undefined) this.#discard(name, entry, 'corrected')
       const failure = typeof ending === 'string' ? ending : this.#store(name, ending)
       if (failure === 'out-of-fuel') this.outOfFuelAfter ??= cpuTimeMs
       const output = typeof ending === 'string' ? undefined : ending.output
@@ -75,15 +75,16 @@ export class ResultCollector {
     const withdraw = (index: number): void => {
       const [name, entry] = entryFor(index, '') ?? []
       if (name === undefined || entry?.failure === undefined) return
-      this.#discard(name, 'withdrew')
-      this.#record.save([[name, { ...entry, failure: undefined, written: undefined }]])
+      this.#discard(name, entry, 'withdrew')
     }
     await collectCampaignResults(client, campaign, take, { withdraw })
   }
 
-  #discard(name: string, verb: 'corrected' | 'withdrew'): void {
+  #discard(name: string, entry: RunRecordEntry, verb: 'corrected' | 'withdrew'): void {
     const { outputDir } = this.#plan.options
     if (outputDir !== undefined) removeOutput(outputDir, name)
+    // Recorded at once. After a kill, the replacement would otherwise look like a result that the user has changed.
+    this.#record.save([[name, { ...entry, failure: undefined, written: undefined }]])
     this.endings.delete(name)
     this.#emit(
       note(
@@ -121,46 +122,4 @@ export function isOutOfMemoryFailure({ output: { exitCode, stderr } }: TaskOutco
   return (
     exitCode !== null && exitCode !== 0 && OUT_OF_MEMORY.test(Buffer.from(stderr.subarray(-4096)).toString())
   )
-}
-
-/** How long to wait for the agent to come back, which is enough for an upgrade or a reboot. */
-const RESTART_TIMEOUT_MS = 300_000
-const POLL_MS = 500
-const GONE = ['client/cut', 'client/unreachable']
-
-/**
- * Runs `follow`, and runs it again whenever an agent restart interrupts it. Campaigns survive such restarts.
- * @throws AskeeError `client/unreachable` if the agent does not come back
- */
-export async function retryAcrossAgentRestarts(
-  client: Pick<ControlClient, 'status'>,
-  follow: () => Promise<void>,
-  emit: Emit,
-): Promise<void> {
-  for (;;) {
-    try {
-      return await follow()
-    } catch (error) {
-      if (!GONE.includes(errorCode(error) ?? '')) throw error
-      const { host } = (error as AskeeError).details as { host?: string }
-      const text =
-        host === undefined
-          ? 'The agent has stopped. This command continues if you restart it within five minutes: askee agent'
-          : `The connection to ${escapeTerminalText(host)} is lost. The job continues there. This command retries for five minutes; after that, repeat it.`
-      emit(note('agent-stopped', text))
-      await untilBack(client)
-    }
-  }
-}
-
-async function untilBack(client: Pick<ControlClient, 'status'>): Promise<unknown> {
-  const end = systemClock.monotonic() + RESTART_TIMEOUT_MS
-  for (;;) {
-    try {
-      return await client.status()
-    } catch (error) {
-      if (!GONE.includes(errorCode(error) ?? '') || systemClock.monotonic() > end) throw error
-      await systemTimers.sleep(POLL_MS)
-    }
-  }
 }

@@ -26,6 +26,8 @@ const entrySchema = z.object({
   keepsPaths: z.boolean().optional(),
   /** The ID of the task's campaign; empty until the task is submitted. */
   campaign: z.string(),
+  /** The key with which the task is being submitted. Set only while it is unknown whether the agent has created the campaign. */
+  idempotencyKey: z.string().optional(),
   /** The task's index in its campaign. */
   index: z.number().int().nonnegative(),
   /** The limits with which the task was submitted. Earlier versions included them in `key` instead. */
@@ -51,6 +53,7 @@ export class RunRecord {
   readonly #log: string | undefined
   readonly #entries = new Map<string, RunRecordEntry>()
   readonly #campaigns = new Set<string>()
+  readonly #idempotencyKeys = new Set<string>()
   #bytesRead = 0
 
   /**
@@ -86,15 +89,23 @@ export class RunRecord {
     return this.#campaigns
   }
 
-  /** Records the entries in one write. */
-  save(entries: readonly (readonly [name: string, entry: RunRecordEntry])[]): void {
+  /** The key of every submission that the record mentions, whether or not its campaign is known. */
+  get idempotencyKeys(): ReadonlySet<string> {
+    return this.#idempotencyKeys
+  }
+
+  /**
+   * Records the entries in one write.
+   * @param flush whether the entries must survive a power loss
+   */
+  save(entries: readonly (readonly [name: string, entry: RunRecordEntry])[], { flush = false } = {}): void {
     if (entries.length === 0) return
     if (this.#log === undefined) {
       for (const [name, entry] of entries) this.#entries.set(name, entry)
       return
     }
     // The first line break ends a line that a crash or a full disk cut short.
-    appendFileSync(this.#log, `\n${entries.map((pair) => `${JSON.stringify(pair)}\n`).join('')}`)
+    appendFileSync(this.#log, `\n${entries.map((pair) => `${JSON.stringify(pair)}\n`).join('')}`, { flush })
     this.refresh()
   }
 
@@ -131,6 +142,7 @@ export class RunRecord {
     this.#entries.delete(data[0])
     this.#entries.set(...data)
     if (data[1].campaign !== '') this.#campaigns.add(data[1].campaign)
+    if (data[1].idempotencyKey !== undefined) this.#idempotencyKeys.add(data[1].idempotencyKey)
   }
 }
 

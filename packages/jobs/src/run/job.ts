@@ -64,7 +64,7 @@ export async function runJobOnMesh(job: PlannedJob, client: ControlClient): Prom
     mayBeLarge ? limits : limitOutputForOlderNodes(limits, options, emit),
   )
   assertWithinInvitationLimits(work, prepared.limits)
-  const plan = { ...prepared, program, shared, work, checker, areCeilings, nativeCheck }
+  const plan = { ...prepared, program, shared, work, checker, areCeilings, nativeCheck, status }
   return await runOnMesh(client, plan, invocation, definitions, context)
 }
 

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type ControlClient, mergeConfidenceReports } from '@askee/client'
+import { type ControlClient, mergeConfidenceReports, type NodeStatusView } from '@askee/client'
 import { errorCode } from '@askee/core'
 import { escapeTerminalText, formatCount } from '@askee/core/text'
 import {
@@ -10,10 +10,10 @@ import {
   formatMemoryLimitAdvice,
   formatUndecidedReasons,
 } from '../campaign/advice.ts'
-import { assertInputsFitStorage, MAX_INLINE_INPUT_BYTES, MAX_INLINE_TOTAL_BYTES } from '../campaign/inputs.ts'
+import { assertInputsFitStorage, MAX_INLINE_INPUT_BYTES } from '../campaign/inputs.ts'
+import { retryAcrossAgentRestarts } from '../campaign/restarts.ts'
 import {
   type CampaignPlan,
-  MAX_CAMPAIGN_TASKS,
   sendCampaign,
   toAwaitedCampaigns,
   warnAboutOtherCampaigns,
@@ -32,7 +32,7 @@ import {
   reserveResultNames,
   updateResultTimestamps,
 } from '../planning/tasks.ts'
-import { ResultCollector, retryAcrossAgentRestarts } from '../results/collector.ts'
+import { ResultCollector } from '../results/collector.ts'
 import {
   createFileSaver,
   detectResultChange,
@@ -45,12 +45,14 @@ import {
 } from '../results/outputs.ts'
 import { RunRecord, type RunRecordEntry } from '../results/record.ts'
 import { writeResultsTable } from '../results/table.ts'
+import { adoptCampaigns, type Batch, findPendingBatches, splitIntoBatches } from './batches.ts'
 
 export interface MeshRunPlan extends CampaignPlan {
   /** The path of the program or script. */
   readonly program: string
   readonly options: RunOptions
   readonly nativeCheck: NativeCheck
+  readonly status: NodeStatusView
 }
 
 /**
@@ -101,6 +103,8 @@ class MeshRun {
   /** The earlier campaigns that contain tasks which this run resubmits. */
   readonly #replaced = new Set<string>()
   #unsent: PlannedTask[] = []
+  /** The batches of unsent tasks that an earlier run may have sent. */
+  #pending: Batch[] = []
   /** A sentence that summarizes how thoroughly the results were verified. */
   #confidence: string | undefined
   /** Maps the name of each result that was modified on disk to a description of the change. Such a result is not overwritten. */
@@ -156,7 +160,9 @@ class MeshRun {
         if (change) this.changed.set(task.name, change)
       }
     }
-    const campaigns = new Map((await this.#client.campaigns()).map((campaign) => [campaign.id, campaign]))
+    const listed = await this.#client.campaigns()
+    adoptCampaigns(this.#record, listed)
+    const campaigns = new Map(listed.map((campaign) => [campaign.id, campaign]))
     /** The IDs of earlier campaigns that are still computing a task of this run. */
     const needed = new Set<string>()
     for (const task of this.#tasks) {
@@ -188,6 +194,11 @@ class MeshRun {
       const entry = this.#record.entries.get(name)
       if (entry !== undefined && entry.failure === undefined) this.#replaced.add(entry.campaign)
     }
+    const currentEntryOf = (task: PlannedTask): RunRecordEntry | undefined => {
+      const entry = this.entryOf(task)
+      return entry && !haveLimitsChanged(entry, this.#plan) ? entry : undefined
+    }
+    this.#pending = findPendingBatches(this.#unsent, currentEntryOf, listed)
   }
 
   /** Updates a task's entry in the run record to match the files in the output folder. Returns the entry if it has changed. */
@@ -216,38 +227,47 @@ class MeshRun {
 
   /** Submits the unsent tasks. `assertUnchanged` throws if a shared file has changed since its digest was computed. */
   async send(assertUnchanged: () => void): Promise<void> {
-    const { limits, options } = this.#plan
-    const { memoryBytes, outputBytes, wallTime } = limits
-    const recorded = { fuel: Number(limits.fuel), memoryBytes, outputBytes, wallTime }
     await this.#reprioritize()
     const uploads = this.#unsent.filter(({ length }) => length > MAX_INLINE_INPUT_BYTES)
     await assertInputsFitStorage(this.#client, uploads)
-    reserveResultNames(this.#unsent, this.#record, options.outputDir, this.#emit)
-    for (const batch of splitIntoBatches(this.#unsent)) {
-      const campaign = await sendCampaign(this.#client, this.#plan, batch, this.#emit)
-      try {
-        assertUnchanged()
-      } catch (error) {
-        await this.#client.cancelCampaign(campaign, 'its shared files were changed while they were sent')
-        throw error
-      }
-      this.#record.save(
-        batch.map(({ name, source, sourceDigest, row, insteadOf, key }, index) => [
-          name,
-          { source, sourceDigest, row, insteadOf, key, campaign, index, limits: recorded, keepsPaths: true },
-        ]),
-      )
-      this.#awaited.set(campaign, new Map(batch.map(({ name }, index) => [index, name])))
-      this.#emit(
-        note('submitted', `campaign ${campaign}: ${formatCount(batch.length, 'task')}, f = ${options.f}`),
-      )
-    }
+    const pending = new Set(this.#pending.flatMap(({ tasks }) => tasks))
+    const fresh = this.#unsent.filter((task) => !pending.has(task))
+    reserveResultNames(fresh, this.#record, this.#plan.options.outputDir, this.#emit)
+    for (const batch of [...this.#pending, ...splitIntoBatches(fresh)])
+      await this.#submit(batch, assertUnchanged)
     const before = this.#tasks.length - this.#unsent.length
     if (before > 0)
       this.#emit(
         note('submitted', `${before} of ${formatCount(this.#tasks.length, 'task')} were sent before`),
       )
     await warnAboutOtherCampaigns(this.#client, this.#emit, new Set(this.#awaited.keys()), this.#replaced)
+  }
+
+  async #submit({ idempotencyKey, tasks }: Batch, assertUnchanged: () => void): Promise<void> {
+    const { limits, options, status } = this.#plan
+    const { memoryBytes, outputBytes, wallTime } = limits
+    const common = {
+      limits: { fuel: Number(limits.fuel), memoryBytes, outputBytes, wallTime },
+      keepsPaths: true,
+    }
+    const entries = (
+      state: Pick<RunRecordEntry, 'campaign' | 'idempotencyKey'>,
+    ): [string, RunRecordEntry][] =>
+      tasks.map(({ name, source, sourceDigest, row, insteadOf, key }, index) => [
+        name,
+        { source, sourceDigest, row, insteadOf, key, index, ...common, ...state },
+      ])
+    const beforeSubmit = (): void => {
+      assertUnchanged()
+      this.#record.save(entries({ campaign: '', idempotencyKey }), { flush: true })
+    }
+    const sending = { status, idempotencyKey, beforeSubmit }
+    const campaign = await sendCampaign(this.#client, this.#plan, tasks, this.#emit, sending)
+    this.#record.save(entries({ campaign }))
+    this.#awaited.set(campaign, new Map(tasks.map(({ name }, index) => [index, name])))
+    this.#emit(
+      note('submitted', `campaign ${campaign}: ${formatCount(tasks.length, 'task')}, f = ${options.f}`),
+    )
   }
 
   /** Gives the resumed campaigns the priority of this run. */
@@ -278,7 +298,8 @@ class MeshRun {
     this.#confidence = mergeConfidenceReports(overviews.flatMap((one) => one?.confidence ?? []))?.summary
     for (const [id, names] of this.#awaited) {
       if ([...names.values()].every((name) => this.#record.entries.get(name)?.failure !== undefined)) continue
-      const own = (await client.overview(id)).tasks.filter(({ index }) => names.has(index))
+      const overview = await retryAcrossAgentRestarts(client, () => client.overview(id), this.#emit)
+      const own = overview.tasks.filter(({ index }) => names.has(index))
       const nameOf = (index: number): string => escapeTerminalText(names.get(index) ?? '')
       for (const line of formatUndecidedReasons(own, awaited.context, nameOf))
         this.#emit(note('undecided', line.trim()))
@@ -344,21 +365,4 @@ class MeshRun {
     const entry = this.#record.entries.get(task.name)
     return entry !== undefined && task.isTaskOf(entry) ? entry : undefined
   }
-}
-
-/** Splits tasks into batches that respect a campaign's limits on task count and inline input size. */
-function splitIntoBatches(tasks: readonly PlannedTask[]): PlannedTask[][] {
-  const batches: PlannedTask[][] = []
-  let remainingBytes = 0
-  for (const task of tasks) {
-    const inline = task.length <= MAX_INLINE_INPUT_BYTES ? task.length : 0
-    const last = batches.at(-1)
-    if (last !== undefined && last.length < MAX_CAMPAIGN_TASKS && inline <= remainingBytes) last.push(task)
-    else {
-      batches.push([task])
-      remainingBytes = MAX_INLINE_TOTAL_BYTES
-    }
-    remainingBytes -= inline
-  }
-  return batches
 }

@@ -92,7 +92,8 @@ export function submitRun(
     const inputs = await sendInputs(client, await encodeInputs(run, kind, readBlock), emit)
     const request = buildSubmitRequest(program.module, inputs, { work, limits, options, areCeilings: true })
     const queued = buildQueueFields(run.label ?? run.args[0], options)
-    const { id } = await client.submit({ ...request, ...program, ...queued })
+    const keyed = run.idempotencyKey !== undefined && { idempotencyKey: run.idempotencyKey }
+    const { id } = await client.submit({ ...request, ...program, ...queued, ...keyed })
     const advice = listAdvice({ limits, invited: work.invited })
     return { id, kind, replicas: replicasOf(options), warnings, advice }
   })

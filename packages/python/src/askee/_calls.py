@@ -190,6 +190,8 @@ class Calls:
         if self._submitter is None:
             return size or count
         plan = self._submitter.plan
+        if size is None and self._options.idempotency_key is not None:
+            raise AskeeError("askee/option", "idempotency_key= needs batch_size=, because the default batches depend on the connected volunteers")
         if size is None:
             peers = len(self._submitter.agent.ask("GET", "/v1/status")["peers"])
             size = math.ceil(count / max(_TASKS_PER_VOLUNTEER, _TASKS_PER_VOLUNTEER * peers // plan["replicas"]))
@@ -237,7 +239,8 @@ class Calls:
             stored = runtime.store(submitter.agent.control, submitter.plan["memoryMb"], shared, refresh)
             program = {name: stored[name] for name in ("module", "shared")}
             tasks = [task(batch.parcel) for batch in batches]
-            return submitter.submit(program=program, label=label, args=[*runtime.args, SCRIPT], env=runtime.env, tasks=tasks)
+            work = [program, [batch.parcel.digest for batch in batches]]
+            return submitter.submit(work, program=program, label=label, args=[*runtime.args, SCRIPT], env=runtime.env, tasks=tasks)
 
         try:
             submitted = submit(refresh=False)

@@ -70,6 +70,8 @@ class Executor(concurrent.futures.Executor):
         max_tasks_per_child: int | None = None,
         **options: Any,
     ) -> None:
+        if options.get("idempotency_key") is not None:
+            raise AskeeError("askee/option", "idempotency_key= is for askee.map: an executor's batches depend on the timing of its calls")
         self._job = Job(Options(max_workers=max_workers, initializer=initializer, initargs=tuple(initargs), **options))
         self._changed = threading.Condition()
         self._pending: _Pending = []

@@ -38,6 +38,7 @@ def map(  # type: ignore[misc]
     initargs: Sequence[Any] = (),
     name: str | None = None,
     priority: int | None = None,
+    idempotency_key: str | None = None,
     invitation: str | None = None,
     purpose: str | None = None,
     kind: str | None = None,
@@ -88,6 +89,8 @@ def map(  # type: ignore[misc]
     :param initializer: called with `initargs` once in each task, before its items
     :param name: the campaign's name in `askee campaigns`. It is never sent to volunteers
     :param priority: from -100 to 100. Your campaigns with a higher priority run first
+    :param idempotency_key: any text. A call with the same key, work and options, also in another process, follows
+        the first call's campaign instead of sending another. A function also needs `batch_size`
     :param invitation: the id of the invitation that supplies the purpose, the kind and the limits. Not needed
         if there is only one invitation
     :param purpose: the purpose, exactly as in the volunteers' consents. Needed only without an invitation
@@ -112,6 +115,7 @@ def map(  # type: ignore[misc]
     options = Options(
         name=name,
         priority=priority,
+        idempotency_key=idempotency_key,
         invitation=invitation,
         purpose=purpose,
         kind=kind,

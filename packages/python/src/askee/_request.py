@@ -5,8 +5,12 @@ from __future__ import annotations
 import base64
 import datetime
 import hashlib
+import json
+import logging
 import os
 import re
+import secrets
+import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Any, Union
@@ -20,6 +24,10 @@ from ._remote import select_socket
 Duration = Union[str, float, datetime.timedelta]
 
 COMPARE_SECONDS = 60.0
+#: How long a submission waits for the agent to come back, which is enough for an upgrade or a reboot.
+_RESTART_SECONDS = 300.0
+_POLL_SECONDS = 0.5
+_LOG = logging.getLogger("askee")
 _FLAG = re.compile(r"--(fuel|invitation|kind|memory-mb|output-kb|purpose|time|wall-seconds)\b(?: (\d\w*))?")
 
 
@@ -29,6 +37,7 @@ class Options:
 
     name: str | None = None
     priority: int | None = None
+    idempotency_key: str | None = None
     invitation: str | None = None
     purpose: str | None = None
     kind: str | None = None
@@ -77,9 +86,9 @@ class Options:
 
     def limits(self) -> dict[str, Any]:
         """Returns the limits of a task that the user has set."""
-        time = self.time.total_seconds() if isinstance(self.time, datetime.timedelta) else self.time
+        seconds = self.time.total_seconds() if isinstance(self.time, datetime.timedelta) else self.time
         fuel = None if self.fuel is None else int(self.fuel)
-        limits = {"time": time, "wall_seconds": self.wall_seconds, "memory_mb": self.memory_mb, "output_kb": self.output_kb, "fuel": fuel}
+        limits = {"time": seconds, "wall_seconds": self.wall_seconds, "memory_mb": self.memory_mb, "output_kb": self.output_kb, "fuel": fuel}
         return {name: value for name, value in limits.items() if value is not None}
 
     def for_agent(self) -> dict[str, Any]:
@@ -102,6 +111,10 @@ class Submitter:
         self._options = options.for_agent()
         #: What the agent resolved the options to.
         self.plan = self._post("/v1/runs/plan", self._options)
+        self._is_idempotent = "idempotency" in self.agent.ask("GET", "/v1/status?peers=0").get("features", ())
+        if options.idempotency_key is not None and not self._is_idempotent:
+            raise AskeeError("askee/older-agent", "the agent is too old for idempotency_key=: update Askee, and restart the agent")
+        self._key = secrets.token_hex() if options.idempotency_key is None else options.idempotency_key
         self._inline_bytes = 0
         self._uploaded: set[str] = set()
 
@@ -119,10 +132,33 @@ class Submitter:
             self._uploaded.add(digest)
         return digest
 
-    def submit(self, **fields: Any) -> Any:
+    def submit(self, work: Any = None, **fields: Any) -> Any:
+        """
+        Submits a campaign once, even if the response is lost. An agent without idempotency keys gets one attempt.
+
+        :param work: identifies the work, if `fields` differ between two runs of one script
+        """
         self._inline_bytes = 0
         self._uploaded.clear()
-        return self._post("/v1/runs", {"options": self._options, **fields})
+        body = {"options": self._options, **fields}
+        if not self._is_idempotent:
+            return self._post("/v1/runs", body)
+        # The work is part of the key, so a key that is used again never returns the results of other work.
+        key = hashlib.sha256(json.dumps([self._key, self._options, work or fields], sort_keys=True).encode()).hexdigest()
+        return self._post_across_restarts("/v1/runs", {**body, "idempotencyKey": key})
+
+    def _post_across_restarts(self, path: str, body: Any) -> Any:
+        deadline = None
+        while True:
+            try:
+                return self._post(path, body)
+            except AskeeError as error:
+                if error.code not in ("client/cut", "client/unreachable") or (deadline is not None and time.monotonic() > deadline):
+                    raise
+            if deadline is None:
+                deadline = time.monotonic() + _RESTART_SECONDS
+                _LOG.warning("The agent has stopped. The submission continues if you restart it within five minutes: askee agent")
+            time.sleep(_POLL_SECONDS)
 
     def _post(self, path: str, body: Any) -> Any:
         try:

@@ -50,6 +50,8 @@ class Parcel:
     indexes: frozenset[int]
     #: The names that the researcher's code uses.
     names: frozenset[str]
+    #: Identifies the calls. Unlike `pickled`, it does not depend on the time.
+    digest: str
 
 
 class Shipment:
@@ -75,7 +77,8 @@ class Shipment:
         """Pickles the calls of one task, by index. Raises `askee/missing-module`, `askee/no-source` or `askee/cannot-send`."""
         body, pickler = self._pickle(list(calls.values()))
         pickled = pickle.dumps((self._now, self.seed, list(calls), body), 4)
-        return Parcel(pickled, frozenset(pickler.values), frozenset(calls), frozenset(pickler.mentioned))
+        digest = hashlib.sha256(repr((self.seed, list(calls))).encode() + body).hexdigest()
+        return Parcel(pickled, frozenset(pickler.values), frozenset(calls), frozenset(pickler.mentioned), digest)
 
     def derive_seed(self, calls: list[Call]) -> int:
         return int.from_bytes(hashlib.sha256(self._pickle(calls)[0]).digest()[:16], "little")

@@ -100,6 +100,7 @@ export function createCampaignHandlers(
         minReputation: body.minReputation,
         ...(body.job && { job: body.job }),
         ...(body.priority !== undefined && { priority: body.priority }),
+        ...(body.idempotencyKey !== undefined && { idempotencyKey: body.idempotencyKey }),
       })
       return { id }
     },

@@ -156,8 +156,12 @@ export class DashboardJob {
 
   async #runningCampaigns(): Promise<CampaignId[]> {
     const campaigns = await this.#campaigns()
-    const all = this.#components.requester.list()
-    return all.filter(({ id, state }) => state === 'running' && campaigns.has(id)).map(({ id }) => id)
+    const running = this.#components.requester.list().filter(({ state }) => state === 'running')
+    // A run that ended during a submission has recorded only the key.
+    const keys = this.#record.idempotencyKeys
+    return running
+      .filter(({ id, idempotencyKey = '' }) => campaigns.has(id) || keys.has(idempotencyKey))
+      .map(({ id }) => id)
   }
 
   async #cancelCampaigns(): Promise<void> {

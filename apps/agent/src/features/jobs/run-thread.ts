@@ -15,6 +15,7 @@ import {
   runJobOnMesh,
 } from '@askee/jobs'
 import type { JobRunOutcome, JobThreadInput } from './run.ts'
+import { StopGate } from './stop-gate.ts'
 
 const MAX_OUTPUT_LENGTH = 16 * 1024
 const MAX_LOG_LENGTH = 8 * 1024
@@ -26,7 +27,8 @@ const BYTES_PER_CHARACTER = 3
  */
 const HIDDEN_NOTICES: readonly NoticeCode[] = ['missing-file', 'skipped-folders', 'written-files']
 
-const { folder, program, inputFolders, shared, args, mesh } = workerData as JobThreadInput
+const { folder, program, inputFolders, shared, args, mesh, gate: memory } = workerData as JobThreadInput
+const gate = new StopGate(memory)
 const stop = new AbortController()
 /** Whether a task's process may exist. It must be killed before the thread ends. */
 let mayHaveTask = false
@@ -42,6 +44,8 @@ function append(text: string): void {
 }
 
 function emit(event: JobEvent): void {
+  if ((event.type === 'submitting' && !gate.enter()) || (event.type === 'submitted' && !gate.leave()))
+    process.exit()
   if ('code' in event && !HIDDEN_NOTICES.includes(event.code)) append(`${formatNotice(event)}\n`)
   if (event.type !== 'output') return
   const decode = (bytes: Uint8Array): string => Buffer.from(bytes).toString()

@@ -5,9 +5,10 @@ import type { JobSettings, JobTrialRunView } from '@askee/client'
 import { AskeeError, errorText, systemTimers } from '@askee/core'
 import { releaseLocksOfThread } from '@askee/toolchain/cache'
 import type { JobFolder } from './folder.ts'
+import { StopGate } from './stop-gate.ts'
 
-/** How long a cancelled trial may take to kill its task before its thread is terminated. */
-const TRIAL_STOP_TIMEOUT_MS = 10_000
+/** How long a cancelled run may take to kill its task or finish its submission before its thread is terminated. */
+const STOP_TIMEOUT_MS = 10_000
 
 export interface JobRunRequest {
   /** The arguments of the job's program. */
@@ -23,6 +24,8 @@ export interface JobThreadInput extends JobRunRequest {
   readonly inputFolders: readonly string[]
   /** The top-level files and folders that all tasks share. */
   readonly shared: readonly string[]
+  /** The memory of the thread's {@link StopGate}. */
+  readonly gate: SharedArrayBuffer
 }
 
 export type JobRunOutcome = Omit<JobTrialRunView, 'files'>
@@ -38,7 +41,8 @@ export async function runJob(
   request: JobRunRequest,
   signal: AbortSignal,
 ): Promise<JobRunOutcome> {
-  const workerData: JobThreadInput = { ...request, ...(await listFiles(folder)) }
+  const gate = new StopGate()
+  const workerData: JobThreadInput = { ...request, ...(await listFiles(folder)), gate: gate.memory }
   let outcome: JobRunOutcome = { succeeded: false, output: '', log: '' }
   if (signal.aborted) return outcome
   const thread = new Worker(new URL('./run-thread.ts', import.meta.url), { workerData, execArgv: [] })
@@ -46,8 +50,12 @@ export async function runJob(
   const terminate = (): void => void thread.terminate()
   let cancelTimer: (() => void) | undefined
   const stop = (): void => {
-    thread.postMessage('stop')
-    cancelTimer = systemTimers.after(request.mesh === undefined ? TRIAL_STOP_TIMEOUT_MS : 0, terminate)
+    const isSubmitting = gate.close()
+    if (!isSubmitting) thread.postMessage('stop')
+    cancelTimer = systemTimers.after(
+      isSubmitting || request.mesh === undefined ? STOP_TIMEOUT_MS : 0,
+      terminate,
+    )
   }
   signal.addEventListener('abort', stop)
   thread.once('message', (result: JobRunOutcome) => {
@@ -64,7 +72,7 @@ export async function runJob(
   return outcome
 }
 
-async function listFiles(folder: JobFolder): Promise<Omit<JobThreadInput, keyof JobRunRequest>> {
+async function listFiles(folder: JobFolder): Promise<Omit<JobThreadInput, keyof JobRunRequest | 'gate'>> {
   const [program] = await folder.list('program')
   if (program === undefined) throw new AskeeError('job/no-program', 'the job has no program')
   // The run record has the path from the real output folder to each input, which must not depend on links above the job.
