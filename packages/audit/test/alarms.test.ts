@@ -3,7 +3,7 @@ import { createIdentity } from '@askee/keys'
 import { afterEach, describe, expect, it } from 'vitest'
 import { signCheckpoint } from '../src/index.ts'
 import { TestLogFolder } from './support/logs.ts'
-import { createLogServices, TestNetwork } from './support/network.ts'
+import { TestNetwork } from './support/network.ts'
 
 let logs = new TestLogFolder()
 let network = new TestNetwork()
@@ -17,8 +17,8 @@ afterEach(async () => {
 async function node() {
   const identity = createIdentity(systemRandom)
   const mesh = await network.node(identity)
-  const fixture = await logs.open()
-  const reopen = () => createLogServices(fixture, { identity, mesh })
+  const fixture = await logs.open('audit', network.time)
+  const reopen = () => network.logServices(fixture, { identity, mesh })
   const own = await reopen()
   const note = (size: number, log = own.name()) =>
     signCheckpoint(identity, { log, size, root: new Uint8Array(32).fill(1), extensions: [] })
@@ -32,7 +32,7 @@ async function node() {
 
 const witness = createIdentity(systemRandom).id
 /** Waits until pending events are in the log. */
-const written = () => new Promise((resolve) => setTimeout(resolve, 0))
+const written = () => network.time.advance(0)
 
 describe('a rollback alarm', () => {
   it('STO-1 AUD-1 takes effect while the disk is read-only, and is stored once the disk recovers', async () => {
@@ -66,7 +66,7 @@ describe('a rollback alarm', () => {
     own.standing.judge(note(7), witness)
     fixture.database.pragma('query_only = 0')
     await own.checkpointing.start()
-    while (rows().length === 0) await new Promise((resolve) => setTimeout(resolve, 20))
+    await network.time.until(() => rows().length > 0)
     await own.checkpointing.stop()
     expect(own.standing.isHeld()).toBe(true)
   })

@@ -15,12 +15,7 @@ import { signConsistencyClaim, verifyConsistencyClaim } from '../src/witness/cla
 import { findForkEvidence } from '../src/witness/evidence.ts'
 import { EVIDENCE_PROTOCOL, evidenceResponseSchema } from '../src/witness/protocol.ts'
 import { createSampleEvent, TestLogFolder } from './support/logs.ts'
-import {
-  createLogServices,
-  realClockComponents,
-  sendConsistencyClaim,
-  TestNetwork,
-} from './support/network.ts'
+import { sendConsistencyClaim, TestNetwork } from './support/network.ts'
 
 let logs = new TestLogFolder()
 let network = new TestNetwork()
@@ -41,10 +36,6 @@ function fork(forger = createIdentity(systemRandom), log = LOG): ForkEvidence {
   return verifyForkEvidence(encode({ v: 1, kind: 'fork', kept, received }))
 }
 
-async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await new Promise((resolve) => setTimeout(resolve, 5))
-}
-
 describe('fork evidence', () => {
   it('AUD-1 needs no other data to be verified, both for conflicting root hashes and for an invalid consistency proof', async () => {
     const forger = createIdentity(systemRandom)
@@ -63,7 +54,7 @@ describe('fork evidence', () => {
 
   it("AUD-1 cannot be built from any combination of an honest log's documents", async () => {
     const honest = createIdentity(systemRandom)
-    const { log } = await logs.open()
+    const { log } = await logs.open('audit', network.time)
     for (let i = 0; i < 20; i++) await log.append(createSampleEvent(i))
     const note = (size: number) =>
       signCheckpoint(honest, { log: LOG, size, root: log.root(size), extensions: [] })
@@ -117,8 +108,8 @@ describe('fork evidence', () => {
     const forger = createIdentity(systemRandom)
     const mesh = await network.node(forger)
     const [first, second] = [await network.addWitness({}, [forger.id]), await network.addWitness()]
-    const fixture = await logs.open()
-    const own = await createLogServices(fixture, { identity: forger, mesh })
+    const fixture = await logs.open('audit', network.time)
+    const own = await network.logServices(fixture, { identity: forger, mesh })
     own.checkpointing.sign()
     expect(await own.checkpointing.cosign()).toBe(2)
     const note = signCheckpoint(forger, {
@@ -130,7 +121,7 @@ describe('fork evidence', () => {
     await expect(
       sendConsistencyClaim(mesh, forger, first.id, { note, from: 0, root: EMPTY_TREE_ROOT_HASH, proof: [] }),
     ).rejects.toMatchObject({ details: { code: 'audit/contradiction' } })
-    await until(() => second.evidence.list().length > 0)
+    await network.time.until(() => second.evidence.list().length > 0)
     expect(second.evidence.list()).toMatchObject([{ node: forger.id, kind: 'fork', source: first.id }])
     expect(second.events).toEqual([`audit.peer-contradicted ${forger.id}`])
 
@@ -139,7 +130,7 @@ describe('fork evidence', () => {
     expect(await own.checkpointing.cosign()).toBe(0)
     // A witness that joins later receives it too.
     const third = await network.addWitness()
-    await until(() => third.evidence.list().length > 0)
+    await network.time.until(() => third.evidence.list().length > 0)
     expect(await own.checkpointing.cosign()).toBe(0)
 
     // The owner starts a new log, which is cosigned.
@@ -182,7 +173,7 @@ describe('fork evidence', () => {
     const [own] = forgers
     const store = createEvidenceStore(
       {
-        ...realClockComponents,
+        ...network.components,
         database: openDatabase(':memory:', WITNESS_MIGRATIONS),
         concerns: (id) => id === own?.id,
       },
@@ -198,7 +189,7 @@ describe('fork evidence', () => {
     const [forger, accomplice] = [createIdentity(systemRandom), createIdentity(systemRandom)]
     const store = createEvidenceStore(
       {
-        ...realClockComponents,
+        ...network.components,
         database: openDatabase(':memory:', WITNESS_MIGRATIONS),
         concerns: () => true,
       },
@@ -220,7 +211,7 @@ describe('fork evidence', () => {
   it('AUD-1 is stored beyond the limit per node if it accuses this node itself', () => {
     const own = createIdentity(systemRandom)
     const store = createEvidenceStore({
-      ...realClockComponents,
+      ...network.components,
       database: openDatabase(':memory:', WITNESS_MIGRATIONS),
       concerns: () => true,
       self: own.id,
@@ -234,26 +225,26 @@ describe('fork evidence', () => {
 
   it('AUD-1 is logged exactly once at startup if a crash prevented logging it', async () => {
     const database = openDatabase(':memory:', WITNESS_MIGRATIONS)
-    const store = createEvidenceStore({ ...realClockComponents, database, concerns: () => true })
+    const store = createEvidenceStore({ ...network.components, database, concerns: () => true })
     const proof = fork()
     store.add(proof, proof.node)
     const first = await network.addWitness({}, [], database)
-    await until(() => first.events.length > 0)
+    await network.time.until(() => first.events.length > 0)
     expect(first.events).toEqual([`audit.peer-contradicted ${proof.node}`])
-    await until(() => store.untold().length === 0)
+    await network.time.until(() => store.untold().length === 0)
     await first.stop()
     expect((await network.addWitness({}, [], database)).events).toEqual([])
   })
 
   it('AUD-1 is written to the audit log again after a restart if the store failed to record the first write', async () => {
     const database = openDatabase(':memory:', WITNESS_MIGRATIONS)
-    const store = createEvidenceStore({ ...realClockComponents, database, concerns: () => true })
+    const store = createEvidenceStore({ ...network.components, database, concerns: () => true })
     database.exec("CREATE TRIGGER full BEFORE UPDATE ON evidence BEGIN SELECT RAISE(ABORT, 'disk full'); END")
     const proof = fork()
     store.add(proof, proof.node)
     for (let start = 0; start < 2; start++) {
       const { events, stop } = await network.addWitness({}, [], database)
-      await until(() => events.length > 0)
+      await network.time.until(() => events.length > 0)
       expect(events).toEqual([`audit.peer-contradicted ${proof.node}`])
       await stop()
     }
@@ -263,11 +254,11 @@ describe('fork evidence', () => {
   it('AUD-1 is stored even when a rate limit keeps it out of the audit log', async () => {
     const known = createIdentity(systemRandom)
     const database = openDatabase(':memory:', WITNESS_MIGRATIONS)
-    const store = createEvidenceStore({ ...realClockComponents, database, concerns: () => true })
+    const store = createEvidenceStore({ ...network.components, database, concerns: () => true })
     for (let i = 0; i < 50; i++) store.add(fork(), known.id)
     store.add(fork(known), known.id)
     const testWitness = await network.addWitness({}, [known.id], database)
-    await until(() => store.untold().length === 0)
+    await network.time.until(() => store.untold().length === 0)
     expect(store.list()).toHaveLength(51)
     expect(testWitness.events).toHaveLength(21)
     // Evidence about a partner is always logged.

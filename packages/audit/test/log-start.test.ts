@@ -6,7 +6,7 @@ import { signCheckpoint, verifyAuditCheckpoint, verifyLogStartRecord } from '../
 import { EMPTY_TREE_ROOT_HASH } from '../src/merkle.ts'
 import { signLogStartRecord } from '../src/own/log-start-record.ts'
 import { TestLogFolder } from './support/logs.ts'
-import { createLogServices, sendConsistencyClaim, TestNetwork } from './support/network.ts'
+import { sendConsistencyClaim, TestNetwork } from './support/network.ts'
 
 let logs = new TestLogFolder()
 let network = new TestNetwork()
@@ -51,9 +51,9 @@ describe('a log start record', () => {
   it('AUD-1 is signed by the owner and recorded in the audit log when a log starts', async () => {
     const identity = createIdentity(systemRandom)
     const owner = createIdentity(systemRandom)
-    const fixture = await logs.open()
+    const fixture = await logs.open('audit', network.time)
     const mesh = await network.node(identity)
-    const own = await createLogServices(fixture, { identity, owner, mesh })
+    const own = await network.logServices(fixture, { identity, owner, mesh })
     expect(verifyLogStartRecord(own.beginning())).toMatchObject({
       owner: owner.id,
       node: identity.id,
@@ -63,7 +63,7 @@ describe('a log start record', () => {
     expect(fixture.log.read(0).event).toMatchObject({ action: 'audit.began', content: { log: own.name() } })
     expect(own.checkpointing.sign().log).toBe(own.name())
     // A restart does not start a new log.
-    const again = await createLogServices(fixture, { identity, owner, mesh })
+    const again = await network.logServices(fixture, { identity, owner, mesh })
     expect(again.name()).toBe(own.name())
     expect(fixture.log.size()).toBe(1)
   })
@@ -71,8 +71,8 @@ describe('a log start record', () => {
   it("AUD-1 is accepted by a witness that missed the node's last ten log starts", async () => {
     const identity = createIdentity(systemRandom)
     const mesh = await network.node(identity)
-    const fixture = await logs.open()
-    const own = await createLogServices(fixture, { identity, mesh })
+    const fixture = await logs.open('audit', network.time)
+    const own = await network.logServices(fixture, { identity, mesh })
     const late = await network.addWitness()
     own.checkpointing.sign()
     expect(await own.checkpointing.cosign()).toBe(1)
@@ -92,7 +92,7 @@ describe('a log start record', () => {
       await own.standing.accept('put back')
       expect(own.standing.isHeld()).toBe(false)
     }
-    const again = await createLogServices(fixture, { identity, mesh })
+    const again = await network.logServices(fixture, { identity, mesh })
     for (const log of [...lost, first]) {
       const note = signCheckpoint(identity, { log, size: 3, root: EMPTY_TREE_ROOT_HASH, extensions: [] })
       if (log !== first) expect(again.standing.judge(note, witness)).toBe(true)

@@ -8,7 +8,7 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { signCheckpoint, verifyAuditCheckpoint } from '../src/index.ts'
 import { STORED_CHECKPOINTS_PROTOCOL, STORED_CHECKPOINTS_PROTOCOL_LIMITS } from '../src/witness/protocol.ts'
 import { createSampleEvent, TestLogFolder } from './support/logs.ts'
-import { createLogServices, TestNetwork } from './support/network.ts'
+import { TestNetwork } from './support/network.ts'
 
 let logs = new TestLogFolder()
 let network = new TestNetwork()
@@ -24,8 +24,8 @@ const OTHER_LOG = 'ab'.repeat(16)
 async function node() {
   const identity = createIdentity(systemRandom)
   const mesh = await network.node(identity)
-  const fixture = await logs.open()
-  return { identity, mesh, fixture, own: await createLogServices(fixture, { identity, mesh }) }
+  const fixture = await logs.open('audit', network.time)
+  return { identity, mesh, fixture, own: await network.logServices(fixture, { identity, mesh }) }
 }
 
 /** Starts a peer that returns `notes` when it is asked for its stored checkpoints. */
@@ -54,7 +54,7 @@ describe('the rollback detector', () => {
       })
     })
     const witness = await peerReturning([noteOf(identity, own.name(), 7)])
-    await alarmed
+    await network.time.run(alarmed)
     expect(own.inquiry.isAnswered()).toBe(true)
     expect(own.standing.alarms()).toMatchObject([{ code: 'audit/rolled-back', witness }])
     expect(raised).toEqual(['audit/rolled-back'])
@@ -77,7 +77,7 @@ describe('the rollback detector', () => {
     await peerReturning([noteOf(identity, own.name(), 7)])
     await own.inquiry.askAll()
     await fixture.log.append(createSampleEvent(1))
-    const again = await createLogServices(fixture, { identity, mesh })
+    const again = await network.logServices(fixture, { identity, mesh })
     expect(again.standing.alarms()).toEqual(own.standing.alarms())
     expect(fixture.log.read(1).entry).toMatchObject({ action: 'audit.alarm', outcome: 'failed' })
     // Signing a second root for a witnessed size would incriminate this node.
@@ -144,10 +144,10 @@ describe('the rollback detector', () => {
     })
     await expect(own.inquiry.askAll()).rejects.toThrow()
     await own.inquiry.start()
-    while (asked < 6) await new Promise((resolve) => setTimeout(resolve, 5))
+    await network.time.until(() => asked >= 6)
     expect(own.inquiry.isAnswered()).toBe(false)
     fixture.database.exec('ALTER TABLE away RENAME TO audit_nodes')
-    while (!own.inquiry.isAnswered()) await new Promise((resolve) => setTimeout(resolve, 5))
+    await network.time.until(() => own.inquiry.isAnswered())
     expect(own.standing.alarms()).toMatchObject([{ code: 'audit/forked', witness: peer.id }])
     await own.inquiry.stop()
   })
@@ -190,9 +190,9 @@ describe('database fingerprints in checkpoints', () => {
     const identity = createIdentity(systemRandom)
     const mesh = await network.node(identity)
     await network.addWitness()
-    const fixture = await logs.open()
+    const fixture = await logs.open('audit', network.time)
     const consents = open('consents.db')
-    const before = await createLogServices(fixture, { identity, mesh, stores: [consents] })
+    const before = await network.logServices(fixture, { identity, mesh, stores: [consents] })
     before.checkpointing.sign()
     await before.checkpointing.cosign()
     before.standing.checkOwn()
@@ -201,7 +201,7 @@ describe('database fingerprints in checkpoints', () => {
 
     // Swap in an older database while the log is unchanged.
     const other = open('older.db')
-    const after = await createLogServices(fixture, { identity, mesh, stores: [other] })
+    const after = await network.logServices(fixture, { identity, mesh, stores: [other] })
     after.standing.checkOwn()
     await after.inquiry.askAll()
     expect(after.standing.alarms()).toMatchObject([

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { encode, systemRandom, systemTimers } from '@askee/core'
+import { encode, systemRandom, type Timers } from '@askee/core'
 import { overrideMethods } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
 import { openDatabase } from '@askee/store'
@@ -18,12 +18,7 @@ import { EMPTY_TREE_ROOT_HASH } from '../src/merkle.ts'
 import { signConsistencyClaim } from '../src/witness/claim.ts'
 import { WITNESS_PROTOCOL } from '../src/witness/protocol.ts'
 import { createSampleEvent, type LogFixture, TestLogFolder, tamperWithDatabase } from './support/logs.ts'
-import {
-  createLogServices,
-  realClockComponents,
-  sendConsistencyClaim,
-  TestNetwork,
-} from './support/network.ts'
+import { sendConsistencyClaim, TestNetwork } from './support/network.ts'
 
 let logs = new TestLogFolder()
 let network = new TestNetwork()
@@ -39,7 +34,7 @@ async function watched(witnesses = 3) {
   const owner = createIdentity(systemRandom)
   const mesh = await network.node(owner)
   const watchers = await Promise.all(Array.from({ length: witnesses }, () => network.addWitness()))
-  const own = (fixture: LogFixture) => createLogServices(fixture, { identity: owner, mesh })
+  const own = (fixture: LogFixture) => network.logServices(fixture, { identity: owner, mesh })
   return { owner, mesh, watchers, own }
 }
 
@@ -60,7 +55,10 @@ describe('witnesses', () => {
         return mesh.request(to, protocol, ...rest)
       },
     })
-    const { checkpointing } = await createLogServices(await logs.open(), { identity: owner, mesh: counting })
+    const { checkpointing } = await network.logServices(await logs.open('audit', network.time), {
+      identity: owner,
+      mesh: counting,
+    })
     checkpointing.sign()
     expect([await checkpointing.cosign(), await checkpointing.cosign()]).toEqual([0, 0])
     expect(asked.filter((protocol) => protocol === WITNESS_PROTOCOL)).toHaveLength(1)
@@ -68,7 +66,7 @@ describe('witnesses', () => {
 
   it('AUD-1 cosign and store checkpoints of a growing log', async () => {
     const { watchers, own, owner } = await watched()
-    const fixture = await logs.open()
+    const fixture = await logs.open('audit', network.time)
     const { checkpointing, standing } = await own(fixture)
     for (const count of [3, 1, 9]) {
       await write(fixture, count)
@@ -90,7 +88,7 @@ describe('witnesses', () => {
 
   it("AUD-1 must be other nodes: a node's cosignature on its own log does not count", async () => {
     const { own, owner } = await watched(0)
-    const fixture = await logs.open()
+    const fixture = await logs.open('audit', network.time)
     const { checkpointing } = await own(fixture)
     const { size, text } = checkpointing.sign()
     expect(await checkpointing.cosign()).toBe(0)
@@ -102,12 +100,12 @@ describe('witnesses', () => {
 
   it("AUD-1 are not asked to cosign a rolled-back log, because the log's node detects the rollback first", async () => {
     const { own, watchers, owner } = await watched()
-    const fixture = await logs.open()
+    const fixture = await logs.open('audit', network.time)
     const before = await own(fixture)
     await write(fixture, 9)
     before.checkpointing.sign()
     await before.checkpointing.cosign()
-    const old = await logs.open('old')
+    const old = await logs.open('old', network.time)
     copyStartRecords(fixture, old)
     const after = await own(old)
     // Write as many entries as were cosigned, so that a witness could prove a fork if it saw them.
@@ -124,13 +122,13 @@ describe('witnesses', () => {
 
   it('AUD-1 store fork evidence and stop cosigning when a node signs two histories of its log', async () => {
     const { own, watchers, owner, mesh } = await watched(1)
-    const fixture = await logs.open()
+    const fixture = await logs.open('audit', network.time)
     const { checkpointing, name } = await own(fixture)
     await write(fixture, 4)
     checkpointing.sign()
     await checkpointing.cosign()
     const { id, evidence, events, witness } = watchers[0]!
-    const forged = await logs.open('forged')
+    const forged = await logs.open('forged', network.time)
     await write(forged, 8, 100)
     const root = fixture.log.root()
     const note = signCheckpoint(owner, { log: name(), size: 8, root: forged.log.root(), extensions: [] })
@@ -151,7 +149,7 @@ describe('witnesses', () => {
 
   it('AUD-1 record no fork evidence for a request that was corrupted in transit', async () => {
     const { own, watchers, owner, mesh } = await watched(1)
-    const fixture = await logs.open()
+    const fixture = await logs.open('audit', network.time)
     const { checkpointing, name } = await own(fixture)
     checkpointing.sign()
     await checkpointing.cosign()
@@ -186,8 +184,8 @@ describe('witnesses', () => {
 
   it("AUD-1 are still asked to cosign after the node's first attempt to sign a checkpoint has failed", async () => {
     const { owner, mesh } = await watched(0)
-    const fixture = await logs.open()
-    const own = await createLogServices(fixture, { identity: owner, mesh })
+    const fixture = await logs.open('audit', network.time)
+    const own = await network.logServices(fixture, { identity: owner, mesh })
     const ticks: (() => void)[] = []
     let full = true
     const log = {
@@ -199,20 +197,19 @@ describe('witnesses', () => {
       },
     }
     const checkpointing = createCheckpointService({
-      ...realClockComponents,
+      ...network.components,
       ...own,
       beginnings: own.beginnings,
       log,
       database: fixture.database,
       identity: owner,
       mesh,
-      timers: {
-        ...systemTimers,
+      timers: overrideMethods<Timers>(network.time, {
         every(_period, tick) {
           ticks.push(tick)
           return () => undefined
         },
-      },
+      }),
     })
     await checkpointing.start()
     for (const tick of ticks) expect(tick).not.toThrow()
@@ -225,7 +222,7 @@ describe('witnesses', () => {
 
   it('AUD-1 cosign again after a node loses its record of their earlier cosignatures', async () => {
     const { own } = await watched(1)
-    const fixture = await logs.open()
+    const fixture = await logs.open('audit', network.time)
     const { checkpointing } = await own(fixture)
     checkpointing.sign()
     await checkpointing.cosign()
@@ -246,7 +243,7 @@ describe('witnesses', () => {
     const database = openDatabase(file, WITNESS_MIGRATIONS)
     const { witness, events } = await network.addWitness({}, [owner.id], database)
     expect(witness.kept(owner.id)).toEqual([note])
-    const { checkpointing, standing } = await own(await logs.open())
+    const { checkpointing, standing } = await own(await logs.open('audit', network.time))
     checkpointing.sign()
     expect(await checkpointing.cosign()).toBe(1)
     expect(standing.alarms()).toEqual([])

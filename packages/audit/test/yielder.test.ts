@@ -1,4 +1,4 @@
-import { systemRandom, systemTimers, type Timers } from '@askee/core'
+import { silentLogger, systemClock, systemRandom, systemTimers, type Timers } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import type { Vault } from '@askee/store'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -20,11 +20,11 @@ import {
   SUBJECT_KEY,
   TestLogFolder,
 } from './support/logs.ts'
-import { realClockComponents } from './support/network.ts'
 
 /** Enough entries for several dozen event-loop turns. */
 const ENTRIES = 600
 const owner = createIdentity(systemRandom)
+const realClockComponents = { clock: systemClock, timers: systemTimers, logger: silentLogger }
 const gdpr = COMPLIANCE_PROFILES.get('gdpr') as ComplianceProfile
 const hipaa = COMPLIANCE_PROFILES.get('hipaa') as ComplianceProfile
 

@@ -1,8 +1,8 @@
-import { type NodeId, silentLogger, systemClock, systemRandom, systemTimers } from '@askee/core'
+import { type NodeId, silentLogger, systemRandom } from '@askee/core'
 import { createMemoryMeshNetwork, VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { createStallFreeTime } from '../../core/test/stall-free-time.ts'
+import { RunningTime } from '../../core/test/running-time.ts'
 import {
   createConsentTopicRules,
   createRevocationExchange,
@@ -16,33 +16,36 @@ import { grantForTest, testRegistry } from '../src/testing/index.ts'
 import { thrownErrorCode } from './support.ts'
 
 const statusKey = async () => createIdentity(systemRandom)
-const time = createStallFreeTime()
-const topics = createConsentTopicRules(systemClock)
+let time: RunningTime
+let topics: ReturnType<typeof createConsentTopicRules>
 let network: ReturnType<typeof createMemoryMeshNetwork>
 const stops: (() => Promise<void>)[] = []
 beforeEach(() => {
-  network = createMemoryMeshNetwork({ timers: time })
+  time = new RunningTime()
+  topics = createConsentTopicRules(time)
+  network = createMemoryMeshNetwork({ clock: time, timers: time })
 })
 afterEach(async () => {
   for (const stop of stops.splice(0).reverse()) await stop()
+  time.stop()
 })
 
 async function node() {
   const identity = createIdentity(systemRandom)
   const mesh = network.node(identity.id, { topics })
   await mesh.start()
-  const { registry, database, volunteer } = testRegistry(identity.id)
-  const book = createRevocationStore({ database, clock: systemClock })
+  const { registry, database, volunteer } = testRegistry(identity.id, { clock: time })
+  const book = createRevocationStore({ database, clock: time })
   const components = {
     mesh,
-    clock: systemClock,
+    clock: time,
     timers: time,
     logger: silentLogger,
     registry,
     book,
     statusKey,
   }
-  const exchange = createRevocationExchange(components, { retellFirst: 30, requestTimeout: 500 })
+  const exchange = createRevocationExchange(components)
   await exchange.start()
   stops.push(
     () => mesh.stop(),
@@ -57,10 +60,12 @@ describe('the exchange of revocations', () => {
     const { id, token } = grantForTest(worker!.registry, requester!.id)
     worker!.registry.revoke(id, 'a test')
     for (const { book } of [worker!, requester!, ...others]) {
-      await expect.poll(() => thrownErrorCode(() => book.check(inspectToken(token)))).toBe('consent/revoked')
+      await time
+        .eventually(() => thrownErrorCode(() => book.check(inspectToken(token))))
+        .toBe('consent/revoked')
     }
-    await expect
-      .poll(() => worker!.registry.history.entries(id).find(({ act }) => act === 'told')?.content.node)
+    await time
+      .eventually(() => worker!.registry.history.entries(id).find(({ act }) => act === 'told')?.content.node)
       .toBe(requester!.id)
   })
 
@@ -71,12 +76,12 @@ describe('the exchange of revocations', () => {
     worker.registry.revoke(id, 'a test')
     const mesh = network.node(identity.id, { topics })
     await mesh.start()
-    const own = testRegistry(identity.id)
-    const book = createRevocationStore({ database: own.database, clock: systemClock })
+    const own = testRegistry(identity.id, { clock: time })
+    const book = createRevocationStore({ database: own.database, clock: time })
     const components = {
       mesh,
-      clock: systemClock,
-      timers: systemTimers,
+      clock: time,
+      timers: time,
       logger: silentLogger,
       registry: own.registry,
       book,
@@ -88,7 +93,9 @@ describe('the exchange of revocations', () => {
       () => mesh.stop(),
       () => exchange.stop(),
     )
-    await expect.poll(() => thrownErrorCode(() => book.check(inspectToken(token)))).toBe('consent/revoked')
+    await time
+      .eventually(() => thrownErrorCode(() => book.check(inspectToken(token))))
+      .toBe('consent/revoked')
   })
 
   it('CON-5 resumes publishing a revocation after the revoking node restarts', async () => {
@@ -99,8 +106,8 @@ describe('the exchange of revocations', () => {
     worker.registry.revoke(id, 'while the exchange is down')
     expect(thrownErrorCode(() => requester.book.check(inspectToken(token)))).toBeUndefined()
     await worker.exchange.start()
-    await expect
-      .poll(() => thrownErrorCode(() => requester.book.check(inspectToken(token))))
+    await time
+      .eventually(() => thrownErrorCode(() => requester.book.check(inspectToken(token))))
       .toBe('consent/revoked')
   })
 
@@ -115,7 +122,7 @@ describe('the exchange of revocations', () => {
     const list = await requester.exchange.fetch(uri, worker.id)
     expect(list).toMatch(/^[\w-]+\.[\w-]+\.[\w-]+~[\w-]+\.[\w-]+\.[\w-]+$/)
     // A verifier without gossip, an hour later by its clock.
-    const clock = { ...systemClock, now: () => systemClock.now() + 600_000, monotonic: () => 0 }
+    const clock = { now: () => time.now() + 600_000, monotonic: () => 0 }
     const verify = createTokenVerifier({ clock, statuses: requester.exchange })
     const parties = { subject: worker.id, audience: requester.id }
     worker.registry.revoke(id, 'a test')
@@ -134,13 +141,13 @@ describe('the exchange of revocations', () => {
       tokens.filter(
         (token) => thrownErrorCode(() => other!.book.check(inspectToken(token))) === 'consent/revoked',
       ).length
-    await expect.poll(refusing).toBe(40)
+    await time.eventually(refusing).toBe(40)
     // A new revocation still arrives at once while the first ones are repeated.
     const { id, token } = grantForTest(worker!.registry, requester!.id)
     worker!.registry.revoke(id, 'a test')
     const revoked = time.monotonic()
-    await expect
-      .poll(() => thrownErrorCode(() => other!.book.check(inspectToken(token))))
+    await time
+      .eventually(() => thrownErrorCode(() => other!.book.check(inspectToken(token))))
       .toBe('consent/revoked')
     expect(time.monotonic() - revoked).toBeLessThan(5000)
   })
@@ -154,14 +161,14 @@ describe('the exchange of revocations', () => {
     const recorded = async (name: string) =>
       others[0]!.mesh.getRecord({ namespace: 'consent-revocation', owner: worker!.id, name })
     worker!.registry.revoke(id, 'a test')
-    await expect.poll(() => recorded(inspectToken(renewed).id)).toBeDefined()
+    await time.eventually(() => recorded(inspectToken(renewed).id)).toBeDefined()
     await worker!.exchange.stop()
     await worker!.mesh.stop()
     for (const { exchange } of others) await exchange.stop()
 
     const late = await node()
     const { book } = late
-    const parts = { clock: systemClock, book, records: late.exchange, logger: silentLogger }
+    const parts = { clock: time, book, records: late.exchange, logger: silentLogger }
     // Both tokens of the chain are revoked, but no other token of the same volunteer.
     for (const text of [token, renewed]) {
       expect(thrownErrorCode(() => book.check(inspectToken(text)))).toBe(
@@ -179,7 +186,7 @@ describe('the exchange of revocations', () => {
     const lost = grantForTest(worker!.registry, holder!.id).token
     worker!.registry.revokeAll('sold')
     const key = { namespace: 'consent-revocation', owner: worker!.id, name: 'all' }
-    await expect.poll(() => holder!.mesh.getRecord(key)).toBeDefined()
+    await time.eventually(() => holder!.mesh.getRecord(key)).toBeDefined()
     await worker!.exchange.stop()
     const late = await node()
     const find = async (token: string, subject: NodeId) =>
@@ -191,7 +198,7 @@ describe('the exchange of revocations', () => {
   })
 
   it('CON-5 CON-4 searches the DHT once per lookup period until it finds a revocation that the token’s issuer signed', async () => {
-    const clock = new VirtualTime(systemClock.now())
+    const clock = new VirtualTime()
     const { registry, database, volunteer } = testRegistry(createIdentity(systemRandom).id, { clock })
     const subject = registry.statusUri.split('/')[2] as NodeId
     const audience = createIdentity(systemRandom).id
@@ -235,8 +242,8 @@ describe('the exchange of revocations', () => {
   })
 
   it('CON-5 looks up every token in a large burst, with a limit on concurrent lookups', async () => {
-    const { registry, database } = testRegistry(createIdentity(systemRandom).id)
-    const book = createRevocationStore({ database, clock: systemClock })
+    const { registry, database } = testRegistry(createIdentity(systemRandom).id, { clock: time })
+    const book = createRevocationStore({ database, clock: time })
     const audience = createIdentity(systemRandom).id
     const tokens = Array.from({ length: 30 }, (_, i) =>
       inspectToken(grantForTest(registry, audience, { purposes: [`purpose ${i}`] }).token),
@@ -246,19 +253,19 @@ describe('the exchange of revocations', () => {
     const find = async (token: string) => {
       asked.add(token)
       most = Math.max(most, ++now)
-      await new Promise((resolve) => setImmediate(resolve))
+      await time.sleep(1)
       now--
       if (asked.size % 3 === 0) throw new Error('nobody answers')
       return []
     }
-    const parts = { clock: systemClock, book, records: { find }, logger: silentLogger }
+    const parts = { clock: time, book, records: { find }, logger: silentLogger }
     const lookup = createRevocationLookup(parts)
     await Promise.all(tokens.map((token) => lookup.look(token)))
     expect([asked.size, most, now]).toEqual([30, 6, 0])
   })
 
   it('CON-5 republishes the status list before it expires', async () => {
-    const clock = new VirtualTime(systemClock.now())
+    const clock = new VirtualTime()
     const fabric = createMemoryMeshNetwork({ clock, timers: clock })
     const identity = createIdentity(systemRandom)
     const [mesh, holder] = [identity.id, createIdentity(systemRandom).id].map((self) =>
@@ -298,19 +305,19 @@ describe('the exchange of revocations', () => {
       return owner.sign(message)
     }
     const volunteer = { ...owner, id: owner.id, publicKey: owner.publicKey, sign }
-    const { registry, database } = testRegistry(identity.id, { volunteer })
+    const { registry, database } = testRegistry(identity.id, { clock: time, volunteer })
     const { id, token } = grantForTest(registry, createIdentity(systemRandom).id)
-    const book = createRevocationStore({ database, clock: systemClock })
+    const book = createRevocationStore({ database, clock: time })
     const parts = {
       mesh,
-      clock: systemClock,
-      timers: systemTimers,
+      clock: time,
+      timers: time,
       logger: silentLogger,
       registry,
       book,
       statusKey,
     }
-    const exchange = createRevocationExchange(parts, { retellFirst: 30 })
+    const exchange = createRevocationExchange(parts)
     await exchange.start()
     stops.push(
       () => mesh.stop(),
@@ -318,9 +325,9 @@ describe('the exchange of revocations', () => {
     )
     isLost = true
     registry.revoke(id, 'the key is lost')
-    await expect
-      .poll(() => thrownErrorCode(() => holder.book.check(inspectToken(token))))
+    await time
+      .eventually(() => thrownErrorCode(() => holder.book.check(inspectToken(token))))
       .toBe('consent/revoked')
-    await expect.poll(() => holder.exchange.find(id, identity.id)).toHaveLength(1)
+    await time.eventually(() => holder.exchange.find(id, identity.id)).toHaveLength(1)
   })
 })

@@ -1,7 +1,7 @@
 import { copyFileSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { silentLogger, systemClock, systemRandom } from '@askee/core'
+import { silentLogger, systemRandom } from '@askee/core'
 import { createMemoryMeshNetwork, VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { type Database, openDatabase } from '@askee/store'
@@ -225,7 +225,7 @@ describe('a revocation missing from a restored database', () => {
   })
 
   it('CON-5 is found in the DHT', async () => {
-    const clock = new VirtualTime(systemClock.now())
+    const clock = new VirtualTime(NOW)
     const network = createMemoryMeshNetwork({ clock, timers: clock })
     const identity = createIdentity(systemRandom)
     const start = async (self: typeof identity.id, registry: ConsentRegistry) => {

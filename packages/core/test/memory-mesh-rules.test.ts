@@ -6,7 +6,8 @@ const [a, b, c] = ['a', 'b', 'c'] as NodeId[] as [NodeId, NodeId, NodeId]
 
 describe('access rules of the in-memory mesh', () => {
   it('CMP-9 returns mesh/not-found to a peer that may not fetch a block', async () => {
-    const network = createMemoryMeshNetwork()
+    const time = new VirtualTime()
+    const network = createMemoryMeshNetwork({ timers: time, clock: time })
     const holder = network.node(a, { topics: new Map(), mayFetch: (peer) => peer === b })
     const [friend, stranger] = [b, c].map((id) => network.node(id, { topics: new Map() }))
     for (const node of [holder, friend, stranger]) await node?.start()

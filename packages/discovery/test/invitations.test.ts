@@ -19,7 +19,7 @@ afterEach(async () => {
 /** Starts a requester and a volunteer on an in-memory mesh with realistic addresses. */
 async function setUp(addresses?: string[]) {
   const time = new VirtualTime()
-  const network = createMemoryMeshNetwork()
+  const network = createMemoryMeshNetwork({ clock: time, timers: time })
   const dialled: string[] = []
   const answers = new Map<string, 'yes' | 'no'>()
   const pages = new Map<string, string>()

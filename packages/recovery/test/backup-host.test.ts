@@ -1,8 +1,8 @@
 import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { type Clock, type Mesh, systemRandom, systemTimers, toHex } from '@askee/core'
-import { createMemoryMeshNetwork, overrideMethods } from '@askee/core/testing'
+import { type Clock, type Mesh, systemRandom, toHex } from '@askee/core'
+import { createMemoryMeshNetwork, overrideMethods, VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { fileDiskBytes } from '@askee/store'
 import { afterAll, expect, it } from 'vitest'
@@ -20,7 +20,10 @@ import { BACKUP_HOSTING_LIMITS } from '../src/protocol.ts'
 const folder = mkdtempSync(join(tmpdir(), 'askee-keeper-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-const network = createMemoryMeshNetwork()
+/** Time stands still, so no request times out while the host writes its files. */
+const time = new VirtualTime()
+const timers = overrideMethods(time, { sleep: async () => {} })
+const network = createMemoryMeshNetwork({ clock: time, timers })
 async function newNode(): Promise<Mesh> {
   const mesh = network.node(createIdentity(systemRandom).id, { topics: new Map() })
   await mesh.start()
@@ -58,7 +61,7 @@ it('REC-1 enforces permissions and quotas on hosted backups', async () => {
   const [holder, owner, stranger] = [await newNode(), await newNode(), await newNode()]
   const host = createBackupHost({ mesh: holder, folder })
   await host.start(new Map())
-  const target = openPeerTarget({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
+  const target = openPeerTarget({ mesh: owner, clock, timers }, holder.self, key)
   const bytes = systemRandom.bytes(300_000)
   const refused = (why: string) =>
     expect.objectContaining({ code: 'recovery/place', message: expect.stringContaining(why) })
@@ -78,11 +81,11 @@ it('REC-1 enforces permissions and quotas on hosted backups', async () => {
   const moved = `/ip4/192.0.2.1/tcp/1/p2p/${holder.self}`
   const apart = overrideMethods(owner, { isConnected: () => false })
   await expect(apart.dial(moved)).rejects.toMatchObject({ code: 'mesh/unreachable' })
-  const lookedUp = openPeerTarget({ mesh: apart, clock, timers: systemTimers }, moved, key)
+  const lookedUp = openPeerTarget({ mesh: apart, clock, timers }, moved, key)
   expect(await lookedUp.generations()).toEqual(await target.generations())
 
   // Another node with the key can read but not write, and learns that the owner is online.
-  const visitor = openPeerTarget({ mesh: stranger, clock, timers: systemTimers }, holder.self, key)
+  const visitor = openPeerTarget({ mesh: stranger, clock, timers }, holder.self, key)
   const found = await findNewestBackup([visitor], sealing)
   const [entry] = found.generation.entries
   expect(Buffer.concat(await Array.fromAsync(readBackupEntry(found, sealing, entry!)))).toEqual(
@@ -93,11 +96,7 @@ it('REC-1 enforces permissions and quotas on hosted backups', async () => {
   await expect(visitor.put(name!, bytes.subarray(0, 9))).rejects.toEqual(refused('keeps nothing'))
   await expect(visitor.remove([name!])).rejects.toEqual(refused('keeps nothing'))
   await expect(
-    openPeerTarget(
-      { mesh: stranger, clock, timers: systemTimers },
-      holder.self,
-      createIdentity(systemRandom),
-    ).list(),
+    openPeerTarget({ mesh: stranger, clock, timers }, holder.self, createIdentity(systemRandom)).list(),
   ).rejects.toEqual(refused('keeps nothing'))
 
   // Usage is the same after a restart, and falls when objects are removed.
@@ -127,7 +126,7 @@ it('REC-1 keeps the disk usage correct when uploads race with a quota change or 
   const host = createBackupHost({ mesh: holder, folder })
   await host.start(new Map())
   await host.allow(owner.self, 1e9)
-  const target = openPeerTarget({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
+  const target = openPeerTarget({ mesh: owner, clock, timers }, holder.self, key)
   /** Starts as many concurrent uploads as the host allows. Resolves after the first upload, while the others are in progress. */
   const putMany = async (): Promise<{ readonly all: Promise<unknown> }> => {
     const begun = Promise.withResolvers<void>()
@@ -163,7 +162,7 @@ it.each([0, 1])(
     const [holder, owner] = [await newNode(), await newNode()]
     const host = createBackupHost({ mesh: holder, folder })
     await host.start(new Map([[owner.self, 100_000]]))
-    const target = openPeerTarget({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
+    const target = openPeerTarget({ mesh: owner, clock, timers }, holder.self, key)
     const fill = async (): Promise<void> => {
       for (let i = 0; i < 100; i++) await target.put(toHex(systemRandom.bytes(32)), new Uint8Array(length))
     }
@@ -177,7 +176,7 @@ it('REC-1 prunes only expired generations to make space when the quota is used u
   const [holder, owner] = [await newNode(), await newNode()]
   const host = createBackupHost({ mesh: holder, folder })
   await host.start(new Map([[owner.self, 10_000_000]]))
-  const target = openPeerTarget({ mesh: owner, clock, timers: systemTimers }, holder.self, key)
+  const target = openPeerTarget({ mesh: owner, clock, timers }, holder.self, key)
   const first = systemRandom.bytes(300_000)
   for (let day = 0; day < 7; day++) await write(owner, target, day === 0 ? first : Uint8Array.of(day), day)
   await host.allow(owner.self, (host.list()[0]?.bytes ?? 0) - 10_000)

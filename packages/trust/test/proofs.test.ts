@@ -1,5 +1,5 @@
 import { AskeeError, encode, type NodeId, silentLogger, utf8 } from '@askee/core'
-import { createMemoryMeshNetwork, eventually, overrideMethods, VirtualTime } from '@askee/core/testing'
+import { createMemoryMeshNetwork, overrideMethods, VirtualTime } from '@askee/core/testing'
 import { openDatabase } from '@askee/store'
 import { afterEach, describe, expect, it } from 'vitest'
 import {
@@ -43,7 +43,9 @@ function createStore() {
 }
 
 describe('the proof exchange', () => {
-  const network = createMemoryMeshNetwork()
+  // Each node has its own time. The network's stands still.
+  const still = new VirtualTime()
+  const network = createMemoryMeshNetwork({ clock: still, timers: still })
   async function join(name: string) {
     const store = createStore()
     const parts = { book: store, kinds: KINDS }
@@ -61,9 +63,9 @@ describe('the proof exchange', () => {
     const [anna, bert] = [await join('anna'), await join('bert')]
     bert.book.observe(LIAR, 'right')
     await anna.exchange.tell('confession', confession(LIAR))
-    await eventually(() => !bert.book.mayWork(LIAR))
+    await time.until(() => !bert.book.mayWork(LIAR))
     const carl = await join('carl')
-    await eventually(() => !carl.book.mayWork(LIAR))
+    await time.until(() => !carl.book.mayWork(LIAR))
     const standings = [anna, bert, carl].map(({ book: store }) => store.find(LIAR).standing)
     expect(standings.map(({ zone, until }) => [zone, until])).toEqual(
       Array.from({ length: 3 }, () => ['isolated', standings[0]?.until]),
@@ -127,8 +129,8 @@ describe('the proof exchange', () => {
 
 describe('a peer that returns a new proof for every request', () => {
   it('TRU-5 is asked for proofs only a limited number of times', async () => {
-    const network = createMemoryMeshNetwork()
     const store = createStore()
+    const network = createMemoryMeshNetwork({ clock: time, timers: time })
     const topics = createProofTopicRules({ book: store, kinds: KINDS })
     const [mesh, liar] = [network.node('anna' as NodeId, { topics }), network.node(LIAR, { topics })]
     const limits = {
@@ -153,7 +155,7 @@ describe('a peer that returns a new proof for every request', () => {
       await part.start()
       stops.push(() => part.stop())
     }
-    await eventually(() => asked >= Math.ceil(MAX_PROOFS / 16))
+    await time.until(() => asked >= Math.ceil(MAX_PROOFS / 16))
     await time.advance(DAY)
     expect(asked).toBe(Math.ceil(MAX_PROOFS / 16))
   })

@@ -1,5 +1,5 @@
 import { type NodeId, silentLogger } from '@askee/core'
-import { createMemoryMeshNetwork, eventually, seededRandom, VirtualTime } from '@askee/core/testing'
+import { createMemoryMeshNetwork, seededRandom, VirtualTime } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
 import { openDatabase } from '@askee/store'
 import fc from 'fast-check'
@@ -164,7 +164,7 @@ describe('the report exchange', () => {
     ) as [Uint8Array, Uint8Array]
     for (const report of [first, first, second]) await bert.mesh.publish(REPORTS_TOPIC, report)
     await time.advance(10)
-    await eventually(() => !carl.book.mayWork(bert.identity.id))
+    await time.until(() => !carl.book.mayWork(bert.identity.id))
     expect([anna, carl].map(({ book: store }) => store.standing(bert.identity.id).zone)).toEqual([
       'isolated',
       'isolated',

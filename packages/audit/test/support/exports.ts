@@ -13,15 +13,15 @@ import {
 } from '../../src/export/format.ts'
 import { createAuditExporter } from '../../src/index.ts'
 import type { LogFixture } from './logs.ts'
-import { createLogServices, realClockComponents, TestNetwork } from './network.ts'
+import { TestNetwork } from './network.ts'
 
 /** Creates an exporter for a log, on a mesh with one witness. */
 export async function setupExporter(fixture: LogFixture, owner: Identity = createIdentity(systemRandom)) {
   const network = new TestNetwork()
   const mesh = await network.node(owner)
   const testWitness = await network.addWitness()
-  const { checkpointing, standing } = await createLogServices(fixture, { identity: owner, mesh })
-  const exporter = createAuditExporter({ ...realClockComponents, ...fixture, checkpointing, identity: owner })
+  const { checkpointing, standing } = await network.logServices(fixture, { identity: owner, mesh })
+  const exporter = createAuditExporter({ ...network.components, ...fixture, checkpointing, identity: owner })
   return { owner, witnessId: testWitness.id, checkpointing, standing, exporter }
 }
 

@@ -1,13 +1,5 @@
-import {
-  encode,
-  type Mesh,
-  type NodeId,
-  silentLogger,
-  systemClock,
-  systemRandom,
-  systemTimers,
-} from '@askee/core'
-import { createMemoryMeshNetwork } from '@askee/core/testing'
+import { encode, type Mesh, type NodeId, silentLogger, systemRandom } from '@askee/core'
+import { createMemoryMeshNetwork, VirtualTime } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
 import { type Database, openDatabase } from '@askee/store'
 import {
@@ -31,8 +23,6 @@ import { signConsistencyClaim } from '../../src/witness/claim.ts'
 import { WITNESS_PROTOCOL } from '../../src/witness/protocol.ts'
 import type { LogFixture } from './logs.ts'
 
-export const realClockComponents = { clock: systemClock, timers: systemTimers, logger: silentLogger }
-
 /** A node's log with its start records, alarms and checkpointing. */
 export interface LogServices {
   readonly beginnings: LogStartStore
@@ -44,7 +34,7 @@ export interface LogServices {
   readonly beginning: () => Uint8Array
 }
 
-export interface LogServicesInit {
+interface LogServicesInit {
   readonly identity: Identity
   readonly mesh: Mesh
   /** The owner's identity. Defaults to the node's. */
@@ -52,23 +42,24 @@ export interface LogServicesInit {
   readonly stores?: readonly Database[]
 }
 
-export async function createLogServices(
+async function createLogServices(
+  components: TestNetwork['components'],
   { log, database }: LogFixture,
   init: LogServicesInit,
 ): Promise<LogServices> {
   const { identity, mesh, owner = identity, stores = [] } = init
   const node = identity.id
   const beginnings = await openLogStartStore({
-    ...realClockComponents,
+    ...components,
     log,
     database,
     node,
     owner,
     random: systemRandom,
   })
-  const standing = createLogHealthTracker({ ...realClockComponents, log, database, beginnings, node, stores })
-  const inquiry = createRollbackDetector({ ...realClockComponents, mesh, standing }, { retryPeriod: 10 })
-  const own = { ...realClockComponents, log, database, identity, mesh, beginnings, standing, inquiry, stores }
+  const standing = createLogHealthTracker({ ...components, log, database, beginnings, node, stores })
+  const inquiry = createRollbackDetector({ ...components, mesh, standing })
+  const own = { ...components, log, database, identity, mesh, beginnings, standing, inquiry, stores }
   const { current } = beginnings
   return {
     beginnings,
@@ -91,9 +82,11 @@ export interface TestWitness {
   stop(): Promise<void>
 }
 
-/** Nodes and witnesses on an in-memory mesh. */
+/** Nodes and witnesses on an in-memory mesh and virtual time. */
 export class TestNetwork {
-  readonly #network = createMemoryMeshNetwork()
+  readonly time = new VirtualTime()
+  readonly components = { clock: this.time, timers: this.time, logger: silentLogger }
+  readonly #network = createMemoryMeshNetwork(this.components)
   readonly #stops: (() => Promise<void>)[] = []
 
   async node(identity: Identity): Promise<Mesh> {
@@ -101,6 +94,10 @@ export class TestNetwork {
     await mesh.start()
     this.#stops.push(() => mesh.stop())
     return mesh
+  }
+
+  logServices(fixture: LogFixture, init: LogServicesInit): Promise<LogServices> {
+    return createLogServices(this.components, fixture, init)
   }
 
   async addWitness(
@@ -119,18 +116,15 @@ export class TestNetwork {
     }
     const isConsented = (node: NodeId): boolean => consented.includes(node)
     const evidence = createEvidenceStore({
-      ...realClockComponents,
+      ...this.components,
       database,
       concerns: (node) => isConsented(node) || witness.kept(node).length > 0,
     })
     const witness = createWitness(
-      { ...realClockComponents, identity, mesh, database, evidence, audit, isConsented },
+      { ...this.components, identity, mesh, database, evidence, audit, isConsented },
       init,
     )
-    const exchange = createEvidenceExchange(
-      { ...realClockComponents, mesh, book: evidence },
-      { retryPeriod: 10 },
-    )
+    const exchange = createEvidenceExchange({ ...this.components, mesh, book: evidence })
     await witness.start()
     await exchange.start()
     const stop = async (): Promise<void> => {

@@ -91,6 +91,7 @@ export class Cluster {
   readonly network: MemoryMeshNetwork
   readonly random = seededRandom(1)
   readonly blocks: BlockStore
+  /** The first identity of seed 1, which also signed the campaigns in the released journals. */
   readonly requesterIdentity = createIdentity(this.random)
   readonly topics: ReadonlyMap<TopicName, TopicRules>
   /** How many correct results each node has returned in a row. The counts survive restarts of the requester. */

@@ -75,7 +75,7 @@ interface Member {
  * consents of both volunteers, but its bytes are not copied. A task never ends.
  */
 export async function runSharedCrowd(init: SharedCrowdInit): Promise<SharedCrowdResult> {
-  const time = new VirtualTime(Date.now() + 60_000)
+  const time = new VirtualTime()
   const ports = { clock: time, timers: time, random: seededRandom(1), logger: silentLogger }
   const network = createMemoryMeshNetwork(ports)
   const topics = createCampaignTopicRules(time)
@@ -139,7 +139,7 @@ export async function runSharedCrowd(init: SharedCrowdInit): Promise<SharedCrowd
         return new Uint8Array()
       },
     })
-    const { registry, database } = testRegistry(own.id)
+    const { registry, database } = testRegistry(own.id, ports)
     grantForTest(registry, identity.id, { permissions: TEST_PERMISSIONS, lifetime: 2 * HOUR })
     const executor = createFunctionExecutor(() => {
       if (stored.size === chunks.size) waiting.delete(own.id)
@@ -161,7 +161,10 @@ export async function runSharedCrowd(init: SharedCrowdInit): Promise<SharedCrowd
 
   const mesh = network.node(identity.id, { topics, blocks: origin })
   await mesh.start()
-  const revocations = createRevocationStore({ database: testRegistry(identity.id).database, clock: time })
+  const revocations = createRevocationStore({
+    database: testRegistry(identity.id, ports).database,
+    clock: time,
+  })
   const verifyToken = createTokenVerifier({ clock: time, revocations })
   const requester = createRequester(
     { ...ports, mesh, identity, verifyToken, revocations, blocks: origin },

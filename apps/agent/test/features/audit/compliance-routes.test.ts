@@ -10,8 +10,8 @@ import {
   WITNESS_MIGRATIONS,
 } from '@askee/audit'
 import { testRegistry } from '@askee/consent/testing'
-import { silentLogger, systemClock, systemRandom, systemTimers } from '@askee/core'
-import { createMemoryMeshNetwork } from '@askee/core/testing'
+import { silentLogger, systemRandom } from '@askee/core'
+import { createMemoryMeshNetwork, VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { createVault, openDatabase } from '@askee/store'
 import fastify from 'fastify'
@@ -20,7 +20,8 @@ import { createComplianceHandlers } from '../../../src/features/audit/compliance
 import { createAuditMonitor } from '../../../src/features/audit/monitor.ts'
 import { registerRoutes } from '../../../src/http/register-routes.ts'
 
-const parts = { clock: systemClock, timers: systemTimers, random: systemRandom, logger: silentLogger }
+const time = new VirtualTime()
+const parts = { clock: time, timers: time, random: systemRandom, logger: silentLogger }
 const PLAIN = { wrap: async (secret: Uint8Array) => secret, unwrap: async (wrapped: Uint8Array) => wrapped }
 
 /** Serves the compliance routes over a new audit log, wired as in the agent. */
@@ -32,8 +33,8 @@ async function serveRoutes(folder: string) {
   const subjectKey = new Uint8Array(32)
   const log = createAuditLog({ ...parts, database, vault }, { subjectKey })
   const identity = createIdentity(systemRandom)
-  const { registry: consents, volunteer: owner } = testRegistry(identity.id)
-  const mesh = createMemoryMeshNetwork().node(identity.id, { topics: new Map() })
+  const { registry: consents, volunteer: owner } = testRegistry(identity.id, { clock: time })
+  const mesh = createMemoryMeshNetwork(parts).node(identity.id, { topics: new Map() })
   const stores = { database, witnessDatabase, consentsDatabase: witnessDatabase }
   const watch = await createAuditMonitor({ ...parts, ...stores, log, consents, identity, owner, mesh })
   const retention = createRetentionService({ ...parts, log, database, vault }, { subjectKey })
@@ -42,8 +43,8 @@ async function serveRoutes(folder: string) {
   registerRoutes(
     server,
     createComplianceHandlers({
-      clock: systemClock,
-      audit: { log, database, vault, watch, exporter, retention, timers: systemTimers },
+      clock: time,
+      audit: { log, database, vault, watch, exporter, retention, timers: time },
     }),
   )
   const post = async (path: string, payload: object) => {

@@ -10,8 +10,8 @@ import {
 } from '@askee/audit'
 import { CONSENT_MIGRATIONS, type WorkRequest } from '@askee/consent'
 import { grantForTest, testRegistry } from '@askee/consent/testing'
-import { encode, silentLogger, startAll, systemClock, systemRandom, systemTimers } from '@askee/core'
-import { createMemoryMeshNetwork } from '@askee/core/testing'
+import { encode, silentLogger, startAll, systemRandom } from '@askee/core'
+import { createMemoryMeshNetwork, VirtualTime } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { createVault, openDatabase } from '@askee/store'
 import { afterEach, describe, expect, it } from 'vitest'
@@ -22,7 +22,8 @@ afterEach(async () => {
   for (const clean of cleanup.splice(0).reverse()) await clean()
 })
 
-const parts = { clock: systemClock, timers: systemTimers, random: systemRandom, logger: silentLogger }
+const time = new VirtualTime()
+const parts = { clock: time, timers: time, random: systemRandom, logger: silentLogger }
 const PLAIN = { wrap: async (secret: Uint8Array) => secret, unwrap: async (wrapped: Uint8Array) => wrapped }
 const requester = createIdentity(systemRandom)
 const QUESTION: WorkRequest = {
@@ -49,6 +50,7 @@ async function nodeOn(network: ReturnType<typeof createMemoryMeshNetwork>) {
   const log = createAuditLog({ ...parts, database, vault }, { subjectKey: new Uint8Array(32) })
   const identity = createIdentity(systemRandom)
   const { registry: consents, volunteer: owner } = testRegistry(identity.id, {
+    clock: time,
     database: consentsDatabase,
   })
   const mesh = network.node(identity.id, { topics: new Map() })
@@ -59,13 +61,9 @@ async function nodeOn(network: ReturnType<typeof createMemoryMeshNetwork>) {
   return { identity, consents, watch, log, database, start, reopen: open }
 }
 
-async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await new Promise((resolve) => setTimeout(resolve, 5))
-}
-
 describe('the consent gate of a node with a witnessed log', () => {
   it('STO-1 CON-1 CMP-13 blocks new work before the start-up check for a rollback has passed, and all work after a peer proves that the log was forked', async () => {
-    const network = createMemoryMeshNetwork()
+    const network = createMemoryMeshNetwork(parts)
     const [node, peer] = [await nodeOn(network), await nodeOn(network)]
     const { id } = grantForTest(node.consents, requester.id)
     const gate = node.watch.gate(node.consents)
@@ -76,7 +74,7 @@ describe('the consent gate of a node with a witnessed log', () => {
     // Stored tasks continue.
     expect(gate.check(id, QUESTION).resources).toBeDefined()
     await node.start()
-    await until(isOpen)
+    await time.until(isOpen)
     expect(gate.check(id, QUESTION).resources).toBeDefined()
 
     const news: AuditAlert[] = []
@@ -92,7 +90,7 @@ describe('the consent gate of a node with a witnessed log', () => {
     }
     const proof = verifyForkEvidence(encode({ v: 1, kind: 'fork', kept: noteOf(1), received: noteOf(2) }))
     expect(peer.watch.evidence.add(proof, peer.identity.id)).toBe('new')
-    await until(() => node.watch.health.isHeld())
+    await time.until(() => node.watch.health.isHeld())
     expect(news.map(({ type }) => type).sort()).toEqual(['audit-alarm', 'audit-evidence'])
     expect(node.watch.health.alarms()).toMatchObject([{ code: 'audit/convicted', witness: peer.identity.id }])
     expect(() => gate.check(id, QUESTION)).toThrow(closed)
@@ -108,7 +106,7 @@ describe('the consent gate of a node with a witnessed log', () => {
   })
 
   it('AUD-1 CON-1 still blocks work if the node crashed after it stored fork evidence but before it raised the alarm', async () => {
-    const node = await nodeOn(createMemoryMeshNetwork())
+    const node = await nodeOn(createMemoryMeshNetwork(parts))
     const { log } = node.watch.beginnings.current()
     const noteOf = (fill: number): string =>
       signCheckpoint(node.identity, { log, size: 3, root: new Uint8Array(32).fill(fill), extensions: [] })

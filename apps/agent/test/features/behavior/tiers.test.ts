@@ -26,10 +26,13 @@ async function setUp() {
   for (let i = 0; i < 5; i++) openMarkerTestSession(partner, volunteer, time).ask()
   await time.advance(48 * HOUR)
 
-  const { registry } = testRegistry(self)
+  const { registry } = testRegistry(self, { clock: time })
   const { permissions } = TEST_TERMS
   const resources = { ...permissions.resources, ramMbMax: 4096 }
-  const { id: consent } = grantForTest(registry, requester, { permissions: { ...permissions, resources } })
+  const { id: consent } = grantForTest(registry, requester, {
+    permissions: { ...permissions, resources },
+    lifetime: 24 * HOUR,
+  })
   const machine = { containment: 'contained' as ContainmentTier }
   const gate = applyIsolationTiers(registry, volunteer.markers, () => machine.containment)
   const series: (string | undefined)[] = []
@@ -37,7 +40,7 @@ async function setUp() {
     series.push(request.series)
     return honestTask(request)
   })
-  const mesh = createMemoryMeshNetwork().node(self, { topics: new Map() })
+  const mesh = createMemoryMeshNetwork({ clock: time, timers: time }).node(self, { topics: new Map() })
   const gated = createConsentCheckedOperations({ mesh, executor, ...gate })
   /** Whether another task may reuse the process of a task with this memory limit. */
   const mayFollow = async (memoryBytes = MIB): Promise<boolean> => {
