@@ -1,3 +1,4 @@
+import { AdaptiveTimeout } from '@askee/compute-protocol/adaptive-timeout'
 import { MAX_RECEIPTS_PER_DOCUMENT, signSettlement } from '@askee/compute-protocol/documents'
 import { assignmentResponseSchema } from '@askee/compute-protocol/messages'
 import {
@@ -16,9 +17,16 @@ import type { Campaign } from './campaign.ts'
 import type { LegacyCheckpointService } from './checkpoints.ts'
 import type { RequesterContext } from './context.ts'
 import type { CoordinatorEffect, EffectOf } from './coordinator/events.ts'
-import { monitorLease, renewLease, stopMonitoring } from './coordinator/liveness.ts'
+import {
+  isBeingSent,
+  monitorLease,
+  recordDelivery,
+  renewLease,
+  stopMonitoring,
+} from './coordinator/liveness.ts'
 import { manifestForPeer, supportsLongTasks } from './coordinator/older-peers.ts'
 import { verificationPolicyOf } from './coordinator/policies/index.ts'
+import { retryDelayOf } from './init.ts'
 import { RevealCollector } from './revealing.ts'
 
 /**
@@ -37,6 +45,8 @@ interface QueuedAssign {
 }
 
 interface NodeQueues {
+  /** The timeout of the requests whose responses the coordinator needs. */
+  readonly timeout: AdaptiveTimeout
   readonly assign: BatchQueue<QueuedAssign>
   readonly reveal: BatchQueue<LeaseId>
   readonly recall: BatchQueue<LeaseId>
@@ -57,7 +67,7 @@ export class EffectSender {
     this.#legacy = legacy
     this.#agreed = agreed
     this.#reveals = new RevealCollector(ctx, (campaign, node, leases) =>
-      this.#request(campaign, node, 'reveal', { v: 1, campaign: campaign.signed.id, leases }),
+      this.#ask(campaign, node, 'reveal', { v: 1, campaign: campaign.signed.id, leases }),
     )
   }
 
@@ -100,6 +110,7 @@ export class EffectSender {
   #queuesOf(campaign: Campaign, node: NodeId): NodeQueues {
     const nodes = getOrInsert(this.#queues, campaign, () => new Map())
     return getOrInsert(nodes, node, () => ({
+      timeout: new AdaptiveTimeout(this.#ctx.clock, this.#ctx.init.requestTimeout),
       assign: this.#createAssignQueue(campaign, node),
       reveal: new BatchQueue<LeaseId>(revealBatch, async (batch) => {
         await campaign.reconnecting.wait(node)
@@ -126,24 +137,31 @@ export class EffectSender {
     })
   }
 
-  /** Starts monitoring the leases, and sends them to their node. */
+  /**
+   * Starts monitoring the leases, and sends them to their node. After a timeout they are sent again, because a slow node has
+   * probably accepted them. `findLostLeases` decides when the node is gone.
+   */
   async #sendAssign(campaign: Campaign, node: NodeId, queued: QueuedAssign[]): Promise<void> {
     const { clock, loop, logger } = this.#ctx
+    const { liveness } = campaign
     const isLive = ({ effect }: QueuedAssign): boolean =>
       campaign.state.leases.get(effect.lease)?.stage === 'live'
     const sentAt = clock.monotonic()
-    for (const { effect } of queued.filter(isLive))
-      monitorLease(campaign.liveness, effect.lease, node, sentAt, sentAt + effect.expiresIn)
+    for (const { effect } of queued.filter(isLive)) {
+      if (!liveness.leases.has(effect.lease))
+        monitorLease(liveness, effect.lease, node, sentAt, sentAt + effect.expiresIn, 'sending')
+    }
+    const isUnconfirmed = (one: QueuedAssign): boolean =>
+      isLive(one) && isBeingSent(liveness, one.effect.lease)
     // An auditor starts from the beginning, because the nodes that it checks made the checkpoints.
     const mayResume = ({ lease }: Assign): boolean => !campaign.state.leases.get(lease)?.isAuditor
     const tasks = queued.filter(({ effect }) => mayResume(effect)).map(({ effect }) => effect.task)
     const saved = await this.#legacy.give(campaign, node, tasks)
     const { state } = campaign
-    // Skip leases that ended while they were queued.
-    const batch = queued.filter(isLive)
+    // Skip leases that ended or were confirmed while they were queued.
+    const batch = queued.filter(isUnconfirmed)
     const first = batch[0]
     if (first === undefined) return
-    const now = clock.now()
     const canResume = supportsLongTasks(state.nodes[node])
     const signed = manifestForPeer(campaign.signed, state.nodes[node])
     const isOffered = ({ task }: Assign): boolean =>
@@ -161,26 +179,45 @@ export class EffectSender {
       let sent: Promise<Uint8Array>
       if (agreed.some((checkpoint) => checkpoint !== null)) {
         const resumed = leases.map((lease, i) => ({ ...lease, checkpoint: agreed[i] }))
-        sent = this.#request(campaign, node, 'resumeAssign', { v: 3, ...about, leases: resumed })
+        sent = this.#ask(campaign, node, 'resumeAssign', { v: 3, ...about, leases: resumed })
       } else if (saved.size > 0) {
         const resumed = leases.map((lease) => ({ ...lease, saved: saved.get(lease.task) ?? null }))
-        sent = this.#request(campaign, node, 'savedAssign', { v: 2, ...about, leases: resumed })
-      } else sent = this.#request(campaign, node, 'assign', { v: 1, ...about, leases })
+        sent = this.#ask(campaign, node, 'savedAssign', { v: 2, ...about, leases: resumed })
+      } else sent = this.#ask(campaign, node, 'assign', { v: 1, ...about, leases })
       const { refused } = decode(await sent, assignmentResponseSchema, MAX_MESSAGE_BYTES)
       campaign.routes.reached(node, clock.monotonic() - asked)
-      if (refused.length > 0) loop.post(campaign, { type: 'refused', now, node, refusals: refused })
+      for (const { lease } of leases) recordDelivery(liveness, lease, 'sent', clock.monotonic())
+      if (refused.length > 0)
+        loop.post(campaign, { type: 'refused', now: clock.now(), node, refusals: refused })
       else loop.touch(campaign)
     } catch (error) {
       const code = refusalCodeOf(error)
       logger.debug({ campaign: campaign.signed.id, node, code }, 'assignment not delivered')
-      if (code.startsWith('consent/') || code === 'compute/busy') {
-        const refusals = leases.map(({ lease }) => ({ lease, code }))
-        loop.post(campaign, { type: 'refused', now, node, refusals })
-      } else {
-        const losses = leases.map(({ lease }) => ({ lease, node, reason: code }))
-        loop.post(campaign, { type: 'lost', now, losses })
-      }
+      const unconfirmed = batch.filter(isUnconfirmed)
+      if (code === 'mesh/timeout')
+        for (const one of unconfirmed) this.#queuesOf(campaign, node).assign.push(one)
+      else
+        this.#loseUndelivered(
+          campaign,
+          node,
+          unconfirmed.map(({ effect }) => effect.lease),
+          code,
+        )
     }
+  }
+
+  #loseUndelivered(campaign: Campaign, node: NodeId, leases: readonly LeaseId[], code: string): void {
+    const { clock, loop } = this.#ctx
+    const now = clock.now()
+    for (const lease of leases) recordDelivery(campaign.liveness, lease, 'unknown', clock.monotonic())
+    if (code.startsWith('consent/') || code === 'compute/busy')
+      loop.post(campaign, { type: 'refused', now, node, refusals: leases.map((lease) => ({ lease, code })) })
+    else
+      loop.post(campaign, {
+        type: 'lost',
+        now,
+        losses: leases.map((lease) => ({ lease, node, reason: code })),
+      })
   }
 
   async #sendSettle(campaign: Campaign, node: NodeId, batch: Settle[]): Promise<void> {
@@ -191,23 +228,36 @@ export class EffectSender {
     const document = signSettlement(identity, { v: 1, campaign: campaign.signed.id, settlements })
     await campaign.reconnecting.wait(node)
     const until = clock.monotonic() + init.retryFor
-    while (!campaign.abort.signal.aborted) {
+    for (let failures = 0; !campaign.abort.signal.aborted; failures++) {
       try {
         await this.#request(campaign, node, 'settle', { v: 1, document })
         break
       } catch (error) {
         // The requester has recorded the credit, and the worker drops the lease when it expires.
         if (clock.monotonic() >= until || refusalCodeOf(error).startsWith('compute/')) break
-        await timers.sleep(init.retryDelay, campaign.abort.signal).catch(() => undefined)
+        await timers.sleep(retryDelayOf(init, failures), campaign.abort.signal).catch(() => undefined)
       }
     }
     loop.post(campaign, { type: 'settled', now: clock.now(), leases: batch.map(({ lease }) => lease) })
   }
 
-  #request({ abort }: Campaign, node: NodeId, protocol: Protocol, body: object): Promise<Uint8Array> {
+  /** Like `#request`, with a timeout that adapts to the node. */
+  #ask(campaign: Campaign, node: NodeId, protocol: Protocol, body: object): Promise<Uint8Array> {
+    return this.#queuesOf(campaign, node).timeout.run((timeout) =>
+      this.#request(campaign, node, protocol, body, timeout),
+    )
+  }
+
+  #request(
+    { abort }: Campaign,
+    node: NodeId,
+    protocol: Protocol,
+    body: object,
+    timeout = this.#ctx.init.requestTimeout,
+  ): Promise<Uint8Array> {
     return this.#ctx.mesh.request(node, COMPUTE_PROTOCOL_IDS[protocol], encode(body), {
       signal: abort.signal,
-      timeout: this.#ctx.init.requestTimeout,
+      timeout,
       maxResponseBytes: MAX_MESSAGE_BYTES,
       // Idempotent, because workers deduplicate by lease id.
       repeatable: true,

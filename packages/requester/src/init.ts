@@ -13,13 +13,13 @@ export interface RequesterInit {
   readonly commitPeriod?: Milliseconds
   /** Interval between checks for deadlines and silent workers. Default 200. */
   readonly sweepPeriod?: Milliseconds
-  /** A lease without a heartbeat for this long is lost. Default 5,000: five heartbeats. */
+  /** A lease without a heartbeat for this long is lost, unless its node was recently late. Default 5,000: five heartbeats. */
   readonly silence?: Milliseconds
   /** How long a disconnected worker has to reconnect. Default 1,500. */
   readonly disconnectGrace?: Milliseconds
-  /** How long a worker may take to answer one request. Default 5,000. */
+  /** How long a worker may take to answer one request. The time grows for a slow worker. Default 5,000. */
   readonly requestTimeout?: Milliseconds
-  /** How long reveals and settlements are retried, and the delay between attempts. Defaults 8,000 and 300. */
+  /** How long reveals and settlements are retried, and the delay before the first retry. Defaults 8,000 and 300. */
   readonly retryFor?: Milliseconds
   readonly retryDelay?: Milliseconds
   /** Minimum and maximum interval between announcements of a campaign. Defaults 1,000 and 60,000. */
@@ -32,6 +32,13 @@ export interface RequesterInit {
 }
 
 export type ResolvedRequesterInit = Required<Omit<RequesterInit, 'policy'>> & { policy: CoordinatorPolicy }
+
+const MAX_RETRY_FACTOR = 8
+
+/** The delay before a request is retried. It doubles with each earlier failure. */
+export function retryDelayOf({ retryDelay }: ResolvedRequesterInit, failures: number): Milliseconds {
+  return retryDelay * Math.min(MAX_RETRY_FACTOR, 2 ** failures)
+}
 
 export function resolveRequesterInit(init: RequesterInit): Readonly<ResolvedRequesterInit> {
   return {

@@ -1,5 +1,5 @@
 import { channel } from 'node:diagnostics_channel'
-import { AskeeError, CooperativeYield, type Digest, type Milliseconds, toHex } from '@askee/core'
+import { AskeeError, CooperativeYield, type Digest, type Milliseconds, type NodeId, toHex } from '@askee/core'
 import type { DeferredSync } from '@askee/store'
 import type { Campaign, JournalAttachments, PendingEvent } from './campaign.ts'
 import type { RequesterComponents } from './components.ts'
@@ -190,7 +190,7 @@ export class CoordinatorLoop {
       apply(next.event, next.attachments)
     }
     campaign.pending = campaign.pending.slice(pending.length)
-    const { state, pacer, reconnecting } = campaign
+    const { state, pacer, liveness } = campaign
     if (
       state.phase === 'running' &&
       pacer.shouldAssign(state, pending.length, this.#components.clock.now())
@@ -199,6 +199,9 @@ export class CoordinatorLoop {
       const { clock, trusted = new Set<never>(), familiar, stopped } = this.#components
       const route = campaign.routes.next()
       const nodes = { trusted, ...(familiar && { familiar }), ...(stopped && { stopped }), route }
+      const reconnecting = {
+        has: (node: NodeId) => campaign.reconnecting.has(node) || liveness.unresponsive.has(node),
+      }
       const rebalances = pacer.shouldRebalance(state, clock.now())
       apply({ type: 'assign', now: clock.now(), entropy, reconnecting, rebalances, ...nodes }, {})
     }

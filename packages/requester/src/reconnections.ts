@@ -1,11 +1,11 @@
 import type { NodeId } from '@askee/core'
 
-/** The nodes that a restarted requester expects to reconnect. Messages to them wait, so that it does not dial them all. */
+/** The nodes that a requester expects to reconnect after its restart or sleep. Messages to them wait, so that it does not dial them all. */
 export class PendingReconnections {
   readonly #pending = new Map<NodeId, PromiseWithResolvers<void>>()
 
   add(node: NodeId): void {
-    this.#pending.set(node, Promise.withResolvers())
+    if (!this.has(node)) this.#pending.set(node, Promise.withResolvers())
   }
 
   has(node: NodeId): boolean {

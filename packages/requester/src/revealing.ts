@@ -6,8 +6,9 @@ import { AskeeError, digestOf, type LeaseId, type Milliseconds, type NodeId } fr
 import type { Campaign, JournalAttachments } from './campaign.ts'
 import type { RequesterContext } from './context.ts'
 import type { RevealedResult } from './coordinator/events.ts'
-import { isInContact } from './coordinator/liveness.ts'
+import { allowanceOf, isInContact } from './coordinator/liveness.ts'
 import { BlockDownloadRacer } from './download-race.ts'
+import { retryDelayOf } from './init.ts'
 import { parseRevealResponse, type RevealResponse } from './reveal-response.ts'
 
 /** Sends a reveal request to the worker and returns its response. */
@@ -40,9 +41,12 @@ export class RevealCollector {
 
   /** Collects a worker's results for these leases. Never rejects: unrevealed leases are reported as lost. */
   async reveal(campaign: Campaign, node: NodeId, batch: readonly LeaseId[]): Promise<void> {
-    const { clock, timers, init } = this.#ctx
+    const { mesh, clock, timers, init } = this.#ctx
     let left = batch
-    let since = clock.monotonic()
+    // This node's own stalls do not count against the worker.
+    const activeTime = (): Milliseconds => clock.monotonic() - campaign.liveness.suspended
+    let since = activeTime()
+    let failures = 0
     while (left.length > 0 && !campaign.abort.signal.aborted) {
       try {
         const round = parseRevealResponse(campaign, node, left, await this.#ask(campaign, node, left))
@@ -52,7 +56,7 @@ export class RevealCollector {
         const missing = await this.#fetchAll(campaign, node, round)
         const before = left.length
         left = [...round.left, ...missing.leases]
-        if (left.length < before) since = clock.monotonic()
+        if (left.length < before) [since, failures] = [activeTime(), 0]
         else if (missing.error !== null) throw missing.error
         // A worker that reveals nothing would otherwise be asked forever.
         else if (before > 0) throw new AskeeError('compute/withheld', 'the worker revealed nothing')
@@ -60,23 +64,28 @@ export class RevealCollector {
         const code = refusalCodeOf(error)
         // This node is shutting down, which is not the worker's fault.
         if (code === 'mesh/stopped' || code === 'compute/stopped') return
-        if (this.#isFinal(campaign, node, code, clock.monotonic() - since)) {
-          const reason = this.#reasonOf(campaign, node, code)
-          const lost = left.map((lease) => ({ lease, reason }))
-          return this.#lose(campaign, node, lost)
+        const isTransient = code === 'compute/busy' || code === 'compute/journal' || isTransportError(code)
+        if (isTransient) {
+          // The pause precedes the decision, so that a stall of this node has been measured by then.
+          await timers.sleep(retryDelayOf(init, failures++), campaign.abort.signal).catch(() => undefined)
+          const reconnection = campaign.reconnecting.wait(node)
+          await reconnection
+          // A full local disk is not the worker's fault.
+          if (code === 'compute/journal' || (reconnection && mesh.isConnected(node))) since = activeTime()
+          if (activeTime() - since < this.#retryPeriodOf(campaign, node)) continue
         }
-        await timers.sleep(init.retryDelay, campaign.abort.signal).catch(() => undefined)
+        const reason = this.#reasonOf(campaign, node, code)
+        const lost = left.map((lease) => ({ lease, reason }))
+        return this.#lose(campaign, node, lost)
       }
     }
   }
 
-  /** Whether to stop retrying a reveal request that failed with this code. */
-  #isFinal(campaign: Campaign, node: NodeId, code: string, waited: Milliseconds): boolean {
-    // A full local disk is not the worker's fault.
-    if (code === 'compute/journal') return false
-    if (code !== 'compute/busy' && !isTransportError(code)) return true
+  /** How long a worker's reveals are retried. */
+  #retryPeriodOf(campaign: Campaign, node: NodeId): Milliseconds {
     const { revealTimeout } = campaign.state.config.policy
-    return waited >= (this.#isReachable(campaign, node) ? revealTimeout : this.#ctx.init.retryFor)
+    const period = this.#isReachable(campaign, node) ? revealTimeout : this.#ctx.init.retryFor
+    return period + (this.#ctx.mesh.isConnected(node) ? allowanceOf(campaign.liveness, node) : 0)
   }
 
   #reasonOf(campaign: Campaign, node: NodeId, code: string): string {

@@ -1,5 +1,5 @@
 import type { RevokedToken } from '@askee/consent'
-import type { Milliseconds, NodeId } from '@askee/core'
+import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
 import type { Campaign } from './campaign.ts'
 import type { CampaignRegistry } from './campaigns.ts'
 import type { RequesterContext } from './context.ts'
@@ -7,6 +7,7 @@ import {
   allowAtLeast,
   extendTimeoutsAfterSleep,
   findLostLeases,
+  isInContact,
   monitorLease,
   restartTimeouts,
 } from './coordinator/liveness.ts'
@@ -17,6 +18,8 @@ import { heartbeatIntervalOf } from './heartbeats.ts'
 const REVOKED = 'consent/revoked'
 /** A timer that is late by more than this indicates that the machine slept or the process was suspended. */
 const SUSPEND_THRESHOLD: Milliseconds = 1000
+/** The journal is behind while an event has waited this long for the disk or for earlier events. */
+const MAX_EVENT_WAIT: Milliseconds = 1000
 /** A shorter suspension is more likely an overloaded machine, and closes no connections. */
 const MIN_SLEEP: Milliseconds = 10_000
 /** A restarted requester dials the nodes of a smaller pool itself. A larger pool gets time to reconnect. */
@@ -31,6 +34,10 @@ export class WorkerMonitor {
   readonly #campaigns: CampaignRegistry
   readonly #waits = new Set<() => void>()
   readonly #peers: Set<NodeId>
+  /** The campaigns that this node has kept waiting since their last `sweep` event. */
+  readonly #delayed = new WeakSet<Campaign>()
+  /** Until this monotonic time, lost connections are attributed to this node's last sleep. */
+  #recoveringUntil = Number.NEGATIVE_INFINITY
   #endSweeps: (() => void) | null = null
   /** When the last periodic check ran, by both clocks: on some machines only one of them advances during sleep. */
   #swept: { readonly wall: number; readonly monotonic: number } | null = null
@@ -55,8 +62,8 @@ export class WorkerMonitor {
 
   /** Resumes monitoring a campaign's workers after a restart. This node's downtime does not count against their leases. */
   resume(campaign: Campaign): void {
-    const { clock, mesh, init } = this.#ctx
-    const { state, liveness, reconnecting } = campaign
+    const { clock, mesh } = this.#ctx
+    const { state, liveness } = campaign
     const now = clock.monotonic()
     const expires = now + state.config.wallTime + state.config.policy.leaseSlack
     for (const { id, node, stage, away } of state.leases.values()) {
@@ -67,10 +74,20 @@ export class WorkerMonitor {
         allowAtLeast(liveness, id, heartbeatIntervalOf(campaign, id, clock.now()))
     }
     if (state.present.size < MIN_RECONNECTING_POOL) return
-    for (const node of state.present) if (!mesh.isConnected(node)) reconnecting.add(node)
-    this.#after(init.silence * (RECONNECT_TIME + RECONNECT_TIME_PER_NODE * state.present.size), () => {
-      for (const node of reconnecting.nodes()) {
-        if (!mesh.isConnected(node)) this.#depart(campaign, node)
+    const absent = [...state.present].filter((node) => !mesh.isConnected(node))
+    this.#awaitReconnection(campaign, absent, this.#reconnectTime(state.present.size))
+  }
+
+  #reconnectTime(nodes: number): Milliseconds {
+    return this.#ctx.init.silence * (RECONNECT_TIME + RECONNECT_TIME_PER_NODE * nodes)
+  }
+
+  /** Keeps the leases of nodes that were disconnected by this node's outage, for at most `time`. */
+  #awaitReconnection(campaign: Campaign, nodes: readonly NodeId[], time: Milliseconds): void {
+    for (const node of nodes) campaign.reconnecting.add(node)
+    this.#after(time, () => {
+      for (const node of nodes.filter((one) => campaign.reconnecting.has(one))) {
+        if (!this.#ctx.mesh.isConnected(node)) this.#depart(campaign, node)
         this.#stopAwaiting(campaign, node)
       }
     })
@@ -99,37 +116,57 @@ export class WorkerMonitor {
     this.#swept = null
   }
 
+  /** Checks the timeouts. Only time in which this node could handle messages counts against the workers. */
   #sweep(): void {
-    const { clock, loop } = this.#ctx
+    const { clock, loop, init } = this.#ctx
     const now = clock.now()
     const monotonic = clock.monotonic()
     const { wall: last, monotonic: before } = this.#swept ?? { wall: now, monotonic }
     this.#swept = { wall: now, monotonic }
-    const latest = this.#ctx.init.sweepPeriod + SUSPEND_THRESHOLD
-    const slept = Math.max(monotonic - before, now - last)
-    const wasSuspended = slept > latest
+    const elapsed = monotonic - before
+    const slept = Math.max(elapsed, now - last)
+    const wasSuspended = slept > init.sweepPeriod + SUSPEND_THRESHOLD
+    const wasAsleep = wasSuspended && slept >= MIN_SLEEP
+    if (wasAsleep) this.#recoveringUntil = monotonic + this.#reconnectTime(this.#peers.size)
     for (const campaign of this.#campaigns.running()) {
-      if (wasSuspended) this.#discountSuspension(campaign, monotonic - before)
-      if (wasSuspended && slept >= MIN_SLEEP) loop.post(campaign, { type: 'slept', now, span: slept })
-      const losses = findLostLeases(campaign.liveness, clock.monotonic(), campaign.reconnecting)
-      if (losses.length > 0) loop.post(campaign, { type: 'lost', now, losses })
-      // An assignment round may have been postponed.
-      loop.touch(campaign)
-      if (!campaign.pacer.shouldSweep(campaign.state, now)) continue
-      // The set is copied, because a node may reconnect before the event is applied.
-      loop.post(campaign, { type: 'sweep', now, reconnecting: new Set(campaign.reconnecting.nodes()) })
-      // Nodes of earlier versions offer only in response to an announcement, so a stuck campaign must announce soon.
-      campaign.announcer?.setNeedsVolunteers(hasTaskWithoutVolunteers(campaign.state))
+      const isBehind = now - (campaign.pending[0]?.event.now ?? now) > MAX_EVENT_WAIT
+      if (isBehind || elapsed > 2 * init.sweepPeriod)
+        extendTimeoutsAfterSleep(campaign.liveness, elapsed - (isBehind ? 0 : init.sweepPeriod), monotonic)
+      if (wasSuspended || isBehind) this.#delayed.add(campaign)
+      if (wasAsleep) loop.post(campaign, { type: 'slept', now, span: slept })
+      // The waiting events may include the very commitments and results that seem overdue.
+      if (!isBehind) this.#checkTimeouts(campaign, now)
     }
   }
 
-  /** Extends the workers' silence and reveal timeouts by the time for which this node was suspended. */
-  #discountSuspension(campaign: Campaign, span: Milliseconds): void {
+  #checkTimeouts(campaign: Campaign, now: Timestamp): void {
     const { clock, loop } = this.#ctx
-    extendTimeoutsAfterSleep(campaign.liveness, span, clock.monotonic())
-    const asked = [...campaign.state.leases.values()].filter(({ stage }) => stage === 'asked')
-    for (const node of new Set(asked.map((lease) => lease.node)))
-      loop.post(campaign, { type: 'progressed', now: clock.now(), node })
+    const losses = findLostLeases(campaign.liveness, clock.monotonic(), campaign.reconnecting)
+    if (losses.length > 0) loop.post(campaign, { type: 'lost', now, losses })
+    // An assignment round may have been postponed.
+    loop.touch(campaign)
+    if (!campaign.pacer.shouldSweep(campaign.state, now)) return
+    this.#extendReveals(campaign, now)
+    // The set is copied, because a node may reconnect before the event is applied.
+    loop.post(campaign, { type: 'sweep', now, reconnecting: new Set(campaign.reconnecting.nodes()) })
+    // Nodes of earlier versions offer only in response to an announcement, so a stuck campaign must announce soon.
+    campaign.announcer?.setNeedsVolunteers(hasTaskWithoutVolunteers(campaign.state))
+  }
+
+  /**
+   * Restarts the reveal timeouts that are half over, if this node was delayed or the worker is silent. Neither withholds a
+   * result. `RevealCollector` gives up on such a worker in its own time.
+   */
+  #extendReveals(campaign: Campaign, now: Timestamp): void {
+    const { clock, loop } = this.#ctx
+    const { state, liveness } = campaign
+    const wasDelayed = this.#delayed.delete(campaign)
+    const nodes = new Set<NodeId>()
+    for (const { stage, askedAt, node } of state.leases.values()) {
+      if (stage !== 'asked' || now - askedAt < state.config.policy.revealTimeout / 2) continue
+      if (wasDelayed || !isInContact(liveness, node, clock.monotonic())) nodes.add(node)
+    }
+    for (const node of nodes) loop.post(campaign, { type: 'progressed', now, node })
   }
 
   /** Treats nodes whose consent was revoked as having left, until they offer again. The nodes are not penalized (CON-5). */
@@ -158,7 +195,11 @@ export class WorkerMonitor {
     this.#peers.delete(peer)
     this.#after(this.#ctx.init.disconnectGrace, () => {
       if (this.#ctx.mesh.isConnected(peer)) return
-      for (const campaign of this.#campaigns.running()) this.#depart(campaign, peer)
+      const time = this.#recoveringUntil - this.#ctx.clock.monotonic()
+      for (const campaign of this.#campaigns.running()) {
+        if (time > 0 && campaign.state.present.has(peer)) this.#awaitReconnection(campaign, [peer], time)
+        else this.#depart(campaign, peer)
+      }
     })
   }
 

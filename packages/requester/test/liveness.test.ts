@@ -28,13 +28,23 @@ describe('the lease failure detector', () => {
     const state = initialLivenessState(100)
     monitorLease(state, ONE, A, 0, 1000)
     monitorLease(state, TWO, A, 0, 1000)
-    recordHeartbeat(state, A, [ONE], 90)
-    expect(findLostLeases(state, 189)).toEqual([])
-    expect(findLostLeases(state, 190)).toEqual([
+    recordHeartbeat(state, A, [ONE], 50)
+    expect(findLostLeases(state, 149)).toEqual([])
+    expect(findLostLeases(state, 150)).toEqual([
       { lease: ONE, node: A, reason: 'silent' },
       { lease: TWO, node: A, reason: 'forgotten' },
     ])
     expect(findLostLeases(state, 5000)).toEqual([])
+  })
+
+  it('CMP-4 allows a node twice its last delay, until it has long been punctual', () => {
+    const state = initialLivenessState(100)
+    monitorLease(state, ONE, A, 0, 100_000)
+    recordHeartbeat(state, A, [ONE], 300)
+    expect(findLostLeases(state, 999)).toEqual([])
+    expect(findLostLeases(state, 1000)).toEqual([{ lease: ONE, node: A, reason: 'silent' }])
+    for (let now = 1000; now <= 14_000; now += 20) recordHeartbeat(state, A, [ONE], now)
+    expect(findLostLeases(state, 14_100)).toEqual([{ lease: ONE, node: A, reason: 'silent' }])
   })
 
   it('CMP-4 resumes monitoring a lease when its node wakes from sleep', () => {
@@ -69,9 +79,9 @@ describe('the lease failure detector', () => {
     expect(isInContact(state, A, 9149)).toBe(true)
     expect(findLostLeases(state, 9150)).toEqual([{ lease: ONE, node: A, reason: 'silent' }])
     // A message that arrived before the suspension was detected must not get a future timestamp.
-    recordHeartbeat(state, A, [ONE], 9200)
-    extendTimeoutsAfterSleep(state, 9000, 9200)
-    expect(findLostLeases(state, 9300)).toEqual([{ lease: ONE, node: A, reason: 'silent' }])
+    recordHeartbeat(state, A, [ONE], 18_200)
+    extendTimeoutsAfterSleep(state, 9000, 18_200)
+    expect(findLostLeases(state, 18_300)).toEqual([{ lease: ONE, node: A, reason: 'silent' }])
   })
 
   it('CMP-4 distinguishes a node that came back without its lease from one that is still unreachable', () => {

@@ -1,3 +1,4 @@
+import { AdaptiveTimeout } from '@askee/compute-protocol/adaptive-timeout'
 import { campaignListSchema } from '@askee/compute-protocol/messages'
 import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '@askee/compute-protocol/names'
 import { decode, encode, errorText, type Milliseconds, type NodeId } from '@askee/core'
@@ -69,11 +70,14 @@ export class CampaignFinder {
   async #ask(peer: NodeId): Promise<void> {
     const { mesh, clock, logger, init, stopping, hasLiveConsent } = this.#context
     const { maxResponseBytes } = PROTOCOL_LIMITS.campaigns
-    const options = { timeout: init.requestTimeout, signal: stopping(), maxResponseBytes }
+    const options = { signal: stopping(), maxResponseBytes }
+    const adaptive = new AdaptiveTimeout(clock, init.requestTimeout)
     try {
       await retryWhileBusy(this.#context, async () => {
         if (!hasLiveConsent?.(peer) || !mesh.isConnected(peer)) return
-        const body = await mesh.request(peer, COMPUTE_PROTOCOL_IDS.campaigns, encode({ v: 1 }), options)
+        const body = await adaptive.run((timeout) =>
+          mesh.request(peer, COMPUTE_PROTOCOL_IDS.campaigns, encode({ v: 1 }), { ...options, timeout }),
+        )
         const { manifests, spread } = decode(body, campaignListSchema, maxResponseBytes)
         const last = this.#listed.get(peer)
         const refreshAfter = last ? Math.min(MAX_REFRESH, 2 * last.refreshAfter) : MIN_REFRESH

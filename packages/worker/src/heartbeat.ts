@@ -1,3 +1,4 @@
+import { AdaptiveTimeout } from '@askee/compute-protocol/adaptive-timeout'
 import {
   bufferedHeartbeatResponseSchema,
   type Heartbeat,
@@ -6,7 +7,7 @@ import {
 } from '@askee/compute-protocol/messages'
 import { COMPUTE_PROTOCOL_IDS, MAX_BATCH_ENTRIES, MAX_MESSAGE_BYTES } from '@askee/compute-protocol/names'
 import { refusalCodeOf } from '@askee/compute-protocol/refusal'
-import { BoundedMap, decode, encode, type Milliseconds, type NodeId } from '@askee/core'
+import { BoundedMap, decode, encode, getOrInsert, type Milliseconds, type NodeId } from '@askee/core'
 import { heartbeatListOf } from './admitted.ts'
 import { isUncommitted } from './capacity.ts'
 import type { WorkerContext } from './context.ts'
@@ -14,8 +15,11 @@ import type { WorkerLease } from './state.ts'
 
 const MAX_CAMPAIGNS = 64
 const MAX_REQUESTERS = 256
-/** A failed heartbeat is repeated after this fraction of the interval. */
+/** A heartbeat that could not be delivered is repeated after this fraction of the interval. */
 const RETRY_FRACTION = 1 / 4
+/** While heartbeats get no response, they are this fraction of that time apart, and at most `MAX_BACKOFF` periods. */
+const BACKOFF_FRACTION = 1 / 5
+const MAX_BACKOFF = 10
 
 type Protocol = 'heartbeat' | 'frozen' | 'pacedHeartbeat' | 'bufferedHeartbeat'
 
@@ -40,20 +44,46 @@ interface Schedule {
   due: Milliseconds
 }
 
+/** How fast a requester takes heartbeats. */
+interface Pace {
+  /** The interval that the requester has set, or 0. */
+  interval: Milliseconds
+  readonly timeout: AdaptiveTimeout
+  /** Monotonic time of the first heartbeat since the last response. */
+  unansweredSince: Milliseconds | null
+}
+
 /** Sends one heartbeat per consent when it is due, listing the leases that are still held at the time of sending. */
 export class HeartbeatSender {
   readonly #context: WorkerContext
   /** Consents whose previous heartbeat is still waiting for bandwidth. */
   readonly #waiting = new Set<string>()
   readonly #schedules = new Map<string, Schedule>()
-  readonly #intervals = new BoundedMap<NodeId, Milliseconds>(MAX_REQUESTERS)
+  readonly #paces = new BoundedMap<NodeId, Pace>(MAX_REQUESTERS)
 
   constructor(context: WorkerContext) {
     this.#context = context
   }
 
   intervalOf(requester: NodeId): Milliseconds {
-    return this.#intervals.get(requester) ?? 0
+    return this.#paces.get(requester)?.interval ?? 0
+  }
+
+  #paceOf(requester: NodeId): Pace {
+    const { clock, init } = this.#context
+    return getOrInsert(this.#paces, requester, () => ({
+      interval: 0,
+      timeout: new AdaptiveTimeout(clock, init.requestTimeout),
+      unansweredSince: null,
+    }))
+  }
+
+  /** The delay until the next heartbeat if this one gets no response. A slow requester must not get more of them. */
+  #backoffOf(pace: Pace, now: Milliseconds): Milliseconds {
+    const { heartbeatPeriod } = this.#context.init
+    pace.unansweredSince ??= now
+    const periods = Math.floor((BACKOFF_FRACTION * (now - pace.unansweredSince)) / heartbeatPeriod)
+    return Math.max(pace.interval, heartbeatPeriod * Math.min(MAX_BACKOFF, periods))
   }
 
   /** Makes the next heartbeat to a requester, or to all, due at once. Its leases may have been marked as away. */
@@ -74,8 +104,7 @@ export class HeartbeatSender {
       )
       const listed = [...new Set(names), isPaused()].sort().join()
       if (this.#waiting.has(consent) || this.#schedules.get(consent)?.listed === listed) continue
-      // This time applies if the heartbeat fails.
-      const schedule = { requester, listed, due: now + this.intervalOf(requester) * RETRY_FRACTION }
+      const schedule = { requester, listed, due: now + this.#backoffOf(this.#paceOf(requester), now) }
       this.#schedules.set(consent, schedule)
       void this.#beatFor(consent, own, schedule, stopping())
     }
@@ -88,8 +117,9 @@ export class HeartbeatSender {
     schedule: Schedule,
     signal: AbortSignal,
   ): Promise<void> {
-    const { bandwidth, leases, supports, clock, mesh, init, isPaused } = this.#context
+    const { bandwidth, leases, supports, clock, mesh, isPaused } = this.#context
     const { requester } = schedule
+    const pace = this.#paceOf(requester)
     // An approximate upper bound for the heartbeat and its response. A lease takes 34 bytes, a campaign 80.
     const bytes = 512 + 40 * Math.min(own.length, MAX_CAMPAIGNS * MAX_BATCH_ENTRIES)
     this.#waiting.add(consent)
@@ -108,11 +138,13 @@ export class HeartbeatSender {
     } = Object.groupBy(held, (lease) => heartbeatListOf(leases.state, lease))
     const send = async (protocol: Protocol, listed: WorkerLease[], message: object): Promise<void> => {
       if (listed.length === 0) return
-      const options = { timeout: init.requestTimeout, signal }
       try {
-        const body = await mesh.request(requester, COMPUTE_PROTOCOL_IDS[protocol], encode(message), options)
+        const body = await pace.timeout.run((timeout) =>
+          mesh.request(requester, COMPUTE_PROTOCOL_IDS[protocol], encode(message), { timeout, signal }),
+        )
         const { drop, interval, priorities } = parseResponse(protocol, body)
-        this.#intervals.set(requester, interval)
+        pace.interval = interval
+        pace.unansweredSince = null
         schedule.due = clock.monotonic() + interval
         leases.drop(requester, drop)
         const reset = [...new Set(listed.map(({ campaign }) => campaign))].map((campaign) => ({
@@ -127,9 +159,14 @@ export class HeartbeatSender {
         })
         leases.setReachable(requester, true)
       } catch (error) {
+        const code = refusalCodeOf(error)
+        if (code === 'mesh/unsupported-protocol') pace.interval = 0
+        if (code !== 'mesh/timeout' && code !== 'mesh/rate-limited') {
+          pace.unansweredSince = null
+          schedule.due = clock.monotonic() + pace.interval * RETRY_FRACTION
+        }
         // If this node is no longer registered, its leases are invalid. After any other failure the next heartbeat may get
         // through; if none does, the requester reassigns the leases.
-        const code = refusalCodeOf(error)
         if (code === 'compute/not-registered')
           leases.drop(
             requester,
@@ -148,7 +185,9 @@ export class HeartbeatSender {
         waiting: buildHeartbeat(waiting).campaigns,
         isPaused: isPaused(),
       })
-    if (supports(requester, 'paced-heartbeats')) return send('pacedHeartbeat', held, paced)
+    // Likewise its interval. Otherwise a crowd that has reconnected would send heartbeats every second.
+    if (pace.interval > 0 || supports(requester, 'paced-heartbeats'))
+      return send('pacedHeartbeat', held, paced)
     await send('heartbeat', active, heartbeat)
     // Older requesters get no heartbeat for frozen tasks, as if the machine were asleep.
     if (supports(requester, 'frozen-tasks')) await send('frozen', frozen, buildHeartbeat(frozen))

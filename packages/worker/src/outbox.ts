@@ -1,3 +1,4 @@
+import { AdaptiveTimeout } from '@askee/compute-protocol/adaptive-timeout'
 import {
   type Commitment,
   MAX_COMMITMENTS_PER_DOCUMENT,
@@ -69,6 +70,7 @@ export class Outbox {
   readonly #context: Context
   readonly target: OutboxTarget
   readonly #signal: AbortSignal
+  readonly #timeout: AdaptiveTimeout
   #queue: OutboxNotice[] = []
   /** Leases whose queued or in-flight commitments were cancelled. */
   readonly #cancelled = new Set<LeaseId>()
@@ -81,6 +83,7 @@ export class Outbox {
     this.#context = context
     this.target = target
     this.#signal = context.stopping()
+    this.#timeout = new AdaptiveTimeout(context.clock, context.init.requestTimeout)
   }
 
   /** Retries a failed delivery now. */
@@ -172,7 +175,7 @@ export class Outbox {
 
   /** Sends a batch of notices to the requester. Returns false if it must be retried. */
   async #deliver(batch: readonly OutboxNotice[]): Promise<boolean> {
-    const { mesh, identity, leases, exchange, init } = this.#context
+    const { mesh, identity, leases, exchange } = this.#context
     const { requester, campaign } = this.target
     const commitments = batch.filter((notice) => notice.type === 'commitment')
     const failed = batch
@@ -181,10 +184,12 @@ export class Outbox {
     const document =
       commitments.length === 0 ? null : signCommitment(identity, this.#commitmentTo(commitments))
     const body: CommitmentMessage = { v: 1, campaign, document, failed }
-    const options = { repeatable: true, signal: this.#signal, timeout: init.requestTimeout }
+    const options = { repeatable: true, signal: this.#signal }
     try {
       for (const { lease } of commitments) await exchange.reportLate(lease)
-      const response = await mesh.request(requester, COMPUTE_PROTOCOL_IDS.commit, encode(body), options)
+      const response = await this.#timeout.run((timeout) =>
+        mesh.request(requester, COMPUTE_PROTOCOL_IDS.commit, encode(body), { ...options, timeout }),
+      )
       leases.drop(requester, decode(response, leasesToDropSchema, MAX_MESSAGE_BYTES).drop)
     } catch (error) {
       if (errorCode(error) !== 'mesh/refused' || !FINAL_REFUSALS.test(refusalCodeOf(error))) return false

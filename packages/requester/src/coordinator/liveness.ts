@@ -5,8 +5,11 @@ interface WatchedLease {
   readonly node: NodeId
   lastSeen: number
   expires: number
-  /** `unknown` if the lease was assigned before a restart, so the worker may never have received it. */
-  delivery: 'sent' | 'unknown'
+  /**
+   * - `sending`: the assignment has no response yet, and is repeated until it has one
+   * - `unknown`: the assignment failed or preceded a restart, so the worker may never have received it
+   */
+  delivery: 'sending' | 'sent' | 'unknown'
   /** Whether the lease has already been reported as silent. */
   silent: boolean
 }
@@ -34,6 +37,12 @@ export interface LivenessState {
   readonly nodes: Map<NodeId, Contact>
   readonly silence: Milliseconds
   readonly intervals: Map<NodeId, GivenIntervals>
+  /** The time that is added to the timeouts of each node whose messages were recently late, and when that ends. */
+  readonly allowances: Map<NodeId, { readonly time: Milliseconds; readonly until: number }>
+  /** Nodes that hold a silent lease and have sent nothing since. Further leases would only be lost too. */
+  readonly unresponsive: Set<NodeId>
+  /** The total time in which this node could not handle messages. */
+  suspended: Milliseconds
 }
 
 export interface LostLease {
@@ -51,7 +60,15 @@ export interface LostLease {
 
 /** @param silence how long a node with the default heartbeat period may go without a message before it counts as silent */
 export function initialLivenessState(silence: Milliseconds): LivenessState {
-  return { leases: new Map(), nodes: new Map(), silence, intervals: new Map() }
+  return {
+    leases: new Map(),
+    nodes: new Map(),
+    silence,
+    intervals: new Map(),
+    allowances: new Map(),
+    unresponsive: new Set(),
+    suspended: 0,
+  }
 }
 
 /** Each node of a pool lengthens the heartbeat interval by this much, so that a requester receives ten heartbeats per second. */
@@ -90,15 +107,49 @@ export function allowAtLeast(state: LivenessState, node: NodeId, interval: Milli
   if (interval > (state.intervals.get(node)?.current ?? 0)) allowHeartbeatInterval(state, node, interval)
 }
 
-function silenceOf({ silence, intervals }: LivenessState, node: NodeId): Milliseconds {
+function intervalOf({ intervals }: LivenessState, node: NodeId): Milliseconds {
   const given = intervals.get(node)
-  return given === undefined ? silence : silence + 2 * Math.max(given.current, given.previous)
+  return given === undefined ? 0 : Math.max(given.current, given.previous)
 }
 
-/**
- * Starts monitoring a new lease or an away lease. All times come from the monotonic clock.
- * @param delivery `unknown` if the lease was assigned before a restart, so that its assignment may never have been sent
- */
+function silenceOf(state: LivenessState, node: NodeId): Milliseconds {
+  return state.silence + 2 * intervalOf(state, node)
+}
+
+/** Limits of an allowance, in multiples of the silence timeout. */
+const ALLOWANCE = {
+  /** Its maximum: 2 min. */
+  max: 24,
+  /** A node that sent nothing for longer was absent, not overloaded: 5 min. */
+  maxDelay: 60,
+  /** How long it lasts after the node's last late message: 10 min. */
+  lifetime: 120,
+} as const
+
+/** The time that is added to a node's timeouts, because its messages were recently late. */
+export function allowanceOf({ allowances }: LivenessState, node: NodeId): Milliseconds {
+  return allowances.get(node)?.time ?? 0
+}
+
+/** How long a node's lease may go without a confirmation. */
+function timeoutOf(state: LivenessState, node: NodeId): Milliseconds {
+  return silenceOf(state, node) + allowanceOf(state, node)
+}
+
+/** Records that a node still has a lease. A late confirmation extends the node's timeouts by twice the delay. */
+function confirmLease(state: LivenessState, lease: WatchedLease, now: number): void {
+  const { node, lastSeen, delivery } = lease
+  const { silence } = state
+  const delay = now - lastSeen - intervalOf(state, node)
+  if (delivery !== 'unknown' && delay > silence / 2 && delay <= ALLOWANCE.maxDelay * silence) {
+    const time = Math.max(allowanceOf(state, node), Math.min(ALLOWANCE.max * silence, 2 * delay))
+    state.allowances.set(node, { time, until: now + ALLOWANCE.lifetime * silence })
+  }
+  lease.lastSeen = now
+  lease.delivery = 'sent'
+}
+
+/** Starts monitoring a new lease or an away lease. All times come from the monotonic clock. */
 export function monitorLease(
   state: LivenessState,
   lease: LeaseId,
@@ -108,6 +159,24 @@ export function monitorLease(
   delivery: WatchedLease['delivery'] = 'sent',
 ): void {
   state.leases.set(lease, { node, lastSeen: now, expires, delivery, silent: false })
+}
+
+/** Whether the lease's assignment was sent, and neither a response nor a heartbeat has confirmed it. */
+export function isBeingSent({ leases }: LivenessState, id: LeaseId): boolean {
+  return leases.get(id)?.delivery === 'sending'
+}
+
+/** Records the outcome of a lease's assignment. */
+export function recordDelivery(
+  state: LivenessState,
+  id: LeaseId,
+  outcome: 'sent' | 'unknown',
+  now: number,
+): void {
+  const lease = state.leases.get(id)
+  if (lease?.delivery !== 'sending') return
+  if (outcome === 'sent') confirmLease(state, lease, now)
+  else lease.delivery = outcome
 }
 
 /** Stops monitoring a lease that committed, returned or ended. */
@@ -128,6 +197,7 @@ export function renewLease(state: LivenessState, id: LeaseId, by: Milliseconds, 
 export function recordContact(state: LivenessState, node: NodeId, now: number): void {
   const { nodes } = state
   const contact = nodes.get(node)
+  state.unresponsive.delete(node)
   if (contact === undefined || now - contact.last >= silenceOf(state, node))
     nodes.set(node, { since: now, last: now })
   else contact.last = now
@@ -151,9 +221,8 @@ export function recordHeartbeat(
     const lease = state.leases.get(id)
     if (lease?.node !== node) continue
     // A machine that slept has as much time left as before.
-    if (now - lease.lastSeen >= silenceOf(state, node)) lease.expires += now - lease.lastSeen
-    lease.lastSeen = now
-    lease.delivery = 'sent'
+    if (now - lease.lastSeen >= timeoutOf(state, node)) lease.expires += now - lease.lastSeen
+    confirmLease(state, lease, now)
     lease.silent = false
   }
 }
@@ -170,8 +239,7 @@ export function recordFrozenLeases(
     const lease = state.leases.get(id)
     if (lease?.node !== node) continue
     lease.expires += now - lease.lastSeen
-    lease.lastSeen = now
-    lease.delivery = 'sent'
+    confirmLease(state, lease, now)
   }
 }
 
@@ -185,8 +253,9 @@ export function restartTimeouts(state: LivenessState, leases: readonly LeaseId[]
   }
 }
 
-/** Extends all timeouts by `span`, the time for which this machine was suspended and could not receive heartbeats. */
+/** Extends all timeouts by `span`, the time for which this node was suspended or overloaded and could not handle heartbeats. */
 export function extendTimeoutsAfterSleep(state: LivenessState, span: Milliseconds, now: number): void {
+  state.suspended += span
   // A node that sent a message after the wake-up must not get a timestamp in the future.
   const later = (time: number): number => Math.min(now, time + span)
   for (const contact of state.nodes.values()) {
@@ -209,11 +278,15 @@ export function findLostLeases(
   reconnecting?: Pick<ReadonlySet<NodeId>, 'has'>,
 ): LostLease[] {
   const lost: LostLease[] = []
+  const withSilentLease = new Set<NodeId>()
+  for (const [node, { until }] of state.allowances) if (now >= until) state.allowances.delete(node)
   for (const [id, lease] of state.leases) {
     const { node, delivery } = lease
     if (reconnecting?.has(node)) continue
-    if (now - lease.lastSeen < silenceOf(state, node)) {
-      if (now < lease.expires) continue
+    if (now - lease.lastSeen < timeoutOf(state, node)) {
+      if (now < lease.expires + allowanceOf(state, node)) continue
+      // A node that has fallen silent meanwhile is not blamed.
+      if (now - lease.lastSeen >= silenceOf(state, node)) continue
       state.leases.delete(id)
       lost.push({ lease: id, node, reason: 'expired' })
     } else if (isForgotten(state, lease, now)) {
@@ -222,17 +295,22 @@ export function findLostLeases(
     } else if (!lease.silent && !isInContact(state, node, now)) {
       lease.silent = true
       lost.push({ lease: id, node, reason: 'silent' })
+      // A node without leases sends no heartbeats, so it would never show that it is responsive.
+      if (delivery !== 'unknown') state.unresponsive.add(node)
     }
+    if (lease.silent && delivery !== 'unknown') withSilentLease.add(node)
   }
+  for (const node of state.unresponsive) if (!withSilentLease.has(node)) state.unresponsive.delete(node)
   return lost
 }
 
-/** Whether the lease's node has been online for the whole `silence` timeout without listing the lease in a heartbeat. */
+/** Whether the lease's node has been online for its whole timeout without listing the lease in a heartbeat. */
 function isForgotten(state: LivenessState, lease: WatchedLease, now: number): boolean {
-  const { node, lastSeen: last } = lease
-  const silence = silenceOf(state, node)
+  const { node, lastSeen: last, delivery } = lease
+  // An assignment may be queued behind other data, while heartbeats pass in the other direction.
+  const timeout = timeoutOf(state, node) + (delivery === 'sending' ? ALLOWANCE.max * state.silence : 0)
   const contact = state.nodes.get(node)
   if (contact === undefined) return false
   // A node that came back is given time for its first heartbeat; one without leases sends none.
-  return contact.since > last ? now - contact.since >= silence : contact.last - last >= silence
+  return contact.since > last ? now - contact.since >= timeout : contact.last - last >= timeout
 }
