@@ -1,5 +1,5 @@
 import type { ConsentRegistry } from '@askee/consent'
-import { systemClock } from '@askee/core'
+import type { Clock } from '@askee/core'
 import type { Executor } from '@askee/sandbox'
 import type { TraceEvent } from './replay.ts'
 
@@ -8,11 +8,16 @@ const IGNORED_EVENTS: ReadonlySet<string> = new Set(['used', 'erased', 'told'])
 
 /** Merges an agent's consent history with the tasks that it ran under each consent. */
 export class ConsentRecorder {
+  readonly #clock: Clock
   readonly #tasks: string[] = []
   readonly #traces = new Map<string, TraceEvent[]>()
   readonly #late = new Set<string>()
   #registry: ConsentRegistry | null = null
   #read = 0
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
 
   follow(registry: ConsentRegistry): void {
     this.#registry = registry
@@ -46,7 +51,7 @@ export class ConsentRecorder {
   #write(consent: string, event: string, task: string): void {
     this.#readHistory()
     const expires = consent === 'none' ? undefined : this.#registry?.show(consent).claims?.expires
-    if (expires !== undefined && systemClock.now() >= expires) this.#passTime(consent)
+    if (expires !== undefined && this.#clock.now() >= expires) this.#passTime(consent)
     this.#traceOf(consent).push({ event, task })
   }
 

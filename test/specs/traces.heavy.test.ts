@@ -57,6 +57,8 @@ describe.skipIf(missing !== null)('traces of in-process nodes conform to the spe
     const id = await requester.submit(spec)
     const isBusy = (one = sleeper): boolean => (one?.worker.status().leases.length ?? 0) > 0
     await cluster.eventually(() => isBusy(sleeper) && isBusy(leaver)).toBe(true)
+    // An assignment that is cut off would be missed too, but never return.
+    await cluster.time.sleep(1000)
     cluster.network.partition([sleeper!.id])
     const seen = (): Set<string> => eventsIn(recorders.get(id)?.traces ?? [])
     await cluster.eventually(() => seen().has('missed')).toBe(true)
@@ -83,7 +85,7 @@ describe.skipIf(missing !== null)('traces of in-process nodes conform to the spe
   })
 
   it('SPC-1 consents follow their specification until they are refused, revoked or expired', async () => {
-    const recorder = new ConsentRecorder()
+    const recorder = new ConsentRecorder(cluster.time)
     const requester = await cluster.requester()
     const executor = recorder.wrap(createFunctionExecutor(honestTask))
     const { registry, consent } = await cluster.volunteer(honestTask, { executor })
