@@ -1,15 +1,13 @@
-import type { Digest, LeaseId, Milliseconds } from '@askee/core'
+import type { Digest, LeaseId } from '@askee/core'
 import { addLease, getCapacityErrorCode, isUncommitted, LEASE_OVERHEAD_BYTES } from './capacity.ts'
 import type { WorkerEffect, WorkerEvent } from './events.ts'
 import { sharesOf } from './fair-share.ts'
 import { releaseReservedSlot } from './scheduler.ts'
 import type { WorkerLease, WorkerState } from './state.ts'
+import { NEXT_ASSIGNMENT_WAIT } from './timing.ts'
 
 type Assigned = WorkerEvent & { type: 'assigned' }
 type OfferedLease = Assigned['leases'][number]
-
-/** After a task has finished, its campaign's next assignment is expected within this time. */
-const NEXT_ASSIGNMENT_WAIT: Milliseconds = 5000
 
 /** Accepts as many of the assigned leases as consent and capacity allow. */
 export function acceptAssignment(state: WorkerState, event: Assigned, effects: WorkerEffect[]): void {
@@ -37,8 +35,10 @@ export function acceptAssignment(state: WorkerState, event: Assigned, effects: W
         expires: event.now + duration,
         deadline: event.deadline,
         bytes: sizeOf(event, offered),
-        fuel: null,
-        receipts: [],
+        peakBytes: 0,
+        startOrder: null,
+        isRenewable: false,
+        isBuffered: false,
         stage: 'queued',
         since: event.now,
       }

@@ -1,5 +1,6 @@
 import { taskIdOf } from '@askee/compute-protocol/task-id'
 import type { CampaignId, NodeId } from '@askee/core'
+import { isCommitted } from './lease.ts'
 import { type CapacityUsage, createEmptyUsage, type WorkerLease, type WorkerState } from './state.ts'
 
 /** Fixed overhead in bytes of a lease and its result. */
@@ -19,7 +20,7 @@ export function getCapacityErrorCode(
   task: number,
   bytes: number,
 ): string | null {
-  if (state.liveTasks.has(taskIdOf(campaign, task))) return 'compute/duplicate'
+  if (state.live.has(taskIdOf(campaign, task))) return 'compute/duplicate'
   const { queue, held, heldBytes, share } = state.config
   const own = state.usage.get(requester) ?? createEmptyUsage()
   const fits = (usage: CapacityUsage, part: number): boolean =>
@@ -32,16 +33,15 @@ export function getCapacityErrorCode(
 }
 
 /** Whether the campaign cannot fill the slots because the buffers of the requester's other campaigns use up its share. */
-function isCrowdedOut({ leases, config }: WorkerState, requester: NodeId, campaign: CampaignId): boolean {
-  const live = [...leases.values()].filter((lease) => lease.requester === requester && isUncommitted(lease))
+function isCrowdedOut({ live: all, limits }: WorkerState, requester: NodeId, campaign: CampaignId): boolean {
+  const live = [...all.values()].filter((lease) => lease.requester === requester)
   const others = live.filter((lease) => lease.campaign !== campaign)
-  return others.some(({ isBuffered }) => isBuffered) && live.length - others.length <= config.slots
+  return others.some(({ isBuffered }) => isBuffered) && live.length - others.length <= limits.slots
 }
 
 /** Adds a queued or committed lease. */
 export function addLease(state: WorkerState, lease: WorkerLease): void {
   state.leases.set(lease.id, lease)
-  if (lease.stage === 'queued') state.queued.push(lease.id)
   const own = state.usage.get(lease.requester) ?? createEmptyUsage()
   state.usage.set(lease.requester, own)
   for (const usage of [own, state.total]) {
@@ -49,19 +49,14 @@ export function addLease(state: WorkerState, lease: WorkerLease): void {
     usage.held++
     usage.bytes += lease.bytes
   }
-  if (isUncommitted(lease)) state.liveTasks.add(taskIdOf(lease.campaign, lease.task))
+  if (isUncommitted(lease)) state.live.set(taskIdOf(lease.campaign, lease.task), lease)
 }
 
-/** Frees the slot or queue position of a lease that is no longer live. */
+/** Frees the queue position of a lease that is about to be committed or removed. */
 export function releaseUncommittedCapacity(state: WorkerState, lease: WorkerLease): void {
-  if (!isUncommitted(lease)) return
-  if (lease.stage === 'queued') state.queued = state.queued.filter((id) => id !== lease.id)
-  state.active.delete(lease)
-  state.liveTasks.delete(taskIdOf(lease.campaign, lease.task))
-  for (const usage of usagesOf(state, lease)) {
-    usage.live--
-    if (lease.stage !== 'queued') usage.busy--
-  }
+  if (isCommitted(lease)) return
+  state.live.delete(taskIdOf(lease.campaign, lease.task))
+  for (const usage of usagesOf(state, lease)) usage.live--
 }
 
 /** Updates the size of a lease once its result is known. */
@@ -73,6 +68,7 @@ export function updateLeaseSize(state: WorkerState, lease: WorkerLease, bytes: n
 export function removeLease(state: WorkerState, lease: WorkerLease): void {
   releaseUncommittedCapacity(state, lease)
   state.leases.delete(lease.id)
+  if (state.replay === lease) state.replay = null
   for (const usage of usagesOf(state, lease)) {
     usage.held--
     usage.bytes -= lease.bytes
@@ -80,7 +76,7 @@ export function removeLease(state: WorkerState, lease: WorkerLease): void {
   if (state.usage.get(lease.requester)?.held === 0) state.usage.delete(lease.requester)
 }
 
-export function usagesOf(state: WorkerState, lease: WorkerLease): CapacityUsage[] {
+function usagesOf(state: WorkerState, lease: WorkerLease): CapacityUsage[] {
   const own = state.usage.get(lease.requester)
   return own === undefined ? [state.total] : [own, state.total]
 }

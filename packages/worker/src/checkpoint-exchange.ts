@@ -34,20 +34,19 @@ import type { WorkerContext } from './context.ts'
 import type { Permit } from './gated-work.ts'
 import { permitOf } from './lease-data.ts'
 import type { TaskSnapshot } from './saved-tasks.ts'
+import {
+  HANDOVER_POLL_PERIOD,
+  HANDOVER_TIMEOUT,
+  REPORT_TIMEOUT,
+  SHORT_REPORT_INTERVAL,
+  SHORT_TASK,
+} from './timing.ts'
 
 type Report = Omit<ProgressReport, 'v' | 'campaign'>
 
 /** Approximate size in bytes of a progress report and its response. */
 const MESSAGE_BYTES = 512
-/** Timeout of a progress report. It is short, because a finished task's commitment waits for its last report. */
-const REPORT_TIMEOUT: Milliseconds = 5000
-/** Final reports of tasks with less CPU time than this are rate-limited, as a report costs about as much as such a task. */
-const SHORT_TASK: Milliseconds = 1000
-const SHORT_REPORT_INTERVAL: Milliseconds = 100
 const SHORT_REPORT_BURST = 100
-/** How long a stopping worker waits for its requester to download a checkpoint. */
-const HANDOVER_TIMEOUT: Milliseconds = 60_000
-const HANDOVER_POLL_PERIOD: Milliseconds = 750
 
 /** Reports progress to requesters, lets them download checkpoints, and downloads the checkpoints of other nodes. */
 export class CheckpointExchange {

@@ -23,9 +23,6 @@ const MAX_PERIOD_SCALE = 2
  */
 const INITIAL_FUEL_RATE = 2.5e6
 
-/** An interrupted task is checkpointed only if it has this much unsaved CPU time. Less work is as quick to redo as to save. */
-export const MIN_CPU_TIME_TO_CHECKPOINT: Milliseconds = 500
-
 /**
  * Schedules a task's next checkpoint: at fuel `stopAt` or after `period` of CPU time, whichever comes first. Both intervals are
  * longer for larger checkpoints. They grow in powers of two, so that replicas with different intervals still stop at common

@@ -1,6 +1,5 @@
 import type { ProtocolFeature } from '@askee/compute-protocol/features'
 import type { Milliseconds, NodeId } from '@askee/core'
-import type { ActiveRuns } from './active-runs.ts'
 import type { WorkerComponents } from './components.ts'
 import type { ConsentBandwidthLimiter } from './consent-bandwidth.ts'
 import type { StorageQuotaManager } from './consent-storage.ts'
@@ -10,6 +9,7 @@ import type { WorkerInit } from './init.ts'
 import type { LeaseDataStore } from './lease-data.ts'
 import type { LeaseManager } from './lease-manager.ts'
 import type { Ledger } from './ledger.ts'
+import type { RunRegistry } from './run.ts'
 
 /** The components, options and state that all parts of a worker share. */
 export interface WorkerContext extends WorkerComponents {
@@ -20,7 +20,7 @@ export interface WorkerContext extends WorkerComponents {
   readonly leases: LeaseManager
   readonly leaseData: LeaseDataStore
   readonly endedLeases: EndedLeaseTracker
-  readonly running: ActiveRuns
+  readonly runs: RunRegistry
   /** Returns null while the worker is stopped. */
   readonly ledger: () => Ledger | null
   /** Returns the signal that aborts when the worker stops. */

@@ -6,6 +6,7 @@ import {
   type ThrottleState,
 } from '@askee/sandbox'
 import { RateMeter } from './rate-meter.ts'
+import { SAMPLE_PERIOD, THROTTLE_PERIOD } from './timing.ts'
 
 interface TrackedExecution {
   /** The consent token that the task runs under. */
@@ -27,10 +28,6 @@ export interface PeakTaskUsage {
   readonly processor: number
   readonly memoryBytes: number
 }
-
-/** Intervals for sampling, with and without a CPU limit. Both are short, because a task can fill a gigabyte in a second. */
-const THROTTLE_PERIOD: Milliseconds = 100
-const SAMPLE_PERIOD: Milliseconds = 250
 
 /** Freezes and thaws all running tasks together: on request, and briefly whenever they exceed the CPU limit. */
 export class CpuThrottle {

@@ -1,9 +1,7 @@
 import { errorText, type Logger, type Milliseconds, type NodeId, type Timers } from '@askee/core'
 import type { RunningTaskHandle, TaskResourceUsage } from '@askee/sandbox'
 import type { Ledger } from './ledger.ts'
-
-/** Interval for sampling and persisting CPU time. It bounds what is lost when the agent is killed. */
-const COUNT_PERIOD: Milliseconds = 60_000
+import { CPU_TIME_COUNT_PERIOD } from './timing.ts'
 
 /** Tracks the CPU time of tasks per requester, whatever their outcome. */
 export class CpuTimeTracker {
@@ -32,7 +30,7 @@ export class CpuTimeTracker {
         this.#logger.warn({ error: errorText(error) }, 'processor time could not be recorded')
       }
     }
-    const cancel = this.#timers.every(COUNT_PERIOD, save)
+    const cancel = this.#timers.every(CPU_TIME_COUNT_PERIOD, save)
     this.#stopSaving = () => {
       this.#stopSaving = () => {}
       cancel()
@@ -63,7 +61,7 @@ export class CpuTimeTracker {
       }
       return usage
     }
-    const cancel = this.#timers.every(COUNT_PERIOD, () => void sample().catch(() => undefined))
+    const cancel = this.#timers.every(CPU_TIME_COUNT_PERIOD, () => void sample().catch(() => undefined))
     return () => {
       cancel()
       return sample()

@@ -2,6 +2,7 @@ import type { Settlement } from '@askee/compute-protocol/documents'
 import type { ImageRef } from '@askee/compute-protocol/shared-image'
 import type { CampaignId, Digest, Fuel, LeaseId, NodeId, Timestamp } from '@askee/core'
 import type { AllowedWorkLevel } from './api.ts'
+import type { SlotLimits } from './slot-count.ts'
 import type { WorkerLease } from './state.ts'
 
 /** Inputs of the worker's state machine, named after the actions of the TLA+ specification. */
@@ -44,8 +45,15 @@ export type WorkerEvent = { readonly now: Timestamp } & (
     }
   /** These leases were held before a restart. Their requesters count as unreachable until there is `contact`. */
   | { readonly type: 'restored'; readonly leases: readonly WorkerLease[] }
-  /** The module and input are available. */
+  /** The run of a lease, or its replay, has the module and input. It waits for a `grant`. */
   | { readonly type: 'ready'; readonly lease: LeaseId }
+  | { readonly type: 'replay-ready'; readonly lease: LeaseId }
+  /** The run or replay that was granted a slot has no process left. Its lease may have ended. */
+  | { readonly type: 'released'; readonly lease: LeaseId }
+  /** The task's peak memory has grown. */
+  | { readonly type: 'measured'; readonly lease: LeaseId; readonly bytes: number }
+  /** The governor has changed the number of slots or the memory for all tasks. */
+  | { readonly type: 'limited'; readonly limits: SlotLimits }
   /** The running task has saved a checkpoint, so it could be preempted without loss. */
   | { readonly type: 'checkpointed'; readonly lease: LeaseId }
   /** These tasks must give up their slots, and continue later. */
@@ -64,7 +72,9 @@ export type WorkerEvent = { readonly now: Timestamp } & (
     }
   /** The task is running. */
   | { readonly type: 'started'; readonly lease: LeaseId }
-  /** The task ended with a result. */
+  /** The task ended with a result, which is not stored yet. */
+  | { readonly type: 'finished'; readonly lease: LeaseId }
+  /** The result can be committed to. */
   | { readonly type: 'computed'; readonly lease: LeaseId; readonly outputBytes: number; readonly fuel: Fuel }
   /** This node could not run the task, or was not allowed to. The error `code` is not a result, so it is never voted on. */
   | { readonly type: 'failed'; readonly lease: LeaseId; readonly code: string }
@@ -105,8 +115,10 @@ export type WorkerEffect =
       readonly accepted: readonly LeaseId[]
       readonly refused: readonly { readonly lease: LeaseId; readonly code: string }[]
     }
-  /** Fetch the module and input, and run the task. */
+  /** Begin a run, which fetches the module and input. */
   | { readonly type: 'start'; readonly lease: LeaseId }
+  /** The lease's run or replay has a slot, until it is `released` or `finished`. */
+  | { readonly type: 'grant'; readonly lease: LeaseId }
   /** Save and stop the task. A later `start` resumes it. */
   | { readonly type: 'suspend'; readonly lease: LeaseId }
   /** Send the commitment to the requester. */

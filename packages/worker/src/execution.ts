@@ -2,7 +2,6 @@ import type { ReplayableTask } from '@askee/compute-protocol/disputes/replay'
 import { requiresZkProof } from '@askee/compute-protocol/manifest'
 import { MAX_EMBEDDED_OUTPUT_BYTES, MAX_INPUT_BYTES } from '@askee/compute-protocol/names'
 import { computeResultCommitment, digestOfResultClaim } from '@askee/compute-protocol/result'
-import type { Semaphore } from '@askee/compute-protocol/semaphore'
 import { programDigestOf } from '@askee/compute-protocol/shared-image'
 import { AskeeError, digestOf, type Milliseconds } from '@askee/core'
 import type { ExecutionOutcome, RunningTaskHandle, TaskResult } from '@askee/sandbox'
@@ -13,8 +12,8 @@ import type { LeaseJournal } from './lease-journal.ts'
 import type { ModuleCache } from './module-cache.ts'
 import type { NonceSource } from './nonces.ts'
 import type { Prefetcher } from './prefetcher.ts'
+import type { Run } from './run.ts'
 import type { SharedImageCache } from './shared-images.ts'
-import type { WorkerLease } from './state.ts'
 import { requestCheckpoint, superviseExecution } from './supervision.ts'
 import { type RunnableTask, startTask, TaskRun, type TaskRunContext } from './task-run.ts'
 
@@ -24,46 +23,44 @@ export interface ExecutionContext extends TaskRunContext {
   readonly nonces: NonceSource
   readonly modules: ModuleCache
   readonly images: SharedImageCache
-  /** Limits the number of concurrent tasks. */
-  readonly slots: Semaphore
 }
 
 /**
  * Prepares the module, fetches the input and the shared data, and runs the task. The consent is checked before each step.
- * @param onStart called when the task starts running
  * @throws AskeeError `consent/*`, `mesh/*`, `wasm/*`, `compute/input`, `fault/*` or `blocks/full` if this node cannot
  * produce a result
  */
 export async function executeLease(
   context: ExecutionContext,
-  lease: WorkerLease,
+  run: Run,
   data: LeaseData,
-  onStart: () => void,
 ): Promise<CommittedResult> {
-  const { signed, abort } = data
-  const { manifest, id: campaign } = signed
-  const { gated, prefetcher } = context
+  const { lease, signal } = run
+  const { manifest, id: campaign } = data.signed
+  const { gated, prefetcher, leases, clock } = context
   const permit = permitOf(data)
   await prefetcher.settled(permit, manifest.module)
   // CON-1: the consent may end while the task waits or fetches, so it is checked before each step.
-  abort.signal.throwIfAborted()
-  const module = await context.modules.get(permit, abort.signal)
-  abort.signal.throwIfAborted()
+  signal.throwIfAborted()
+  const module = await context.modules.get(permit, signal)
+  signal.throwIfAborted()
   await prefetcher.settled(permit, data.input)
-  const input = await inputOf(gated, permit, data)
-  abort.signal.throwIfAborted()
-  const run = async (task: RunnableTask) => {
+  const input = await inputOf(gated, permit, data, signal)
+  const onStart = (): void => {
+    if (!signal.aborted) leases.step({ type: 'started', now: clock.now(), lease: lease.id })
+  }
+  const result = await context.images.use(permit, signal, async (shared) => {
+    const task = { permit, run, data, ...module, input, shared }
+    await run.takeSlot('ready')
     const { outcome, spent, ...origin } = await new TaskRun(context, task).run(onStart)
     const result = resultOf(outcome)
     // Unpin the checkpoint, so that it can be evicted if the output needs its space.
     context.saved.detach(lease)
     if (!requiresZkProof(manifest)) return { ...result, ...origin }
     return { ...(await proven(context, task, result, manifest.resources.wallTime - spent)), ...origin }
-  }
-  const result = await context.images.use(permit, abort.signal, (shared) => {
-    const task = { permit, lease, data, ...module, input, shared }
-    return context.saved.exclusively(lease, () => inSlot(context, task, () => run(task)))
   })
+  if (run.isLeased) leases.step({ type: 'finished', now: clock.now(), lease: lease.id })
+  run.releaseSlot()
   const { output, trap, fuel, isResumed, cpuTime } = result
   const outputDigest = digestOf(output)
   const nonce = context.nonces(campaign, lease.id, data.input)
@@ -84,45 +81,22 @@ export async function executeLease(
   return { ...summary, output: null, release: await gated.keep(permit, lease.id, output, outputDigest) }
 }
 
-/**
- * Runs the task once a slot is free. After a slow download, another task may hold the slot for hours. A renewable lease that is
- * not buffered then goes back to its requester after `queueTimeout`.
- */
-async function inSlot<T>(
-  { slots, timers, exchange, init, leases, clock }: ExecutionContext,
-  { permit, lease, data }: RunnableTask,
-  run: () => Promise<T>,
-): Promise<T> {
-  data.abort.signal.throwIfAborted()
-  leases.step({ type: 'ready', now: clock.now(), lease: lease.id })
-  if (lease.isBuffered || !exchange.acceptsProgress(permit)) return slots.use(1, run, data.abort.signal)
-  const timeout = new AbortController()
-  const cancel = timers.after(init.queueTimeout, () =>
-    timeout.abort(new AskeeError('compute/queued', 'all slots are busy')),
-  )
-  const start = (): Promise<T> => {
-    cancel()
-    return run()
-  }
-  return slots.use(1, start, AbortSignal.any([data.abort.signal, timeout.signal])).finally(cancel)
-}
-
 /** Prepares the task of a finished lease to be replayed up to a trace point. `bytes` is the input, if it was sent inline. */
 export async function prepareReplay(
   context: ExecutionContext,
-  lease: WorkerLease,
+  run: Run,
   held: LeaseData,
   bytes: Uint8Array | null,
 ): Promise<ReplayableTask> {
   const data = { ...held, bytes }
   const { manifest } = held.signed
-  const { signal } = held.abort
+  const { signal } = run
   const permit = permitOf(held)
   const module = await context.modules.get(permit, signal)
   const isConverted = module.entry === 'run'
   if (isConverted && !surveyModule(module.bytes).exports.includes('step'))
     throw new AskeeError('wasm/missing-export', 'only a module with checkpoints has a trace')
-  const input = await inputOf(context.gated, permit, data)
+  const input = await inputOf(context.gated, permit, data, signal)
   return {
     module: programDigestOf(manifest),
     bytes: module.bytes,
@@ -133,16 +107,14 @@ export async function prepareReplay(
       // A verifier of the trace must use the same memory limit. The digest of a conversion covers it.
       const { memoryBytes } = isConverted ? module : manifest.resources
       const digest = isConverted ? module.digest : null
-      const task = { permit, lease, data, input, memoryBytes, bytes: variant, digest }
-      const run = async (shared: RunnableTask['shared']) => {
+      const task = { permit, run, data, input, memoryBytes, bytes: variant, digest }
+      const { outcome } = await context.images.use(permit, signal, async (shared) => {
+        await run.takeSlot('replay-ready')
         const { cpuTime } = context.gated.limitsOf(permit)
         const execution = await startTask(context.gated, { ...task, shared }, cpuTime, range)
         if (!isConverted) requestCheckpoint(execution).catch(() => undefined)
         return superviseExecution(context, task, execution)
-      }
-      const { outcome } = await context.images.use(permit, signal, (shared) =>
-        context.slots.use(1, () => run(shared), signal),
-      )
+      })
       signal.throwIfAborted()
       return outcome
     },
@@ -156,16 +128,17 @@ export async function prepareReplay(
  */
 async function proven(
   context: ExecutionContext,
-  { permit, lease, data, input }: RunnableTask,
+  { permit, run, input }: RunnableTask,
   { output, trap }: TaskResult,
   wallTime: Milliseconds,
 ): Promise<TaskResult> {
   const { deadline, resources } = permit.manifest
   const { campaign } = permit
-  const claim = { campaign, task: lease.task, input, node: context.mesh.self, deadline }
+  const claim = { campaign, task: run.lease.task, input, node: context.mesh.self, deadline }
   const answer = trap === null ? output : new Uint8Array()
   const follow = async (execution: RunningTaskHandle): Promise<Uint8Array> =>
-    resultOf((await superviseExecution(context, { lease, data }, execution)).outcome).output
+    resultOf((await superviseExecution(context, { run, permit }, execution)).outcome).output
+  run.signal.throwIfAborted()
   const proof = await context.gated.prove(permit, claim, answer, Math.max(1, wallTime), follow)
   return { output: proof, trap: null, fuel: resources.fuel }
 }
@@ -173,9 +146,10 @@ async function proven(
 async function inputOf(
   gated: ConsentCheckedOperations,
   permit: Permit,
-  { input, bytes, abort }: LeaseData,
+  { input, bytes }: LeaseData,
+  signal: AbortSignal,
 ): Promise<Uint8Array> {
-  if (bytes === null) return gated.fetch(permit, input, { maxBytes: MAX_INPUT_BYTES, signal: abort.signal })
+  if (bytes === null) return gated.fetch(permit, input, { maxBytes: MAX_INPUT_BYTES, signal })
   // CMP-9: an inline input is verified against its digest too.
   if (digestOf(bytes) !== input)
     throw new AskeeError('compute/input', 'the input is not the one that was named')

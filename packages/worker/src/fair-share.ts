@@ -1,13 +1,6 @@
 import { getOrInsert, type Milliseconds, type Timestamp } from '@askee/core'
-import { HOUR, MINUTE } from '@askee/core/units'
 import type { CampaignShare, RequesterShare, Share, WorkerLease, WorkerState } from './state.ts'
-
-/** A running task is preempted only for a share that is this far behind, because each switch reloads a checkpoint. */
-export const QUANTUM: Milliseconds = 2 * MINUTE
-/** A share that had too little work to use its time may later catch up by at most this much. */
-const MAX_LAG: Milliseconds = 8 * HOUR
-/** How long a share is remembered after its last task. */
-const RETENTION: Milliseconds = MINUTE
+import { MAX_SHARE_LAG, QUANTUM, SHARE_RETENTION } from './timing.ts'
 
 type Owner = Pick<WorkerLease, 'requester' | 'campaign'>
 
@@ -27,17 +20,21 @@ export function sharesOf(state: WorkerState, owner: Owner): [RequesterShare, Cam
 
 /**
  * Returns how much more slot time `one` has had than `other`. It compares their requesters or, for the same requester, their
- * campaigns. A lower priority is infinitely far ahead. Each slot in use counts as a quantum, which splits the slots evenly.
+ * campaigns. A lower priority is infinitely far ahead. Each of the slots' `occupants` counts as a quantum, which splits the slots evenly.
  */
-export function leadOver(state: WorkerState, one: Owner, other: Owner): Milliseconds {
+export function leadOver(
+  state: WorkerState,
+  occupants: readonly Owner[],
+  one: Owner,
+  other: Owner,
+): Milliseconds {
   if (one.campaign === other.campaign) return 0
   const [a, b] = [sharesOf(state, one), sharesOf(state, other)]
   const level = one.requester === other.requester ? 'campaign' : 'requester'
   if (level === 'campaign' && a[1].priority !== b[1].priority)
     return (b[1].priority - a[1].priority) * Number.POSITIVE_INFINITY
   let lead = level === 'campaign' ? a[1].used - b[1].used : a[0].used - b[0].used
-  for (const lease of state.active) {
-    if (lease === one || lease === other) continue
+  for (const lease of occupants) {
     if (lease[level] === one[level]) lead += QUANTUM
     else if (lease[level] === other[level]) lead -= QUANTUM
   }
@@ -46,14 +43,12 @@ export function leadOver(state: WorkerState, one: Owner, other: Owner): Millisec
 
 /** Forgets idle shares, and limits how far the others lag behind. */
 export function pruneShares(state: WorkerState, now: Timestamp): void {
-  for (const lease of state.leases.values()) {
-    if (lease.fuel === null) for (const share of sharesOf(state, lease)) share.activeAt = now
-  }
+  for (const lease of state.live.values()) for (const share of sharesOf(state, lease)) share.activeAt = now
   const prune = (shares: Map<string, Share>): void => {
     const most = Math.max(...shares.values().map(({ used }) => used))
     for (const [key, share] of shares) {
-      share.used = Math.max(share.used, most - MAX_LAG)
-      if (now - share.activeAt > RETENTION) shares.delete(key)
+      share.used = Math.max(share.used, most - MAX_SHARE_LAG)
+      if (now - share.activeAt > SHARE_RETENTION) shares.delete(key)
     }
   }
   prune(state.shares)

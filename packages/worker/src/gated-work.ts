@@ -258,20 +258,26 @@ export class ConsentCheckedOperations {
   }
 
   /** Runs one task. `module` is the instrumented module's digest, under which compiled code is cached; null disables caching. */
-  async run(permit: Permit, module: Digest | null, request: ExecutionRequest): Promise<RunningTaskHandle> {
+  async run(
+    permit: Permit,
+    module: Digest | null,
+    request: ExecutionRequest,
+    signal?: AbortSignal,
+  ): Promise<RunningTaskHandle> {
     const { executor, storage, uses, slots, processors } = this.#components
     const { resources } = this.check(permit)
     const reservation = module === null ? undefined : await storage.compiled(permit.consent, module)
-    // The consent may have ended while files were being evicted.
-    this.check(permit)
-    uses.used(permit.consent, { campaign: permit.campaign, purpose: permit.manifest.purpose })
-    const cpuPercent = taskCpuPercent(resources.cpuPercentMax, slots, processors)
-    const { processBytes } = this.limitsOf(permit)
-    const limits = { ...request.limits, cpuPercent, processBytes }
-    const compiled = reservation === undefined ? 'not-kept' : 'kept'
-    // Its vote counts for the engine that this node offered.
-    const engine = enginePolicyOf(permit.manifest) === 'diverse' ? { engine: 'described' as const } : {}
     try {
+      // The consent may have ended, or a pause begun, while files were being evicted.
+      this.check(permit)
+      signal?.throwIfAborted()
+      uses.used(permit.consent, { campaign: permit.campaign, purpose: permit.manifest.purpose })
+      const cpuPercent = taskCpuPercent(resources.cpuPercentMax, slots, processors)
+      const { processBytes } = this.limitsOf(permit)
+      const limits = { ...request.limits, cpuPercent, processBytes }
+      const compiled = reservation === undefined ? 'not-kept' : 'kept'
+      // Its vote counts for the engine that this node offered.
+      const engine = enginePolicyOf(permit.manifest) === 'diverse' ? { engine: 'described' as const } : {}
       const { mayFollow, requesterReputation } = this.#components
       const { memoryBytes } = permit.manifest.resources
       const isIsolated =

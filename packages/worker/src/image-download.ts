@@ -4,6 +4,15 @@ import { AskeeError, errorText, type Milliseconds, type NodeId } from '@askee/co
 import type { WorkerContext } from './context.ts'
 import type { Permit } from './gated-work.ts'
 import type { ImageSourcesResponse, ImageSwarm } from './image-swarm.ts'
+import {
+  FORWARDED_CHUNK_TIMEOUT,
+  PEER_CHUNK_TIMEOUT,
+  SLOW_CHUNK,
+  SOURCE_LOOKUP_PERIOD,
+  SOURCE_POLL_PERIOD,
+  SWARM_STALL_TIMEOUT,
+  TARGET_CHUNK_LATENCY,
+} from './timing.ts'
 
 export type ImageContext = WorkerContext & { readonly swarm: ImageSwarm }
 
@@ -18,27 +27,10 @@ export interface ImageDownloadInit {
 /** Maximum concurrent chunk requests to the requester. */
 const REQUESTER_REQUESTS = 8
 const PEER_REQUESTS = 4
-/**
- * Target time to fetch one chunk from the requester. The number of parallel requests grows while chunks arrive faster than this,
- * and shrinks otherwise. This avoids timeouts when the requester's uplink is slow.
- */
-const TARGET_LATENCY: Milliseconds = 2000
-/** Interval at which other volunteers are asked which chunks they have. */
-const POLL_PERIOD: Milliseconds = 1000
 /** A source whose offer is not used up is polled only this rarely, to renew the access to its chunks. */
 const POLLS_PER_RENEWAL = 20
-/** Interval between requests for sources while this node is a seed or lacks sources, and otherwise. */
-const LOOKUP_PERIOD = { short: 5000, long: 30_000 }
-/** A node that is no seed turns to the requester if no volunteer has delivered a chunk for this long, up to twice as long. */
-const STALL_TIMEOUT: Milliseconds = 90_000
 /** After this many sources have failed in a row, the node assumes that it cannot reach other volunteers. */
 const MAX_FAILURES = 8
-/** Timeout for one chunk from another volunteer. A volunteer that times out or fails is not used again. */
-const PEER_TIMEOUT: Milliseconds = 20_000
-/** The same timeout for a node that is no seed, whose sources share their bandwidth among several transfers. */
-const FORWARDED_TIMEOUT: Milliseconds = 60_000
-/** A source is too slow if a chunk takes this long, and also this many times as long as the consent's bandwidth requires. */
-const SLOW_CHUNK = { time: 15_000, factor: 16 }
 
 /**
  * Downloads an image's chunks from the requester and from other volunteers.
@@ -154,7 +146,7 @@ export class ImageDownload {
     const { clock } = this.#context
     const started = clock.monotonic()
     await this.#init.fetch(index, this.#init.permit.manifest.requester, this.#over.signal)
-    const change = clock.monotonic() - started < TARGET_LATENCY ? 1 : -1
+    const change = clock.monotonic() - started < TARGET_CHUNK_LATENCY ? 1 : -1
     this.#window = Math.max(1, Math.min(REQUESTER_REQUESTS, this.#window + change))
   }
 
@@ -162,7 +154,9 @@ export class ImageDownload {
   async #fromPeer(index: number, peer: NodeId): Promise<void> {
     const late = new AbortController()
     const { clock, timers } = this.#context
-    const cancel = timers.after(this.#isSeed ? PEER_TIMEOUT : FORWARDED_TIMEOUT, () => late.abort())
+    const cancel = timers.after(this.#isSeed ? PEER_CHUNK_TIMEOUT : FORWARDED_CHUNK_TIMEOUT, () =>
+      late.abort(),
+    )
     const started = clock.monotonic()
     this.#sending.add(peer)
     try {
@@ -201,14 +195,14 @@ export class ImageDownload {
    */
   async #poll(signal: AbortSignal): Promise<void> {
     const { swarm, clock, timers, random } = this.#context
-    const stallTimeout = STALL_TIMEOUT + random.below(STALL_TIMEOUT)
+    const stallTimeout = SWARM_STALL_TIMEOUT + random.below(SWARM_STALL_TIMEOUT)
     let found: ImageSourcesResponse | undefined
     let lookedUp = Number.NEGATIVE_INFINITY
     const asking = new Set<NodeId>()
     for (let poll = 0; ; poll++) {
       const isAlone = this.#failures >= MAX_FAILURES
       const isEager = this.#isSeed || (!isAlone && this.#sources.size < MAX_SOURCES_PER_RESPONSE)
-      const period = isEager ? LOOKUP_PERIOD.short : LOOKUP_PERIOD.long
+      const period = isEager ? SOURCE_LOOKUP_PERIOD.short : SOURCE_LOOKUP_PERIOD.long
       if (clock.monotonic() - lookedUp >= period || (poll === 1 && isEager)) {
         lookedUp = clock.monotonic()
         const missing = this.#wanted.size + this.#running.size
@@ -230,7 +224,7 @@ export class ImageDownload {
         asking.add(peer)
         void this.#ask(peer, found.ticket).finally(() => asking.delete(peer))
       }
-      await timers.sleep(POLL_PERIOD, this.#over.signal)
+      await timers.sleep(SOURCE_POLL_PERIOD, this.#over.signal)
     }
   }
 

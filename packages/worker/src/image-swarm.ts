@@ -22,6 +22,7 @@ import {
 import type { z } from 'zod'
 import type { WorkerContext } from './context.ts'
 import type { Permit } from './gated-work.ts'
+import { CHUNK_ACCESS_LIFETIME, SWARM_REQUEST_TIMEOUT } from './timing.ts'
 
 /** The requester's list of other volunteers with the shared data, and the ticket that authorizes fetching from them. */
 export type ImageSourcesResponse = z.output<typeof directedSourcesResponseSchema>
@@ -42,9 +43,6 @@ interface SeededImage {
 /** Maximum number of campaigns whose shared data is served. The most recent ones are kept. */
 const MAX_CAMPAIGNS = 8
 const MAX_PEERS = 16
-/** How long a peer may fetch chunks after its last request for the chunk list. */
-const ACCESS_LIFETIME: Milliseconds = 60_000
-const REQUEST_TIMEOUT: Milliseconds = 10_000
 /** Approximate size in bytes of a request and its response, excluding the bitmap of available chunks. */
 const MESSAGE_BYTES = 1024
 
@@ -136,7 +134,7 @@ export class ImageSwarm {
     await bandwidth.take(permit.consent, MESSAGE_BYTES, 'message', { signal })
     gated.check(permit)
     const { maxResponseBytes } = PROTOCOL_LIMITS[protocol]
-    const options = { signal, timeout: REQUEST_TIMEOUT, maxResponseBytes }
+    const options = { signal, timeout: SWARM_REQUEST_TIMEOUT, maxResponseBytes }
     const body = encode({ v: 1, ...request })
     const response = await mesh.request(to, COMPUTE_PROTOCOL_IDS[protocol], body, options)
     bandwidth.correct(permit.consent, MESSAGE_BYTES, MESSAGE_BYTES + response.byteLength)
@@ -159,7 +157,7 @@ export class ImageSwarm {
     // Serving while the bandwidth is used up delays this node's own download, which pays only if the peer has no other source.
     const hasBandwidth = image.isForwarding === true || !bandwidth.isBusy(permit.consent)
     const isOffering = hasBandwidth && (peers.has(from) || peers.size < MAX_PEERS)
-    if (isOffering || peers.has(from)) peers.set(from, now + ACCESS_LIFETIME)
+    if (isOffering || peers.has(from)) peers.set(from, now + CHUNK_ACCESS_LIFETIME)
     const bits = new Uint8Array(isOffering ? Math.ceil(chunks.length / 8) : 0)
     for (const [i, chunk] of isOffering ? chunks.entries() : []) {
       if (digests.has(chunk) && (await blocks.has(chunk)))

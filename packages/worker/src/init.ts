@@ -1,5 +1,6 @@
 import { availableParallelism, totalmem } from 'node:os'
 import type { Milliseconds, NodeId } from '@askee/core'
+import { DEFAULT_TIMES } from './timing.ts'
 
 /** Options of a worker. Times in milliseconds. */
 export interface WorkerInit {
@@ -11,7 +12,10 @@ export interface WorkerInit {
   readonly slots?: number
   /** Number of CPUs that a consent's percentage refers to. Default: the system's available parallelism. */
   readonly processors?: number
-  /** Maximum number of uncommitted leases (NET-5). Default 512; the coordinator assigns that many only to fast nodes. */
+  /**
+   * Maximum number of uncommitted leases (NET-5). Default 512; the coordinator assigns that many only to fast nodes. With at
+   * most two for each slot, the worker has no buffer, and requesters do not await its return.
+   */
   readonly queue?: number
   /** Maximum number of unsettled results. Default 16,384. */
   readonly held?: number
@@ -60,21 +64,17 @@ export function resolveWorkerInit(init: WorkerInit): Required<WorkerInit> {
     held: 16_384,
     heldBytes: 512 * 1024 ** 2,
     share: 0.5,
-    leaseSlack: 60_000,
     memoryBytes: Math.floor(0.75 * totalmem()),
     requesterReputation: () => 0,
-    heartbeatPeriod: 1000,
-    offerJitter: 100,
-    commitPeriod: 5,
-    retryDelay: 1000,
-    requestTimeout: 5000,
-    retention: 600_000,
-    checkpointPeriod: 60_000,
     checkpointFuel: 2n ** 40n,
-    progressPeriod: 5000,
-    queueTimeout: 30_000,
     modules: 16,
     moduleBytes: 128 * 1024 ** 2,
+    ...DEFAULT_TIMES,
     ...init,
   }
+}
+
+/** Whether the queue holds more than each slot's running and next task. Only then does the worker offer a work buffer. */
+export function hasWorkBuffer({ queue, slots }: Required<WorkerInit>): boolean {
+  return queue > 2 * slots
 }

@@ -2,7 +2,7 @@ import { isFromFuture, type SignedManifest } from '@askee/compute-protocol/manif
 import type { AssignmentMessage, AssignmentResponse } from '@askee/compute-protocol/messages'
 import { sharedImageOf } from '@askee/compute-protocol/shared-image'
 import { reservedOutputBytes } from '@askee/compute-protocol/task-limits'
-import type { NodeId } from '@askee/core'
+import type { LeaseId, NodeId } from '@askee/core'
 import { WORKER_PAUSED_CODE } from './admitted.ts'
 import { consentRefusal } from './consent-admission.ts'
 import type { WorkerContext } from './context.ts'
@@ -21,7 +21,6 @@ export function acceptLeases(
   const firstIndex = new Map(assigned.map(({ lease }, i) => [lease, i] as const).reverse())
   const firstEntries = assigned.flatMap((entry, i) => (firstIndex.get(entry.lease) === i ? [entry] : []))
   const now = clock.now()
-  const known = new Set(leases.state.leases.keys())
   const outputBytes = reservedOutputBytes(manifest)
   const disk = { each: storage.resultBytes(outputBytes), room: storage.room(consent) }
   const image = sharedImageOf(manifest)
@@ -51,7 +50,7 @@ export function acceptLeases(
   const answer = effects.find((effect) => effect.type === 'answer')
   const accepted = new Set(answer?.accepted)
   for (const { lease, task, input, bytes, ...more } of firstEntries) {
-    if (!accepted.has(lease) || known.has(lease)) continue
+    if (!accepted.has(lease) || leaseData.get(lease) !== undefined) continue
     storage.promise(lease, consent, disk.each)
     const agreed = 'checkpoint' in more ? more.checkpoint : null
     leaseData.add(lease, {
@@ -77,11 +76,14 @@ export function markRenewableLeases({
   supports,
   clock,
 }: ExecutionContext): void {
-  for (const { id, requester, isRenewable, isBuffered: wasBuffered } of leases.all()) {
-    const signed = wasBuffered ? undefined : leaseData.get(id)?.signed
+  const marked = { buffered: [] as LeaseId[], renewable: [] as LeaseId[] }
+  for (const { id, requester, isRenewable, isBuffered } of leases.all()) {
+    const signed = isBuffered ? undefined : leaseData.get(id)?.signed
     if (signed === undefined || !exchange.acceptsProgress(signed)) continue
-    const isBuffered = supports(requester, 'work-buffer')
-    if (isBuffered || !isRenewable)
-      leases.step({ type: 'renewable', now: clock.now(), leases: [id], isBuffered })
+    if (supports(requester, 'work-buffer')) marked.buffered.push(id)
+    else if (!isRenewable) marked.renewable.push(id)
   }
+  for (const [kind, ids] of Object.entries(marked))
+    if (ids.length > 0)
+      leases.step({ type: 'renewable', now: clock.now(), leases: ids, isBuffered: kind === 'buffered' })
 }

@@ -5,15 +5,7 @@ import {
   type SignedManifest,
 } from '@askee/compute-protocol/manifest'
 import type { ChunkedCheckpoint, LegacyCheckpointRef } from '@askee/compute-protocol/messages'
-import {
-  AskeeError,
-  type Digest,
-  type Fuel,
-  type LeaseId,
-  type Milliseconds,
-  type NodeId,
-  type Timestamp,
-} from '@askee/core'
+import type { Digest, Fuel, LeaseId, Milliseconds, NodeId } from '@askee/core'
 import type { TrapCode } from '@askee/wasm'
 import type { Permit } from './gated-work.ts'
 
@@ -33,14 +25,6 @@ export interface LeaseData {
   readonly task: number
   /** The checkpoint to resume from, made by other nodes and named in the assignment; null if there is none. */
   readonly saved: LegacyCheckpointRef | ChunkedCheckpoint | null
-  /** Aborts fetching and execution. */
-  readonly abort: AbortController
-  /** Set if the task gets time to save a checkpoint after `abort` fires. Aborting `suspension` kills the task at once. */
-  suspension: AbortController | null
-  /** When the running task will reach its time limit. */
-  ends: Timestamp | null
-  /** The running task's fuel and CPU time at the last poll, and its CPU time limit on this node. */
-  position?: { readonly fuel: Fuel; readonly cpuTime: Milliseconds; readonly limit: Milliseconds }
   result: CommittedResult | null
   /** Whether the finished task's CPU time has been reported, or need not be. */
   isReported?: boolean
@@ -103,70 +87,37 @@ export class LeaseDataStore {
     return this.#data.get(lease)
   }
 
-  add(
-    lease: LeaseId,
-    data: Omit<LeaseData, 'abort' | 'suspension' | 'ends' | 'result'>,
-    result: CommittedResult | null = null,
-  ): void {
+  add(lease: LeaseId, data: Omit<LeaseData, 'result'>, result: CommittedResult | null = null): void {
     // Another node's checkpoint could make this node sign two results for one task, so it is used only where such
     // signatures are not evidence.
     const isAgreed = data.saved !== null && 'index' in data.saved
     const mayResume = isAgreed
       ? !requiresZkProof(data.signed.manifest)
       : allowsSingleNodeCheckpoints(baseManifestOf(data.signed).manifest)
-    const initial = { abort: new AbortController(), suspension: null, ends: null, result: null }
-    const added = { ...data, ...initial, saved: mayResume ? data.saved : null }
+    const added = { ...data, result: null, saved: mayResume ? data.saved : null }
     this.#data.set(lease, added)
-    if (result !== null) this.complete(lease, added, result)
+    if (result !== null) this.complete(added, result)
   }
 
-  /** Aborts the lease's task, which may first save a checkpoint. The next run gets fresh data. */
-  suspend(lease: LeaseId): void {
-    const data = this.#data.get(lease)
-    if (data === undefined) return
-    this.#data.set(lease, { ...data, abort: new AbortController(), suspension: null, ends: null })
-    data.suspension ??= new AbortController()
-    data.abort.abort(new AskeeError('compute/interrupted', 'the task was suspended'))
-  }
-
-  /** Stores a task's result. If the lease has ended or has a result already, releases the result and returns false. */
-  complete(lease: LeaseId, run: LeaseData, result: CommittedResult): boolean {
-    const data = this.#data.get(lease)
-    // A requester could reuse the id of an ended lease for another task.
-    const isSameTask =
-      run.signed.id === data?.signed.id && run.input === data.input && run.saved === data.saved
-    if (data?.result !== null || !isSameTask) {
-      result.release()
-      return false
-    }
+  complete(data: LeaseData, result: CommittedResult): void {
     data.result = result
     data.bytes = null
     this.outputs.add(data.signed.manifest.requester, result.outputDigest, data.consent)
-    return true
   }
 
-  /** Aborts the lease's task, if it is running, then removes and returns its data. */
-  forget(lease: LeaseId, reason: string, maySave = false): LeaseData | undefined {
+  /** Removes and returns a lease's data, and releases its result. */
+  forget(lease: LeaseId): LeaseData | undefined {
     const data = this.#data.get(lease)
-    if (data === undefined) return undefined
-    const { signed, consent, result, abort } = data
-    // A paused task saves a checkpoint, in case it is assigned again.
-    if (maySave) data.suspension ??= new AbortController()
-    abort.abort(new AskeeError('compute/dropped', reason))
-    if (result !== null) {
-      this.outputs.remove(signed.manifest.requester, result.outputDigest, consent)
-      result.release()
-    }
     this.#data.delete(lease)
+    if (data?.result) {
+      this.outputs.remove(data.signed.manifest.requester, data.result.outputDigest, data.consent)
+      data.result.release()
+    }
     return data
   }
 
-  /** Aborts all tasks and drops their data. */
-  clear(reason: unknown): void {
-    for (const { abort, result } of this.#data.values()) {
-      abort.abort(reason)
-      result?.release()
-    }
+  clear(): void {
+    for (const { result } of this.#data.values()) result?.release()
     this.#data.clear()
     this.outputs.clear()
   }

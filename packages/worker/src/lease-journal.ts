@@ -18,8 +18,8 @@ import { z } from 'zod'
 import { isRetained } from './admitted.ts'
 import { consentRefusal } from './consent-admission.ts'
 import type { WorkerContext } from './context.ts'
+import { isCommitted, type WorkerLease } from './lease.ts'
 import { type CommittedResult, type LeaseData, permitOf } from './lease-data.ts'
-import type { WorkerLease } from './state.ts'
 
 const MAX_RECORD_BYTES = MAX_MANIFEST_BYTES + 4096
 /** An empty input or output needs no block. */
@@ -203,7 +203,11 @@ export class LeaseJournal {
     if (data === undefined) return
     const { result } = data
     const entry = this.#entryOf(lease.id, lease.consent)
-    const version = [result !== null, lease.isBuffered, lease.receipts.at(-1)].join()
+    const version = [
+      result !== null,
+      lease.isBuffered,
+      isCommitted(lease) ? lease.receipts.at(-1) : undefined,
+    ].join()
     if (entry.version === version) return
     const [digest, bytes] = result === null ? [data.input, data.bytes] : [result.outputDigest, result.output]
     if (bytes !== null && digest !== EMPTY_DIGEST && !entry.pins.has(digest)) {
@@ -265,8 +269,8 @@ function toRecord(
     expiresIn: Math.ceil(lease.duration),
     checkpoint: saved !== null && 'index' in saved ? saved : null,
     isInline: bytes !== null,
-    isBuffered: lease.isBuffered === true,
-    receipts: [...lease.receipts],
+    isBuffered: lease.isBuffered,
+    receipts: isCommitted(lease) ? [...lease.receipts] : [],
     result: result && summarize(result),
   }
 }

@@ -1,16 +1,24 @@
-import type { Clock, LeaseId, NodeId } from '@askee/core'
+import type { Clock, LeaseId, Logger, NodeId } from '@askee/core'
 import type { WorkerEffect, WorkerEvent } from './events.ts'
+import { findViolation } from './invariants.ts'
 import { transitionWorker } from './machine.ts'
 import { initialWorkerState, type WorkerConfig, type WorkerLease, type WorkerState } from './state.ts'
 
 /** Owns the worker's state machine: feeds it events and executes the effects that it returns. */
 export class LeaseManager {
   readonly #clock: Clock
+  readonly #logger: Logger
   readonly #runEffect: (effect: WorkerEffect) => void
   #state: WorkerState
+  #isHalted = false
 
-  constructor(clock: Clock, config: WorkerConfig, runEffect: (effect: WorkerEffect) => void) {
+  constructor(
+    { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
+    config: WorkerConfig,
+    runEffect: (effect: WorkerEffect) => void,
+  ) {
     this.#clock = clock
+    this.#logger = logger
     this.#runEffect = runEffect
     this.#state = initialWorkerState(config)
   }
@@ -47,9 +55,21 @@ export class LeaseManager {
       this.step({ type: 'contact', now: this.#clock.now(), requester, isReachable })
   }
 
-  /** Applies an event and returns its effects without executing them. */
+  /**
+   * Applies an event and returns its effects without executing them. A violated invariant suspends all tasks until the worker is
+   * restarted. Throwing would end the agent, which must still deliver its results and obey its owner.
+   */
   decide(event: WorkerEvent): readonly WorkerEffect[] {
-    return transitionWorker(this.#state, event).effects
+    if (this.#isHalted && event.type === 'admitted') return []
+    const { effects } = transitionWorker(this.#state, event)
+    const violation = this.#isHalted ? null : findViolation(this.#state, event, effects)
+    if (violation === null) return effects
+    this.#isHalted = true
+    this.#logger.error(
+      { violation, event: event.type },
+      'an invariant is violated; no task runs until the agent is restarted',
+    )
+    return [...effects, ...this.decide({ type: 'stopping', now: event.now })]
   }
 
   runEffects(effects: readonly WorkerEffect[]): void {
@@ -63,13 +83,10 @@ export class LeaseManager {
     return effects
   }
 
-  setSlots(slots: number): void {
-    this.#state = { ...this.#state, config: { ...this.#state.config, slots } }
-  }
-
-  /** Drops all leases, but keeps the credit and the counters. */
+  /** Drops all leases, but keeps the limits, the credit and the counters. */
   clear(): void {
-    const { config, credit, completed, failed, refused } = this.#state
-    this.#state = { ...initialWorkerState(config), credit, completed, failed, refused }
+    const { config, limits, credit, completed, failed, refused } = this.#state
+    this.#state = { ...initialWorkerState(config), limits, credit, completed, failed, refused }
+    this.#isHalted = false
   }
 }

@@ -1,13 +1,13 @@
 import type { LostWorkReport } from '@askee/compute-protocol/messages'
 import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
-import { BoundedMap, encode, errorText, type Milliseconds } from '@askee/core'
+import { BoundedMap, encode, errorText } from '@askee/core'
 import type { WorkerContext } from './context.ts'
 import type { Permit } from './gated-work.ts'
+import { LOST_WORK_TIMEOUT } from './timing.ts'
 
 const MAX_PENDING = 64
 const MAX_REMEMBERED = 1024
 const MESSAGE_BYTES = 256
-const TIMEOUT: Milliseconds = 5000
 
 type Loss = Omit<LostWorkReport, 'v' | 'campaign'>
 
@@ -43,10 +43,12 @@ export class LostWorkReporter {
   async #send(permit: Permit, loss: Loss): Promise<void> {
     const { mesh, bandwidth, gated, logger } = this.#context
     try {
-      await bandwidth.take(permit.consent, MESSAGE_BYTES, 'message', { within: TIMEOUT })
+      await bandwidth.take(permit.consent, MESSAGE_BYTES, 'message', { within: LOST_WORK_TIMEOUT })
       gated.check(permit)
       const body = encode({ v: 1, campaign: permit.campaign, ...loss, cpuTime: Math.floor(loss.cpuTime) })
-      await mesh.request(permit.manifest.requester, COMPUTE_PROTOCOL_IDS.lostWork, body, { timeout: TIMEOUT })
+      await mesh.request(permit.manifest.requester, COMPUTE_PROTOCOL_IDS.lostWork, body, {
+        timeout: LOST_WORK_TIMEOUT,
+      })
     } catch (error) {
       logger.debug({ error: errorText(error) }, 'lost work was not reported')
     }

@@ -1,9 +1,9 @@
+import { taskIdOf } from '@askee/compute-protocol/task-id'
 import type { Fuel, LeaseId } from '@askee/core'
 import { isRetained, selectLeasesToEnd, WORKER_PAUSED_CODE } from './admitted.ts'
 import { acceptAssignment } from './assignment.ts'
 import {
   addLease,
-  isUncommitted,
   LEASE_OVERHEAD_BYTES,
   releaseUncommittedCapacity,
   removeLease,
@@ -11,8 +11,24 @@ import {
 } from './capacity.ts'
 import type { WorkerEffect, WorkerEvent } from './events.ts'
 import { pruneShares } from './fair-share.ts'
-import { chargeSlotTime, requeue, reserveSlot, shouldYield, startNext } from './scheduler.ts'
-import type { WorkerLease, WorkerState } from './state.ts'
+import {
+  isActive,
+  isCommitted,
+  isQueued,
+  isWaitingInBuffer,
+  move,
+  setRenewal,
+  type WorkerLease,
+} from './lease.ts'
+import {
+  chargeSlotTime,
+  enforceMemoryLimit,
+  freeOrReserveSlot,
+  requeue,
+  schedule,
+  shouldYield,
+} from './scheduler.ts'
+import type { WorkerState } from './state.ts'
 
 export interface WorkerStep {
   readonly state: WorkerState
@@ -38,7 +54,7 @@ export function transitionWorker(state: WorkerState, event: WorkerEvent): Worker
   const handle = HANDLERS[event.type] as Handler<WorkerEvent['type']>
   chargeSlotTime(state, event.now)
   handle(state, event, effects)
-  startNext(state, event.now, effects)
+  schedule(state, event.now, effects)
   return { state, effects }
 }
 
@@ -52,34 +68,54 @@ const HANDLERS: { readonly [Type in WorkerEvent['type']]: Handler<Type> } = {
   'reveal-asked': revealAsked,
   settled,
   sweep,
-  ready(state, event) {
-    const lease = state.leases.get(event.lease)
-    if (lease?.stage === 'fetching') lease.isReady = true
+  ready(state, { lease: id, now }) {
+    const lease = state.leases.get(id)
+    if (lease?.stage === 'fetching') move(lease, { stage: 'ready' }, now)
   },
-  started(state, event) {
-    const lease = state.leases.get(event.lease)
-    if (lease?.stage !== 'fetching') return
-    lease.hasBegun = true
-    move(lease, 'running', event.now)
+  'replay-ready'(state, { lease: id }) {
+    const lease = state.leases.get(id)
+    if (lease !== undefined && isCommitted(lease)) state.replay = lease
+  },
+  started(state, { lease: id, now }) {
+    const lease = state.leases.get(id)
+    // A simulated task needs no data, and skips the stages between.
+    if (lease?.stage === 'starting' || lease?.stage === 'fetching')
+      move(lease, { stage: 'running', startOrder: lease.startOrder ?? ++state.begun }, now)
+  },
+  finished(state, { lease: id, now }) {
+    const lease = state.leases.get(id)
+    if (lease !== undefined) finish(state, lease, now)
+  },
+  released({ slots }, { lease }) {
+    if (slots.get(lease)?.use !== 'reserved') slots.delete(lease)
+  },
+  measured(state, { lease: id, bytes, now }, effects) {
+    for (const lease of leasesOf(state, [id])) lease.peakBytes = Math.max(lease.peakBytes, bytes)
+    enforceMemoryLimit(state, now, effects)
+  },
+  limited(state, { limits, now }, effects) {
+    state.limits = limits
+    enforceMemoryLimit(state, now, effects)
   },
   checkpointed(state, { lease: id, now }, effects) {
     const lease = state.leases.get(id)
-    if (lease?.stage === 'running' && shouldYield(state, lease, now)) requeue(state, lease, now, effects)
+    if (lease?.stage === 'running' && shouldYield(state, lease, now)) requeue(lease, now, effects)
   },
   preempted(state, { leases, now }, effects) {
-    for (const lease of leasesOf(state, leases)) requeue(state, lease, now, effects)
+    for (const lease of leasesOf(state, leases)) requeue(lease, now, effects)
   },
   admitted(state, { work, now }, effects) {
     state.allowedWork = work
     enforceAllowedWork(state, now, effects)
+    enforceMemoryLimit(state, now, effects)
   },
   stopping(state, { now }, effects) {
     state.allowedWork = 'nothing'
-    for (const lease of state.active) requeue(state, lease, now, effects)
+    for (const lease of state.live.values()) requeue(lease, now, effects)
   },
   recalled(state, { from, leases }, effects) {
     for (const lease of leasesOf(state, leases)) {
-      if (lease.requester === from && isUncommitted(lease) && !lease.hasBegun)
+      if (lease.requester === from && lease.startOrder === null && isUnfinished(lease))
         fail(state, lease, 'compute/queued', effects)
     }
   },
@@ -94,20 +130,25 @@ const HANDLERS: { readonly [Type in WorkerEvent['type']]: Handler<Type> } = {
   },
   shown(state, { leases, document }) {
     for (const lease of leasesOf(state, leases))
-      lease.receipts = [...lease.receipts, document].slice(-KEPT_RECEIPTS)
+      if (isCommitted(lease)) lease.receipts = [...lease.receipts, document].slice(-KEPT_RECEIPTS)
   },
   dropped(state, { from, leases }, effects) {
     for (const lease of leasesOf(state, leases))
       if (lease.requester === from) drop(state, lease, 'dropped', effects)
   },
-  slept(state, { span }) {
-    for (const lease of state.leases.values()) if (isUncommitted(lease)) lease.expires += span
+  slept(state, { span, now }) {
+    for (const lease of state.live.values()) {
+      if (span >= 0) lease.expires += span
+      else {
+        // The lease may have arrived after the clock was set back, so subtracting the span could end it at once.
+        lease.expires = Math.min(lease.expires, now + lease.duration)
+        lease.acceptedAt += span
+        lease.since = Math.min(lease.since, now)
+      }
+    }
   },
   renewable(state, { leases, isBuffered = false }) {
-    for (const lease of leasesOf(state, leases)) {
-      lease.isRenewable = true
-      lease.isBuffered = isBuffered
-    }
+    for (const lease of leasesOf(state, leases)) setRenewal(lease, { isRenewable: true, isBuffered })
   },
 }
 
@@ -130,47 +171,59 @@ function announced(state: WorkerState, event: Of<'announced'>, effects: WorkerEf
 function restored(state: WorkerState, { leases, now }: Of<'restored'>, effects: WorkerEffect[]): void {
   for (const before of leases) {
     if (state.leases.has(before.id)) continue
-    const lease = { ...before, isBlocked: false }
-    move(lease, isUncommitted(before) ? 'queued' : 'committed', now)
+    const lease = { ...before }
+    if (!isCommitted(lease) && state.live.has(taskIdOf(lease.campaign, lease.task))) {
+      effects.push({ type: 'forget', lease: lease.id, reason: 'compute/duplicate' })
+      continue
+    }
+    const stage = isCommitted(lease)
+      ? ({ ...lease, stage: 'committed' } as const)
+      : ({ stage: 'queued' } as const)
+    move(lease, stage, now)
     addLease(state, lease)
     state.unreachable.add(lease.requester)
-    if (isUncommitted(lease)) lease.expires = Math.min(lease.deadline, now + lease.duration)
-    else commit(lease, effects)
+    if (isCommitted(lease)) commit(lease, effects)
+    else lease.expires = Math.min(lease.deadline, now + lease.duration)
   }
 }
 
-function contact(state: WorkerState, { requester, isReachable }: Of<'contact'>): void {
+function contact(state: WorkerState, { requester, isReachable, now }: Of<'contact'>): void {
   if (!isReachable) {
     if (state.usage.has(requester)) state.unreachable.add(requester)
   } else if (state.unreachable.delete(requester)) {
-    for (const lease of leasesOf(state, state.queued))
-      if (lease.requester === requester) lease.isBlocked = false
+    for (const lease of state.live.values())
+      if (lease.requester === requester && lease.stage === 'blocked') move(lease, { stage: 'queued' }, now)
   }
 }
 
 /** Stops the work that the governor does not allow. Retained leases return to the queue, and the others are handed back. */
 function enforceAllowedWork(state: WorkerState, now: number, effects: WorkerEffect[]): void {
   if (state.allowedWork === 'all') return
-  for (const lease of leasesOf(state, selectLeasesToEnd(state.allowedWork, state.leases.values()))) {
-    if (isRetained(state, lease, now)) requeue(state, lease, now, effects)
+  for (const lease of leasesOf(state, selectLeasesToEnd(state.allowedWork, state.live.values()))) {
+    if (isRetained(state, lease, now)) requeue(lease, now, effects)
     else fail(state, lease, WORKER_PAUSED_CODE, effects)
   }
 }
 
-function move(lease: WorkerLease, stage: WorkerLease['stage'], now: number): void {
-  lease.stage = stage
-  lease.since = now
-  lease.isReady = false
+function isUnfinished(lease: WorkerLease): boolean {
+  return isQueued(lease) || isActive(lease)
+}
+
+/** Records that a task has its result. The lease is queued if the task finished while it was being suspended. */
+function finish(state: WorkerState, lease: WorkerLease, now: number): void {
+  if (!isUnfinished(lease)) return
+  move(lease, { stage: 'finished' }, now)
+  if (lease.peakBytes > 0) state.campaignPeaks.set(lease.campaign, lease.peakBytes)
+  freeOrReserveSlot(state, lease, now)
 }
 
 function computed(state: WorkerState, event: Of<'computed'>, effects: WorkerEffect[]): void {
   const lease = state.leases.get(event.lease)
-  if (lease === undefined || !isUncommitted(lease)) return
+  if (lease === undefined || isCommitted(lease)) return
+  finish(state, lease, event.now)
   releaseUncommittedCapacity(state, lease)
   updateLeaseSize(state, lease, LEASE_OVERHEAD_BYTES + event.outputBytes)
-  lease.fuel = event.fuel
-  move(lease, 'committed', event.now)
-  reserveSlot(state, lease)
+  move(lease, { stage: 'committed', fuel: event.fuel, receipts: [] }, event.now)
   state.completed++
   commit(lease, effects)
 }
@@ -184,10 +237,11 @@ function commit(lease: WorkerLease, effects: WorkerEffect[]): void {
 
 function failed(state: WorkerState, event: Of<'failed'>, effects: WorkerEffect[]): void {
   const lease = state.leases.get(event.lease)
-  if (lease === undefined || !isUncommitted(lease)) return
-  lease.isBlocked = event.code.startsWith('mesh/') && state.unreachable.has(lease.requester)
-  if (lease.isBlocked) requeue(state, lease, event.now, effects)
-  else fail(state, lease, event.code, effects)
+  if (lease === undefined || isCommitted(lease)) return
+  if (isActive(lease) && event.code.startsWith('mesh/') && state.unreachable.has(lease.requester)) {
+    requeue(lease, event.now, effects)
+    move(lease, { stage: 'blocked' }, event.now)
+  } else fail(state, lease, event.code, effects)
 }
 
 function fail(state: WorkerState, lease: WorkerLease, code: string, effects: WorkerEffect[]): void {
@@ -212,8 +266,8 @@ function revealAsked(state: WorkerState, event: Of<'reveal-asked'>, effects: Wor
   for (const id of event.leases) {
     const lease = state.leases.get(id)
     const own = lease?.requester === event.from && lease.campaign === event.campaign
-    if (lease !== undefined && own && !isUncommitted(lease)) {
-      lease.stage = 'revealed'
+    if (lease !== undefined && own && isCommitted(lease)) {
+      move(lease, { ...lease, stage: 'revealed' }, lease.since)
       leases.push(id)
     } else unknown.push(id)
   }
@@ -246,7 +300,7 @@ function creditFor(
   lease: WorkerLease,
   { outcome, credit, receipt }: Of<'settled'>['settlements'][number],
 ): bigint {
-  if (outcome !== 'accepted' || lease.fuel === null || receipt === null) return 0n
+  if (outcome !== 'accepted' || !isCommitted(lease) || receipt === null) return 0n
   return lease.receipts.includes(receipt) && credit <= lease.fuel ? credit : 0n
 }
 
@@ -256,7 +310,7 @@ function sweep(state: WorkerState, event: Of<'sweep'>, effects: WorkerEffect[]):
     if (!state.usage.has(requester)) state.unreachable.delete(requester)
   enforceAllowedWork(state, event.now, effects)
   for (const lease of [...state.leases.values()]) {
-    if (isUncommitted(lease)) {
+    if (!isCommitted(lease)) {
       const code = expiryOf(state, lease, event.now)
       if (code !== null) fail(state, lease, code, effects)
     } else if (event.now >= lease.expires + state.config.retention) {
@@ -266,15 +320,19 @@ function sweep(state: WorkerState, event: Of<'sweep'>, effects: WorkerEffect[]):
 }
 
 /** Returns the error code if an uncommitted lease must end now, else null. Also renews the leases that lose no time. */
-function expiryOf({ config, unreachable }: WorkerState, lease: WorkerLease, now: number): string | null {
-  const isWaiting =
-    unreachable.has(lease.requester) || (lease.isBuffered && (lease.stage === 'queued' || lease.isReady))
+function expiryOf(
+  { config, timeouts, unreachable }: WorkerState,
+  lease: WorkerLease,
+  now: number,
+): string | null {
+  const isWaiting = unreachable.has(lease.requester) || isWaitingInBuffer(lease) || lease.stage === 'finished'
   if (isWaiting || (lease.isRenewable && lease.stage === 'running')) {
     const renewal = isWaiting ? lease.duration : config.leaseSlack
     lease.expires = Math.min(lease.deadline, Math.max(lease.expires, now + renewal))
     return now >= lease.deadline ? 'compute/expired' : null
   }
-  const hasWaited = now - lease.since >= (config.queueTimeout ?? Number.POSITIVE_INFINITY)
-  if (lease.isRenewable && lease.stage === 'queued' && hasWaited) return 'compute/queued'
+  const waited = lease.isRenewable ? now - lease.since : Number.NEGATIVE_INFINITY
+  if (isQueued(lease) && waited >= timeouts.maxQueueWait) return 'compute/queued'
+  if (lease.stage === 'ready' && waited >= timeouts.maxSlotWait) return 'compute/queued'
   return now >= lease.expires ? 'compute/expired' : null
 }

@@ -35,7 +35,7 @@ export class Maintenance {
     endLeasesWithoutConsent(this.#context, leases.all())
     markRenewableLeases(this.#context)
     leases.step({ type: 'sweep', now })
-    saved.prune((consent) => consents.hasEnded(consent))
+    saved.prune((consent) => consents.hasEnded(consent), leases.state.live)
     void storage.trim().catch((error: unknown) => {
       logger.warn(
         { error: errorText(error) },

@@ -1,7 +1,6 @@
 import { signSoftwareClaims } from '@askee/compute-protocol/claims'
 import {
   ALLOWS_TRUST_REPORTS_FLAG,
-  knownFeatures,
   PROTOCOL_FEATURES,
   type ProtocolFeature,
 } from '@askee/compute-protocol/features'
@@ -35,7 +34,10 @@ import {
 import { FACTORS_PROOF_FEATURE } from '@askee/proofs'
 import { findCoveringConsent } from './consent-admission.ts'
 import type { WorkerContext } from './context.ts'
+import { hasWorkBuffer } from './init.ts'
 import { retryWhileBusy } from './retry.ts'
+import { countUsableSlots } from './scheduler.ts'
+import { ANNOUNCEMENT_TTL, MAX_OFFER_REFRESH, MIN_OFFER_REFRESH } from './timing.ts'
 
 /** Approximate size of an offer and its response, without the token. */
 const OFFER_BYTES = 1024
@@ -43,16 +45,10 @@ const OFFER_BYTES = 1024
 /** Error codes of a session that was refused because of clock skew. */
 const CLOCK_SKEW_CODES = /^(?:envelope|session)\/(?:future|stale)$/
 
-/** How long an announcement counts as recent. A campaign that needs volunteers is announced at least once a minute. */
-const ANNOUNCEMENT_TTL_MS = 150_000
 /** Maximum number of cached announcements that no consent covers. Any peer can announce, so a bound is needed. */
 const MAX_UNCOVERED = 256
 const MAX_EXTENSIONS = 256
 const MAX_REGISTRATIONS = 256
-/** An unchanged offer is first repeated after this time, in case the requester has dropped the node. The time then doubles. */
-const MIN_REFRESH: Milliseconds = 30_000
-/** The requester looks up a token's revocation records only when the token is presented, at most every five minutes. */
-const MAX_REFRESH: Milliseconds = 300_000
 /** In a large pool, the first repetition waits this many times the requester's spread. */
 const REFRESH_PER_SPREAD = 5
 
@@ -112,7 +108,7 @@ export class OfferService {
   hasUncovered(requester: NodeId): boolean {
     const { clock } = this.#context
     const last = this.#uncovered.get(requester)
-    if (last === undefined || clock.monotonic() - last.receivedAt >= ANNOUNCEMENT_TTL_MS) return false
+    if (last === undefined || clock.monotonic() - last.receivedAt >= ANNOUNCEMENT_TTL) return false
     // The owner may have consented since.
     return findCoveringConsent(this.#context, last.manifest) === undefined
   }
@@ -209,13 +205,16 @@ export class OfferService {
   #termsOf({ manifest }: SignedManifest): string {
     const { leases, isPaused } = this.#context
     const covering = findCoveringConsent(this.#context, manifest)
-    return [covering?.claims.id, covering?.conduct, leases.state.config.slots, isPaused()].join()
+    return [covering?.claims.id, covering?.conduct, countUsableSlots(leases.state), isPaused()].join()
   }
 
   #isRegistered(signed: SignedManifest, spread: Milliseconds): boolean {
     const known = this.#registrations.get(signed.id)
     if (known === undefined) return false
-    const refreshAfter = Math.max(known.refreshAfter, Math.min(MAX_REFRESH, REFRESH_PER_SPREAD * spread))
+    const refreshAfter = Math.max(
+      known.refreshAfter,
+      Math.min(MAX_OFFER_REFRESH, REFRESH_PER_SPREAD * spread),
+    )
     return (
       this.#context.clock.monotonic() - known.sentAt < refreshAfter && known.terms === this.#termsOf(signed)
     )
@@ -225,7 +224,8 @@ export class OfferService {
   #register({ id, manifest: { requester } }: SignedManifest, terms: string): void {
     if (!this.#unanswered.has(id)) return
     const known = this.#registrations.get(id)
-    const refreshAfter = known?.terms === terms ? Math.min(MAX_REFRESH, 2 * known.refreshAfter) : MIN_REFRESH
+    const refreshAfter =
+      known?.terms === terms ? Math.min(MAX_OFFER_REFRESH, 2 * known.refreshAfter) : MIN_OFFER_REFRESH
     this.#registrations.set(id, { requester, terms, sentAt: this.#context.clock.monotonic(), refreshAfter })
   }
 
@@ -255,7 +255,7 @@ export class OfferService {
     }
     const { engine, tier } = executor.describe()
     const queue = Math.max(1, Math.floor(init.queue * init.share))
-    const capabilities = { engine, tier, slots: leases.state.config.slots, queue, memoryBytes }
+    const capabilities = { engine, tier, slots: countUsableSlots(leases.state), queue, memoryBytes }
     const offer: Offer = { v: 1, campaign, token, capabilities }
     if (this.#legacyRequesters.has(requester)) {
       await request('offer', offer)
@@ -263,14 +263,16 @@ export class OfferService {
     }
     this.#pending.push(requester)
     try {
+      const own = PROTOCOL_FEATURES.filter((name) => name !== 'work-buffer' || hasWorkBuffer(init))
       const canProve = prover?.hindrance() === null
-      const features: string[] = PROTOCOL_FEATURES.filter(
-        (name) => canProve || name !== FACTORS_PROOF_FEATURE,
-      )
+      const features: string[] = own.filter((name) => canProve || name !== FACTORS_PROOF_FEATURE)
       if (conduct === 'told') features.push(ALLOWS_TRUST_REPORTS_FLAG)
       const body = await request('featuredOffer', { ...offer, v: 2, features })
       const response = decode(body, offerResponseSchema, PROTOCOL_LIMITS.featuredOffer.maxResponseBytes)
-      this.#features.set(requester, knownFeatures(response.features))
+      this.#features.set(
+        requester,
+        own.filter((name) => response.features.includes(name)),
+      )
       // A requester of an earlier version expects an offer after every announcement.
       if (this.supports(requester, 'paced-heartbeats')) this.#register(signed, terms)
       return 'done'

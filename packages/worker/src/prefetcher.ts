@@ -1,14 +1,13 @@
 import { MAX_INPUT_BYTES, MAX_MODULE_BYTES } from '@askee/compute-protocol/names'
 import { type Digest, errorText, type Milliseconds } from '@askee/core'
 import { isRetained } from './admitted.ts'
-import { isUncommitted } from './capacity.ts'
 import type { WorkerContext } from './context.ts'
 import type { Permit } from './gated-work.ts'
 import { permitOf } from './lease-data.ts'
+import { PREFETCH_RETRY_DELAY } from './timing.ts'
 
 /** Prefetching stops when less than this fraction of the consent's disk limit is left for checkpoints and results. */
 const MIN_FREE_FRACTION = 1 / 2
-const RETRY_DELAY: Milliseconds = 60_000
 
 interface Block {
   readonly permit: Permit
@@ -22,8 +21,12 @@ export class Prefetcher {
   /** The unpin function of each block, by consent and digest. */
   readonly #pins = new Map<string, () => void>()
   readonly #retryAt = new Map<string, Milliseconds>()
-  #download: { readonly key: string; readonly abort: AbortController; readonly done: Promise<void> } | null =
-    null
+  #download: {
+    readonly key: string
+    readonly consent: string
+    readonly abort: AbortController
+    readonly done: Promise<void>
+  } | null = null
 
   constructor(context: WorkerContext) {
     this.#context = context
@@ -34,9 +37,15 @@ export class Prefetcher {
     if (this.#download?.key === `${consent}/${digest}`) await this.#download.done
   }
 
+  /** Resolves when the current download has ended, if it is under one of these consents (by default any). */
+  async idle(consents?: readonly string[]): Promise<void> {
+    if (this.#download !== null && (consents?.includes(this.#download.consent) ?? true))
+      await this.#download.done
+  }
+
   /** Unpins the blocks that no lease needs any more, and starts or aborts a download. */
   update(): void {
-    const { isPaused, running, clock } = this.#context
+    const { isPaused, clock } = this.#context
     const wanted = this.#wanted()
     for (const [key, unpin] of this.#pins) if (!wanted.has(key) && this.#pins.delete(key)) unpin()
     for (const [key, at] of this.#retryAt) if (clock.monotonic() >= at) this.#retryAt.delete(key)
@@ -53,17 +62,15 @@ export class Prefetcher {
       this.#download = null
       this.update()
     })
-    this.#download = { key, abort, done }
-    running.add(block.permit.consent, done)
+    this.#download = { key, consent: block.permit.consent, abort, done }
   }
 
   #wanted(): Map<string, Block> {
     const { leases, leaseData, clock } = this.#context
     const now = clock.now()
     const wanted = new Map<string, Block>()
-    for (const lease of leases.all()) {
-      const data =
-        isUncommitted(lease) && isRetained(leases.state, lease, now) ? leaseData.get(lease.id) : undefined
+    for (const lease of leases.state.live.values()) {
+      const data = isRetained(leases.state, lease, now) ? leaseData.get(lease.id) : undefined
       if (data?.result !== null) continue
       const add = (digest: Digest, maxBytes: number) =>
         wanted.set(`${lease.consent}/${digest}`, { permit: permitOf(data), digest, maxBytes })
@@ -75,9 +82,9 @@ export class Prefetcher {
 
   #mayFetch({ consent, manifest: { requester } }: Permit): boolean {
     const { leases, storage, consents } = this.#context
-    const { unreachable, active } = leases.state
+    const { unreachable, live } = leases.state
     // Tasks that have a slot get the bandwidth first.
-    const isFetching = active
+    const isFetching = live
       .values()
       .some((lease) => lease.requester === requester && lease.stage === 'fetching')
     const reserve = MIN_FREE_FRACTION * (consents.limitsOf(consent)?.storageBytes ?? 0)
@@ -93,7 +100,7 @@ export class Prefetcher {
     } catch (error) {
       if (signal.aborted) return
       logger.debug({ digest, error: errorText(error) }, 'a block could not be prefetched')
-      this.#retryAt.set(key, clock.monotonic() + RETRY_DELAY)
+      this.#retryAt.set(key, clock.monotonic() + PREFETCH_RETRY_DELAY)
     }
   }
 }

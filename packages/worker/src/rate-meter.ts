@@ -1,8 +1,5 @@
 import type { Clock, Milliseconds } from '@askee/core'
-
-const HALF_WINDOW: Milliseconds = 5000
-/** Minimum averaging window, which avoids inflated rates just after the start. */
-const MIN_WINDOW: Milliseconds = 1000
+import { MIN_RATE_WINDOW, RATE_HALF_WINDOW } from './timing.ts'
 
 /** Measures a rate per second, averaged over the last 5 to 10 seconds. */
 export class RateMeter {
@@ -24,14 +21,14 @@ export class RateMeter {
   get perSecond(): number {
     const elapsed = this.#rotate()
     const { span, sum } = this.#before
-    return (1000 * (sum + this.#sum)) / Math.max(MIN_WINDOW, span + elapsed)
+    return (1000 * (sum + this.#sum)) / Math.max(MIN_RATE_WINDOW, span + elapsed)
   }
 
   /** Starts a new measuring interval if the current one has lasted half of the window. Returns the current interval's age. */
   #rotate(): Milliseconds {
     const now = this.#clock.monotonic()
     const elapsed = now - this.#begun
-    if (elapsed < HALF_WINDOW) return elapsed
+    if (elapsed < RATE_HALF_WINDOW) return elapsed
     this.#before = { span: elapsed, sum: this.#sum }
     this.#begun = now
     this.#sum = 0

@@ -45,7 +45,7 @@ function addRestoredLeases(context: ExecutionContext, records: Iterable<Restored
     leaseData.add(lease.id, { signed, consent, task, input, bytes, saved: checkpoint }, result)
     if (result !== null) saved.forget(lease)
     else storage.promise(lease.id, consent, storage.resultBytes(reservedOutputBytes(signed.manifest)))
-    restored.push({ ...lease, hasBegun: saved.positionOf(lease).fuel > 0n })
+    restored.push({ ...lease, ...(saved.positionOf(lease).fuel > 0n && { startOrder: 0 }) })
   }
   leases.step({ type: 'restored', now, leases: restored })
 }
@@ -67,10 +67,14 @@ function toLease({ signed, bytes, result, ...record }: RestoredLease, now: Times
     bytes:
       LEASE_OVERHEAD_BYTES +
       (result?.outputBytes ?? (bytes?.byteLength ?? 0) + reservedOutputBytes(manifest)),
-    fuel: result?.fuel ?? null,
-    receipts: record.receipts,
-    ...(record.isBuffered && { isRenewable: true, isBuffered: true }),
-    stage: result === null ? 'queued' : 'committed',
+    peakBytes: 0,
+    startOrder: null,
+    ...(record.isBuffered
+      ? { isRenewable: true, isBuffered: true }
+      : { isRenewable: false, isBuffered: false }),
+    ...(result === null
+      ? { stage: 'queued' }
+      : { stage: 'committed', fuel: result.fuel, receipts: record.receipts }),
     since: now,
   }
 }

@@ -35,13 +35,10 @@ import type { LeaseData } from './lease-data.ts'
 import type { Ledger } from './ledger.ts'
 import type { LostWorkReporter } from './lost-work.ts'
 import type { WorkerLease } from './state.ts'
+import { CHECKPOINT_RETENTION, MIN_LEASE_LEFT } from './timing.ts'
 
 const ENVELOPE = 256
 const MAX_SAVED_BYTES = MAX_MANIFEST_BYTES + MAX_EMBEDDED_INPUT_BYTES + MAX_CHUNK_INDEX_BYTES + 4096
-/** How long a checkpoint is kept after its lease ends, in case the task is assigned again. */
-const RETENTION: Milliseconds = 7 * 24 * 3_600_000
-/** A lease that is resumed after a restart has at least this long to start running. */
-const MIN_LEASE_LEFT: Milliseconds = 60_000
 
 const savedSchema = z.strictObject({
   lease: leaseIdField,
@@ -93,8 +90,6 @@ export class SavedTaskStore {
   readonly #entries = new Map<string, Entry>()
   /** Reference count of each block. Tasks of one module often share chunks. */
   readonly #references = new Map<Digest, number>()
-  /** A promise for each task that is running and may still write a checkpoint. */
-  readonly #runs = new Map<string, Promise<unknown>>()
 
   constructor(context: Context) {
     this.#context = context
@@ -118,18 +113,6 @@ export class SavedTaskStore {
     return [...this.#entries.values()].flatMap(({ record }) => (record.expires === undefined ? [record] : []))
   }
 
-  /** Calls `run` after any earlier run of the same task has finished and written its last checkpoint. */
-  async exclusively<T>(task: Task, run: () => Promise<T>): Promise<T> {
-    const key = keyOf(task)
-    const result = this.#runs.get(key)?.then(run, run) ?? run()
-    this.#runs.set(key, result)
-    try {
-      return await result
-    } finally {
-      if (this.#runs.get(key) === result) this.#runs.delete(key)
-    }
-  }
-
   /** Stores a checkpoint while it arrives, for `save`. The caller must release it. See `CheckpointStore.spool`. */
   spool(
     permit: Permit,
@@ -143,7 +126,7 @@ export class SavedTaskStore {
   async save(
     permit: Permit,
     lease: WorkerLease,
-    { signed, input, bytes, abort }: LeaseData,
+    { signed, input, bytes, signal }: LeaseData & { readonly signal: AbortSignal },
     { checkpoint, ...progress }: TaskSnapshot<Checkpoint | StoredCheckpoint>,
     form: 'chunks' | 'whole',
   ): Promise<StoredCheckpoint | undefined> {
@@ -168,7 +151,7 @@ export class SavedTaskStore {
       const cause = errorCode(error) ?? ''
       const code = isErrorCode(cause) ? cause : 'checkpoint/disk'
       const unsaved = Math.max(0, progress.spent - this.positionOf(lease).spent)
-      if (abort.signal.aborted) lostWork.add(permit, { task, code, kind: 'progress-lost', cpuTime: unsaved })
+      if (signal.aborted) lostWork.add(permit, { task, code, kind: 'progress-lost', cpuTime: unsaved })
       else lostWork.add(permit, { task, code, kind: 'checkpoint-failed', cpuTime: 0 })
       logger.warn(
         { lease: id, error: errorText(error) },
@@ -241,7 +224,7 @@ export class SavedTaskStore {
     if (entry === undefined || entry.record.expires !== undefined) return
     entry.stored?.release('keep')
     entry.stored = null
-    entry.record = { ...entry.record, expires: this.#context.clock.now() + RETENTION }
+    entry.record = { ...entry.record, expires: this.#context.clock.now() + CHECKPOINT_RETENTION }
     this.#write((ledger) => ledger.saveTask(entry.record.lease, encode(entry.record)))
   }
 
@@ -249,11 +232,11 @@ export class SavedTaskStore {
     this.#replace(keyOf(task), undefined)
   }
 
-  /** Deletes the checkpoints of ended consents, and those whose retention period has passed. */
-  prune(hasEnded: (consent: string) => boolean): void {
+  /** Deletes the checkpoints of ended consents, and those whose retention period has passed, unless their task is `live`. */
+  prune(hasEnded: (consent: string) => boolean, live: ReadonlyMap<string, unknown>): void {
     const now = this.#context.clock.now()
     for (const [key, { record }] of this.#entries) {
-      const isExpired = record.expires !== undefined && now >= record.expires && !this.#runs.has(key)
+      const isExpired = record.expires !== undefined && now >= record.expires && !live.has(key)
       if (isExpired || hasEnded(record.consent)) this.#replace(key, undefined)
     }
   }

@@ -1,85 +1,148 @@
-import type { CampaignId, Milliseconds, Timestamp } from '@askee/core'
-import { isUncommitted, usagesOf } from './capacity.ts'
+/** The only place that counts slots and memory. It decides which leases start, and which runs get a slot. */
+
+import type { CampaignId, Timestamp } from '@askee/core'
 import type { WorkerEffect } from './events.ts'
-import { leadOver, QUANTUM, sharesOf } from './fair-share.ts'
-import type { WorkerLease, WorkerState } from './state.ts'
+import { leadOver, sharesOf } from './fair-share.ts'
+import { isActive, isQueued, move, type WorkerLease } from './lease.ts'
+import { countSlots } from './slot-count.ts'
+import type { WorkerState } from './state.ts'
+import { MAX_CHARGE, QUANTUM, SLOT_GRACE } from './timing.ts'
 
-/** How long a slot stays reserved while its task's data is fetched, or while the next assignment is expected. */
-const GRACE: Milliseconds = 2000
-/** A longer gap between two events means that the machine slept, and is not charged. */
-const MAX_CHARGE: Milliseconds = 60_000
+/** The leases whose runs or replays hold a slot. A run holds it until its process has exited, even if its lease has ended. */
+export function slotHolders({ slots }: WorkerState): WorkerLease[] {
+  return [...slots.values()].flatMap(({ lease, use }) => (use === 'reserved' ? [] : lease))
+}
 
-/** Charges the time since the last event to the requesters and campaigns that used a slot. */
-export function chargeSlotTime(state: WorkerState, now: Timestamp): void {
-  const span = state.allowedWork === 'frozen' ? 0 : Math.min(MAX_CHARGE, Math.max(0, now - state.chargedAt))
-  for (const lease of state.active) {
-    if (!isUncommitted(lease) && !usesSlot(lease, now)) state.active.delete(lease)
-    if (!usesSlot(lease, state.chargedAt)) continue
-    for (const share of sharesOf(state, lease)) {
-      share.used += span
-      share.activeAt = now
-    }
+/** The leases that hold a slot or are about to. A slow download has none, so that it does not delay other requesters. */
+function occupants({ slots, live }: WorkerState, now: Timestamp): WorkerLease[] {
+  const leases = [...slots.values()].map(({ lease }) => lease)
+  for (const lease of live.values()) {
+    const isOccupant = lease.stage === 'running' || (lease.stage === 'fetching' && isInGrace(lease, now))
+    if (isOccupant && !slots.has(lease.id)) leases.push(lease)
   }
+  return leases
+}
+
+function isInGrace({ since }: WorkerLease, now: Timestamp): boolean {
+  return Math.abs(now - since) < SLOT_GRACE
+}
+
+/** Charges the time since the last event to the requesters and campaigns that used a slot, and ends old reservations. */
+export function chargeSlotTime(state: WorkerState, now: Timestamp): void {
+  if (now === state.chargedAt) return
+  const span = state.allowedWork === 'frozen' ? 0 : Math.min(MAX_CHARGE, Math.max(0, now - state.chargedAt))
+  for (const share of occupants(state, state.chargedAt).flatMap((lease) => sharesOf(state, lease))) {
+    share.used += span
+    share.activeAt = now
+  }
+  for (const [id, { lease, use }] of state.slots)
+    if (use === 'reserved' && !isInGrace(lease, now)) state.slots.delete(id)
   state.chargedAt = now
 }
 
-function usesSlot({ stage, since }: WorkerLease, now: Timestamp): boolean {
-  return stage === 'running' || Math.abs(now - since) < GRACE
+/** The running leases, in the order in which their tasks first ran. */
+function runningLeases({ live }: WorkerState): WorkerLease[] {
+  const running = [...live.values()].filter((lease) => lease.stage === 'running')
+  return running.sort((a, b) => a.startOrder - b.startOrder)
 }
 
-/** A slow download gives up its slot, so that it does not delay other requesters. When it ends, the count may be negative. */
-function countFreeSlots({ active, config }: WorkerState, now: Timestamp): number {
-  let free = config.slots
-  for (const lease of active) if (lease.isReady || usesSlot(lease, now)) free--
-  return free
+/** Estimates tasks' memory. Until one of its tasks is complete, a campaign is judged by its oldest running task. */
+function memoryEstimator(state: WorkerState): (lease: WorkerLease) => number {
+  if (state.limits.memoryBytes === Number.POSITIVE_INFINITY) return () => 0
+  const oldest = new Map(
+    runningLeases(state)
+      .reverse()
+      .map(({ campaign, peakBytes }) => [campaign, peakBytes]),
+  )
+  return ({ campaign, peakBytes }) =>
+    Math.max(peakBytes, state.campaignPeaks.get(campaign) ?? oldest.get(campaign) ?? 0)
 }
 
-/** Fills the free slots, each time from the share that is furthest behind (CMP-14). */
-export function startNext(state: WorkerState, now: Timestamp, effects: WorkerEffect[]): void {
-  if (state.allowedWork !== 'all' || state.queued.length === 0) return
-  for (let free = countFreeSlots(state, now); free > 0; free--) {
-    const candidates = nextOfEachCampaign(state).filter((lease) => isBelowSlotLimit(state, lease))
+/** Returns a test of whether a task fits beside `others` (GOV-8). A single task always fits. */
+function fitsBeside(state: WorkerState, others: readonly WorkerLease[]): (lease: WorkerLease) => boolean {
+  if (others.length >= state.limits.slots) return () => false
+  const expected = memoryEstimator(state)
+  const free = others.reduce((bytes, other) => bytes - expected(other), state.limits.memoryBytes)
+  return (lease) => others.length === 0 || expected(lease) <= free
+}
+
+/** The number of tasks that can run at once: the running ones, and as many as fit of the smallest that waits. */
+export function countUsableSlots(state: WorkerState): number {
+  const expected = memoryEstimator(state)
+  const running = runningLeases(state).map(expected)
+  const waiting = [...state.live.values()].filter(({ stage }) => stage !== 'running' && stage !== 'finished')
+  const next = waiting.length > 0 ? Math.min(...waiting.map(expected)) : (running.at(-1) ?? 0)
+  return countSlots(state.limits, next, running)
+}
+
+/** Suspends the newest tasks while the measured memory exceeds the limit. Estimates only keep tasks from starting. */
+export function enforceMemoryLimit(state: WorkerState, now: Timestamp, effects: WorkerEffect[]): void {
+  // A frozen task could not save itself, and does not grow.
+  if (state.allowedWork === 'frozen') return
+  const running = runningLeases(state)
+  const peaks = running.map(({ peakBytes }) => peakBytes)
+  const fitting = countSlots({ ...state.limits, slots: running.length }, 0, peaks)
+  for (const lease of running.slice(fitting)) requeue(lease, now, effects)
+}
+
+/** Fills the free slots: first with a replay and the runs that have their data, then from the queue. */
+export function schedule(state: WorkerState, now: Timestamp, effects: WorkerEffect[]): void {
+  if (state.allowedWork === 'frozen' || state.allowedWork === 'nothing') return
+  const grant = (lease: WorkerLease, use: 'run' | 'replay'): boolean => {
+    const holders = slotHolders(state)
+    if (holders.some(({ id }) => id === lease.id) || !fitsBeside(state, holders)(lease)) return false
+    state.slots.set(lease.id, { lease, use })
+    effects.push({ type: 'grant', lease: lease.id })
+    return true
+  }
+  if (state.replay !== null && grant(state.replay, 'replay')) state.replay = null
+  for (const lease of state.live.values())
+    if (lease.stage === 'ready' && grant(lease, 'run')) move(lease, { stage: 'starting' }, now)
+  while (state.allowedWork === 'all') {
+    const others = occupants(state, now)
+    const candidates = nextOfEachCampaign(state, others)
     if (candidates.length === 0) return
-    const lease = candidates.reduce((best, other) => (leadOver(state, best, other) > 0 ? other : best))
-    state.queued.splice(state.queued.indexOf(lease.id), 1)
-    for (const usage of usagesOf(state, lease)) usage.busy++
-    state.active.add(lease)
-    lease.stage = 'fetching'
-    lease.since = now
+    // The share that is furthest behind goes first (CMP-14).
+    const lease = candidates.reduce((best, other) =>
+      leadOver(state, others, best, other) > 0 ? other : best,
+    )
+    move(lease, { stage: 'fetching' }, now)
     effects.push({ type: 'start', lease: lease.id })
   }
 }
 
-function isBelowSlotLimit({ usage, config }: WorkerState, { requester }: WorkerLease): boolean {
-  return (usage.get(requester)?.busy ?? 0) < config.slots
-}
-
-/** Begun tasks come first. A buffer then runs by task index, so that audits and further replicas do not wait for hours. */
-function nextOfEachCampaign({ queued, leases }: WorkerState): WorkerLease[] {
+/**
+ * Returns each campaign's next queued lease that could start beside `others`. Begun tasks come first. A buffer then runs by task
+ * index, so that audits and further replicas do not wait for hours.
+ */
+function nextOfEachCampaign(state: WorkerState, others: readonly WorkerLease[]): WorkerLease[] {
+  if (others.length >= state.limits.slots) return []
+  const fits = fitsBeside(state, others)
+  const holders = slotHolders(state)
+  const live = [...state.live.values()]
+  const busy = Map.groupBy(
+    live.filter((lease) => lease.stage === 'fetching' || (isActive(lease) && others.includes(lease))),
+    ({ requester }) => requester,
+  )
+  const rank = ({ startOrder, isBuffered, task }: WorkerLease): number =>
+    startOrder !== null ? -1 : isBuffered ? task : 0
+  // An earlier run of the task may still save a checkpoint, or finish.
+  const isStopping = ({ id, campaign, task }: WorkerLease): boolean =>
+    holders.some((holder) => holder.id === id || (holder.task === task && holder.campaign === campaign))
   const next = new Map<CampaignId, WorkerLease>()
-  const rank = ({ hasBegun, isBuffered, task }: WorkerLease): number =>
-    hasBegun ? -1 : isBuffered ? task : 0
-  for (const id of queued) {
-    const lease = leases.get(id) as WorkerLease
+  for (const lease of live) {
     const best = next.get(lease.campaign)
-    if (!lease.isBlocked && (best === undefined || rank(lease) < rank(best))) next.set(lease.campaign, lease)
+    if (lease.stage !== 'queued' || (best !== undefined && rank(best) <= rank(lease))) continue
+    const mayDownload = (busy.get(lease.requester)?.length ?? 0) < state.limits.slots
+    if (mayDownload && fits(lease) && !isStopping(lease)) next.set(lease.campaign, lease)
   }
   return [...next.values()]
 }
 
-/** Suspends a fetching or running task, and returns its lease to the queue. */
-export function requeue(
-  state: WorkerState,
-  lease: WorkerLease,
-  now: Timestamp,
-  effects: WorkerEffect[],
-): void {
-  if (!isUncommitted(lease) || !state.active.delete(lease)) return
-  for (const usage of usagesOf(state, lease)) usage.busy--
-  lease.stage = 'queued'
-  lease.since = now
-  lease.isReady = false
-  state.queued.unshift(lease.id)
+/** Suspends a lease's run, if it has one, and returns the lease to the queue. */
+export function requeue(lease: WorkerLease, now: Timestamp, effects: WorkerEffect[]): void {
+  if (!isActive(lease)) return
+  move(lease, { stage: 'queued' }, now)
   effects.push({ type: 'suspend', lease: lease.id })
 }
 
@@ -87,28 +150,29 @@ export function requeue(
 export function shouldYield(state: WorkerState, lease: WorkerLease, now: Timestamp): boolean {
   // Any other lease would expire in the queue.
   if (!lease.isBuffered || state.allowedWork !== 'all') return false
-  const rivals =
-    countFreeSlots(state, now) < 0
-      ? [...state.active].filter(({ isReady }) => isReady)
-      : nextOfEachCampaign(state).filter(
-          (next) => next.requester === lease.requester || isBelowSlotLimit(state, next),
-        )
-  return rivals.some((rival) => leadOver(state, lease, rival) > QUANTUM)
+  const others = occupants(state, now).filter((other) => other !== lease)
+  const ready = [...state.live.values()]
+    .filter(({ stage }) => stage === 'ready')
+    .filter(fitsBeside(state, others))
+  const rivals = ready.length > 0 ? ready : nextOfEachCampaign(state, others)
+  return rivals.some((rival) => leadOver(state, others, lease, rival) > QUANTUM)
 }
 
 /**
- * Briefly reserves a finished task's slot if its campaign is behind and has no lease left. The next one arrives only after the
- * commitment, and by then a long task would have taken the slot.
+ * Frees a finished task's slot, or briefly reserves it if its campaign is behind and has no lease left. The next one arrives only
+ * after the commitment, and by then a long task would have taken the slot.
  */
-export function reserveSlot(state: WorkerState, finished: WorkerLease): void {
-  if (state.queued.some((id) => state.leases.get(id)?.campaign === finished.campaign)) return
-  const rivals = nextOfEachCampaign(state)
-  if (rivals.length > 0 && rivals.every((rival) => leadOver(state, rival, finished) > GRACE))
-    state.active.add(finished)
+export function freeOrReserveSlot(state: WorkerState, finished: WorkerLease, now: Timestamp): void {
+  state.slots.delete(finished.id)
+  if (state.live.values().some((lease) => isQueued(lease) && lease.campaign === finished.campaign)) return
+  const others = occupants(state, now)
+  const rivals = nextOfEachCampaign(state, others)
+  if (rivals.length > 0 && rivals.every((rival) => leadOver(state, others, rival, finished) > SLOT_GRACE))
+    state.slots.set(finished.id, { lease: finished, use: 'reserved' })
 }
 
 /** Ends one of the campaign's reservations, because a lease has arrived. */
-export function releaseReservedSlot({ active }: WorkerState, campaign: CampaignId): void {
-  const reserved = active.values().find((lease) => lease.campaign === campaign && !isUncommitted(lease))
-  if (reserved !== undefined) active.delete(reserved)
+export function releaseReservedSlot({ slots }: WorkerState, campaign: CampaignId): void {
+  const slot = slots.values().find(({ lease, use }) => use === 'reserved' && lease.campaign === campaign)
+  if (slot !== undefined) slots.delete(slot.lease.id)
 }

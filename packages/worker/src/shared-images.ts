@@ -8,10 +8,11 @@ import {
   sizeOfChunk,
   sizeOfChunkList,
 } from '@askee/compute-protocol/shared-image'
-import { AskeeError, type Digest, type Milliseconds, type NodeId } from '@askee/core'
+import { AskeeError, type Digest, type NodeId } from '@askee/core'
 import type { SharedImageReader } from '@askee/sandbox'
 import type { Permit } from './gated-work.ts'
 import { type ImageContext, ImageDownload } from './image-download.ts'
+import { IMAGE_LINGER } from './timing.ts'
 
 interface OpenImage {
   readonly consent: string
@@ -21,9 +22,6 @@ interface OpenImage {
   users: number
   cancelClose: () => void
 }
-
-/** How long an image stays open after its last task ends. Reopening is slow, because every chunk must be pinned. */
-const LINGER: Milliseconds = 5000
 
 /**
  * Downloads the shared data of campaigns, and protects it from eviction while tasks need it. Afterwards its chunks stay in the
@@ -64,7 +62,7 @@ export class SharedImageCache {
       signal.removeEventListener('abort', onAbort)
       const { timers, isPaused } = this.#context
       if (--image.users === 0 && !image.closing.signal.aborted) {
-        image.cancelClose = timers.after(isPaused() ? 0 : LINGER, () => {
+        image.cancelClose = timers.after(isPaused() ? 0 : IMAGE_LINGER, () => {
           this.#close(key, image)
           if (this.#open.size === 0) this.#resident.release()
         })

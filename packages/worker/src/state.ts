@@ -1,14 +1,26 @@
-import type { ImageRef } from '@askee/compute-protocol/shared-image'
-import type { CampaignId, Digest, Fuel, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
+import {
+  BoundedMap,
+  type CampaignId,
+  type Fuel,
+  type LeaseId,
+  type Milliseconds,
+  type NodeId,
+  type Timestamp,
+} from '@askee/core'
 import type { AllowedWorkLevel } from './api.ts'
 import type { WorkerInit } from './init.ts'
+import type { WorkerLease } from './lease.ts'
+import type { SlotLimits } from './slot-count.ts'
+import { type QueueTimeouts, resolveQueueTimeouts } from './timing.ts'
+
+export type { WorkerLease }
+
+const MAX_CAMPAIGN_PEAKS = 256
 
 /** The worker capacity used by one requester, or by all together. */
 export interface CapacityUsage {
   /** Number of uncommitted leases. */
   live: number
-  /** Number of uncommitted leases that are fetching, waiting for a slot or running. */
-  busy: number
   /** Total number of leases. */
   held: number
   /** Bytes of inputs and results. A pending result counts at its maximum size. */
@@ -16,7 +28,7 @@ export interface CapacityUsage {
 }
 
 export function createEmptyUsage(): CapacityUsage {
-  return { live: 0, busy: 0, held: 0, bytes: 0 }
+  return { live: 0, held: 0, bytes: 0 }
 }
 
 /** The slot time that a requester or a campaign has used. Only differences between shares are meaningful. */
@@ -38,18 +50,24 @@ export interface RequesterShare extends Share {
 export interface WorkerState {
   readonly config: WorkerConfig
   readonly leases: Map<LeaseId, WorkerLease>
-  /** Leases that are accepted but not started, oldest first. */
-  queued: LeaseId[]
-  /** Leases that are fetching or running, and finished ones whose slots are still reserved. */
-  readonly active: Set<WorkerLease>
+  /** The uncommitted leases by task id, oldest first. This worker holds at most one per task. */
+  readonly live: Map<string, WorkerLease>
+  /** The slots in use, by lease id. Only the scheduler adds to them. */
+  readonly slots: Map<LeaseId, { readonly lease: WorkerLease; readonly use: 'run' | 'replay' | 'reserved' }>
+  /** The committed lease whose replay waits for a slot. */
+  replay: WorkerLease | null
+  limits: SlotLimits
+  readonly timeouts: QueueTimeouts
+  /** The peak memory of each campaign's most recently finished task. */
+  readonly campaignPeaks: BoundedMap<CampaignId, number>
+  /** Number of tasks that have begun. */
+  begun: number
   readonly shares: Map<NodeId, RequesterShare>
   /** The time up to which slot time has been added to the shares. */
   chargedAt: Timestamp
   allowedWork: AllowedWorkLevel
   /** Requesters that have leases here and do not respond. */
   readonly unreachable: Set<NodeId>
-  /** One key, made of campaign id and task index, for each live lease. This worker holds at most one live lease per task. */
-  readonly liveTasks: Set<string>
   /** Capacity used per requester, and in total. */
   readonly usage: Map<NodeId, CapacityUsage>
   readonly total: CapacityUsage
@@ -67,53 +85,21 @@ export interface WorkerConfig
   readonly queueTimeout?: Milliseconds
 }
 
-type WorkerStage = 'queued' | 'fetching' | 'running' | 'committed' | 'revealed'
-
-export interface WorkerLease {
-  readonly id: LeaseId
-  readonly campaign: CampaignId
-  readonly task: number
-  readonly requester: NodeId
-  readonly consent: string
-  readonly module: Digest
-  readonly shared?: ImageRef | undefined
-  readonly acceptedAt: Timestamp
-  /** The time that the lease was granted for. */
-  readonly duration: Milliseconds
-  /** When the lease expires. Once the result is committed, this is the campaign's deadline. */
-  expires: Timestamp
-  readonly deadline: Timestamp
-  /** The bytes that the lease counts against `heldBytes`. */
-  bytes: number
-  /** The fuel that the result used, or null before there is a result. Credit never exceeds this amount. */
-  fuel: Fuel | null
-  /** Digests of the signed documents in which this lease's receipt was sent, oldest first. */
-  receipts: readonly Digest[]
-  /** Set if the requester renews the lease while its task makes progress, up to the task's limits and the deadline. */
-  isRenewable?: true
-  /** Whether the requester lets the lease wait without a time limit, and recalls it if another node is idle. */
-  isBuffered?: boolean
-  /** Whether the task has run on this node. */
-  hasBegun?: boolean
-  /** Whether a fetching lease has its module and input, and needs only a slot. */
-  isReady?: boolean
-  /** Whether a queued lease needs data from its unreachable requester. */
-  isBlocked?: boolean
-  stage: WorkerStage
-  since: Timestamp
-}
-
 export function initialWorkerState(config: WorkerConfig): WorkerState {
   return {
     config,
     leases: new Map(),
-    queued: [],
-    active: new Set(),
+    live: new Map(),
+    slots: new Map(),
+    replay: null,
+    limits: { slots: config.slots, memoryBytes: Number.POSITIVE_INFINITY },
+    timeouts: resolveQueueTimeouts(config.queueTimeout),
+    campaignPeaks: new BoundedMap(MAX_CAMPAIGN_PEAKS),
+    begun: 0,
     shares: new Map(),
     chargedAt: 0,
     allowedWork: 'all',
     unreachable: new Set(),
-    liveTasks: new Set(),
     usage: new Map(),
     total: createEmptyUsage(),
     completed: 0,

@@ -1,19 +1,24 @@
 import { AskeeError, errorCode, type Milliseconds } from '@askee/core'
 import type { ExecutionOutcome, RunningTaskHandle } from '@askee/sandbox'
-import { MIN_CPU_TIME_TO_CHECKPOINT } from './checkpoint-policy.ts'
 import type { WorkerContext } from './context.ts'
 import type { CpuThrottle } from './cpu-throttle.ts'
 import type { CpuTimeTracker } from './cpu-time-tracker.ts'
-import { type LeaseData, permitOf } from './lease-data.ts'
+import type { Permit } from './gated-work.ts'
 import type { LostWorkReporter } from './lost-work.ts'
-import type { WorkerLease } from './state.ts'
+import type { Run } from './run.ts'
+import {
+  MIN_CPU_TIME_TO_CHECKPOINT,
+  SUSPEND_CPU_TIME,
+  SUSPEND_CPU_TIME_PER_GIB,
+  SUSPEND_POLL_PERIOD,
+  SUSPEND_TIMEOUT,
+  SUSPEND_TIMEOUT_PER_GIB,
+} from './timing.ts'
 
 export interface SupervisionContext extends WorkerContext {
   readonly throttle: CpuThrottle
   readonly lostWork: LostWorkReporter
   readonly cpuTimeTracker: CpuTimeTracker
-  /** Receives each sample of a task's peak memory. */
-  readonly onMemory: (lease: WorkerLease, bytes: number) => void
 }
 
 export interface TaskProcessOutcome {
@@ -22,24 +27,17 @@ export interface TaskProcessOutcome {
   readonly spent: Milliseconds
 }
 
-/** How long an interrupted task may take to save its checkpoint before it is killed. Large tasks get longer. */
-const SUSPEND_TIMEOUT: Milliseconds = 20_000
-const SUSPEND_TIMEOUT_PER_GIB: Milliseconds = 60_000
 const MIN_SPOOL_PROGRESS_BYTES = 8 * 1024 ** 2
-/** CPU time that an interrupted task may use to finish its current step. Large tasks get more. */
-const SUSPEND_CPU_TIME: Milliseconds = 1000
-const SUSPEND_CPU_TIME_PER_GIB: Milliseconds = 2000
-const SUSPEND_POLL_PERIOD: Milliseconds = 100
 
-/** Supervises a task's process until it exits: applies freezes and the CPU limit, and stops it if its lease ends. */
+/** Supervises a task's process until it exits: applies freezes and the CPU limit, and stops it when its run is stopped. */
 export async function superviseExecution(
   context: SupervisionContext,
-  { lease, data }: { readonly lease: WorkerLease; readonly data: LeaseData },
+  { run, permit }: { readonly run: Run; readonly permit: Permit },
   execution: RunningTaskHandle,
   spooledBytes = (): number => 0,
 ): Promise<TaskProcessOutcome> {
-  const { throttle, cpuTimeTracker, timers, logger, lostWork, onMemory } = context
-  const { signal } = data.abort
+  const { throttle, cpuTimeTracker, timers, logger, lostWork, leases, clock } = context
+  const { lease, signal, killSignal } = run
   const countRest = cpuTimeTracker.count(lease.requester, execution)
   let killed: Promise<void> | null = null
   const kill = (): void => {
@@ -51,7 +49,7 @@ export async function superviseExecution(
       if (killed !== null) return
       const details = { lease: lease.id, unsavedCpuTimeMs: cpuTime, reason }
       logger.warn(details, 'a task was stopped without a checkpoint')
-      lostWork.add(permitOf(data), { task: lease.task, kind: 'progress-lost', code, cpuTime })
+      lostWork.add(permit, { task: lease.task, kind: 'progress-lost', code, cpuTime })
       kill()
     }
     if (cpuTime < MIN_CPU_TIME_TO_CHECKPOINT) return kill()
@@ -78,21 +76,25 @@ export async function superviseExecution(
       abandon('checkpoint/unsupported', 'its module has no checkpoints')
   }
   const onAbort = (): void => {
-    if (data.suspension === null) kill()
-    else {
-      data.suspension.signal.addEventListener('abort', kill, { once: true })
-      suspend().catch(kill)
-    }
+    if (!killSignal.aborted) suspend().catch(kill)
+  }
+  const onMemory = (bytes: number): void => {
+    if (bytes <= lease.peakBytes || !run.isLeased) return
+    const effects = leases.step({ type: 'measured', now: clock.now(), lease: lease.id, bytes })
+    if (effects.some(({ type }) => type === 'suspend'))
+      logger.info({ lease: lease.id, bytes }, 'the newest tasks are suspended until there is memory for them')
   }
   let isUnstoppable = false
   const onUnfreezable = (): void => {
     isUnstoppable = true
     kill()
   }
-  const over = throttle.add(lease.consent, execution, onUnfreezable, (bytes) => onMemory(lease, bytes))
+  const over = throttle.add(lease.consent, execution, onUnfreezable, onMemory)
   if (signal.aborted) kill()
   else signal.addEventListener('abort', onAbort, { once: true })
+  killSignal.addEventListener('abort', kill, { once: true })
   const outcome = await execution.outcome
+  killSignal.removeEventListener('abort', kill)
   signal.removeEventListener('abort', onAbort)
   over()
   await killed

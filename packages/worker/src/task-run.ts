@@ -16,8 +16,8 @@ import { planNextCheckpoint, shouldReportCheckpoint } from './checkpoint-policy.
 import type { StoredCheckpoint } from './checkpoint-store.ts'
 import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
 import type { LeaseData } from './lease-data.ts'
+import type { Run } from './run.ts'
 import type { SavedTaskStore, TaskSnapshot } from './saved-tasks.ts'
-import type { WorkerLease } from './state.ts'
 import type { InstrumentedModule } from './stored-modules.ts'
 import {
   canSave,
@@ -26,6 +26,7 @@ import {
   superviseExecution,
   type TaskProcessOutcome,
 } from './supervision.ts'
+import { MAX_PACED_PERIOD, MAX_PROGRESS_PERIOD, TASK_POLL_PERIOD } from './timing.ts'
 
 export interface TaskRunContext extends SupervisionContext {
   readonly saved: SavedTaskStore
@@ -36,18 +37,11 @@ export interface RunnableTask extends Pick<InstrumentedModule, 'bytes' | 'memory
   /** Cache key of the module's compiled code; null if the compiled code is not cached. */
   readonly digest: InstrumentedModule['digest'] | null
   readonly permit: Permit
-  readonly lease: WorkerLease
+  readonly run: Run
   readonly data: LeaseData
   readonly input: Uint8Array
   readonly shared?: SharedImageReader | undefined
 }
-
-/** Interval between checks of a running task's CPU time. */
-const POLL_PERIOD: Milliseconds = 1000
-/** Maximum interval between progress reports. The interval grows with the task's running time. */
-const MAX_PROGRESS_PERIOD: Milliseconds = 30_000
-/** Reports are no more frequent than heartbeats, up to this interval. A report renews a lease for at most ten minutes. */
-const MAX_PACED_PERIOD: Milliseconds = 240_000
 
 interface Segment {
   readonly execution: RunningTaskHandle
@@ -86,7 +80,7 @@ export class TaskRun {
     onStart: () => void,
   ): Promise<TaskProcessOutcome & { readonly isResumed: boolean; readonly cpuTime: Milliseconds }> {
     const { saved, exchange } = this.#context
-    const { lease } = this.#task
+    const { lease } = this.#task.run
     // A suspended async function keeps its dead variables alive, and a checkpoint can take gigabytes. So those that hold one are
     // confined to methods that return before the task runs.
     try {
@@ -109,8 +103,8 @@ export class TaskRun {
   /** Runs the task up to its next checkpoint. Returns its outcome, or undefined if it has not finished. */
   async #advance(onStart: () => void): Promise<TaskProcessOutcome | undefined> {
     const { saved, exchange, lostWork } = this.#context
-    const { permit, lease, data } = this.#task
-    const { signal } = data.abort
+    const { permit, run } = this.#task
+    const { lease, signal } = run
     signal.throwIfAborted()
     const { outcome, spent } = await this.#runSegment(onStart)
     if (outcome.kind === 'checkpointed') {
@@ -150,14 +144,15 @@ export class TaskRun {
   /** Loads the local checkpoint or the requester's, whichever has made more progress. */
   async #load(): Promise<TaskSnapshot | undefined> {
     const { saved, exchange, gated } = this.#context
-    const { permit, lease, data, memoryBytes } = this.#task
+    const { permit, run, data, memoryBytes } = this.#task
+    const { lease, signal } = run
     const remote = data.saved
     const download = async (): Promise<TaskSnapshot | undefined> => {
       if (remote === null) return undefined
       // Besides the memory, a checkpoint contains the output so far and the call stack.
       const maxBytes = gated.limitsOf(permit).processBytes + permit.manifest.resources.outputBytes
       const limit = Math.min(maxBytes, 2 * memoryBytes + 64 * 1024 ** 2)
-      return exchange.download(permit, remote, { maxBytes: limit, signal: data.abort.signal })
+      return exchange.download(permit, remote, { maxBytes: limit, signal })
     }
     const { fuel, spent } = saved.positionOf(lease)
     const isRemoteAhead = remote !== null && 'fuel' in remote && remote.fuel > fuel
@@ -171,7 +166,7 @@ export class TaskRun {
   /** Starts a process from the newest checkpoint, and frees the in-memory copy of that checkpoint. */
   async #startSegment(): Promise<Segment> {
     const { gated, clock } = this.#context
-    const { permit, data } = this.#task
+    const { permit, run } = this.#task
     const from = this.#progress
     const before = from?.spent ?? 0
     const limits = gated.limitsOf(permit)
@@ -194,7 +189,7 @@ export class TaskRun {
       },
     })
     if (from?.checkpoint instanceof Uint8Array) this.#progress = { ...from, checkpoint: new Uint8Array() }
-    data.ends = clock.now() + left
+    run.ends = clock.now() + left
     return { execution, before, limits, period }
   }
 
@@ -202,12 +197,13 @@ export class TaskRun {
   async #runSegment(onStart: () => void): Promise<TaskProcessOutcome> {
     const { gated, clock, timers, exchange, intervalOf } = this.#context
     const { progressPeriod, checkpointPeriod } = this.#context.init
-    const { permit, lease, data } = this.#task
+    const { permit, run } = this.#task
+    const { lease, signal } = run
     const { execution, before, limits, period } = await this.#startSegment()
     onStart()
     const poll = async (): Promise<void> => {
       const { cpuTime, peakMemoryBytes } = await execution.usage()
-      data.position = { fuel: this.#fuel, cpuTime: before + cpuTime, limit: limits.cpuTime }
+      run.position = { fuel: this.#fuel, cpuTime: before + cpuTime, limit: limits.cpuTime }
       const current = gated.limitsOf(permit)
       // Limits that the owner has lowered meanwhile apply from the next process on.
       const isNarrowed = current.cpuTime < limits.cpuTime || current.processBytes < limits.processBytes
@@ -240,9 +236,9 @@ export class TaskRun {
         return
       this.#reportedAt = now
       const report = { lease: lease.id, ...this.#position(before + cpuTime), checkpoint: null }
-      await exchange.report(permit, report, data.abort.signal)
+      await exchange.report(permit, report, signal)
     }
-    const every = Math.min(POLL_PERIOD, checkpointPeriod, progressPeriod)
+    const every = Math.min(TASK_POLL_PERIOD, checkpointPeriod, progressPeriod)
     // A poll fails only when the process or the consent has ended, which ends the segment too.
     const stopPolling = timers.every(every, () => void poll().catch(() => undefined))
     try {
@@ -280,18 +276,25 @@ export class TaskRun {
     spent: Milliseconds,
   ): Promise<void> {
     const { saved, exchange, leases, clock, init, intervalOf } = this.#context
-    const { permit, lease, data } = this.#task
+    const { permit, run, data } = this.#task
+    const { lease, signal } = run
     const previous = this.#progress?.fuel ?? 0n
     const checkpoint = (outcome.spooled && (await this.#spooled)) ?? outcome.checkpoint
     this.#progress = { checkpoint, fuel, spent, inherited: this.#progress?.inherited ?? null }
     this.#fuel = fuel
     const form = exchange.formOf(permit, checkpoint.byteLength)
-    const stored = await saved.save(permit, lease, data, { ...this.#progress, checkpoint }, form)
-    if (stored === undefined || data.abort.signal.aborted) return
+    const stored = await saved.save(
+      permit,
+      lease,
+      { ...data, signal },
+      { ...this.#progress, checkpoint },
+      form,
+    )
+    if (stored === undefined || signal.aborted) return
     leases.step({ type: 'checkpointed', now: clock.now(), lease: lease.id })
     const position = this.#position(spent)
     if (shouldReportCheckpoint(init, previous, position, intervalOf(lease.requester)))
-      void exchange.offer(permit, lease.id, stored, position, data.abort.signal)
+      void exchange.offer(permit, lease.id, stored, position, signal)
   }
 
   #position(spent: Milliseconds): { readonly cpuTime: Milliseconds; readonly fuel: Fuel } {
@@ -316,11 +319,16 @@ export class TaskRun {
 /** Starts one process of a task that has `cpuTime` left. */
 export function startTask(
   gated: ConsentCheckedOperations,
-  { permit, digest, bytes, input, shared, memoryBytes }: RunnableTask,
+  { permit, run, digest, bytes, input, shared, memoryBytes }: RunnableTask,
   cpuTime: Milliseconds,
   options: Pick<ExecutionRequest, 'resumeFrom' | 'resumeFromSpool' | 'spool' | 'stopAt' | 'onProgress'>,
 ): Promise<RunningTaskHandle> {
   const { fuel, outputBytes } = permit.manifest.resources
   const limits = { fuel, memoryBytes, outputBytes, wallTime: cpuTime }
-  return gated.run(permit, digest, { module: bytes, input, limits, ...(shared && { shared }), ...options })
+  return gated.run(
+    permit,
+    digest,
+    { module: bytes, input, limits, ...(shared && { shared }), ...options },
+    run.signal,
+  )
 }

@@ -1,4 +1,5 @@
 import { AskeeError, type Clock, type Milliseconds, type Timers } from '@askee/core'
+import { BUCKET_SLACK, MAX_BUCKET_TIMER } from './timing.ts'
 
 /** Transfer priority. A `message` is sent before any `block`, because a peer is waiting for it. */
 export type TransferPriority = 'message' | 'block'
@@ -16,10 +17,6 @@ interface Waiter {
 
 /** Minimum capacity of the bucket. It must fit the largest message or block chunk, including framing. */
 const MIN_BURST_BYTES = 1.25 * 1024 * 1024
-/** The bucket holds at least this many milliseconds of traffic at the full rate, so that late timers do not waste bandwidth. */
-const SLACK_MS = 100
-/** Maximum timer delay before the queue is checked again. Timers overflow after 24 days. */
-const MAX_TIMER_MS = 60_000
 /** Tolerance for floating-point error. */
 const ROUNDING = 1e-6
 
@@ -104,7 +101,7 @@ export class TokenBucket {
   }
 
   get #burst(): number {
-    return Math.max(MIN_BURST_BYTES, this.#bytesPerMs * SLACK_MS)
+    return Math.max(MIN_BURST_BYTES, this.#bytesPerMs * BUCKET_SLACK)
   }
 
   #refill(): void {
@@ -123,7 +120,7 @@ export class TokenBucket {
       if (first === undefined) return
       const missing = Math.min(first.bytes, this.#burst) - this.#tokens
       if (missing > ROUNDING) {
-        const wait = Math.min(MAX_TIMER_MS, Math.ceil(missing / this.#bytesPerMs))
+        const wait = Math.min(MAX_BUCKET_TIMER, Math.ceil(missing / this.#bytesPerMs))
         this.#cancelTimer = this.#timers.after(wait, () => this.#pump())
         return
       }

@@ -11,10 +11,10 @@ import { AskeeError, type Fuel, type LeaseId } from '@askee/core'
 import { WORKER_PAUSED_CODE } from './admitted.ts'
 import { type ExecutionContext, prepareReplay } from './execution.ts'
 import type { LeaseData } from './lease-data.ts'
+import type { Run } from './run.ts'
 import type { WorkerLease } from './state.ts'
+import { TRACE_RESPONSE_TIMEOUT } from './timing.ts'
 
-/** Milliseconds after which a trace request gets the response "not ready", so that the requester asks again. */
-const RESPONSE_TIMEOUT = 2000
 /** Maximum total size of the states cached between two requests. */
 const MAX_CACHED_BYTES = 2 * MAX_DISPUTED_STATE_BYTES
 
@@ -25,7 +25,6 @@ interface Replay {
   readonly lease: LeaseId
   readonly question: string
   readonly answer: Promise<TraceResponse>
-  readonly abort: AbortController
   isOver: boolean
 }
 
@@ -52,30 +51,33 @@ export class TraceService {
     if (requiresZkProof(data.signed.manifest)) throw new AskeeError('compute/secret', 'only a proof is shown')
     const key = `${question.at.join()}/${question.state}`
     if (this.#current?.lease !== lease.id || this.#current.question !== key) {
-      if (this.#current?.isOver === false)
+      if (this.#current?.isOver === false || this.#context.runs.get(lease.id) !== undefined)
         throw new AskeeError('compute/busy', 'another task is computed again')
       if (this.#current?.lease !== lease.id) this.#reached = []
       this.#begin(key, lease, data, question)
     }
     const { answer } = this.#current as Replay
-    return Promise.race([answer, this.#context.timers.sleep(RESPONSE_TIMEOUT).then(() => NOT_READY)])
+    return Promise.race([answer, this.#context.timers.sleep(TRACE_RESPONSE_TIMEOUT).then(() => NOT_READY)])
   }
 
   #begin(question: string, lease: WorkerLease, data: LeaseData, asked: TraceRequest): void {
-    const abort = new AbortController()
-    data.abort.signal.addEventListener('abort', () => abort.abort(data.abort.signal.reason))
-    const answer = this.#trace(lease, { ...data, abort }, asked)
-    const now: Replay = { lease: lease.id, question, answer, abort, isOver: false }
+    const answer = this.#context.runs.start(lease, (run) => this.#trace(run, data, asked))
+    const replay: Replay = { lease: lease.id, question, answer, isOver: false }
     const over = (): void => {
-      now.isOver = true
+      replay.isOver = true
     }
-    this.#context.running.add(lease.consent, answer.then(over, over))
-    this.#current = now
+    answer.then(over, over)
+    this.#current = replay
   }
 
-  /** Aborts the current replay, because the worker is paused. */
+  /** Aborts the current replay, because the worker is paused. The same request later starts it again. */
   abort(): void {
-    this.#current?.abort.abort(new AskeeError(WORKER_PAUSED_CODE, 'the owner wants no work now'))
+    if (this.#current === null || this.#current.isOver) return
+    this.#context.runs
+      .get(this.#current.lease)
+      ?.kill(new AskeeError(WORKER_PAUSED_CODE, 'the owner wants no work now'))
+    this.#current = null
+    this.#reached = []
   }
 
   /** Drops the cached states of an ended lease. */
@@ -85,11 +87,11 @@ export class TraceService {
     this.#reached = []
   }
 
-  async #trace(lease: WorkerLease, data: LeaseData, question: TraceRequest): Promise<TraceResponse> {
+  async #trace(run: Run, data: LeaseData, question: TraceRequest): Promise<TraceResponse> {
     const { identity } = this.#context
     // The next task may start before this one ends, and gets a new list.
     const cached = this.#reached
-    const task = await prepareReplay(this.#context, lease, data, question.input)
+    const task = await prepareReplay(this.#context, run, data, question.input)
     const places: TracePoint[] = []
     let state: Uint8Array | null = null
     for (const at of question.at) {

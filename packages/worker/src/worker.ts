@@ -1,10 +1,7 @@
 import type { Settlement } from '@askee/compute-protocol/documents'
-import { Semaphore } from '@askee/compute-protocol/semaphore'
 import { CAMPAIGN_TOPIC, CAMPAIGN_TOPIC_V2 } from '@askee/compute-protocol/topic'
 import type { EndedTokensNotice } from '@askee/consent'
 import { AskeeError, type Digest, type NodeId } from '@askee/core'
-import { ActiveRuns } from './active-runs.ts'
-import { WORKER_PAUSED_CODE } from './admitted.ts'
 import type {
   AllowedWorkLevel,
   ConsentResourceUsage,
@@ -33,7 +30,7 @@ import { acceptLeases } from './lease-acceptor.ts'
 import { LeaseDataStore, permitOf } from './lease-data.ts'
 import { LeaseJournal } from './lease-journal.ts'
 import { LeaseManager } from './lease-manager.ts'
-import { LeaseRunner } from './lease-runner.ts'
+import { endRun, startRun } from './lease-runner.ts'
 import { type Ledger, openLedger } from './ledger.ts'
 import { LostWorkReporter } from './lost-work.ts'
 import { Maintenance } from './maintenance.ts'
@@ -44,17 +41,13 @@ import { OutboxRegistry } from './outbox.ts'
 import { Prefetcher } from './prefetcher.ts'
 import { restoreLeases } from './restore.ts'
 import { assertRevealable, revealResults } from './reveal.ts'
+import { RunRegistry } from './run.ts'
 import { SavedTaskStore } from './saved-tasks.ts'
+import { countUsableSlots } from './scheduler.ts'
 import { SharedImageCache } from './shared-images.ts'
-import type { SlotLimits } from './slot-count.ts'
-import { SlotPlanner } from './slot-planner.ts'
-import type { WorkerLease } from './state.ts'
 import { buildWorkerStatus, estimateRunningTaskProgress } from './status.ts'
+import { MAX_SERVING_WAIT, THAW_PERIOD } from './timing.ts'
 import { TraceService } from './trace-service.ts'
-
-/** Maximum time that a block response waits for bandwidth. After that the request fails, and the peer retries. */
-const SERVING_WAIT_MS = 15_000
-const THAW_PERIOD_MS = 250
 
 export function createWorker(components: WorkerComponents, init: WorkerInit = {}): Worker {
   return new VolunteerWorker(components, resolveWorkerInit(init))
@@ -63,7 +56,6 @@ export function createWorker(components: WorkerComponents, init: WorkerInit = {}
 class VolunteerWorker implements Worker {
   readonly #context: ExecutionContext
   readonly #swarm: ImageSwarm
-  readonly #runner: LeaseRunner
   readonly #traces: TraceService
   readonly #outboxes: OutboxRegistry
   readonly #heartbeats: HeartbeatSender
@@ -72,32 +64,34 @@ class VolunteerWorker implements Worker {
   readonly #finder: CampaignFinder
   readonly #cleanup: (() => void)[] = []
   #allowedWork: AllowedWorkLevel = 'all'
-  readonly #planner = new SlotPlanner()
-  #limits: SlotLimits
+  /** The number of slots that requesters were last offered. */
+  #offeredSlots: number
+  #stopping: Promise<void> | null = null
   #abort = new AbortController()
   #ledger: Ledger | null = null
   #stopBeating = (): void => {}
 
   constructor(components: WorkerComponents, init: Required<WorkerInit>) {
     const { slots, processors, memoryBytes, requesterReputation } = init
-    this.#limits = { slots, memoryBytes: Number.POSITIVE_INFINITY }
+    this.#offeredSlots = slots
     const limiters = {
       bandwidth: new ConsentBandwidthLimiter(components),
       storage: new StorageQuotaManager(components),
     }
     const options = { slots, processors, memoryBytes, requesterReputation }
+    const leases = new LeaseManager(components, init, (effect) => this.#runEffect(effect))
     const context: WorkerContext = {
       ...components,
       ...limiters,
       init,
       gated: new ConsentCheckedOperations({ ...components, ...limiters, ...options }),
-      leases: new LeaseManager(components.clock, init, (effect) => this.#runEffect(effect)),
+      leases,
       leaseData: new LeaseDataStore(),
       endedLeases: new EndedLeaseTracker(),
-      running: new ActiveRuns(),
+      runs: new RunRegistry({ leases, clock: components.clock }),
       ledger: () => this.#ledger,
       stopping: () => this.#abort.signal,
-      isPaused: () => context.leases.state.allowedWork !== 'all',
+      isPaused: () => leases.state.allowedWork !== 'all',
       supports: (requester, feature) => this.#offers.supports(requester, feature),
       intervalOf: (requester) => this.#heartbeats.intervalOf(requester),
     }
@@ -112,13 +106,10 @@ class VolunteerWorker implements Worker {
       saved: new SavedTaskStore({ ...context, lostWork }),
       modules: new ModuleCache(context),
       images: new SharedImageCache({ ...context, swarm: this.#swarm }),
-      slots: new Semaphore(slots),
-      onMemory: (lease, bytes) => this.#onMemory(lease, bytes),
       throttle: new CpuThrottle(context),
       cpuTimeTracker: new CpuTimeTracker(context),
       nonces: createNonceSource(components.identity),
     }
-    this.#runner = new LeaseRunner(this.#context)
     this.#traces = new TraceService(this.#context)
     this.#outboxes = new OutboxRegistry(this.#context)
     this.#heartbeats = new HeartbeatSender(context)
@@ -138,12 +129,12 @@ class VolunteerWorker implements Worker {
     this.#ledger = openLedger(init.journal, context.sealing, context.openDatabase)
     for (const [requester, fuel] of this.#ledger.credit()) leases.state.credit.set(requester, fuel)
     context.cpuTimeTracker.persistTo(this.#ledger)
-    leases.step({ type: 'admitted', now: clock.now(), work: this.#allowedWork })
+    this.admit(this.#allowedWork)
     // Restore first, or a request for a stored result would be answered with "unknown".
     await restoreLeases(context)
     this.#stopBeating = timers.every(init.heartbeatPeriod, () => {
       this.#maintenance.run()
-      this.#planSlots()
+      this.#offerNewSlotCount()
       this.#finder.poll()
     })
     this.#cleanup.push(
@@ -185,14 +176,21 @@ class VolunteerWorker implements Worker {
     }
   }
 
-  async stop(): Promise<void> {
+  stop(): Promise<void> {
+    this.#stopping ??= this.#stop().finally(() => {
+      this.#stopping = null
+    })
+    return this.#stopping
+  }
+
+  async #stop(): Promise<void> {
     const { leaseData, leases, journal, prefetcher, images, saved, storage, cpuTimeTracker } = this.#context
     this.#stopBeating()
     await Promise.all([this.#saveAndHandOver(), this.#maintenance.stop()])
     for (const clean of this.#cleanup.splice(0)) clean()
     this.#abort.abort(new AskeeError('compute/stopped', 'the worker has stopped'))
     await journal.close()
-    leaseData.clear(this.#abort.signal.reason)
+    leaseData.clear()
     this.#outboxes.clear()
     this.#offers.invalidate()
     this.#heartbeats.hurry()
@@ -209,7 +207,7 @@ class VolunteerWorker implements Worker {
 
   /** Suspends all tasks, and offers their checkpoints to the requesters. Requests are still answered meanwhile. */
   async #saveAndHandOver(): Promise<void> {
-    const { clock, throttle, leases, leaseData, journal, prefetcher, running, saved, exchange, lostWork } =
+    const { clock, throttle, leases, leaseData, journal, prefetcher, runs, saved, exchange, lostWork } =
       this.#context
     leases.step({ type: 'stopping', now: clock.now() })
     this.#traces.abort()
@@ -218,7 +216,7 @@ class VolunteerWorker implements Worker {
     this.#thawUntilStopped(() => true)
     // The leases are stored first, because a system that shuts down may not wait for the rest.
     await journal.save(leases.all())
-    await running.settled()
+    await Promise.all([runs.settled(), prefetcher.idle()])
     const handovers = leases.all().map(async (lease) => {
       const [data, checkpoint] = [leaseData.get(lease.id), saved.newestOf(lease)]
       if (data && checkpoint) await exchange.handOver(permitOf(data), lease.id, checkpoint)
@@ -251,7 +249,7 @@ class VolunteerWorker implements Worker {
   async paceServing(peer: NodeId, digest: Digest, bytes: number, signal?: AbortSignal): Promise<void> {
     const consent = this.#consentToServe(peer, digest)
     if (consent === undefined) return
-    await this.#context.bandwidth.take(consent, bytes, 'block', { within: SERVING_WAIT_MS, signal })
+    await this.#context.bandwidth.take(consent, bytes, 'block', { within: MAX_SERVING_WAIT, signal })
   }
 
   async use(consents: readonly string[]): Promise<ConsentResourceUsage> {
@@ -274,6 +272,8 @@ class VolunteerWorker implements Worker {
       this.#finder.repeat()
     }
     this.#allowedWork = work
+    // Tasks must neither start nor freeze while the worker stops. The level applies from the next start.
+    if (this.#stopping !== null) return
     throttle.setFrozen(work === 'frozen')
     if (work === 'nothing') this.#traces.abort()
     const effects = leases.step({ type: 'admitted', now: clock.now(), work })
@@ -288,8 +288,9 @@ class VolunteerWorker implements Worker {
   }
 
   setSlots(slots: number, memoryBytes = Number.POSITIVE_INFINITY): void {
-    this.#limits = { slots, memoryBytes }
-    this.#planSlots()
+    const { clock, leases } = this.#context
+    leases.step({ type: 'limited', now: clock.now(), limits: { slots, memoryBytes } })
+    this.#offerNewSlotCount()
   }
 
   transferredBytes(): number {
@@ -300,32 +301,15 @@ class VolunteerWorker implements Worker {
     return this.untilStopped(consents)
   }
 
-  untilStopped(consents: readonly string[]): Promise<void> {
-    return this.#context.running.settled(consents)
+  async untilStopped(consents: readonly string[]): Promise<void> {
+    await Promise.all([this.#context.runs.settled(consents), this.#context.prefetcher.idle(consents)])
   }
 
-  #onMemory(lease: WorkerLease, bytes: number): void {
-    const { slots, memoryBytes } = this.#limits
-    // Small tasks can wait for the next heartbeat.
-    if (this.#planner.record(lease, bytes) && bytes > memoryBytes / slots) this.#planSlots()
-  }
-
-  #planSlots(): void {
-    const { clock, logger, leases, slots } = this.#context
-    const { slots: count, suspend } = this.#planner.plan(this.#limits, leases.all())
-    if (leases.state.config.slots !== count) {
-      leases.setSlots(count)
-      slots.resize(count)
-      this.#finder.repeat()
-      leases.step({ type: 'sweep', now: clock.now() })
-    }
-    // A frozen task could not save itself, and does not grow.
-    if (suspend.length === 0 || leases.state.allowedWork === 'frozen') return
-    logger.info(
-      { leases: suspend, slots: count },
-      'the newest tasks are suspended until there is memory for them',
-    )
-    leases.step({ type: 'preempted', now: clock.now(), leases: suspend })
+  #offerNewSlotCount(): void {
+    const slots = countUsableSlots(this.#context.leases.state)
+    if (slots === this.#offeredSlots) return
+    this.#offeredSlots = slots
+    this.#finder.repeat()
   }
 
   #consentToServe(peer: NodeId, digest: Digest): string | undefined {
@@ -334,29 +318,24 @@ class VolunteerWorker implements Worker {
 
   /** Executes an effect of the state machine. Other effects are handled by the caller that applied the event. */
   #runEffect(effect: WorkerEffect): void {
-    const { leaseData, endedLeases, storage, journal, isPaused } = this.#context
-    if (effect.type === 'start') this.#runner.begin(effect.lease)
-    else if (effect.type === 'suspend') leaseData.suspend(effect.lease)
-    else if (effect.type === 'commit') {
-      this.#planner.complete(this.#context.leases.get(effect.lease))
-      this.#outboxes.commit(effect)
-    } else if (effect.type === 'report') {
+    const { leaseData, endedLeases, storage, journal, runs } = this.#context
+    if (effect.type === 'start') startRun(this.#context, effect.lease)
+    else if (effect.type === 'grant') runs.grant(effect.lease)
+    else if (effect.type === 'suspend') runs.get(effect.lease)?.suspend()
+    else if (effect.type === 'commit') this.#outboxes.commit(effect)
+    else if (effect.type === 'report') {
       const { lease, requester, code, until } = effect
       endedLeases.add(lease, requester, code)
       this.#onLeaseRefused(requester, code)
       if (code === 'consent/suspended' && journal.defer(lease, code)) return
       this.#outboxes.of(effect).push({ type: 'failure', lease, code, until })
     } else if (effect.type === 'forget') {
-      const data = leaseData.forget(
-        effect.lease,
-        effect.reason,
-        isPaused() && effect.reason === WORKER_PAUSED_CODE,
-      )
+      const data = leaseData.forget(effect.lease)
       journal.forget(effect.lease)
       storage.withdraw(effect.lease)
       this.#traces.forget(effect.lease)
       if (data === undefined) return
-      this.#runner.ended(effect.lease, data, effect.reason)
+      endRun(this.#context, effect.lease, data, effect.reason)
       this.#outboxes.cancel(data.signed.id, data.consent, effect.lease)
     }
   }
@@ -380,20 +359,20 @@ class VolunteerWorker implements Worker {
     const { clock, consents, leases, modules, gated, storage, images, saved } = this.#context
     const ids = leases.all().flatMap(({ id, consent }) => (tokens.includes(consent) ? [id] : []))
     if (ids.length > 0) leases.step({ type: 'consent-ended', now: clock.now(), leases: ids, code })
-    this.#runner.kill(tokens)
+    this.#context.runs.kill(tokens, new AskeeError('compute/dropped', code))
     this.#context.prefetcher.update()
     modules.clear()
     for (const token of tokens) gated.ended(token)
     storage.forget(tokens.filter((token) => consents.hasEnded(token)))
     images.close(tokens)
-    saved.prune((consent) => consents.hasEnded(consent))
+    saved.prune((consent) => consents.hasEnded(consent), leases.state.live)
   }
 
   /** Repeatedly unfreezes the tasks that are being stopped, or user input would freeze them before they save a checkpoint. */
   #thawUntilStopped(isStopping: () => boolean): void {
-    const { thaw, timers, running } = this.#context
+    const { thaw, timers, runs } = this.#context
     if (thaw === undefined) return
     thaw()
-    void running.settled().then(timers.every(THAW_PERIOD_MS, () => void (isStopping() && thaw())))
+    void runs.settled().then(timers.every(THAW_PERIOD, () => void (isStopping() && thaw())))
   }
 }

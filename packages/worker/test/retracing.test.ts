@@ -1,6 +1,6 @@
-import { Semaphore } from '@askee/compute-protocol/semaphore'
 import { type TracePoint, verifyTrace } from '@askee/compute-protocol/trace'
 import {
+  AskeeError,
   type Digest,
   digestOf,
   errorCode,
@@ -16,10 +16,10 @@ import { createPortableExecutor, type Executor } from '@askee/sandbox'
 import { instrument } from '@askee/wasm'
 import { loadModule, WORKLOADS, type Workload } from '@askee/workloads'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { ActiveRuns } from '../src/active-runs.ts'
 import { CpuThrottle } from '../src/cpu-throttle.ts'
 import { CpuTimeTracker } from '../src/cpu-time-tracker.ts'
 import { LeaseDataStore } from '../src/lease-data.ts'
+import { RunRegistry } from '../src/run.ts'
 import { TraceService } from '../src/trace-service.ts'
 
 /** A small workload with several steps. */
@@ -52,14 +52,21 @@ function volunteer(counted: () => Promise<void>) {
     const about = { signed: { id: CAMPAIGN, manifest }, consent: 'c0', input: digestOf(bytes), bytes }
     leaseData.add(lease, { ...about, saved: null } as never)
     const result = { outputDigest: digestOf(bytes), release: () => {} }
-    leaseData.complete(lease, leaseData.get(lease)!, result as never)
+    leaseData.complete(leaseData.get(lease)!, result as never)
   }
   const cpuTimeTracker = overrideMethods(new CpuTimeTracker({ timers: systemTimers, logger: silentLogger }), {
     count: (_, execution) => () => counted().then(() => execution.usage()),
   })
+  // A slot is granted at once.
+  const step = ({ type, lease }: { type: string; lease: LeaseId }) =>
+    type === 'replay-ready' && runs.grant(lease)
+  const runs: RunRegistry = new RunRegistry({
+    leases: { step, get: () => undefined },
+    clock: systemClock,
+  } as never)
   const traceService = new TraceService({
     identity: IDENTITY,
-    running: new ActiveRuns(),
+    runs,
     isPaused: () => false,
     leaseData,
     modules: { get: async () => ({ bytes: module, digest: digestOf(module) }) },
@@ -68,13 +75,11 @@ function volunteer(counted: () => Promise<void>) {
       run: (_permit: unknown, _digest: Digest, request: never) => executor.execute(request),
     },
     images: { use: (_permit: unknown, _signal: unknown, run: () => unknown) => run() },
-    slots: new Semaphore(1),
     throttle: new CpuThrottle({ clock: systemClock, timers: systemTimers }),
     clock: systemClock,
     // Disable the response timeout.
     timers: overrideMethods(systemTimers, { sleep: () => new Promise(() => {}) }),
     cpuTimeTracker,
-    onMemory: () => {},
   } as never)
   return {
     /** Requests the task's trace points. */
@@ -85,8 +90,10 @@ function volunteer(counted: () => Promise<void>) {
       const { document } = await traceService.answer(lease, question as never)
       return verifyTrace(document as Uint8Array, IDENTITY.id).value.places
     },
+    pause: () => traceService.abort(),
     forget(index: 0 | 1): void {
-      leaseData.forget(leaseOf(index), 'settled')
+      leaseData.forget(leaseOf(index))
+      runs.get(leaseOf(index))?.kill(new AskeeError('compute/dropped', 'settled'))
       traceService.forget(leaseOf(index))
     },
   }
@@ -108,4 +115,12 @@ it('CMP-8 a worker signs the correct trace for a task even if it has just aborte
   isOver.resolve()
   expect(await answer).toEqual(honest)
   expect(await dropped).toBe('compute/dropped')
+})
+
+it('CMP-8 a worker answers a trace request again after a pause has aborted its replay', async () => {
+  const node = volunteer(async () => {})
+  const aborted = node.ask(0, [1n]).catch(errorCode)
+  node.pause()
+  expect(await aborted).toBe('consent/suspended')
+  expect(await node.ask(0, [1n])).toHaveLength(1)
 })

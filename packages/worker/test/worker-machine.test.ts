@@ -2,6 +2,7 @@ import { type CampaignId, digestOf, type Fuel, type LeaseId, type NodeId, utf8 }
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { WorkerEffect, WorkerEvent } from '../src/events.ts'
 import { buildHeartbeat } from '../src/heartbeat.ts'
+import { isActive } from '../src/lease.ts'
 import { transitionWorker } from '../src/machine.ts'
 import { initialWorkerState, type WorkerConfig, type WorkerState } from '../src/state.ts'
 
@@ -28,6 +29,8 @@ beforeEach(() => {
 function feed(event: WorkerEvent): readonly WorkerEffect[] {
   return transitionWorker(state, event).effects
 }
+
+const countActive = (): number => [...state.leases.values()].filter(isActive).length
 
 function assign(
   ids: string[],
@@ -135,7 +138,7 @@ describe('the worker state machine', () => {
     for (const id of ids.slice(9)) compute(id, mib)
     const dropped = ids.map((id) => id as LeaseId)
     feed({ type: 'dropped', now, from: BOSS, leases: dropped })
-    expect(state.total).toEqual({ live: 0, busy: 0, held: 0, bytes: 0 })
+    expect(state.total).toEqual({ live: 0, held: 0, bytes: 0 })
     expect(state.usage.size).toBe(0)
   })
 
@@ -152,7 +155,7 @@ describe('the worker state machine', () => {
     assign(['1'])
     expect(assign(['1']).accepted).toEqual(['1'])
     expect(state.leases.size).toBe(1)
-    expect(state.queued.length + state.total.busy).toBe(1)
+    expect(state.live.size).toBe(1)
     expect(assign(['1'], { campaign: 'other' as CampaignId }).refused).toEqual([
       { lease: '1', code: 'compute/lease' },
     ])
@@ -173,7 +176,7 @@ describe('the worker state machine', () => {
     expect(state.leases.size).toBe(2)
     feed({ type: 'dropped', now, from: BOSS, leases: ['1' as LeaseId] })
     expect([...state.leases.keys()]).toEqual(['2'])
-    expect(state.total.busy).toBe(1)
+    expect(countActive()).toBe(1)
     compute('2')
     const receipt = digestOf(utf8('receipt'))
     feed({ type: 'shown', now, leases: ['2' as LeaseId], document: receipt })
@@ -260,11 +263,11 @@ describe('the worker state machine', () => {
   it('CMP-4 never runs more tasks than it has slots', () => {
     state = initialWorkerState({ ...CONFIG, slots: 2, queue: 10, held: 100 })
     assign(['1', '2', '3', '4'])
-    expect(state.total.busy).toBe(2)
+    expect(countActive()).toBe(2)
     compute('1')
-    expect(state.total.busy).toBe(2)
+    expect(countActive()).toBe(2)
     for (const id of ['2', '3', '4']) compute(id)
-    expect(state.total.busy).toBe(0)
+    expect(countActive()).toBe(0)
   })
 
   it('CMP-4 lists uncommitted leases before committed ones in a heartbeat', () => {

@@ -23,7 +23,10 @@ import { PORTS } from './ports.ts'
 
 /** A tab is closed without warning, and loses the work since its last checkpoint. */
 const CHECKPOINT_PERIOD = 20 * SECOND
-/** One running and one waiting task, so that a closed tab holds up little. */
+/**
+ * One running and one waiting task, so that a closed tab holds up little. With more, the worker would offer a work buffer, and
+ * requesters would await a closed tab for days.
+ */
 const LEASES_PER_SLOT = 2
 
 export interface TabNodeInit extends Required<Pick<WorkerComponents, 'executor' | 'admitDownload'>> {
