@@ -2,7 +2,7 @@ import { subscribe } from 'node:diagnostics_channel'
 import { grantForTest } from '@askee/consent/testing'
 import { digestOf } from '@askee/core'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { Cluster, createCampaignSpec } from '../../packages/compute/test/support/cluster.ts'
+import { Cluster, createCampaignSpec, expectFinished } from '../../packages/compute/test/support/cluster.ts'
 import {
   createCheatingTask,
   createFunctionExecutor,
@@ -68,7 +68,7 @@ describe.skipIf(missing !== null)('traces of in-process nodes conform to the spe
     leaver!.registry.revoke(leaver!.consent, 'a test')
     await cluster.eventually(() => seen().has('departed')).toBe(true)
     open.resolve()
-    await requester.wait(id)
+    await expectFinished(requester, id)
     await requester.cancel(await requester.submit(spec), 'a test')
 
     const traces = [...recorders.values()].flatMap((recorder) =>
@@ -90,8 +90,8 @@ describe.skipIf(missing !== null)('traces of in-process nodes conform to the spe
     const executor = recorder.wrap(createFunctionExecutor(honestTask))
     const { registry, consent } = await cluster.volunteer(honestTask, { executor })
     recorder.follow(registry)
-    const run = async (): Promise<unknown> =>
-      requester.wait(await requester.submit(createCampaignSpec(3, { f: 0, deadline: HOUR })))
+    const run = async (): Promise<void> =>
+      expectFinished(requester, await requester.submit(createCampaignSpec(3, { f: 0, deadline: HOUR })))
     await run()
     registry.suspend(consent, 'a test')
     const waiting = run()

@@ -13,7 +13,7 @@ import { overrideMethods } from '@askee/core/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { Accusation } from '../../requester/src/api.ts'
 import { encodeProof, MAX_PROOF_BYTES } from '../../trust/src/proofs/proof.ts'
-import { Cluster, createCampaignSpec, type Volunteer } from './support/cluster.ts'
+import { Cluster, createCampaignSpec, expectFinished, type Volunteer } from './support/cluster.ts'
 import { EMPTY_MODULE } from './support/function-executor.ts'
 import { signTestManifest } from './support/manifest.ts'
 
@@ -53,7 +53,7 @@ describe('a proof of a broken commitment', () => {
       if (event.type === 'accused') accused.push(event.accusation)
     })
     const campaign = await requester.submit(createCampaignSpec(10))
-    await requester.wait(campaign)
+    await expectFinished(requester, campaign)
     const [accusation] = accused as [Accusation]
     expect(accusation).toMatchObject({ node: liar.id, offence: 'broken-commitment' })
     const [commitment, receipts] = accusation.evidence as [Uint8Array, Uint8Array]

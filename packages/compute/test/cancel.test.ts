@@ -9,7 +9,7 @@ import {
   FAULTY_BEHAVIORS,
 } from '../../requester/test/support/chaos.ts'
 import { CoordinatorDriver, type Lease } from '../../requester/test/support/coordinator-driver.ts'
-import { Cluster, createCampaignSpec } from './support/cluster.ts'
+import { Cluster, createCampaignSpec, expectFinished } from './support/cluster.ts'
 import { honestTask, neverEndingTask } from './support/function-executor.ts'
 
 const WHY = 'a wrong input'
@@ -238,7 +238,7 @@ describe('campaign cancellation over the mesh', () => {
     const requester = await cluster.requester()
     await cluster.volunteer(honestTask)
     const id = await requester.submit(createCampaignSpec(1, { f: 0 }))
-    await requester.wait(id)
+    await expectFinished(requester, id)
     await expect(requester.cancel(id, WHY)).rejects.toMatchObject({ code: 'compute/over' })
     expect(requester.report(id).state).toBe('finished')
     await expect(requester.cancel('00000000' as never, WHY)).rejects.toMatchObject({

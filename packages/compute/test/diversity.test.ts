@@ -2,7 +2,7 @@ import { verifyManifest } from '@askee/compute-protocol/manifest'
 import { CAMPAIGN_TOPIC } from '@askee/compute-protocol/topic'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { EngineName } from '../../requester/src/api.ts'
-import { Cluster, createCampaignSpec } from './support/cluster.ts'
+import { Cluster, createCampaignSpec, expectFinished } from './support/cluster.ts'
 import { createCheatingTask, honestTask, type TaskFunction } from './support/function-executor.ts'
 
 let cluster: Cluster
@@ -40,9 +40,9 @@ describe('a campaign that asks for engine diversity', () => {
     }
     await volunteers(2, 'wasmtime', noting)
     await volunteers(1, 'v8', noting)
-    await requester.wait(await requester.submit(createCampaignSpec(2, DIVERSE)))
+    await expectFinished(requester, await requester.submit(createCampaignSpec(2, DIVERSE)))
     expect([...asked]).toEqual(['described'])
-    await requester.wait(await requester.submit(createCampaignSpec(2)))
+    await expectFinished(requester, await requester.submit(createCampaignSpec(2)))
     expect([...asked]).toEqual(['described', undefined])
   })
 

@@ -24,7 +24,7 @@ import {
 } from '../../requester/src/coordinator/liveness.ts'
 import { CoordinatorPacer } from '../../requester/src/coordinator/pacing.ts'
 import { CoordinatorDriver } from '../../requester/test/support/coordinator-driver.ts'
-import { Cluster, createCampaignSpec } from './support/cluster.ts'
+import { Cluster, createCampaignSpec, expectFinished } from './support/cluster.ts'
 import { honestTask, type TaskFunction } from './support/function-executor.ts'
 
 const MINUTE = 60_000
@@ -174,7 +174,7 @@ describe('offers', () => {
     const requester = await cluster.requester(':memory:', RARE_ANNOUNCEMENTS)
     const id = await requester.submit(createCampaignSpec(1, { f: 0 }))
     const { worker } = await cluster.volunteer(honestTask, { asksForCampaigns: true })
-    await requester.wait(id)
+    await expectFinished(requester, id)
     worker.admit('nothing')
     const next = await requester.submit(createCampaignSpec(2, { f: 0 }))
     await cluster.eventually(() => requester.report(next).volunteers.paused).toBe(1)

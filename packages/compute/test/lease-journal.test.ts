@@ -2,7 +2,7 @@ import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import { AskeeError, digestOf, type Mesh } from '@askee/core'
 import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { Cluster, createCampaignSpec } from './support/cluster.ts'
+import { Cluster, createCampaignSpec, expectFinished } from './support/cluster.ts'
 import { honestTask, type TaskFunction } from './support/function-executor.ts'
 
 let cluster: Cluster
@@ -174,7 +174,7 @@ it('CMP-13 a result is kept when its commitment meets a stale session', async ()
     })
   const requester = await cluster.requester()
   const { worker } = await cluster.volunteer(honestTask, { wrapMesh })
-  await requester.wait(await requester.submit(createCampaignSpec(1, { f: 0 })))
+  await expectFinished(requester, await requester.submit(createCampaignSpec(1, { f: 0 })))
   expect(worker.status().completed).toBe(1)
 })
 

@@ -1,6 +1,6 @@
 import { verifySettlement } from '@askee/compute-protocol/documents'
 import { afterEach, beforeEach, expect, it } from 'vitest'
-import { Cluster, createCampaignSpec } from './support/cluster.ts'
+import { Cluster, createCampaignSpec, expectFinished } from './support/cluster.ts'
 import { honestTask } from './support/function-executor.ts'
 
 let cluster: Cluster
@@ -15,9 +15,9 @@ it("CMP-6 a worker's credit and signed settlements survive a restart", async () 
   const { worker } = await cluster.volunteer(honestTask, { init: { journal } })
   await cluster.volunteers(2)
   const requesterId = cluster.requesterIdentity.id
-  await requester.wait(await requester.submit(createCampaignSpec(5)))
+  await expectFinished(requester, await requester.submit(createCampaignSpec(5)))
   await cluster.eventually(() => worker.status().credit.get(requesterId)).toBe(20n)
-  await requester.wait(await requester.submit(createCampaignSpec(5)))
+  await expectFinished(requester, await requester.submit(createCampaignSpec(5)))
   await cluster.eventually(() => worker.status().credit.get(requesterId)).toBe(40n)
   await worker.stop()
   const ledger = cluster.openLedger(journal)
@@ -35,7 +35,7 @@ it("DSH-1 a worker's CPU time per requester survives a restart", async () => {
   const { worker } = await cluster.volunteer(honestTask, { init: { journal } })
   await cluster.volunteers(2)
   const requesterId = cluster.requesterIdentity.id
-  await requester.wait(await requester.submit(createCampaignSpec(5)))
+  await expectFinished(requester, await requester.submit(createCampaignSpec(5)))
   // The function executor reports 3 ms per task.
   await cluster.eventually(() => worker.status().worked).toEqual(new Map([[requesterId, 15]]))
   await worker.stop()

@@ -7,7 +7,7 @@ import { overrideMethods } from '@askee/core/testing'
 import { createBlockStore } from '@askee/store'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { JOURNAL_MIGRATIONS } from '../../requester/src/migrations.ts'
-import { Cluster } from './support/cluster.ts'
+import { Cluster, expectFinished } from './support/cluster.ts'
 import { honestTask, type TaskFunction } from './support/function-executor.ts'
 import { createLargeOutputCampaign, LARGE_OUTPUT_BYTES } from './support/large-tasks.ts'
 
@@ -65,7 +65,7 @@ describe('large outputs', () => {
     const results = await files()
     const requester = await cluster.requester(journal, { results })
     await cluster.volunteers(3)
-    await requester.wait(await requester.submit(createLargeOutputCampaign(1)))
+    await expectFinished(requester, await requester.submit(createLargeOutputCampaign(1)))
     const own: TaskFunction = async (request) => ({
       ...(await honestTask(request)),
       output: new Uint8Array(LARGE_OUTPUT_BYTES).fill(99),
@@ -76,7 +76,7 @@ describe('large outputs', () => {
     requester.onEvent((event) => {
       if (event.type === 'accused') accused.push(event.accusation.offence)
     })
-    await requester.wait(await requester.submit({ ...createLargeOutputCampaign(6), f: 2 }))
+    await expectFinished(requester, await requester.submit({ ...createLargeOutputCampaign(6), f: 2 }))
     expect(accused).toContain('wrong-result')
     await cluster.eventually(() => Math.floor(results.size() / results.diskBytes(LARGE_OUTPUT_BYTES))).toBe(6)
   })

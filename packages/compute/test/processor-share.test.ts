@@ -9,7 +9,7 @@ import {
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { taskCpuPercent } from '../../worker/src/task-cpu-percent.ts'
-import { Cluster, createCampaignSpec, TEST_PERMISSIONS } from './support/cluster.ts'
+import { Cluster, createCampaignSpec, expectFinished, TEST_PERMISSIONS } from './support/cluster.ts'
 import { honestTask } from './support/function-executor.ts'
 import { onVirtualTime } from './support/real-executor.ts'
 
@@ -64,7 +64,7 @@ describe('the CPU limit of one task', () => {
     await cluster.volunteer(noting('wide'), { permissions: allowing(100) })
     const init = { slots: 4, processors: 2 }
     await cluster.volunteer(noting('crowded'), { permissions: allowing(50), init })
-    await requester.wait(await requester.submit(createCampaignSpec(3)))
+    await expectFinished(requester, await requester.submit(createCampaignSpec(3)))
     expect(given).toEqual({ narrow: new Set([12]), wide: new Set([100]), crowded: new Set([25]) })
     expect(memory).toEqual(new Set([TEST_PERMISSIONS.resources.ramMbMax * 1024 * 1024]))
   })

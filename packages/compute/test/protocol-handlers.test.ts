@@ -7,7 +7,13 @@ import { overrideMethods } from '@askee/core/testing'
 import { createIdentity, type Identity } from '@askee/keys'
 import type { ExecutionRequest, TaskResult } from '@askee/sandbox'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { Cluster, createCampaignSpec, TEST_PERMISSIONS, type Volunteer } from './support/cluster.ts'
+import {
+  Cluster,
+  createCampaignSpec,
+  expectFinished,
+  TEST_PERMISSIONS,
+  type Volunteer,
+} from './support/cluster.ts'
 import { EMPTY_MODULE, honestTask } from './support/function-executor.ts'
 import { signTestManifest } from './support/manifest.ts'
 import { expiringAfterChecks, getRefusalCode as refusal } from './support/refusals.ts'
@@ -106,7 +112,7 @@ describe('consent enforcement', () => {
     const requester = await cluster.requester()
     const { registry, consent } = await cluster.volunteer()
     const campaign = await requester.submit(createCampaignSpec(1, { f: 0 }))
-    await requester.wait(campaign)
+    await expectFinished(requester, campaign)
     const uses = registry.history.entries(consent).filter(({ act }) => act === 'used')
     expect(uses).toMatchObject([{ content: { campaign, purpose: 'tests', tasks: 1 } }])
   })
@@ -160,7 +166,7 @@ describe('consent enforcement', () => {
         }),
     })
     const lost = lossesOf(requester, revoked)
-    await requester.wait(await requester.submit(createCampaignSpec(10)))
+    await expectFinished(requester, await requester.submit(createCampaignSpec(10)))
     expect(lost).toContain('consent/expired')
     expect(fetched).toBe(0)
   })
@@ -204,7 +210,7 @@ describe('consent enforcement', () => {
       await cluster.eventually(() => revoked.worker.status().leases[0]?.state).toBe('committed')
       end()
       goOn.resolve()
-      await requester.wait(id)
+      await expectFinished(requester, id)
       // It offers again, because its consent appears to cover the campaign, and refuses again.
       expect(new Set(lost)).toEqual(new Set(['consent/expired']))
       expect(revoked.worker.status()).toMatchObject({ leases: [], failed: 0 })

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import type { Campaign } from '../../requester/src/campaign.ts'
 import { changedLoads, listActivities } from '../../requester/src/volunteer-activity.ts'
 import { CoordinatorDriver } from '../../requester/test/support/coordinator-driver.ts'
-import { Cluster, createCampaignSpec } from './support/cluster.ts'
+import { Cluster, createCampaignSpec, expectFinished } from './support/cluster.ts'
 import { honestTask, neverEndingTask } from './support/function-executor.ts'
 
 const TASKS = 30
@@ -50,7 +50,7 @@ it('CMP-14 takes back the buffered tasks of a held campaign, and computes each t
   await cluster.eventually(() => leasesOf(id)).toBe(1)
   await cluster.eventually(running).toHaveLength(1)
   proceed()
-  await requester.wait(await requester.submit(tagged(1, 3, -1)))
+  await expectFinished(requester, await requester.submit(tagged(1, 3, -1)))
   expect(started).toEqual([0, 0, 0, 0, 1, 1, 1])
   await requester.schedule(id, { held: false })
   expect(await requester.wait(id)).not.toHaveProperty('lost')
@@ -67,7 +67,7 @@ it.each([1, -1])('CMP-14 orders buffered tasks by a priority that was changed to
     mock.calls.filter(([, protocol]) => protocol === COMPUTE_PROTOCOL_IDS.bufferedHeartbeat)
   await cluster.eventually(() => heartbeats().length).toBeGreaterThan(1)
   proceed()
-  await Promise.all([requester.wait(id), requester.wait(other)])
+  await Promise.all([expectFinished(requester, id), expectFinished(requester, other)])
   expect(started.slice(4, 6)).toEqual(priority > 0 ? [1, 1] : [0, 0])
 })
 

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { Cluster, createCampaignSpec } from './support/cluster.ts'
+import { Cluster, createCampaignSpec, expectFinished } from './support/cluster.ts'
 import { createFunctionExecutor, EMPTY_MODULE, honestTask } from './support/function-executor.ts'
 
 let cluster: Cluster
@@ -15,9 +15,9 @@ it('CMP-12 a later campaign does not read its module again, and its audit can re
   await cluster.volunteer()
   const module = await cluster.blocks.put(EMPTY_MODULE)
   const request = { ...createCampaignSpec(1, { f: 0, assurance: 'audited' }), module }
-  await requester.wait(await requester.submit(request))
+  await expectFinished(requester, await requester.submit(request))
   const get = vi.spyOn(cluster.blocks, 'get')
-  await requester.wait(await requester.submit(request))
+  await expectFinished(requester, await requester.submit(request))
 
   expect(get).not.toHaveBeenCalledWith(module)
   const [first, second] = execute.mock.calls.map(([one]) => one)

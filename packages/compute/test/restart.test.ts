@@ -8,7 +8,7 @@ import { overrideMethods, VirtualTime } from '@askee/core/testing'
 import { createBlockStore } from '@askee/store'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import { JOURNAL_MIGRATIONS } from '../../requester/src/migrations.ts'
-import { Cluster, createCampaignSpec, type Volunteer } from './support/cluster.ts'
+import { Cluster, createCampaignSpec, expectFinished, type Volunteer } from './support/cluster.ts'
 import { createCheatingTask, EMPTY_MODULE } from './support/function-executor.ts'
 
 let cluster: Cluster
@@ -110,7 +110,7 @@ describe('a restarted requester', () => {
   it('CMP-10 uses only nodes that proved reliable in earlier campaigns when a minimum reputation is set', async () => {
     const requester = await cluster.requester('journal.db')
     const known = await cluster.volunteers(3)
-    await requester.wait(await requester.submit(createCampaignSpec(30)))
+    await expectFinished(requester, await requester.submit(createCampaignSpec(30)))
     const newcomers = await cluster.volunteers(3)
     const assigned = new Set<string>()
     requester.onEvent((event) => {

@@ -19,7 +19,13 @@ import { MAX_SHARED_BYTES } from '@askee/sandbox'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { storeImage } from '../../requester/src/shared-image.ts'
 import { buildSignedManifest } from '../../requester/src/submit.ts'
-import { Cluster, createCampaignSpec, describeModule, TEST_PERMISSIONS } from './support/cluster.ts'
+import {
+  Cluster,
+  createCampaignSpec,
+  describeModule,
+  expectFinished,
+  TEST_PERMISSIONS,
+} from './support/cluster.ts'
 import type { TaskFunction } from './support/function-executor.ts'
 
 const MIB = 1024 * 1024
@@ -211,7 +217,7 @@ describe('sending shared data', () => {
   it('CON-1 serves other volunteers only if they hold a valid ticket from the requester', async () => {
     const [requester, one] = [await cluster.requester(), await volunteer()]
     const campaign = await requester.submit(createCampaignSpec(1, { shared: await store(), f: 0 }))
-    await requester.wait(campaign)
+    await expectFinished(requester, campaign)
     const other = createIdentity(cluster.random)
     const mesh = await cluster.node(other)
     const valid = { campaign, node: other.id, expires: cluster.time.now() + 60_000 }
@@ -261,7 +267,10 @@ describe('cached shared data', () => {
 
   it('CON-5 is erased as soon as the consent is revoked', async () => {
     const [requester, one] = [await cluster.requester(), await volunteer()]
-    await requester.wait(await requester.submit(createCampaignSpec(1, { shared: await store(), f: 0 })))
+    await expectFinished(
+      requester,
+      await requester.submit(createCampaignSpec(1, { shared: await store(), f: 0 })),
+    )
     expect(one.blocks.size()).toBeGreaterThan(IMAGE.length)
     one.registry.revoke(one.consent, 'a test')
     await one.holdings.erase([one.consent], one.blocks)

@@ -16,6 +16,7 @@ import {
 import { grantForTest, testRegistry } from '@askee/consent/testing'
 import {
   type BlockStore,
+  type CampaignId,
   type Clock,
   digestOf,
   type Fuel,
@@ -37,6 +38,7 @@ import { createIdentity, type Identity } from '@askee/keys'
 import type { Prover } from '@askee/proofs'
 import type { Executor } from '@askee/sandbox'
 import { openDatabase } from '@askee/store'
+import { expect } from 'vitest'
 import { RunningTime } from '../../../core/test/running-time.ts'
 import type { CampaignSpec, EngineName, Requester } from '../../../requester/src/api.ts'
 import type { RequesterInit } from '../../../requester/src/init.ts'
@@ -283,6 +285,11 @@ export class Cluster {
     await this.stop()
     throw new Error(`the test was still running after ${this.#timeout} ms of virtual time`)
   }
+}
+
+/** Waits for a campaign, which must finish. On virtual time, a stuck campaign soon ends too, at its deadline. */
+export async function expectFinished(requester: Requester, id: CampaignId): Promise<void> {
+  expect((await requester.wait(id)).state).toBe('finished')
 }
 
 /** Describes a module without admitting it. */
