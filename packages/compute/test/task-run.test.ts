@@ -8,6 +8,7 @@ import { ModuleBuilder } from '@askee/wasm/testing'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { CpuThrottle } from '../../worker/src/cpu-throttle.ts'
 import { CpuTimeTracker } from '../../worker/src/cpu-time-tracker.ts'
+import { Run } from '../../worker/src/run.ts'
 import { SavedTaskStore } from '../../worker/src/saved-tasks.ts'
 import { superviseExecution } from '../../worker/src/supervision.ts'
 import { TaskRun } from '../../worker/src/task-run.ts'
@@ -64,11 +65,11 @@ describe('checkpoints that share chunks', () => {
 })
 
 describe('a task run', () => {
+  const createRun = () => new Run({ leases: { get: () => undefined } } as never, {} as never)
   const supervision = (time: VirtualTime) => ({
     clock: time,
     timers: time,
     lostWork: { add: () => {} },
-    onMemory: () => {},
     storage: { room: () => 0 },
     throttle: new CpuThrottle({ clock: time, timers: time }),
     cpuTimeTracker: new CpuTimeTracker({ timers: time, logger: silentLogger }),
@@ -106,8 +107,8 @@ describe('a task run', () => {
         withdraw: () => {},
       },
     }
-    const data = { saved: remote, abort: new AbortController(), suspension: null }
-    const task = { permit: { manifest: { resources: RESOURCES } }, lease: {}, data, memoryBytes: 65_536 }
+    const [data, run] = [{ saved: remote }, createRun()]
+    const task = { permit: { manifest: { resources: RESOURCES } }, run, data, memoryBytes: 65_536 }
     return { ended: new TaskRun(components as never, task as never).run(() => {}) }
   }
 
@@ -171,14 +172,14 @@ describe('a task run', () => {
     const usage = { cpuTime: 5000, peakMemoryBytes, spooledBytes: 0 }
     const { promise: asked, resolve: ask } = Promise.withResolvers<void>()
     const execution = { outcome, kill, usage: async () => ({ ...usage }), checkpoint: async () => ask() }
-    const data = { signed: {}, abort: new AbortController(), suspension: new AbortController() }
+    const run = createRun()
     const ended = superviseExecution(
       { ...supervision(time), logger } as never,
-      { lease: {}, data } as never,
+      { run, permit: {} } as never,
       execution as never,
       () => usage.spooledBytes,
     )
-    data.abort.abort()
+    run.suspend()
     return { time, usage, kill, warnings, asked, ended }
   }
 
