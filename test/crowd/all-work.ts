@@ -18,6 +18,7 @@ export async function expectAllToWork(
   await mesh.start('requester')
   const data = join(mesh.directory, 'requester')
   const link = await inviteCrowd(data)
+  const began = performance.now()
   const crowd = new Crowd({
     directory: join(mesh.directory, 'crowd'),
     count,
@@ -42,6 +43,11 @@ export async function expectAllToWork(
   // The campaign begins first, so that volunteers join it as they would from a poster.
   const campaign = runSweep(data, join(mesh.directory, 'results'), 2 * count)
   await waitForCondition('a task on every volunteer', async () => (await sample()).running === count, 1500)
+  const seconds = (performance.now() - began) / 1000
+  const cpuSeconds = (await crowd.sample()).cpuTime / 1000 / count
+  console.log(
+    `all ${count} work after ${seconds.toFixed(0)} s, with ${cpuSeconds.toFixed(2)} s of CPU time each`,
+  )
   crowd.finishTasks()
   expect(await campaign).toMatchObject({ code: 0, results: 2 * count })
   return { last: (await sample()).connections, peak }

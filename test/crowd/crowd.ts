@@ -19,6 +19,8 @@ export interface CrowdInit {
 export interface CrowdSample extends CpuTotals {
   /** The number of peers of each volunteer that has started. */
   readonly connections: readonly number[]
+  /** The real CPU time of the crowd's processes so far, in milliseconds. */
+  readonly cpuTime: number
 }
 
 const HOST = fileURLToPath(new URL('host.ts', import.meta.url))
@@ -50,7 +52,8 @@ export class Crowd {
   /** @throws if a process has ended */
   async sample(): Promise<CrowdSample> {
     const samples = await Promise.all(this.#hosts.map(askForSample))
-    const sum = (field: keyof CpuTotals): number => samples.reduce((total, one) => total + one[field], 0)
+    const sum = (field: keyof CpuTotals | 'cpuTime'): number =>
+      samples.reduce((total, one) => total + one[field], 0)
     const connections = samples.flatMap((one) => one.connections)
     if (connections.length === this.#hosted) this.#addHosts()
     return {
@@ -59,6 +62,7 @@ export class Crowd {
       started: sum('started'),
       killed: sum('killed'),
       busyTime: sum('busyTime'),
+      cpuTime: sum('cpuTime'),
       connections,
     }
   }

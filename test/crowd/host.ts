@@ -23,10 +23,10 @@ const MINIMAL_MESH = {
 } as const
 
 const init = JSON.parse(process.argv[2] as string) as CrowdInit
-// A light start mostly waits. A whole agent goes on to open dozens of short connections for the DHT.
+// A light start mostly waits. A whole agent keeps the thread busy.
 const pace =
   init.kind === 'whole'
-    ? { concurrentStarts: 1, sampleMs: 1000, maxUtilization: 0.8 }
+    ? { concurrentStarts: 1, sampleMs: 200, maxUtilization: 0.9 }
     : { concurrentStarts: 4, sampleMs: 50, maxUtilization: 0.9 }
 // A real requester does not share its core with its volunteers.
 setPriority(constants.priority.PRIORITY_BELOW_NORMAL)
@@ -74,7 +74,8 @@ process.on('disconnect', () => process.exit())
 process.on('message', (message) => {
   if (message === 'finish') return cpus.finishTasks()
   const connections = meshes.map((mesh) => mesh.peers().length)
-  const sample: CrowdSample = { ...cpus.totals(), connections }
+  const { user, system } = process.cpuUsage()
+  const sample: CrowdSample = { ...cpus.totals(), connections, cpuTime: (user + system) / 1000 }
   process.send?.(sample)
 })
 const start = init.kind === 'whole' ? startWholeAgent : startLight

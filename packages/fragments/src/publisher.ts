@@ -31,13 +31,15 @@ import { FRAGMENT_LOOKUP_PROTOCOL, FRAGMENT_STORAGE_PROTOCOL } from './protocol.
 import { searchForFragment } from './search.ts'
 
 export interface FragmentPublisherComponents {
-  readonly mesh: Pick<Mesh, 'self' | 'request' | 'closestPeers' | 'closestKnown' | 'onPeer'>
+  readonly mesh: Pick<Mesh, 'self' | 'request' | 'closestPeers' | 'closestKnown' | 'isConnected' | 'onPeer'>
   /** The identity that signs the fragments. Their DHT keys derive from its ID, so the owner can find them from any node. */
   readonly owner: Identity
   /** A 32-byte secret from which each field's encryption key is derived. */
   readonly secret: Uint8Array
   /** For each kind of fragment, a function that returns its content. Null pauses publishing until `changed` is called. */
   readonly fields: { readonly [Kind in FragmentKind]?: () => FragmentFields | null }
+  /** Whether to publish only to connected nodes for now, because looking for closer ones would add to a burst of joins. */
+  readonly isSettling?: () => boolean
   readonly clock: Clock
   readonly timers: Timers
   readonly random: Random
@@ -78,6 +80,8 @@ const LOOKUP_PERIOD: Milliseconds = 7_200_000
 const REPAIR_RATE = { burst: 12, perSecond: 1 / 1200 }
 /** How often a holder's disconnection causes a republication. Usually only an idle connection was closed. */
 const REPLACEMENT_RATE = { burst: 3, perSecond: 1 / 7200 }
+/** How soon a fragment is published again if the lookup of its holders was postponed. */
+const POSTPONED_LOOKUP_RETRY: Milliseconds = 300_000
 /** Delay before retrying when a fragment's content cannot be read. */
 const READ_RETRY: Milliseconds = 1_500_000
 /** Initial retry delay for a fragment with too few holders. It doubles on each retry. */
@@ -115,7 +119,7 @@ const UNPUBLISHED = {
 } as const
 
 export function createFragmentPublisher(components: FragmentPublisherComponents): FragmentPublisher {
-  const { mesh, owner, secret, clock, timers, random, logger } = components
+  const { mesh, owner, secret, clock, timers, random, logger, isSettling = () => false } = components
   const publications = FRAGMENT_KIND_NAMES.flatMap((kind): Publication[] => {
     const fields = components.fields[kind]
     return fields === undefined ? [] : [{ kind, fields, ...UNPUBLISHED }]
@@ -161,7 +165,7 @@ export function createFragmentPublisher(components: FragmentPublisherComponents)
     })
     const needsHolders = publication.holders.length < copies
     const isAgain = (publication.placing as Publication['placing']) === 'again'
-    const refresh = lifetime / 2
+    const refresh = Math.min(lifetime / 2, isSettling() ? POSTPONED_LOOKUP_RETRY : lifetime)
     const delay = needsHolders ? Math.min(publication.retry, refresh) : refresh
     publication.placing = 'no'
     schedule(publication, isAgain ? DEBOUNCE : delay)
@@ -176,15 +180,20 @@ export function createFragmentPublisher(components: FragmentPublisherComponents)
     const at = Math.max(clock.now(), (publication.at ?? -1) + 1)
     const fields = mapValues(content, (value, name) => cipherOf(name).seal(`${kind}/${at}`, encode(value)))
     const fragment = signFragment(owner, { node: mesh.self, kind, at, fields })
-    const likely = publication.holders.length > 0 ? publication.holders : mesh.closestKnown(address, copies)
+    const isPostponed = isSettling()
+    const isUsable = (node: NodeId): boolean => !isPostponed || mesh.isConnected(node)
+    const closestKnown = (count: number): NodeId[] => mesh.closestKnown(address, count).filter(isUsable)
+    const likely =
+      publication.holders.length > 0 ? publication.holders.filter(isUsable) : closestKnown(copies)
     const asked = new Set(likely)
     let holders = await offer(fragment, likely, copies)
     try {
       for (const count of [copies, CANDIDATES]) {
         const isLookupFresh = clock.monotonic() - publication.lookedUp < LOOKUP_PERIOD
-        if (isLookupFresh && holders.length >= copies) break
-        const near = mayLookUp() ? await mesh.closestPeers(address, count) : mesh.closestKnown(address, count)
-        publication.lookedUp = clock.monotonic()
+        if ((isLookupFresh || isPostponed) && holders.length >= copies) break
+        const isLookup = !isPostponed && mayLookUp()
+        const near = isLookup ? await mesh.closestPeers(address, count) : closestKnown(count)
+        if (!isPostponed) publication.lookedUp = clock.monotonic()
         const others = near.filter((node) => !asked.has(node))
         for (const node of others) asked.add(node)
         const close = holders.filter((node) => near.includes(node))

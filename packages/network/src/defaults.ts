@@ -40,6 +40,8 @@ export const INBOUND_RATE_PER_ADDRESS = { burst: 200, perSecond: 10 }
 export const INBOUND_RATE_PER_RELAY = { burst: 1000, perSecond: 100 }
 /** The node keeps dialling while it has fewer peers than this: gossipsub's mesh degree (D = 6) plus two spares. */
 export const MIN_CONNECTED_PEERS = 8
+/** The same while the node settles in a large network. Those who join after it usually supply the rest. */
+export const MIN_PEERS_WHILE_SETTLING = 5
 /** Idle connections to spare peers, which are needed only for gossip, are closed while a node has more than this many. */
 export const TARGET_SPARE_PEERS = 10
 /** With more spare peers than this, a node is crowded: it closes even those connections that were in use a moment ago. */
@@ -111,6 +113,8 @@ export const DIAL_TIMEOUT_MS = 10 * SECOND
 export const SLEEP_DETECTION_THRESHOLD_MS = 20 * SECOND
 /** After the machine wakes from sleep, a connection that does not answer a ping within this time is considered dead. */
 export const WAKE_PING_TIMEOUT_MS = 5 * SECOND
+/** Additional time for each connection, because the responses queue behind the messages that arrived meanwhile. */
+export const WAKE_PING_TIMEOUT_PER_CONNECTION_MS = 10
 /** Ping interval per connection, short enough to detect a dead connection and reconnect within a minute. */
 export const CONNECTION_PING_INTERVAL_MS = 20 * SECOND
 /** Interval of yamux's keep-alive pings. It is long because only the first is needed; `monitorConnections` sends the rest. */
@@ -135,6 +139,10 @@ export const MAX_DHT_DIALS = 8
 export const DHT_CONNECTION_HOLD_MS = SECOND
 /** Number of closest nodes to which a new node introduces itself, so that lookups of nearby keys find it. */
 export const DHT_NEIGHBORS = 4
+/** A node that joins a large network postpones routine DHT lookups by one to three times this long. */
+export const MIN_SETTLING_TIME_MS = 5 * MINUTE
+/** How long a node that has not asked for more peers assumes a large network after its first connection. */
+export const SIZE_UNKNOWN_TIME_MS = 15 * SECOND
 /** Maximum records stored for other nodes: 4,096 of up to 8 KiB take 32 MiB. */
 export const MAX_STORED_RECORDS = 4096
 /** Maximum records stored per owner, many times what an honest node publishes. */

@@ -31,9 +31,13 @@ interface DhtNetwork {
  * Truncates each DHT response to one Kademlia bucket of peers, with a few addresses each. Otherwise kad-dht would query and store
  * every peer in a response, even megabytes of fake ones. The function patches kad-dht's internals. If the patch no longer fits,
  * start-up fails, so that the node never runs unprotected.
+ * @param isConnected whether a listed peer is connected. Such a peer reports its own addresses, so they are not stored again
  * @throws AskeeError `mesh/internal` if kad-dht's internals have changed
  */
-export function limitAdvertisedPeers(dht: KadDHT): void {
+export function limitAdvertisedPeers(
+  dht: KadDHT,
+  isConnected: (peer: PeerId) => boolean = () => false,
+): void {
   const network = networkOf(dht)
   const read = network._writeReadMessage?.bind(network)
   const dispatch = network.safeDispatchEvent?.bind(network)
@@ -51,6 +55,7 @@ export function limitAdvertisedPeers(dht: KadDHT): void {
     if (emitted === 0) queueMicrotask(() => (emitted = 0))
     if (++emitted > DHT_REPLICATION_FACTOR) return false
     const peer = init.detail as PeerInfo
+    if (isConnected(peer.id)) return false
     return dispatch(type, {
       detail: { ...peer, multiaddrs: peer.multiaddrs.slice(0, MAX_ADDRESSES_PER_PEER) },
     })

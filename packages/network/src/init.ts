@@ -122,6 +122,8 @@ export interface Libp2pMesh extends Mesh {
   isBlocked(peer: NodeId): boolean
   /** Bytes sent and received over WebRTC since the start. Node's socket counters do not include them. */
   directBytes(): number
+  /** Whether the node has just joined a large network. DHT lookups that are not urgent should wait until it has settled. */
+  isSettling?(): boolean
   /** Reselects relays immediately. Call it when `chooseRelays` would return a different result. */
   reroute(): void
   /** Returns the number of connected peers, their limit, and how many were turned away. */

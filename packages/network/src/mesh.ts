@@ -77,6 +77,7 @@ export function createLibp2pMesh(components: Libp2pMeshComponents, init: Libp2pM
     directBytes: () => running?.traffic.bytes() ?? 0,
     connectionStats: () => running?.connectionStats() ?? idleConnectionStats(limit),
     relayStats: () => running?.relayStats(),
+    isSettling: () => running?.settling.isRunning ?? true,
     reroute: () => running?.reroute(),
     exchanged: () => running?.requests.exchanged ?? { messages: 0, bytes: 0 },
     scoreOf: (peer) => gossip.score(peer),

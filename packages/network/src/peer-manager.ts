@@ -9,12 +9,14 @@ import {
   INITIAL_REDIAL_BACKOFF_MS,
   MAX_REDIAL_BACKOFF_MS,
   MAX_STORED_PEERS,
+  MIN_PEERS_WHILE_SETTLING,
   REDIALS_PER_ROUND,
   RELEASED_PEER_BACKOFF_MS,
   SHORT_OUTAGE_BACKOFF_MS,
   SHORT_OUTAGE_FAILURES,
   SLEEP_DETECTION_THRESHOLD_MS,
   WAKE_PING_TIMEOUT_MS,
+  WAKE_PING_TIMEOUT_PER_CONNECTION_MS,
 } from './defaults.ts'
 import type { MeshParts } from './parts.ts'
 import { type PeerEvictionTracker, peerDatastoreKey, peerIdFromDatastoreKey } from './peer-eviction.ts'
@@ -31,9 +33,12 @@ export interface PeerManagerComponents
   extends MeshParts<'libp2p' | 'clock' | 'timers' | 'random' | 'logger'> {
   readonly known: PeerEvictionTracker
   readonly firstPeers: BootstrapPeerTracker
-  readonly ping: (peer: PeerId, signal: AbortSignal) => Promise<unknown>
+  /** Pings a connection, and aborts it if it does not respond. */
+  readonly ping: (connection: Connection, timeout: Milliseconds) => Promise<unknown>
   /** Asks a connected peer for more peers. */
   readonly discoverPeers: () => Promise<void>
+  /** Whether the node has just joined a large network. */
+  readonly isSettling?: () => boolean
   /** Called when a peer has been pinned. */
   readonly onPinned?: () => void
 }
@@ -139,21 +144,18 @@ export class PeerManager {
       })
   }
 
-  /** Pings every peer and aborts the connections of those that do not respond. */
+  /** Aborts the connections that do not respond to a ping. */
   async #dropDead(): Promise<void> {
-    const { libp2p, timers, ping } = this.#components
-    await Promise.all(
-      libp2p.getPeers().map((peer) =>
-        withDeadline(timers, WAKE_PING_TIMEOUT_MS, undefined, (signal) => ping(peer, signal)).catch(() => {
-          for (const dead of libp2p.getConnections(peer)) dead.abort(new Error('no answer after waking'))
-        }),
-      ),
-    )
+    const { libp2p, ping } = this.#components
+    const connections = libp2p.getConnections()
+    // An overloaded requester looks as if it had slept. Dropping its crowd would make all of it reconnect.
+    const timeout = WAKE_PING_TIMEOUT_MS + connections.length * WAKE_PING_TIMEOUT_PER_CONNECTION_MS
+    await Promise.all(connections.map((connection) => ping(connection, timeout)))
     this.#begin()
   }
 
   async #redial(): Promise<void> {
-    const { libp2p, known, clock } = this.#components
+    const { libp2p, known, clock, isSettling } = this.#components
     if (this.#backoffs.size > 2 * MAX_STORED_PEERS) this.#backoffs.clear()
     const connections = libp2p.getConnections()
     // `getPeers` would decode every peer id again.
@@ -172,7 +174,11 @@ export class PeerManager {
       return !connected.has(name) && !named.has(name) && due(name)
     }
     const lost = known.disconnected('kept').map(peerIdFromDatastoreKey).filter(wanted)
-    const missing = Math.max(0, this.#init.minimumPeers - connected.size - lost.length)
+    const minimum = Math.min(
+      this.#init.minimumPeers,
+      isSettling?.() ? MIN_PEERS_WHILE_SETTLING : Number.POSITIVE_INFINITY,
+    )
+    const missing = Math.max(0, minimum - connected.size - lost.length)
     const more = missing === 0 ? [] : await this.#findSparePeers(connections, wanted, missing)
     if (missing === 0) this.#discoveryBackoff.failures = 0
     else if (more.length < missing && connected.size > 0) await this.#askForPeers()

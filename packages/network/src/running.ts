@@ -59,6 +59,7 @@ import { createRecordService, storeRecord } from './records/records.ts'
 import { RequestService } from './requests/requests.ts'
 import type { RequestDispatcher } from './requests/serving.ts'
 import { removeStaleFiles } from './sealed-file.ts'
+import { SettlingPeriod } from './settling.ts'
 
 export type PeerEvent = [peer: NodeId, state: 'connected' | 'disconnected']
 
@@ -82,6 +83,7 @@ export interface RunningMesh
   readonly traffic: WebRTCTrafficCounter
   readonly listenFailures: readonly ListenFailure[]
   readonly firstPeers: BootstrapPeerTracker
+  readonly settling: SettlingPeriod
   reroute(): void
   connectionStats(): ConnectionStats
   relayStats(): RelayStats | undefined
@@ -164,7 +166,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     const lookup = createPeerLookup(dht, parts)
     limitDhtConnections(dht, peers, parts)
     rateLimitDhtMessages(dht, offences, clock)
-    limitAdvertisedPeers(dht)
+    limitAdvertisedPeers(dht, (peer) => peers.get(peer.toString() as NodeId) !== undefined)
     const maintenance = new RecordMaintenance({
       ...parts,
       datastore,
@@ -186,13 +188,16 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       request: (to, body, options, protocol) =>
         requests.request(to, protocol, body, { ...options, repeatable: true }),
     })
+    const settling = new SettlingPeriod({ ...parts, known })
+    const discoverPeers = createPeerDiscovery(dht, lookup, parts)
     const peerManager = new PeerManager(
       {
         ...parts,
         known,
         firstPeers,
-        ping: (peer, limit) => node.services.ping.ping(peer, { signal: limit }),
-        discoverPeers: createPeerDiscovery(dht, lookup, parts),
+        ping: (connection, timeout) => probeConnection(connection, parts, timeout),
+        discoverPeers: () => discoverPeers().then(() => settling.askedForPeers()),
+        isSettling: () => settling.isRunning,
         onPinned: () => save.soon(),
       },
       { bootstrap, minimumPeers, period },
@@ -286,6 +291,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       traffic,
       listenFailures,
       firstPeers,
+      settling,
       reroute() {
         if (!usesRelays(init)) return
         void refreshRelays()

@@ -245,6 +245,8 @@ export function createRevocationExchange(
       abort = new AbortController()
       // A consent that is granted after the start cannot come from a backup.
       const names = ownRecordNames()
+      // A node without consents has no work to stop, and is most likely new. Its lookup would add to a burst of joins.
+      const delays = OWN_LOOKUP_DELAYS_MS.slice(names.length === 0 ? -1 : 0)
       cleanup.push(
         mesh.subscribe(REVOCATION_TOPIC, ({ body }) => receiveGossip(body)),
         mesh.handle(REVOCATION_PROTOCOL, REVOCATION_PROTOCOL_LIMITS, async ({ body }) =>
@@ -256,7 +258,7 @@ export function createRevocationExchange(
         ),
         registry.onRevoked(publishLater),
         mesh.onPeer(onPeer),
-        ...OWN_LOOKUP_DELAYS_MS.map((delay) => timers.after(delay, () => void lookUpOwn(names))),
+        ...delays.map((delay) => timers.after(delay, () => void lookUpOwn(names))),
       )
       for (const revocation of registry.revocations()) publish(revocation)
     },

@@ -37,12 +37,15 @@ export function receiveFrames(
     if (unfinished === undefined) return
     const { frame, bytes } = unfinished
     const limit = FRAME_TIMEOUT_MS + (bytes / MIN_LINK_BYTES_PER_SECOND) * 1000
-    const cancel = timers.after(limit, () =>
+    const expire = (): void =>
       fail(
         malformedFrameError(`a frame of ${bytes} bytes was still incomplete after ${Math.round(limit)} ms`),
-      ),
-    )
-    watched = { frame, bytes, cancel }
+      )
+    // Two steps, because after a stall of this process timers run before the rest of the frame is read.
+    let cancel = timers.after(limit - FRAME_TIMEOUT_MS / 2, () => {
+      cancel = timers.after(FRAME_TIMEOUT_MS / 2, expire)
+    })
+    watched = { frame, bytes, cancel: () => cancel() }
   }
   stream.addEventListener('message', ({ data }) => {
     try {

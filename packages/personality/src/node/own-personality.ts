@@ -33,9 +33,14 @@ import {
 } from '../relationship-fragment.ts'
 import type { RelationshipStore } from '../relationships.ts'
 
+export interface PersonalityMesh extends Mesh {
+  /** Whether the node has just joined a large network, so that the announcement and the lookups of holders should wait. */
+  isSettling?(): boolean
+}
+
 export interface OwnPersonalityComponents
   extends Pick<NodeContext, 'clock' | 'timers' | 'random' | 'logger'> {
-  readonly mesh: Mesh
+  readonly mesh: PersonalityMesh
   readonly relationships: RelationshipStore
   /** Whether fragments may leave this machine. */
   readonly isActive: () => boolean
@@ -106,8 +111,10 @@ export function createOwnPersonality(
   const currentActivity = (): typeof recent =>
     recent !== null && clock.now() - recent.since <= RECENT_WINDOW ? recent : null
 
+  const isSettling = (): boolean => mesh.isSettling?.() ?? false
   const fragments = createFragmentPublisher({
     ...components,
+    isSettling,
     owner: identity,
     secret: deriveKey(seed, 'fragments'),
     fields: {
@@ -132,7 +139,7 @@ export function createOwnPersonality(
     refresh() {
       fragments.changed('core')
       fragments.changed('relationships')
-      if (mesh.peers().length > 0) void announcer.announce(genesis)
+      if (mesh.peers().length > 0 && !isSettling()) void announcer.announce(genesis)
     },
     acted(interaction) {
       // Discard stale activity that was never published, as after a sleep. It would otherwise block later activity.

@@ -8,7 +8,7 @@ import {
   type PersonalityView,
 } from '@askee/client'
 import type { ConsentRegistry } from '@askee/consent'
-import { AskeeError, errorText, type Mesh, type Milliseconds, type NodeId, type Startable } from '@askee/core'
+import { AskeeError, errorText, type Milliseconds, type NodeId, type Startable } from '@askee/core'
 import { type NodeContext, openStateFile } from '@askee/data-directory'
 import { createFragmentHolder, FRAGMENT_KINDS, MAX_STORED_FRAGMENT_BYTES } from '@askee/fragments'
 import {
@@ -30,7 +30,12 @@ import {
 } from '../relationship.ts'
 import { createRelationshipStore } from '../relationships.ts'
 import { PERSONALITY_MIGRATIONS } from '../schema.ts'
-import { createOwnPersonality, loadOrCreateGenesis, storeGenesis } from './own-personality.ts'
+import {
+  createOwnPersonality,
+  loadOrCreateGenesis,
+  type PersonalityMesh,
+  storeGenesis,
+} from './own-personality.ts'
 import { createPersonalityRecovery } from './recovery.ts'
 
 /** This agent's personality: its identity, its partners, and the fragments of it that other machines store. */
@@ -100,7 +105,7 @@ const MAX_LISTED = 1000
 export async function openPersonalityService(
   base: NodeContext,
   { audit, consents }: { readonly audit: AuditLog; readonly consents: ConsentRegistry },
-  mesh: Mesh,
+  mesh: PersonalityMesh,
 ): Promise<PersonalityService> {
   const { clock, timers, random, logger, secrets, paths, opened } = base
   const begun = clock.monotonic()
