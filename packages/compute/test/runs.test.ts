@@ -20,7 +20,7 @@ beforeEach(() => {
 afterEach(() => cluster.stop())
 
 /** An executor whose processes ignore requests for a checkpoint, and run until the test finishes or the worker kills them. */
-function createManualExecutor(bytesOf = (_input: number): number => 0) {
+function createManualExecutor(bytesOf = (_input: number): number => 0, cpuTime = 5000) {
   const processes: { input: number; state: 'running' | 'finished' | 'killed'; finish(): void }[] = []
   const executor: Executor = new SteppingExecutor(0)
   executor.execute = async ({ input: [input = 0] }) => {
@@ -40,7 +40,7 @@ function createManualExecutor(bytesOf = (_input: number): number => 0) {
         process.state = 'killed'
         resolve({ kind: 'killed', reason })
       },
-      usage: async () => ({ cpuTime: 5000, wallTime: 0, frozenTime: 0, peakMemoryBytes: bytesOf(input) }),
+      usage: async () => ({ cpuTime, wallTime: 0, frozenTime: 0, peakMemoryBytes: bytesOf(input) }),
     }
   }
   return { executor, processes, states: () => processes.map(({ state }) => state) }
@@ -86,7 +86,8 @@ describe('a task that is being suspended', () => {
 
 describe('a finished task whose last report is slow', () => {
   async function start() {
-    const manual = createManualExecutor()
+    // The result is too cheap to be stored on disk.
+    const manual = createManualExecutor(undefined, 900)
     const requester = await cluster.requester()
     const wrapMesh = (mesh: Mesh) =>
       overrideMethods(mesh, {
@@ -95,8 +96,10 @@ describe('a finished task whose last report is slow', () => {
           return mesh.request(peer, protocol, ...rest)
         },
       })
-    const { worker } = await cluster.volunteer(undefined, { executor: manual.executor, wrapMesh })
-    await requester.submit(campaign(2))
+    // The leases are too young to outlast a pause.
+    const init = { queueTimeout: 10 * MINUTE }
+    const { worker } = await cluster.volunteer(undefined, { executor: manual.executor, wrapMesh, init })
+    await requester.submit(campaign(2, { limits: 'ceilings' }))
     await cluster.eventually(() => statesOf(worker)).toEqual(['running', 'queued'])
     manual.processes[0]?.finish()
     await cluster.time.sleep(SECOND)
