@@ -61,14 +61,14 @@ if (program === undefined) throw new Error('clang with the target wasm32-wasi is
 const mesh = new AgentMeshFixture()
 const at = (...names: string[]): string => join(mesh.directory, ...names)
 
+/** The requester's first addresses. It listens on them again after each restart, because the volunteers dial them. */
+let bootstrap: readonly string[] = []
+
 async function startAgent(name: string): Promise<void> {
-  // The requester keeps its port, at which the volunteers look for it.
-  const addresses = agents.get(REQUESTER)?.addresses ?? []
-  const listen = addresses.slice(0, 1).flatMap((address) => ['--listen', address.replace(/\/p2p\/.*/, '')])
-  agents.set(
-    name,
-    await (name === REQUESTER ? mesh.start(name, [], listen) : mesh.start(name, addresses, ['--unattended'])),
-  )
+  const listen = bootstrap.flatMap((address) => ['--listen', address.replace(/\/p2p\/.*/, '')])
+  const started =
+    name === REQUESTER ? mesh.start(name, [], listen) : mesh.start(name, bootstrap, ['--unattended'])
+  agents.set(name, await started)
 }
 
 async function restart(name: string, how: 'kill' | 'stop'): Promise<void> {
@@ -130,6 +130,7 @@ try {
     ...writeInputs('long', 5 * size, program.native),
   ]
   await startAgent(REQUESTER)
+  bootstrap = agent(REQUESTER).addresses
   for (let i = 1; i <= Number(values.volunteers); i++) {
     await startAgent(`volunteer-${i}`)
     await grantTestConsent(agent(`volunteer-${i}`), agent(REQUESTER))
