@@ -1,4 +1,3 @@
-import { randomUUID } from 'node:crypto'
 import { basename, resolve } from 'node:path'
 import {
   type CampaignSubmission,
@@ -6,6 +5,7 @@ import {
   hasAgentFeature,
   type NodeStatusView,
 } from '@askee/client'
+import { systemRandom, toHex } from '@askee/core'
 import { HOUR, MIB } from '@askee/core/units'
 import type { ExecutionLimits, SharedImageReader } from '@askee/sandbox'
 import type { PreparedTask } from '@askee/wasi'
@@ -66,6 +66,10 @@ export interface CampaignDraft extends Omit<CampaignPlan, 'task'> {
   readonly task: Pick<PreparedTask, 'module'>
 }
 
+export function createIdempotencyKey(): string {
+  return toHex(systemRandom.bytes(16))
+}
+
 export interface SendOptions {
   /** The agent's status, if the caller has it. */
   readonly status?: NodeStatusView | undefined
@@ -85,7 +89,7 @@ export async function sendCampaign(
   plan: CampaignDraft,
   inputs: readonly TaskInput[],
   emit: Emit,
-  { status: known, idempotencyKey = randomUUID(), beforeSubmit }: SendOptions = {},
+  { status: known, idempotencyKey = createIdempotencyKey(), beforeSubmit }: SendOptions = {},
 ): Promise<string> {
   const status = known ?? (await client.status(undefined, 0))
   const hasQueue = hasAgentFeature(status, 'queue')

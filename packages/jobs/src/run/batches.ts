@@ -2,10 +2,9 @@
  * Submits each task of a run once. Before a batch is sent, its tasks are recorded as pending, with the batch's idempotency key.
  * A later run adopts the campaign that has this key, or sends the batch again with the same key.
  */
-import { randomUUID } from 'node:crypto'
 import type { CampaignSummaryView } from '@askee/client'
 import { MAX_INLINE_INPUT_BYTES, MAX_INLINE_TOTAL_BYTES } from '../campaign/inputs.ts'
-import { MAX_CAMPAIGN_TASKS } from '../campaign/send.ts'
+import { createIdempotencyKey, MAX_CAMPAIGN_TASKS } from '../campaign/send.ts'
 import type { PlannedTask } from '../planning/tasks.ts'
 import type { RunRecord, RunRecordEntry } from '../results/record.ts'
 
@@ -63,5 +62,5 @@ export function splitIntoBatches(tasks: readonly PlannedTask[]): Batch[] {
     }
     remainingBytes -= inline
   }
-  return batches.map((batch) => ({ idempotencyKey: randomUUID(), tasks: batch }))
+  return batches.map((batch) => ({ idempotencyKey: createIdempotencyKey(), tasks: batch }))
 }
