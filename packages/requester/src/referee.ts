@@ -8,7 +8,7 @@ import { instrumentInThread } from '@askee/wasm'
 import { type Campaign, openCampaignSharedData, readInput } from './campaign.ts'
 import type { PreparedModule } from './checking.ts'
 import type { RequesterContext } from './context.ts'
-import type { CoordinatorEffect } from './coordinator/events.ts'
+import type { CoordinatorEffect, EventOf } from './coordinator/events.ts'
 import type { EngineName, RefereeRun } from './coordinator/types.ts'
 
 /** Maximum number of tasks that the referee runs concurrently, across all campaigns. */
@@ -17,7 +17,7 @@ const RETRY_DELAY: Milliseconds = 1000
 /** How long the last module stays instrumented. An optimizer submits a campaign for each step, all with one module. */
 const KEEP_MODULE: Milliseconds = 600_000
 
-/** Computes disputed and audited tasks in the requester's own sandbox. */
+/** Computes disputed, audited and failing tasks in the requester's own sandbox. */
 export class Referee {
   readonly #ctx: RequesterContext
   readonly #executor: () => Promise<Executor>
@@ -66,9 +66,13 @@ export class Referee {
     const abort = new AbortController()
     this.#runs.set(campaign.signed.id, { task, abort })
     const signal = AbortSignal.any([campaign.abort.signal, abort.signal])
+    let fault: { failure?: string; cpuTime: Milliseconds } = { cpuTime: 0 }
     try {
       const execute = () => this.#execute(campaign, run, signal)
       const { outcome, cpuTime, engine } = await this.#semaphore.use(1, execute, signal)
+      const isLowered = (run.timeLimit ?? Number.POSITIVE_INFINITY) < campaign.state.config.wallTime
+      if (outcome.kind === 'fault' && !(isLowered && outcome.code === 'fault/wall-time'))
+        fault = { failure: outcome.code, cpuTime }
       if (outcome.kind !== 'completed')
         throw new Error(outcome.kind === 'fault' ? outcome.message : outcome.kind)
       const { output, trap, fuel } = outcome.result
@@ -87,17 +91,21 @@ export class Referee {
       const about = { campaign: campaign.signed.id, task, error: errorText(error) }
       // A run with a lowered time limit is expected to fail for a long task.
       logger[run.timeLimit === undefined ? 'warn' : 'debug'](about, 'this computer could not verify a task')
-      await this.#reportFailure(campaign, task, signal)
+      await this.#reportFailure(campaign, { task, ...fault }, signal)
     }
   }
 
   /** Reports a failed run, and retries until the report is journaled, because the campaign cannot end without it. */
-  async #reportFailure(campaign: Campaign, task: number, signal: AbortSignal): Promise<void> {
+  async #reportFailure(
+    campaign: Campaign,
+    run: Pick<EventOf<'refereed'>, 'task' | 'cpuTime' | 'failure'>,
+    signal: AbortSignal,
+  ): Promise<void> {
     const { loop, clock, timers } = this.#ctx
     while (!signal.aborted) {
       try {
         const now = clock.now()
-        return await loop.feed(campaign, { type: 'refereed', now, task, reference: null, cpuTime: 0 })
+        return await loop.feed(campaign, { type: 'refereed', now, reference: null, ...run })
       } catch {
         await timers.sleep(RETRY_DELAY, signal).catch(() => undefined)
       }

@@ -34,6 +34,13 @@ class Driver extends CoordinatorDriver {
     this.join(name, engine, 'c0', ['long-tasks'])
   }
 
+  rebalance(after: number): Lease[] {
+    this.sweep(after)
+    return this.feed({ type: 'assign', entropy: `${this.now}`, rebalances: true }).filter(
+      (effect) => effect.type === 'assign',
+    )
+  }
+
   advance({ lease, node }: Lease, cpuTime: number): readonly CoordinatorEffect[] {
     return this.feed({ type: 'advanced', lease, node, cpuTime, fuel: `${cpuTime}` })
   }
@@ -42,11 +49,13 @@ class Driver extends CoordinatorDriver {
     return this.feed({ type: 'lost', losses: [{ lease, node, reason }] })
   }
 
-  /** Advances time by up to `span`. The nodes that `fails` selects fail each lease at once. Returns the number of failures. */
+  /** Advances time by up to `span`. The nodes that `fails` selects fail each lease, at once or at its time limit. Returns the number of failures. */
   run(span: number, reason: string, fails: (node: string) => boolean = () => true): number {
     let attempts = 0
     for (let passed = 0; passed < span && this.task().outcome === null; passed += 5000) {
-      for (const lease of this.assign().filter(({ node }) => fails(node))) {
+      const leases = this.assign().filter(({ node }) => fails(node))
+      if (reason === 'fault/wall-time' && leases.length > 0) this.now += this.state.config.wallTime
+      for (const lease of leases) {
         attempts++
         this.lose(lease, reason)
       }
@@ -132,13 +141,10 @@ describe('a long task', () => {
     driver.advance(driver.assign()[0] as Lease, 50)
     driver.arrive('b')
     driver.arrive('c')
-    driver.sweep(4 * MINUTE)
-    expect(driver.assign()).toEqual([])
-    driver.sweep(1)
-    const backups = driver.assign()
+    expect(driver.rebalance(4 * MINUTE)).toEqual([])
+    const backups = driver.rebalance(1)
     expect(backups).toHaveLength(1)
-    driver.sweep(1)
-    expect(driver.assign()).toEqual([])
+    expect(driver.rebalance(1)).toEqual([])
     driver.advance(backups[0] as Lease, MINUTE)
     driver.vote(backups, () => 'x')
     expect(driver.task().outcome?.kind).toBe('accepted')
@@ -188,14 +194,14 @@ describe('a task that fails on volunteers', () => {
   it('CMP-4 is not tried on every node of a large pool', () => {
     const driver = new Driver(
       Array.from({ length: 50 }, (_, i) => `n${i}`),
-      { f: 0 },
+      { f: 0, wallTime: MINUTE },
     )
-    expect(driver.run(HOUR, 'fault/wall-time')).toBe(3)
+    expect(driver.run(HOUR, 'fault/wall-time')).toBe(14)
     expect(driver.task().outcome?.kind).toBe('undecidable')
   })
 
   it('CMP-4 is not abandoned after failing on one volunteer while a second volunteer is offline', () => {
-    const driver = new Driver(['hostile', 'honest'], { f: 0 })
+    const driver = new Driver(['hostile', 'honest'], { f: 0, wallTime: MINUTE })
     driver.feed({ type: 'departed', node: 'honest' as NodeId, reason: 'disconnected' })
     driver.run(2 * HOUR, 'fault/wall-time')
     driver.arrive('honest')
@@ -205,7 +211,7 @@ describe('a task that fails on volunteers', () => {
   })
 
   it('CMP-4 is not abandoned after failing on one volunteer while its replica on a second volunteer is frozen', () => {
-    const driver = new Driver(['honest'], { f: 0 })
+    const driver = new Driver(['honest'], { f: 0, wallTime: MINUTE })
     driver.lose(driver.assign()[0] as Lease, 'frozen')
     driver.arrive('hostile')
     expect(driver.run(HOUR, 'fault/wall-time')).toBe(1)

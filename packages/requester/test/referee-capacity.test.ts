@@ -143,9 +143,16 @@ describe('audits in a crowd', () => {
     const { state, now } = driver
     const available = Object.values(state.nodes)
     for (const node of available.slice(0, 30)) Object.assign(node, { window: 1, ...load })
-    const pool = { available, entropy: new SeededIdGenerator('seed'), isUnknown: () => false }
-    const drawn = drawAuditor({ state, now } as StepContext, driver.task() as OpenTask, pool)
-    expect(drawn).toEqual(isSaturated ? 'saturated' : expect.objectContaining({ inFlight: 0 }))
+    const pool = {
+      available,
+      entropy: new SeededIdGenerator('seed'),
+      isUnknown: () => false,
+      isLagging: () => false,
+    }
+    const drawn = drawAuditor({ state, now } as StepContext, driver.task() as OpenTask, pool, true)
+    expect(drawn).toEqual(
+      isSaturated ? 'saturated' : expect.objectContaining({ node: expect.objectContaining({ inFlight: 0 }) }),
+    )
   })
 
   it('CMP-5 give a higher bound when some of them found wrong results', () => {

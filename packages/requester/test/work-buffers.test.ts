@@ -77,15 +77,17 @@ describe("a volunteer's buffer", () => {
   it('CMP-13 holds 16 hours of work, unless the volunteer runs an older release', () => {
     const driver = new Driver('a', { count: 100 })
     driver.arrive('older', ['long-tasks'])
-    driver.start().finish(driver.held('a').slice(0, 2))
+    driver.start().now += HOUR
+    driver.finish(driver.held('a').slice(0, 2))
     driver.round()
     expect([driver.held('a').length, driver.held('older').length]).toEqual([17, 2])
   })
 
   it('CMP-13 holds only the tasks that can finish before the consent expires, and grows with a renewal', () => {
     const driver = new Driver('', { count: 100 })
-    driver.arrive('a', undefined, 10.5 * HOUR)
-    driver.start().finish(driver.held('a').slice(0, 2))
+    driver.arrive('a', undefined, 11.5 * HOUR)
+    driver.start().now += HOUR
+    driver.finish(driver.held('a').slice(0, 2))
     driver.round()
     expect(driver.held('a')).toHaveLength(10)
     driver.arrive('a')
@@ -183,12 +185,13 @@ describe('the end of a campaign', () => {
   it('CMP-14 backs up a replica that takes twice as long as other tasks did, from the agreed checkpoint', () => {
     const driver = new Driver('ab', { ...audited(0), f: 0, count: 2 }).start()
     const [slow] = driver.held('b') as [Lease]
+    driver.now += HOUR
     driver.advance(slow, HOUR)
     driver.finish(driver.held('a'))
     const checkpoint = { index: 'x' as never, fuel: '1', cpuTime: HOUR, bytes: 1 }
     driver.feed({ type: 'checkpoint-stored', task: slow.task, checkpoint })
-    expect(driver.round(HOUR)).toEqual([])
-    const backups = driver.round(HOUR)
+    expect(driver.round(HOUR - MINUTE)).toEqual([])
+    const backups = driver.round(2 * MINUTE)
     expect(driver.task(slow.task).checkpoints.resumers).toEqual(['a'])
     driver.finish(backups)
     expect([driver.state.phase, driver.state.nodes[slow.node]?.strikes]).toEqual(['finished', 0])
@@ -234,6 +237,7 @@ describe('the end of a campaign', () => {
     const last = (): Lease[] =>
       [...'abcd'].flatMap((name) => driver.held(name)).filter(({ task }) => task === 39)
     for (let round = 0; round < 100; round++) driver.finish(driver.round(1).filter(({ task }) => task !== 39))
+    Object.assign(driver.state, { turnarounds: [HOUR] })
     const liars = last()
     for (const lease of liars) driver.advance(lease, 10 * MINUTE)
     expect([liars.length, driver.round(10 * MINUTE).length]).toEqual([2, 1])

@@ -1,16 +1,19 @@
-import type { NodeId } from '@askee/core'
+import { getOrInsert, type NodeId } from '@askee/core'
 import { drawAuditor } from './auditors.ts'
 import type { StepContext } from './context.ts'
 import { excludedEngine, isEngineAllowed, meetsEnginePolicy } from './engines.ts'
 import { SeededIdGenerator } from './entropy.ts'
 import type { EventOf } from './events.ts'
+import { isFailingByDraws, isReportedFailing, recordEmptyDraw } from './failures.ts'
+import { isLagging } from './lateness.ts'
 import { issueLease } from './leases.ts'
-import { canTakeTaskNow, isNodeAvailable, someNodeCanTake } from './pool.ts'
+import { canTakeTaskNow, isNodeAvailable, type NodeFilter, someNodeCanTake } from './pool.ts'
+import { limitClaimedSlots } from './slots.ts'
 import type { CoordinatorState, LeaseRecord, NodeRecord } from './state.ts'
 import type { OpenTask, TaskRecord } from './task.ts'
 import type { EngineName } from './types.ts'
 import { updateCampaign, updateTask, updateTaskPart } from './updates.ts'
-import { countMissingReplicas, holdersOf } from './votes.ts'
+import { countMissingReplicas, holdersOf, leasesOf } from './votes.ts'
 
 /** Maximum candidate nodes considered per task. Sampling a larger pool keeps the cost of an assignment constant. */
 const SAMPLE_SIZE = 64
@@ -29,6 +32,8 @@ export interface Pool {
   withCapacity: NodeRecord[]
   /** Available nodes, with or without spare capacity. */
   readonly available: readonly NodeRecord[]
+  /** Available nodes that have a record (`NodeRecord.verified`). */
+  readonly withRecord: readonly NodeRecord[]
   /** How many leases the node may hold. */
   readonly capacityOf: (node: NodeRecord) => number
   /** How many more leases the round may assign. */
@@ -38,6 +43,7 @@ export interface Pool {
   readonly settled: boolean
   readonly entropy: SeededIdGenerator
   readonly isUnknown: (node: NodeRecord) => boolean
+  readonly isLagging: (node: NodeRecord) => boolean
   rules: PlacementRules
   readonly route: Assign['route']
   readonly stopped: Assign['stopped']
@@ -60,32 +66,55 @@ export interface PlacementRules {
 const NO_RULES: PlacementRules = { suspects: new Set(), mayStart: () => true, voterCost: () => 0 }
 
 /** Collects the nodes for a round. Returns null if nothing can be assigned. */
-export function createPool({ state, now, verification }: StepContext, event: Assign): Pool | null {
+export function createPool(ctx: StepContext, event: Assign): Pool | null {
+  const { state, now, verification } = ctx
   const { entropy: seed, familiar, stopped, route, reconnecting, buffers } = event
-  const capacityOf = ({ id, window }: NodeRecord): number => Math.max(window, buffers?.get(id) ?? 0)
   const entropy = new SeededIdGenerator(seed)
-  const withCapacity: { readonly node: NodeRecord; readonly tie: number }[] = []
-  const available: NodeRecord[] = []
-  for (const node of Object.values(state.nodes)) {
-    if (!isNodeAvailable(state, node, now) || stopped?.has(node.id) || reconnecting?.has(node.id)) continue
-    available.push(node)
-    if (node.inFlight < capacityOf(node)) withCapacity.push({ node, tie: entropy.word() })
-  }
+  const available = Object.values(state.nodes).filter(
+    (node) => isNodeAvailable(state, node, now) && !stopped?.has(node.id) && !reconnecting?.has(node.id),
+  )
+  const capacityOf = planCapacities(state, event, available, entropy)
+  const withCapacity = available
+    .filter((node) => node.inFlight < capacityOf(node))
+    .map((node) => ({ node, tie: entropy.word() }))
+  const lagging = new Map<NodeId, boolean>()
   // Only a referee's auditors get leases beyond their capacity.
   if (withCapacity.length === 0 && !verification.arbiter.runsTasks) return null
   withCapacity.sort((a, b) => a.tie - b.tie)
   return {
     withCapacity: withCapacity.map((entry) => entry.node),
     available,
+    withRecord: available.filter(({ verified }) => verified),
     capacityOf,
     leasesLeft: buffers ? MAX_BUFFERED_PER_ROUND : Number.POSITIVE_INFINITY,
     settled: now - state.poolChangedAt >= state.config.policy.poolSettle,
     entropy,
     isUnknown: ({ id }) => familiar !== undefined && !familiar.has(id),
+    isLagging: ({ id }) => getOrInsert(lagging, id, () => isLagging(ctx, id)),
     rules: NO_RULES,
     route,
     stopped,
   }
+}
+
+/**
+ * Returns how many leases each node may hold in this round. Only f nodes at a time, or one, get leases for slots that their
+ * records do not support. So such slots are used, but cannot start a task with a quorum of their own.
+ */
+function planCapacities(
+  { config }: CoordinatorState,
+  { buffers, trusted }: Assign,
+  available: readonly NodeRecord[],
+  entropy: SeededIdGenerator,
+): Pool['capacityOf'] {
+  const slotsOf = limitClaimedSlots(available, trusted)
+  const claimed = ({ id, window }: NodeRecord): number => Math.max(window, buffers?.get(id) ?? 0)
+  const unproven = available.filter((node) => slotsOf(node) < node.slots && node.inFlight < claimed(node))
+  for (let exempt = 0; exempt < Math.max(1, config.f) && unproven.length > 0; exempt++)
+    unproven.splice(entropy.word() % unproven.length, 1)
+  const limited = new Set(unproven)
+  return (node) =>
+    limited.has(node) ? Math.ceil((claimed(node) * slotsOf(node)) / node.slots) : claimed(node)
 }
 
 /** How a new task gets its first replicas. */
@@ -130,17 +159,29 @@ export function assignRetries(ctx: StepContext, pool: Pool): void {
     if (pool.leasesLeft <= 0 || (pool.isSaturated && pool.withCapacity.length === 0)) return
     const task = state.tasks[index] as OpenTask
     const missing = countMissingReplicas(state, task)
-    if (missing > 0 && ctx.now >= task.attempts.pausedUntil) {
-      if (isDrawnAtRandom(state, pool, task)) assignAuditors(ctx, pool, task, missing)
+    if (missing > 0 && ctx.now >= task.attempts.pausedUntil && !awaitsVerdict(state, task)) {
+      if (isChecked(ctx, task) || followsNewcomers(state, pool, task))
+        assignAuditors(ctx, pool, task, missing)
       else if (pool.withCapacity.length > 0) assignReplicas(ctx, pool, task, missing)
     }
     if (missing <= 0 || countMissingReplicas(state, task) <= 0) state.retry.delete(index)
   }
 }
 
-/** Whether the task's next replica goes to a random node: for an audit, or because only newcomers have answered. */
-function isDrawnAtRandom(state: CoordinatorState, pool: Pool, task: OpenTask): boolean {
-  if (task.needsAuditor) return true
+/** Whether more replicas of a failing task would be wasted. */
+function awaitsVerdict(state: CoordinatorState, task: OpenTask): boolean {
+  if (task.attempts.failures === null) return false
+  return state.referee.running?.task === task.index || isFailingByDraws(state, task)
+}
+
+/** Whether the task's next replica checks what other nodes reported: a result, or that the task fails. */
+function isChecked({ state, verification }: StepContext, task: OpenTask): boolean {
+  if (task.needsAuditor || isReportedFailing(state, task)) return true
+  return task.review.isSpotChecked && verification.arbiter.runsTasks
+}
+
+/** Whether the task's last replica was held back, and only newcomers have the others. */
+function followsNewcomers(state: CoordinatorState, pool: Pool, task: OpenTask): boolean {
   return (
     task.replication.kind === 'released' &&
     task.leases.length > 0 &&
@@ -150,10 +191,13 @@ function isDrawnAtRandom(state: CoordinatorState, pool: Pool, task: OpenTask): b
 
 function assignAuditors(ctx: StepContext, pool: Pool, task: OpenTask, count: number): void {
   for (let given = 0; given < count && !pool.isSaturated; given++) {
-    const node = drawAuditor(ctx, task, pool)
-    if (node === 'saturated') pool.isSaturated = true
-    if (typeof node !== 'object') return
-    lease(ctx, pool, task, node)
+    // One person may control all unknown nodes, but colluders who are always online are the first to be known.
+    const prefersKnown = !isChecked(ctx, task) || pool.entropy.word() % 2 === 0
+    const draw = drawAuditor(ctx, task, pool, prefersKnown)
+    if (draw === 'saturated') pool.isSaturated = true
+    if (typeof draw !== 'object') return
+    if (!draw.isFair && isChecked(ctx, task)) recordEmptyDraw(ctx, task)
+    lease(ctx, pool, task, draw.node, { isDrawn: true })
   }
 }
 
@@ -162,7 +206,14 @@ export function assignReplicas(ctx: StepContext, pool: Pool, task: OpenTask, cou
   const holders = holdersOf(ctx.state, task)
   const operators = new Set(holders.map(({ operator }) => operator))
   let hasUnknownNode = holders.some(pool.isUnknown)
-  const candidates = sample(ctx, pool, task, Math.max(SAMPLE_SIZE, 2 * count))
+  const stalled = leasesOf(ctx.state, task).filter(({ isReplaced, away }) => isReplaced || away).length
+  const candidates = sample(
+    ctx,
+    pool,
+    task,
+    Math.max(SAMPLE_SIZE, 2 * count),
+    filterBackups(ctx, pool, task, stalled),
+  )
   for (let given = 0; given < count; given++) {
     // An earlier replica may exist on an unreachable node.
     const isFirst = countMissingReplicas(ctx.state, task) === task.wanted
@@ -170,13 +221,16 @@ export function assignReplicas(ctx: StepContext, pool: Pool, task: OpenTask, cou
     const route = pool.route && pool.entropy.word() % EXPLORE_ONE_IN > 0 ? pool.route : undefined
     const chosen = takeBest(candidates, (node) => {
       if (!isEngineAllowed(node, barred)) return Number.POSITIVE_INFINITY
-      // Either penalty for possible collusion outweighs the other costs, which sum to less than 3.
-      const sameOperator = operators.has(node.operator) ? 6 : 0
+      // Either penalty for possible collusion outweighs the other costs, which sum to less than 4.
+      const sameOperator = operators.has(node.operator) ? 8 : 0
       // One person may control all unknown nodes.
-      const bothUnknown = hasUnknownNode && pool.isUnknown(node) ? 3 : 0
+      const bothUnknown = hasUnknownNode && pool.isUnknown(node) ? 4 : 0
+      // A backup goes to a node that has shown that it finishes tasks, even if that node is busy.
+      const unproven = stalled > 0 && !node.verified ? 1 : 0
       return (
         sameOperator +
         bothUnknown +
+        unproven +
         schedulingCost(node, pool.capacityOf(node), route) +
         (isFirst ? 0 : pool.rules.voterCost(node.id))
       )
@@ -189,8 +243,28 @@ export function assignReplicas(ctx: StepContext, pool: Pool, task: OpenTask, cou
   }
 }
 
+/**
+ * Limits who may replace a task's late or absent replicas: no lagging node, and from the second time on only a node with a
+ * record, if there is one. New identities could otherwise pass a task among themselves.
+ * @param stalled the number of those replicas
+ */
+function filterBackups(ctx: StepContext, pool: Pool, task: OpenTask, stalled: number): NodeFilter {
+  if (stalled === 0) return () => true
+  const isProven: NodeFilter = (node) => node.verified !== undefined && !pool.isLagging(node)
+  const barred = excludedEngine(ctx.state, task)
+  const couldTake: NodeFilter = (node) =>
+    isProven(node) && isEngineAllowed(node, barred) && canTakeTaskNow(ctx, task, node.id)
+  return stalled > 1 && pool.withRecord.some(couldTake) ? isProven : (node) => !pool.isLagging(node)
+}
+
 /** Returns the first `size` nodes that may take the task, or `size` nodes per engine if engines must be diverse. */
-function sample(ctx: StepContext, pool: Pool, task: TaskRecord, size: number): NodeRecord[] {
+function sample(
+  ctx: StepContext,
+  pool: Pool,
+  task: TaskRecord,
+  size: number,
+  fits: NodeFilter,
+): NodeRecord[] {
   const isDiverse = ctx.state.config.engines === 'diverse'
   const taken = new Map<EngineName | null, number>()
   const out: NodeRecord[] = []
@@ -201,7 +275,7 @@ function sample(ctx: StepContext, pool: Pool, task: TaskRecord, size: number): N
     if (!isDiverse && out.length >= size) break
     if (mayWait && pool.rules.suspects.has(node.id)) continue
     const same = taken.get(node.engine) ?? 0
-    if (same >= size || !canTakeTaskNow(ctx, task, node.id)) continue
+    if (same >= size || !canTakeTaskNow(ctx, task, node.id) || !fits(node)) continue
     taken.set(node.engine, same + 1)
     out.push(node)
   }
@@ -231,14 +305,17 @@ function schedulingCost(node: NodeRecord, capacity: number, route: Assign['route
   return (1 - route.worthOf(node.id, node.inFlight / node.slots)) / 2
 }
 
-function lease(ctx: StepContext, pool: Pool, task: OpenTask, node: NodeRecord): LeaseRecord {
-  const record = issueLease(
-    ctx,
-    pool.entropy.leaseId(),
-    task,
-    node,
-    task.needsAuditor ? { isAuditor: true } : {},
-  )
+function lease(
+  ctx: StepContext,
+  pool: Pool,
+  task: OpenTask,
+  node: NodeRecord,
+  flags: Pick<LeaseRecord, 'isDrawn'> = {},
+): LeaseRecord {
+  const record = issueLease(ctx, pool.entropy.leaseId(), task, node, {
+    ...flags,
+    ...(task.needsAuditor && { isAuditor: true }),
+  })
   updateTask(ctx, task, { leases: [...task.leases, record.id], stuckSince: null })
   const { agreed, resumers } = task.checkpoints
   // A forged checkpoint would make an honest node contradict the referee.

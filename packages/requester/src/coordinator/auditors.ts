@@ -12,7 +12,9 @@ import { holdersOf } from './votes.ts'
 const AUDITOR_OVERLOAD = 2
 /** Maximum candidate nodes considered when picking an auditor, which keeps the cost constant in a large pool. */
 const SAMPLE_SIZE = 64
-const MAX_FULL_IN_SAMPLE = SAMPLE_SIZE / 4
+/** A draw is fair if it is among at least this share of the eligible nodes. */
+const MIN_FAIR_SHARE = 3 / 4
+const MAX_FULL_IN_SAMPLE = SAMPLE_SIZE * (1 - MIN_FAIR_SHARE)
 /** A task's last replica is deferred only if the campaign has this many tasks per slot. Deferring slows smaller campaigns. */
 const MIN_TASKS_PER_SLOT = 4
 /** A newcomer gets no new task while it has more unconfirmed results than its number of slots plus this allowance. */
@@ -20,9 +22,17 @@ const MAX_UNCONFIRMED = 1
 /** A buffered result that arrives this long after its assignment does not count, because its confirmation may take a day. */
 const SLOW_RESULT: Milliseconds = 600_000
 
+/** The outcome of a random draw. */
+interface Draw {
+  readonly node: NodeRecord
+  /** Whether most of the nodes that may take the task could have been drawn. */
+  readonly isFair: boolean
+}
+
 /**
- * Picks a random node to audit a task, preferring known nodes whose operator holds no replica of the task. Speed and
- * routing scores are ignored, because a node that fabricates results is the fastest.
+ * Picks a random node to check a task, preferring those whose operator holds no replica of it. Speed and routing scores are
+ * ignored, because a node that fabricates results is the fastest.
+ * @param prefersKnown whether unknown nodes are the second choice
  * @returns `saturated` if much of a large pool has no capacity. A draw among the rest would favor the fastest nodes.
  */
 export function drawAuditor(
@@ -32,8 +42,10 @@ export function drawAuditor(
     readonly available: readonly NodeRecord[]
     readonly entropy: SeededIdGenerator
     readonly isUnknown: (node: NodeRecord) => boolean
+    readonly isLagging: (node: NodeRecord) => boolean
   },
-): NodeRecord | 'saturated' | undefined {
+  prefersKnown: boolean,
+): Draw | 'saturated' | undefined {
   const { state } = ctx
   const { available, entropy } = pool
   const barred = excludedEngine(state, task)
@@ -42,22 +54,26 @@ export function drawAuditor(
   let best: NodeRecord[] = []
   let lowest = Number.POSITIVE_INFINITY
   let full = 0
+  let eligible = 0
   for (let i = 0; i < Math.min(SAMPLE_SIZE, available.length); i++) {
     const node = available[(start + i) % available.length] as NodeRecord
+    const isEligible = isEngineAllowed(node, barred) && canTakeTaskNow(ctx, task, node.id)
+    const isSuspect = node.isDoubted || owners.has(node.operator) || node.id in task.attempts.tried
+    if (isEligible && !isSuspect) eligible++
     const capacity = node.window + fullBufferSize(state, node) + AUDITOR_OVERLOAD
     if (node.inFlight >= Math.min(node.queue, capacity)) {
-      // Nodes declare their queues themselves, so a short queue must not postpone the audits by other nodes.
-      if (node.queue >= capacity) full++
+      // A node must not postpone the audits of others by declaring a short queue, or by never finishing its leases.
+      if (node.queue >= capacity && !pool.isLagging(node)) full++
       if (full > MAX_FULL_IN_SAMPLE && available.length > SAMPLE_SIZE) return 'saturated'
       continue
     }
-    if (!isEngineAllowed(node, barred) || !canTakeTaskNow(ctx, task, node.id)) continue
-    const isSuspect = node.isDoubted || owners.has(node.operator)
-    const rank = isSuspect ? 2 : pool.isUnknown(node) ? 1 : 0
+    if (!isEligible) continue
+    const rank = isSuspect ? 2 : prefersKnown && pool.isUnknown(node) ? 1 : 0
     if (rank < lowest) [best, lowest] = [[], rank]
     if (rank === lowest) best.push(node)
   }
-  return best.length === 0 ? undefined : best[entropy.word() % best.length]
+  const node = best.length === 0 ? undefined : best[entropy.word() % best.length]
+  return node && { node, isFair: best.length >= MIN_FAIR_SHARE * eligible && (lowest < 2 || eligible === 0) }
 }
 
 /**

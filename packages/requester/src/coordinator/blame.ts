@@ -21,6 +21,8 @@ const FAILURES: ReadonlySet<string> = new Set([
   'expired',
   'compute/expired',
   'compute/internal',
+  // Reported the time limit long before it could have been reached.
+  'implausible-failure',
   // Committed but not revealed.
   'withheld',
   'unknown-to-worker',

@@ -63,12 +63,16 @@ export function tasksWithinConsent({ state, now }: StepContext, node: NodeRecord
 }
 
 /** The number of leases for each slot if the remaining work were spread evenly over these nodes. */
-export function fairLeasesPerSlot(state: CoordinatorState, nodes: readonly NodeRecord[]): number {
+export function fairLeasesPerSlot(
+  state: CoordinatorState,
+  nodes: readonly NodeRecord[],
+  slotsOf: (node: NodeRecord) => number,
+): number {
   let work = (state.config.count - state.nextFresh) * state.plan.expectedReplicas + state.retry.size
   let slots = 0
   for (const node of nodes) {
     work += node.inFlight
-    slots += node.slots
+    slots += slotsOf(node)
   }
   return Math.min(work, slots + MAX_BUFFERED_LEASES) / Math.max(1, slots)
 }

@@ -1,6 +1,7 @@
 import { SPOT_CHECK_RATE_DENOMINATOR } from './provisional.ts'
 import { refereeBudget } from './referee.ts'
 import type { CoordinatorState } from './state.ts'
+import type { TaskRecord } from './task.ts'
 
 /** How thoroughly a campaign's results were verified. */
 export interface VerificationStats {
@@ -36,6 +37,7 @@ export function computeVerificationStats(state: CoordinatorState): VerificationS
   if (state.config.referee === undefined) return undefined
   const count = { results: 0, verified: 0, contested: 0, recomputed: 0 }
   const audits = { byReferee: 0, byVolunteer: 0, spotChecked: 0, failed: 0 }
+  const missed = { audits: 0, spotChecks: 0 }
   const corrected: number[] = []
   for (const task of state.tasks) {
     if (task.review.isCorrected || (task.status === 'undecidable' && task.isWithdrawn))
@@ -50,12 +52,15 @@ export function computeVerificationStats(state: CoordinatorState): VerificationS
     if (task.review.audit === 'referee' && reference !== null) audits.byReferee++
     else if (task.review.audit === 'volunteer' && isRepeated) audits.byVolunteer++
     else if (task.review.isSpotChecked) audits.spotChecked++
+    if (reference === null && task.review.audit === 'volunteer') missed.audits += countMissedDraws(task)
+    else if (reference === null && task.review.isSpotChecked) missed.spotChecks += countMissedDraws(task)
     if (task.review.isRecomputed && isRepeated) count.recomputed++
   }
   const { results, verified, contested, recomputed } = count
   const { byReferee, byVolunteer, spotChecked, failed } = audits
   // A liar can avoid all spot checks but those at the lowest rate.
-  const unforeseen = byVolunteer + Math.min(spotChecked, results / SPOT_CHECK_RATE_DENOMINATOR)
+  const lowest = Math.min(1, results / SPOT_CHECK_RATE_DENOMINATOR / Math.max(1, spotChecked))
+  const unforeseen = Math.max(0, byVolunteer - missed.audits + lowest * (spotChecked - missed.spotChecks))
   // Colluders may have lied only while the referee was busy, when a volunteer audited in its place.
   const refereeWeight = state.referee.hasDelegatedAudit ? HONEST_SHARE : 1
   // The referee's first audit may not have been drawn at random.
@@ -72,6 +77,14 @@ export function computeVerificationStats(state: CoordinatorState): VerificationS
     refereed: state.referee.computed + (state.referee.failures ?? 0),
     refereeBudget: refereeBudget(state),
   }
+}
+
+/**
+ * How many audits the task's missed draws cancel. Half of all draws reach an honest node, but every missed draw may have been
+ * one of those. Two suffice, because they already assume that the first draw was honest and that a colluder answered instead.
+ */
+function countMissedDraws({ attempts: { missedDraws = 0, failedDraws = 0 } }: TaskRecord): number {
+  return Math.min(2, missedDraws + failedDraws)
 }
 
 /**

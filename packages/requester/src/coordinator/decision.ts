@@ -1,14 +1,16 @@
-import type { Digest } from '@askee/core'
+import { isVolunteerLimitCode } from '@askee/compute-protocol/failure-codes'
+import type { Digest, NodeId } from '@askee/core'
 import { recordTaskTime } from './buffers.ts'
 import type { StepContext } from './context.ts'
+import { recordTurnarounds } from './lateness.ts'
 import { handleLostLease, settleLease } from './leases.ts'
-import { recordTurnaroundTime } from './replicas.ts'
+import { clearRecord } from './pool.ts'
 import { requestReveal } from './reveals.ts'
 import { recordCorrection } from './review.ts'
 import type { LeaseRecord } from './state.ts'
 import { type AcceptedTask, type OpenTask, type TaskRecord, toAccepted, toUndecidable } from './task.ts'
 import { putAccusation, putEntry, putTask, updateNode, updateReferee, updateTask } from './updates.ts'
-import { isSameVote, type Leases, leasesByStage } from './votes.ts'
+import { isSameVote, type Leases, leasesByStage, leasesOf } from './votes.ts'
 
 /** Digests of signed documents. */
 type Evidence = readonly Digest[]
@@ -35,14 +37,18 @@ export function acceptResult(
 ): void {
   const vote = task.reference?.vote ?? winners[0]?.vote
   if (vote === null || vote === undefined) return
-  recordTurnaroundTime(ctx, winners)
+  recordTurnarounds(ctx, winners)
   recordCorrection(ctx, task, vote)
   const times = winners.flatMap(({ progress }) => progress?.cpuTime ?? [])
   if (times.length > 0) {
     updateTask(ctx, task, { cpuTime: Math.min(...times) })
-    // The maximum, so that one voter cannot make other nodes' replicas look late.
-    recordTaskTime(ctx, Math.max(...times))
+    // No replica has used more CPU time than its age and the checkpoint that it resumed from.
+    const age = Math.max(...winners.map(({ committedAt, issued }) => committedAt - issued))
+    recordTaskTime(ctx, Math.min(Math.max(...times), age + (task.checkpoints.agreed?.cpuTime ?? 0)))
   }
+  for (const [node, { code }] of Object.entries(task.attempts.failures ?? {}))
+    if (!isVolunteerLimitCode(code)) clearRecord(ctx, node as NodeId)
+  for (const { node, isReplaced } of leasesOf(ctx.state, task)) if (isReplaced) clearRecord(ctx, node)
   const accepted = toAccepted(task, { kind: 'accepted', vote, receipts: documentsOf(winners), ...basis })
   close(ctx, accepted)
   ctx.effects.push({ type: 'accepted', task: task.index, output: vote.output })
@@ -90,6 +96,8 @@ export function creditAnswer(ctx: StepContext, task: AcceptedTask, lease: LeaseR
   // An unreplicated result is no evidence for the node's reputation.
   const isEvidence = task.soleLease === null && !lease.isSettled
   if (isEvidence) ctx.effects.push({ type: 'judged', node, verdict: 'agreed' })
+  const record = ctx.state.nodes[node]
+  if (record && !lease.isSettled) updateNode(ctx, record, { verified: (record.verified ?? 0) + 1 })
   if (engine !== null)
     updateTask(ctx, task, { agreed: { ...task.agreed, [engine]: (task.agreed[engine] ?? 0) + 1 } })
   settleLease(ctx, lease, 'accepted')

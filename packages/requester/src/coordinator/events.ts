@@ -75,8 +75,17 @@ export type CoordinatorEvent = { readonly now: Timestamp } & Readonly<
   | { type: 'checkpoint-failed'; code: string }
   /** A dispute between two results of a task has ended. */
   | ({ type: 'disputed'; task: number; leases: DisputingLeasePair } & DisputeOutcome)
-  /** The requester has run a task itself. `reference` is the result, or null if the run could not finish. */
-  | { type: 'refereed'; task: number; reference: RefereeResult | null; cpuTime: Milliseconds }
+  /**
+   * The requester has run a task itself. `reference` is the result, or null if the run could not finish.
+   * `failure` is the sandbox's error code if the task failed under the campaign's own limits.
+   */
+  | {
+      type: 'refereed'
+      task: number
+      reference: RefereeResult | null
+      cpuTime: Milliseconds
+      failure?: string
+    }
   /** The settlements of these leases were delivered or are undeliverable. */
   | { type: 'settled'; leases: readonly LeaseId[] }
   | { type: 'cancelled'; reason: string }

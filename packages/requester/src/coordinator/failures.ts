@@ -5,9 +5,10 @@ import {
 } from '@askee/compute-protocol/failure-codes'
 import type { Milliseconds, NodeId } from '@askee/core'
 import type { StepContext } from './context.ts'
-import type { LeaseRecord, NodeRecord } from './state.ts'
-import type { FailureRecord, OpenTask, TaskRecord } from './task.ts'
+import type { CoordinatorState, LeaseRecord } from './state.ts'
+import type { FailureRecord, TaskRecord } from './task.ts'
 import { updateTaskPart } from './updates.ts'
+import { leasesOf } from './votes.ts'
 
 /** Why volunteers could not compute a task. */
 export interface TaskFailure {
@@ -34,10 +35,18 @@ const MESSAGES: Readonly<Record<FailureCause, string>> = {
 export const MAX_ATTEMPTS_PER_NODE = 4
 const ATTEMPTS: Readonly<Partial<Record<FailureCause, number>>> = { time: 1, module: 2, memory: 2 }
 
+/** The lead that ends a task. Nodes that make up 30 % of a pool win this many draws in a row once in two million times. */
+const DRAWS_FOR_VERDICT = 12
+
 /** Returns how many attempts a failure with this error code counts as, out of `MAX_ATTEMPTS_PER_NODE`. */
 export function attemptsUsedByFailure(code: string): number {
   const cause = classifyFailure(code)
   return MAX_ATTEMPTS_PER_NODE / ((cause && ATTEMPTS[cause]) ?? MAX_ATTEMPTS_PER_NODE)
+}
+
+/** Whether the lease is old enough for the failure that its node reports. Half the limit allows for differing clocks. */
+export function isFailurePlausible({ state, now }: StepContext, lease: LeaseRecord, code: string): boolean {
+  return classifyFailure(code) !== 'time' || now - lease.issued >= state.config.wallTime / 2
 }
 
 /** Records a task failure that a worker reported, for the campaign report and for deciding when to give up. */
@@ -52,45 +61,63 @@ export function recordFailure(ctx: StepContext, task: TaskRecord, lease: LeaseRe
   })
 }
 
-/**
- * Whether to give up on a failed task that no node is computing. One of these must hold, so that a single volunteer cannot end
- * a task that others could compute:
- * - the task has failed on the nodes of 2f+3 different owners
- * - no volunteer has been eligible for the task during a grace period
- */
-export function shouldGiveUpTask({ state, now }: StepContext, task: OpenTask): boolean {
-  if (task.attempts.failures === null) return false
-  const leases = task.leases.flatMap((id) => state.leases.get(id) ?? [])
-  if (leases.some(({ stage, away }) => !away && (stage === 'live' || stage === 'asked'))) return false
-  const isExhausted = (node: NodeId): boolean =>
-    (task.attempts.tried[node]?.failures ?? 0) >= MAX_ATTEMPTS_PER_NODE
-  const exhausted = (Object.keys(task.attempts.failures) as NodeId[]).filter(isExhausted)
-  const owners = new Set(exhausted.map((node) => state.nodes[node]?.operator ?? node))
-  if (leases.length === 0 && owners.size >= 2 * state.config.f + 3) return true
-  if (task.stuckSince === null) return false
-
-  const { policy } = state.config
-  const waited = now - task.stuckSince
-  if (waited < policy.failureGrace) return false
-  const mayReturn = state.absent.values().some((id) => {
-    const { accused, consentExpires } = state.nodes[id] as NodeRecord
-    return !accused && consentExpires > now && !isExhausted(id) && task.attempts.misfits[id] === undefined
-  })
-  if (mayReturn || leases.some(({ away }) => away)) return waited >= policy.absenceGrace
-  if (exhausted.length > 0 && leases.length === 0) return true
-  if (waited < policy.misfitGrace) return false
-  // Another volunteer may well succeed, and waiting for one costs nothing while other tasks run.
-  return !state.leases.values().some(({ stage, away }) => stage === 'live' && !away)
+/** Counts a random draw that gave no result. `code` is the reason why its lease was lost, if it had one. */
+export function recordEmptyDraw(ctx: StepContext, task: TaskRecord, code = ''): void {
+  const counter = classifyFailure(code) && !isVolunteerLimitCode(code) ? 'failedDraws' : 'missedDraws'
+  updateTaskPart(ctx, task, 'attempts', { [counter]: (task.attempts[counter] ?? 0) + 1 })
 }
 
-/** Returns a task's most frequent failure. Exceeding a volunteer's own limit counts only if the task had no other failure. */
+/** Whether f+2 nodes have reported that the task fails. Its replicas are then drawn at random, because such nodes are idle. */
+export function isReportedFailing(
+  { config }: CoordinatorState,
+  { attempts: { failures } }: TaskRecord,
+): boolean {
+  if (failures === null) return false
+  return Object.values(failures).filter(({ code }) => !isVolunteerLimitCode(code)).length >= config.f + 2
+}
+
+/** How many more of the task's random draws led to a failure than to anything else so far. */
+export function drawnFailureLead(state: CoordinatorState, task: TaskRecord): number {
+  const { failedDraws = 0, missedDraws = 0 } = task.attempts
+  return failedDraws - missedDraws - leasesOf(state, task).filter(({ isDrawn }) => isDrawn).length
+}
+
+/** Whether so many random nodes have failed at the task that it needs no further replica. */
+export function isFailingByDraws(state: CoordinatorState, task: TaskRecord): boolean {
+  const failure = summarizeTaskFailure(task)
+  if (failure === undefined) return false
+  // A failure that may be transient needs as many more draws as a node has attempts.
+  const attempts = MAX_ATTEMPTS_PER_NODE / attemptsUsedByFailure(failure.code)
+  if (drawnFailureLead(state, task) < attempts * DRAWS_FOR_VERDICT) return false
+  if (isConfirmedByReferee(task)) return true
+  // If one node has completed the task, a second may too.
+  if (leasesOf(state, task).some(({ stage }) => stage !== 'live')) return false
+  // Only new identities may be online. Before the first result, no node has a record.
+  const reporters = Object.keys(task.attempts.failures ?? {}) as NodeId[]
+  return (
+    state.turnarounds === undefined ||
+    reporters.filter((id) => state.nodes[id]?.verified).length > state.config.f
+  )
+}
+
+/** Whether the task failed on the requester's machine in the way that a volunteer reported. */
+export function isConfirmedByReferee({ attempts, review: { refereeFailure } }: TaskRecord): boolean {
+  return Object.values(attempts.failures ?? {}).some(({ code }) => code === refereeFailure)
+}
+
+/**
+ * Returns the failure that the referee confirmed, or else the most frequent one. Exceeding a volunteer's own limit counts only
+ * if the task had no other failure.
+ */
 export function summarizeTaskFailure({
   attempts: { failures },
+  review,
   status,
 }: TaskRecord): TaskFailure | undefined {
   if (failures === null || status === 'accepted') return undefined
   const all: FailureRecord[] = Object.values(failures)
-  const own = all.filter(({ code }) => !isVolunteerLimitCode(code))
+  const confirmed = all.filter(({ code }) => code === review.refereeFailure)
+  const own = confirmed.length > 0 ? confirmed : all.filter(({ code }) => !isVolunteerLimitCode(code))
   const groups = [...Map.groupBy(own.length > 0 ? own : all, ({ code }) => code).values()]
   const [[{ code, cpuTime }]] = groups.sort((a, b) => b.length - a.length) as [[FailureRecord]]
   const cause = classifyFailure(code) ?? 'engine'

@@ -4,7 +4,7 @@ import { DAY } from '@askee/core/units'
 import { classifyLeaseLoss, hasConsentEnded, isBlamelessLoss, type LeaseLossCategory } from './blame.ts'
 import { keepsWaitingLeases } from './buffers.ts'
 import type { StepContext } from './context.ts'
-import { recordFailure } from './failures.ts'
+import { isFailurePlausible, recordEmptyDraw, recordFailure } from './failures.ts'
 import { recordLostWork } from './losses.ts'
 import { isReconnecting } from './outages.ts'
 import { backOffAfterFailure, backOffBusyNode, penalizeNode } from './pool.ts'
@@ -23,7 +23,7 @@ export function issueLease(
   id: LeaseId,
   task: TaskRecord,
   node: NodeRecord,
-  flags: Pick<LeaseRecord, 'isAuditor' | 'isProbe'>,
+  flags: Pick<LeaseRecord, 'isAuditor' | 'isDrawn' | 'isProbe'>,
 ): LeaseRecord {
   const { wallTime, policy } = ctx.state.config
   const { consent, engine } = node
@@ -70,11 +70,14 @@ function changeLoad(ctx: StepContext, id: NodeId, by: 1 | -1): void {
   updateNode(ctx, node, { inFlight: node.inFlight + by, isBehind: undefined })
 }
 
-function removeLease(ctx: StepContext, lease: LeaseRecord): void {
+/** @param reason why the lease was lost */
+function removeLease(ctx: StepContext, lease: LeaseRecord, reason?: string): void {
   releaseLeaseSlot(ctx, lease)
   putLease(ctx, lease.id, undefined)
   const task = ctx.state.tasks[lease.task]
-  if (task !== undefined) updateTask(ctx, task, { leases: task.leases.filter((id) => id !== lease.id) })
+  if (task === undefined) return
+  updateTask(ctx, task, { leases: task.leases.filter((id) => id !== lease.id) })
+  if (lease.isDrawn && lease.vote === null) recordEmptyDraw(ctx, task, reason)
 }
 
 /**
@@ -91,14 +94,15 @@ export function handleLostLease(
   const task = ctx.state.tasks[lease.task]
   const node = ctx.state.nodes[lease.node]
   const isExcused = lease.progress !== undefined || node?.bufferLimit !== undefined || isReconnecting(ctx)
-  const reason = blame === 'away' && cause !== 'frozen' && isExcused ? 'interrupted' : cause
+  const reported = isFailurePlausible(ctx, lease, cause) ? cause : 'implausible-failure'
+  const reason = blame === 'away' && cause !== 'frozen' && isExcused ? 'interrupted' : reported
   const isNewLoss = !lease.away
   if (blame === 'away' && task?.status === 'open') setAway(ctx, task, lease, reason === 'frozen')
   else {
     if (lease.commitment !== null) ctx.verification.onWithheld?.(ctx, lease)
     if (task?.status === 'open' && classifyFailure(reason) === undefined)
       recordLostWork(ctx, (lease.progress?.cpuTime ?? 0) - (task.checkpoints.agreed?.cpuTime ?? 0))
-    removeLease(ctx, lease)
+    removeLease(ctx, lease, reason)
   }
   if (task !== undefined) recordFailure(ctx, task, lease, reason)
   if (task !== undefined && blame === 'failure') backOffAfterFailure(ctx, task, lease, reason)

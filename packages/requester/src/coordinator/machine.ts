@@ -126,6 +126,7 @@ function committed(ctx: StepContext, event: EventOf<'committed'>): void {
     updateLease(ctx, lease, {
       stage: 'committed',
       isWaiting: undefined,
+      isReplaced: undefined,
       commitment: { hash, document: event.document },
       committedAt: ctx.now,
     })

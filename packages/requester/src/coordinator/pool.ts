@@ -7,7 +7,7 @@ import type { CoordinatorPolicy, CoordinatorState, LeaseRecord, NodeRecord } fro
 import type { TaskRecord } from './task.ts'
 import { putNode, updateCampaign, updateNode, updateTaskPart } from './updates.ts'
 
-type NodeFilter = (node: NodeRecord) => boolean
+export type NodeFilter = (node: NodeRecord) => boolean
 
 /** Upper bound on the number of concurrent tasks that a node may advertise. */
 const MAX_SLOTS = 64
@@ -32,7 +32,11 @@ export function registerOffer(ctx: StepContext, event: EventOf<'offered'>): void
   const backoffEnd = strikes === 0 ? 0 : last + backoff(state.config.policy, strikes)
   const window = known && Math.max(1, known.window + slots - known.slots)
   if (event.replaces !== null) evictNode(ctx, event.replaces)
+  // An offer replaces the node's terms and presence, but not its conduct.
+  const { features, deadline, isStopped, cramped, paused, unconsented, ...conduct }: Partial<NodeRecord> =
+    known ?? {}
   const node: NodeRecord = {
+    ...conduct,
     id: event.node,
     consent: event.consent,
     consentExpires: event.consentExpires,
@@ -45,27 +49,30 @@ export function registerOffer(ctx: StepContext, event: EventOf<'offered'>): void
     queue,
     present: true,
     accused: known?.accused ?? false,
-    ...(known?.isProven && { isProven: true }),
-    ...(known?.isCleared && { isCleared: true }),
-    ...(known?.isDoubted && { isDoubted: true }),
-    ...(known?.hasPassedProbe && { hasPassedProbe: true }),
-    ...(known?.isBehind && { isBehind: true }),
-    ...(known?.singles !== undefined && { singles: known.singles }),
-    ...(known?.isSecretive && { isSecretive: true }),
     inFlight: known?.inFlight ?? 0,
     window: Math.min(queue, window ?? (strikes === 0 ? base : 1)),
-    ...(known?.bufferLimit !== undefined && { bufferLimit: known.bufferLimit }),
     strikes: known?.strikes ?? strikes,
     backoffUntil: known?.backoffUntil ?? backoffEnd,
-    ...(known?.cramped === true && known.consent === event.consent ? { cramped: true as const } : {}),
+    ...(cramped && known?.consent === event.consent ? { cramped: true as const } : {}),
   }
   // Nodes repeat their offers, so an unchanged record is not journaled again.
-  if (known?.present && JSON.stringify(known) === JSON.stringify(node)) return
+  if (known?.present && isSameRecord(known, node)) return
   if (!known?.present) {
     updateCampaign(ctx, { poolChangedAt: now })
     ctx.effects.push({ type: 'registered', node: event.node })
   }
   putNode(ctx, node.id, node)
+}
+
+function isSameRecord(one: NodeRecord, other: NodeRecord): boolean {
+  const keys = Object.keys({ ...one, ...other })
+  return JSON.stringify(one, keys) === JSON.stringify(other, keys)
+}
+
+/** Resets the node's count of verified results. This is no accusation: an honest machine may be slow or short of memory. */
+export function clearRecord(ctx: StepContext, id: NodeId): void {
+  const node = ctx.state.nodes[id]
+  if (node?.verified) updateNode(ctx, node, { verified: undefined })
 }
 
 /** The number of registered nodes. */

@@ -1,6 +1,7 @@
 import type { Milliseconds } from '@askee/core'
 import type { StepContext } from './context.ts'
 import { SeededIdGenerator } from './entropy.ts'
+import { typicalTurnaround } from './lateness.ts'
 import { issueLease } from './leases.ts'
 import { isNodeAvailable } from './pool.ts'
 import type { TaskRecord } from './task.ts'
@@ -20,7 +21,7 @@ const MIN_PROBE_WAIT: Milliseconds = 600_000
 export function probeVoters(ctx: StepContext, votes: Leases): boolean {
   const { state, now } = ctx
   const { probeTask } = state.referee
-  const wait = Math.max(MIN_PROBE_WAIT, state.config.policy.stragglerFactor * (state.slowestRight ?? 0))
+  const wait = Math.max(MIN_PROBE_WAIT, state.config.policy.stragglerFactor * (typicalTurnaround(state) ?? 0))
   let isPending = false
   for (const vote of votes) {
     const node = state.nodes[vote.node]

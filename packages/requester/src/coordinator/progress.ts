@@ -14,6 +14,8 @@ import { markStarted } from './waiting-leases.ts'
 const MAX_THROTTLING = 100
 /** When an unreachable node returns, the replica that replaced it is cancelled only if it has used at most this much CPU time. */
 const MAX_DISCARDED_TIME: Milliseconds = 600_000
+/** It is never cancelled once the task has lost this many leases. A node could otherwise leave and return for ever. */
+const MAX_DISCARDED_LEASES = 8
 
 /**
  * Records a replica's progress, extends its lease and restarts the campaign's stall timeout. Nothing is extended once the
@@ -71,12 +73,15 @@ export function cancelSurplusReplicas(ctx: StepContext, task: OpenTask, returned
   if (surplus <= 0 || live.every(({ progress, isWaiting }) => progress === undefined && !isWaiting)) return
   // A node that reports no progress may be nearly done.
   if (!live.every(({ node }) => supportsLongTasks(state.nodes[node]))) return
-  const slowestFirst = live.toSorted(
-    (a, b) =>
-      Number(fuelOf(a) - fuelOf(b)) || Number(!a.isWaiting) - Number(!b.isWaiting) || b.issued - a.issued,
-  )
+  const mayDiscard = task.replicas - task.leases.length < MAX_DISCARDED_LEASES
+  const slowestFirst = live
+    .filter(({ isReplaced, isDrawn, id }) => !isReplaced && (!isDrawn || id === returned.id))
+    .sort(
+      (a, b) =>
+        Number(fuelOf(a) - fuelOf(b)) || Number(!a.isWaiting) - Number(!b.isWaiting) || b.issued - a.issued,
+    )
   for (const lease of slowestFirst.slice(0, surplus)) {
-    if (lease === returned || (lease.progress?.spent ?? 0) <= MAX_DISCARDED_TIME)
+    if (lease === returned || (mayDiscard && (lease.progress?.spent ?? 0) <= MAX_DISCARDED_TIME))
       settleLease(ctx, lease, 'cancelled')
   }
 }

@@ -1,19 +1,19 @@
-import type { Milliseconds } from '@askee/core'
 import { drawAuditEarly } from './audits.ts'
 import { backUpLateReplicas } from './backups.ts'
 import { fairLeasesPerSlot, fullBufferSize, tasksWithinConsent } from './buffers.ts'
 import type { StepContext } from './context.ts'
 import { evaluateTask } from './decision.ts'
 import type { EventOf } from './events.ts'
+import { isLagging, isLate } from './lateness.ts'
 import { isReconnecting } from './outages.ts'
 import { canTakeTaskNow, isNodeAvailable } from './pool.ts'
+import { limitClaimedSlots } from './slots.ts'
 import type { LeaseRecord, NodeRecord } from './state.ts'
 import type { OpenTask } from './task.ts'
 import { updateLease } from './updates.ts'
+import { leasesOf } from './votes.ts'
 import { isRecallable, isRecallIgnored, recallLease } from './waiting-leases.ts'
 
-/** A lease that checks other replicas is recalled only after this wait. Idle nodes could otherwise take over every check. */
-const RECALL_DELAY: Milliseconds = 30_000
 /** Maximum idle nodes considered for one task. */
 const SAMPLE_SIZE = 64
 /** A buffer is cut back to its fair share once it holds this multiple of it. */
@@ -39,11 +39,12 @@ export function rebalance(ctx: StepContext, event: EventOf<'assign'>): void {
     employIdleNodes(ctx, idle)
     verification.assign(ctx, { ...event, entropy: `${event.entropy}/idle` })
   }
-  const perSlot = fairLeasesPerSlot(state, nodes)
+  const slotsOf = limitClaimedSlots(nodes, event.trusted)
+  const perSlot = fairLeasesPerSlot(state, nodes, slotsOf)
   const buffers = new Map<NodeRecord['id'], number>()
   for (const node of nodes) {
     if (node.bufferLimit === undefined) continue
-    const share = Math.max(node.slots, Math.round(perSlot * node.slots))
+    const share = Math.max(node.slots, Math.round(perSlot * slotsOf(node)))
     buffers.set(node.id, Math.min(share, fullBufferSize(state, node), tasksWithinConsent(ctx, node)))
     if (node.inFlight > EXCESS_FACTOR * Math.max(share, node.window)) recallExcess(ctx, node, share)
   }
@@ -67,8 +68,11 @@ function employIdleNodes(ctx: StepContext, idle: readonly NodeRecord[]): void {
     : [...new Set(idle.flatMap(({ id }) => state.leases.ofNode(id).map(({ task }) => task)))]
   const openTask = (index: number): OpenTask[] =>
     state.tasks[index]?.status === 'open' ? [state.tasks[index]] : []
-  const takeSlot = createSlotAllocator(ctx, idle)
-  const leases = leasesOfOpenTasks(ctx, indexes)
+  const takeSlot = createSlotAllocator(
+    ctx,
+    idle.filter(({ id }) => !isLagging(ctx, id)),
+  )
+  const leases = indexes.flatMap(openTask).flatMap((task) => leasesOf(state, task))
   // No slot waits for a node that has ignored a recall. Its tasks get backups instead.
   const unresponsive = new Set(leases.filter((lease) => isRecallIgnored(ctx, lease)).map(({ node }) => node))
   const movable = leases
@@ -86,38 +90,25 @@ function employIdleNodes(ctx: StepContext, idle: readonly NodeRecord[]): void {
     } else recallLease(ctx, lease)
   }
   if (isReconnecting(ctx)) return
-  const started = leases.filter((lease) => lease.stage === 'live' && !isRecallable(ctx, lease))
+  const started = leases.filter(
+    (lease) => lease.stage === 'live' && (lease.isDrawn || !isRecallable(ctx, lease)),
+  )
   for (const task of [...new Set(started.map(({ task }) => task))].flatMap(openTask)) {
     if (isEnding) drawAuditEarly(ctx, task)
     backUpLateReplicas(ctx, task, () => takeSlot(task))
   }
 }
 
-function leasesOfOpenTasks({ state }: StepContext, indexes: readonly number[]): LeaseRecord[] {
-  const leases: LeaseRecord[] = []
-  for (const index of indexes) {
-    const task = state.tasks[index]
-    if (task?.status !== 'open') continue
-    for (const id of task.leases) {
-      const lease = state.leases.get(id)
-      if (lease !== undefined) leases.push(lease)
-    }
-  }
-  return leases
-}
-
 function isMovable(ctx: StepContext, lease: LeaseRecord): boolean {
   const { state, now } = ctx
-  if (lease.away)
-    return (
-      now >= (lease.replaceableAt ?? Number.POSITIVE_INFINITY) &&
-      lease.awaitedUntil !== undefined &&
-      !isReconnecting(ctx)
-    )
-  const task = state.tasks[lease.task]
-  if (task?.status !== 'open' || !isRecallable(ctx, lease)) return false
-  const isDrawn = lease.isAuditor || task.replication.kind === 'released'
-  return now - lease.issued >= (isDrawn ? RECALL_DELAY : state.config.policy.stragglerFloor)
+  if (lease.away) {
+    if (lease.awaitedUntil === undefined || isReconnecting(ctx)) return false
+    // A node that returns for a moment starts a new wait, but its lease still becomes late.
+    return now >= (lease.replaceableAt ?? Number.POSITIVE_INFINITY) || isLate(ctx, lease)
+  }
+  if (state.tasks[lease.task]?.status !== 'open' || !isRecallable(ctx, lease)) return false
+  if (lease.isDrawn && state.nodes[lease.node]?.present) return false
+  return now - lease.issued >= state.config.policy.stragglerFloor
 }
 
 /** The CPU time that another node would repeat. Among leases that have not started, those that would wait longest cost least. */

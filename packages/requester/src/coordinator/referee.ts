@@ -1,9 +1,10 @@
 import type { Milliseconds } from '@askee/core'
 import type { StepContext } from './context.ts'
 import type { EventOf } from './events.ts'
+import { isConfirmedByReferee } from './failures.ts'
 import type { CoordinatorState } from './state.ts'
 import type { RefereeRun } from './types.ts'
-import { updateCampaign, updateReferee, updateTask, updateTaskPart } from './updates.ts'
+import { updateReferee, updateTask, updateTaskPart } from './updates.ts'
 
 export const DEFAULT_REFEREE_SHARE = 0.03
 
@@ -45,7 +46,7 @@ export function planTimeLimitedRun(state: CoordinatorState, task: number): Refer
   return refereeBudget(state) > 0 && timeLimit > 0 ? { task, timeLimit } : undefined
 }
 
-/** Plans a referee run to settle a dispute; undefined if the budget is used up or the referee failed at this task. */
+/** Plans a referee run to settle a dispute or check a failure; undefined if the budget is used up or the referee failed at this task. */
 export function planDisputeRun(state: CoordinatorState, task: number): RefereeRun | undefined {
   if (state.tasks[task]?.review.hasRefereeFailed) return undefined
   return canAffordDispute(state) ? { task } : planTimeLimitedRun(state, task)
@@ -61,17 +62,20 @@ export function startRefereeRun(ctx: StepContext, run: RefereeRun): void {
 /** Records the end of the referee's current run. Returns false if the referee was not running this task. */
 export function recordRefereeRun(ctx: StepContext, event: EventOf<'refereed'>): boolean {
   const { state } = ctx
-  const { task: index, reference, cpuTime } = event
+  const { task: index, reference, cpuTime, failure } = event
   const { referee } = state
   const { running } = referee
   const task = state.tasks[index]
   if (running?.task !== index || task === undefined) return false
   updateReferee(ctx, { running: undefined })
-  if (reference !== null) {
+  if (failure !== undefined)
+    updateTaskPart(ctx, task, 'review', { hasRefereeFailed: true, refereeFailure: failure })
+  if (reference !== null || isConfirmedByReferee(task)) {
     updateTask(ctx, task, { reference })
     updateReferee(ctx, { computed: referee.computed + 1 })
     if (running.timeLimit !== undefined) updateReferee(ctx, { shortRuns: (referee.shortRuns ?? 0) + 1 })
-    updateCampaign(ctx, { slowestRight: Math.max(state.slowestRight ?? 0, cpuTime) })
+    if (task.attempts.failures !== null)
+      updateReferee(ctx, { lastFailureReport: reference ? 'refuted' : 'confirmed' })
     updateReferee(ctx, { cpuTime: referee.cpuTime + Math.max(MIN_CHARGE, cpuTime) })
     return true
   }

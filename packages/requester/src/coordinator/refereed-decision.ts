@@ -5,7 +5,7 @@ import type { StepContext } from './context.ts'
 import { startDispute } from './disputes.ts'
 import { describeConflictingQuorums, describeMissingEngine, meetsEnginePolicy } from './engines.ts'
 import { MAX_ATTEMPTS_PER_NODE } from './failures.ts'
-import { isReconnecting } from './outages.ts'
+import { isLate } from './lateness.ts'
 import { isEligibleForCampaign, isEligibleForTask, someNodeMatches } from './pool.ts'
 import { probeVoters } from './probes.ts'
 import { planDisputeRun, planTimeLimitedRun, refereeBudget, startRefereeRun } from './referee.ts'
@@ -13,9 +13,9 @@ import { maxReplicas, requestReplicas } from './replicas.ts'
 import { hasAvailableNode, requestReveal } from './reveals.ts'
 import { recordCollusion } from './review.ts'
 import type { CoordinatorState, LeaseRecord } from './state.ts'
-import { type OpenTask, QUORUM_REPLICATION } from './task.ts'
+import type { OpenTask } from './task.ts'
 import type { RefereeResult, RefereeRun } from './types.ts'
-import { updateTask, updateTaskPart } from './updates.ts'
+import { updateLease, updateTask, updateTaskPart } from './updates.ts'
 import {
   countMissingReplicas,
   groupVotes,
@@ -33,8 +33,6 @@ import {
  * needs f+1 running replicas to agree on its checkpoints.
  */
 export const MAX_HOLD: Milliseconds = 600_000
-/** Minimum time before a replica that reports no progress is considered late. */
-const MIN_LATENESS: Milliseconds = 30_000
 
 /** Only tasks that take at least this long are disputed by comparing execution traces. Rerunning a shorter task is cheaper. */
 const MIN_BISECTED: Milliseconds = 30_000
@@ -80,11 +78,6 @@ export function nextRefereedTaskAction(
   releaseLastReplica(ctx, open)
   if (second.length > 0) return settleDispute(ctx, open, leading, second)
   if (leading.length > config.f && meetsEnginePolicy(config, leading)) return confirm(ctx, open, leading)
-  const isFull = countMissingReplicas(ctx.state, task) <= 0
-  if (isFull && areLate(ctx, stages.live) && task.wanted < maxReplicas(ctx)) {
-    updateTask(ctx, task, { replication: QUORUM_REPLICATION })
-    requestReplicas(ctx, task, task.wanted + 1)
-  }
   // Excluding the liars may have left too few volunteers.
   const isShorthanded = task.stuckSince !== null && leading.length > 0 && ctx.state.accusations.length > 0
   const run = isShorthanded ? planTimeLimitedRun(ctx.state, task.index) : undefined
@@ -217,7 +210,12 @@ function confirm(ctx: StepContext, open: Evaluation, votes: readonly LeaseRecord
     hasAllVotes && votes.some(({ isAuditor }) => isAuditor) && !mustRecomputeResult(state, votes)
   if (!task.needsAuditor || isAudited) return accepted
   if (stages.committed.length + stages.asked.length > 0) return WAITING
-  if (stages.live.length > 0 && !areLate(ctx, stages.live)) return WAITING
+  const isEnding = state.nextFresh === state.config.count
+  if (stages.live.some((lease) => !lease.isReplaced && !(isEnding && isLate(ctx, lease)))) {
+    requestReplicas(ctx, task, 0)
+    return WAITING
+  }
+  for (const lease of stages.live) if (!lease.isReplaced) updateLease(ctx, lease, { isReplaced: true })
   // Each auditor that hands the task back delays it, so the referee takes a short task after a few attempts.
   const isDelayed = task.replicas - task.leases.length >= MAX_ATTEMPTS_PER_NODE
   const takeover = isDelayed && state.referee.running === undefined && planTimeLimitedRun(state, task.index)
@@ -226,7 +224,7 @@ function confirm(ctx: StepContext, open: Evaluation, votes: readonly LeaseRecord
     ctx,
     (node) => isEligibleForCampaign(state, node, ctx.now) && isEligibleForTask(state, task, node.id),
   )
-  const wanted = votes.length + stages.live.length + 1
+  const wanted = votes.length + 1
   // The only candidate may refuse every lease.
   const hasAttempts = task.replicas < MAX_ATTEMPTS_PER_NODE * maxReplicas(ctx)
   if (hasCandidate && wanted <= maxReplicas(ctx) && hasAttempts) {
@@ -260,20 +258,6 @@ function awaitsReplicas(ctx: StepContext, { task, stages }: Evaluation): boolean
   }
   const timeout = Math.max(stragglerFloor, stragglerFactor * longestTimeToCommit(stages.revealed))
   return stages.live.some((lease) => now - startOf(lease) < timeout)
-}
-
-/** Whether these replicas are overdue: all tasks are assigned, and each is far slower than usual and reports no progress. */
-function areLate(ctx: StepContext, live: readonly LeaseRecord[]): boolean {
-  const { state, now } = ctx
-  if (isReconnecting(ctx)) return false
-  const { config, nextFresh, slowestRight } = state
-  if (live.length === 0 || nextFresh < config.count || slowestRight === undefined) return false
-  // Until the referee has computed a task, the earlier results may all have been invented.
-  const floor = state.referee.computed > 0 ? MIN_LATENESS : MAX_HOLD
-  const timeout = Math.max(floor, config.policy.stragglerFactor * slowestRight)
-  return live.every(
-    (lease) => lease.progress === undefined && !lease.isWaiting && now - startOf(lease) > timeout,
-  )
 }
 
 function requireAuditor(ctx: StepContext, { task }: Evaluation): void {

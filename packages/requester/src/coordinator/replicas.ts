@@ -1,16 +1,8 @@
 import type { StepContext } from './context.ts'
 import { findSoleQuorumEngine } from './engines.ts'
-import type { LeaseRecord } from './state.ts'
 import type { OpenTask } from './task.ts'
-import { updateCampaign, updateTask } from './updates.ts'
-import {
-  countMissingReplicas,
-  groupVotes,
-  type LeasesByStage,
-  longestTimeToCommit,
-  outstandingLeases,
-  startOf,
-} from './votes.ts'
+import { updateTask } from './updates.ts'
+import { countMissingReplicas, groupVotes, type LeasesByStage, outstandingLeases, startOf } from './votes.ts'
 
 /** Raises the number of nodes that should compute the task, and queues the task for assignment if it now has too few. */
 export function requestReplicas(ctx: StepContext, task: OpenTask, wanted: number): void {
@@ -33,12 +25,6 @@ export function replicaCountForQuorum(ctx: StepContext, task: OpenTask, stages: 
 /** The number of replicas beyond which a task is undecidable. */
 export function maxReplicas({ state: { config } }: StepContext): number {
   return config.policy.voteFactor * (2 * config.f + 1)
-}
-
-export function recordTurnaroundTime(ctx: StepContext, answers: readonly LeaseRecord[]): void {
-  const slowest = longestTimeToCommit(answers)
-  if (slowest <= (ctx.state.slowestRight ?? 0)) return
-  updateCampaign(ctx, { slowestRight: slowest })
 }
 
 /**

@@ -1,5 +1,6 @@
 import type { StepContext } from './context.ts'
 import { describeMissingEngine, excludedEngine, isEngineAllowed, meetsEnginePolicy } from './engines.ts'
+import { isOverdue } from './lateness.ts'
 import { countNodes, isEligibleForCampaign, isEligibleForTask, someNodeMatches } from './pool.ts'
 import type { CoordinatorState, NodeRecord } from './state.ts'
 import type { OpenTask } from './task.ts'
@@ -23,9 +24,11 @@ export function trackStuckTask(ctx: StepContext, task: OpenTask): void {
     isEngineAllowed(node, barred) &&
     isEligibleForTask(state, task, node.id)
   const { live, asked } = leasesByStage(state, task)
-  const awaitsReferee = ctx.verification.arbiter.runsTasks && countMissingReplicas(state, task) <= 0
+  const awaitsReferee =
+    ctx.verification.arbiter.runsTasks && live.length === 0 && countMissingReplicas(state, task) <= 0
+  const isRunning = live.some((lease) => task.attempts.failures === null || !isOverdue(ctx, lease))
   const hasNoCandidate =
-    live.length + asked.length === 0 && !awaitsReferee && !someNodeMatches(ctx, couldHelp)
+    !isRunning && asked.length === 0 && !awaitsReferee && !someNodeMatches(ctx, couldHelp)
   const since = hasNoCandidate ? (task.stuckSince ?? now) : null
   if (since !== task.stuckSince) updateTask(ctx, task, { stuckSince: since })
 }

@@ -45,11 +45,13 @@ export interface CoordinatorState {
   readonly stuckSince: Timestamp | null
   /** Set once the checker has passed a result, which shows that the checker itself works. */
   readonly isCheckerProven?: true
-  /** The longest time that a node or the referee took to produce an accepted result. */
+  /** The longest time that a node took to produce an accepted result. */
   readonly slowestRight?: Milliseconds
+  /** How long the latest accepted answers took from their start, by the requester's clock. Absent until there is one. */
+  readonly turnarounds?: readonly Milliseconds[]
   /** When a task last advanced; missing unless the campaign has a `stallTimeout`. */
   readonly advancedAt?: Timestamp
-  /** Moving average of the CPU time of accepted tasks; absent until a node has reported one. */
+  /** Moving average of the CPU time of accepted tasks, which sizes the buffers. Absent until a node has reported one. */
   readonly taskTime?: Milliseconds
   /** The end of the time that nodes get to reconnect after the requester's last sleep or restart. */
   readonly reconnectUntil?: Timestamp
@@ -204,6 +206,10 @@ export interface LeaseRecord {
   readonly startedAt?: Timestamp
   /** When the node was asked to hand the lease back. */
   readonly recalledAt?: Timestamp
+  /** Set once the lease is late and has a backup. It no longer counts as a replica, but its result would. */
+  readonly isReplaced?: true
+  /** Set if the node was chosen at random. An idle node cannot take the lease over, because liars are always idle. */
+  readonly isDrawn?: true
   /** Set if the lease is away because its task is frozen while a person uses the machine. */
   readonly frozen?: true
   /** The node's last progress report. Absent for short tasks, and for nodes whose Askee version sends no such reports. */
@@ -263,6 +269,8 @@ export interface NodeRecord {
   /** Set if the node may have lied, but there is no proof. Its results need an auditor. */
   readonly isDoubted?: true
   readonly hasPassedProbe?: true
+  /** The node's record: its credited results since others last completed a task that it failed at or was late with. */
+  readonly verified?: number
   /** Set while the node is excluded for misbehavior outside this campaign. Tracked only with a referee. */
   readonly isStopped?: true
   /** Set while the node lags: it is still computing a task that other nodes have decided. It gets no new work meanwhile. */

@@ -1,11 +1,9 @@
 import type { Milliseconds } from '@askee/core'
-import { backUpOverdueReplicas } from './backups.ts'
 import type { StepContext } from './context.ts'
-import { evaluateTask, markUndecidable } from './decision.ts'
+import { evaluateTask } from './decision.ts'
 import type { EventOf } from './events.ts'
-import { describeFailure, shouldGiveUpTask, summarizeTaskFailure } from './failures.ts'
+import { reviewFailures } from './failure-verdict.ts'
 import { handleLostLease } from './leases.ts'
-import { isReconnecting } from './outages.ts'
 import { cancelSurplusReplicas, isCampaignExpired, restartStallTimeout } from './progress.ts'
 import { trackStuckTask, trackUnassignedTasks } from './shortage.ts'
 import type { OpenTask } from './task.ts'
@@ -30,23 +28,19 @@ export function applyTimeouts(ctx: StepContext, event: EventOf<'sweep'>): void {
     const index = Number(key)
     const before = state.tasks[index]
     if (before?.status === 'open' && isOnlyBuffered(ctx, before)) continue
-    if (before?.status === 'open' && !isReconnecting(ctx)) backUpOverdueReplicas(ctx, before)
     evaluateTask(ctx, index)
     const task = state.tasks[index]
     if (task?.status !== 'open' || task.replication.kind === 'single') continue
     trackStuckTask(ctx, task)
-    const failure =
-      !state.isHeld && !isReconnecting(ctx) && shouldGiveUpTask(ctx, task)
-        ? summarizeTaskFailure(task)
-        : undefined
-    if (failure !== undefined) markUndecidable(ctx, task, describeFailure(failure))
+    reviewFailures(ctx, task)
   }
   trackUnassignedTasks(ctx)
 }
 
 /** Whether all of the task's replicas wait for a slot. No timeout applies then, and most tasks of a long campaign do. */
-function isOnlyBuffered({ state }: StepContext, { leases }: OpenTask): boolean {
+function isOnlyBuffered({ state }: StepContext, { leases, attempts }: OpenTask): boolean {
   return (
+    attempts.failures === null &&
     leases.length > 0 &&
     leases.every((id) => {
       const { isWaiting, away, awaitedUntil, progress, recalledAt } = state.leases.get(id) ?? {}

@@ -92,6 +92,10 @@ interface FailedAttempts {
   readonly misfits: Readonly<Record<NodeId, string>>
   /** The last failure that each node reported; null before the first. */
   readonly failures: Readonly<Record<NodeId, FailureRecord>> | null
+  /** How many nodes that were chosen at random reported a failure. */
+  readonly failedDraws?: number
+  /** How many random draws were among too few nodes, or led to neither a result nor a failure. */
+  readonly missedDraws?: number
 }
 
 interface TaskCheckpoints {
@@ -117,6 +121,8 @@ interface TaskReview {
   readonly hasFailedAudit: boolean
   /** Whether the requester's machine could not compute the task. */
   readonly hasRefereeFailed: boolean
+  /** The error code of that run, if the task itself failed. */
+  readonly refereeFailure?: string
   /** Whether the task was recomputed after a node was caught cheating. */
   readonly isRecomputed: boolean
   /** Whether an accepted result was replaced by another. */

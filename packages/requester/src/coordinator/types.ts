@@ -77,6 +77,8 @@ export interface RefereeState {
   readonly probeTask?: number
   /** Set once a volunteer took over an audit that was drawn for the referee, because the referee was busy. */
   readonly hasDelegatedAudit?: true
+  /** What the referee found when it last ran a task that volunteers had reported as failing. */
+  readonly lastFailureReport?: 'confirmed' | 'refuted'
 }
 
 export interface RefereeRun {

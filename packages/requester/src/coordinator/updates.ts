@@ -23,6 +23,7 @@ export const CAMPAIGN_FIELDS = [
   'stuckSince',
   'isCheckerProven',
   'slowestRight',
+  'turnarounds',
   'advancedAt',
   'taskTime',
   'reconnectUntil',

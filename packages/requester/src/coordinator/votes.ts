@@ -23,6 +23,10 @@ export interface LeasesByStage {
   readonly away: LeaseRecord[]
 }
 
+export function leasesOf({ leases }: CoordinatorState, task: TaskRecord): LeaseRecord[] {
+  return task.leases.map((id) => leases.get(id)).filter((lease) => lease !== undefined)
+}
+
 export function leasesByStage(state: CoordinatorState, task: TaskRecord): LeasesByStage {
   const out: LeasesByStage = { live: [], committed: [], asked: [], revealed: [], away: [] }
   for (const id of task.leases) {
@@ -32,9 +36,9 @@ export function leasesByStage(state: CoordinatorState, task: TaskRecord): Leases
   return out
 }
 
-/** The replicas whose nodes are reachable and have not revealed a result yet. */
+/** The replicas whose nodes are reachable and have not revealed a result yet, without those that were replaced. */
 export function outstandingLeases({ live, committed, asked }: LeasesByStage): LeaseRecord[] {
-  return [...live, ...committed, ...asked]
+  return [...live.filter(({ isReplaced }) => !isReplaced), ...committed, ...asked]
 }
 
 /** The registered nodes that hold a replica of the task. */
@@ -56,7 +60,7 @@ export function longestTimeToCommit(leases: Leases): Milliseconds {
 export function countMissingReplicas(state: CoordinatorState, task: OpenTask): number {
   const present = task.leases.filter((id) => {
     const lease = state.leases.get(id)
-    return lease?.away === undefined || lease.awaitedUntil !== undefined
+    return !lease?.isReplaced && (lease?.away === undefined || lease.awaitedUntil !== undefined)
   })
   return task.wanted - present.length
 }

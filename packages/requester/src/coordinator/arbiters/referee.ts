@@ -68,7 +68,11 @@ function settle(ctx: StepContext, task: AcceptedTask): void {
   // The slowest of 2f+1 replicas may be the only honest one, so it continues while the campaign does.
   const keepsStragglers = isUnverified && state.plan.expectedReplicas > state.config.f + 1
   settleAcceptedTask(ctx, task, {
-    onRunning: keepsStragglers ? keepStraggler : cancelStraggler,
+    // So does an auditor, because a colluder may have overtaken it.
+    onRunning: (ctx, lease) =>
+      keepsStragglers || (isUnverified && lease.isAuditor)
+        ? keepStraggler(ctx, lease)
+        : cancelStraggler(ctx, lease),
     onCorrect: recordAcceptedVote,
     onDifferent: rejectIfProven,
   })

@@ -1,0 +1,80 @@
+/** Decides when reports of failures end a task (CMP-15). A report proves nothing by itself, because any node can send one. */
+
+import { isVolunteerLimitCode } from '@askee/compute-protocol/failure-codes'
+import type { NodeId } from '@askee/core'
+import type { StepContext } from './context.ts'
+import { markUndecidable } from './decision.ts'
+import {
+  describeFailure,
+  drawnFailureLead,
+  isConfirmedByReferee,
+  isFailingByDraws,
+  MAX_ATTEMPTS_PER_NODE,
+  summarizeTaskFailure,
+  type TaskFailure,
+} from './failures.ts'
+import { isOverdue } from './lateness.ts'
+import { isReconnecting } from './outages.ts'
+import { planDisputeRun, startRefereeRun } from './referee.ts'
+import type { CoordinatorState, NodeRecord } from './state.ts'
+import type { OpenTask } from './task.ts'
+import { leasesOf } from './votes.ts'
+
+/** The referee runs a task once the failures lead by this many of its random draws. */
+const DRAWS_FOR_REFEREE = 4
+
+/** Ends a task whose failure is established, or asks the referee to run it. */
+export function reviewFailures(ctx: StepContext, task: OpenTask): void {
+  const failure = summarizeTaskFailure(task)
+  if (failure === undefined || ctx.state.isHeld || isReconnecting(ctx)) return
+  if (isFailureEstablished(ctx, task, failure)) markUndecidable(ctx, task, describeFailure(failure))
+}
+
+function isFailureEstablished(ctx: StepContext, task: OpenTask, { code }: TaskFailure): boolean {
+  const { state } = ctx
+  if (isConfirmedByReferee(task) && leasesOf(state, task).every(({ stage }) => stage === 'live')) return true
+  if (task.stuckSince === null && drawnFailureLead(state, task) < DRAWS_FOR_REFEREE) return false
+  const run =
+    isVolunteerLimitCode(code) || task.reference !== null ? undefined : planDisputeRun(state, task.index)
+  if (run !== undefined) startRefereeRun(ctx, run)
+  if (state.referee.running?.task === task.index) return false
+  // Tasks queue for the referee until it has seen the program fail. It could not run them all.
+  if (run !== undefined && state.referee.lastFailureReport !== 'confirmed') return false
+  return isFailingByDraws(state, task) || hasWaitedForVolunteers(ctx, task)
+}
+
+/** Whether no volunteer has been eligible for the task during its grace period. */
+function hasWaitedForVolunteers(ctx: StepContext, task: OpenTask): boolean {
+  const { state, now } = ctx
+  const { policy, f } = state.config
+  const { tried, misfits, failures } = task.attempts
+  const waited = now - (task.stuckSince ?? now)
+  if (task.stuckSince === null || waited < policy.failureGrace) return false
+  if (waited >= policy.absenceGrace) return true
+  const leases = leasesOf(state, task).filter(
+    (lease) => lease.stage !== 'live' || lease.away || !isOverdue(ctx, lease),
+  )
+  const isExhausted = (node: NodeId): boolean => (tried[node]?.failures ?? 0) >= MAX_ATTEMPTS_PER_NODE
+  const exhausted = (Object.keys(failures ?? {}) as NodeId[]).filter(isExhausted)
+  if (leases.some(({ away }) => away) || (exhausted.length > 0 && areRefuted(state, exhausted))) return false
+  // A majority of 2f+3 or more owners need not wait for the absent rest.
+  const present = exhausted.flatMap((id) => (state.present.has(id) ? (state.nodes[id]?.operator ?? []) : []))
+  const owners = new Set(present).size
+  const tolerated = owners >= 2 * f + 3 ? owners - 1 : 0
+  const mayReturn = state.absent.values().filter((id) => {
+    const { accused, consentExpires } = state.nodes[id] as NodeRecord
+    return !accused && consentExpires > now && !isExhausted(id) && misfits[id] === undefined
+  })
+  if (!mayReturn.drop(tolerated).next().done) return false
+  if (exhausted.length > 0 && leases.length === 0) return true
+  if (waited < policy.misfitGrace) return false
+  // Another volunteer may well succeed, and waiting for one costs nothing while other tasks run.
+  return !state.leases
+    .values()
+    .some(({ stage, away, task: index }) => stage === 'live' && !away && index !== task.index)
+}
+
+/** Whether the referee computed the last task that was reported as failing, and none of these nodes has a record since. */
+function areRefuted({ referee, nodes }: CoordinatorState, reporters: readonly NodeId[]): boolean {
+  return referee.lastFailureReport === 'refuted' && !reporters.some((id) => nodes[id]?.verified)
+}

@@ -1,0 +1,86 @@
+/** When a replica is late, by the requester's own clock. A node's claims can make its lease late sooner, but never later. */
+
+import type { Milliseconds, NodeId } from '@askee/core'
+import type { StepContext } from './context.ts'
+import { isReconnecting } from './outages.ts'
+import type { CoordinatorState, LeaseRecord } from './state.ts'
+import type { TaskRecord } from './task.ts'
+import { updateCampaign } from './updates.ts'
+import { type Leases, leasesOf, startOf } from './votes.ts'
+import { isRecallable } from './waiting-leases.ts'
+
+/** A replica is late once it has taken this multiple of the typical turnaround, and at least `MIN_LATENESS`. */
+const LATE_FACTOR = 2
+const MIN_LATENESS: Milliseconds = 30_000
+/** It is also late if it has had less than this share of a CPU for `MIN_STARVATION`. */
+const MIN_CPU_SHARE = 0.2
+const MIN_STARVATION: Milliseconds = 600_000
+/** It is overdue, and late in any case, once it has taken this multiple of the task's time limit. */
+const OVERDUE_FACTOR = 4
+const TURNAROUND_SAMPLES = 31
+
+/** Records how long these accepted answers took. */
+export function recordTurnarounds(ctx: StepContext, answers: Leases): void {
+  const { turnarounds = [], slowestRight = 0 } = ctx.state
+  const times = answers.filter(({ isSettled }) => !isSettled).map(turnaroundOf)
+  // The answers may have waited for the requester.
+  if (times.length === 0 || (isReconnecting(ctx) && turnarounds.length > 0)) return
+  updateCampaign(ctx, {
+    turnarounds: [...turnarounds, ...times].slice(-TURNAROUND_SAMPLES),
+    slowestRight: Math.max(slowestRight, ...times),
+  })
+}
+
+function turnaroundOf(lease: LeaseRecord): Milliseconds {
+  return lease.committedAt - startOf(lease)
+}
+
+const medians = new WeakMap<readonly Milliseconds[], Milliseconds>()
+
+/** The median time of recent answers, which a minority cannot move far. Undefined until a task has been accepted. */
+export function typicalTurnaround({ turnarounds, taskTime }: CoordinatorState): Milliseconds | undefined {
+  if (turnarounds === undefined) return taskTime
+  const median =
+    medians.get(turnarounds) ??
+    (turnarounds.toSorted((a, b) => a - b)[(turnarounds.length - 1) >> 1] as number)
+  medians.set(turnarounds, median)
+  return median
+}
+
+export function isLate(ctx: StepContext, lease: LeaseRecord): boolean {
+  const { state, now } = ctx
+  if (lease.isReplaced) return true
+  const elapsed = now - startOf(lease)
+  if (elapsed <= MIN_LATENESS || isReconnecting(ctx)) return false
+  // An idle node can take over such a lease without a backup.
+  if (isRecallable(ctx, lease) && !lease.isDrawn) return false
+  const leases = leasesOf(state, state.tasks[lease.task] as TaskRecord)
+  // A task that is merely long looks late on every node, so its backups become ever rarer.
+  const backups = leases.filter(({ isReplaced }) => isReplaced).length
+  const scaled = elapsed / 2 ** Math.max(0, backups - state.config.f - 1)
+  if (scaled > Math.max(MIN_LATENESS, LATE_FACTOR * expectedTurnaround(state, leases))) return true
+  // A node that is downloading, or too old to report progress, may well be fast.
+  if (lease.progress === undefined && lease.recalledAt === undefined) return false
+  return scaled > MIN_STARVATION && (lease.progress?.spent ?? 0) < MIN_CPU_SHARE * elapsed
+}
+
+/** The typical turnaround, or the time of the quickest answer among a task's leases if that is longer. */
+function expectedTurnaround(state: CoordinatorState, leases: Leases): Milliseconds {
+  const longest = (OVERDUE_FACTOR / LATE_FACTOR) * state.config.wallTime
+  const answers = leases.filter(({ commitment }) => commitment !== null).map(turnaroundOf)
+  const typical = typicalTurnaround(state)
+  if (answers.length === 0) return Math.min(longest, typical ?? longest)
+  // Until a task has been accepted, a quick answer may be invented.
+  return Math.min(longest, Math.max(typical ?? MIN_STARVATION, Math.min(...answers)))
+}
+
+/** Whether the lease is so old that it no longer keeps a task open that all other nodes failed at. */
+export function isOverdue({ state: { config }, now }: StepContext, lease: LeaseRecord): boolean {
+  const wait = lease.isWaiting ? config.policy.absenceGrace : config.policy.misfitGrace
+  return now - startOf(lease) > OVERDUE_FACTOR * config.wallTime + wait
+}
+
+/** Whether the node is computing a late replica. Its free slots are then no use for a backup. */
+export function isLagging(ctx: StepContext, node: NodeId): boolean {
+  return ctx.state.leases.ofNode(node).some((lease) => lease.stage === 'live' && isLate(ctx, lease))
+}
