@@ -146,10 +146,9 @@ describe('audits in a crowd', () => {
     const pool = {
       available,
       entropy: new SeededIdGenerator('seed'),
-      isUnknown: () => false,
       isLagging: () => false,
     }
-    const drawn = drawAuditor({ state, now } as StepContext, driver.task() as OpenTask, pool, true)
+    const drawn = drawAuditor({ state, now } as StepContext, driver.task() as OpenTask, pool, () => true)
     expect(drawn).toEqual(
       isSaturated ? 'saturated' : expect.objectContaining({ node: expect.objectContaining({ inFlight: 0 }) }),
     )

@@ -8,7 +8,7 @@ import { isFailingByDraws, isReportedFailing, recordEmptyDraw } from './failures
 import { isLagging } from './lateness.ts'
 import { issueLease } from './leases.ts'
 import { canTakeTaskNow, isNodeAvailable, type NodeFilter, someNodeCanTake } from './pool.ts'
-import { limitClaimedSlots } from './slots.ts'
+import { limitClaimedSlots, maxUnprovenReplicas, planCapacities } from './slots.ts'
 import type { CoordinatorState, LeaseRecord, NodeRecord } from './state.ts'
 import type { OpenTask, TaskRecord } from './task.ts'
 import type { EngineName } from './types.ts'
@@ -36,6 +36,8 @@ export interface Pool {
   readonly withRecord: readonly NodeRecord[]
   /** How many leases the node may hold. */
   readonly capacityOf: (node: NodeRecord) => number
+  /** How many of the node's slots are believed. */
+  readonly slotsOf: (node: NodeRecord) => number
   /** How many more leases the round may assign. */
   leasesLeft: number
   /** Set once no more auditors can be drawn in this round. */
@@ -73,7 +75,8 @@ export function createPool(ctx: StepContext, event: Assign): Pool | null {
   const available = Object.values(state.nodes).filter(
     (node) => isNodeAvailable(state, node, now) && !stopped?.has(node.id) && !reconnecting?.has(node.id),
   )
-  const capacityOf = planCapacities(state, event, available, entropy)
+  const slotsOf = limitClaimedSlots(available, event.trusted)
+  const capacityOf = planCapacities(state, available, { buffers, slotsOf, entropy })
   const withCapacity = available
     .filter((node) => node.inFlight < capacityOf(node))
     .map((node) => ({ node, tie: entropy.word() }))
@@ -86,6 +89,7 @@ export function createPool(ctx: StepContext, event: Assign): Pool | null {
     available,
     withRecord: available.filter(({ verified }) => verified),
     capacityOf,
+    slotsOf,
     leasesLeft: buffers ? MAX_BUFFERED_PER_ROUND : Number.POSITIVE_INFINITY,
     settled: now - state.poolChangedAt >= state.config.policy.poolSettle,
     entropy,
@@ -95,26 +99,6 @@ export function createPool(ctx: StepContext, event: Assign): Pool | null {
     route,
     stopped,
   }
-}
-
-/**
- * Returns how many leases each node may hold in this round. Only f nodes at a time, or one, get leases for slots that their
- * records do not support. So such slots are used, but cannot start a task with a quorum of their own.
- */
-function planCapacities(
-  { config }: CoordinatorState,
-  { buffers, trusted }: Assign,
-  available: readonly NodeRecord[],
-  entropy: SeededIdGenerator,
-): Pool['capacityOf'] {
-  const slotsOf = limitClaimedSlots(available, trusted)
-  const claimed = ({ id, window }: NodeRecord): number => Math.max(window, buffers?.get(id) ?? 0)
-  const unproven = available.filter((node) => slotsOf(node) < node.slots && node.inFlight < claimed(node))
-  for (let exempt = 0; exempt < Math.max(1, config.f) && unproven.length > 0; exempt++)
-    unproven.splice(entropy.word() % unproven.length, 1)
-  const limited = new Set(unproven)
-  return (node) =>
-    limited.has(node) ? Math.ceil((claimed(node) * slotsOf(node)) / node.slots) : claimed(node)
 }
 
 /** How a new task gets its first replicas. */
@@ -190,10 +174,13 @@ function followsNewcomers(state: CoordinatorState, pool: Pool, task: OpenTask): 
 }
 
 function assignAuditors(ctx: StepContext, pool: Pool, task: OpenTask, count: number): void {
+  const isBackup = countStalled(ctx.state, task) > 0
   for (let given = 0; given < count && !pool.isSaturated; given++) {
     // One person may control all unknown nodes, but colluders who are always online are the first to be known.
     const prefersKnown = !isChecked(ctx, task) || pool.entropy.word() % 2 === 0
-    const draw = drawAuditor(ctx, task, pool, prefersKnown)
+    const isPreferred: NodeFilter = (node) =>
+      !(prefersKnown && pool.isUnknown(node)) && !(isBackup && pool.isLagging(node))
+    const draw = drawAuditor(ctx, task, pool, isPreferred)
     if (draw === 'saturated') pool.isSaturated = true
     if (typeof draw !== 'object') return
     if (!draw.isFair && isChecked(ctx, task)) recordEmptyDraw(ctx, task)
@@ -206,14 +193,13 @@ export function assignReplicas(ctx: StepContext, pool: Pool, task: OpenTask, cou
   const holders = holdersOf(ctx.state, task)
   const operators = new Set(holders.map(({ operator }) => operator))
   let hasUnknownNode = holders.some(pool.isUnknown)
-  const stalled = leasesOf(ctx.state, task).filter(({ isReplaced, away }) => isReplaced || away).length
-  const candidates = sample(
-    ctx,
-    pool,
-    task,
-    Math.max(SAMPLE_SIZE, 2 * count),
-    filterBackups(ctx, pool, task, stalled),
-  )
+  const isBackup = countStalled(ctx.state, task) > 0
+  const mayBackUp = filterBackups(ctx, pool, task)
+  const isUnproven: NodeFilter = (node) =>
+    pool.slotsOf(node) < node.slots && node.inFlight >= pool.slotsOf(node)
+  const needsProven = holders.filter(isUnproven).length >= maxUnprovenReplicas(ctx.state)
+  const fits: NodeFilter = (node) => mayBackUp(node) && !(needsProven && isUnproven(node))
+  const candidates = sample(ctx, pool, task, Math.max(SAMPLE_SIZE, 2 * count), fits)
   for (let given = 0; given < count; given++) {
     // An earlier replica may exist on an unreachable node.
     const isFirst = countMissingReplicas(ctx.state, task) === task.wanted
@@ -226,7 +212,7 @@ export function assignReplicas(ctx: StepContext, pool: Pool, task: OpenTask, cou
       // One person may control all unknown nodes.
       const bothUnknown = hasUnknownNode && pool.isUnknown(node) ? 4 : 0
       // A backup goes to a node that has shown that it finishes tasks, even if that node is busy.
-      const unproven = stalled > 0 && !node.verified ? 1 : 0
+      const unproven = isBackup && !node.verified ? 1 : 0
       return (
         sameOperator +
         bothUnknown +
@@ -243,18 +229,24 @@ export function assignReplicas(ctx: StepContext, pool: Pool, task: OpenTask, cou
   }
 }
 
+/** The number of the task's replicas that are late or absent. */
+function countStalled(state: CoordinatorState, task: OpenTask): number {
+  return leasesOf(state, task).filter(({ isReplaced, away }) => isReplaced || away).length
+}
+
 /**
- * Limits who may replace a task's late or absent replicas: no lagging node, and from the second time on only a node with a
- * record, if there is one. New identities could otherwise pass a task among themselves.
- * @param stalled the number of those replicas
+ * Limits who may replace a late or absent replica. A lagging node never may. If a node with a record could take the task, then
+ * neither may a node that has lost its record, nor from the second time on a newcomer: new identities could pass the task on.
  */
-function filterBackups(ctx: StepContext, pool: Pool, task: OpenTask, stalled: number): NodeFilter {
+function filterBackups(ctx: StepContext, pool: Pool, task: OpenTask): NodeFilter {
+  const stalled = countStalled(ctx.state, task)
   if (stalled === 0) return () => true
-  const isProven: NodeFilter = (node) => node.verified !== undefined && !pool.isLagging(node)
   const barred = excludedEngine(ctx.state, task)
-  const couldTake: NodeFilter = (node) =>
-    isProven(node) && isEngineAllowed(node, barred) && canTakeTaskNow(ctx, task, node.id)
-  return stalled > 1 && pool.withRecord.some(couldTake) ? isProven : (node) => !pool.isLagging(node)
+  const hasProven = pool.withRecord.some(
+    (node) => isEngineAllowed(node, barred) && canTakeTaskNow(ctx, task, node.id) && !pool.isLagging(node),
+  )
+  const isCredible: NodeFilter = ({ verified }) => (verified === undefined ? stalled === 1 : verified > 0)
+  return (node) => (!hasProven || isCredible(node)) && !pool.isLagging(node)
 }
 
 /** Returns the first `size` nodes that may take the task, or `size` nodes per engine if engines must be diverse. */

@@ -3,7 +3,7 @@ import { fullBufferSize } from './buffers.ts'
 import type { StepContext } from './context.ts'
 import { excludedEngine, isEngineAllowed } from './engines.ts'
 import type { SeededIdGenerator } from './entropy.ts'
-import { canTakeTaskNow } from './pool.ts'
+import { canTakeTaskNow, type NodeFilter } from './pool.ts'
 import type { CoordinatorState, NodeRecord } from './state.ts'
 import type { OpenTask } from './task.ts'
 import { holdersOf } from './votes.ts'
@@ -32,7 +32,7 @@ interface Draw {
 /**
  * Picks a random node to check a task, preferring those whose operator holds no replica of it. Speed and routing scores are
  * ignored, because a node that fabricates results is the fastest.
- * @param prefersKnown whether unknown nodes are the second choice
+ * @param isPreferred selects the nodes that are the first choice
  * @returns `saturated` if much of a large pool has no capacity. A draw among the rest would favor the fastest nodes.
  */
 export function drawAuditor(
@@ -41,10 +41,9 @@ export function drawAuditor(
   pool: {
     readonly available: readonly NodeRecord[]
     readonly entropy: SeededIdGenerator
-    readonly isUnknown: (node: NodeRecord) => boolean
     readonly isLagging: (node: NodeRecord) => boolean
   },
-  prefersKnown: boolean,
+  isPreferred: NodeFilter,
 ): Draw | 'saturated' | undefined {
   const { state } = ctx
   const { available, entropy } = pool
@@ -68,7 +67,7 @@ export function drawAuditor(
       continue
     }
     if (!isEligible) continue
-    const rank = isSuspect ? 2 : prefersKnown && pool.isUnknown(node) ? 1 : 0
+    const rank = isSuspect ? 2 : isPreferred(node) ? 0 : 1
     if (rank < lowest) [best, lowest] = [[], rank]
     if (rank === lowest) best.push(node)
   }

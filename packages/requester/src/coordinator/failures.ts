@@ -52,7 +52,7 @@ export function isFailurePlausible({ state, now }: StepContext, lease: LeaseReco
 /** Records a task failure that a worker reported, for the campaign report and for deciding when to give up. */
 export function recordFailure(ctx: StepContext, task: TaskRecord, lease: LeaseRecord, code: string): void {
   if (classifyFailure(code) === undefined) return
-  const cpuTime = lease.progress?.cpuTime
+  const cpuTime = lease.progress && Math.min(lease.progress.cpuTime, ctx.state.config.wallTime)
   updateTaskPart(ctx, task, 'attempts', {
     failures: {
       ...task.attempts.failures,

@@ -31,8 +31,10 @@ export function recordTurnarounds(ctx: StepContext, answers: Leases): void {
   })
 }
 
+/** The time from start to commitment. For a long task it is at most the CPU time, which leaves out nights and pauses. */
 function turnaroundOf(lease: LeaseRecord): Milliseconds {
-  return lease.committedAt - startOf(lease)
+  const elapsed = lease.committedAt - startOf(lease)
+  return Math.min(elapsed, Math.max(MIN_STARVATION, lease.progress?.cpuTime ?? elapsed))
 }
 
 const medians = new WeakMap<readonly Milliseconds[], Milliseconds>()

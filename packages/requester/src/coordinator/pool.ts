@@ -72,7 +72,7 @@ function isSameRecord(one: NodeRecord, other: NodeRecord): boolean {
 /** Resets the node's count of verified results. This is no accusation: an honest machine may be slow or short of memory. */
 export function clearRecord(ctx: StepContext, id: NodeId): void {
   const node = ctx.state.nodes[id]
-  if (node?.verified) updateNode(ctx, node, { verified: undefined })
+  if (node !== undefined && node.verified !== 0) updateNode(ctx, node, { verified: 0 })
 }
 
 /** The number of registered nodes. */

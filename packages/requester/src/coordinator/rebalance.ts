@@ -19,6 +19,9 @@ const SAMPLE_SIZE = 64
 /** A buffer is cut back to its fair share once it holds this multiple of it. */
 const EXCESS_FACTOR = 2
 
+/** The number of free slots of each idle node. */
+type FreeSlots = ReadonlyMap<NodeRecord['id'], number>
+
 /**
  * Finds work for the slots that an assignment round left idle, and then fills the buffers. It visits all leases, so
  * `CoordinatorPacer` makes it rarer as they grow. The verification policy chooses the node of every new replica.
@@ -34,12 +37,15 @@ export function rebalance(ctx: StepContext, event: EventOf<'assign'>): void {
       // A node that is frozen, or has not yet listed its leases, only seems idle.
       !state.leases.ofNode(node.id).some(({ away }) => away),
   )
-  const idle = nodes.filter(({ inFlight, slots, window }) => inFlight < Math.min(slots, window))
-  if (idle.length > 0) {
+  const slotsOf = limitClaimedSlots(nodes, event.trusted)
+  const freeSlotsOf = (node: NodeRecord): number => Math.min(slotsOf(node), node.window) - node.inFlight
+  const idle = new Map(
+    nodes.map((node) => [node.id, freeSlotsOf(node)] as const).filter(([, free]) => free > 0),
+  )
+  if (idle.size > 0) {
     employIdleNodes(ctx, idle)
     verification.assign(ctx, { ...event, entropy: `${event.entropy}/idle` })
   }
-  const slotsOf = limitClaimedSlots(nodes, event.trusted)
   const perSlot = fairLeasesPerSlot(state, nodes, slotsOf)
   const buffers = new Map<NodeRecord['id'], number>()
   for (const node of nodes) {
@@ -59,19 +65,16 @@ function recallExcess(ctx: StepContext, node: NodeRecord, share: number): void {
 }
 
 /** Frees work in the order of what it wastes: leases that have not started, those of absent nodes, and then late ones. */
-function employIdleNodes(ctx: StepContext, idle: readonly NodeRecord[]): void {
+function employIdleNodes(ctx: StepContext, idle: FreeSlots): void {
   const { state } = ctx
   const isEnding = state.nextFresh === state.config.count
   // While tasks are unassigned, a node is idle only because its earlier results await other replicas.
   const indexes = isEnding
     ? Object.keys(state.active).map(Number)
-    : [...new Set(idle.flatMap(({ id }) => state.leases.ofNode(id).map(({ task }) => task)))]
+    : [...new Set(idle.keys().flatMap((id) => state.leases.ofNode(id).map(({ task }) => task)))]
   const openTask = (index: number): OpenTask[] =>
     state.tasks[index]?.status === 'open' ? [state.tasks[index]] : []
-  const takeSlot = createSlotAllocator(
-    ctx,
-    idle.filter(({ id }) => !isLagging(ctx, id)),
-  )
+  const takeSlot = createSlotAllocator(ctx, idle)
   const leases = indexes.flatMap(openTask).flatMap((task) => leasesOf(state, task))
   // No slot waits for a node that has ignored a recall. Its tasks get backups instead.
   const unresponsive = new Set(leases.filter((lease) => isRecallIgnored(ctx, lease)).map(({ node }) => node))
@@ -118,11 +121,9 @@ function costOfMoving({ state }: StepContext, { node: id, away, progress }: Leas
   return node.present ? -node.inFlight / node.slots : -node.queue
 }
 
-/** Returns a function that claims a free slot of a node that may take the task, and returns whether there was one. */
-function createSlotAllocator(ctx: StepContext, idle: readonly NodeRecord[]): (task: OpenTask) => boolean {
-  const free = new Map(
-    idle.map(({ id, slots, window, inFlight }) => [id, Math.min(slots, window) - inFlight]),
-  )
+/** Returns a function that claims a free slot of a timely node that may take the task, and returns whether there was one. */
+function createSlotAllocator(ctx: StepContext, idle: FreeSlots): (task: OpenTask) => boolean {
+  const free = new Map(idle.entries().filter(([id]) => !isLagging(ctx, id)))
   return (task) => {
     for (const [id, slots] of free.entries().take(SAMPLE_SIZE)) {
       if (!canTakeTaskNow(ctx, task, id)) continue

@@ -269,7 +269,10 @@ export interface NodeRecord {
   /** Set if the node may have lied, but there is no proof. Its results need an auditor. */
   readonly isDoubted?: true
   readonly hasPassedProbe?: true
-  /** The node's record: its credited results since others last completed a task that it failed at or was late with. */
+  /**
+   * The node's record: its credited results since others last completed a task that it failed at or was late with.
+   * Absent until either has happened.
+   */
   readonly verified?: number
   /** Set while the node is excluded for misbehavior outside this campaign. Tracked only with a referee. */
   readonly isStopped?: true

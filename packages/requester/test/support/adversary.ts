@@ -30,7 +30,6 @@ export interface Scenario {
   readonly step: Milliseconds
   /** The error code with which a task fails on every honest machine. */
   readonly failureOf?: (task: number) => string | undefined
-  readonly seed?: number
 }
 
 export const REFEREED = { assurance: 'audited', referee: { secret: 'secret', share: 0.03 } }
@@ -40,6 +39,8 @@ export function repeat(count: number, conduct: Conduct = {}): Conduct[] {
 }
 
 export class AdversarialCampaign extends CoordinatorDriver {
+  /** The leases that the coordinator has recalled. */
+  readonly recalled: LeaseRecord[] = []
   readonly #scenario: Scenario
   readonly #start = this.now
   readonly #volunteers = new Map<NodeId, { conduct: Conduct; joined: number }>()
@@ -84,6 +85,11 @@ export class AdversarialCampaign extends CoordinatorDriver {
     })
   }
 
+  remove(node: NodeId, reason: string): void {
+    this.#volunteers.delete(node)
+    this.feed({ type: 'departed', node, reason })
+  }
+
   /** Runs until the campaign ends, or is `limit` old. */
   run(limit: Milliseconds): this {
     while (this.state.phase === 'running' && this.elapsed < limit) {
@@ -91,15 +97,14 @@ export class AdversarialCampaign extends CoordinatorDriver {
       for (const [node, { conduct, joined }] of [...this.#volunteers]) {
         if (this.now - joined < (conduct.lifetime ?? Number.POSITIVE_INFINITY)) this.#work(node, conduct)
         else {
-          this.#volunteers.delete(node)
-          this.feed({ type: 'departed', node, reason: 'disconnected' })
+          this.remove(node, 'disconnected')
           this.add(conduct)
         }
       }
       this.#referee()
       for (const rebalances of [true, false]) {
         this.#respond()
-        this.feed({ type: 'assign', entropy: `${this.#scenario.seed}/${this.now}/${rebalances}`, rebalances })
+        this.feed({ type: 'assign', entropy: `${this.now}/${rebalances}`, rebalances })
       }
       this.#respond()
     }
@@ -155,6 +160,7 @@ export class AdversarialCampaign extends CoordinatorDriver {
       if (effect.type === 'referee') this.#refereeStart = this.now
       if (effect.type !== 'recall' && effect.type !== 'reveal') continue
       const lease = this.state.leases.get(effect.lease)
+      if (lease !== undefined && effect.type === 'recall') this.recalled.push(lease)
       const conduct = this.#volunteers.get(effect.node)?.conduct
       if (lease === undefined || conduct === undefined || conduct.hoards || conduct.withholds) continue
       if (effect.type === 'reveal') this.reveal({ ...lease, lease: lease.id }, 'right')

@@ -1,0 +1,155 @@
+import type { LeaseId, NodeId } from '@askee/core'
+import { DAY, HOUR, MINUTE } from '@askee/core/units'
+import { describe, expect, it } from 'vitest'
+import { computeVerificationStats } from '../src/coordinator/confidence.ts'
+import { summarizeTaskFailure } from '../src/coordinator/failures.ts'
+import { AdversarialCampaign, type Conduct, LONG_TASKS, REFEREED, repeat } from './support/adversary.ts'
+
+const ARBITERS = [
+  { arbiter: 'a referee', config: REFEREED },
+  { arbiter: 'no referee', config: {} },
+]
+
+describe('false reports of failure', () => {
+  it.for(['fault/wall-time', 'fault/host-memory', 'fault/engine'])(
+    'CMP-15 end no task that waits for busy volunteers, when five of seven report %s',
+    (code) => {
+      const volunteers = [...repeat(2), ...repeat(5, { fails: { code } })]
+      const scenario = { config: { ...REFEREED, count: 24 }, volunteers, taskTime: HOUR, step: 10_000 }
+      expect(new AdversarialCampaign(scenario).run(10 * MINUTE).reasons).toEqual([])
+    },
+  )
+
+  it('CMP-15 are not shown if the lease is too young for the time limit', () => {
+    const volunteers = [{ fails: { code: 'fault/wall-time' } }]
+    const campaign = new AdversarialCampaign({ config: { f: 0 }, volunteers, ...LONG_TASKS }).run(DAY)
+    expect([campaign.task().status, summarizeTaskFailure(campaign.task())]).toEqual(['open', undefined])
+  })
+
+  it('CMP-15 end no task when only liars are left and the referee has refuted them', () => {
+    const volunteers = repeat(5, { fails: { code: 'fault/host-memory' } })
+    const scenario = { config: { ...REFEREED, count: 6 }, volunteers, taskTime: 5 * MINUTE, step: 10_000 }
+    const campaign = new AdversarialCampaign(scenario).run(HOUR)
+    expect([campaign.reasons, campaign.state.referee.computed]).toEqual([[], 2])
+  })
+
+  it('CMP-15 end no task while the volunteers with a record are offline', () => {
+    const campaign = new AdversarialCampaign({ config: { f: 0, count: 3 }, volunteers: [{}], ...LONG_TASKS })
+    campaign.run(3 * HOUR).remove('n0' as NodeId, 'left')
+    for (const conduct of repeat(5, { fails: { code: 'fault/host-memory' }, lifetime: 30 * MINUTE }))
+      campaign.add(conduct)
+    expect(campaign.run(DAY).reasons).toEqual([])
+  })
+})
+
+describe.for(ARBITERS)('a task that does fail, with $arbiter', ({ config }) => {
+  const failures = [
+    { code: 'fault/wall-time', step: 10 * MINUTE, message: 'exceeded its time limit' },
+    { code: 'fault/host-memory', step: 10_000, message: 'exceeded its memory limit' },
+  ]
+
+  it.for(failures)(
+    'CMP-15 ends with its cause $code before a large pool has tried it',
+    ({ code, step, message }) => {
+      const campaign = new AdversarialCampaign({
+        config: { ...config, count: 20, wallTime: HOUR },
+        volunteers: repeat(60),
+        taskTime: 2 * step,
+        step,
+        failureOf: (task) => (task === 3 ? code : undefined),
+      }).run(100 * step)
+      expect(campaign.reasons).toEqual([expect.stringContaining(message)])
+      expect(campaign.task(3).replicas).toBeLessThan(45)
+    },
+  )
+
+  it.for(failures)(
+    'CMP-15 ends when every task fails with $code, so that no node has a record',
+    ({ code, step }) => {
+      const scenario = {
+        config: { ...config, count: 8, wallTime: HOUR },
+        volunteers: repeat(7),
+        taskTime: 0,
+        step,
+      }
+      const campaign = new AdversarialCampaign({ ...scenario, failureOf: () => code }).run(150 * step)
+      expect(campaign.reasons).toHaveLength(8)
+    },
+  )
+})
+
+describe('30 % dishonest volunteers', () => {
+  const run = (others: readonly Conduct[]): AdversarialCampaign =>
+    new AdversarialCampaign({
+      config: { ...REFEREED, count: 80 },
+      volunteers: [...repeat(14, { slots: 2 }), ...others],
+      ...LONG_TASKS,
+    }).run(3 * DAY)
+
+  let honest: number | undefined
+
+  it.for<[string, Conduct]>([
+    ['report crashes under new identities', { slots: 64, fails: { code: 'fault/engine' }, lifetime: HOUR }],
+    [
+      'wait before they report the time limit',
+      { slots: 64, fails: { code: 'fault/wall-time', after: 4 * HOUR } },
+    ],
+    ['never return their leases', { slots: 64, hoards: true }],
+    ['never return them, under new identities', { slots: 64, hoards: true, lifetime: 3 * HOUR }],
+    ['freeze and return again and again', { slots: 8, hoards: true, flaps: true }],
+    ['never reveal', { slots: 8, withholds: true }],
+  ])('CMP-15 end no task and at most double the duration if they %s', ([, conduct]) => {
+    const campaign = run(repeat(6, conduct))
+    expect([campaign.state.phase, campaign.reasons]).toEqual(['finished', []])
+    honest ??= run([]).elapsed
+    expect(campaign.elapsed).toBeLessThanOrEqual(2 * honest)
+  })
+})
+
+describe('claims of slots and CPU time', () => {
+  it('CMP-15 leave the last tasks to a fast volunteer, beside three with many slots and 1 % of a CPU', () => {
+    const campaign = new AdversarialCampaign({
+      config: { ...REFEREED, f: 0, count: 6 },
+      volunteers: [...repeat(3, { slots: 6, share: 0.01 }), {}],
+      taskTime: 3000,
+      step: 1000,
+    }).run(MINUTE)
+    expect(campaign.state.phase).toBe('finished')
+  })
+
+  it('CMP-15 start few tasks on newcomers alone that claim many slots', () => {
+    const volunteers = [...repeat(7, { slots: 2 }), ...repeat(3, { slots: 64 })]
+    const { state } = new AdversarialCampaign({ config: { count: 100 }, volunteers, ...LONG_TASKS }).run(HOUR)
+    const isTheirs = (id: LeaseId): boolean => state.nodes[state.leases.get(id)?.node as NodeId]?.slots === 64
+    const alone = state.tasks.filter(({ leases }) => leases.length > 0 && leases.every(isTheirs))
+    expect(alone.length).toBeLessThanOrEqual(5)
+  })
+
+  it('CMP-15 count no more CPU time than the lease is old', () => {
+    const campaign = new AdversarialCampaign({ config: { f: 0 }, volunteers: [{ share: 40 }], ...LONG_TASKS })
+    expect(campaign.run(HOUR).state.taskTime).toBe(LONG_TASKS.step)
+  })
+})
+
+describe('an audit by a volunteer', () => {
+  const scenario = { config: { ...REFEREED, count: 300 }, ...LONG_TASKS }
+
+  it('CMP-15 stays with the busy node that was drawn, although others are idle', () => {
+    const campaign = new AdversarialCampaign({
+      ...scenario,
+      volunteers: [...repeat(20), ...repeat(5, { slots: 16 })],
+    })
+    const { state } = campaign.run(7 * DAY)
+    expect(state.referee.volunteerAudits).toBeGreaterThan(10)
+    expect(campaign.recalled.filter(({ isAuditor }) => isAuditor)).toEqual([])
+  })
+
+  it('CMP-15 does not lower the bound if its first auditor gave no answer', () => {
+    const { state } = new AdversarialCampaign({ ...scenario, volunteers: repeat(20, { slots: 2 }) }).run(
+      7 * DAY,
+    )
+    const before = computeVerificationStats(state)?.wrongAtMost ?? Number.NaN
+    for (const task of state.tasks) Object.assign(task, { attempts: { ...task.attempts, missedDraws: 1 } })
+    expect(computeVerificationStats(state)?.wrongAtMost).toBeGreaterThan(1.5 * before)
+  })
+})
