@@ -110,6 +110,13 @@ describe("a volunteer's buffer", () => {
     expect(names.filter((name) => driver.held(name).length !== 1)).toEqual([])
   })
 
+  it('CMP-14 is not recalled for 30 seconds if it is only a spare lease', () => {
+    const driver = new Driver('a', { count: 2 })
+    driver.round()
+    driver.arrive('b')
+    expect([driver.round(29_000).length, driver.round(1000).length]).toEqual([0, 1])
+  })
+
   it('CMP-14 gets backup replicas if the volunteer ignores the recall', () => {
     const driver = new Driver('a', { count: 3 }).start()
     driver.finish(driver.held('a').slice(0, 1), 5000)

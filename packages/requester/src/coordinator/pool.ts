@@ -19,7 +19,7 @@ const MAX_WINDOW = 256
  */
 const MIN_CONSENT_LEFT: Milliseconds = 60_000
 /** A worker hands back a lease that has waited this long. A node whose slots become free more rarely gets no spare lease. */
-const SPARE_LEASE_WAIT: Milliseconds = 30_000
+export const SPARE_LEASE_WAIT: Milliseconds = 30_000
 
 /** Registers a node with its capabilities, or updates its record (CMP-10). */
 export function registerOffer(ctx: StepContext, event: EventOf<'offered'>): void {

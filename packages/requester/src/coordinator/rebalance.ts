@@ -6,7 +6,7 @@ import { evaluateTask } from './decision.ts'
 import type { EventOf } from './events.ts'
 import { isLagging, isLate } from './lateness.ts'
 import { isReconnecting } from './outages.ts'
-import { canTakeTaskNow, isNodeAvailable } from './pool.ts'
+import { canTakeTaskNow, isNodeAvailable, SPARE_LEASE_WAIT } from './pool.ts'
 import { limitClaimedSlots } from './slots.ts'
 import type { LeaseRecord, NodeRecord } from './state.ts'
 import type { OpenTask } from './task.ts'
@@ -110,8 +110,11 @@ function isMovable(ctx: StepContext, lease: LeaseRecord): boolean {
     return now >= (lease.replaceableAt ?? Number.POSITIVE_INFINITY) || isLate(ctx, lease)
   }
   if (state.tasks[lease.task]?.status !== 'open' || !isRecallable(ctx, lease)) return false
-  if (lease.isDrawn && state.nodes[lease.node]?.present) return false
-  return now - lease.issued >= state.config.policy.stragglerFloor
+  const node = state.nodes[lease.node]
+  if (lease.isDrawn && node?.present) return false
+  // A spare lease starts soon. On a machine that is overloaded or serves other campaigns, it would wait at any other node too.
+  const isSpare = node?.present && node.inFlight <= node.slots + state.config.policy.prefetch
+  return now - lease.issued >= (isSpare ? SPARE_LEASE_WAIT : state.config.policy.stragglerFloor)
 }
 
 /** The CPU time that another node would repeat. Among leases that have not started, those that would wait longest cost least. */
