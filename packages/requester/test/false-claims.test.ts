@@ -134,16 +134,6 @@ describe('claims of slots and CPU time', () => {
 describe('an audit by a volunteer', () => {
   const scenario = { config: { ...REFEREED, count: 300 }, ...LONG_TASKS }
 
-  it('CMP-15 stays with the busy node that was drawn, although others are idle', () => {
-    const campaign = new AdversarialCampaign({
-      ...scenario,
-      volunteers: [...repeat(20), ...repeat(5, { slots: 16 })],
-    })
-    const { state } = campaign.run(7 * DAY)
-    expect(state.referee.volunteerAudits).toBeGreaterThan(10)
-    expect(campaign.recalled.filter(({ isAuditor }) => isAuditor)).toEqual([])
-  })
-
   it('CMP-15 does not lower the bound if its first auditor gave no answer', () => {
     const { state } = new AdversarialCampaign({ ...scenario, volunteers: repeat(20, { slots: 2 }) }).run(
       7 * DAY,

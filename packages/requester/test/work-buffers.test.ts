@@ -213,6 +213,37 @@ describe('the end of a campaign', () => {
     ]).toEqual([0, 1, 0])
   })
 
+  /** Finishes the only task on two nodes, and returns its audit, which waits for the slot of a third. */
+  function startAudit(): { driver: Driver; audit: Lease } {
+    const driver = new Driver('ab', { ...audited(0), count: 1 }).start()
+    driver.arrive('busy')
+    Object.assign(driver.state.nodes['busy' as NodeId] ?? {}, { inFlight: 1 })
+    Object.assign(driver.task(), {
+      needsAuditor: true,
+      review: { ...driver.task().review, audit: 'volunteer' },
+    })
+    driver.finish([...driver.held('a'), ...driver.held('b')])
+    return { driver, audit: driver.round()[0] as Lease }
+  }
+
+  it('CMP-15 leaves an audit with the busy node that was drawn, although another is idle', () => {
+    const { driver, audit } = startAudit()
+    driver.arrive('idle')
+    expect([driver.round(5 * MINUTE), driver.held('busy')]).toEqual([
+      [],
+      [expect.objectContaining({ lease: audit.lease })],
+    ])
+  })
+
+  it('CMP-15 replaces the lost backup of a slow auditor', () => {
+    const { driver, audit } = startAudit()
+    driver.advance(audit, 1000)
+    driver.arrive('c')
+    const [backup] = driver.round(HOUR) as [Lease]
+    driver.lose(backup, 'compute/queued')
+    expect(driver.round(MINUTE)).toHaveLength(1)
+  })
+
   /** Runs 100 tasks of an hour on enough idle nodes. The replicas return `output`; auditors are honest and finish first. */
   function runOneWave(output: string): Driver {
     const names = namesOf(250)

@@ -39,8 +39,6 @@ export function repeat(count: number, conduct: Conduct = {}): Conduct[] {
 }
 
 export class AdversarialCampaign extends CoordinatorDriver {
-  /** The leases that the coordinator has recalled. */
-  readonly recalled: LeaseRecord[] = []
   readonly #scenario: Scenario
   readonly #start = this.now
   readonly #volunteers = new Map<NodeId, { conduct: Conduct; joined: number }>()
@@ -160,7 +158,6 @@ export class AdversarialCampaign extends CoordinatorDriver {
       if (effect.type === 'referee') this.#refereeStart = this.now
       if (effect.type !== 'recall' && effect.type !== 'reveal') continue
       const lease = this.state.leases.get(effect.lease)
-      if (lease !== undefined && effect.type === 'recall') this.recalled.push(lease)
       const conduct = this.#volunteers.get(effect.node)?.conduct
       if (lease === undefined || conduct === undefined || conduct.hoards || conduct.withholds) continue
       if (effect.type === 'reveal') this.reveal({ ...lease, lease: lease.id }, 'right')
