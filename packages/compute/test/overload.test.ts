@@ -95,10 +95,11 @@ describe('overloaded nodes', () => {
 
   it('CMP-4 do not count their own late timers as the silence of volunteers', async () => {
     const { time } = cluster
-    // By this clock, each check of the requester is 0.9 seconds late, and heartbeats are 5.5 seconds apart.
+    // By this clock, each check of the requester is 0.9 seconds late, and heartbeats are 11 seconds apart.
     const clock = { now: () => time.now(), monotonic: () => 5.5 * time.monotonic() }
     const requester = await cluster.requester(':memory:', { clock })
-    await cluster.volunteers(3, taking(10 * SECOND))
+    const init = { heartbeatPeriod: 2 * SECOND }
+    for (let i = 0; i < 3; i++) await cluster.volunteer(taking(10 * SECOND), { init })
     const { seen, finished } = await submit(requester, 4)
     await finished()
     expect(seen).toEqual({ assigned: 4 * REPLICAS, lost: [] })
@@ -137,7 +138,7 @@ describe('overloaded nodes', () => {
     expect(heartbeats / 3).toBeLessThan(30)
   })
 
-  it('NET-5 get each commitment once, after the volunteer has adapted to their response time', async () => {
+  it('NET-5 get each commitment once and without a backoff, after the first has timed out', async () => {
     const requester = await cluster.requester()
     let commitments = 0
     const wrapMesh = delaying((protocol) => {
@@ -146,7 +147,9 @@ describe('overloaded nodes', () => {
       return 8 * SECOND
     })
     for (let i = 0; i < 3; i++) await cluster.volunteer(taking(20 * SECOND), { wrapMesh })
+    const began = cluster.time.now()
     await (await submit(requester, 6)).finished()
+    expect(cluster.time.now() - began).toBeLessThan((6 * 20 + 8 + 5) * SECOND)
     expect(commitments).toBeLessThanOrEqual((6 + 1) * REPLICAS)
   })
 })
