@@ -3,12 +3,13 @@ import { AskeeError, CooperativeYield, type Digest, type Milliseconds, type Node
 import type { DeferredSync } from '@askee/store'
 import type { Campaign, JournalAttachments, PendingEvent } from './campaign.ts'
 import type { RequesterComponents } from './components.ts'
-import type { CoordinatorEffect, CoordinatorEvent } from './coordinator/events.ts'
+import type { CoordinatorEffect, CoordinatorEvent, EventOf } from './coordinator/events.ts'
 import { applyCoordinatorEvent } from './coordinator/machine.ts'
 import { serializeStateRecords } from './coordinator/records.ts'
 import type { StateRecordKey } from './coordinator/types.ts'
 import type { Journal, JournalEntry } from './journal.ts'
 import { reportLeasesToRouter } from './routing-feedback.ts'
+import { SharedSlots } from './shared-slots.ts'
 
 type LoopComponent = 'clock' | 'timers' | 'random' | 'logger' | 'trusted' | 'familiar' | 'stopped'
 
@@ -41,6 +42,7 @@ export class CoordinatorLoop {
   readonly #period: Milliseconds
   readonly #carryOut: EffectRunner
   readonly #dirty = new Set<Campaign>()
+  readonly #slots: SharedSlots
   #cancel: (() => void) | null = null
   /** Whether a disk sync is in progress. Events that arrive meanwhile form the next batch. */
   #isWriting = false
@@ -49,6 +51,7 @@ export class CoordinatorLoop {
   /** @param period how long events are batched before a group commit */
   constructor(components: CoordinatorLoopComponents, period: Milliseconds, carryOut: EffectRunner) {
     this.#components = components
+    this.#slots = new SharedSlots(components.clock)
     this.#period = period
     this.#carryOut = carryOut
   }
@@ -190,25 +193,33 @@ export class CoordinatorLoop {
       apply(next.event, next.attachments)
     }
     campaign.pending = campaign.pending.slice(pending.length)
-    const { state, pacer, liveness } = campaign
-    if (
-      state.phase === 'running' &&
-      pacer.shouldAssign(state, pending.length, this.#components.clock.now())
-    ) {
-      const entropy = toHex(this.#components.random.bytes(16))
-      const { clock, trusted = new Set<never>(), familiar, stopped } = this.#components
-      const route = campaign.routes.next()
-      const nodes = { trusted, ...(familiar && { familiar }), ...(stopped && { stopped }), route }
-      const reconnecting = {
-        has: (node: NodeId) => campaign.reconnecting.has(node) || liveness.unresponsive.has(node),
-      }
-      const rebalances = pacer.shouldRebalance(state, clock.now())
-      apply({ type: 'assign', now: clock.now(), entropy, reconnecting, rebalances, ...nodes }, {})
-    }
+    const { state, pacer } = campaign
+    if (state.phase === 'running' && pacer.shouldAssign(state, pending.length, this.#components.clock.now()))
+      apply(this.#assignEvent(campaign), {})
+    this.#slots.record(campaign, effects)
     reportLeasesToRouter(campaign.routes, effects, this.#components.clock.now())
     // A record that several events changed is written once.
     const records = serializeStateRecords(campaign.state, changes)
     return { campaign, effects, changes, entry: { campaign: campaign.signed.id, records, ...entry }, pending }
+  }
+
+  #assignEvent(campaign: Campaign): EventOf<'assign'> {
+    const { state, pacer, liveness, reconnecting } = campaign
+    const { clock, random, trusted = new Set<never>(), familiar, stopped } = this.#components
+    const isFilled = (node: NodeId): boolean => this.#slots.isFilled(campaign, node)
+    const route = campaign.routes.next()
+    return {
+      type: 'assign',
+      now: clock.now(),
+      entropy: toHex(random.bytes(16)),
+      rebalances: pacer.shouldRebalance(state, clock.now()),
+      trusted,
+      ...(familiar && { familiar }),
+      ...(stopped && { stopped }),
+      route: { worthOf: (node, load) => (isFilled(node) ? 0 : route.worthOf(node, load)) },
+      reconnecting: { has: (node) => reconnecting.has(node) || liveness.unresponsive.has(node) },
+      busy: { has: (node) => this.#slots.areClaimed(campaign) || isFilled(node) },
+    }
   }
 
   /** After a failed write, reloads the state from the journal and rejects the batch without running its effects. */

@@ -107,8 +107,10 @@ export type CoordinatorEvent = { readonly now: Timestamp } & Readonly<
       route?: Pick<NodeRankingPolicy, 'worthOf'>
       /** Nodes that get no new work, regardless of their record in this campaign. */
       stopped?: ReadonlySet<NodeId>
-      /** Nodes that have not reconnected since the requester restarted. They get no work yet. */
+      /** Nodes that are silent, or have not reconnected since the requester's restart or sleep. They get no work yet. */
       reconnecting?: NodeFilter
+      /** Nodes whose free slots other campaigns fill or are about to. A lease that moved there would wait again. */
+      busy?: NodeFilter
       /** Whether the round also moves work to idle nodes and fills buffers (see `rebalance.ts`). */
       rebalances?: boolean
       /** Set by the coordinator while it fills buffers: how many leases each node may hold. */
@@ -118,7 +120,7 @@ export type CoordinatorEvent = { readonly now: Timestamp } & Readonly<
   | { type: 'sweep'; reconnecting?: NodeFilter }
 >
 
-type NodeFilter = Pick<ReadonlySet<NodeId>, 'has'>
+export type NodeFilter = Pick<ReadonlySet<NodeId>, 'has'>
 type List<T> = readonly Readonly<T>[]
 
 export type EventOf<Type extends CoordinatorEvent['type']> = CoordinatorEvent & { readonly type: Type }

@@ -3,7 +3,7 @@ import { backUpLateReplicas } from './backups.ts'
 import { fairLeasesPerSlot, fullBufferSize, tasksWithinConsent } from './buffers.ts'
 import type { StepContext } from './context.ts'
 import { evaluateTask } from './decision.ts'
-import type { EventOf } from './events.ts'
+import type { EventOf, NodeFilter } from './events.ts'
 import { isLagging, isLate } from './lateness.ts'
 import { isReconnecting } from './outages.ts'
 import { canTakeTaskNow, isNodeAvailable, SPARE_LEASE_WAIT } from './pool.ts'
@@ -43,7 +43,7 @@ export function rebalance(ctx: StepContext, event: EventOf<'assign'>): void {
     nodes.map((node) => [node.id, freeSlotsOf(node)] as const).filter(([, free]) => free > 0),
   )
   if (idle.size > 0) {
-    employIdleNodes(ctx, idle)
+    employIdleNodes(ctx, idle, event.busy)
     verification.assign(ctx, { ...event, entropy: `${event.entropy}/idle` })
   }
   const perSlot = fairLeasesPerSlot(state, nodes, slotsOf)
@@ -65,7 +65,7 @@ function recallExcess(ctx: StepContext, node: NodeRecord, share: number): void {
 }
 
 /** Frees work in the order of what it wastes: leases that have not started, those of absent nodes, and then late ones. */
-function employIdleNodes(ctx: StepContext, idle: FreeSlots): void {
+function employIdleNodes(ctx: StepContext, idle: FreeSlots, busy: NodeFilter | undefined): void {
   const { state } = ctx
   const isEnding = state.nextFresh === state.config.count
   // While tasks are unassigned, a node is idle only because its earlier results await other replicas.
@@ -84,8 +84,9 @@ function employIdleNodes(ctx: StepContext, idle: FreeSlots): void {
     .sort((a, b) => a.cost - b.cost)
   for (const { lease } of movable) {
     const [task] = openTask(lease.task)
-    if (task === undefined || !(unresponsive.has(lease.node) || takeSlot(task) || (lease.away && !isEnding)))
-      continue
+    if (task === undefined) continue
+    const hasSlot = unresponsive.has(lease.node) || takeSlot(task, lease.away ? undefined : busy)
+    if (!hasSlot && (isEnding || !lease.away)) continue
     if (lease.away) {
       // The lease stays valid, because its node may be computing without a connection.
       updateLease(ctx, lease, { awaitedUntil: undefined })
@@ -125,11 +126,14 @@ function costOfMoving({ state }: StepContext, { node: id, away, progress }: Leas
 }
 
 /** Returns a function that claims a free slot of a timely node that may take the task, and returns whether there was one. */
-function createSlotAllocator(ctx: StepContext, idle: FreeSlots): (task: OpenTask) => boolean {
+function createSlotAllocator(
+  ctx: StepContext,
+  idle: FreeSlots,
+): (task: OpenTask, skipped?: NodeFilter) => boolean {
   const free = new Map(idle.entries().filter(([id]) => !isLagging(ctx, id)))
-  return (task) => {
+  return (task, skipped) => {
     for (const [id, slots] of free.entries().take(SAMPLE_SIZE)) {
-      if (!canTakeTaskNow(ctx, task, id)) continue
+      if (skipped?.has(id) || !canTakeTaskNow(ctx, task, id)) continue
       if (slots > 1) free.set(id, slots - 1)
       else free.delete(id)
       return true
