@@ -1,5 +1,4 @@
 /** A process that hosts many volunteers. `crowd.ts` starts it, and sends the messages `sample` and `finish`. */
-import { setMaxListeners } from 'node:events'
 import { mkdirSync } from 'node:fs'
 import { constants, setPriority } from 'node:os'
 import { join } from 'node:path'
@@ -30,8 +29,6 @@ const pace =
     : { concurrentStarts: 4, sampleMs: 50, maxUtilization: 0.9 }
 // A real requester does not share its core with its volunteers.
 setPriority(constants.priority.PRIORITY_BELOW_NORMAL)
-// Every whole agent counts the traffic of all sockets of its process.
-setMaxListeners(0)
 const cpus = new PretendedCpus(init.taskSeconds * 1000)
 const meshes: Mesh[] = []
 

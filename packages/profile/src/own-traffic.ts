@@ -11,26 +11,34 @@ export interface OwnTrafficCounter {
   close(): void
 }
 
+/** The open counters of this process. They share one listener on each socket, however many agents the process hosts. */
+const counters = new Set<(socket: Socket) => void>()
+let own: Set<string> | undefined
+
+function onSocket(message: unknown): void {
+  const { socket } = message as { readonly socket: Socket }
+  const add = (): void => {
+    own ??= ownAddresses()
+    if (isRemoteAddress(socket.remoteAddress, own)) for (const count of counters) count(socket)
+  }
+  if (socket.remoteAddress === undefined) socket.once('connect', add)
+  else add()
+}
+
 /** Counts the bytes of connections opened from now on. Socket counters are read on demand, so there is no cost per byte. */
 export function createOwnTrafficCounter(): OwnTrafficCounter {
   const open = new Set<Socket>()
   let ended = 0
-  let own: Set<string> | undefined
-  const add = (socket: Socket): void => {
-    own ??= ownAddresses()
-    if (!isRemoteAddress(socket.remoteAddress, own)) return
+  const count = (socket: Socket): void => {
     open.add(socket)
     socket.once('close', () => {
       open.delete(socket)
       ended += bytesOf(socket)
     })
   }
-  const onSocket = (message: unknown): void => {
-    const { socket } = message as { readonly socket: Socket }
-    if (socket.remoteAddress === undefined) socket.once('connect', () => add(socket))
-    else add(socket)
-  }
-  for (const channel of CHANNELS) subscribe(channel, onSocket)
+  if (counters.size === 0) for (const channel of CHANNELS) subscribe(channel, onSocket)
+  counters.add(count)
+  own = undefined
   return {
     bytes() {
       // Listing the interfaces is too slow to repeat for each connection of a crowd.
@@ -38,7 +46,8 @@ export function createOwnTrafficCounter(): OwnTrafficCounter {
       return [...open].reduce((sum, socket) => sum + bytesOf(socket), ended)
     },
     close() {
-      for (const channel of CHANNELS) unsubscribe(channel, onSocket)
+      counters.delete(count)
+      if (counters.size === 0) for (const channel of CHANNELS) unsubscribe(channel, onSocket)
     },
   }
 }
