@@ -122,6 +122,20 @@ describe('overloaded nodes', () => {
     expect(seen).toEqual({ assigned: 2 * REPLICAS, lost: [] })
   })
 
+  it('NET-5 get an offer only until the volunteer has waited long enough for the response', async () => {
+    const requester = await cluster.requester()
+    let offers = 0
+    const wrapMesh = delaying((protocol) => {
+      if (protocol !== COMPUTE_PROTOCOL_IDS.featuredOffer) return 0
+      offers++
+      return 8 * SECOND
+    })
+    await cluster.volunteer(taking(MINUTE), { wrapMesh })
+    await submit(requester, 1)
+    await cluster.time.sleep(40 * SECOND)
+    expect(offers).toBe(2)
+  })
+
   it('NET-5 get fewer heartbeats while they do not respond', async () => {
     const requester = await cluster.requester()
     let isStalled = false

@@ -1,3 +1,4 @@
+import { AdaptiveTimeout } from '@askee/compute-protocol/adaptive-timeout'
 import { signSoftwareClaims } from '@askee/compute-protocol/claims'
 import {
   ALLOWS_TRUST_REPORTS_FLAG,
@@ -177,7 +178,8 @@ export class OfferService {
   }
 
   async #offer(signed: SignedManifest, spread: Milliseconds): Promise<void> {
-    const { timers, random, logger, init, stopping } = this.#context
+    const { clock, timers, random, logger, init, stopping } = this.#context
+    const adaptive = new AdaptiveTimeout(clock, init.requestTimeout)
     const { requester } = signed.manifest
     if (this.#inFlight.has(signed.id) || this.#isRegistered(signed, spread)) return
     this.#inFlight.add(signed.id)
@@ -185,7 +187,7 @@ export class OfferService {
     try {
       await timers.sleep(random.below(Math.max(1, init.offerJitter, spread)), stopping())
       await retryWhileBusy(this.#context, async () => {
-        while ((await this.#send(signed, stopping())) === 'retry');
+        while ((await adaptive.run((timeout) => this.#send(signed, timeout, stopping()))) === 'retry');
       })
     } catch (error) {
       // The next announcement triggers a retry.
@@ -230,11 +232,11 @@ export class OfferService {
   }
 
   /** Sends an offer, or a notice if the worker is paused. Returns `retry` if the requester needs the older offer format. */
-  async #send(signed: SignedManifest, signal: AbortSignal): Promise<'done' | 'retry'> {
+  async #send(signed: SignedManifest, timeout: Milliseconds, signal: AbortSignal): Promise<'done' | 'retry'> {
     const { mesh, executor, prover, bandwidth, leases, init, isPaused } = this.#context
     const { id: campaign, manifest } = signed
     const { requester } = manifest
-    const { memoryBytes, requestTimeout: timeout } = init
+    const { memoryBytes } = init
     const request = (protocol: 'paused' | 'offer' | 'featuredOffer', body: object) =>
       mesh.request(requester, COMPUTE_PROTOCOL_IDS[protocol], encode(body), { timeout, signal })
     const waiting = findCoveringConsent(this.#context, manifest)
