@@ -67,8 +67,6 @@ describe('a campaign with sleeping machines or skewed clocks', () => {
     )
     const isRunning = (): boolean => volunteer.worker.status().leases.some(({ state }) => state === 'running')
     await cluster.eventually(isRunning).toBe(true)
-    // A sleep is detected by the gap between two sweeps.
-    await cluster.time.sleep(SILENCE)
     slept = 5 * MINUTE
     // Several sweeps.
     await cluster.time.sleep(SILENCE / 2)

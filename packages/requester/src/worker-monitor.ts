@@ -54,6 +54,8 @@ export class WorkerMonitor {
 
   /** Starts the periodic timeout checks. The checks stop when no campaign is running, so they cost a pure volunteer nothing. */
   begin(): void {
+    const { clock } = this.#ctx
+    this.#swept ??= { wall: clock.now(), monotonic: clock.monotonic() }
     this.#endSweeps ??= this.#ctx.timers.every(this.#ctx.init.sweepPeriod, () => {
       if (this.#campaigns.running().length > 0) this.#sweep()
       else this.#stopSweeps()
