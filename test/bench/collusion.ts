@@ -2,7 +2,7 @@ import { randomInt } from 'node:crypto'
 import type { AssuranceMode } from '@askee/compute'
 import { benchmarkSize } from '@askee/core/testing'
 import { HOUR, MINUTE } from '@askee/core/units'
-import { type MeshInit, simulateMesh } from '@askee/simulator'
+import { type MeshInit, simulateRealMesh } from '@askee/simulator'
 import { measureBoincErrorRate } from '../../packages/compute/bench/adaptive.ts'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
@@ -10,21 +10,21 @@ const FAULTS = ['colluder', 'coalition'] as const
 const SHARES = benchmarkSize([10, 30, 50], [30])
 /** The virtual duration of the shortest runs. */
 const SPAN = benchmarkSize(HOUR, MINUTE)
-/** One requester with a crowd. Its campaigns have 12,000 tasks. */
-const CROWD = { nodes: benchmarkSize(2000, 10), faulty: benchmarkSize(600, 3), requesters: 1, span: 2 * SPAN }
+/** One requester with a crowd. Its campaigns have 3,000 tasks. */
+const CROWD = { nodes: benchmarkSize(500, 10), faulty: benchmarkSize(150, 3), requesters: 1, span: 2 * SPAN }
 /** Even majority voting accuses honest nodes only in some runs, so this control has a fixed seed. */
 const ACCUSATION_CONTROL: MeshInit = {
-  nodes: benchmarkSize(120, 10),
-  faulty: benchmarkSize(60, 3),
-  faults: ['conspirator'],
+  nodes: benchmarkSize(20, 10),
+  faulty: benchmarkSize(10, 3),
+  faults: ['colluder'],
   f: 1,
   assurance: 'strict',
   referee: false,
   seed: 1,
-  span: 6 * SPAN,
+  span: MINUTE,
 }
 /** Limits on the percentage of wrong results when 30 % of the volunteers collude, as `[worst acceptable, target]`. */
-const LIMITS: Readonly<Record<AssuranceMode, readonly [number, number]>> = {
+export const WRONG_RESULT_LIMITS: Readonly<Record<AssuranceMode, readonly [number, number]>> = {
   strict: [0.2, 0.02],
   audited: [0.2, 0.02],
   adaptive: [1, 0.2],
@@ -32,20 +32,20 @@ const LIMITS: Readonly<Record<AssuranceMode, readonly [number, number]>> = {
 
 /**
  * M-22: measures how many wrong results are accepted, and how many honest nodes are accused, when volunteers collude. It runs
- * in the virtual simulator, with a new random seed for each run.
- * @param nodes number of nodes in projects of 20 with 30 % colluders; runs with other percentages have a third as many
+ * the product's requester and workers on virtual time, with a new random seed for each run.
+ * @param nodes number of nodes in projects of 20 with 30 % colluders; runs with other percentages have one project
  */
-export function measureCollusion(log: ProgressLogger, nodes: number): BenchmarkResult[] {
+export async function measureCollusion(log: ProgressLogger, nodes: number): Promise<BenchmarkResult[]> {
   const measures: BenchmarkResult[] = []
   let accused = 0
   for (const fault of FAULTS) {
     for (const share of SHARES) {
-      const size = share === 30 ? nodes : 20 * Math.ceil(nodes / 60)
-      const run = (assurance: AssuranceMode, more: Partial<MeshInit> = {}) => {
+      const size = share === 30 ? nodes : 20
+      const run = async (assurance: AssuranceMode, more: Partial<MeshInit> = {}) => {
         const seed = randomInt(2 ** 32)
         const faulty = (size * share) / 100
         const setting = more.requesters === 1 ? ` of one requester's ${more.nodes}` : ''
-        const report = simulateMesh({
+        const report = await simulateRealMesh({
           nodes: size,
           faulty,
           faults: [fault],
@@ -53,7 +53,6 @@ export function measureCollusion(log: ProgressLogger, nodes: number): BenchmarkR
           assurance,
           seed,
           span: 6 * SPAN,
-          hasBuffers: true,
           ...more,
         })
         const {
@@ -73,15 +72,14 @@ export function measureCollusion(log: ProgressLogger, nodes: number): BenchmarkR
         return (100 * wrong) / accepted
       }
       // Colluders who have taken over a requester answer its tasks at once, which makes a long run very slow.
-      const majority = run('strict', {
+      const majority = await run('strict', {
         referee: false,
-        hasBuffers: false,
-        ...(fault === 'colluder' && { span: SPAN }),
+        ...(fault === 'colluder' && { span: MINUTE }),
       })
       const boinc = 100 * measureBoincErrorRate(fault, share / 100)
       log(`M-22: ${fault} ${share} %, BOINC's rule: ${boinc.toFixed(1)} % wrong`)
-      for (const [assurance, [least, aim]] of Object.entries(LIMITS)) {
-        const value = run(assurance as AssuranceMode)
+      for (const [assurance, [least, aim]] of Object.entries(WRONG_RESULT_LIMITS)) {
+        const value = await run(assurance as AssuranceMode)
         if (share !== 30) continue
         const what = `wrong results with 30 % ${fault}, ${assurance}`
         const control = { what: "BOINC's rule", value: boinc }
@@ -91,7 +89,7 @@ export function measureCollusion(log: ProgressLogger, nodes: number): BenchmarkR
           {
             ...row,
             what: `${what}, one requester with ${CROWD.nodes}`,
-            value: run(assurance as AssuranceMode, CROWD),
+            value: await run(assurance as AssuranceMode, CROWD),
             references: [{ what: 'projects of 20', value }],
           },
         )
@@ -102,8 +100,8 @@ export function measureCollusion(log: ProgressLogger, nodes: number): BenchmarkR
     ...{ id: 'M-22', what: 'honest nodes accused, at any share', value: accused, unit: '' },
     ...{ least: 0, aim: 0, better: 'lower', references: [] },
     control: {
-      what: 'majority voting, 50 % conspirator',
-      value: simulateMesh(ACCUSATION_CONTROL).honestAccused,
+      what: 'majority voting, 50 % colluder',
+      value: (await simulateRealMesh(ACCUSATION_CONTROL)).honestAccused,
     },
   }
   return [...measures, honest]

@@ -41,6 +41,7 @@ import { measureThirdPartyPrograms } from './third-party.ts'
 import { measureTransfers } from './transfers.ts'
 import { measureBehaviorTrackingMemory, measureFaultDetection, measureTrustStateMemory } from './trust.ts'
 import { measureVolunteerThroughput } from './volunteer.ts'
+import { measureDishonesty } from './dishonesty.ts'
 import { measureYield } from './yield.ts'
 
 type Results = BenchmarkResult | readonly BenchmarkResult[] | null
@@ -100,7 +101,7 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-19': [(log) => measureThirdPartyPrograms(log, { rounds, scale: positiveNumber('scale'), programs })],
   'M-20': [(log) => measureInterruptions(log, minutes)],
   'M-21': [(log) => measureTransfers(log, positiveNumber('megabytes'))],
-  'M-22': [(log) => measureCollusion(log, nodes)],
+  'M-22': [(log) => measureCollusion(log, nodes), measureDishonesty],
   'M-23': [measurePython],
   'M-26': [measurePython],
   'M-24': [(log) => measureCrowd(log, positiveNumber('volunteers'), runs, { smoke: IS_SMOKE_RUN })],

@@ -4,19 +4,20 @@ import { DAY, HOUR } from '@askee/core/units'
 import { simulateWeek } from '@askee/simulator'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
-const VOLUNTEERS = benchmarkSize(500, 6)
+const VOLUNTEERS = benchmarkSize(60, 6)
 const CASES = [
   { what: 'yield of a week', night: 0, least: 85, aim: 95 },
   { what: 'yield with the requester off 12 h a day', night: 12 * HOUR, least: 75, aim: 90 },
 ] as const
 
-/** M-25: measures the share of the allowed CPU time that goes into needed replicas, in the virtual simulator. */
-export function measureYield(log: ProgressLogger): BenchmarkResult[] {
+/** M-25: measures the share of the allowed CPU time that goes into needed replicas, with the product's code on virtual time. */
+export async function measureYield(log: ProgressLogger): Promise<BenchmarkResult[]> {
   const seed = benchmarkSize(randomInt(2 ** 32), 1)
-  return CASES.map(({ night, ...row }) => {
-    const run = (isBaseline: boolean): number => {
-      const { yieldPercent, tasks, duration, tail } = simulateWeek({
-        volunteers: VOLUNTEERS,
+  const results: BenchmarkResult[] = []
+  for (const { night, ...row } of CASES) {
+    const run = async (isBaseline: boolean): Promise<number> => {
+      const { yieldPercent, tasks, duration, tail } = await simulateWeek({
+        volunteers: isBaseline ? Math.max(6, VOLUNTEERS / 4) : VOLUNTEERS,
         seed,
         night,
         isBaseline,
@@ -27,8 +28,9 @@ export function measureYield(log: ProgressLogger): BenchmarkResult[] {
       )
       return yieldPercent
     }
-    const value = run(false)
-    const control = { what: 'the rules of 5ffb351b', value: run(true) }
-    return { id: 'M-25', ...row, value, unit: '%', better: 'higher', references: [control], control }
-  })
+    const value = await run(false)
+    const control = { what: 'no buffers, and half a CPU for each 2 GiB', value: await run(true) }
+    results.push({ id: 'M-25', ...row, value, unit: '%', better: 'higher', references: [control], control })
+  }
+  return results
 }

@@ -1,5 +1,13 @@
 import { TASK_KINDS, type TaskKind } from '@askee/consent'
-import { AskeeError, type CampaignId, digestOf, type NodeId, type Timestamp } from '@askee/core'
+import {
+  BoundedMap,
+  type Digest,
+  AskeeError,
+  type CampaignId,
+  digestOf,
+  type NodeId,
+  type Timestamp,
+} from '@askee/core'
 import { HOUR } from '@askee/core/units'
 import { type Identity, signDocument, verifyDocument } from '@askee/keys'
 import { FACTORS_PROOF_FEATURE } from '@askee/proofs'
@@ -10,6 +18,7 @@ import { MAX_FEATURE_LENGTH, MAX_FEATURES, missingFeatures, type ProtocolFeature
 import { boundedBytesField, digestField, fixedLengthBytesField, fuelField, nodeIdField } from './fields.ts'
 import { BASELINE_MAX_OUTPUT_BYTES } from './names.ts'
 
+const MAX_CACHED_MANIFESTS = 64
 const DOMAIN = 'askee/campaign/1'
 export const MAX_MANIFEST_BYTES = 8192
 
@@ -231,11 +240,22 @@ function applyExtension(extension: Extension, bytes: Uint8Array): SignedManifest
  * Parses an untrusted manifest. Checks its size, schema and signature, and that the requester it names signed it.
  * @throws AskeeError `codec/*`, `signature/*`, or `compute/needs` if its tasks need a newer version of Askee
  */
-export function verifyManifest(bytes: Uint8Array): SignedManifest {
+export const verifyManifest = cached((bytes): SignedManifest => {
   const manifest = verifyCampaignAnnouncement(bytes)
   if ('module' in manifest) return { id: campaignIdOf(bytes), manifest, bytes }
   if ('manifest' in manifest) return applyExtension(manifest, bytes)
   throw needsNewerVersion(manifest.needs)
+})
+
+/** Caches the results for the latest valid manifests, because every announcement and assignment repeats one. */
+function cached<T>(verify: (bytes: Uint8Array) => T): (bytes: Uint8Array) => T {
+  const results = new BoundedMap<Digest, T>(MAX_CACHED_MANIFESTS)
+  return (bytes) => {
+    const digest = digestOf(bytes)
+    const result = results.get(digest) ?? verify(new Uint8Array(bytes))
+    results.set(digest, result)
+    return result
+  }
 }
 
 function needsNewerVersion(needs: readonly string[]): AskeeError {
@@ -248,11 +268,11 @@ function needsNewerVersion(needs: readonly string[]): AskeeError {
  * version can read are checked.
  * @throws AskeeError `codec/*`, `signature/*`
  */
-export function verifyCampaignAnnouncement(bytes: Uint8Array): z.output<typeof announcedSchema> {
+export const verifyCampaignAnnouncement = cached((bytes): z.output<typeof announcedSchema> => {
   const document = verifyDocument(bytes, DOMAIN, announcedSchema, { maxBytes: MAX_MANIFEST_BYTES })
   assertSigner(document.value.requester, document.signer)
   return document.value
-}
+})
 
 /** Maximum tolerated clock difference between two nodes, in milliseconds. */
 export const MAX_CLOCK_SKEW = 300_000

@@ -1,8 +1,10 @@
 /**
- * Runs the real consent, governor, worker, coordinator and trust state machines on a virtual clock, network and disk
- * (layer 8). libp2p, transport encryption and WebAssembly are not simulated. The same seed gives the same run.
+ * Deterministic simulations on a virtual clock, network and disk. `mesh/` runs the product's requester and worker. The other files
+ * are a light model around their state machines, for 10,000 nodes and more. The same seed gives the same run.
  */
 export { FAULT_KINDS, type FaultKind } from './fault-kinds.ts'
+export { simulateRealMesh } from './mesh/simulate.ts'
+export { simulateWeek } from './mesh/week.ts'
 export type { MeshInit } from './mesh.ts'
-export { type MeshReport, simulateMesh } from './simulate.ts'
-export { simulateWeek } from './week/simulate.ts'
+export type { MeshProgress, MeshReport } from './report.ts'
+export { simulateMesh } from './simulate.ts'

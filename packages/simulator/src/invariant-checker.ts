@@ -1,10 +1,17 @@
-import type { AssuranceMode } from '@askee/compute'
+import type { AssuranceMode, Confidence } from '@askee/compute'
 import { type CoordinatorState, computeVerificationStats } from '@askee/compute/machines'
 import { AskeeError, type CampaignId, type Digest, type Milliseconds, type NodeId } from '@askee/core'
 import { DonatedTimeTracker } from './long-tasks.ts'
 import { correctResultDigest } from './task-results.ts'
 
 const CONFIDENCE_FIELDS = ['audited', 'lies', 'recomputed', 'wrongAtMost', 'refereed'] as const
+
+interface CampaignFigures extends Readonly<Record<'tasks' | 'accepted' | 'wrong', number>> {
+  /** The computations that volunteers began, and those that they finished. */
+  readonly begun: number
+  readonly done: number
+  readonly confidence: Confidence | undefined
+}
 
 /** The counters of a run, from which its report is built. */
 export class SimulationCounters {
@@ -29,6 +36,25 @@ export class SimulationCounters {
   /** Number of requests and responses, and their total size. */
   messages = 0
   bytes = 0
+
+  /** @param isLate whether the campaign ended in the last quarter of the run */
+  addCampaign(campaign: CampaignFigures, duration: Milliseconds, isLate: boolean): void {
+    const { tasks, accepted, wrong, begun, done, confidence } = campaign
+    const { campaigns } = this
+    campaigns.count++
+    campaigns.longestMinutes = Math.max(campaigns.longestMinutes, Math.round(duration / 60_000))
+    if (wrong > (confidence?.wrongAtMost ?? wrong)) campaigns.overBound++
+    for (const field of CONFIDENCE_FIELDS) this.confidence[field] += confidence?.[field] ?? 0
+    this.confidence.corrected += confidence?.corrected.length ?? 0
+    this.tasks += tasks
+    this.accepted += accepted
+    this.wrongAccepted += wrong
+    this.replicas += begun
+    this.lost += begun - done
+    if (!isLate) return
+    this.late.tasks += tasks
+    this.late.replicas += begun
+  }
 }
 
 /** Observes all nodes, collects statistics, and ends the run when an invariant is violated. */
@@ -105,27 +131,13 @@ export class InvariantChecker {
     const { config, tasks } = state
     const { counters } = this
     const { begun, done } = this.#computations.get(config.campaign) ?? { begun: 0, done: 0 }
-    let wrong = 0
-    for (const [task, { outcome }] of tasks.entries()) {
-      if (outcome?.kind !== 'accepted') continue
-      counters.accepted++
-      if (outcome.vote.output !== correctResultDigest(task)) wrong++
-    }
+    const results = tasks.flatMap(({ outcome, index }) =>
+      outcome?.kind === 'accepted' ? [outcome.vote.output === correctResultDigest(index)] : [],
+    )
+    const wrong = results.filter((isRight) => !isRight).length
     const confidence = computeVerificationStats(state)
-    const { campaigns } = counters
-    campaigns.count++
-    campaigns.longestMinutes = Math.max(campaigns.longestMinutes, Math.round((now - begunAt) / 60_000))
-    if (wrong > (confidence?.wrongAtMost ?? wrong)) campaigns.overBound++
-    counters.wrongAccepted += wrong
-    for (const field of CONFIDENCE_FIELDS) counters.confidence[field] += confidence?.[field] ?? 0
-    counters.confidence.corrected += confidence?.corrected.length ?? 0
-    counters.tasks += tasks.length
-    counters.replicas += begun
-    counters.lost += begun - done
-    if (now >= this.#lastQuarter) {
-      counters.late.tasks += tasks.length
-      counters.late.replicas += begun
-    }
+    const campaign = { tasks: tasks.length, accepted: results.length, wrong, begun, done, confidence }
+    counters.addCampaign(campaign, now - begunAt, now >= this.#lastQuarter)
     this.#computations.delete(config.campaign)
     this.#lies.delete(config.campaign)
     this.#results.delete(config.campaign)

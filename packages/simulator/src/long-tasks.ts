@@ -16,11 +16,13 @@ export const INVITATION_CPU_SHARE = 0.5
 export const CHECKPOINT_BYTES = 64 * 1024 ** 2
 /** CPU time to write a checkpoint and start the next process. */
 export const CHECKPOINT_CPU_TIME: Milliseconds = 1000
+/** The part of a task's CPU time that is not spent on its checkpoint of each minute. */
+export const CHECKPOINT_EFFICIENCY = 1 - CHECKPOINT_CPU_TIME / 60_000
 /** Time to transfer a checkpoint at a default invitation's 10 Mbit/s. */
 export const CHECKPOINT_TRANSFER_TIME: Milliseconds = CHECKPOINT_BYTES / 1250
 
 /** The part of a task, between two fuel counts, that one machine computed. */
-interface Stretch {
+export interface Stretch {
   readonly from: number
   readonly to: number
   readonly cpuTime: Milliseconds
@@ -39,8 +41,8 @@ export class DonatedTimeTracker {
     this.#stretches.set(key, stretches)
   }
 
-  checkpointed(): void {
-    this.#overhead += CHECKPOINT_CPU_TIME
+  checkpointed(cpuTime = CHECKPOINT_CPU_TIME): void {
+    this.#overhead += cpuTime
   }
 
   /**

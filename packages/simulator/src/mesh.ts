@@ -32,14 +32,14 @@ export interface MeshInit {
   readonly span: Milliseconds
   /** Simulates long tasks with checkpoints. Without this, tasks take about two minutes. */
   readonly longTasks?: LongTasksInit
-  /** Whether volunteers have the feature `work-buffer`, and requesters rebalance. Default false. */
+  /** In the light model, whether volunteers have the feature `work-buffer`, and requesters rebalance. Default false. */
   readonly hasBuffers?: boolean
 }
 
 /** Default number of volunteers per requester. */
 const GROUP_SIZE = 20
 /** One in this many requesters keeps a journal and is killed at random. */
-const KILLED_ONE_IN = 8
+export const KILLED_ONE_IN = 8
 const SEEDS = 2 ** 32
 /**
  * For every 20 minutes that a run simulates, each campaign gets one task per volunteer, so several campaigns finish in a run.
@@ -57,30 +57,46 @@ export interface VirtualMesh {
   spread(now: Milliseconds): Milliseconds
 }
 
+/** Returns the fault of each volunteer of each project, or null for an honest one. */
+export function divideIntoProjects<Fault>(
+  init: Pick<MeshInit, 'nodes' | 'requesters' | 'faulty'> & { readonly faults: readonly Fault[] },
+  random: SeededRandom,
+): (Fault | null)[][] {
+  const { nodes, faulty, faults, requesters = Math.ceil(nodes / GROUP_SIZE) } = init
+  const isFaulty = Array.from({ length: nodes }, (_, i) => i < faulty)
+  let given = 0
+  const all = shuffled(isFaulty, random).map((is) => (is ? (faults[given++ % faults.length] ?? null) : null))
+  const startOf = (i: number): number =>
+    init.requesters === undefined ? i * GROUP_SIZE : Math.floor((i * nodes) / requesters)
+  return Array.from({ length: requesters }, (_, i) => all.slice(startOf(i), startOf(i + 1)))
+}
+
+/** The number of tasks in each campaign, for each volunteer. */
+export function tasksPerVolunteer({ longTasks, span }: Pick<MeshInit, 'longTasks' | 'span'>): number {
+  return longTasks ? 1 : Math.min(MAX_TASKS_EACH, Math.ceil(span / PERIOD_PER_TASK))
+}
+
 export function createVirtualMesh(init: MeshInit): VirtualMesh {
-  const { nodes, faulty, faults, f, assurance, seed, span: faultsEnd, longTasks, refereeBudget } = init
+  const { f, assurance, seed, span: faultsEnd, longTasks, refereeBudget } = init
   const share = refereeBudget === undefined ? DEFAULT_REFEREE_SHARE : refereeBudget / 100
   const refereeShare = init.referee === false ? null : share
   const random = new SeededRandom(seed)
   const checker = new InvariantChecker(f, assurance, 0.75 * faultsEnd)
   const log = new EventLog()
   const network = new SimulatedNetwork(random, faultsEnd)
-  const isFaulty = Array.from({ length: nodes }, (_, i) => i < faulty)
-  let given = 0
-  const nodeFaults = shuffled(isFaulty, random).map((is) =>
-    is ? (faults[given++ % faults.length] ?? null) : null,
-  )
-  const tasksEach = longTasks ? 1 : Math.min(MAX_TASKS_EACH, Math.ceil(faultsEnd / PERIOD_PER_TASK))
+  const projects = divideIntoProjects(init, random)
+  const tasksEach = tasksPerVolunteer(init)
   const massRevocationAt = faultsEnd * (0.4 + 0.2 * random.unit())
   const settings = { f, assurance, refereeShare, tasksEach, faultsEnd, massRevocationAt, longTasks }
-  const { requesters = Math.ceil(nodes / GROUP_SIZE), hasBuffers = false } = init
+  const { hasBuffers = false } = init
   const maxConnections = connectionLimitOf(init.maxConnections)
-  const startOf = (i: number): number =>
-    init.requesters === undefined ? i * GROUP_SIZE : Math.floor((i * nodes) / requesters)
-  const groups = Array.from({ length: requesters }, (_, i) => {
+  let nextIndex = 0
+  const groups = projects.map((faults, i) => {
+    const first = nextIndex
+    nextIndex += faults.length + 1
     const group = {
-      first: startOf(i) + i,
-      faults: nodeFaults.slice(startOf(i), startOf(i + 1)),
+      first,
+      faults,
       seed: random.below(SEEDS),
       hasJournal: i % KILLED_ONE_IN === 0,
     }

@@ -23,6 +23,15 @@ export class SeededRandom implements Random {
     return this.below(WORDS) < probability * WORDS
   }
 
+  pick<T>(choices: readonly T[]): T {
+    return choices[this.below(choices.length)] as T
+  }
+
+  /** Each of the choices with a probability of one half. */
+  subset<T>(choices: readonly T[]): T[] {
+    return choices.filter(() => this.happens(0.5))
+  }
+
   /** An exponentially distributed waiting time with this mean. */
   wait(mean: Milliseconds): Milliseconds {
     return -mean * Math.log(1 - this.unit())

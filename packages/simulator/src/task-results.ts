@@ -6,7 +6,7 @@ import type { SeededRandom } from './random.ts'
 export const TASK_FUEL = 1_000_000n as Fuel
 /** Median duration of a task on an honest machine. */
 export const MEDIAN_TASK_DURATION: Milliseconds = 120_000
-const TASK_SPREAD = 0.4
+export const TASK_SPREAD = 0.4
 /** Time that a liar takes to invent a result. A `copier` first spends a second trying to steal one. */
 const INVENTING: Milliseconds = 5
 const STEALING: Milliseconds = 1000

@@ -102,6 +102,14 @@ export class Volunteer implements WorkerHost {
       : null
   }
 
+  /** All ids that this machine has had. */
+  get names(): NodeId[] {
+    return Array.from(
+      { length: this.#names },
+      (_, i) => `n${this.nodeIndex}${i > 0 ? `.${i}` : ''}` as NodeId,
+    )
+  }
+
   get admitted(): WorkerHost['admitted'] {
     return this.#governor.verdict.admitted
   }

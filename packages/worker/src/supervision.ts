@@ -106,7 +106,7 @@ export async function superviseExecution(
 
 /** Whether a checkpoint of this size fits into the consent's storage, or else into the free memory. */
 export function canSave({ storage }: WorkerContext, consent: string, bytes: number): boolean {
-  return bytes < process.availableMemory() || bytes < storage.room(consent)
+  return bytes < storage.room(consent) || bytes < process.availableMemory()
 }
 
 /** Requests a checkpoint after the current step. Returns false if the module does not support checkpoints. */

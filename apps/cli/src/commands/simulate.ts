@@ -203,7 +203,7 @@ async function runVirtual(given: SimulateOptions, command: Command): Promise<voi
   const { simulateVirtually } = await import('../simulate/virtual/run.ts')
   const { formatVirtualReport } = await import('../simulate/virtual/report.ts')
   const options = parseVirtualMeshOptions({ nodes: DEFAULT_VIRTUAL_NODES, hours: DEFAULT_HOURS, ...given })
-  printResult(given, simulateVirtually(options), formatVirtualReport)
+  printResult(given, await simulateVirtually(options), formatVirtualReport)
 }
 
 async function runDay(given: SimulateOptions): Promise<void> {

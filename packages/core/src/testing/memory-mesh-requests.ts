@@ -6,6 +6,8 @@ import type { MemoryTransport } from './memory-transport.ts'
 
 const DEFAULT_TIMEOUT_MS = 10_000
 const DEFAULT_RESPONSE_BYTES = 1024 * 1024
+/** Shared by all requests, because creating an error takes longer than a simulated request. */
+const STOPPED_WAITING = new AskeeError('mesh/timeout', 'the requester stopped waiting')
 
 interface Handled {
   readonly limits: ProtocolLimits
@@ -89,7 +91,7 @@ export class InMemoryRequestService {
       cancelTimer()
       options.signal?.removeEventListener('abort', onAbort)
       this.#pending.delete(pending)
-      deadline.abort(new AskeeError('mesh/timeout', 'the requester stopped waiting'))
+      deadline.abort(STOPPED_WAITING)
     }
   }
 

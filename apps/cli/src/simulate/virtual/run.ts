@@ -1,6 +1,14 @@
-import { type MeshInit, type MeshReport, simulateMesh } from '@askee/simulator'
+import {
+  type MeshInit,
+  type MeshProgress,
+  type MeshReport,
+  simulateMesh,
+  simulateRealMesh,
+} from '@askee/simulator'
 import { supportsAnsi } from '../../terminal/output.ts'
 
+/** From this size on, a light model stands in for the product's requester and worker, which would take hours. */
+const MIN_MODELED_NODES = 10_000
 /** Interval between progress updates. */
 const PROGRESS_MS = 2_000
 
@@ -17,12 +25,12 @@ export interface VirtualReport extends MeshReport, Omit<MeshInit, 'span' | keyof
  * Simulates a mesh in virtual time, and prints progress on standard error.
  * @throws AskeeError `simulate/violated` if the simulation breaks an invariant
  */
-export function simulateVirtually(init: MeshInit): VirtualReport {
+export async function simulateVirtually(init: MeshInit): Promise<VirtualReport> {
   const begun = performance.now()
   const usage = process.cpuUsage()
   const isFancyHere = supportsAnsi(process.stderr)
   let reportedAt = begun
-  const report = simulateMesh(init, ({ now, events, accepted }) => {
+  const onProgress = ({ now, events, accepted }: MeshProgress): void => {
     const wall = performance.now()
     if (wall - reportedAt < PROGRESS_MS) return
     reportedAt = wall
@@ -34,7 +42,8 @@ export function simulateVirtually(init: MeshInit): VirtualReport {
     const rate = Math.round((1000 * events) / (wall - begun))
     const line = `${part}, ${events} events (${rate}/s), ${accepted} results accepted`
     process.stderr.write(isFancyHere ? `\r\x1b[K${line}` : `${line}\n`)
-  })
+  }
+  const report = await (init.nodes < MIN_MODELED_NODES ? simulateRealMesh : simulateMesh)(init, onProgress)
   if (isFancyHere) process.stderr.write('\r\x1b[K')
   const seconds = (performance.now() - begun) / 1000
   const { user, system } = process.cpuUsage(usage)

@@ -8,7 +8,7 @@ import { SeededRandom } from '../random.ts'
 import { START_TIME } from '../world.ts'
 
 export const WEEK: Milliseconds = 7 * DAY
-/** Machines change their state and exchange messages at this interval. */
+/** Machines change their state and send heartbeats at this interval. */
 export const STEP: Milliseconds = 10 * MINUTE
 
 /** CPUs and GiB of memory. */
@@ -21,7 +21,7 @@ const HARDWARE = [
   [12, 8],
   [16, 32],
 ] as const
-const TASK_MEMORY = 0.75 * GIB
+export const TASK_MEMORY = 0.75 * GIB
 /** The log-normal spread of the machines' speeds. */
 const SPEED_SPREAD = 0.3
 /** The fraction of volunteers that leave for good during the first week, without notice. */

@@ -1,0 +1,207 @@
+import type { AssuranceMode } from '@askee/compute'
+import type { Milliseconds } from '@askee/core'
+import { GIB, HOUR, MIB, MINUTE, SECOND } from '@askee/core/units'
+import { SeededRandom } from '../random.ts'
+import { CLAIM_CHEATS, type Cheat } from './cheating.ts'
+import type { Fault, Scenario } from './scenario.ts'
+
+type Volunteer = Scenario['volunteers'][number]
+type ScenarioJob = Scenario['jobs'][number]
+
+/** The usual CPU time of a task, and the tick that keeps such a campaign cheap. Only the first has the product's own tick. */
+const SCALES = [
+  { cpuTime: 2 * SECOND, tick: SECOND },
+  { cpuTime: 2 * MINUTE, tick: 20 * SECOND },
+  { cpuTime: 2 * HOUR, tick: 20 * MINUTE },
+] as const
+type Scale = (typeof SCALES)[number]
+
+const CHEATS: readonly Cheat[] = [...CLAIM_CHEATS, 'liar', 'colluder', 'coalition', 'silent']
+const MACHINE_FAULTS = [
+  'kill',
+  'shutdown',
+  'sleep',
+  'stall',
+  'partition',
+  'full-disk',
+  'overload',
+  'clock-jump',
+] as const
+const OWNER_FAULTS = ['pause', 'finish', 'freeze', 'revoke'] as const
+const ASSURANCES: readonly AssuranceMode[] = ['strict', 'audited', 'adaptive']
+/** The default time limit of `askee run`. */
+const TIME_LIMIT: Milliseconds = 8 * HOUR
+/** One scenario in this many has enough tasks for a bound on wrong results that is lower than their number. */
+const LARGE_ONE_IN = 400
+
+/**
+ * Draws the campaigns, the machines and the faults of one run. Each run uses only a few kinds of faults and cheats, so that the
+ * rare combinations of those come up often (Groce et al., "Swarm testing", 2012).
+ */
+export function drawScenario(seed: number): Scenario {
+  const random = new SeededRandom(seed)
+  const isLarge = random.below(LARGE_ONE_IN) === 0
+  const scale = isLarge ? SCALES[2] : random.pick(SCALES)
+  const f = isLarge ? 1 : random.pick([0, 1, 1])
+  const steady = Array.from({ length: isLarge ? 28 : 2 * f + 1 + random.below(2) }, () => drawSteady(random))
+  const others = Array.from({ length: isLarge ? 0 : random.below(3) }, () => drawUnsteady(random, scale))
+  const cheaters = isLarge ? drawColluders(random, 12) : drawCheaters(random, scale)
+  const volunteers = [...steady, ...others, ...cheaters]
+  const jobs = drawJobs(random, scale, f, isLarge)
+  const duration = estimateDuration(jobs, steady)
+  const faults = drawFaults(random, volunteers, isLarge ? 0 : duration, scale)
+  const isEnding = (fault: Fault): boolean => Number.isFinite(fault.duration)
+  const calmAt = Math.max(duration, ...faults.filter(isEnding).map(({ at, duration }) => at + duration))
+  const isOnlyLoad =
+    others.length + cheaters.length === 0 &&
+    faults.every(({ kind }) => kind === 'overload' || kind === 'stall')
+  const hasFailures = jobs.some(({ tasks, timeLimit }) =>
+    tasks.some((task) => task.crashes || task.cpuTime > timeLimit),
+  )
+  return {
+    seed,
+    tick: scale.tick,
+    jobs,
+    volunteers,
+    faults,
+    deadline: calmAt + (hasFailures ? 8 : 4) * duration + 15 * MINUTE + 20 * scale.tick,
+    ...(isOnlyLoad && !hasFailures && { maxWork: 2 * f + 2 }),
+  }
+}
+
+/** An honest volunteer that stays, and can compute every task. */
+function drawSteady(random: SeededRandom): Volunteer {
+  const slots = random.pick([1, 1, 2, 4])
+  return {
+    slots,
+    speed: 0.7 + random.unit(),
+    joinsAt: 0,
+    ...(random.happens(0.3) && { memoryBytes: 3 * GIB }),
+  }
+}
+
+/** An honest volunteer that is slow, a browser tab, or runs the released worker. */
+function drawUnsteady(random: SeededRandom, { cpuTime }: Scale): Volunteer {
+  const kinds = [{ slots: random.pick([1, 6, 64]), cpuPercent: 1 }, { isTab: true }, { isReleased: true }]
+  return { slots: 1, joinsAt: random.pick([0, random.below(4 * cpuTime)]), ...random.pick(kinds) }
+}
+
+function drawCheaters(random: SeededRandom, { cpuTime }: Scale): Volunteer[] {
+  const count = random.pick([0, 0, 0, 1, 2, 5])
+  const draw = (): Cheat[] => Array.from({ length: 1 + random.below(3) }, () => random.pick(CHEATS))
+  const common = random.happens(0.6) ? draw() : undefined
+  const joinsAt = random.pick([0, random.below(2 * cpuTime)])
+  return Array.from({ length: count }, () => ({
+    slots: random.pick([1, 1, 4]),
+    joinsAt,
+    cheats: common ?? draw(),
+  }))
+}
+
+function drawColluders(random: SeededRandom, count: number): Volunteer[] {
+  const cheats = [
+    'plotter',
+    ...random.subset(['false-start', 'false-slots', 'false-cpu-time'] as const),
+  ] as const
+  const slots = random.pick([2, 16])
+  return Array.from({ length: count }, () => ({ slots, joinsAt: 0, cheats }))
+}
+
+function drawJobs(random: SeededRandom, scale: Scale, f: number, isLarge: boolean): ScenarioJob[] {
+  let id = 0
+  return Array.from({ length: !isLarge && random.happens(0.25) ? 2 : 1 }, (_, index) => {
+    const count = isLarge ? 400 : 1 + random.below(f === 0 ? 20 : 8)
+    const memoryBytes = random.pick([20 * MIB, 20 * MIB, 1.9 * GIB])
+    const failure = !isLarge && random.happens(0.1) ? random.pick(['crashes', 'endless']) : undefined
+    const timeLimit = failure === 'endless' ? 4 * scale.cpuTime : TIME_LIMIT
+    const failing = random.below(count)
+    const tasks = Array.from({ length: count }, (_, i) => ({
+      id: id++,
+      cpuTime:
+        failure === 'endless' && i === failing
+          ? 100 * timeLimit
+          : Math.ceil((0.5 + random.unit()) * scale.cpuTime),
+      memoryBytes,
+      crashes: failure === 'crashes' && i === failing,
+    }))
+    const assurance = isLarge ? 'audited' : random.pick(ASSURANCES)
+    return { at: index * random.below(2 * scale.cpuTime), tasks, timeLimit, f, assurance }
+  })
+}
+
+/** About how long the jobs would take on the steady volunteers alone, with one slot each for large tasks. */
+function estimateDuration(jobs: readonly ScenarioJob[], steady: readonly Volunteer[]): Milliseconds {
+  const times = jobs.map(({ tasks, timeLimit, f }) => {
+    const cpuTimes = tasks.map(({ cpuTime }) => Math.min(cpuTime, timeLimit))
+    const slotsOf = ({ slots, memoryBytes = Number.POSITIVE_INFINITY }: Volunteer): number =>
+      Math.min(slots, Math.floor(memoryBytes / (tasks[0]?.memoryBytes ?? 1)))
+    // A task's replicas need different machines, so the largest ones cannot do all the work.
+    const slots = steady
+      .map(slotsOf)
+      .sort((a, b) => b - a)
+      .slice(2 * f)
+    const work = cpuTimes.reduce((sum, time) => sum + time, 0)
+    const capacity = Math.max(slots.at(0) ?? 1, slots.reduce((sum, count) => sum + count, 0) / (2 * f + 1))
+    return work / capacity + Math.max(...cpuTimes)
+  })
+  return Math.ceil(times.reduce((sum, time) => sum + time, 0))
+}
+
+function drawFaults(
+  random: SeededRandom,
+  volunteers: readonly Volunteer[],
+  span: Milliseconds,
+  { tick }: Scale,
+): Fault[] {
+  const faults: Fault[] = []
+  const kinds = Array.from({ length: 1 + random.below(3) }, () =>
+    random.pick([...MACHINE_FAULTS, ...OWNER_FAULTS]),
+  )
+  for (let left = span === 0 ? 0 : random.pick([2, 6, 16]); left > 0; left--) {
+    const kind = random.pick(kinds)
+    const isOwnerFault = (OWNER_FAULTS as readonly string[]).includes(kind)
+    const previous = faults.at(-1)
+    // Races need a second fault soon after the first, on the same machine.
+    const isBurst = previous !== undefined && previous.machine !== 'requester' && random.happens(0.3)
+    const machine = isBurst
+      ? previous.machine
+      : !isOwnerFault && random.happens(0.3)
+        ? 'requester'
+        : random.below(volunteers.length)
+    const at = isBurst
+      ? previous.at + random.pick([0, previous.duration]) + random.below(100)
+      : random.below(span)
+    const duration = Math.ceil(random.pick([30, SECOND, 10 * tick, span / 2]) * (0.1 + 2 * random.unit()))
+    const overlaps = (other: Fault): boolean =>
+      other.machine === machine &&
+      other.kind === kind &&
+      other.at <= at + duration &&
+      at <= other.at + other.duration
+    if (faults.some(overlaps)) continue
+    const when = { machine, at, duration } as const
+    if (kind === 'overload')
+      faults.push({
+        ...when,
+        kind,
+        callbackTime: random.pick([5, 50, 300]),
+        share: random.pick([1, 0.3, 0.05]),
+      })
+    else if (kind === 'clock-jump')
+      faults.push({
+        ...when,
+        kind,
+        offset: random.pick([-1, 1]) * random.pick([10 * SECOND, 4 * MINUTE, HOUR]),
+      })
+    else faults.push({ ...when, kind })
+  }
+  for (const [machine, { isTab, joinsAt }] of volunteers.entries()) {
+    if (isTab)
+      faults.push({
+        kind: 'kill',
+        machine,
+        at: joinsAt + random.below(span / 2),
+        duration: Number.POSITIVE_INFINITY,
+      })
+  }
+  return faults
+}

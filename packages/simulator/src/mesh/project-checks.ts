@@ -1,0 +1,148 @@
+import type { CampaignEvent } from '@askee/compute'
+import type { Milliseconds, NodeId } from '@askee/core'
+import { MINUTE } from '@askee/core/units'
+import type { SimulatedTask } from './program.ts'
+import type { Job, JobEnd, SimulatedRequester } from './requester.ts'
+import type { SimulatedVolunteer } from './volunteer.ts'
+
+/** The time in which a requester must react, besides some ticks. It covers the longest backoff of a node. */
+const REACTION_TIME: Milliseconds = 2 * MINUTE
+const REACTION_TICKS = 10
+
+/** Whether a task can have a result, on a machine of at least half the median speed. */
+export function isComputable({ crashes, cpuTime }: SimulatedTask, { timeLimit }: Job): boolean {
+  return !crashes && 2 * cpuTime <= timeLimit
+}
+
+/** The invariants of a requester and its volunteers together. */
+export class ProjectChecks {
+  readonly #requester: SimulatedRequester
+  readonly #volunteers: readonly SimulatedVolunteer[]
+  readonly #assigned = new Set<number>()
+  /** The tasks that were accepted in the agent's earlier runs, and in its current one. */
+  readonly #accepted = new Set<number>()
+  /** The tasks of machines that can never return, with the number of tasks that had been assigned when they were due. */
+  readonly #abandoned = new Map<number, { readonly due: Milliseconds; assigned?: number }>()
+  readonly #idleSince = new Map<SimulatedVolunteer, Milliseconds>()
+  readonly #checkedJobs = new Set<Job>()
+  #checkedAgent: unknown
+
+  constructor(requester: SimulatedRequester, volunteers: readonly SimulatedVolunteer[]) {
+    this.#requester = requester
+    this.#volunteers = volunteers
+    requester.events.add((event, task) => this.#onEvent(event, task))
+  }
+
+  /** Called before a machine leaves that has said that it would not return. */
+  onAbandoned({ agent }: SimulatedVolunteer): void {
+    const due = this.#requester.world.elapsed + this.#reactionTime
+    for (const { task } of agent?.sandbox.runs ?? []) {
+      if (this.#requester.jobs.some((job) => job.f === 0 && job.tasks.some(({ id }) => id === task.id)))
+        this.#abandoned.set(task.id, { due })
+    }
+  }
+
+  poll(): void {
+    const requester = this.#requester
+    for (const job of requester.jobs) {
+      if (job.end === undefined || this.#checkedJobs.has(job)) continue
+      this.#checkedJobs.add(job)
+      this.#checkEnd(job, job.end)
+    }
+    for (const volunteer of this.#volunteers) volunteer.checks?.poll()
+    if (!requester.isHealthyFor(0)) this.#abandoned.clear()
+    else if (requester.agent !== this.#checkedAgent) this.#checkRestart()
+    this.#checkIdleVolunteers()
+    this.#checkAbandonedTasks()
+  }
+
+  get #reactionTime(): Milliseconds {
+    return REACTION_TIME + REACTION_TICKS * this.#requester.world.tick
+  }
+
+  #onEvent(event: CampaignEvent, task: SimulatedTask | undefined): void {
+    if (event.type === 'accused') this.#checkAccusation(event.accusation.node, event.campaign)
+    if (task === undefined) return
+    if (event.type === 'assigned') this.#assigned.add(task.id)
+    if (event.type === 'accepted') this.#accepted.add(task.id)
+    if (event.type !== 'lease-lost') this.#abandoned.delete(task.id)
+  }
+
+  /** Without a referee, more than f colluders outvote an honest node. */
+  #checkAccusation(node: NodeId, campaign: string): void {
+    const { volunteers, jobs, world } = this.#requester
+    const volunteer = volunteers.get(node)
+    const job = jobs.find((one) => one.campaign === campaign)
+    if (volunteer?.cheater === undefined && !(job?.referee === false && this.#countLiars() > job.f))
+      world.violated(`the honest ${volunteer?.name} is accused`)
+  }
+
+  /** The number of identities that have lied. */
+  #countLiars(): number {
+    return [...this.#requester.volunteers].filter(([id, { cheater }]) => cheater?.liars.has(id)).length
+  }
+
+  /** Only a lie can take back an accepted result. */
+  #checkRestart(): void {
+    const { agent, jobs, world } = this.#requester
+    this.#checkedAgent = agent
+    if (agent === undefined || this.#countLiars() > 0) return
+    for (const { campaign, tasks, end } of jobs) {
+      if (campaign === undefined || end !== undefined) continue
+      for (const [index, { id }] of tasks.entries()) {
+        if (this.#accepted.has(id) && agent.service.task(campaign, index).result === null)
+          world.violated(`the result of task ${id} is lost after a restart`)
+      }
+    }
+  }
+
+  #checkEnd(job: Job, { report, wrong }: JobEnd): void {
+    const { world } = this.#requester
+    const liars = this.#countLiars()
+    if (wrong > 0 && liars <= (job.assurance === 'adaptive' ? 0 : job.f))
+      world.violated(`${liars} liars were enough for a wrong result`)
+    for (const { index, state, reason } of report.tasks) {
+      const task = job.tasks[index] as SimulatedTask
+      if (state === 'accepted' || !isComputable(task, job)) continue
+      // More liars than the referee's smallest budget can expose may leave a task without a clear majority.
+      if (liars <= job.f + 1 || !/agree|votes/.test(reason ?? ''))
+        world.violated(`task ${task.id} can be computed, but ended without a result: ${reason}`)
+    }
+  }
+
+  #checkIdleVolunteers(): void {
+    const requester = this.#requester
+    const { elapsed } = requester.world
+    const submitted = requester.jobs.filter(
+      ({ campaign, end }) => campaign !== undefined && end === undefined,
+    )
+    const isWaiting = submitted.some(({ tasks }) => !this.#assigned.has((tasks.at(-1) as SimulatedTask).id))
+    for (const volunteer of this.#volunteers) {
+      const isReady = volunteer.checks !== undefined && volunteer.isHealthyFor(0) && requester.isHealthyFor(0)
+      if (
+        !isWaiting ||
+        !isReady ||
+        volunteer.agent?.sandbox.runs.size !== 0 ||
+        volunteer.hasComputedSincePoll()
+      ) {
+        this.#idleSince.delete(volunteer)
+        continue
+      }
+      const since = this.#idleSince.get(volunteer) ?? elapsed
+      this.#idleSince.set(volunteer, since)
+      if (elapsed - since > this.#reactionTime)
+        requester.world.violated(`${volunteer.name} is idle although a task has never been assigned`)
+    }
+  }
+
+  /** A task must not wait for a machine that cannot return, while later tasks are handed out. */
+  #checkAbandonedTasks(): void {
+    const { world } = this.#requester
+    for (const [task, abandoned] of this.#abandoned) {
+      if (world.elapsed < abandoned.due) continue
+      abandoned.assigned ??= this.#assigned.size
+      if (this.#assigned.size > abandoned.assigned + this.#volunteers.length)
+        world.violated(`task ${task} waits for a closed tab`)
+    }
+  }
+}

@@ -1,0 +1,134 @@
+import type { createWorker } from '@askee/compute'
+import { errorText, type Milliseconds } from '@askee/core'
+import type { Machine, Service } from './machine.ts'
+import { ProjectChecks } from './project-checks.ts'
+import { type Job, type JobInit, SimulatedRequester } from './requester.ts'
+import { SimulatedVolunteer, type VolunteerInit } from './volunteer.ts'
+import { World, type WorldInit } from './world.ts'
+
+/** A run that sends more messages than this for each volunteer and task, and each volunteer and tick, is in a loop. */
+const MAX_MESSAGES = { perTask: 400, perTick: 40 }
+/** Lasting conditions are checked once in this many ticks. */
+const POLL_TICKS = 2
+
+export type Fault = {
+  /** The index of a volunteer, or `requester`. */
+  readonly machine: number | 'requester'
+  readonly at: Milliseconds
+  /** Infinite for a machine that leaves for good. */
+  readonly duration: Milliseconds
+} & (
+  | { readonly kind: 'kill' | 'shutdown' | 'sleep' | 'stall' | 'partition' | 'full-disk' | 'revoke' }
+  | { readonly kind: 'pause' | 'finish' | 'freeze' }
+  | { readonly kind: 'overload'; readonly callbackTime: Milliseconds; readonly share: number }
+  | { readonly kind: 'clock-jump'; readonly offset: Milliseconds }
+)
+
+/** Everything that determines a run of one project. */
+export interface Scenario extends Pick<WorldInit, 'seed' | 'tick'> {
+  readonly jobs: readonly (JobInit & { readonly at: Milliseconds })[]
+  readonly volunteers: readonly (VolunteerInit & { readonly joinsAt: Milliseconds })[]
+  readonly faults: readonly Fault[]
+  /** The time by which every job must have ended. */
+  readonly deadline: Milliseconds
+  /** The most CPU time that the volunteers may use, as a multiple of one computation of each task. Default: unlimited. */
+  readonly maxWork?: number
+}
+
+export interface ScenarioOptions extends Pick<WorldInit, 'onEvent'> {
+  /** The worker of the volunteers that are marked `isReleased`. Default: today's. */
+  readonly createReleasedWorker?: typeof createWorker
+}
+
+export interface ScenarioResult {
+  readonly world: World
+  readonly requester: SimulatedRequester
+  readonly jobs: readonly Job[]
+}
+
+/** Runs the product's requester and workers through a scenario. A violated invariant ends the run, and is in `world.violation`. */
+export async function runScenario(
+  scenario: Scenario,
+  options: ScenarioOptions = {},
+): Promise<ScenarioResult> {
+  const world = new World({ ...scenario, ...options })
+  const { time } = world
+  const requester = new SimulatedRequester(world)
+  const volunteers = scenario.volunteers.map(
+    (init, index) => new SimulatedVolunteer(requester, `v${index}`, init, options.createReleasedWorker),
+  )
+  const checks = new ProjectChecks(requester, volunteers)
+  requester.switchOn()
+  for (const [index, { joinsAt }] of scenario.volunteers.entries())
+    time.after(joinsAt, () => volunteers[index]?.switchOn())
+  for (const { at, ...job } of scenario.jobs) time.after(at, () => requester.submit(job))
+  for (const fault of scenario.faults) {
+    time.after(fault.at, () => {
+      const volunteer = fault.machine === 'requester' ? undefined : volunteers[fault.machine]
+      const isLasting = !Number.isFinite(fault.duration)
+      if (isLasting && volunteer?.init.isTab && volunteer.isHealthyFor(0)) checks.onAbandoned(volunteer)
+      const end = inject(fault, volunteer ?? requester)
+      if (!isLasting) time.after(fault.duration, end)
+    })
+  }
+  time.every(POLL_TICKS * world.tick, () => checks.poll())
+  const tasks = scenario.jobs.reduce((sum, job) => sum + job.tasks.length, 0)
+  requester.events.add(() => {
+    const allowed = MAX_MESSAGES.perTask * tasks + (MAX_MESSAGES.perTick * world.elapsed) / world.tick
+    if (world.counts.messages > allowed * volunteers.length) world.violated('the messages do not end')
+  })
+  const { jobs } = requester
+  const isDone = (): boolean => jobs.length === scenario.jobs.length && jobs.every(({ end }) => end)
+  await guarded(world, async () => {
+    if (!(await world.advance(scenario.deadline, isDone))) world.violated(describeStall(requester))
+    checks.poll()
+  })
+  checkWork(requester, scenario.maxWork)
+  for (const machine of [requester, ...volunteers]) machine.dispose()
+  return { world, requester, jobs }
+}
+
+/** Runs a simulation, and reports an exception that would have crashed a real agent as a violation. */
+export async function guarded(world: World, run: () => Promise<void>): Promise<void> {
+  const onCrash = (error: unknown): void =>
+    world.violated(`an agent crashed: ${error instanceof Error ? error.stack : errorText(error)}`)
+  process.on('unhandledRejection', onCrash)
+  await run().catch(onCrash)
+  process.off('unhandledRejection', onCrash)
+}
+
+function inject(fault: Fault, machine: Machine<Service>): () => void {
+  switch (fault.kind) {
+    case 'kill':
+      return machine.kill()
+    case 'shutdown':
+      return machine.shutDown()
+    case 'sleep':
+      return machine.sleep()
+    case 'stall':
+      return machine.stall()
+    case 'partition':
+      return machine.partition()
+    case 'full-disk':
+      return machine.fillDisk()
+    case 'overload':
+      return machine.overload(fault.callbackTime, fault.share)
+    case 'clock-jump':
+      return machine.shiftClock(fault.offset)
+    default:
+      if (!(machine instanceof SimulatedVolunteer)) throw new TypeError(`a requester cannot ${fault.kind}`)
+      if (fault.kind === 'revoke') return machine.revoke()
+      return machine.pause(({ pause: 'nothing', finish: 'begun', freeze: 'frozen' } as const)[fault.kind])
+  }
+}
+
+function describeStall({ agent }: SimulatedRequester): string {
+  const open = agent?.service.list().map(({ tasks, accepted }) => `${accepted} of ${tasks} results`)
+  return `the faults have stopped, but a campaign does not end: ${open?.join(', ')}`
+}
+
+function checkWork({ world, jobs, accounts }: SimulatedRequester, maxWork = Number.POSITIVE_INFINITY): void {
+  const tasks = jobs.flatMap((job) => job.tasks)
+  const work = accounts.countComputations(tasks) / tasks.length
+  if (work > maxWork) world.violated(`each task was computed ${work.toFixed(2)} times, more than ${maxWork}`)
+}

@@ -1,0 +1,136 @@
+import type { AllowedWorkLevel, Worker, WorkerStatus } from '@askee/compute'
+import { INVITATION_LIMITS } from '@askee/consent/terms'
+import type { LeaseId, Milliseconds, TaskId } from '@askee/core'
+import { MIB, SECOND } from '@askee/core/units'
+import type { ExecutionOutcome } from '@askee/sandbox'
+import type { Machine } from './machine.ts'
+import type { SimulatedTask } from './program.ts'
+import type { SimulatedRun } from './sandbox.ts'
+import type { World } from './world.ts'
+
+type AllowedWork = AllowedWorkLevel | 'unconsented'
+
+/** The CPU time that a task may use after a pause, to reach its next checkpoint. */
+const SUSPEND_CPU_TIME: Milliseconds = SECOND
+/** The worker stores a result within this time and two ticks, so a kill may lose a younger one. */
+const STORE_DELAY: Milliseconds = 30 * SECOND
+/** How long slots may be idle, or memory overcommitted, before the worker has reacted, in ticks. */
+const REACTION_TICKS = 5
+
+export interface VolunteerLimits {
+  readonly slots: number
+  /** The memory of all tasks together. Default: unlimited. */
+  readonly memoryBytes?: number
+  /** The consent's share of a CPU for each task. Default 100. */
+  readonly cpuPercent?: number
+}
+
+/** The invariants of one honest volunteer. They rest on what its sandbox does, not on what its worker reports. */
+export class VolunteerChecks {
+  readonly #world: World
+  readonly #machine: Machine<Worker>
+  readonly #limits: VolunteerLimits
+  readonly #taskOf: (id: TaskId) => SimulatedTask | undefined
+  #allowed: AllowedWork = 'unconsented'
+  /** The CPU time that has been used since work was forbidden. */
+  #forbidden: Milliseconds = 0
+  /** When each lease's task finished, and in which run of the agent. */
+  readonly #finished = new Map<LeaseId, { readonly at: Milliseconds; readonly agent: unknown }>()
+  /** The results that were finished this long before the agent's last end, or earlier, must be on its disk. */
+  #storedUntil: Milliseconds = 0
+  /** Since when each lasting condition has held. */
+  readonly #since = new Map<string, Milliseconds>()
+
+  constructor(
+    world: World,
+    machine: Machine<Worker>,
+    limits: VolunteerLimits,
+    taskOf: (id: TaskId) => SimulatedTask | undefined,
+  ) {
+    this.#world = world
+    this.#machine = machine
+    this.#limits = limits
+    this.#taskOf = taskOf
+  }
+
+  setAllowedWork(allowed: AllowedWork): void {
+    this.#machine.agent?.sandbox.update()
+    if (allowed !== this.#allowed) this.#forbidden = 0
+    this.#allowed = allowed
+  }
+
+  onStart(run: SimulatedRun): void {
+    const { slots, cpuPercent = 100 } = this.#limits
+    const { limits } = run.request
+    const { agent } = this.#machine
+    const running = agent?.sandbox.runs.size ?? 0
+    if (running > slots) this.#violated(`runs ${running} tasks in ${slots} slots`)
+    if ((limits.cpuPercent ?? 100) > cpuPercent)
+      this.#violated(`gives a task more than ${cpuPercent} % of a CPU`)
+    if ((limits.processBytes ?? Number.POSITIVE_INFINITY) > INVITATION_LIMITS.ramMbMax * MIB)
+      this.#violated('gives a task more memory than its consent allows')
+    if (this.#finished.size === 0 || run.isReplay) return
+    const finished = this.#leasesOf(run).map(({ lease }) => this.#finished.get(lease))
+    const isSafe = (one: (typeof finished)[number]): boolean =>
+      one !== undefined && (one.agent === agent || one.at <= this.#storedUntil)
+    if (finished.length > 0 && finished.every(isSafe))
+      this.#violated(`runs task ${run.task.id} again, which it has finished under the same lease`)
+  }
+
+  onEnd(run: SimulatedRun, outcome: ExecutionOutcome): void {
+    if (outcome.kind !== 'completed' || run.isReplay) return
+    const [only, other] = this.#leasesOf(run).filter(({ lease }) => !this.#finished.has(lease))
+    if (only && !other)
+      this.#finished.set(only.lease, { at: this.#world.elapsed, agent: this.#machine.agent })
+  }
+
+  onCompute(run: SimulatedRun, cpuTime: Milliseconds): void {
+    if (this.#allowed === 'all' || this.#allowed === 'begun') return
+    // A stopping agent thaws its tasks to save them.
+    const mayFinishStep = this.#allowed === 'nothing' || this.#machine.agent?.state === 'stopping'
+    this.#forbidden += cpuTime
+    if (this.#forbidden > (mayFinishStep ? this.#limits.slots * SUSPEND_CPU_TIME : 0))
+      this.#violated(
+        `computes task ${run.task.id} while its work is ${this.#allowed === 'nothing' ? 'paused' : this.#allowed}`,
+      )
+  }
+
+  /** Checks the conditions that may hold briefly, but must not last. */
+  poll(): void {
+    const { agent } = this.#machine
+    const { elapsed, tick } = this.#world
+    const storeTime = STORE_DELAY + 2 * tick
+    if (this.#machine.isHealthyFor(storeTime)) this.#storedUntil = elapsed - storeTime
+    if (agent === undefined || !this.#machine.isHealthyFor(0)) {
+      this.#since.clear()
+      return
+    }
+    const { slots, memoryBytes = Number.POSITIVE_INFINITY } = this.#limits
+    const { runs } = agent.sandbox
+    const used = runs.values().reduce((sum, { task }) => sum + task.memoryBytes, 0)
+    const fits = ({ state, task }: WorkerStatus['leases'][number]): boolean =>
+      state === 'queued' && (runs.size === 0 || used + (this.#taskOf(task)?.memoryBytes ?? 0) <= memoryBytes)
+    this.#mustNotLast('exceeds its memory limit', runs.size > 1 && used > memoryBytes)
+    this.#mustNotLast(
+      'leaves a slot idle although a waiting task fits it',
+      runs.size < slots && agent.service.status().leases.some(fits),
+    )
+  }
+
+  #mustNotLast(what: string, holds: boolean): void {
+    const { elapsed, tick } = this.#world
+    const since = this.#since.get(what) ?? elapsed
+    if (holds) this.#since.set(what, since)
+    else this.#since.delete(what)
+    if (holds && elapsed - since > REACTION_TICKS * tick) this.#violated(what)
+  }
+
+  #leasesOf({ task: { id } }: SimulatedRun): WorkerStatus['leases'] {
+    const leases = this.#machine.agent?.service.status().leases ?? []
+    return leases.filter(({ task }) => this.#taskOf(task)?.id === id)
+  }
+
+  #violated(what: string): void {
+    this.#world.violated(`${this.#machine.name} ${what}`)
+  }
+}

@@ -1,0 +1,92 @@
+/**
+ * `npm run fuzz:mesh`: runs the product's requester and workers through random scenarios, and checks their invariants (M-27).
+ * - `--seeds N` (default 1,000) from `--from SEED` (default: a fresh one), in `--jobs N` processes (default: one for each CPU)
+ * - `--keep-going` does not stop at the first failure
+ * - `--replay SEED` prints one scenario and all its events
+ */
+import { fork } from 'node:child_process'
+import { randomInt } from 'node:crypto'
+import { on } from 'node:events'
+import { availableParallelism } from 'node:os'
+import { inspect, parseArgs } from 'node:util'
+import { drawScenario } from '../../packages/simulator/src/mesh/draw-scenario.ts'
+import { isBoundRefuted, runSeed, type SeedResult } from './run-seed.ts'
+
+const PROGRESS_SEEDS = 250
+
+const { values } = parseArgs({
+  options: {
+    seeds: { type: 'string', default: '1000' },
+    from: { type: 'string', default: `${randomInt(2 ** 31)}` },
+    jobs: { type: 'string', default: `${availableParallelism()}` },
+    replay: { type: 'string' },
+    'keep-going': { type: 'boolean', default: false },
+  },
+})
+
+if (process.send !== undefined) await serveSeeds()
+else if (values.replay !== undefined) await replay(wholeNumber('replay', 0))
+else await fuzz(wholeNumber('from', 0), wholeNumber('seeds', 1), wholeNumber('jobs', 1))
+
+function wholeNumber(name: 'seeds' | 'from' | 'jobs' | 'replay', min: number): number {
+  const value = /^\d+$/.test(values[name] ?? '') ? Number(values[name]) : -1
+  if (value >= min && value < 2 ** 32) return value
+  console.error(`--${name}: expected a whole number from ${min} to ${2 ** 32 - 1}, received ${values[name]}`)
+  process.exit(2)
+}
+
+async function serveSeeds(): Promise<void> {
+  const messages = on(process, 'message')
+  process.send?.('ready')
+  for await (const [seed] of messages) process.send?.(await runSeed(seed))
+}
+
+async function replay(seed: number): Promise<void> {
+  console.log(inspect(drawScenario(seed), { depth: null, breakLength: 140, compact: 2, maxArrayLength: 40 }))
+  const { violation, overBound, eventLogHash } = await runSeed(seed, { onEvent: console.log })
+  const outcome = violation?.message ?? (overBound > 0 ? 'more wrong results than the bound' : 'passed')
+  console.log(`seed ${seed}: ${outcome}\nevent log ${eventLogHash}`)
+  process.exitCode = violation ? 1 : 0
+}
+
+async function fuzz(from: number, count: number, jobs: number): Promise<void> {
+  console.log(`${count} seeds from ${from}`)
+  const total = { seeds: 0, failed: 0, campaigns: 0, bounded: 0, cpuTime: 0, overBound: [] as number[] }
+  let next = from
+  const fail = (seed: number, text: string): void => {
+    total.failed++
+    console.log(`\nseed ${seed} failed, after ${total.seeds} seeds: ${text}`)
+    console.log(`replay it: npm run fuzz:mesh -- --replay ${seed}`)
+  }
+  const add = ({ seed, campaigns, bounded, overBound, violation, cpuTime }: SeedResult): void => {
+    total.seeds++
+    total.campaigns += campaigns
+    total.bounded += bounded
+    total.cpuTime += cpuTime
+    if (violation)
+      fail(seed, [violation.message, ...(values['keep-going'] ? [] : violation.events)].join('\n  '))
+    if (overBound > 0 && isBoundRefuted(total.bounded, total.overBound.push(seed)))
+      fail(
+        seed,
+        `of ${total.bounded} campaigns, too many exceed their bound on wrong results: ${total.overBound}`,
+      )
+    if (total.seeds % PROGRESS_SEEDS === 0) console.log(`${total.seeds} seeds, ${total.failed} failed`)
+  }
+  const work = async (): Promise<void> => {
+    const child = fork(import.meta.filename, { execArgv: ['--max-semi-space-size=64'] })
+    let seed: number | undefined
+    for await (const [result] of on(child, 'message', { close: ['exit'] })) {
+      if (result !== 'ready') add(result)
+      seed = next < from + count && (total.failed === 0 || values['keep-going']) ? next++ : undefined
+      if (seed === undefined) child.disconnect()
+      else child.send(seed)
+    }
+    if (seed !== undefined) fail(seed, 'its process ended')
+  }
+  await Promise.all(Array.from({ length: Math.min(jobs, count) }, work))
+  const rate = Math.round((60_000 * total.campaigns) / Math.max(1, total.cpuTime))
+  console.log(`\n${total.campaigns} campaigns, ${rate} for each CPU minute`)
+  console.log(`${total.overBound.length} of ${total.bounded} campaigns with cheaters and a bound exceeded it`)
+  console.log(`${Math.max(0, total.seeds - total.failed)} passed, ${total.failed} failed`)
+  process.exitCode = total.failed === 0 && total.seeds === count ? 0 : 1
+}
