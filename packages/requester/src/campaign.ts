@@ -30,6 +30,8 @@ export interface Campaign {
   /** Digests of the chunks of the campaign's shared data; set while the campaign runs. */
   chunks: readonly Digest[]
   state: CoordinatorState
+  /** The latest time that the coordinator has been given. */
+  latest: number
   readonly liveness: LivenessState
   /** Nodes whose offers were refused. Not journaled: they offer again after a restart. */
   readonly turnedAway: Map<NodeId, OfferRefusal>
@@ -52,6 +54,7 @@ export function createCampaign(
   return {
     ...parts,
     chunks: [],
+    latest: parts.state.advancedAt ?? 0,
     liveness: initialLivenessState(silence),
     turnedAway: new Map(),
     pacer: new CoordinatorPacer(),

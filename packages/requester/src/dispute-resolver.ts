@@ -45,6 +45,8 @@ const STARTUP_ALLOWANCE: Milliseconds = 20_000
 const STRAGGLER_FLOOR: Milliseconds = 3000
 /** Maximum time that a dispute waits in the queue. After that it is dropped, and another replica decides the task. */
 const MAX_QUEUE_WAIT: Milliseconds = 20_000
+/** A replay can take hours, so a party is asked again only after this fraction of its time so far. */
+const POLL_FRACTION = 1 / 16
 
 type SignedClaim = FraudProof['said']
 
@@ -231,15 +233,17 @@ export class DisputeResolver {
     const question = { campaign: campaign.signed.id, lease: lease.id, input: bytes, at, state: wantsState }
     const body = encode({ v: 1, ...question })
     const { maxResponseBytes } = PROTOCOL_LIMITS.trace
-    let lastResponse = clock.monotonic()
+    const askedAt = clock.monotonic()
+    let lastResponse = askedAt
     let reason = 'no-trace'
     while (clock.monotonic() < party.until && campaign.state.leases.get(lease.id) !== undefined) {
       try {
         const options = { signal, timeout, maxResponseBytes }
         const response = await mesh.request(lease.node, COMPUTE_PROTOCOL_IDS.trace, body, options)
         const answer = decode(response, traceResponseSchema, maxResponseBytes)
-        lastResponse = clock.monotonic()
         if (answer.document !== null) return verifyAnswer(answer.document, answer.state, lease.node, question)
+        await timers.sleep((clock.monotonic() - askedAt) * POLL_FRACTION, signal)
+        lastResponse = clock.monotonic()
       } catch (error) {
         signal.throwIfAborted()
         reason = refusalCodeOf(error)

@@ -30,8 +30,14 @@ const steps = channel('askee:campaign')
 
 const BATCH_PERIOD_PER_NODE: Milliseconds = 0.1
 const MAX_BATCHED_NODES = 2000
-/** Delay before retrying a failed disk sync. */
+/** A clock that is set back by less than this delays nothing noticeably. */
+const CLOCK_TOLERANCE: Milliseconds = 2000
+/** Delay before retrying a failed write or sync. */
 const SYNC_RETRY_DELAY: Milliseconds = 1000
+const ONE_OFF_EVENTS: ReadonlySet<CoordinatorEvent['type']> = new Set([
+  ...(['departed', 'refused', 'revealed', 'checked', 'disputed', 'refereed'] as const),
+  ...(['settled', 'slept', 'resumed'] as const),
+])
 
 /**
  * Feeds events to the coordinators of all campaigns. Events are collected briefly, then applied and journaled in one
@@ -108,7 +114,7 @@ export class CoordinatorLoop {
       if (entries.length > 0) log.late(() => journal.append(entries))
     } catch (cause) {
       this.#undo(stepped, cause)
-      this.#scheduleNext()
+      this.#scheduleNext(SYNC_RETRY_DELAY)
       return
     }
     if (entries.length === 0) this.#acknowledge(stepped)
@@ -176,6 +182,7 @@ export class CoordinatorLoop {
     }
     const apply = (event: CoordinatorEvent, attachments: JournalAttachments): void => {
       const result = applyCoordinatorEvent(campaign.state, event)
+      campaign.latest = Math.max(campaign.latest, event.now)
       steps.publish({ event, result })
       if (!result.changed) return
       for (const key of result.changes) changes.add(key)
@@ -194,7 +201,12 @@ export class CoordinatorLoop {
     }
     campaign.pending = campaign.pending.slice(pending.length)
     const { state, pacer } = campaign
-    if (state.phase === 'running' && pacer.shouldAssign(state, pending.length, this.#components.clock.now()))
+    const now = this.#components.clock.now()
+    if (campaign.latest > now + CLOCK_TOLERANCE) {
+      campaign.latest = now
+      apply({ type: 'clock-set-back', now }, {})
+    }
+    if (state.phase === 'running' && pacer.shouldAssign(state, pending.length, now))
       apply(this.#assignEvent(campaign), {})
     this.#slots.record(campaign, effects)
     reportLeasesToRouter(campaign.routes, effects, this.#components.clock.now())
@@ -222,15 +234,27 @@ export class CoordinatorLoop {
     }
   }
 
-  /** After a failed write, reloads the state from the journal and rejects the batch without running its effects. */
+  /** After a failed write, reloads the state from the journal and runs no effects. Its events are rejected or retried. */
   #undo(stepped: readonly Stepped[], cause: unknown): void {
     this.#logWriteError(cause)
     for (const { campaign, pending } of stepped) {
       campaign.state = this.#components.journal.state(campaign.signed.id)
       const error = new AskeeError('compute/journal', 'the journal could not be written', {}, { cause })
-      for (const { done } of pending) done.reject(error)
+      const { retried = [], rejected = [] } = Object.groupBy(pending, ({ event }) =>
+        isOneOff(event) ? 'retried' : 'rejected',
+      )
+      for (const { done } of rejected) done.reject(error)
+      if (retried.length === 0) continue
+      campaign.pending = [...retried, ...campaign.pending]
+      this.#dirty.add(campaign)
     }
   }
+}
+
+/** Whether nothing would repeat the event. Workers repeat their messages, and timers their checks. */
+function isOneOff(event: CoordinatorEvent): boolean {
+  if (event.type === 'lost') return event.losses.some(({ reason }) => reason !== 'frozen')
+  return ONE_OFF_EVENTS.has(event.type)
 }
 
 interface Stepped {

@@ -8,12 +8,11 @@ import { instrumentInThread } from '@askee/wasm'
 import { type Campaign, openCampaignSharedData, readInput } from './campaign.ts'
 import type { PreparedModule } from './checking.ts'
 import type { RequesterContext } from './context.ts'
-import type { CoordinatorEffect, EventOf } from './coordinator/events.ts'
+import type { CoordinatorEffect } from './coordinator/events.ts'
 import type { EngineName, RefereeRun } from './coordinator/types.ts'
 
 /** Maximum number of tasks that the referee runs concurrently, across all campaigns. */
 const MAX_CONCURRENT_RUNS = 2
-const RETRY_DELAY: Milliseconds = 1000
 /** How long the last module stays instrumented. An optimizer submits a campaign for each step, all with one module. */
 const KEEP_MODULE: Milliseconds = 600_000
 
@@ -91,24 +90,7 @@ export class Referee {
       const about = { campaign: campaign.signed.id, task, error: errorText(error) }
       // A run with a lowered time limit is expected to fail for a long task.
       logger[run.timeLimit === undefined ? 'warn' : 'debug'](about, 'this computer could not verify a task')
-      await this.#reportFailure(campaign, { task, ...fault }, signal)
-    }
-  }
-
-  /** Reports a failed run, and retries until the report is journaled, because the campaign cannot end without it. */
-  async #reportFailure(
-    campaign: Campaign,
-    run: Pick<EventOf<'refereed'>, 'task' | 'cpuTime' | 'failure'>,
-    signal: AbortSignal,
-  ): Promise<void> {
-    const { loop, clock, timers } = this.#ctx
-    while (!signal.aborted) {
-      try {
-        const now = clock.now()
-        return await loop.feed(campaign, { type: 'refereed', now, reference: null, ...run })
-      } catch {
-        await timers.sleep(RETRY_DELAY, signal).catch(() => undefined)
-      }
+      loop.post(campaign, { type: 'refereed', now: clock.now(), task, reference: null, ...fault })
     }
   }
 

@@ -4,10 +4,7 @@ import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '@askee/compute-protocol/n
 import { decode, encode, errorText, type Milliseconds, type NodeId } from '@askee/core'
 import type { WorkerContext } from './context.ts'
 import { retryWhileBusy } from './retry.ts'
-
-/** A crowd grows, so its spread is requested again after this time, and then at doubling intervals up to the maximum. */
-const MIN_REFRESH: Milliseconds = 120_000
-const MAX_REFRESH: Milliseconds = 3_600_000
+import { MAX_LISTING_REFRESH, MIN_LISTING_REFRESH } from './timing.ts'
 
 interface Listing {
   /** The time over which the requester wants offers to be spread. */
@@ -56,7 +53,7 @@ export class CampaignFinder {
     const { hasLiveConsent, clock } = this.#context
     for (const [peer, listing] of this.#listed) {
       if (listing.spread === 0 || clock.monotonic() < listing.refreshAt) continue
-      listing.refreshAt = clock.monotonic() + MAX_REFRESH
+      listing.refreshAt = clock.monotonic() + MAX_LISTING_REFRESH
       this.#unasked.add(peer)
     }
     for (const peer of this.#unasked) {
@@ -80,7 +77,7 @@ export class CampaignFinder {
         )
         const { manifests, spread } = decode(body, campaignListSchema, maxResponseBytes)
         const last = this.#listed.get(peer)
-        const refreshAfter = last ? Math.min(MAX_REFRESH, 2 * last.refreshAfter) : MIN_REFRESH
+        const refreshAfter = last ? Math.min(MAX_LISTING_REFRESH, 2 * last.refreshAfter) : MIN_LISTING_REFRESH
         this.#listed.set(peer, { spread, refreshAfter, refreshAt: clock.monotonic() + refreshAfter })
         for (const manifest of manifests) this.#onManifest(manifest)
       })

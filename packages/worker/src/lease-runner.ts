@@ -1,5 +1,5 @@
 import { classifyFailure } from '@askee/compute-protocol/failure-codes'
-import { AskeeError, errorCode, errorText, type LeaseId } from '@askee/core'
+import { AskeeError, errorCode, errorText, type LeaseId, toFileError } from '@askee/core'
 import { isRetained, WORKER_PAUSED_CODE } from './admitted.ts'
 import { type ExecutionContext, executeLease } from './execution.ts'
 import { type CommittedResult, type LeaseData, permitOf } from './lease-data.ts'
@@ -42,12 +42,17 @@ async function compute(context: ExecutionContext, run: Run, data: LeaseData): Pr
     else result.release()
   } catch (error) {
     if (!run.isLeased || (run.signal.aborted && run.lease.stage !== 'finished')) return
-    const code = errorCode(error) ?? 'compute/internal'
+    // A full disk says nothing about the task, and requesters know it by this code.
+    const code = isDiskFull(error) ? 'blocks/full' : (errorCode(error) ?? 'compute/internal')
     const isOutage = code.startsWith('mesh/') && !mesh.isConnected(requester)
     if (isOutage) leases.setReachable(requester, false)
     else logger.warn({ lease: id, error: errorText(error) }, 'a task could not be done here')
     leases.step({ type: 'failed', now: clock.now(), lease: id, code })
   }
+}
+
+function isDiskFull(error: unknown): boolean {
+  return (errorCode(error) ?? toFileError(error)?.code) === 'file/disk-full'
 }
 
 async function commit(

@@ -16,7 +16,6 @@ import {
   errorCode,
   getOrInsert,
   type LeaseId,
-  type Milliseconds,
   type NodeId,
   type Timestamp,
 } from '@askee/core'
@@ -24,15 +23,10 @@ import type { CheckpointExchange } from './checkpoint-exchange.ts'
 import type { WorkerContext } from './context.ts'
 import type { WorkerEffect } from './events.ts'
 import type { WorkerLease } from './state.ts'
+import { BUSY_COMMIT_PERIOD } from './timing.ts'
 
 /** Maximum backoff, as a multiple of the retry delay. */
 const MAX_BACKOFF = 32
-
-/**
- * Interval between batches while more tasks are in progress. Larger batches save messages, signatures and transactions,
- * and the delay is harmless while the worker has other leases to run.
- */
-const BUSY_PERIOD: Milliseconds = 50
 
 /** Refusals that a retry cannot change. Any other, such as that of a stale session after a sleep, must not cost a result. */
 const FINAL_REFUSALS = /^(?:compute\/(?:not-registered|unknown-campaign|campaign)$|codec\/|signature\/)/
@@ -123,7 +117,10 @@ export class Outbox {
     try {
       while (this.#queue.length > 0 && !signal.aborted) {
         const isBusy = leases.hasUncommitted(requester)
-        await timers.sleep(isBusy ? Math.max(BUSY_PERIOD, init.commitPeriod) : init.commitPeriod, signal)
+        await timers.sleep(
+          isBusy ? Math.max(BUSY_COMMIT_PERIOD, init.commitPeriod) : init.commitPeriod,
+          signal,
+        )
         const maxCount = this.#acceptsProvable ? MAX_COMMITMENTS_PER_DOCUMENT : MAX_BATCH_ENTRIES
         const count = Math.min(this.#queue.length, maxCount)
         await bandwidth.take(consent, BATCH_BYTES + count * NOTICE_BYTES, 'message', { signal })

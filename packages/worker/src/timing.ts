@@ -85,6 +85,14 @@ export const ANNOUNCEMENT_TTL: Milliseconds = 150_000
 export const MIN_OFFER_REFRESH: Milliseconds = 30_000
 /** The requester looks up a token's revocation records only when the token is presented, at most every five minutes. */
 export const MAX_OFFER_REFRESH: Milliseconds = 300_000
+/** A crowd grows, so its spread is requested again after this time, and then at doubling intervals up to the maximum. */
+export const MIN_LISTING_REFRESH: Milliseconds = 120_000
+export const MAX_LISTING_REFRESH: Milliseconds = HOUR
+/**
+ * Interval between batches while more tasks are in progress. Larger batches save messages, signatures and transactions,
+ * and the delay is harmless while the worker has other leases to run.
+ */
+export const BUSY_COMMIT_PERIOD: Milliseconds = 50
 /** Timeout of a progress report. It is short, because a finished task's commitment waits for its last report. */
 export const REPORT_TIMEOUT: Milliseconds = 5000
 /** Final reports of tasks with less CPU time than this are rate-limited, as a report costs about as much as such a task. */

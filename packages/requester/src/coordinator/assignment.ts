@@ -108,10 +108,21 @@ export interface TaskStarter {
   start(task: OpenTask): void
 }
 
-/** A new task waits until all its replicas can be assigned together, so that no node runs arbitrarily far ahead of the others. */
+/**
+ * A new task waits until all its replicas can be assigned together, so that no node runs arbitrarily far ahead of the others.
+ * It does not wait for a lagging node if the others can decide it.
+ */
 export function startTogether(ctx: StepContext, pool: Pool): TaskStarter {
   return {
-    requiredNodes: ({ wanted }) => (pool.settled ? Math.min(wanted, pool.available.length) : wanted),
+    requiredNodes({ wanted }) {
+      if (!pool.settled || pool.withCapacity.length >= wanted) return wanted
+      const timely = pool.available
+        .values()
+        .filter((node) => !pool.isLagging(node))
+        .take(wanted)
+        .toArray()
+      return Math.min(wanted, pool.available.length, Math.max(timely.length, ctx.state.config.f + 1))
+    },
     start: (task) => assignReplicas(ctx, pool, task, task.wanted),
   }
 }

@@ -13,7 +13,7 @@ import {
   summarizeTaskFailure,
   type TaskFailure,
 } from './failures.ts'
-import { isOverdue } from './lateness.ts'
+import { isLate, isOverdue } from './lateness.ts'
 import { isReconnecting } from './outages.ts'
 import { planDisputeRun, startRefereeRun } from './referee.ts'
 import type { CoordinatorState, NodeRecord } from './state.ts'
@@ -22,6 +22,8 @@ import { leasesOf } from './votes.ts'
 
 /** The referee runs a task once the failures lead by this many of its random draws. */
 const DRAWS_FOR_REFEREE = 4
+/** It also does after this many replacements, because nodes that refuse or stall every task spoil the draws. */
+const REPLACEMENTS_FOR_REFEREE = 12
 
 /** Ends a task whose failure is established, or asks the referee to run it. */
 export function reviewFailures(ctx: StepContext, task: OpenTask): void {
@@ -32,8 +34,11 @@ export function reviewFailures(ctx: StepContext, task: OpenTask): void {
 
 function isFailureEstablished(ctx: StepContext, task: OpenTask, { code }: TaskFailure): boolean {
   const { state } = ctx
-  if (isConfirmedByReferee(task) && leasesOf(state, task).every(({ stage }) => stage === 'live')) return true
-  if (task.stuckSince === null && drawnFailureLead(state, task) < DRAWS_FOR_REFEREE) return false
+  const isDelayed = isHeldUp(ctx, task)
+  const isUnanswered = leasesOf(state, task).every(({ stage }) => stage === 'live')
+  if (isConfirmedByReferee(task) && (isUnanswered || isDelayed)) return true
+  if (task.stuckSince === null && !isDelayed && drawnFailureLead(state, task) < DRAWS_FOR_REFEREE)
+    return false
   const run =
     isVolunteerLimitCode(code) || task.reference !== null ? undefined : planDisputeRun(state, task.index)
   if (run !== undefined) startRefereeRun(ctx, run)
@@ -43,6 +48,13 @@ function isFailureEstablished(ctx: StepContext, task: OpenTask, { code }: TaskFa
   return isFailingByDraws(state, task) || hasWaitedForVolunteers(ctx, task)
 }
 
+/** Whether volunteers will not decide the task soon: it has been passed on often, or all that have it are late. */
+function isHeldUp(ctx: StepContext, task: OpenTask): boolean {
+  if (task.replicas - task.wanted >= REPLACEMENTS_FOR_REFEREE) return true
+  const unfinished = leasesOf(ctx.state, task).filter(({ stage }) => stage === 'live')
+  return unfinished.length > 0 && unfinished.every((lease) => isLate(ctx, lease))
+}
+
 /** Whether no volunteer has been eligible for the task during its grace period. */
 function hasWaitedForVolunteers(ctx: StepContext, task: OpenTask): boolean {
   const { state, now } = ctx
@@ -50,7 +62,7 @@ function hasWaitedForVolunteers(ctx: StepContext, task: OpenTask): boolean {
   const { tried, misfits, failures } = task.attempts
   const waited = now - (task.stuckSince ?? now)
   if (task.stuckSince === null || waited < policy.failureGrace) return false
-  if (waited >= policy.absenceGrace) return true
+  if (waited >= policy.absenceGrace) return !awaitsBetterWitness(ctx, task)
   const leases = leasesOf(state, task).filter(
     (lease) => lease.stage !== 'live' || lease.away || !isOverdue(ctx, lease),
   )
@@ -72,6 +84,17 @@ function hasWaitedForVolunteers(ctx: StepContext, task: OpenTask): boolean {
   return !state.leases
     .values()
     .some(({ stage, away, task: index }) => stage === 'live' && !away && index !== task.index)
+}
+
+/** Whether only nodes without a record have failed at the task, while a node that has one, or has begun the task, may return. */
+function awaitsBetterWitness({ state, now }: StepContext, task: OpenTask): boolean {
+  const failures = task.attempts.failures ?? {}
+  if (Object.keys(failures).some((id) => state.nodes[id as NodeId]?.verified)) return false
+  const holders = new Set(leasesOf(state, task).flatMap(({ node, progress }) => (progress ? [node] : [])))
+  return [...state.absent, ...holders].some((id) => {
+    const { accused, consentExpires = 0, verified } = state.nodes[id] ?? {}
+    return !accused && consentExpires > now && !(id in failures) && (verified || holders.has(id))
+  })
 }
 
 /** Whether the referee computed the last task that was reported as failing, and none of these nodes has a record since. */

@@ -76,6 +76,12 @@ export function isReportedFailing(
   return Object.values(failures).filter(({ code }) => !isVolunteerLimitCode(code)).length >= config.f + 2
 }
 
+/** Whether more than f nodes with a record have reported that the task fails. */
+export function hasCredibleFailure({ nodes, config }: CoordinatorState, { attempts }: TaskRecord): boolean {
+  const reporters = Object.keys(attempts.failures ?? {}) as NodeId[]
+  return reporters.filter((id) => nodes[id]?.verified).length > config.f
+}
+
 /** How many more of the task's random draws led to a failure than to anything else so far. */
 export function drawnFailureLead(state: CoordinatorState, task: TaskRecord): number {
   const { failedDraws = 0, missedDraws = 0 } = task.attempts
@@ -93,11 +99,7 @@ export function isFailingByDraws(state: CoordinatorState, task: TaskRecord): boo
   // If one node has completed the task, a second may too.
   if (leasesOf(state, task).some(({ stage }) => stage !== 'live')) return false
   // Only new identities may be online. Before the first result, no node has a record.
-  const reporters = Object.keys(task.attempts.failures ?? {}) as NodeId[]
-  return (
-    state.turnarounds === undefined ||
-    reporters.filter((id) => state.nodes[id]?.verified).length > state.config.f
-  )
+  return state.turnarounds === undefined || hasCredibleFailure(state, task)
 }
 
 /** Whether the task failed on the requester's machine in the way that a volunteer reported. */

@@ -4,7 +4,13 @@ import { DAY } from '@askee/core/units'
 import { classifyLeaseLoss, hasConsentEnded, isBlamelessLoss, type LeaseLossCategory } from './blame.ts'
 import { keepsWaitingLeases } from './buffers.ts'
 import type { StepContext } from './context.ts'
-import { isFailurePlausible, recordEmptyDraw, recordFailure } from './failures.ts'
+import {
+  attemptsUsedByFailure,
+  hasCredibleFailure,
+  isFailurePlausible,
+  recordEmptyDraw,
+  recordFailure,
+} from './failures.ts'
 import { recordLostWork } from './losses.ts'
 import { isReconnecting } from './outages.ts'
 import { backOffAfterFailure, backOffBusyNode, penalizeNode } from './pool.ts'
@@ -16,6 +22,8 @@ import { putEntry, putLease, updateLease, updateNode, updateTask, updateTaskPart
 const MAX_ABSENCE_WAIT: Milliseconds = 600_000
 /** How long it waits for a node with a buffer while all others are busy. Most machines are back within a day or a weekend. */
 const MAX_RESERVATION: Milliseconds = 3 * DAY
+/** Once a task has probably failed, refusals use up a node's attempts too. Otherwise that node could keep it open for ever. */
+const ATTEMPTS_PER_REFUSAL = 1 / 2
 
 /** Creates a lease, and emits its assignment to the node. */
 export function issueLease(
@@ -105,7 +113,10 @@ export function handleLostLease(
     removeLease(ctx, lease, reason)
   }
   if (task !== undefined) recordFailure(ctx, task, lease, reason)
-  if (task !== undefined && blame === 'failure') backOffAfterFailure(ctx, task, lease, reason)
+  if (task !== undefined && blame === 'failure')
+    backOffAfterFailure(ctx, task, lease, attemptsUsedByFailure(reason))
+  else if (task !== undefined && isRefusal(lease, cause, blame) && hasCredibleFailure(ctx.state, task))
+    backOffAfterFailure(ctx, task, lease, ATTEMPTS_PER_REFUSAL)
   if (node !== undefined) {
     if (task !== undefined && blame === 'misfit') {
       updateTaskPart(ctx, task, 'attempts', {
@@ -129,6 +140,11 @@ export function handleLostLease(
   }
   if (!isNewLoss) return
   ctx.effects.push({ type: 'lease-lost', task: lease.task, node: lease.node, lease: lease.id, reason })
+}
+
+/** Whether the node gave the lease up by itself, without reporting a failure. */
+function isRefusal({ recalledAt }: LeaseRecord, cause: string, blame: LeaseLossCategory): boolean {
+  return (blame === 'rest' && recalledAt === undefined) || (blame === 'none' && cause.startsWith('consent/'))
 }
 
 function setAway(ctx: StepContext, task: TaskRecord, lease: LeaseRecord, isFrozen: boolean): void {

@@ -10,7 +10,7 @@ import type { CoordinatorEffect, CoordinatorEvent, EventOf } from './events.ts'
 import { clearAwayState, findLeaseHeldBy, handleLostLease, releaseLeaseSlot, restoreLease } from './leases.ts'
 import { recordFailedCheckpoint, recordLostWork } from './losses.ts'
 import { translatePeerEvent } from './older-peers.ts'
-import { discountOutage, isReconnecting } from './outages.ts'
+import { clampFutureTimes, discountOutage, isReconnecting } from './outages.ts'
 import { verificationPolicyOf } from './policies/index.ts'
 import { adjustLeaseWindow, registerOffer } from './pool.ts'
 import { judgeProbe } from './probe-outcome.ts'
@@ -73,6 +73,7 @@ const HANDLERS: { [Type in CoordinatorEvent['type']]: (ctx: StepContext, event: 
   returned,
   resumed,
   slept: (ctx, { span }) => discountOutage(ctx, span),
+  'clock-set-back': clampFutureTimes,
   scheduled,
   cancelled: (ctx, { reason }) => cancelCampaign(ctx, reason),
   assign,
@@ -152,6 +153,8 @@ function revealed(ctx: StepContext, event: EventOf<'revealed'>): void {
     else if (reveal.failure !== undefined) handleLostLease(ctx, lease, reveal.failure)
     else {
       updateLease(ctx, lease, { stage: 'revealed', vote: reveal.vote })
+      const node = ctx.state.nodes[event.node]
+      if (node?.refusals !== undefined) updateNode(ctx, node, { refusals: undefined })
       if (reveal.isResumed && ctx.state.tasks[lease.task]?.checkpoints.resumers.includes(lease.node))
         updateLease(ctx, lease, { isResumed: true })
       if (lease.isProbe) for (const index of judgeProbe(ctx, lease)) touched.add(index)

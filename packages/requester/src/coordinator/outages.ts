@@ -1,7 +1,7 @@
-import type { Milliseconds } from '@askee/core'
+import type { Milliseconds, Timestamp } from '@askee/core'
 import type { StepContext } from './context.ts'
 import type { OpenTask } from './task.ts'
-import { updateCampaign, updateLease, updateTask } from './updates.ts'
+import { updateCampaign, updateLease, updateNode, updateTask, updateTaskPart } from './updates.ts'
 
 /** After an outage, nodes get as long to reconnect as the outage lasted, within these bounds. */
 const MIN_RECONNECT_TIME: Milliseconds = 20_000
@@ -21,6 +21,39 @@ export function discountOutage(ctx: StepContext, span: Milliseconds): void {
   for (const index in state.active) {
     const task = state.tasks[Number(index)] as OpenTask
     if (task.stuckSince !== null) updateTask(ctx, task, { stuckSince: now })
+  }
+}
+
+/** Ends the waits and restarts the timeouts that would otherwise last until a clock that was set back has caught up. */
+export function clampFutureTimes(ctx: StepContext): void {
+  const { state, now } = ctx
+  const clamp = <Key extends string>(record: { readonly [K in Key]?: Timestamp | null }, ...keys: Key[]) =>
+    Object.fromEntries(keys.filter((key) => (record[key] ?? 0) > now).map((key) => [key, now]))
+  updateCampaign(ctx, clamp(state, 'poolChangedAt', 'stuckSince', 'advancedAt', 'reconnectUntil'))
+  for (const node of Object.values(state.nodes)) updateNode(ctx, node, clamp(node, 'backoffUntil'))
+  for (const lease of state.leases.values()) {
+    const times = [
+      'issued',
+      'startedAt',
+      'committedAt',
+      'askedAt',
+      'recalledAt',
+      'returnedAt',
+      'replaceableAt',
+    ] as const
+    updateLease(ctx, lease, clamp(lease, ...times))
+  }
+  for (const index in state.active) {
+    const task = state.tasks[Number(index)] as OpenTask
+    const tried = Object.entries(task.attempts.tried).map(([id, one]) => [
+      id,
+      { ...one, ...clamp(one, 'until') },
+    ])
+    updateTask(ctx, task, clamp(task, 'stuckSince', 'stragglersUntil'))
+    updateTaskPart(ctx, task, 'attempts', {
+      ...clamp(task.attempts, 'pausedUntil'),
+      tried: Object.fromEntries(tried),
+    })
   }
 }
 

@@ -2,7 +2,7 @@ import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
 import { limitBuffer } from './buffers.ts'
 import type { StepContext } from './context.ts'
 import type { EventOf } from './events.ts'
-import { attemptsUsedByFailure, MAX_ATTEMPTS_PER_NODE } from './failures.ts'
+import { MAX_ATTEMPTS_PER_NODE } from './failures.ts'
 import type { CoordinatorPolicy, CoordinatorState, LeaseRecord, NodeRecord } from './state.ts'
 import type { TaskRecord } from './task.ts'
 import { putNode, updateCampaign, updateNode, updateTaskPart } from './updates.ts'
@@ -20,6 +20,8 @@ const MAX_WINDOW = 256
 const MIN_CONSENT_LEFT: Milliseconds = 60_000
 /** A worker hands back a lease that has waited this long. A node whose slots become free more rarely gets no spare lease. */
 export const SPARE_LEASE_WAIT: Milliseconds = 30_000
+/** A node may refuse this often between two results before its backoff grows. */
+const USUAL_REFUSALS = 4
 
 /** Registers a node with its capabilities, or updates its record (CMP-10). */
 export function registerOffer(ctx: StepContext, event: EventOf<'offered'>): void {
@@ -143,19 +145,22 @@ export function canTakeTaskNow({ state, now }: StepContext, task: TaskRecord, no
 }
 
 /**
- * Records a failure that is the node's fault. The node may retry after a backoff. After many failures the task itself
+ * Uses up some of a node's attempts at a task. The node may retry after a backoff. After many failures the task itself
  * backs off, so that a task that fails everywhere cannot keep a large pool busy.
  */
 export function backOffAfterFailure(
   ctx: StepContext,
   task: TaskRecord,
   { node }: LeaseRecord,
-  code: string,
+  attempts: number,
 ): void {
   const { now } = ctx
   const { policy, f } = ctx.state.config
-  const failures = (task.attempts.tried[node]?.failures ?? 0) + attemptsUsedByFailure(code)
-  const tried = { ...task.attempts.tried, [node]: { failures, until: now + backoff(policy, failures) } }
+  const failures = (task.attempts.tried[node]?.failures ?? 0) + attempts
+  const tried = {
+    ...task.attempts.tried,
+    [node]: { failures, until: now + backoff(policy, Math.ceil(failures)) },
+  }
   const losses = task.attempts.losses + 1
   const beyond = losses - policy.lossFactor * (2 * f + 1)
   const pausedUntil = beyond > 0 ? now + backoff(policy, beyond) : task.attempts.pausedUntil
@@ -188,11 +193,16 @@ export function penalizeNode(ctx: StepContext, node: NodeRecord): void {
   updateNode(ctx, node, { strikes, window: 1, backoffUntil: ctx.now + backoff(policy, strikes) })
 }
 
-/** Halves a busy node's window and backs off briefly, without a strike. */
+/** Halves a busy node's window and backs off briefly, without a strike. The backoff grows if the node only ever refuses. */
 export function backOffBusyNode(ctx: StepContext, node: NodeRecord): void {
   limitBuffer(ctx, node, node.inFlight)
+  const { policy } = ctx.state.config
+  // Leases refused in one batch count once.
+  const refusals = (node.refusals ?? 0) + (node.backoffUntil > ctx.now ? 0 : 1)
+  const delay = refusals > USUAL_REFUSALS ? backoff(policy, refusals - USUAL_REFUSALS) : policy.busyBackoff
   updateNode(ctx, node, {
+    refusals,
     window: Math.max(1, Math.floor(node.window / 2)),
-    backoffUntil: Math.max(node.backoffUntil, ctx.now + ctx.state.config.policy.busyBackoff),
+    backoffUntil: Math.max(node.backoffUntil, ctx.now + delay),
   })
 }

@@ -1,0 +1,99 @@
+import { HOUR, MIB, MINUTE, SECOND } from '@askee/core/units'
+import { describe, expect, it } from 'vitest'
+import { drawScenario } from '../src/mesh/draw-scenario.ts'
+import { runScenario, type Scenario } from '../src/mesh/scenario.ts'
+
+type Volunteer = Omit<Scenario['volunteers'][number], 'joinsAt'>
+
+const FAST: Volunteer = { slots: 1 }
+const SLOW: Volunteer = { slots: 1, cpuPercent: 1 }
+const times = (count: number, volunteer: Volunteer): Volunteer[] => Array(count).fill(volunteer)
+
+/** Runs one strict job to its end, with every invariant checked. */
+async function run(
+  volunteers: readonly Volunteer[],
+  cpuTimes: readonly number[],
+  { f = 1, timeLimit = 8 * HOUR, ...more }: Partial<Scenario> & { f?: number; timeLimit?: number },
+) {
+  const tasks = cpuTimes.map((cpuTime, id) => ({ id, cpuTime, memoryBytes: 20 * MIB, crashes: false }))
+  const { world, jobs } = await runScenario({
+    seed: 1,
+    jobs: [{ at: 0, tasks, timeLimit, f, assurance: 'strict' }],
+    volunteers: volunteers.map((volunteer) => ({ ...volunteer, joinsAt: 0 })),
+    faults: [],
+    deadline: HOUR,
+    ...more,
+  })
+  expect(world.violation?.message).toBeUndefined()
+  const reports = jobs[0]?.end?.report.tasks ?? []
+  return { reports, leases: reports.reduce((sum, { replicas }) => sum + replicas, 0) }
+}
+
+describe('the real requester and workers on virtual time', () => {
+  it('SIM-3 give the same event log for the same seed', async () => {
+    const hashOf = async (seed: number) => (await runScenario(drawScenario(seed))).world.digest()
+    const hashes = []
+    for (const seed of [1, 2, 3, 4, 1, 2, 3, 4]) hashes.push(await hashOf(seed))
+    expect(hashes.slice(4)).toEqual(hashes.slice(0, 4))
+    expect(new Set(hashes).size).toBe(4)
+  })
+
+  it('CMP-14 start tasks on two fast volunteers while the third lags', async () => {
+    await run([FAST, FAST, SLOW], Array(12).fill(2 * MINUTE), { tick: 20 * SECOND, deadline: 50 * MINUTE })
+  })
+
+  it('CMP-15 end a task that exceeds its limit without waiting for slow volunteers', async () => {
+    const options = { f: 0, tick: 20 * SECOND, timeLimit: 8 * MINUTE }
+    const { reports } = await run(
+      [FAST, FAST, { ...SLOW, slots: 64 }, SLOW],
+      [MINUTE, MINUTE, 10 * HOUR],
+      options,
+    )
+    expect(reports[2]?.failure?.cause).toBe('time')
+  })
+
+  it('CMP-15 end such a task although some volunteers refuse every lease', async () => {
+    const refusers = times(5, { slots: 1, cheats: ['refuser'] })
+    const { reports } = await run([FAST, ...refusers], [HOUR], {
+      f: 0,
+      timeLimit: 8 * SECOND,
+      deadline: 5 * MINUTE,
+    })
+    expect(reports[0]?.failure?.cause).toBe('time')
+  })
+
+  it('CMP-2 keep their timeouts after the requester’s clock was an hour ahead', async () => {
+    const jump = {
+      kind: 'clock-jump',
+      machine: 'requester',
+      at: 3 * SECOND,
+      duration: SECOND,
+      offset: HOUR,
+    } as const
+    await run([FAST, FAST, FAST], [SECOND, HOUR], {
+      timeLimit: 8 * SECOND,
+      faults: [jump],
+      deadline: 2 * MINUTE,
+    })
+  })
+
+  it('CMP-4 do not call a task failed because a volunteer’s disk is full', async () => {
+    const full = { kind: 'full-disk', machine: 0, at: SECOND / 2, duration: 2 * MINUTE } as const
+    const { reports } = await run([FAST], [SECOND], { f: 0, faults: [full] })
+    expect(reports[0]?.state).toBe('accepted')
+  })
+
+  it('CMP-2 replace a volunteer that left while the requester’s disk was full', async () => {
+    const faults = [
+      { kind: 'full-disk', machine: 'requester', at: 3 * SECOND, duration: MINUTE },
+      { kind: 'kill', machine: 0, at: 4 * SECOND, duration: Number.POSITIVE_INFINITY },
+    ] as const
+    await run([FAST, FAST], [20 * SECOND, 20 * SECOND], { f: 0, faults, deadline: 3 * MINUTE })
+  })
+
+  it('CMP-15 offer ever fewer leases to volunteers that refuse them all', async () => {
+    const refusers = times(5, { slots: 1, cheats: ['refuser'] })
+    const { leases } = await run([FAST, ...refusers], Array(6).fill(30 * SECOND), { f: 0 })
+    expect(leases).toBeLessThan(150)
+  })
+})
