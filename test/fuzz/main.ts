@@ -2,6 +2,7 @@
  * `npm run fuzz:mesh`: runs the product's requester and workers through random scenarios, and checks their invariants (M-27).
  * - `--seeds N` (default 1,000) from `--from SEED` (default: a fresh one), in `--jobs N` processes (default: one for each CPU)
  * - `--keep-going` does not stop at the first failure
+ * - `--put-back FAULT` runs with one of the known faults, which the fuzzer must find
  * - `--replay SEED` prints one scenario and all its events
  */
 import { fork } from 'node:child_process'
@@ -9,8 +10,8 @@ import { randomInt } from 'node:crypto'
 import { on } from 'node:events'
 import { availableParallelism } from 'node:os'
 import { inspect, parseArgs } from 'node:util'
-import { drawScenario } from '../../packages/simulator/src/mesh/draw-scenario.ts'
-import { isBoundRefuted, runSeed, type SeedResult } from './run-seed.ts'
+import { putBack } from './known-faults.ts'
+import type { SeedResult } from './run-seed.ts'
 
 const PROGRESS_SEEDS = 250
 
@@ -20,9 +21,16 @@ const { values } = parseArgs({
     from: { type: 'string', default: `${randomInt(2 ** 31)}` },
     jobs: { type: 'string', default: `${availableParallelism()}` },
     replay: { type: 'string' },
+    'put-back': { type: 'string' },
     'keep-going': { type: 'boolean', default: false },
   },
 })
+
+const fault = values['put-back'] === undefined ? [] : ['--put-back', values['put-back']]
+if (values['put-back'] !== undefined) putBack(values['put-back'])
+// The product is loaded only now, with the fault.
+const { isBoundRefuted, runSeed } = await import('./run-seed.ts')
+const { drawScenario } = await import('../../packages/simulator/src/mesh/draw-scenario.ts')
 
 if (process.send !== undefined) await serveSeeds()
 else if (values.replay !== undefined) await replay(wholeNumber('replay', 0))
@@ -56,7 +64,7 @@ async function fuzz(from: number, count: number, jobs: number): Promise<void> {
   const fail = (seed: number, text: string): void => {
     total.failed++
     console.log(`\nseed ${seed} failed, after ${total.seeds} seeds: ${text}`)
-    console.log(`replay it: npm run fuzz:mesh -- --replay ${seed}`)
+    console.log(`replay it: npm run fuzz:mesh -- ${['--replay', seed, ...fault].join(' ')}`)
   }
   const add = ({ seed, campaigns, bounded, overBound, violation, cpuTime }: SeedResult): void => {
     total.seeds++
@@ -73,7 +81,7 @@ async function fuzz(from: number, count: number, jobs: number): Promise<void> {
     if (total.seeds % PROGRESS_SEEDS === 0) console.log(`${total.seeds} seeds, ${total.failed} failed`)
   }
   const work = async (): Promise<void> => {
-    const child = fork(import.meta.filename, { execArgv: ['--max-semi-space-size=64'] })
+    const child = fork(import.meta.filename, fault, { execArgv: ['--max-semi-space-size=64'] })
     let seed: number | undefined
     for await (const [result] of on(child, 'message', { close: ['exit'] })) {
       if (result !== 'ready') add(result)

@@ -17,6 +17,7 @@ const SCALES = [
 type Scale = (typeof SCALES)[number]
 
 const CHEATS: readonly Cheat[] = [...CLAIM_CHEATS, 'liar', 'colluder', 'coalition', 'silent']
+const LIES: readonly Cheat[] = ['liar', 'colluder', 'coalition', 'plotter', 'poisoner']
 const MACHINE_FAULTS = [
   'kill',
   'shutdown',
@@ -31,6 +32,7 @@ const OWNER_FAULTS = ['pause', 'finish', 'freeze', 'revoke'] as const
 const ASSURANCES: readonly AssuranceMode[] = ['strict', 'audited', 'adaptive']
 /** The default time limit of `askee run`. */
 const TIME_LIMIT: Milliseconds = 8 * HOUR
+const SHORT_LIMIT_FACTOR = 4
 /** One scenario in this many has enough tasks for a bound on wrong results that is lower than their number. */
 const LARGE_ONE_IN = 400
 
@@ -44,10 +46,20 @@ export function drawScenario(seed: number): Scenario {
   const scale = isLarge ? SCALES[2] : random.pick(SCALES)
   const f = isLarge ? 1 : random.pick([0, 1, 1])
   const steady = Array.from({ length: isLarge ? 28 : 2 * f + 1 + random.below(2) }, () => drawSteady(random))
-  const others = Array.from({ length: isLarge ? 0 : random.below(3) }, () => drawUnsteady(random, scale))
-  const cheaters = isLarge ? drawColluders(random, 12) : drawCheaters(random, scale)
+  const others = Array.from({ length: isLarge ? 0 : random.pick([0, 0, 1, 1, 2]) }, () =>
+    drawUnsteady(random, scale),
+  )
+  const cheaters = isLarge ? drawColluders(random, 12) : drawCheaters(random, scale, steady.length)
   const volunteers = [...steady, ...others, ...cheaters]
-  const jobs = drawJobs(random, scale, f, isLarge)
+  // Until a campaign has a result, only its time limit tells a long task from one that is never returned.
+  const hasStallers = cheaters.some(
+    ({ cheats }) => cheats?.includes('silent') || cheats?.includes('patient-failure'),
+  )
+  const shortLimit = SHORT_LIMIT_FACTOR * scale.cpuTime
+  const jobs = drawJobs(random, scale, f, isLarge).map((job) =>
+    hasStallers ? { ...job, timeLimit: shortLimit } : job,
+  )
+  const stalledTime = hasStallers ? 4 * shortLimit * cheaters.length : 0
   const duration = estimateDuration(jobs, steady)
   const faults = drawFaults(random, volunteers, isLarge ? 0 : duration, scale)
   const isEnding = (fault: Fault): boolean => Number.isFinite(fault.duration)
@@ -64,7 +76,12 @@ export function drawScenario(seed: number): Scenario {
     jobs,
     volunteers,
     faults,
-    deadline: calmAt + (hasFailures ? 8 : 4) * duration + 15 * MINUTE + 20 * scale.tick,
+    deadline:
+      calmAt +
+      stalledTime +
+      (hasFailures ? 8 : 4) * duration +
+      (hasFailures ? 45 : 15) * MINUTE +
+      20 * scale.tick,
     ...(isOnlyLoad && !hasFailures && { maxWork: 2 * f + 2 }),
   }
 }
@@ -86,9 +103,11 @@ function drawUnsteady(random: SeededRandom, { cpuTime }: Scale): Volunteer {
   return { slots: 1, joinsAt: random.pick([0, random.below(4 * cpuTime)]), ...random.pick(kinds) }
 }
 
-function drawCheaters(random: SeededRandom, { cpuTime }: Scale): Volunteer[] {
-  const count = random.pick([0, 0, 0, 1, 2, 5])
-  const draw = (): Cheat[] => Array.from({ length: 1 + random.below(3) }, () => random.pick(CHEATS))
+/** Right answers are promised only while at most half of the volunteers lie. Any number may make other false claims. */
+function drawCheaters(random: SeededRandom, { cpuTime }: Scale, honest: number): Volunteer[] {
+  const count = random.pick([0, 0, 0, 0, 1, 1, 2, 5])
+  const kinds = count > honest ? CHEATS.filter((cheat) => !LIES.includes(cheat)) : CHEATS
+  const draw = (): Cheat[] => Array.from({ length: 1 + random.below(3) }, () => random.pick(kinds))
   const common = random.happens(0.6) ? draw() : undefined
   const joinsAt = random.pick([0, random.below(2 * cpuTime)])
   return Array.from({ length: count }, () => ({
@@ -109,11 +128,11 @@ function drawColluders(random: SeededRandom, count: number): Volunteer[] {
 
 function drawJobs(random: SeededRandom, scale: Scale, f: number, isLarge: boolean): ScenarioJob[] {
   let id = 0
-  return Array.from({ length: !isLarge && random.happens(0.25) ? 2 : 1 }, (_, index) => {
-    const count = isLarge ? 400 : 1 + random.below(f === 0 ? 20 : 8)
+  return Array.from({ length: !isLarge && random.happens(0.2) ? 2 : 1 }, (_, index) => {
+    const count = isLarge ? 400 : 1 + random.below(f === 0 ? 14 : 6)
     const memoryBytes = random.pick([20 * MIB, 20 * MIB, 1.9 * GIB])
     const failure = !isLarge && random.happens(0.1) ? random.pick(['crashes', 'endless']) : undefined
-    const timeLimit = failure === 'endless' ? 4 * scale.cpuTime : TIME_LIMIT
+    const timeLimit = failure === 'endless' ? SHORT_LIMIT_FACTOR * scale.cpuTime : TIME_LIMIT
     const failing = random.below(count)
     const tasks = Array.from({ length: count }, (_, i) => ({
       id: id++,

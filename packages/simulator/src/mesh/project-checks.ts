@@ -5,9 +5,9 @@ import type { SimulatedTask } from './program.ts'
 import type { Job, JobEnd, SimulatedRequester } from './requester.ts'
 import type { SimulatedVolunteer } from './volunteer.ts'
 
-/** The time in which a requester must react, besides some ticks. It covers the longest backoff of a node. */
+/** The time in which a requester must react, besides some ticks. It covers a node's longest backoff, and a replica's becoming late. */
 const REACTION_TIME: Milliseconds = 2 * MINUTE
-const REACTION_TICKS = 10
+const REACTION_TICKS = 30
 
 /** Whether a task can have a result, on a machine of at least half the median speed. */
 export function isComputable({ crashes, cpuTime }: SimulatedTask, { timeLimit }: Job): boolean {
@@ -35,7 +35,7 @@ export class ProjectChecks {
 
   /** Called before a machine leaves that has said that it would not return. */
   onAbandoned({ agent }: SimulatedVolunteer): void {
-    const due = this.#requester.world.elapsed + this.#reactionTime
+    const due = this.#requester.world.elapsed + 2 * this.#requester.world.tick
     for (const { task } of agent?.sandbox.runs ?? []) {
       if (this.#requester.jobs.some((job) => job.f === 0 && job.tasks.some(({ id }) => id === task.id)))
         this.#abandoned.set(task.id, { due })
@@ -49,7 +49,7 @@ export class ProjectChecks {
       this.#checkedJobs.add(job)
       this.#checkEnd(job, job.end)
     }
-    for (const volunteer of this.#volunteers) volunteer.checks?.poll()
+    for (const volunteer of this.#volunteers) volunteer.checks?.poll(requester.isHealthyFor(0))
     if (!requester.isHealthyFor(0)) this.#abandoned.clear()
     else if (requester.agent !== this.#checkedAgent) this.#checkRestart()
     this.#checkIdleVolunteers()
@@ -104,8 +104,8 @@ export class ProjectChecks {
     for (const { index, state, reason } of report.tasks) {
       const task = job.tasks[index] as SimulatedTask
       if (state === 'accepted' || !isComputable(task, job)) continue
-      // More liars than the referee's smallest budget can expose may leave a task without a clear majority.
-      if (liars <= job.f + 1 || !/agree|votes/.test(reason ?? ''))
+      // More than f liars can use up the referee's budget, and then leave a task without a clear majority.
+      if (liars <= job.f || !/agree|votes/.test(reason ?? ''))
         world.violated(`task ${task.id} can be computed, but ended without a result: ${reason}`)
     }
   }

@@ -25,7 +25,7 @@ import { DAY, GIB, SECOND } from '@askee/core/units'
 import { type CampaignTrustStore, createMemoryTrustStore } from '@askee/trust'
 import { WorkAccounts } from './accounts.ts'
 import { type Cheater, Coalition } from './cheating.ts'
-import { type Agent, type AgentParts, Machine } from './machine.ts'
+import { type Agent, type AgentParts, Computer } from './computer.ts'
 import { SimulatedNetwork } from './network.ts'
 import { encodeTask, MODULE, resultOf, type SimulatedTask } from './program.ts'
 import type { SimulatedSandbox, SimulatedSandboxInit } from './sandbox.ts'
@@ -61,7 +61,7 @@ interface KnownVolunteer {
 }
 
 /** A researcher's computer: the product's requester and trust rules, and a command that submits jobs as `askee run` does. */
-export class SimulatedRequester extends Machine<Requester> {
+export class SimulatedRequester extends Computer<Requester> {
   declare readonly world: World
   readonly network: SimulatedNetwork
   readonly jobs: Job[] = []

@@ -1,6 +1,6 @@
 import type { createWorker } from '@askee/compute'
 import { errorText, type Milliseconds } from '@askee/core'
-import type { Machine, Service } from './machine.ts'
+import type { Computer, Service } from './computer.ts'
 import { ProjectChecks } from './project-checks.ts'
 import { type Job, type JobInit, SimulatedRequester } from './requester.ts'
 import { SimulatedVolunteer, type VolunteerInit } from './volunteer.ts'
@@ -97,7 +97,7 @@ export async function guarded(world: World, run: () => Promise<void>): Promise<v
   process.off('unhandledRejection', onCrash)
 }
 
-function inject(fault: Fault, machine: Machine<Service>): () => void {
+function inject(fault: Fault, machine: Computer<Service>): () => void {
   switch (fault.kind) {
     case 'kill':
       return machine.kill()

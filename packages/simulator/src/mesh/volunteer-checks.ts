@@ -3,7 +3,7 @@ import { INVITATION_LIMITS } from '@askee/consent/terms'
 import type { LeaseId, Milliseconds, TaskId } from '@askee/core'
 import { MIB, SECOND } from '@askee/core/units'
 import type { ExecutionOutcome } from '@askee/sandbox'
-import type { Machine } from './machine.ts'
+import type { Computer } from './computer.ts'
 import type { SimulatedTask } from './program.ts'
 import type { SimulatedRun } from './sandbox.ts'
 import type { World } from './world.ts'
@@ -28,22 +28,23 @@ export interface VolunteerLimits {
 /** The invariants of one honest volunteer. They rest on what its sandbox does, not on what its worker reports. */
 export class VolunteerChecks {
   readonly #world: World
-  readonly #machine: Machine<Worker>
+  readonly #machine: Computer<Worker>
   readonly #limits: VolunteerLimits
   readonly #taskOf: (id: TaskId) => SimulatedTask | undefined
   #allowed: AllowedWork = 'unconsented'
   /** The CPU time that has been used since work was forbidden. */
   #forbidden: Milliseconds = 0
-  /** When each lease's task finished, and in which run of the agent. */
-  readonly #finished = new Map<LeaseId, { readonly at: Milliseconds; readonly agent: unknown }>()
-  /** The results that were finished this long before the agent's last end, or earlier, must be on its disk. */
-  #storedUntil: Milliseconds = 0
+  /** When each lease's task finished, in which run of the agent, and whether its result must be on the disk by now. */
+  readonly #finished = new Map<
+    LeaseId,
+    { readonly at: Milliseconds; readonly agent: unknown; isStored?: true }
+  >()
   /** Since when each lasting condition has held. */
   readonly #since = new Map<string, Milliseconds>()
 
   constructor(
     world: World,
-    machine: Machine<Worker>,
+    machine: Computer<Worker>,
     limits: VolunteerLimits,
     taskOf: (id: TaskId) => SimulatedTask | undefined,
   ) {
@@ -72,7 +73,7 @@ export class VolunteerChecks {
     if (this.#finished.size === 0 || run.isReplay) return
     const finished = this.#leasesOf(run).map(({ lease }) => this.#finished.get(lease))
     const isSafe = (one: (typeof finished)[number]): boolean =>
-      one !== undefined && (one.agent === agent || one.at <= this.#storedUntil)
+      one !== undefined && (one.agent === agent || one.isStored === true)
     if (finished.length > 0 && finished.every(isSafe))
       this.#violated(`runs task ${run.task.id} again, which it has finished under the same lease`)
   }
@@ -95,12 +96,16 @@ export class VolunteerChecks {
       )
   }
 
-  /** Checks the conditions that may hold briefly, but must not last. */
-  poll(): void {
+  /**
+   * Checks the conditions that may hold briefly, but must not last.
+   * @param canDownload whether the requester is up. Otherwise a waiting task may lack its data.
+   */
+  poll(canDownload: boolean): void {
     const { agent } = this.#machine
     const { elapsed, tick } = this.#world
     const storeTime = STORE_DELAY + 2 * tick
-    if (this.#machine.isHealthyFor(storeTime)) this.#storedUntil = elapsed - storeTime
+    for (const one of this.#machine.isHealthyFor(storeTime) ? this.#finished.values() : [])
+      if (one.agent === agent && one.at <= elapsed - storeTime) one.isStored = true
     if (agent === undefined || !this.#machine.isHealthyFor(0)) {
       this.#since.clear()
       return
@@ -113,7 +118,7 @@ export class VolunteerChecks {
     this.#mustNotLast('exceeds its memory limit', runs.size > 1 && used > memoryBytes)
     this.#mustNotLast(
       'leaves a slot idle although a waiting task fits it',
-      runs.size < slots && agent.service.status().leases.some(fits),
+      canDownload && runs.size < slots && agent.service.status().leases.some(fits),
     )
   }
 

@@ -4,7 +4,7 @@ import { INVITATION_LIFETIME_MS, INVITATION_LIMITS } from '@askee/consent/terms'
 import type { Milliseconds, NodeId } from '@askee/core'
 import { DAY, GIB, MINUTE, SECOND } from '@askee/core/units'
 import { type Cheat, Cheater } from './cheating.ts'
-import { type Agent, type AgentParts, Machine } from './machine.ts'
+import { type Agent, type AgentParts, Computer } from './computer.ts'
 import { FUEL_PER_MILLISECOND } from './program.ts'
 import { PURPOSE, type SimulatedRequester } from './requester.ts'
 import type { SimulatedSandbox, SimulatedSandboxInit } from './sandbox.ts'
@@ -32,7 +32,7 @@ export interface VolunteerInit extends VolunteerLimits {
 }
 
 /** A volunteer's computer: the product's worker and consents, and what its owner can do to them. */
-export class SimulatedVolunteer extends Machine<Worker> {
+export class SimulatedVolunteer extends Computer<Worker> {
   readonly init: VolunteerInit
   readonly cheater: Cheater | undefined
   /** Undefined for a cheater, and for a released worker with its known faults. */

@@ -67,7 +67,7 @@ export interface Agent<S extends Service> {
 }
 
 /** A computer that runs an agent, and the faults that any computer can have. Each fault returns the function that ends it. */
-export abstract class Machine<S extends Service> {
+export abstract class Computer<S extends Service> {
   readonly name: string
   readonly disk = new SimulatedDisk()
   readonly link: Link

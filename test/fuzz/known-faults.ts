@@ -1,0 +1,97 @@
+import { registerHooks } from 'node:module'
+
+type Edit = readonly [file: string, correct: string, faulty: string]
+
+const COORDINATOR = 'packages/requester/src/coordinator'
+
+/** Faults of release 0.2.0, each as edits of today's source. They are the fuzzer's controls: it must find every one. */
+export const KNOWN_FAULTS: Readonly<Record<string, readonly Edit[]>> = {
+  'false-failures': [
+    [`${COORDINATOR}/failures.ts`, "classifyFailure(code) !== 'time' ||", 'true ||'],
+    [
+      `${COORDINATOR}/failure-verdict.ts`,
+      'const isDelayed =',
+      `const failed = Object.values(task.attempts.tried).filter(({ failures }) => failures >= MAX_ATTEMPTS_PER_NODE)
+      if (task.leases.length === 0 && failed.length >= 2 * state.config.f + 3) return true
+      const isDelayed =`,
+    ],
+  ],
+  'recalled-audits': [
+    [
+      `${COORDINATOR}/rebalance.ts`,
+      'if (lease.isDrawn && state.nodes[lease.node]?.present) return false',
+      '',
+    ],
+    [`${COORDINATOR}/arbiters/referee.ts`, '(isUnverified && lease.isAuditor)', 'false'],
+    [`${COORDINATOR}/confidence.ts`, 'Math.min(2, missedDraws + failedDraws)', '0'],
+  ],
+  'lost-backup': [
+    [
+      `${COORDINATOR}/refereed-decision.ts`,
+      'requestReplicas(ctx, task, 0)\n    return WAITING',
+      'return WAITING',
+    ],
+    [`${COORDINATOR}/refereed-decision.ts`, '!lease.isReplaced && !(isEnding && isLate(ctx, lease))', 'true'],
+  ],
+  'slow-backups': [
+    [`${COORDINATOR}/lateness.ts`, 'return ctx.state.leases.ofNode(node).some(', 'return [].some('],
+    [`${COORDINATOR}/slots.ts`, 'slots <= usual + verified ||', 'true ||'],
+    [`${COORDINATOR}/assignment.ts`, 'const stalled = countStalled(ctx.state, task)', 'const stalled = 0'],
+    [
+      `${COORDINATOR}/backups.ts`,
+      '<= 0 && takeIdleSlot()',
+      '<= 0 && live.length - running.length < 2 && takeIdleSlot()',
+    ],
+  ],
+  'finished-task-runs-again': [
+    [
+      'packages/worker/src/lease-runner.ts',
+      'if (run.isLeased) await commit',
+      'if (run.isLeased && !run.signal.aborted) await commit',
+    ],
+    [
+      'packages/worker/src/machine.ts',
+      'if (lease !== undefined) finish(',
+      'if (lease !== undefined && isActive(lease)) finish(',
+    ],
+  ],
+  'large-task-idles-slots': [
+    [
+      'packages/worker/src/scheduler.ts',
+      'expected(lease) <= free',
+      'Math.max(expected(lease), ...state.live.values().filter(isQueued).map(expected)) <= free',
+    ],
+  ],
+  'closed-tab-is-awaited': [['packages/worker/src/offer-service.ts', '|| hasWorkBuffer(init)', '|| true']],
+  'job-submitted-twice': [
+    ['packages/requester/src/requester.ts', 'createOnce(request.idempotencyKey', 'createOnce(undefined'],
+  ],
+  'load-multiplies-work': [
+    ['packages/compute-protocol/src/adaptive-timeout.ts', 'MAX_FACTOR = 16', 'MAX_FACTOR = 1'],
+    ['packages/requester/src/effect-sender.ts', "if (code === 'mesh/timeout')", 'if (false)'],
+    [
+      'packages/requester/src/worker-monitor.ts',
+      'if (isBehind || elapsed > 2 * init.sweepPeriod)',
+      'if (wasSuspended)',
+    ],
+  ],
+}
+
+/** Applies a known fault's edits to the modules that this process loads from now on. No file changes. */
+export function putBack(name: string): void {
+  const edits = KNOWN_FAULTS[name]
+  if (edits === undefined) throw new RangeError(`expected one of ${Object.keys(KNOWN_FAULTS).join(', ')}`)
+  registerHooks({
+    load(url, context, next) {
+      const loaded = next(url, context)
+      const own = edits.filter(([file]) => url.endsWith(`/${file}`))
+      if (own.length === 0) return loaded
+      let source = Buffer.from(loaded.source as Uint8Array).toString()
+      for (const [file, correct, faulty] of own) {
+        if (!source.includes(correct)) throw new Error(`${file} no longer contains: ${correct}`)
+        source = source.replace(correct, faulty)
+      }
+      return { ...loaded, source }
+    },
+  })
+}
