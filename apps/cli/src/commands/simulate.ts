@@ -102,7 +102,7 @@ export function createSimulateCommand(): Command {
     )
     .option(
       '--virtual',
-      'many nodes without agents: the same decisions on a virtual clock and network, with churn and many faults',
+      'many nodes without agents: the requester and workers on a virtual clock and network, with churn and many faults; from 10000 nodes on, a light model of them',
     )
     .option(
       '--requesters <count>',
