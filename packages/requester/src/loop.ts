@@ -202,9 +202,10 @@ export class CoordinatorLoop {
     campaign.pending = campaign.pending.slice(pending.length)
     const { state, pacer } = campaign
     const now = this.#components.clock.now()
-    if (campaign.latest > now + CLOCK_TOLERANCE) {
+    const { latest } = campaign
+    if (latest > now + CLOCK_TOLERANCE) {
       campaign.latest = now
-      apply({ type: 'clock-set-back', now }, {})
+      apply({ type: 'clock-set-back', now, span: latest - now }, {})
     }
     if (state.phase === 'running' && pacer.shouldAssign(state, pending.length, now))
       apply(this.#assignEvent(campaign), {})
@@ -212,7 +213,14 @@ export class CoordinatorLoop {
     reportLeasesToRouter(campaign.routes, effects, this.#components.clock.now())
     // A record that several events changed is written once.
     const records = serializeStateRecords(campaign.state, changes)
-    return { campaign, effects, changes, entry: { campaign: campaign.signed.id, records, ...entry }, pending }
+    return {
+      campaign,
+      effects,
+      changes,
+      entry: { campaign: campaign.signed.id, records, ...entry },
+      pending,
+      latest,
+    }
   }
 
   #assignEvent(campaign: Campaign): EventOf<'assign'> {
@@ -237,7 +245,8 @@ export class CoordinatorLoop {
   /** After a failed write, reloads the state from the journal and runs no effects. Its events are rejected or retried. */
   #undo(stepped: readonly Stepped[], cause: unknown): void {
     this.#logWriteError(cause)
-    for (const { campaign, pending } of stepped) {
+    for (const { campaign, pending, latest } of stepped) {
+      campaign.latest = latest
       campaign.state = this.#components.journal.state(campaign.signed.id)
       const error = new AskeeError('compute/journal', 'the journal could not be written', {}, { cause })
       const { retried = [], rejected = [] } = Object.groupBy(pending, ({ event }) =>
@@ -263,4 +272,6 @@ interface Stepped {
   readonly changes: ReadonlySet<StateRecordKey>
   readonly entry: JournalEntry
   readonly pending: readonly PendingEvent[]
+  /** The campaign's latest time, before the step may have set it back. */
+  readonly latest: number
 }

@@ -73,7 +73,7 @@ describe('the real requester and workers on virtual time', () => {
     await run([FAST, FAST, FAST], [SECOND, HOUR], {
       timeLimit: 8 * SECOND,
       faults: [jump],
-      deadline: 2 * MINUTE,
+      deadline: 15 * MINUTE,
     })
   })
 
@@ -89,6 +89,16 @@ describe('the real requester and workers on virtual time', () => {
       { kind: 'kill', machine: 0, at: 4 * SECOND, duration: Number.POSITIVE_INFINITY },
     ] as const
     await run([FAST, FAST], [20 * SECOND, 20 * SECOND], { f: 0, faults, deadline: 3 * MINUTE })
+  })
+
+  it('CMP-15 end no task while only new identities are online, after the referee has refuted them', async () => {
+    const liars = times(15, { slots: 1, cheats: ['patient-failure'] }).map((liar) => ({
+      ...liar,
+      joinsAt: 0,
+    }))
+    const volunteers = [...liars, ...times(3, FAST).map((honest) => ({ ...honest, joinsAt: 3 * HOUR }))]
+    const options = { volunteers, tick: MINUTE, timeLimit: 8 * MINUTE, deadline: 5 * HOUR }
+    await run([], Array(5).fill(2 * MINUTE), options)
   })
 
   it('CMP-15 offer ever fewer leases to volunteers that refuse them all', async () => {

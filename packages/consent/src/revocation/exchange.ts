@@ -245,8 +245,8 @@ export function createRevocationExchange(
       abort = new AbortController()
       // A consent that is granted after the start cannot come from a backup.
       const names = ownRecordNames()
-      // A node without consents has no work to stop, and is most likely new. Its lookup would add to a burst of joins.
-      const delays = OWN_LOOKUP_DELAYS_MS.slice(names.length === 0 ? -1 : 0)
+      // A node that never had a consent has no work to stop, and is most likely new. Its lookup would add to a burst of joins.
+      const delays = OWN_LOOKUP_DELAYS_MS.slice(registry.list().length === 0 ? -1 : 0)
       cleanup.push(
         mesh.subscribe(REVOCATION_TOPIC, ({ body }) => receiveGossip(body)),
         mesh.handle(REVOCATION_PROTOCOL, REVOCATION_PROTOCOL_LIMITS, async ({ body }) =>

@@ -10,18 +10,20 @@ const GONE = ['client/cut', 'client/unreachable']
 
 /**
  * Runs `work`, and runs it again whenever an agent restart interrupts it. Campaigns survive such restarts.
+ * @param maxAttempts limits work that may itself be what breaks the connection or the agent
  * @throws AskeeError `client/unreachable` if the agent does not come back
  */
 export async function retryAcrossAgentRestarts<T>(
   client: Pick<ControlClient, 'status'>,
   work: () => Promise<T>,
   emit: Emit,
+  maxAttempts = Number.POSITIVE_INFINITY,
 ): Promise<T> {
-  for (;;) {
+  for (let attempt = 1; ; attempt++) {
     try {
       return await work()
     } catch (error) {
-      if (!GONE.includes(errorCode(error) ?? '')) throw error
+      if (!GONE.includes(errorCode(error) ?? '') || attempt >= maxAttempts) throw error
       const { host } = (error as AskeeError).details as { host?: string }
       const text =
         host === undefined

@@ -24,6 +24,7 @@ const SMALL_MODULE_BYTES = 16 * MIB
 const PAGE_BYTES = 65_536
 /** If the user sets no deadline, a campaign ends once it has made no progress for this long. */
 const STALL_MS = 7 * 24 * HOUR
+const MAX_SUBMIT_ATTEMPTS = 5
 /** The memory and time limits that volunteers with an earlier version of Askee allow by default. */
 const BASELINE: MemoryAndTimeLimits = { memoryBytes: DEFAULT_MEMORY_AND_TIME.memoryBytes, timeMs: HOUR }
 
@@ -115,7 +116,7 @@ export async function sendCampaign(
     emit({ type: 'submitted', campaign: id })
     return id
   }
-  return isIdempotent ? retryAcrossAgentRestarts(client, attempt, emit) : attempt()
+  return isIdempotent ? retryAcrossAgentRestarts(client, attempt, emit, MAX_SUBMIT_ATTEMPTS) : attempt()
 }
 
 /** The fields of a submission that name the campaign and place it in the queue. */

@@ -93,8 +93,8 @@ export type CoordinatorEvent = { readonly now: Timestamp } & Readonly<
   | { type: 'resumed' }
   /** The requester's machine slept for `span`. */
   | { type: 'slept'; span: Milliseconds }
-  /** The requester's clock was set back, so recorded times may lie in the future. */
-  | { type: 'clock-set-back' }
+  /** The requester's clock was set back, so recorded times may lie up to `span` in the future. */
+  | { type: 'clock-set-back'; span: Milliseconds }
   /** The researcher held or released the campaign, or changed its priority. */
   | { type: 'scheduled'; isHeld?: boolean; priority?: number }
   /** Requests an assignment round. Lease ids are derived from `entropy`, 32 fresh hexadecimal digits. */

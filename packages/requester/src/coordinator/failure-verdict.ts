@@ -7,6 +7,7 @@ import { markUndecidable } from './decision.ts'
 import {
   describeFailure,
   drawnFailureLead,
+  hasCredibleFailure,
   isConfirmedByReferee,
   isFailingByDraws,
   MAX_ATTEMPTS_PER_NODE,
@@ -35,8 +36,7 @@ export function reviewFailures(ctx: StepContext, task: OpenTask): void {
 function isFailureEstablished(ctx: StepContext, task: OpenTask, { code }: TaskFailure): boolean {
   const { state } = ctx
   const isDelayed = isHeldUp(ctx, task)
-  const isUnanswered = leasesOf(state, task).every(({ stage }) => stage === 'live')
-  if (isConfirmedByReferee(task) && (isUnanswered || isDelayed)) return true
+  if (isConfirmedByReferee(task) && !mayStillSucceed(ctx, task)) return true
   if (task.stuckSince === null && !isDelayed && drawnFailureLead(state, task) < DRAWS_FOR_REFEREE)
     return false
   const run =
@@ -48,9 +48,25 @@ function isFailureEstablished(ctx: StepContext, task: OpenTask, { code }: TaskFa
   return isFailingByDraws(state, task) || hasWaitedForVolunteers(ctx, task)
 }
 
-/** Whether volunteers will not decide the task soon: it has been passed on often, or all that have it are late. */
+/** Whether a volunteer's answer may yet be confirmed. The requester's machine may be slower than theirs. */
+function mayStillSucceed({ state }: StepContext, task: OpenTask): boolean {
+  const answers = leasesOf(state, task).filter(({ stage }) => stage !== 'live')
+  if (answers.length === 0) return false
+  return (
+    answers.some(({ stage }) => stage === 'asked') ||
+    !isPassedOnOften(task) ||
+    !hasCredibleFailure(state, task)
+  )
+}
+
+function isPassedOnOften({ replicas, wanted }: OpenTask): boolean {
+  return replicas - wanted >= REPLACEMENTS_FOR_REFEREE
+}
+
+/** Whether volunteers will not decide the task soon: it has been passed on often, or it has credibly failed and its replicas are late. */
 function isHeldUp(ctx: StepContext, task: OpenTask): boolean {
-  if (task.replicas - task.wanted >= REPLACEMENTS_FOR_REFEREE) return true
+  if (isPassedOnOften(task)) return true
+  if (!hasCredibleFailure(ctx.state, task)) return false
   const unfinished = leasesOf(ctx.state, task).filter(({ stage }) => stage === 'live')
   return unfinished.length > 0 && unfinished.every((lease) => isLate(ctx, lease))
 }

@@ -99,7 +99,8 @@ export function isFailingByDraws(state: CoordinatorState, task: TaskRecord): boo
   // If one node has completed the task, a second may too.
   if (leasesOf(state, task).some(({ stage }) => stage !== 'live')) return false
   // Only new identities may be online. Before the first result, no node has a record.
-  return state.turnarounds === undefined || hasCredibleFailure(state, task)
+  if (hasCredibleFailure(state, task)) return true
+  return state.referee.computed === 0 && Object.keys(state.credit).length === 0
 }
 
 /** Whether the task failed on the requester's machine in the way that a volunteer reported. */

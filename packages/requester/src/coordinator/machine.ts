@@ -10,7 +10,7 @@ import type { CoordinatorEffect, CoordinatorEvent, EventOf } from './events.ts'
 import { clearAwayState, findLeaseHeldBy, handleLostLease, releaseLeaseSlot, restoreLease } from './leases.ts'
 import { recordFailedCheckpoint, recordLostWork } from './losses.ts'
 import { translatePeerEvent } from './older-peers.ts'
-import { clampFutureTimes, discountOutage, isReconnecting } from './outages.ts'
+import { discountOutage, isReconnecting, moveFutureTimesBack } from './outages.ts'
 import { verificationPolicyOf } from './policies/index.ts'
 import { adjustLeaseWindow, registerOffer } from './pool.ts'
 import { judgeProbe } from './probe-outcome.ts'
@@ -73,7 +73,7 @@ const HANDLERS: { [Type in CoordinatorEvent['type']]: (ctx: StepContext, event: 
   returned,
   resumed,
   slept: (ctx, { span }) => discountOutage(ctx, span),
-  'clock-set-back': clampFutureTimes,
+  'clock-set-back': (ctx, { span }) => moveFutureTimesBack(ctx, span),
   scheduled,
   cancelled: (ctx, { reason }) => cancelCampaign(ctx, reason),
   assign,

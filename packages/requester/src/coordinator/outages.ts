@@ -24,13 +24,17 @@ export function discountOutage(ctx: StepContext, span: Milliseconds): void {
   }
 }
 
-/** Ends the waits and restarts the timeouts that would otherwise last until a clock that was set back has caught up. */
-export function clampFutureTimes(ctx: StepContext): void {
+/** Moves times back with the clock, but not into the past. Otherwise all waits would last until the clock has caught up. */
+export function moveFutureTimesBack(ctx: StepContext, span: Milliseconds): void {
   const { state, now } = ctx
-  const clamp = <Key extends string>(record: { readonly [K in Key]?: Timestamp | null }, ...keys: Key[]) =>
-    Object.fromEntries(keys.filter((key) => (record[key] ?? 0) > now).map((key) => [key, now]))
-  updateCampaign(ctx, clamp(state, 'poolChangedAt', 'stuckSince', 'advancedAt', 'reconnectUntil'))
-  for (const node of Object.values(state.nodes)) updateNode(ctx, node, clamp(node, 'backoffUntil'))
+  const moved = <Key extends string>(record: { readonly [K in Key]?: Timestamp | null }, ...keys: Key[]) =>
+    Object.fromEntries(
+      keys
+        .filter((key) => (record[key] ?? 0) > now)
+        .map((key) => [key, Math.max(now, (record[key] ?? 0) - span)]),
+    )
+  updateCampaign(ctx, moved(state, 'poolChangedAt', 'stuckSince', 'advancedAt', 'reconnectUntil'))
+  for (const node of Object.values(state.nodes)) updateNode(ctx, node, moved(node, 'backoffUntil'))
   for (const lease of state.leases.values()) {
     const times = [
       'issued',
@@ -40,18 +44,19 @@ export function clampFutureTimes(ctx: StepContext): void {
       'recalledAt',
       'returnedAt',
       'replaceableAt',
+      'awaitedUntil',
     ] as const
-    updateLease(ctx, lease, clamp(lease, ...times))
+    updateLease(ctx, lease, moved(lease, ...times))
   }
   for (const index in state.active) {
     const task = state.tasks[Number(index)] as OpenTask
     const tried = Object.entries(task.attempts.tried).map(([id, one]) => [
       id,
-      { ...one, ...clamp(one, 'until') },
+      { ...one, ...moved(one, 'until') },
     ])
-    updateTask(ctx, task, clamp(task, 'stuckSince', 'stragglersUntil'))
+    updateTask(ctx, task, moved(task, 'stuckSince', 'stragglersUntil'))
     updateTaskPart(ctx, task, 'attempts', {
-      ...clamp(task.attempts, 'pausedUntil'),
+      ...moved(task.attempts, 'pausedUntil'),
       tried: Object.fromEntries(tried),
     })
   }
