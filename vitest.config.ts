@@ -24,6 +24,7 @@ const SLOW = [
   'packages/keys/test/{device-key,key-store}.test.ts',
   'packages/network/test/{gossip,peers,relay-capacity,relay-failover}.test.ts',
   'packages/sandbox/test/{portable,warm-runners}.test.ts',
+  'packages/simulator/test/{light-model,week}.test.ts',
   'packages/store/test/sealed-blocks.test.ts',
   'packages/trust/test/resistance.test.ts',
   'packages/wasm/test/resumable.test.ts',

@@ -1,31 +1,31 @@
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 
+/** The heavy tests that CI runs, within its 20 minutes. `npm run test:long` runs all others. */
+const IN_CI = [
+  'packages/sandbox/test/{acceptance,cross-engine}.heavy.test.ts',
+  'test/e2e/{protocol-vectors,released,released-upgrade,restart,revoke,tab}.heavy.test.ts',
+  'test/fuzz/seeds.heavy.test.ts',
+  'test/specs/{machines,traces}.heavy.test.ts',
+]
+
 /** Test files that measure time or use every CPU, and so must run alone. */
 const ALONE = [
   'packages/sandbox/test/differential.heavy.test.ts',
   'test/chaos/kill.heavy.test.ts',
+  'test/crowd/whole-agents.heavy.test.ts',
   'test/desktop/desktop.heavy.test.ts',
+  'test/e2e/{interference,offered-share,standby}.heavy.test.ts',
   'test/native/acceptance.heavy.test.ts',
 ]
-
-/** The longest tests. CI skips them, and `npm run test:long` runs them. Shorter tests in CI cover the same requirements. */
-const LONG = [
-  'apps/cli/test/compiler.heavy.test.ts',
-  'packages/store/test/hostile-disk.heavy.test.ts',
-  'test/cgroup/cgroup.heavy.test.ts',
-  'test/crowd/whole-agents.heavy.test.ts',
-  'test/e2e/{interpreters,night,proofs,released-relay,run-languages,sleep,snakemake}.heavy.test.ts',
-  'test/internet/{own-traffic,server}.heavy.test.ts',
-  'test/python/python.heavy.test.ts',
-]
-const LONG_ALONE = ['test/e2e/{interference,offered-share,standby}.heavy.test.ts']
 
 /**
  * The longest of the test files that run in parallel, in the order in which they start. The order lets a file that mostly waits
  * run beside two that need the CPU.
  */
 const FIRST = [
+  'test/fuzz/known-faults',
+  'test/fuzz/seeds',
   'test/internet/internet',
   'test/bench/smoke',
   'test/e2e/faults',
@@ -73,10 +73,9 @@ export default defineConfig({
   test: {
     sequence: { sequencer: LongestFirst },
     projects: [
-      project('heavy', 'parallel', HEAVY, [...ALONE, ...LONG, ...LONG_ALONE]),
-      project('heavy-alone', 'alone', ALONE),
-      project('long', 'parallel', LONG),
-      project('long-alone', 'alone', LONG_ALONE),
+      project('heavy', 'parallel', IN_CI),
+      project('long', 'parallel', HEAVY, [...IN_CI, ...ALONE]),
+      project('long-alone', 'alone', ALONE),
     ],
   },
 })

@@ -1,5 +1,5 @@
 /**
- * `npm test`: build, lint, types, unused code and the quick tests. `--heavy` and CI (`CI=true`) add the slow and the heavy tests.
+ * `npm test`: build, lint, types, unused code and the quick tests. `--heavy` and CI (`CI=true`) add the slow tests and some heavy ones.
  * The last lines name the failures and count the tests.
  */
 import { type StdioOptions, spawn } from 'node:child_process'
@@ -40,16 +40,11 @@ const TEST_PROGRAMS: Step = [
 ]
 const OTHER_LINTERS: Step = ['ruff, mypy and clippy', 'node', 'scripts/lint-python-rust.ts']
 const SYSTEM_PACKAGES: Step = ['system packages', 'node', 'scripts/system-packages.ts']
-const HEAVY: Step = ['heavy tests', ...vitest('--config', 'vitest.heavy.config.ts', '--project=heavy*')]
+const HEAVY: Step = ['heavy tests', ...vitest('--config', 'vitest.heavy.config.ts', '--project=heavy')]
 if (isHeavy) process.env.ASKEE_CASES ??= 'thorough'
 else process.env.ASKEE_SLOW_TESTS ??= 'skip'
-// Smaller counts for CI. Elsewhere: 10,000 modules, 500 kills, up to 2,000 repetitions of an escape attempt, and both model checkers.
-if (process.env.CI === 'true') {
-  process.env.ASKEE_DIFFERENTIAL_COUNT ??= '2500'
-  process.env.ASKEE_KILLS ??= '100'
-  process.env.ASKEE_ESCAPE ??= 'default'
-  process.env.ASKEE_SECOND_CHECKER ??= 'skip'
-}
+// Building the second model checker would take too long for CI.
+if (process.env.CI === 'true') process.env.ASKEE_SECOND_CHECKER ??= 'skip'
 
 let failed = ''
 if (process.env.CI === 'true') await run([SYSTEM_PACKAGES])

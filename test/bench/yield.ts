@@ -4,7 +4,7 @@ import { DAY, HOUR } from '@askee/core/units'
 import { simulateWeek } from '@askee/simulator'
 import type { BenchmarkResult, ProgressLogger } from './measure.ts'
 
-const VOLUNTEERS = benchmarkSize(60, 6)
+const VOLUNTEERS = benchmarkSize(32, 6)
 const CASES = [
   { what: 'yield of a week', night: 0, least: 85, aim: 95 },
   { what: 'yield with the requester off 12 h a day', night: 12 * HOUR, least: 75, aim: 90 },

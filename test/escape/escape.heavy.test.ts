@@ -5,7 +5,7 @@ import { nativeTestSkipReason } from './warden.ts'
 
 /** The suite takes a few minutes on an idle machine, and a quarter of an hour at a load average of 25. */
 const TIMEOUT_MS = 2_400_000
-/** How often attempts are repeated. CI sets `ASKEE_ESCAPE=default` for fewer repetitions, to save time. */
+/** How often attempts are repeated. `ASKEE_ESCAPE=default` selects fewer repetitions, to save time. */
 const THOROUGH = process.env.ASKEE_ESCAPE === 'default' ? 'default' : 'full'
 const missing = nativeTestSkipReason()
 if (missing !== null) console.warn(`escape suite: not run here: ${missing}`)

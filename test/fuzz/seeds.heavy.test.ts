@@ -11,11 +11,11 @@ it.skipIf(releasedVersionSkipReason())(
       '--from',
       '1',
       '--seeds',
-      '200',
+      '150',
       '--jobs',
       '1',
     ])
     const { stdout, stderr } = await waitForCommandExit(fuzzer)
-    expect(stdout + stderr).toContain('\n200 passed, 0 failed')
+    expect(stdout + stderr).toContain('\n150 passed, 0 failed')
   },
 )

@@ -59,8 +59,8 @@ const mistakes: readonly (SourceMutation & { readonly mistake: string; readonly 
   {
     mistake: 'a fragment is refreshed only when it expires',
     file: 'packages/fragments/src/publisher.ts',
-    replace: 'const refresh = lifetime / 2',
-    with: 'const refresh = lifetime',
+    replace: 'const refresh = Math.min(lifetime / 2,',
+    with: 'const refresh = Math.min(lifetime,',
     ...{ module: './fragments-recording.ts', record: 'recordFragmentTraces' },
     refused: { event: 'passed' },
   },
