@@ -2,7 +2,7 @@ import { randomInt } from 'node:crypto'
 import type { AssuranceMode } from '@askee/compute'
 import { benchmarkSize } from '@askee/core/testing'
 import { DAY, HOUR, MIB, MINUTE } from '@askee/core/units'
-import { CLAIM_CHEATS, type Cheat } from '../../packages/simulator/src/mesh/cheating.ts'
+import { type Cheat, CLAIM_CHEATS } from '../../packages/simulator/src/mesh/cheating.ts'
 import type { JobEnd } from '../../packages/simulator/src/mesh/requester.ts'
 import { runScenario } from '../../packages/simulator/src/mesh/scenario.ts'
 import { SeededRandom } from '../../packages/simulator/src/random.ts'
@@ -18,7 +18,7 @@ const KINDS: readonly (readonly Cheat[])[] = [
   ['colluder', 'renamer'],
   ['plotter', 'false-slots', 'false-start'],
 ]
-const TASKS_PER_VOLUNTEER = benchmarkSize(15, 1)
+const TASKS_PER_VOLUNTEER = benchmarkSize(5, 1)
 
 interface Run {
   readonly seed: number

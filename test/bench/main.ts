@@ -18,6 +18,7 @@ import { measureCrowd } from './crowd.ts'
 import { measureCrowdRecords, measureCrowdViews } from './crowd-views.ts'
 import { measureEnvelopeCost, measureSessionVerification, measureTokenVerification } from './cryptography.ts'
 import { measureDesktopApp } from './desktop.ts'
+import { measureDishonesty } from './dishonesty.ts'
 import { measureFirstSimulation } from './first-minute.ts'
 import { measureFragmentStorage } from './fragments.ts'
 import { measureInterruptions } from './interruptions.ts'
@@ -41,7 +42,6 @@ import { measureThirdPartyPrograms } from './third-party.ts'
 import { measureTransfers } from './transfers.ts'
 import { measureBehaviorTrackingMemory, measureFaultDetection, measureTrustStateMemory } from './trust.ts'
 import { measureVolunteerThroughput } from './volunteer.ts'
-import { measureDishonesty } from './dishonesty.ts'
 import { measureYield } from './yield.ts'
 
 type Results = BenchmarkResult | readonly BenchmarkResult[] | null
@@ -101,7 +101,7 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-19': [(log) => measureThirdPartyPrograms(log, { rounds, scale: positiveNumber('scale'), programs })],
   'M-20': [(log) => measureInterruptions(log, minutes)],
   'M-21': [(log) => measureTransfers(log, positiveNumber('megabytes'))],
-  'M-22': [(log) => measureCollusion(log, nodes), measureDishonesty],
+  'M-22': [measureDishonesty, (log) => measureCollusion(log, nodes)],
   'M-23': [measurePython],
   'M-26': [measurePython],
   'M-24': [(log) => measureCrowd(log, positiveNumber('volunteers'), runs, { smoke: IS_SMOKE_RUN })],

@@ -7,6 +7,7 @@ const COORDINATOR = 'packages/requester/src/coordinator'
 /** Faults of release 0.2.0, each as edits of today's source. They are the fuzzer's controls: it must find every one. */
 export const KNOWN_FAULTS: Readonly<Record<string, readonly Edit[]>> = {
   'false-failures': [
+    [`${COORDINATOR}/failures.ts`, 'if (failures === null) return false', 'return false'],
     [`${COORDINATOR}/failures.ts`, "classifyFailure(code) !== 'time' ||", 'true ||'],
     [
       `${COORDINATOR}/failure-verdict.ts`,
@@ -65,15 +66,6 @@ export const KNOWN_FAULTS: Readonly<Record<string, readonly Edit[]>> = {
   'closed-tab-is-awaited': [['packages/worker/src/offer-service.ts', '|| hasWorkBuffer(init)', '|| true']],
   'job-submitted-twice': [
     ['packages/requester/src/requester.ts', 'createOnce(request.idempotencyKey', 'createOnce(undefined'],
-  ],
-  'load-multiplies-work': [
-    ['packages/compute-protocol/src/adaptive-timeout.ts', 'MAX_FACTOR = 16', 'MAX_FACTOR = 1'],
-    ['packages/requester/src/effect-sender.ts', "if (code === 'mesh/timeout')", 'if (false)'],
-    [
-      'packages/requester/src/worker-monitor.ts',
-      'if (isBehind || elapsed > 2 * init.sweepPeriod)',
-      'if (wasSuspended)',
-    ],
   ],
 }
 

@@ -30,7 +30,7 @@ const fault = values['put-back'] === undefined ? [] : ['--put-back', values['put
 if (values['put-back'] !== undefined) putBack(values['put-back'])
 // The product is loaded only now, with the fault.
 const { isBoundRefuted, runSeed } = await import('./run-seed.ts')
-const { drawScenario } = await import('../../packages/simulator/src/mesh/draw-scenario.ts')
+const { drawScenario } = await import('./draw-scenario.ts')
 
 if (process.send !== undefined) await serveSeeds()
 else if (values.replay !== undefined) await replay(wholeNumber('replay', 0))

@@ -1,5 +1,5 @@
-import { drawScenario } from '../../packages/simulator/src/mesh/draw-scenario.ts'
 import { runScenario, type ScenarioOptions } from '../../packages/simulator/src/mesh/scenario.ts'
+import { drawScenario } from './draw-scenario.ts'
 import { loadReleasedWorker } from './released-worker.ts'
 
 /** The share of campaigns that may have more wrong results than their bound, which has a confidence of 95 %. */

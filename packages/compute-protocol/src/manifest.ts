@@ -1,9 +1,9 @@
 import { TASK_KINDS, type TaskKind } from '@askee/consent'
 import {
-  BoundedMap,
-  type Digest,
   AskeeError,
+  BoundedMap,
   type CampaignId,
+  type Digest,
   digestOf,
   type NodeId,
   type Timestamp,

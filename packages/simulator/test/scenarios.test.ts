@@ -1,6 +1,6 @@
 import { HOUR, MIB, MINUTE, SECOND } from '@askee/core/units'
 import { describe, expect, it } from 'vitest'
-import { drawScenario } from '../src/mesh/draw-scenario.ts'
+import { drawScenario } from '../../../test/fuzz/draw-scenario.ts'
 import { runScenario, type Scenario } from '../src/mesh/scenario.ts'
 
 type Volunteer = Omit<Scenario['volunteers'][number], 'joinsAt'>

@@ -8,6 +8,9 @@ import type { SimulatedVolunteer } from './volunteer.ts'
 /** The time in which a requester must react, besides some ticks. It covers a node's longest backoff, and a replica's becoming late. */
 const REACTION_TIME: Milliseconds = 2 * MINUTE
 const REACTION_TICKS = 30
+/** A requester waits this long at most for a node without a buffer. After a few more results, a slot must have been free. */
+const MAX_ABSENCE_WAIT: Milliseconds = 10 * MINUTE
+const MAX_OVERTAKING_RESULTS = 3
 
 /** Whether a task can have a result, on a machine of at least half the median speed. */
 export function isComputable({ crashes, cpuTime }: SimulatedTask, { timeLimit }: Job): boolean {
@@ -21,8 +24,8 @@ export class ProjectChecks {
   readonly #assigned = new Set<number>()
   /** The tasks that were accepted in the agent's earlier runs, and in its current one. */
   readonly #accepted = new Set<number>()
-  /** The tasks of machines that can never return, with the number of tasks that had been assigned when they were due. */
-  readonly #abandoned = new Map<number, { readonly due: Milliseconds; assigned?: number }>()
+  /** The tasks of machines that can never return, with the number of other results since they were due elsewhere. */
+  readonly #abandoned = new Map<number, { readonly due: Milliseconds; results: number }>()
   readonly #idleSince = new Map<SimulatedVolunteer, Milliseconds>()
   readonly #checkedJobs = new Set<Job>()
   #checkedAgent: unknown
@@ -35,10 +38,13 @@ export class ProjectChecks {
 
   /** Called before a machine leaves that has said that it would not return. */
   onAbandoned({ agent }: SimulatedVolunteer): void {
-    const due = this.#requester.world.elapsed + 2 * this.#requester.world.tick
+    const { elapsed, tick } = this.#requester.world
     for (const { task } of agent?.sandbox.runs ?? []) {
-      if (this.#requester.jobs.some((job) => job.f === 0 && job.tasks.some(({ id }) => id === task.id)))
-        this.#abandoned.set(task.id, { due })
+      if (this.#requester.jobs.every(({ f }) => f === 0) && this.#holders(task.id) === 1)
+        this.#abandoned.set(task.id, {
+          due: elapsed + Math.min(MAX_ABSENCE_WAIT, task.cpuTime) + 2 * tick,
+          results: 0,
+        })
     }
   }
 
@@ -53,7 +59,10 @@ export class ProjectChecks {
     if (!requester.isHealthyFor(0)) this.#abandoned.clear()
     else if (requester.agent !== this.#checkedAgent) this.#checkRestart()
     this.#checkIdleVolunteers()
-    this.#checkAbandonedTasks()
+  }
+
+  #holders(task: number): number {
+    return this.#requester.coalition.holders.get(task)?.size ?? 0
   }
 
   get #reactionTime(): Milliseconds {
@@ -66,6 +75,7 @@ export class ProjectChecks {
     if (event.type === 'assigned') this.#assigned.add(task.id)
     if (event.type === 'accepted') this.#accepted.add(task.id)
     if (event.type !== 'lease-lost') this.#abandoned.delete(task.id)
+    if (event.type === 'accepted') this.#checkAbandonedTasks()
   }
 
   /** Without a referee, more than f colluders outvote an honest node. */
@@ -135,13 +145,11 @@ export class ProjectChecks {
     }
   }
 
-  /** A task must not wait for a machine that cannot return, while later tasks are handed out. */
+  /** A task must not wait for a machine that cannot return, while other tasks are computed. */
   #checkAbandonedTasks(): void {
     const { world } = this.#requester
     for (const [task, abandoned] of this.#abandoned) {
-      if (world.elapsed < abandoned.due) continue
-      abandoned.assigned ??= this.#assigned.size
-      if (this.#assigned.size > abandoned.assigned + this.#volunteers.length)
+      if (world.elapsed >= abandoned.due && ++abandoned.results > MAX_OVERTAKING_RESULTS)
         world.violated(`task ${task} waits for a closed tab`)
     }
   }

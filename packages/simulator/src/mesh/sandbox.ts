@@ -127,6 +127,12 @@ export class SimulatedRun implements RunningTaskHandle {
     return this.#firstFuel + this.#cpuTime * this.#fuelRate
   }
 
+  /** The time until the task would finish at its current rate. */
+  get timeLeft(): Milliseconds {
+    this.#count()
+    return (fuelOf(this.task) - this.fuel) / this.#fuelRate / this.#rate
+  }
+
   /** Whether the run repeats a finished task for a dispute. Only a lease's own runs report their progress. */
   get isReplay(): boolean {
     return this.request.onProgress === undefined

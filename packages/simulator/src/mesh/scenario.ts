@@ -10,6 +10,7 @@ import { World, type WorldInit } from './world.ts'
 const MAX_MESSAGES = { perTask: 400, perTick: 40 }
 /** Lasting conditions are checked once in this many ticks. */
 const POLL_TICKS = 2
+const MAX_POSTPONED_TICKS = 10
 
 export type Fault = {
   /** The index of a volunteer, or `requester`. */
@@ -17,6 +18,8 @@ export type Fault = {
   readonly at: Milliseconds
   /** Infinite for a machine that leaves for good. */
   readonly duration: Milliseconds
+  /** Postpones the fault until this long before the machine's next task finishes, if that is soon. Races hide there. */
+  readonly beforeTaskEnd?: Milliseconds
 } & (
   | { readonly kind: 'kill' | 'shutdown' | 'sleep' | 'stall' | 'partition' | 'full-disk' | 'revoke' }
   | { readonly kind: 'pause' | 'finish' | 'freeze' }
@@ -46,7 +49,10 @@ export interface ScenarioResult {
   readonly jobs: readonly Job[]
 }
 
-/** Runs the product's requester and workers through a scenario. A violated invariant ends the run, and is in `world.violation`. */
+/**
+ * Runs the product's requester and workers through a scenario. A violated invariant ends the run, and is in `world.violation`.
+ * @internal
+ */
 export async function runScenario(
   scenario: Scenario,
   options: ScenarioOptions = {},
@@ -63,12 +69,17 @@ export async function runScenario(
     time.after(joinsAt, () => volunteers[index]?.switchOn())
   for (const { at, ...job } of scenario.jobs) time.after(at, () => requester.submit(job))
   for (const fault of scenario.faults) {
-    time.after(fault.at, () => {
-      const volunteer = fault.machine === 'requester' ? undefined : volunteers[fault.machine]
+    const volunteer = fault.machine === 'requester' ? undefined : volunteers[fault.machine]
+    const begin = (): void => {
       const isLasting = !Number.isFinite(fault.duration)
       if (isLasting && volunteer?.init.isTab && volunteer.isHealthyFor(0)) checks.onAbandoned(volunteer)
       const end = inject(fault, volunteer ?? requester)
       if (!isLasting) time.after(fault.duration, end)
+    }
+    time.after(fault.at, () => {
+      const left = Math.min(...[...(volunteer?.agent?.sandbox.runs ?? [])].map((run) => run.timeLeft))
+      if (fault.beforeTaskEnd === undefined || !(left < MAX_POSTPONED_TICKS * world.tick)) begin()
+      else time.after(Math.floor(left - fault.beforeTaskEnd), begin)
     })
   }
   time.every(POLL_TICKS * world.tick, () => checks.poll())

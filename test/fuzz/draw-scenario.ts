@@ -1,9 +1,9 @@
 import type { AssuranceMode } from '@askee/compute'
 import type { Milliseconds } from '@askee/core'
 import { GIB, HOUR, MIB, MINUTE, SECOND } from '@askee/core/units'
-import { SeededRandom } from '../random.ts'
-import { CLAIM_CHEATS, type Cheat } from './cheating.ts'
-import type { Fault, Scenario } from './scenario.ts'
+import { type Cheat, CLAIM_CHEATS } from '../../packages/simulator/src/mesh/cheating.ts'
+import type { Fault, Scenario } from '../../packages/simulator/src/mesh/scenario.ts'
+import { SeededRandom } from '../../packages/simulator/src/random.ts'
 
 type Volunteer = Scenario['volunteers'][number]
 type ScenarioJob = Scenario['jobs'][number]
@@ -46,9 +46,7 @@ export function drawScenario(seed: number): Scenario {
   const scale = isLarge ? SCALES[2] : random.pick(SCALES)
   const f = isLarge ? 1 : random.pick([0, 1, 1])
   const steady = Array.from({ length: isLarge ? 28 : 2 * f + 1 + random.below(2) }, () => drawSteady(random))
-  const others = Array.from({ length: isLarge ? 0 : random.pick([0, 0, 1, 1, 2]) }, () =>
-    drawUnsteady(random, scale),
-  )
+  const others = isLarge ? [] : drawUnsteady(random, scale)
   const cheaters = isLarge ? drawColluders(random, 12) : drawCheaters(random, scale, steady.length)
   const volunteers = [...steady, ...others, ...cheaters]
   // Until a campaign has a result, only its time limit tells a long task from one that is never returned.
@@ -93,14 +91,20 @@ function drawSteady(random: SeededRandom): Volunteer {
     slots,
     speed: 0.7 + random.unit(),
     joinsAt: 0,
-    ...(random.happens(0.3) && { memoryBytes: 3 * GIB }),
+    ...(random.happens(0.5) && { memoryBytes: 3 * GIB }),
   }
 }
 
-/** An honest volunteer that is slow, a browser tab, or runs the released worker. */
-function drawUnsteady(random: SeededRandom, { cpuTime }: Scale): Volunteer {
+/** Honest volunteers that are slow, browser tabs, or run the released worker. */
+function drawUnsteady(random: SeededRandom, { cpuTime }: Scale): Volunteer[] {
   const kinds = [{ slots: random.pick([1, 6, 64]), cpuPercent: 1 }, { isTab: true }, { isReleased: true }]
-  return { slots: 1, joinsAt: random.pick([0, random.below(4 * cpuTime)]), ...random.pick(kinds) }
+  const kind = random.pick(kinds)
+  const length = random.pick([0, 0, 1, 1, 3])
+  return Array.from({ length }, () => ({
+    slots: 1,
+    joinsAt: random.pick([0, random.below(4 * cpuTime)]),
+    ...kind,
+  }))
 }
 
 /** Right answers are promised only while at most half of the volunteers lie. Any number may make other false claims. */
@@ -128,9 +132,10 @@ function drawColluders(random: SeededRandom, count: number): Volunteer[] {
 
 function drawJobs(random: SeededRandom, scale: Scale, f: number, isLarge: boolean): ScenarioJob[] {
   let id = 0
+  const isFirstLarge = random.happens(0.4)
   return Array.from({ length: !isLarge && random.happens(0.2) ? 2 : 1 }, (_, index) => {
     const count = isLarge ? 400 : 1 + random.below(f === 0 ? 14 : 6)
-    const memoryBytes = random.pick([20 * MIB, 20 * MIB, 1.9 * GIB])
+    const memoryBytes = isFirstLarge === (index === 0) ? 1.9 * GIB : 20 * MIB
     const failure = !isLarge && random.happens(0.1) ? random.pick(['crashes', 'endless']) : undefined
     const timeLimit = failure === 'endless' ? SHORT_LIMIT_FACTOR * scale.cpuTime : TIME_LIMIT
     const failing = random.below(count)
@@ -197,7 +202,9 @@ function drawFaults(
       other.at <= at + duration &&
       at <= other.at + other.duration
     if (faults.some(overlaps)) continue
-    const when = { machine, at, duration } as const
+    // A second sleep or full disk must not begin during the first.
+    const mayMove = kind !== 'sleep' && kind !== 'full-disk' && random.happens(0.4)
+    const when = { machine, at, duration, ...(mayMove && { beforeTaskEnd: random.below(40) - 10 }) } as const
     if (kind === 'overload')
       faults.push({
         ...when,
