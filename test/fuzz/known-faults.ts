@@ -4,7 +4,7 @@ type Edit = readonly [file: string, correct: string, faulty: string]
 
 const COORDINATOR = 'packages/requester/src/coordinator'
 
-/** Faults of release 0.2.0, each as edits of today's source. They are the fuzzer's controls: it must find every one. */
+/** Faults of release 0.2.0, each as edits of today's source. They are the fuzzer's controls. */
 export const KNOWN_FAULTS: Readonly<Record<string, readonly Edit[]>> = {
   'false-failures': [
     [`${COORDINATOR}/failures.ts`, 'if (failures === null) return false', 'return false'],

@@ -242,7 +242,9 @@ export class DisputeResolver {
         const response = await mesh.request(lease.node, COMPUTE_PROTOCOL_IDS.trace, body, options)
         const answer = decode(response, traceResponseSchema, maxResponseBytes)
         if (answer.document !== null) return verifyAnswer(answer.document, answer.state, lease.node, question)
-        await timers.sleep((clock.monotonic() - askedAt) * POLL_FRACTION, signal)
+        const now = clock.monotonic()
+        const pause = Math.min((now - askedAt) * POLL_FRACTION, party.until - now - retryDelay)
+        await timers.sleep(Math.max(0, Math.floor(pause)), signal)
         lastResponse = clock.monotonic()
       } catch (error) {
         signal.throwIfAborted()

@@ -225,8 +225,9 @@ function confirm(ctx: StepContext, open: Evaluation, votes: readonly LeaseRecord
     (node) => isEligibleForCampaign(state, node, ctx.now) && isEligibleForTask(state, task, node.id),
   )
   const wanted = votes.length + 1
-  // The only candidate may refuse every lease.
-  const hasAttempts = task.replicas < MAX_ATTEMPTS_PER_NODE * maxReplicas(ctx)
+  // The only candidate may refuse every lease. Leases that were lost before the audit do not count, or it would queue for the referee.
+  const { missedDraws = 0, failedDraws = 0 } = task.attempts
+  const hasAttempts = missedDraws + failedDraws < MAX_ATTEMPTS_PER_NODE * maxReplicas(ctx)
   if (hasCandidate && wanted <= maxReplicas(ctx) && hasAttempts) {
     requestReplicas(ctx, task, wanted)
     return WAITING
