@@ -1,7 +1,7 @@
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 
-/** The heavy tests that CI runs, within its 20 minutes. `npm run test:long` runs all others. */
+/** The heavy tests that CI runs. `npm run test:long` runs all others. */
 const IN_CI = [
   'packages/sandbox/test/{acceptance,cross-engine}.heavy.test.ts',
   'test/e2e/{protocol-vectors,released,released-upgrade,restart,revoke,tab}.heavy.test.ts',

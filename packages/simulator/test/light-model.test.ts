@@ -13,26 +13,42 @@ const MESH: MeshInit = {
 }
 
 describe('the light model at a small size', () => {
-  it.for<[string, Partial<MeshInit>]>([
-    ['honest volunteers', {}],
-    ['liars', { faulty: 4, faults: ['liar', 'colluder'], assurance: 'strict' }],
-  ])('SIM-2 SIM-3 matches the real requester and workers, with %s', async ([, changes]) => {
-    const init = { ...MESH, ...changes }
-    const [light, real] = [simulateMesh(init), await simulateRealMesh(init)]
-    for (const report of [light, real]) {
-      const { faulty } = init
-      expect(report).toMatchObject({
-        undecided: 0,
-        wrongAccepted: 0,
-        honestAccused: 0,
-        liarsFound: report.liars,
-      })
-      expect(report.liars).toBeGreaterThanOrEqual(faulty / 2)
-    }
-    expect(Math.abs(light.replicasPerTask / real.replicasPerTask - 1)).toBeLessThan(0.15)
-    // The two draw different machines, of which about half are online.
-    expect(Math.abs(Math.log2(light.campaigns.longestMinutes / real.campaigns.longestMinutes))).toBeLessThan(
-      1,
-    )
-  })
+  // The two draw different machines from a seed, and liars multiply that difference, so the test compares means.
+  it.for<[string, Partial<MeshInit>, number[]]>([
+    ['honest volunteers', {}, [1]],
+    ['liars', { faulty: 4, faults: ['liar', 'colluder'], assurance: 'strict' }, [1, 2, 3, 4]],
+  ])(
+    'SIM-2 SIM-3 matches the real requester and workers, with %s',
+    { timeout: 300_000 },
+    async ([, changes, seeds]) => {
+      const init = { ...MESH, ...changes }
+      const light = seeds.map((seed) => simulateMesh({ ...init, seed }))
+      const real = []
+      for (const seed of seeds) real.push(await simulateRealMesh({ ...init, seed }))
+      for (const report of [...light, ...real]) {
+        expect(report).toMatchObject({
+          undecided: 0,
+          wrongAccepted: 0,
+          honestAccused: 0,
+          liarsFound: report.liars,
+        })
+      }
+      const [model, product] = [means(light), means(real)]
+      expect(Math.min(model.liars, product.liars)).toBeGreaterThanOrEqual(init.faulty / 2)
+      expect(Math.abs(model.replicas / product.replicas - 1)).toBeLessThan(0.15)
+      expect(Math.abs(Math.log2(model.minutes / product.minutes))).toBeLessThan(1)
+    },
+  )
 })
+
+type Figures = Pick<ReturnType<typeof simulateMesh>, 'liars' | 'replicasPerTask' | 'campaigns'>
+
+function means(reports: readonly Figures[]) {
+  const mean = (of: (report: Figures) => number) =>
+    reports.reduce((sum, report) => sum + of(report), 0) / reports.length
+  return {
+    liars: mean((report) => report.liars),
+    replicas: mean((report) => report.replicasPerTask),
+    minutes: mean((report) => report.campaigns.longestMinutes),
+  }
+}
