@@ -1,11 +1,15 @@
 import { writeSync } from 'node:fs'
+import { isatty } from 'node:tty'
 import { fileErrorReason } from '@askee/core'
 import { EXIT_CODES } from '../exit.ts'
+import { escapeTerminalControls } from './controls.ts'
 
 export { escapeTerminalText } from '@askee/core/text'
 
 const stdoutFailure = new AbortController()
 let isStdoutOptional = false
+/** By file descriptor, a decoder for each terminal. It joins characters that are split between two writes. */
+const terminals = new Map([1, 2].filter(isatty).map((fd) => [fd, new TextDecoder()]))
 
 /** Aborted when writing to standard output fails, so that commands that print indefinitely can stop. */
 export const stdoutFailureSignal: AbortSignal = stdoutFailure.signal
@@ -18,7 +22,7 @@ export function printToStdout(text: string): void {
 /** Like {@link printToStdout}, without the line break. */
 export function writeStdout(text: string | Uint8Array): void {
   if (stdoutFailureSignal.aborted) return
-  const error = writeAll(1, text)
+  const error = writeAll(1, escapeIfTerminal(1, text))
   if (error !== undefined) onStdoutError(error)
 }
 
@@ -44,7 +48,19 @@ export function printNote(text: string): void {
 
 /** Like {@link printNote}, without the line break. */
 export function writeStderr(text: string | Uint8Array): void {
-  writeAll(2, text)
+  writeAll(2, escapeIfTerminal(2, text))
+}
+
+/** Replaces the current line of standard error, which must be a terminal. */
+export function redrawStderrLine(text: string): void {
+  writeAll(2, `\r\x1b[K${escapeTerminalControls(text)}`)
+}
+
+/** Any text may contain a volunteer's output or file names, so a terminal gets it escaped. Pipes and files get the exact bytes. */
+function escapeIfTerminal(fd: number, text: string | Uint8Array): string | Uint8Array {
+  const decoder = terminals.get(fd)
+  if (decoder === undefined) return text
+  return escapeTerminalControls(typeof text === 'string' ? text : decoder.decode(text, { stream: true }))
 }
 
 /** Handles write errors on `process.stdout` and `process.stderr` as the print functions do, instead of crashing. */

@@ -1,6 +1,5 @@
-import { printNote, supportsAnsi, writeStderr } from './output.ts'
+import { printNote, redrawStderrLine, supportsAnsi } from './output.ts'
 
-const CLEAR = '\r\x1b[K'
 const REDRAW_MS = 200
 /** When output goes to a pipe or a file, the interval between progress lines grows over time, starting at this minimum. */
 const MIN_INTERVAL_MS = 5000
@@ -23,14 +22,14 @@ export class ProgressLine {
     const interval = Math.min(MAX_INTERVAL_MS, Math.max(MIN_INTERVAL_MS, (now - this.#started) / 4))
     this.#due = now + (this.#isRedrawn ? REDRAW_MS : interval)
     // A line that wraps cannot be redrawn.
-    if (this.#isRedrawn) writeStderr(CLEAR + line.slice(0, (process.stderr.columns || Infinity) - 1))
+    if (this.#isRedrawn) redrawStderrLine(line.slice(0, (process.stderr.columns || Infinity) - 1))
     else printNote(line)
   }
 
   /** Removes the line from a terminal, before other output. */
   clear(): void {
     if (!this.#isRedrawn || this.#shown === '') return
-    writeStderr(CLEAR)
+    redrawStderrLine('')
     this.#shown = ''
   }
 }
