@@ -28,7 +28,7 @@ export {
 export { type Agent, checkDataCompatibility, type FaultInjectionWrappers, startAgent } from './agent.ts'
 export * from './deprecated.ts'
 export { isOpenedByAnotherUser } from './http/foreign-connection.ts'
-export type { AgentEnvironment } from './runtime/environment.ts'
+export { type AgentEnvironment, type ScriptedActivity, systemEnvironment } from './runtime/environment.ts'
 export { type AgentInit, DEFAULT_AGENT_INIT } from './runtime/init.ts'
 export { type PreflightProblem, runPreflightChecks } from './runtime/preflight.ts'
 export { AGENT_VERSION } from './version.ts'

@@ -9,7 +9,14 @@ import {
   type Timers,
   type Timestamp,
 } from '@askee/core'
-import type { InputSourceStatus, TaskHandle, TaskProcess, WatcherCommand, WatcherEvent } from './messages.ts'
+import {
+  type InputSourceStatus,
+  SCRIPTED_INPUT_FLAG,
+  type TaskHandle,
+  type TaskProcess,
+  type WatcherCommand,
+  type WatcherEvent,
+} from './messages.ts'
 
 interface RegisteredTask {
   readonly process: TaskProcess
@@ -27,6 +34,8 @@ export interface FreezerInit {
   readonly idle?: Milliseconds
   /** Path of a script that runs `process/main.ts`, such as a bundle that starts faster. Default: that file. */
   readonly program?: string | undefined
+  /** A simulation's source of user input. It replaces this machine's keyboard and mouse. */
+  readonly scriptedInput?: { onInput(listener: (at: Timestamp) => void): void } | undefined
 }
 
 /** Freezes all tasks on user input, and thaws them on request. */
@@ -97,7 +106,7 @@ export function createFreezer({ timers, logger }: FreezerComponents, init: Freez
   }
 
   function startWatcher(): void {
-    const child = spawnWatcher(init.program ?? PROGRAM)
+    const child = spawnWatcher(init.program ?? PROGRAM, init.scriptedInput ? [SCRIPTED_INPUT_FLAG] : [])
     const gone = (why: string): void => {
       if (watcher !== child) return
       watcher = null
@@ -137,6 +146,7 @@ export function createFreezer({ timers, logger }: FreezerComponents, init: Freez
     }
   }
 
+  init.scriptedInput?.onInput((at) => send({ type: 'input', at }))
   return {
     async start() {},
     async stop() {
@@ -174,9 +184,9 @@ export function createFreezer({ timers, logger }: FreezerComponents, init: Freez
   }
 }
 
-function spawnWatcher(program: string): ChildProcess {
+function spawnWatcher(program: string, args: readonly string[]): ChildProcess {
   const display = DISPLAY_VARIABLES.flatMap((name) => (process.env[name] ? [[name, process.env[name]]] : []))
-  return spawn(process.execPath, [...FLAGS, program], {
+  return spawn(process.execPath, [...FLAGS, program, ...args], {
     env: { UV_THREADPOOL_SIZE: THREADS, ...Object.fromEntries(display) },
     cwd: '/',
     // A separate session has its own scheduling group, so load in the agent's session cannot delay freezing.

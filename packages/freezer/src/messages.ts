@@ -27,6 +27,8 @@ export type WatcherCommand =
   | { readonly type: 'release' | 'freeze' | 'thaw'; readonly pid: number }
   /** Sets whether user input freezes tasks. */
   | { readonly type: 'heed'; readonly input: boolean }
+  /** Reports scripted user input, which has the same effect as real input. */
+  | { readonly type: 'input'; readonly at: Timestamp }
   /** Freezes all tasks. */
   | { readonly type: 'stand' }
   /** Thaws all tasks, unless there was user input after `seen`, the time of the last input that the agent has received. */
@@ -38,6 +40,9 @@ export type WatcherEvent =
   | { readonly type: 'input'; readonly at: Timestamp }
   /** How late the system wakes a sleeping process. Sent every five seconds. */
   | { readonly type: 'late'; readonly late: Milliseconds }
+
+/** The argument that makes the watcher process ignore this machine's keyboard and mouse. */
+export const SCRIPTED_INPUT_FLAG = '--scripted-input'
 
 /** The signal that simulates user input in the watcher process, for benchmarks on machines without a display. */
 export const SIMULATED_INPUT_SIGNAL = 'SIGUSR2'

@@ -1,5 +1,19 @@
-import { type Clock, type Random, systemClock, systemRandom, systemTimers, type Timers } from '@askee/core'
+import {
+  type Clock,
+  type Random,
+  systemClock,
+  systemRandom,
+  systemTimers,
+  type Timers,
+  type Timestamp,
+} from '@askee/core'
 import { createLibp2pMesh } from '@askee/network'
+import type { ActivitySignalSampler } from '@askee/profile'
+
+/** The user and the load of a simulated machine. */
+export interface ScriptedActivity extends ActivitySignalSampler {
+  onInput(listener: (at: Timestamp) => void): void
+}
 
 /** An agent's access to the outside: clock, timers, randomness and network. Tests and simulations supply their own. */
 export interface AgentEnvironment {
@@ -7,6 +21,8 @@ export interface AgentEnvironment {
   readonly timers: Timers
   readonly random: Random
   readonly createMesh: typeof createLibp2pMesh
+  /** Replaces this machine's sensors, keyboard and mouse. The rules and the freezer act on it as usual. */
+  readonly scriptedActivity?: ScriptedActivity
 }
 
 /** The real clock, timers, randomness and network. */

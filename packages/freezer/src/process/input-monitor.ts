@@ -31,7 +31,7 @@ export function createInputMonitor({ timers, tasks, emit }: InputMonitorComponen
   const listen = (): void => {
     for (const source of sources) source.listen()
   }
-  return {
+  const monitor: InputMonitor = {
     setSources(current) {
       sources = current
       listen()
@@ -46,6 +46,7 @@ export function createInputMonitor({ timers, tasks, emit }: InputMonitorComponen
     },
     execute(command) {
       if (command.type === 'hold') tasks.add(command.process)
+      else if (command.type === 'input') monitor.onInput(command.at)
       else if (command.type === 'heed') freezesOnInput = command.input
       else if (command.type === 'stand') tasks.setAllFrozen(true)
       else if (command.type === 'go-on') {
@@ -55,4 +56,5 @@ export function createInputMonitor({ timers, tasks, emit }: InputMonitorComponen
       else tasks.setFrozen(command.pid, command.type === 'freeze')
     },
   }
+  return monitor
 }

@@ -9,6 +9,7 @@ import type { InputSource, InputSourceOpener } from '../input/source.ts'
 import { openSystemInputSource } from '../input/system.ts'
 import {
   type InputSourceStatus,
+  SCRIPTED_INPUT_FLAG,
   SIMULATED_INPUT_SIGNAL,
   type WatcherCommand,
   type WatcherEvent,
@@ -48,7 +49,8 @@ monitorWakeLatency(
   },
   (late) => emit({ type: 'late', late }),
 )
-await Promise.all(OPENERS.map((open, index) => openSource(open, index)))
+if (!process.argv.includes(SCRIPTED_INPUT_FLAG))
+  await Promise.all(OPENERS.map((open, index) => openSource(open, index)))
 
 async function openSource(open: InputSourceOpener, index: number): Promise<void> {
   const setSource = (source: InputSource | undefined): void => {

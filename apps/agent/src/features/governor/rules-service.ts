@@ -76,7 +76,10 @@ export function createRulesService(
   const { clock, timers, init, logger } = base
   const file = openStateFile(base, 'rules', storedRulesSchema)
   const history = createSignalHistory(base)
-  const watch = init.signals === 'watch' ? createActivitySignalSampler({ clock, timers, datagrams }) : null
+  const watch =
+    init.signals === 'watch'
+      ? (base.scriptedActivity ?? createActivitySignalSampler({ clock, timers, datagrams }))
+      : null
   const seesPrograms = watch !== null && process.platform === 'linux'
   let userRules: z.output<typeof storedRulesSchema> | undefined
   let signals = signalsWithoutUser(clock.now())
