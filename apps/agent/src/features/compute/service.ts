@@ -170,11 +170,13 @@ export interface NodeExecutors {
 }
 
 export function createExecutors(
-  { init, paths, secrets, clock, timers, logger }: AgentContext,
+  { init, paths, secrets, clock, timers, logger, scriptedActivity }: AgentContext,
   decorators: FaultInjectionWrappers,
 ): NodeExecutors {
   const freezer =
-    init.signals === 'watch' ? createFreezer({ timers, logger }, { program: init.inputWatcher }) : null
+    init.signals === 'watch'
+      ? createFreezer({ timers, logger }, { program: init.inputWatcher, scriptedInput: scriptedActivity })
+      : null
   const executor = chooseExecutor(
     { clock, timers, logger, ...(freezer && { freezer }) },
     { policy: init.executor, cache: { directory: paths.compiled, key: secrets.compiledKey } },
