@@ -1,7 +1,7 @@
 /** A color sequence without the attribute that conceals text, a line break or a tab; or else any other control character. */
-// biome-ignore lint/suspicious/noControlCharactersInRegex: it finds escape sequences
 const CONTROL =
-  /(\x1b\[(?![\d;]{0,32}\b0{0,32}8\b)[\d;]{0,32}m|\r?\n|\t)|[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: it finds escape sequences
+  /(\x1b\[(?![\d;]{0,32}\b0{0,32}8[;m])[\d;]{0,32}m|\r?\n|\t)|[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu
 const RESET_COLORS = '\x1b[0m'
 
 /**
