@@ -43,6 +43,31 @@ describe.skipIf(process.platform === 'win32')('the native check of askee run', (
     expect(await compare(['a'], '--compare', mode)).toEqual({ code, notes })
   })
 
+  it('WSM-9 names the times that it ignored', async () => {
+    const { compare, write } = await withNative('echo 7 roots, took 31 ms')
+    write('a', '7 roots, took 0 ms')
+    expect((await compare(['a'])).notes).toContain(
+      'no difference; ignored the times in 1 line ("31 ms" in standard output)',
+    )
+  })
+
+  it('WSM-9 counts a crash of the native program as a difference', async () => {
+    const { compare } = await withNative('cat; ulimit -c 0; kill -SEGV $$')
+    expect(await compare(['b'], '--compare', 'error')).toEqual({
+      code: 1,
+      notes: expect.stringContaining('native: SIGSEGV'),
+    })
+  })
+
+  it.runIf(process.platform === 'linux' && process.arch === 'x64')(
+    'WSM-9 names FMA as the cause if the native run agrees without it',
+    async () => {
+      const { compare } = await withNative('case $GLIBC_TUNABLES in *-FMA*) echo 2;; *) echo 2.5;; esac')
+      expect((await compare(['b'])).notes).toContain('Without FMA, the native run agrees')
+      expect((await compare(['c'])).notes).toContain('Likely cause: 32-bit')
+    },
+  )
+
   it('WSM-9 notices a missing file, and cannot change the user’s files', async () => {
     const { compare, at, write } = await withNative('cat; echo x > ref; echo hit > hits')
     write('ref', 'r'.repeat(100_000))

@@ -27,8 +27,27 @@ it.each([
   ['different', 'hit\nhit', ['hit']],
   ['different', '0.5\nsum 1', ['0.7\nsum 2', '0.9\nsum 2']],
   ['unknown', 'pi\n3.2', ['pi\n3.1', 'pi\n3.0']],
-  ['unknown', 'sum 1, elapsed 0', ['sum 2, elapsed 1']],
-  ['unknown', '\0a', ['\0b']],
+  ['different', 'sum 1, elapsed 0', ['sum 2, elapsed 1']],
+  ['same', 'sum 1, elapsed 0', ['sum 1, elapsed 1']],
+  ['same', '{"n": 4, "wall_time": 1e-06}', ['{"n": 4, "wall_time": 0.25}']],
+  ['same', 'Elapsed time (s):   0.000', ['Elapsed time (s):  12.250']],
+  [
+    'same',
+    'CPU time: 0.00u 0.00s 00:00:00.00 Elapsed: 00:00:00.00',
+    ['CPU time: 1.31u 0.02s 00:00:01.33 Elapsed: 00:00:01.40'],
+  ],
+  ['different', 'ok\ntook 12 steps', ['ok\ntook 13 steps']],
+  ['different', 'ok\nelapsed: 365 days', ['ok\nelapsed: 366 days']],
+  ['different', 'ok\nwind 3.5 m/sec', ['ok\nwind 9.5 m/sec', 'ok\nwind 9.5 m/sec']],
+  ['same', '# Mc/sec: inf', ['# Mc/sec: 812.1', '# Mc/sec: 790.4']],
+  ['different', '5 hits, 0 reads/s', ['6 hits, 81 reads/s', '6 hits, 79 reads/s']],
+  ['same', '2000-01-01T00:00:00Z loss 0.5', ['2026-05-04T10:11:12Z loss 0.5']],
+  ['different', 'ok\n2000-01-01 00:00:00 loss 0.5', ['ok\n2026-05-04 10:11:12 loss 0.7']],
+  ['different', '2000-01-01 00:00:00,17', ['2026-05-04 10:11:12,18']],
+  ['same', '\0a', ['\0a']],
+  ['different', '\0a', ['\0b']],
+  ['unknown', '\0a', ['\0b', '\0c']],
+  ['different', '\0', ['\0b', '\0c']],
 ])('WSM-9 judges as %s the output %j against the native outputs %j', (type, task, natives) => {
   expect(compareOutputs(output(task), natives.map(output)).type).toBe(type)
 })
@@ -39,4 +58,13 @@ it('WSM-9 accepts rounding and notices an error of one percent, at any magnitude
     expect([1 + 1e-9, 1.01].map((factor) => areLinesEqual(line(1), line(factor)))).toEqual([true, false])
   })
   fc.assert(property, { seed: 1 })
+})
+
+it.each([
+  ['unknown', Float64Array.of(0, 0.3), Float64Array.of(0, 0.1 + 0.2)],
+  ['different', Float64Array.of(0, 0.3), Float64Array.of(0, 0.31)],
+  ['different', Int32Array.of(1, 5_000_000), Int32Array.of(2, 5_000_000)],
+])('WSM-9 judges as %s the binary numbers %s against %s', (type, task, native) => {
+  const binary = ({ buffer }: ArrayBufferView) => ({ ...output(''), stdout: new Uint8Array(buffer) })
+  expect(compareOutputs(binary(task), [binary(native)]).type).toBe(type)
 })

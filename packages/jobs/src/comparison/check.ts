@@ -11,7 +11,13 @@ import { DEFAULT_COMPARE_TIME } from '../options.ts'
 import type { JobDefinition } from '../planning/combinations.ts'
 import type { PlannedJob } from '../planning/plan.ts'
 import { compareOutputs, type Difference, isOverflow, type Verdict } from './difference.ts'
-import { MAX_COMPARED_BYTES, type NativeCommand, runNatively, TOO_LARGE } from './native-run.ts'
+import {
+  MAX_COMPARED_BYTES,
+  type NativeCommand,
+  type NativeOutput,
+  runNatively,
+  TOO_LARGE,
+} from './native-run.ts'
 import { GUARD_PREFIX, PYTHON_GUARD } from './python-guard.ts'
 
 const MAX_COPIED_BYTES = 512 * MIB
@@ -23,10 +29,15 @@ const CLOCK_TICK_MS = 1000
 const EXCERPT_LENGTH = 100
 /** Matches the errors of a Python that lacks a package or is too old for the script. */
 const UNFIT_PYTHON = /^(?:ModuleNotFound|Import|Syntax)Error: .*|^Python was not found/m
+/** Makes glibc on x64 choose math functions without fused multiply-add. Versions before 2.33 use the longer names. */
+const WITHOUT_FMA = {
+  GLIBC_TUNABLES: 'glibc.cpu.hwcaps=-FMA,-FMA4,-AVX2,-FMA_Usable,-FMA4_Usable,-AVX2_Usable',
+}
+const MAX_LISTED_TIMES = 3
 
 interface Sample {
   /** The first native run, or why it gave no output. */
-  native: { readonly output: ProgramOutput; readonly ended: number } | string
+  native: { readonly output: NativeOutput; readonly ended: number } | string
   verdict: Verdict
 }
 
@@ -82,12 +93,33 @@ export class NativeCheck implements AsyncDisposable {
     if (sample === undefined) return
     this.#enqueue(async (signal) => {
       try {
-        sample.verdict = await this.#judge(task, sample, await read(), signal)
+        const output = await read()
+        sample.verdict = await this.#judge(task, sample, output, signal)
+        if (sample.verdict.type === 'different')
+          this.#warn(name, sample.verdict, await this.#findCause(task, output, sample.verdict, signal))
       } catch (error) {
         sample.verdict = { type: 'unknown', reason: reasonOf(error) }
       }
-      if (sample.verdict.type === 'different' && !this.#stop.signal.aborted)
-        this.#job.context.emit(warning('native-difference', this.#describe(name, sample.verdict)))
+    })
+  }
+
+  /** Like {@link offer}, for a task that failed. That is a difference if its native run succeeded. */
+  offerFailure(task: JobDefinition, name: string, failure: string): void {
+    const sample = this.#samples.get(task)
+    if (sample === undefined) return
+    this.#enqueue(async () => {
+      const { native } = sample
+      const successes: readonly unknown[] = [0, ...(this.#job.options.okExit ?? [])]
+      if (typeof native === 'string') sample.verdict = { type: 'unknown', reason: native }
+      else if (successes.includes(native.output.exitCode)) {
+        sample.verdict = {
+          type: 'different',
+          place: 'only the task failed',
+          task: failure,
+          native: `exit code ${native.output.exitCode}`,
+        }
+        this.#warn(name, sample.verdict, `a limit, a file that was not sent, ${this.#causes().others}`)
+      } else sample.verdict = { type: 'unknown', reason: 'the task failed, and so did its native run' }
     })
   }
 
@@ -114,7 +146,7 @@ export class NativeCheck implements AsyncDisposable {
     const text =
       compared === 0
         ? `not compared with a native run${why === undefined ? '' : `: ${why}`}`
-        : `${compared} of ${formatCount(definitions.length, 'task')} compared with a native run: ${outcome}${rest}`
+        : `${compared} of ${formatCount(definitions.length, 'task')} compared with a native run: ${outcome}${formatIgnored(verdicts)}${rest}`
     context.emit(note('comparison', text))
     return differing === 0 || options.compare !== 'error'
   }
@@ -165,8 +197,38 @@ export class NativeCheck implements AsyncDisposable {
     return verdict
   }
 
-  async #run(task: JobDefinition, signal: AbortSignal): Promise<ProgramOutput> {
-    const output = await runNatively(this.#commandOf(task), signal)
+  /** Tries the native program without fused multiply-add first, because the other causes are guesses. */
+  async #findCause(
+    task: JobDefinition,
+    output: ProgramOutput,
+    difference: Difference,
+    signal: AbortSignal,
+  ): Promise<string> {
+    const isFma = await this.#agreesWithoutFma(task, output, signal).catch(() => undefined)
+    if (isFma)
+      return "rounding by fused multiply-add (FMA) in this machine's math library. Without FMA, the native run agrees with the task"
+    const { integers, others } = this.#causes()
+    if (isOverflow(difference)) return `overflow. ${integers}`
+    return isFma === undefined ? `fused multiply-add (a run without it was not possible), ${others}` : others
+  }
+
+  /** Returns undefined if this system cannot turn FMA off. */
+  async #agreesWithoutFma(
+    task: JobDefinition,
+    output: ProgramOutput,
+    signal: AbortSignal,
+  ): Promise<boolean | undefined> {
+    if (process.platform !== 'linux' || process.arch !== 'x64') return undefined
+    return compareOutputs(output, [await this.#run(task, signal, WITHOUT_FMA)]).type === 'same'
+  }
+
+  async #run(
+    task: JobDefinition,
+    signal: AbortSignal,
+    env: NativeCommand['env'] = {},
+  ): Promise<NativeOutput> {
+    const command = this.#commandOf(task)
+    const output = await runNatively({ ...command, env: { ...command.env, ...env } }, signal)
     const errors = this.#isPython && output.exitCode !== 0 ? Buffer.from(output.stderr).toString() : ''
     const [, refusal] = errors.split(GUARD_PREFIX)
     if (refusal !== undefined) throw new Error(refusal.trim())
@@ -200,8 +262,8 @@ export class NativeCheck implements AsyncDisposable {
     }
   }
 
-  #describe(name: string, difference: Difference): string {
-    const { place, task, native } = difference
+  #warn(name: string, { place, task, native }: Difference, cause: string): void {
+    if (this.#stop.signal.aborted) return
     let at = 0
     while (task?.[at] !== undefined && task[at] === native?.[at]) at++
     const start = Math.max(0, at - EXCERPT_LENGTH / 2)
@@ -210,6 +272,16 @@ export class NativeCheck implements AsyncDisposable {
       line === undefined
         ? '(missing)'
         : `${start > 0 ? '…' : ''}${escapeTerminalText(line.slice(start, end))}${line.length > end ? '…' : ''}`
+    const lines = [
+      `${escapeTerminalText(name)} differs from the native run (${escapeTerminalText(place)})`,
+      `task:   ${excerpt(task)}`,
+      `native: ${excerpt(native)}`,
+      `Likely cause: ${cause}`,
+    ]
+    this.#job.context.emit(warning('native-difference', lines.join('\n  ')))
+  }
+
+  #causes(): { integers: string; others: string } {
     const [integers, others] = this.#isPython
       ? [
           "NumPy's default integer has 32 bits in a task; use dtype=np.int64",
@@ -217,18 +289,20 @@ export class NativeCheck implements AsyncDisposable {
         ]
       : [
           'long and size_t have 32 bits in a task; use int64_t',
-          '32-bit long and pointers, another C library, or undefined behavior',
+          '32-bit long and pointers, another C library, FMA from the native compiler, or undefined behavior',
         ]
-    const cause = isOverflow(difference)
-      ? `overflow. ${integers}`
-      : `${others}: docs/researchers/programs.md#where-results-can-differ-from-a-native-build`
-    return [
-      `${escapeTerminalText(name)} differs from the native run (${escapeTerminalText(place)})`,
-      `task:   ${excerpt(task)}`,
-      `native: ${excerpt(native)}`,
-      `Likely cause: ${cause}`,
-    ].join('\n  ')
+    return {
+      integers,
+      others: `${others}: docs/researchers/programs.md#where-results-can-differ-from-a-native-build`,
+    }
   }
+}
+
+function formatIgnored(verdicts: readonly Verdict[]): string {
+  const times = verdicts.flatMap((verdict) => (verdict.type === 'same' ? verdict.ignored : []))
+  if (times.length === 0) return ''
+  const listed = escapeTerminalText(times.slice(0, MAX_LISTED_TIMES).join('; '))
+  return `; ignored the times in ${formatCount(times.length, 'line')} (${listed}${times.length > MAX_LISTED_TIMES ? '; …' : ''})`
 }
 
 function reasonOf(error: unknown): string {

@@ -1,6 +1,7 @@
 /** Compares a task's output with that of native runs. */
-import { digestOf } from '@askee/core'
 import type { ProgramOutput } from '@askee/wasi'
+import type { NativeOutput } from './native-run.ts'
+import { findTimes } from './times.ts'
 
 const NUMBER = /([-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[-+]?\d+)?)/i
 /** The D of Fortran's `0.15D+03`, for which f2c prints an E. */
@@ -13,10 +14,6 @@ const MAX_NOISE = 1e-13
 const MIN_NOISE = 1e-18
 /** A number with this many significant digits may also differ by one in the last of them. */
 const MIN_ROUNDED_DIGITS = 4
-/** Matches a report of the program's own speed. A bare "time" is often a result, and does not match. */
-const TIMING = /\b(?:(?:cpu|wall|clock|real|run|running|execution|user)[ _-]?time|elapsed|took \d)|\/sec\b/i
-/** Matches the date of a task's simulated clock. */
-const TASK_DATE = /\b2000[-/]01[-/]01|\bJan\w* +0?1\b.{1,16}\b2000\b|\b0?1[ -]Jan\w*[ -]2000\b/
 /** If more lines than this vary between native runs, the others may agree only by chance. */
 const MAX_VARYING_LINES = 3
 
@@ -29,15 +26,16 @@ export interface Difference {
 }
 
 export type Verdict =
-  | { readonly type: 'same' }
+  /** `ignored` has an entry for each line whose times differ. */
+  | { readonly type: 'same'; readonly ignored: readonly string[] }
   | ({ readonly type: 'different' } & Difference)
   | { readonly type: 'unknown'; readonly reason: string }
 
-/** The lines of a text, or the digest of binary content. */
-type Content = readonly string[] | string
+/** The lines of a text, or binary content. */
+type Content = string[] | Buffer
 
 /** Compares the exit code, standard output and files. What varies between the native runs is left out. */
-export function compareOutputs(task: ProgramOutput, natives: readonly ProgramOutput[]): Verdict {
+export function compareOutputs(task: ProgramOutput, natives: readonly NativeOutput[]): Verdict {
   const [ours, theirs] = [partsOf(task), natives.map(partsOf)]
   const names = new Set(theirs.flatMap((parts) => [...parts.keys()]))
   const hasStableNames = theirs.every(({ size }) => size === names.size)
@@ -49,19 +47,20 @@ export function compareOutputs(task: ProgramOutput, natives: readonly ProgramOut
     ),
   )
   const first = (wanted: Verdict['type']): Verdict | undefined => verdicts.find(({ type }) => type === wanted)
-  return first('different') ?? first('unknown') ?? { type: 'same' }
+  const ignored = verdicts.flatMap((verdict) => (verdict.type === 'same' ? verdict.ignored : []))
+  return first('different') ?? first('unknown') ?? { type: 'same', ignored }
 }
 
-function partsOf({ exitCode, stdout, files }: ProgramOutput): Map<string, Content> {
+function partsOf({ exitCode, signal, stdout, files }: NativeOutput): Map<string, Content> {
   return new Map([
-    ['exit code', [String(exitCode)]],
+    ['exit code', [signal ?? String(exitCode)]],
     ['standard output', contentOf(stdout)],
     ...files.map(({ path, bytes }) => [`file ${path}`, contentOf(bytes)] as const),
   ])
 }
 
 function contentOf(bytes: Uint8Array): Content {
-  if (bytes.includes(0)) return digestOf(bytes)
+  if (bytes.includes(0)) return Buffer.from(bytes)
   // Latin-1 keeps different bytes different, whatever their encoding.
   const text = Buffer.from(bytes).toString('latin1')
   return text === '' ? [] : text.replace(/\r?\n$/, '').split(/\r?\n/)
@@ -73,42 +72,79 @@ function comparePart(
   natives: readonly (Content | undefined)[],
 ): Verdict {
   const [native] = natives
-  const varies: Verdict = { type: 'unknown', reason: `the native ${name} varies from run to run` }
-  if (natives.some((one) => one?.length !== native?.length)) return varies
-  if (typeof task === 'string' && typeof native === 'string')
-    return task === native
-      ? { type: 'same' }
-      : { type: 'unknown', reason: `the ${name} has other bytes, but is binary, so that may be rounding` }
-  if (typeof task !== 'object' || typeof native !== 'object') {
-    const [ours, theirs] = [task, native].map((one) =>
-      typeof one === 'string' ? '(binary data)' : one && (one[0] ?? ''),
-    )
-    return { type: 'different', place: name, task: ours, native: theirs }
+  if (natives.some((one) => one?.length !== native?.length)) return varies(name)
+  if (Array.isArray(task) && natives.every((one) => Array.isArray(one)))
+    return compareText(name, task, natives)
+  if (Buffer.isBuffer(task) && task.length === native?.length && natives.every((one) => Buffer.isBuffer(one)))
+    return compareBinary(name, task, natives)
+  const [ours, theirs] = [task, native].map((one) =>
+    Buffer.isBuffer(one) ? `(${one.length} bytes of binary data)` : one && asUtf8(one[0] ?? ''),
+  )
+  return { type: 'different', place: name, task: ours, native: theirs }
+}
+
+function varies(name: string): Verdict {
+  return { type: 'unknown', reason: `the native ${name} varies from run to run` }
+}
+
+function asUtf8(line: string | undefined): string | undefined {
+  return line && Buffer.from(line, 'latin1').toString()
+}
+
+/** Compares contents of the same size. */
+function compareBinary(name: string, task: Buffer, [native = task, ...others]: readonly Buffer[]): Verdict {
+  if (others.some((one) => !one.equals(native))) return varies(name)
+  if (task.equals(native)) return { type: 'same', ignored: [] }
+  if (mayBeRounded(task, native, 8) || mayBeRounded(task, native, 4))
+    return { type: 'unknown', reason: `the binary ${name} has other bytes, which look like rounded numbers` }
+  const at = task.findIndex((byte, i) => byte !== native[i])
+  const [ours, theirs] = [task, native].map((bytes) => `0x${bytes.toString('hex', at, at + 16)}`)
+  return { type: 'different', place: `${name}, byte ${at + 1}`, task: ours, native: theirs }
+}
+
+/** Whether the contents agree as arrays of floating-point numbers of `width` bytes. */
+function mayBeRounded(a: Buffer, b: Buffer, width: 4 | 8): boolean {
+  if (a.length % width !== 0) return false
+  const read = width === 8 ? 'readDoubleLE' : 'readFloatLE'
+  for (let at = 0; at < a.length; at += width) {
+    const [x, y] = [a[read](at), b[read](at)]
+    if (x === y || a.compare(b, at, at + width, at, at + width) === 0) continue
+    // Integers read as tiny numbers.
+    if (!(Math.abs(x) > MIN_NOISE && Math.abs(1 - y / x) <= RELATIVE_TOLERANCE)) return false
   }
-  const isClock = (line: string, i: number): boolean =>
-    (TIMING.test(line) && TIMING.test(task[i] ?? '')) ||
-    (TASK_DATE.test(task[i] ?? '') && !TASK_DATE.test(line))
-  const lines = [...native.entries()].filter(([i, line]) => !isClock(line, i))
-  const stable = lines.filter(([i, line]) => natives.every((one) => areLinesEqual(line, one?.[i])))
-  if (task.length > 0 && lines.length - stable.length > MAX_VARYING_LINES) return varies
-  const end = task.length === native.length ? undefined : Math.min(task.length, native.length)
-  const at = stable.find(([i, line]) => !areLinesEqual(line, task[i]))?.[0] ?? end
-  if (at !== undefined) {
-    const place = Math.max(task.length, native.length) > 1 ? `${name}, line ${at + 1}` : name
-    const [ours, theirs] = [task[at], native[at]].map(
-      (line) => line && Buffer.from(line, 'latin1').toString(),
-    )
-    return { type: 'different', place, task: ours, native: theirs }
+  return true
+}
+
+function compareText(name: string, task: readonly string[], natives: readonly string[][]): Verdict {
+  const [native = []] = natives
+  const placeOf = (i: number): string =>
+    Math.max(task.length, native.length) > 1 ? `${name}, line ${i + 1}` : name
+  const ignored: string[] = []
+  let varying = 0
+  let different: number | undefined
+  let doubtful: number | undefined
+  for (const [i, line] of native.entries()) {
+    const runs = natives.map((lines) => lines[i] ?? '')
+    if (runs.every((one) => one === task[i])) continue
+    const times = findTimes(task[i] ?? '', runs)
+    const mask = (text = ''): string => (times === undefined ? text : text.replace(times, '\0'))
+    const [ours, theirs] = [mask(task[i]), mask(line)]
+    if (!runs.every((one) => areLinesEqual(theirs, mask(one)))) varying++
+    else if (!areLinesEqual(theirs, ours)) different ??= i
+    else if (!areLinesEqual(theirs, ours, areSurelyNoise)) doubtful ??= i
+    else if (times !== undefined && theirs !== line)
+      ignored.push(`"${line.match(times)?.slice(0, 5).join(' ')}" in ${placeOf(i)}`)
   }
-  if (lines.length === 0 && native.some((line, i) => !areLinesEqual(line, task[i])))
-    return { type: 'unknown', reason: `every line of the ${name} reports a time` }
-  const doubtful = stable.find(([i, line]) => !areLinesEqual(line, task[i], areSurelyNoise))?.[0]
+  if (task.length > 0 && varying > MAX_VARYING_LINES) return varies(name)
+  const at = different ?? (task.length === native.length ? undefined : Math.min(task.length, native.length))
+  if (at !== undefined)
+    return { type: 'different', place: placeOf(at), task: asUtf8(task[at]), native: asUtf8(native[at]) }
   if (doubtful !== undefined)
     return {
       type: 'unknown',
       reason: `line ${doubtful + 1} of the ${name} differs in a number below ${MAX_NOISE}, which may be rounding noise`,
     }
-  return stable.length < lines.length ? varies : { type: 'same' }
+  return varying > 0 ? varies(name) : { type: 'same', ignored }
 }
 
 /** Whether two lines differ only in spacing and in the rounding of their numbers. */

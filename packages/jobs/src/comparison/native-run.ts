@@ -16,6 +16,11 @@ const SIZE_POLL_MS = 200
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 const HAS_GROUPS = process.platform !== 'win32'
 
+export interface NativeOutput extends ProgramOutput {
+  /** The signal with which the program crashed. */
+  readonly signal?: string | null
+}
+
 export interface NativeCommand {
   readonly executable: string
   /** The command line, starting with the name that the program sees as its own. */
@@ -32,7 +37,7 @@ export interface NativeCommand {
  * Runs a command outside the sandbox, in a temporary folder that has a task's files. No process or file remains afterwards.
  * @throws Error with the reason why there is no output, or the reason of `signal`
  */
-export async function runNatively(command: NativeCommand, signal: AbortSignal): Promise<ProgramOutput> {
+export async function runNatively(command: NativeCommand, signal: AbortSignal): Promise<NativeOutput> {
   signal.throwIfAborted()
   const scratch = realpathSync(mkdtempSync(join(tmpdir(), 'askee-native-')))
   const at = (name: string): string => join(scratch, name)
@@ -75,13 +80,15 @@ export async function runNatively(command: NativeCommand, signal: AbortSignal): 
   kill()
   signal.throwIfAborted()
   if (isTooLarge()) throw new Error(TOO_LARGE)
-  if (killedBy !== null) throw new Error(`the native run ended with ${killedBy}`)
+  // These signals come from outside, and say nothing about the program.
+  if ([...SIGNALS, 'SIGKILL'].includes(killedBy)) throw new Error(`the native run ended with ${killedBy}`)
   const files = (await readCreatedFiles(cwd, given)).map(({ path, bytes }) => ({
     path,
     bytes: asRoot(bytes, cwd),
   }))
   return {
     exitCode,
+    signal: killedBy,
     files,
     stdout: asRoot(await readFile(at('stdout')), cwd),
     stderr: await readFile(at('stderr')),

@@ -1,0 +1,48 @@
+/** Finds the parts of a line that depend on the clock, which is simulated in a task. */
+
+const LABEL = '(?:(?:cpu|wall|clock|real|run|running|execution|user|system)[ _-]?time|elapsed)'
+const DECIMAL = String.raw`\d{0,20}\.\d{1,20}(?:e[-+]?\d{1,3})?`
+const NUMBER = String.raw`(?<![\w.])(?:${DECIMAL}|\d{1,20}(?:e[-+]?\d{1,3})?|inf|-?nan)`
+const UNIT = '(?:(?:milli|micro|nano)?sec(?:ond)?s?|min(?:ute)?s?|[mun]?s)'
+const CLOCK = String.raw`\d{1,4}:\d\d(?::\d\d)?(?:\.\d+|,\d{3}(?=[ \]]))?`
+const MONTH = '(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)[a-z]{0,6}'
+
+/** Matches a report of the program's run time. A bare "time" is often a result, and does not match. */
+const TIMING = new RegExp(String.raw`\b(?:${LABEL}|took \d)`, 'i')
+const DURATION = anyOf(
+  CLOCK,
+  String.raw`${NUMBER}(?: {0,8}${UNIT}|u)\b`,
+  // Without a unit, the number must follow the label. "Elapsed: 365 days" is a result.
+  String.raw`(?=[\d.])(?<=${LABEL}(?:[ _(\[]{1,2}(?:time|used|was|is|in|${UNIT})){0,3}[ \t:=")\]]{0,40})(?:${DECIMAL}|${NUMBER}\b(?! [a-z]))`,
+)
+const RATE = anyOf(
+  String.raw`${NUMBER}(?= ?[a-z]{0,20}/s(?:ec)?\b)`,
+  String.raw`(?=[-\d.in])(?<=/s(?:ec)?[:=] {0,40})${NUMBER}`,
+)
+/** Matches the date at which a task's clock starts. */
+const TASK_DATE = /\b2000[-/]01[-/]01|\bJan\w* +0?1\b.{1,16}\b2000\b|\b0?1[ -]Jan\w*[ -]2000\b/
+const DATE = anyOf(
+  String.raw`\b\d{4}[-/]\d\d[-/]\d\d`,
+  String.raw`\b${MONTH} {1,2}\d\d?\b.{1,16}?\b\d{4}\b`,
+  String.raw`\b\d\d?[ -]${MONTH}[ -]\d{4}\b`,
+  String.raw`\b(?:Mon|Tues?|Wed(?:nes)?|Thu(?:rs)?|Fri|Sat(?:ur)?|Sun)(?:day)?\b`,
+  String.raw`${CLOCK}(?: ?[AP]M)?(?: ?[-+]\d\d:?\d\d| (?:UTC|[A-Z]{2,3}T)\b)?`,
+)
+
+function anyOf(...patterns: string[]): RegExp {
+  return new RegExp(patterns.join('|'), 'gi')
+}
+
+/**
+ * Returns a pattern for the times in a line, if it has any. A rate such as `5 litres/sec` may be a result, so it counts as the
+ * program's speed only if it varies between the native runs.
+ */
+export function findTimes(task: string, natives: readonly string[]): RegExp | undefined {
+  const [native = ''] = natives
+  const patterns = [
+    TASK_DATE.test(task) && !TASK_DATE.test(native) && DATE,
+    TIMING.test(task) && TIMING.test(native) && DURATION,
+    natives.some((line) => line !== native && `${line.match(RATE)}` !== `${native.match(RATE)}`) && RATE,
+  ].flatMap((pattern) => (pattern ? pattern.source : []))
+  return patterns.length === 0 ? undefined : anyOf(...patterns)
+}
