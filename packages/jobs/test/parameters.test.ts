@@ -66,7 +66,6 @@ describe('the table of --params', () => {
   })
 
   it.each([
-    ['a,b\n1,2\n\n3\n', /line 4: the row has 1 cell, but the header in line 1 has 2/],
     ['a,b\n1,2,3\n', /line 2: the row has 3 cells/],
     ['a,b\n1,"2\n3,4\n', /line 2: a quotation mark is not closed/],
     ['a,b,c\n\nS1,"cut,1\nS2,ok,2\nS3,"fine",3\n', /line 3: a quotation mark is not closed/],
@@ -79,7 +78,6 @@ describe('the table of --params', () => {
     ['id,n\nA,1\nN,ID\n2,B\n', /line 3: the row looks like the header/],
     ['|id|n|\n|---|---|\n|A|1|\n', /line 2: the row looks like a separator/],
     ['"id","n"\n"A",0,5\n"B",1,5\n', /line 2: the row has 3 cells/],
-    ['a,a\n1,2\n', /line 1: two columns are called a/],
     ['a,b\n', /no rows/],
     ['', /empty/],
     ['PK\x03\x04', /is a workbook/],

@@ -22,6 +22,8 @@ export interface ParameterTableRow {
   /** The line of the file on which the row ends, from 1. */
   readonly line: number
   readonly cells: readonly string[]
+  /** If the row ends early, the index of the first column that it lacks. Those cells are empty. */
+  readonly missingFrom?: number
 }
 
 interface TableRecord extends ParameterTableRow {
@@ -31,7 +33,14 @@ interface TableRecord extends ParameterTableRow {
 
 type Refuse = (problem: string, line?: number) => Error
 
-/** A table with a header. Every row has one cell for each column; cells are trimmed text. */
+export interface TableOptions {
+  /** Whether rows and values that look like mistakes are taken as they are written. */
+  readonly literal?: boolean
+  /** If false, the first row is a task too, and the columns are called `column1`, `column2` and so on. */
+  readonly header?: boolean
+}
+
+/** Every row has one cell for each column; cells are trimmed text. */
 export interface ParameterTable {
   readonly columns: readonly string[]
   readonly rows: readonly ParameterTableRow[]
@@ -49,7 +58,6 @@ export function normalizeColumnName(name: string): string {
  * lines above the header.
  * @param name the file's name, for messages
  * @param wanted column names that the caller expects. They distinguish the header from a title
- * @param isLiteral whether rows that look like comments, totals or mistakes are kept
  * @throws AskeeError `cli/usage` with the line at fault
  */
 export function parseTable(
@@ -57,7 +65,7 @@ export function parseTable(
   name: string,
   wanted: readonly string[],
   emit: Emit,
-  isLiteral = false,
+  { literal: isLiteral = false, header: hasHeader = true }: TableOptions = {},
 ): ParameterTable {
   const refuse: Refuse = (problem, line) =>
     usageError(`${escapeTerminalText(name)}${line === undefined ? '' : `, line ${line}`}: ${problem}`)
@@ -75,8 +83,8 @@ export function parseTable(
       ? refuse('a quotation mark is not closed', line)
       : refuse(escapeTerminalText(error.message), Number(error.lines))
   }
-  const start = headerIndex(records.slice(0, SAMPLE_RECORDS), names)
-  const [header, ...body] = records.slice(start)
+  const start = hasHeader ? headerIndex(records.slice(0, SAMPLE_RECORDS), names) : 0
+  const [header, ...body] = hasHeader ? records.slice(start) : [numberColumns(records), ...records]
   if (header === undefined) throw refuse('the table is empty')
   if (!isLiteral) for (const record of records.slice(start)) assertQuotesClosed(record, delimiter, refuse)
   if (start > 0)
@@ -100,6 +108,12 @@ export function parseTable(
   return { ...table, delimiter }
 }
 
+/** Returns a header that is as wide as the first row. */
+function numberColumns(records: readonly TableRecord[]): TableRecord | undefined {
+  const first = records.find(({ raw }) => !COMMENT.test(raw)) ?? records[0]
+  return first && { ...first, cells: first.cells.map((_, i) => `column${i + 1}`) }
+}
+
 /** Gives every row one cell for each column, and leaves out the empty columns. */
 function alignColumns(
   header: TableRecord,
@@ -108,16 +122,18 @@ function alignColumns(
 ): Omit<ParameterTable, 'delimiter'> {
   const width = header.cells.findLastIndex((cell) => cell !== '') + 1
   for (const { line, cells } of rows) {
-    if (cells.length >= width && cells.slice(header.cells.length).every((cell) => cell === '')) continue
-    const problem = `the row has ${formatCount(cells.length, 'cell')}, but the header in line ${header.line} has ${width}`
+    if (cells.slice(header.cells.length).every((cell) => cell === '')) continue
+    const problem = `the row has ${formatCount(cells.length, 'cell')}, but line ${header.line} has ${width}`
     throw refuse(problem, line)
   }
   const used = [...header.cells.keys()].filter((i) => header.cells[i] || rows.some(({ cells }) => cells[i]))
   const columns = used.map((i, position) => header.cells[i] || `column${position + 1}`)
-  const repeated = columns.find((column, i) => columns.indexOf(column) < i)
-  if (repeated !== undefined)
-    throw refuse(`two columns are called ${escapeTerminalText(repeated)}`, header.line)
-  return { columns, rows: rows.map(({ line, cells }) => ({ line, cells: used.map((i) => cells[i] ?? '') })) }
+  const aligned = rows.map(({ line, cells }) => ({
+    line,
+    cells: used.map((i) => cells[i] ?? ''),
+    ...(cells.length < width && { missingFrom: used.findIndex((i) => i >= cells.length) }),
+  }))
+  return { columns, rows: aligned }
 }
 
 function assertOnlyTasks({ columns, rows }: Omit<ParameterTable, 'delimiter'>, refuse: Refuse): void {

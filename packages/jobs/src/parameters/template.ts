@@ -1,6 +1,8 @@
 import { posix } from 'node:path'
 import { escapeTerminalText } from '@askee/core/text'
 import { usageError } from '../errors.ts'
+import { type Emit, warning } from '../events.ts'
+import { isMisspelling } from './spelling.ts'
 import { normalizeColumnName } from './table.ts'
 
 export const DEFAULT_PLACEHOLDER = '{}'
@@ -8,6 +10,8 @@ export const DEFAULT_PLACEHOLDER = '{}'
 const FIELD = /\{(\{[^{}]+\})\}|\{([^{}]*?)(\/\/|\/\.|\/|\.)?\}/g
 /** Matches text in braces that looks like a parameter name, unlike `{"a": 1}`, `{print $1}` or `{2,3}`. */
 const NAME = /^\p{L}[\p{L}\p{N}_-]*$/u
+/** Matches the characters that are typical of JSON, scripts and regular expressions. */
+const CODE = /["$;=,|\\]/g
 
 const withoutExtension = (path: string): string => path.replace(/\.[^/.]*$/, '')
 /** The path modifiers of GNU parallel's replacement strings: `{.}`, `{/}`, `{//}` and `{/.}`. */
@@ -47,26 +51,26 @@ export function findPlaceholderNames(words: readonly string[]): string[] {
  * Parses an argument into text and placeholders.
  * @param placeholder the text that stands for the input. If it is not the default, `{}`, `{#}` and `{.}` are literal text
  * @param parameters the names of the columns and sweeps
- * @throws AskeeError `cli/usage` if the run has parameters and a placeholder names none of them
+ * @param emit receives a warning for other text in braces that may be meant as a parameter
+ * @throws AskeeError `cli/usage` if the run has parameters and a placeholder is misspelled or ambiguous
  */
 export function parseTemplate(
   word: string,
   placeholder: string,
   parameters: readonly string[],
+  emit?: Emit,
 ): ArgumentTemplate {
   const isDefault = placeholder === DEFAULT_PLACEHOLDER
   const fieldOf = (name: string, modifier: TemplateField['modifier']): TemplateField | undefined => {
     if (name === '') return isDefault ? { source: 'input', modifier } : undefined
     // A column may be called `No.` or `#`.
-    const exact = parameters.indexOf(name + modifier)
-    if (exact >= 0) return { source: exact, modifier: '' }
+    if (parameters.includes(name + modifier))
+      return { source: indexOfParameter(name + modifier, parameters), modifier: '' }
     if (name === '#' && isDefault) return { source: 'number', modifier }
     const index = indexOfParameter(name, parameters)
     if (index >= 0) return { source: index, modifier }
-    if (parameters.length === 0 || !NAME.test(name)) return undefined
-    throw usageError(
-      `{${name}} is no parameter; there are ${parameters.map((one) => `{${escapeTerminalText(one)}}`).join(', ')}. To pass it on as text, write {{${name}}}`,
-    )
+    if (parameters.length > 0 && name !== '#') reportUnknownName(name, parameters, emit)
+    return undefined
   }
   const parts: (string | TemplateField)[] = []
   for (const [i, piece] of (isDefault ? [word] : word.split(placeholder)).entries()) {
@@ -84,13 +88,24 @@ export function parseTemplate(
   return parts
 }
 
+function reportUnknownName(name: string, parameters: readonly string[], emit: Emit | undefined): void {
+  const problem = escapeTerminalText(
+    `{${name}} is no parameter; there are ${parameters.map((one) => `{${one}}`).join(', ')}. To pass it on as text, write {{${name}}}`,
+  )
+  if (NAME.test(name) || parameters.some((one) => isMisspelling(name, one))) throw usageError(problem)
+  const isCode = name.match(CODE)?.some((character) => !parameters.join('').includes(character))
+  if (!isCode) emit?.(warning('unused-parameter', problem))
+}
+
 /** Finds a parameter by exact name, normalized name or 1-based position. Returns -1 if there is none. */
 function indexOfParameter(name: string, parameters: readonly string[]): number {
-  if (parameters.includes(name)) return parameters.indexOf(name)
-  const [alike, ...others] = parameters.filter(
-    (one) => normalizeColumnName(one) === normalizeColumnName(name),
-  )
-  if (alike !== undefined && others.length === 0) return parameters.indexOf(alike)
+  const spelling = parameters.includes(name) ? String : normalizeColumnName
+  const found = parameters.flatMap((one, i) => (spelling(one) === spelling(name) ? i : []))
+  if (found.length > 1)
+    throw usageError(
+      `{${escapeTerminalText(name)}} is ambiguous. Rename a column, or write ${found.map((i) => `{${i + 1}}`).join(' or ')}`,
+    )
+  if (found[0] !== undefined) return found[0]
   return /^[1-9]\d*$/.test(name) && Number(name) <= parameters.length ? Number(name) - 1 : -1
 }
 

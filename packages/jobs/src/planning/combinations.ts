@@ -11,7 +11,13 @@ import {
   reportMissingFiles,
 } from '../parameters/files.ts'
 import { checkSweep, MAX_JOBS, type ParameterSweep, reuseSpellings } from '../parameters/sweep.ts'
-import { DECIMAL_COMMA, normalizeColumnName, type ParameterTable, parseTable } from '../parameters/table.ts'
+import {
+  DECIMAL_COMMA,
+  normalizeColumnName,
+  type ParameterTable,
+  parseTable,
+  type TableOptions,
+} from '../parameters/table.ts'
 import {
   findPlaceholderNames,
   findPossibleInputs,
@@ -28,13 +34,11 @@ const TYPOGRAPHIC = /^(?:[−–][\d.,]+|[－．]?[０-９][０-９．]*)$/
 /** Matches the negative numbers of accounting, (2.5) and 2.5-, and estimates such as <0.5. */
 const ANNOTATED = /^(?:\([\d.]+\)|[\d.]+-|(?:[<>≤≥~≈]|about|ca\.) ?[\d.]+)$/
 
-export interface JobOptions extends InputOptions {
+export interface JobOptions extends InputOptions, TableOptions {
   readonly params?: string
   readonly sweep?: readonly ParameterSweep[]
   /** Whether a comma in a number such as 0,5 is a decimal separator. If undefined, ambiguous numbers are refused. */
   readonly decimalComma?: boolean
-  /** Whether rows and values that look like mistakes are taken as they are written. */
-  readonly literal?: boolean
   readonly placeholder: string
 }
 
@@ -87,15 +91,22 @@ export async function generateJobs(
   const table =
     params === undefined
       ? undefined
-      : parseTable(await readFileArgument(params), params, wanted, emit, literal)
+      : parseTable(await readFileArgument(params), params, wanted, emit, options)
   const columns = table?.columns ?? []
   const isColumn = (name: string): boolean =>
     columns.map(normalizeColumnName).includes(normalizeColumnName(name))
-  if (params !== undefined && !wanted.some(isColumn)) checkHeader(params, columns, emit)
-  const clash = sweeps.find(({ name }) => columns.includes(name))
-  if (clash !== undefined) throw usageError(`${clash.name} is both a column of the table and a --sweep`)
+  // A number such as {2020} is a name if it cannot be a position.
+  const isNumberedColumn = (name: string): boolean =>
+    Number(name) > columns.length + sweeps.length && words.some((word) => word.includes(`{${name}}`))
+  if (
+    params !== undefined &&
+    options.header !== false &&
+    !wanted.some(isColumn) &&
+    !columns.some(isNumberedColumn)
+  )
+    checkHeader(params, columns, emit)
   const parameters = [...columns, ...sweeps.map(({ name }) => name)]
-  const templates = words.map((word) => parseTemplate(word, placeholder, parameters))
+  const templates = words.map((word) => parseTemplate(word, placeholder, parameters, emit))
   const fields = listTemplateFields(templates)
   const used = new Set(fields.map(({ source }) => source))
   if (used.has('input') && isParameterUsedAsInput(options, parameters)) used.add(0)
@@ -165,6 +176,7 @@ function choicesOf(
   emit: Emit,
 ): Combination[] {
   const { columns } = table
+  checkShortRows(table, options, used, emit)
   if (columns.every((_, i) => !used.has(i))) {
     const example = `{${escapeTerminalText(columns[0] ?? '')}}`
     emit(
@@ -190,6 +202,24 @@ function choicesOf(
     if (width === 1 && /^[\p{L}\p{N}]/u.test(texts[0] ?? '')) return texts[0] as string
     return texts.map((text, i) => `${labelText({ text: columns[i] ?? '' })}=${text}`).join(',')
   })
+}
+
+/** Refuses a row that ends before a column that the command uses. Other short rows warn, because their cells may have shifted. */
+function checkShortRows(
+  { columns, rows }: ParameterTable,
+  { params }: JobOptions,
+  used: ReadonlySet<unknown>,
+  emit: Emit,
+): void {
+  const lastUsed = columns.findLastIndex((_, i) => used.has(i))
+  const refused = rows.find(({ missingFrom = Infinity }) => missingFrom <= lastUsed)
+  const row = refused ?? rows.find(({ missingFrom }) => missingFrom !== undefined)
+  if (row?.missingFrom === undefined) return
+  const problem = escapeTerminalText(
+    `${params}, line ${row.line}: the row has no cell for column ${columns[row.missingFrom]}`,
+  )
+  if (refused !== undefined) throw usageError(problem)
+  emit(warning('empty-cell', problem))
 }
 
 /**
@@ -246,12 +276,12 @@ function checkHeader(params: string, columns: readonly string[], emit: Emit): vo
   const value = columns.find((cell) => !Number.isNaN(Number(cell)) || isFile(cell))
   if (value !== undefined)
     throw usageError(
-      `${escapeTerminalText(params)} starts with the value ${escapeTerminalText(value)}: add a first line with the names of the columns`,
+      `${escapeTerminalText(params)} starts with the value ${escapeTerminalText(value)}: add a first line with the names of the columns, or use --no-header`,
     )
   emit(
     note(
       'table-header',
-      `${escapeTerminalText(params)}: the columns are ${escapeTerminalText(columns.join(', '))}; that line is no task`,
+      `${escapeTerminalText(params)}: the columns are ${escapeTerminalText(columns.join(', '))}; that line is no task without --no-header`,
     ),
   )
 }

@@ -1,0 +1,76 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import fc from 'fast-check'
+import { afterAll, expect, it } from 'vitest'
+import type { Emit } from '../src/events.ts'
+import { parseSweep } from '../src/parameters/sweep.ts'
+import { fillTemplate, parseTemplate } from '../src/parameters/template.ts'
+import { generateJobs, type JobOptions } from '../src/planning/combinations.ts'
+
+const root = mkdtempSync(join(tmpdir(), 'askee-table-'))
+afterAll(() => rmSync(root, { recursive: true }))
+
+/** Returns each task's argument, and the warnings. */
+async function plan(table: string | Uint8Array, word: string, options: Partial<JobOptions> = {}) {
+  const params = join(root, 't.csv')
+  writeFileSync(params, table)
+  const warnings: string[] = []
+  const emit: Emit = (event) => void (event.type === 'warning' && warnings.push(event.message))
+  const context = { emit, root, usesStdio: false }
+  const { jobs, parameters } = await generateJobs({ params, placeholder: '{}', ...options }, [word], context)
+  const template = parseTemplate(word, '{}', parameters)
+  const tasks = jobs.map(({ cells, number }) =>
+    fillTemplate(template, { input: '', number, parameters: cells.map(({ text }) => text) }),
+  )
+  return { tasks, warnings: warnings.join('\n') }
+}
+
+it('CMP-11 refuses a column name with a typo, whatever characters the name has', () => {
+  const names = fc.string({ unit: fc.constantFrom(...'aé温1$"(%,;=°'), minLength: 3 })
+  const property = fc.property(names, fc.nat(), fc.nat(1), (name, position, removed) => {
+    const typo = [...name].toSpliced(position % name.length, removed, 'z').join('')
+    expect(() => parseTemplate(`{${typo}}`, '{}', [name])).toThrow('is no parameter')
+  })
+  fc.assert(property, { seed: 1 })
+})
+
+it.each([
+  ['{Site Title}', true],
+  ['{price in $}', true],
+  ['{7}', true],
+  ['{"a": 1}', false],
+  ['a{2,3}', false],
+  ['{{Site Title}}', false],
+])('CMP-11 passes %s as text, with a warning: %s', async (text, isWarned) => {
+  const { warnings } = await plan('id,cost ($)\na,1\n', `{id} ${text}`)
+  expect(warnings.includes('is no parameter')).toBe(isWarned)
+})
+
+it.each([
+  ['unit,n,unit\nkg,1,m\nkg,2,m\n', '{n}', ''],
+  ['n,n\n5,1\n6,2\n', '{2}', ''],
+  ['id,2019,2020\na,5,1\nb,6,2\n', '{2020}', ''],
+  ['n,note\n1,#N/A\n2,"1,250.5"\n', '{n}', ''],
+  ['id,n,note\na,1,dry\nb,2\n', '{n}', 'line 3: the row has no cell for column note'],
+])('CMP-11 runs %j with %s despite its other columns', async (table, word, warning) => {
+  expect(await plan(table, word)).toEqual({ tasks: ['1', '2'], warnings: expect.stringContaining(warning) })
+})
+
+it.each([
+  ['a,a\n1,2\n', '{a}', {}, '{a} is ambiguous. Rename a column, or write {1} or {2}'],
+  ['a,b\n1,2\n', '{b}', { sweep: parseSweep('b=1,2') }, '{b} is ambiguous'],
+  ['a,b\n1,2\n\n3\n', '{b}', {}, 'line 4: the row has no cell for column b'],
+  ['a,1\nb,2\n', '{1}', {}, '--no-header'],
+  ['a,1\nb,2,5\n', '{2}', { header: false }, 'line 2: the row has 3 cells'],
+])('CMP-11 refuses %j with %s', async (table, word, options, message) => {
+  await expect(plan(table, word, options)).rejects.toThrow(message)
+})
+
+it.each([
+  'ä,,3\nb,,1\nä,,3',
+  '\ufeff# May\r\n\r\nä;;3\r\n;;\r\nb;;1\r\nä;;3\r\n',
+  Buffer.from('\ufeffä\t\t3\nb\t\t1\nä\t\t3\n', 'utf16le'),
+])('CMP-9 makes a task of every row of a table without a header, variant %#', async (table) => {
+  expect((await plan(table, '{1}-{3}', { header: false })).tasks).toEqual(['ä-3', 'b-1', 'ä-3'])
+})
