@@ -185,7 +185,9 @@ describe('the consent text', () => {
     const text = textOf({ ...SAMPLE_CONSENT_TERMS, permissions: { ...permissions, resources } })
     expect(text).toContain('it may use as many processors as your rules allow, 64 MiB')
     const half = textOf(SAMPLE_CONSENT_TERMS)
-    const released = digestOfConsentText(half.replaceAll('50 %', '100 %'))
+    const released = digestOfConsentText(
+      half.replace(/\n.*reports on reliability.*/, '').replaceAll('50 %', '100 %'),
+    )
     expect(resolveAcceptedTextDigest(text, released)).toBe(digestOfConsentText(text))
     expect(resolveAcceptedTextDigest(text, digestOfConsentText(half))).toBeUndefined()
   })

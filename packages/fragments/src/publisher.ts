@@ -30,8 +30,16 @@ import { FRAGMENT_KIND_NAMES, FRAGMENT_KINDS, type FragmentKind } from './kinds.
 import { FRAGMENT_LOOKUP_PROTOCOL, FRAGMENT_STORAGE_PROTOCOL } from './protocol.ts'
 import { searchForFragment } from './search.ts'
 
+interface PublisherMesh
+  extends Pick<Mesh, 'self' | 'request' | 'closestPeers' | 'closestKnown' | 'isConnected' | 'onPeer'> {
+  /** Quarantined nodes. They are not chosen as holders, and are replaced if they hold a fragment. */
+  readonly excluded?:
+    | { has(node: NodeId): boolean; onAdded(listener: (node: NodeId) => void): () => void }
+    | undefined
+}
+
 export interface FragmentPublisherComponents {
-  readonly mesh: Pick<Mesh, 'self' | 'request' | 'closestPeers' | 'closestKnown' | 'isConnected' | 'onPeer'>
+  readonly mesh: PublisherMesh
   /** The identity that signs the fragments. Their DHT keys derive from its ID, so the owner can find them from any node. */
   readonly owner: Identity
   /** A 32-byte secret from which each field's encryption key is derived. */
@@ -132,6 +140,7 @@ export function createFragmentPublisher(components: FragmentPublisherComponents)
   }
   let isRunning = false
   let unsubscribe = (): void => {}
+  let unsubscribeExcluded: (() => void) | undefined
 
   const publicationOf = (kind: FragmentKind) => publications.find((one) => one.kind === kind)
   const cipherOf = (field: string) => createFileCipher(random, secret, `fragment-${field}`)
@@ -210,7 +219,9 @@ export function createFragmentPublisher(components: FragmentPublisherComponents)
   /** Offers the fragment to the nodes in order until `copies` of them accept. Returns those that did. */
   async function offer(fragment: Uint8Array, nodes: readonly NodeId[], copies: number): Promise<NodeId[]> {
     const now = clock.monotonic()
-    const queue = nodes.filter((node) => (declined.get(node) ?? Number.NEGATIVE_INFINITY) <= now)
+    const queue = nodes.filter(
+      (node) => !mesh.excluded?.has(node) && (declined.get(node) ?? Number.NEGATIVE_INFINITY) <= now,
+    )
     const holders: NodeId[] = []
     while (holders.length < copies && queue.length > 0) {
       const asked = queue.splice(0, copies - holders.length)
@@ -246,11 +257,17 @@ export function createFragmentPublisher(components: FragmentPublisherComponents)
           schedule(publication, DEBOUNCE)
         }
       })
+      unsubscribeExcluded = mesh.excluded?.onAdded((node) => {
+        for (const publication of publications)
+          if (publication.placing !== 'no' || publication.holders.includes(node))
+            schedule(publication, DEBOUNCE)
+      })
       for (const publication of publications) schedule(publication, 0)
     },
     async stop() {
       isRunning = false
       unsubscribe()
+      unsubscribeExcluded?.()
       for (const publication of publications) {
         publication.cancel()
         publication.due = Number.POSITIVE_INFINITY

@@ -1,4 +1,4 @@
-import { type Clock, sha256, type TopicName, type TopicRules } from '@askee/core'
+import { type Clock, type NodeId, sha256, type TopicName, type TopicRules } from '@askee/core'
 import { type GossipsubOpts, gossipsub, StrictSign } from '@libp2p/gossipsub'
 import { MAX_GOSSIP_RPC_BYTES } from './defaults.ts'
 import { PRUNE_BACKOFF_MS, patchGossipForCrowds } from './gossip-crowds.ts'
@@ -13,6 +13,7 @@ const IWANT_TIMEOUT_MS = 30_000
 export function createGossipService(
   topics: ReadonlyMap<TopicName, TopicRules>,
   clock: Clock,
+  isExcluded?: (peer: NodeId) => boolean,
 ): ReturnType<typeof gossipsub> {
   let onArrival: ReturnType<typeof patchGossipForInterop> | undefined
   const create = gossipsub({
@@ -39,7 +40,7 @@ export function createGossipService(
     batchPublish: true,
     maxInboundDataLength: MAX_GOSSIP_RPC_BYTES,
     gossipsubIWantFollowupMs: IWANT_TIMEOUT_MS,
-    ...peerScoreOptions(topics),
+    ...peerScoreOptions(topics, isExcluded),
   })
   return (components) => {
     const pubsub = create(components)

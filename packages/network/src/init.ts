@@ -108,14 +108,25 @@ export interface Libp2pMeshInit {
   readonly isKnown?: (peer: NodeId) => boolean
   /** Whether a known peer has long done no work. On a full node, such a peer gives way to other known peers. */
   readonly isDormant?: (peer: NodeId) => boolean
+  /** Peers that lose their places in the gossip mesh. They stay connected, and can still send and receive messages. */
+  readonly excluded?: ExcludedPeers
   /** The node dials more peers while it is connected to fewer than this many. Default: 8. */
   readonly minimumPeers?: number
   /** Interval at which lost peers are redialled. Idle timeouts and probation are multiples of it. Default: 5 s. */
   readonly keepingPeriod?: Milliseconds
 }
 
+/** The peers that this node has quarantined or isolated. */
+export interface ExcludedPeers {
+  has(peer: NodeId): boolean
+  /** The returned function unsubscribes. */
+  onAdded(listener: (peer: NodeId) => void): () => void
+}
+
 /** A `Mesh` with diagnostics for the agent's status page and for tests. */
 export interface Libp2pMesh extends Mesh {
+  /** The peers on which protocols should not rely, for example to store data. */
+  readonly excluded?: ExcludedPeers | undefined
   /** Returns a peer's gossipsub score. Below −80, the peer's messages are ignored. */
   scoreOf(peer: NodeId): number
   /** Whether the peer is blocked for misbehavior. */

@@ -165,7 +165,7 @@ export async function buildLibp2pOptions(
           }
         },
       }),
-      pubsub: createGossipService(components.topics, components.clock),
+      pubsub: createGossipService(components.topics, components.clock, init.excluded?.has),
       dht: withoutDhtPings(
         kadDHT({
           protocol: DHT_PROTOCOL,

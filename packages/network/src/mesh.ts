@@ -80,6 +80,7 @@ export function createLibp2pMesh(components: Libp2pMeshComponents, init: Libp2pM
     isSettling: () => running?.settling.isRunning ?? true,
     reroute: () => running?.reroute(),
     exchanged: () => running?.requests.exchanged ?? { messages: 0, bytes: 0 },
+    excluded: init.excluded,
     scoreOf: (peer) => gossip.score(peer),
     isBlocked: (peer) => offences.isBlocked(peer),
   }

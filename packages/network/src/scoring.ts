@@ -1,4 +1,4 @@
-import type { TopicName, TopicRules } from '@askee/core'
+import type { NodeId, TopicName, TopicRules } from '@askee/core'
 import type { GossipsubOpts } from '@libp2p/gossipsub'
 import { MAX_DEFAULT_CONNECTIONS } from './defaults.ts'
 
@@ -13,6 +13,8 @@ import { MAX_DEFAULT_CONNECTIONS } from './defaults.ts'
  * - **Time in the mesh (P1).** One hour earns the other half.
  * - **Missing deliveries (P3).** Weight 0. Declared rates are peak rates, so this penalty would prune honest peers on
  * every quiet night. If a peer withholds a message, other peers still advertise the message by IHAVE gossip.
+ * - **Quarantine (P5).** An excluded peer's score is negative whatever it has earned, which prunes it from the mesh. The score
+ * stays above `PUBLISH_SCORE`, so that the peer can still revoke a consent, and learn of a campaign in which to pass audits.
  * - **IP colocation (P6).** If more than 50 peers share an address, new ones do not enter the mesh. The weight is so small that
  * even a whole campus behind one address stays above `GOSSIP_SCORE`, and thus still sends and receives all messages.
  */
@@ -21,6 +23,7 @@ const GOSSIP_SCORE = -10
 export const PUBLISH_SCORE = -50
 /** Maximum positive score of a peer, across all topics. */
 const MAX_SCORE = 10
+const EXCLUDED_SCORE = -2 * MAX_SCORE
 const INVALID_WEIGHT = -4
 /** How long a message affects the score of the peer that delivered it. */
 const DECAY_SECONDS = 600
@@ -75,6 +78,7 @@ export function topicScoreParams(rules: TopicRules, topics: number): TopicScoreP
 
 export function peerScoreOptions(
   topics: ReadonlyMap<TopicName, TopicRules>,
+  isExcluded: (peer: NodeId) => boolean = () => false,
 ): Required<Pick<GossipsubOpts, 'scoreParams' | 'scoreThresholds'>> {
   return {
     scoreParams: {
@@ -82,7 +86,8 @@ export function peerScoreOptions(
         [...topics].map(([topic, rules]) => [topic, topicScoreParams(rules, topics.size)]),
       ),
       topicScoreCap: MAX_SCORE,
-      appSpecificWeight: 0,
+      appSpecificWeight: 1,
+      appSpecificScore: (peer) => (isExcluded(peer as NodeId) ? EXCLUDED_SCORE : 0),
       IPColocationFactorWeight: GOSSIP_SCORE / MAX_DEFAULT_CONNECTIONS ** 2,
       IPColocationFactorThreshold: PEERS_BEHIND_ONE_ADDRESS,
       IPColocationFactorWhitelist: new Set(['127.0.0.1', '::1']),

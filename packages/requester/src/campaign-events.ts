@@ -24,6 +24,8 @@ export function toCampaignEvent(
     case 'judged':
       // A dissenting node is reported by the more detailed `accused` event.
       return effect.verdict === 'agreed' ? { type: 'agreed', campaign, node: effect.node } : undefined
+    case 'probe-passed':
+      return { type: 'agreed', campaign, node: effect.node, isProbe: true }
     case 'accused':
       return { type: 'accused', campaign, accusation: accusation(effect.accusation) }
     case 'lease-lost': {

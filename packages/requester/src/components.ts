@@ -1,4 +1,4 @@
-import type { RevocationNotifier, TokenVerifier } from '@askee/consent'
+import type { RevocationNotifier, TaskKind, TokenVerifier } from '@askee/consent'
 import type { BlockStore, Clock, Logger, Mesh, NodeId, Random, Timers, Timestamp } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import type { Prover } from '@askee/proofs'
@@ -37,6 +37,17 @@ export interface RequesterComponents {
   readonly mayWork?: (node: NodeId) => boolean
   /** Nodes that get no new work even in campaigns for which they are already registered. */
   readonly stopped?: ReadonlySet<NodeId>
+  /** The effects of other requesters' zone notices. They apply only to campaigns with a referee. */
+  readonly notices?: {
+    /** The nodes in `stopped` that get probes, so that they can be readmitted. */
+    readonly onProbation: ReadonlySet<NodeId>
+    /** Nodes that have passed their probes. While the notice lasts, a result also needs another node's vote. */
+    readonly readmitted: ReadonlySet<NodeId>
+    /** Nodes whose results are audited more often. */
+    readonly watched: ReadonlySet<NodeId>
+  }
+  /** Whether a trusted node's reputation suffices to compute tasks of this kind alone. Default: always. */
+  readonly mayWorkAlone?: (node: NodeId, kind: TaskKind) => boolean
   /** Called with the consent of each accepted offer. `conduct` is `told` if the volunteer allows reports on its reliability. */
   readonly onConsent?: (
     node: NodeId,

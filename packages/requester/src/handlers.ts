@@ -120,7 +120,8 @@ async function handleOffer(ctx: HandlerContext, from: NodeId, offer: Offer): Pro
     )
   if (campaign.state.nodes[from]?.accused)
     throw new AskeeError('compute/excluded', 'the node was proven wrong in this campaign')
-  if (ctx.mayWork && !ctx.mayWork(from))
+  const isAuditable = campaign.state.config.referee !== undefined && ctx.notices?.onProbation.has(from)
+  if (ctx.mayWork && !ctx.mayWork(from) && !isAuditable)
     throw new AskeeError('compute/quarantined', 'the node is in quarantine and gets no new work')
   const checkCapacity = (): NodeId | null =>
     Object.hasOwn(campaign.state.nodes, from) ? null : nodeToEvict(campaign, ctx.init.maxNodes)

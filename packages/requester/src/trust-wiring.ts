@@ -1,7 +1,12 @@
 import type { Clock, Milliseconds, NodeId, Timestamp } from '@askee/core'
 import { readDocumentSigner } from '@askee/keys'
 import { createRouter, type Router } from '@askee/routing'
-import { anomalyScore, type CampaignTrustStore, reputationAboveNewcomerLevel } from '@askee/trust'
+import {
+  anomalyScore,
+  type CampaignTrustStore,
+  REPUTATION_FLOORS,
+  reputationAboveNewcomerLevel,
+} from '@askee/trust'
 import type { CampaignEvent } from './api.ts'
 import type { RequesterComponents } from './components.ts'
 import { observationForLostLease } from './coordinator/blame.ts'
@@ -11,7 +16,10 @@ const FAILURE_WINDOW: Milliseconds = 1000
 
 /** The parts of a requester that depend on its trust in volunteers. The agent and the simulator both use them. */
 export type TrustComponents = Required<
-  Pick<RequesterComponents, 'trusted' | 'familiar' | 'stopped' | 'mayWork' | 'reputation'>
+  Pick<
+    RequesterComponents,
+    'trusted' | 'familiar' | 'stopped' | 'mayWork' | 'reputation' | 'notices' | 'mayWorkAlone'
+  >
 >
 
 export function createTrustComponents(trust: CampaignTrustStore): TrustComponents {
@@ -19,6 +27,8 @@ export function createTrustComponents(trust: CampaignTrustStore): TrustComponent
     trusted: trust.trusted,
     familiar: trust.familiar,
     stopped: trust.stopped,
+    notices: { onProbation: trust.onProbation, readmitted: trust.readmitted, watched: trust.watched },
+    mayWorkAlone: (node, kind) => trust.cachedReputation(node) >= REPUTATION_FLOORS[kind],
     mayWork: (node) => trust.mayWork(node),
     reputation: { of: (node) => reputationAboveNewcomerLevel(trust.reputation(node)) },
   }
@@ -40,7 +50,7 @@ export function createTrustBasedRouter(trust: CampaignTrustStore): Router {
  * @param signer returns the node that signed a piece of evidence
  */
 export function createTrustObserver(
-  trust: Pick<CampaignTrustStore, 'observe' | 'accuse'>,
+  trust: Pick<CampaignTrustStore, 'observe' | 'accuse'> & Partial<Pick<CampaignTrustStore, 'passAudit'>>,
   clock: Pick<Clock, 'monotonic'>,
   signer: (document: Uint8Array) => NodeId = readDocumentSigner,
 ): (event: CampaignEvent) => void {
@@ -54,6 +64,7 @@ export function createTrustObserver(
   }
   return (event) => {
     if (event.type === 'committed') trust.observe(event.node, 'finished')
+    else if (event.type === 'agreed' && event.isProbe) trust.passAudit?.(event.node)
     else if (event.type === 'agreed') trust.observe(event.node, 'right')
     else if (event.type === 'accused') {
       const { node, offence, task, evidence, proof, refereed: isRefereed = false } = event.accusation

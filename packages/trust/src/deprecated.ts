@@ -3,6 +3,7 @@ export {
   /** @deprecated */ type ObserverReportMatrix as Reports,
   /** @deprecated */ observersPerNode as partnersOf,
 } from './anomaly-detection.ts'
+export type { /** @deprecated */ TrustStore as TrustBook } from './api.ts'
 export {
   /** @deprecated */ lowerMedianInPlace as medianOf,
   /** @deprecated */ MEDIAN_GROUP_SIZE as COMMITTEE,
@@ -52,7 +53,6 @@ export {
 export {
   /** @deprecated */ createTrustStore as createTrustBook,
   /** @deprecated */ NEWCOMER_RESULT_THRESHOLD as FAMILIAR,
-  /** @deprecated */ type TrustStore as TrustBook,
   /** @deprecated */ type TrustStoreComponents as TrustBookComponents,
 } from './trust-store.ts'
 export {

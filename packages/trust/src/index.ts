@@ -4,6 +4,7 @@
  */
 
 export { computeAnomalyScores, type ObserverReportMatrix, observersPerNode } from './anomaly-detection.ts'
+export type { CampaignTrustStore, TrustStore } from './api.ts'
 export { lowerMedianInPlace, MEDIAN_GROUP_SIZE, robustMedian } from './committees.ts'
 export * from './deprecated.ts'
 export {
@@ -20,6 +21,8 @@ export {
 } from './evidence.ts'
 export { applyMisbehavior, type NodeMisbehavior } from './fault.ts'
 export type { KnownNode, ZoneChange, ZoneChangeCause } from './node-table.ts'
+export { createNoticeExchange, createNoticeTopicRules, type NoticeExchange } from './notices/exchange.ts'
+export { REQUIRED_AUDITS } from './probation.ts'
 export {
   createProofExchange,
   createProofTopicRules,

@@ -23,6 +23,11 @@ export type ZoneChangeCause =
   | 'unlike-itself'
   | 'accepted'
   | 'pardoned'
+  | 'notice'
+  | 'notice-ended'
+  | 'audits-passed'
+  | 'behavior'
+  | 'telemetry'
 
 export interface ZoneChange {
   readonly at: Timestamp
@@ -49,7 +54,7 @@ export interface NodeTable {
     changes: readonly (ZoneChange & { readonly node: NodeId })[],
     now: Timestamp,
   ): void
-  /** Deletes nodes that were not seen since `before`. Also deletes nodes known only from a proof, once that proof has expired. */
+  /** Deletes nodes that were not seen since `before`. Also deletes nodes known only from a proof or notice, once that has expired. */
   prune(before: Timestamp, now: Timestamp): void
 }
 
@@ -72,7 +77,8 @@ export function openNodeTable(database: Database): NodeTable {
   const insertChange = database.prepare(
     'INSERT INTO changes (node, at, zone, cause, task, against) VALUES (?, ?, ?, ?, ?, ?)',
   )
-  const isExpired = `seen < ? OR (counts = '{}' AND standing ->> 'until' <= ?)`
+  const lastRestriction = `max(ifnull(standing ->> 'until', 0), ifnull(standing ->> '$.probation.until', 0))`
+  const isExpired = `seen < ? OR (counts = '{}' AND ${lastRestriction} <= ?)`
   const deleteChanges = database.prepare(
     `DELETE FROM changes WHERE node IN (SELECT node FROM nodes WHERE ${isExpired})`,
   )

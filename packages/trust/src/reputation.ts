@@ -47,3 +47,10 @@ export function wilsonLowerBound(agreed: number, decided: number): number {
   const margin = Z * Math.sqrt((share * (1 - share) + z2 / 4) / decided)
   return Math.max(0, (share + z2 / 2 - margin) / (1 + z2))
 }
+
+/** The reputation that a node needs before it computes a task of each kind without a second replica. */
+export const REPUTATION_FLOORS = {
+  'data-processing': 0.5,
+  'ml-training': 0.7,
+  'scientific-compute': 0.9,
+} as const

@@ -73,4 +73,14 @@ export const TRUST_MIGRATIONS: readonly Migration[] = [
       ) STRICT, WITHOUT ROWID;
     `,
   },
+  {
+    version: 5,
+    sql: `
+      -- signed zone notices of this node and of the requesters that it follows
+      CREATE TABLE notices (id TEXT PRIMARY KEY, bytes BLOB NOT NULL) STRICT;
+      CREATE TABLE followed (id TEXT PRIMARY KEY) STRICT, WITHOUT ROWID;
+      -- campaigns whose proofs of wrong results may be published
+      CREATE TABLE public_campaigns (id TEXT PRIMARY KEY) STRICT, WITHOUT ROWID;
+    `,
+  },
 ]

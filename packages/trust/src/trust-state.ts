@@ -1,4 +1,4 @@
-import type { Milliseconds, Timestamp } from '@askee/core'
+import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
 import {
   createEmptyEvidence,
   decayEvidence,
@@ -17,6 +17,20 @@ export interface TrustState {
   readonly since: Timestamp
   /** When the node's exclusion from work ends. Null if it is not excluded. */
   readonly until: Timestamp | null
+  /** Until then, the node's behavior keeps it out of the `trusted` zone. */
+  readonly demotedUntil?: Timestamp | undefined
+  readonly probation?: Probation | undefined
+}
+
+/** The effect of followed requesters' notices on one node (see `probation.ts`). */
+export interface Probation {
+  /** The issuer of the notice that expires last. */
+  readonly issuer: NodeId
+  /** When the newest notice was signed. */
+  readonly at: Timestamp
+  readonly until: Timestamp
+  /** How many audits the node has passed since that notice. */
+  readonly passed: number
 }
 
 export function initialTrustState(now: Timestamp): TrustState {
@@ -85,8 +99,8 @@ export function isolateAfterProof(before: TrustState, now: Timestamp, at = now):
   return { evidence, zone, since, until: Math.max(until ?? end, end) }
 }
 
-/** How long a suspected impostor stays quarantined after the last alarm. */
-const SUSPICION_PERIOD: Milliseconds = 3_600_000
+/** How long an impostor alarm or a high behavior score restricts a node. */
+export const SUSPICION_PERIOD: Milliseconds = 3_600_000
 
 /**
  * Quarantines a node whose keys an impostor seems to use. The node's evidence is kept, so a trusted node is trusted again after
@@ -99,16 +113,20 @@ export function quarantineSuspectedImpostor(before: TrustState, now: Timestamp):
 }
 
 /** Lifts an impostor quarantine. The node's results alone decide its zone again. */
-export function liftImpostorQuarantine({ evidence }: TrustState, now: Timestamp): TrustState {
-  return updateZone({ ...initialTrustState(now), evidence: decayEvidence(evidence, now) }, now)
+export function liftImpostorQuarantine({ evidence, probation }: TrustState, now: Timestamp): TrustState {
+  return updateZone({ ...initialTrustState(now), probation, evidence: decayEvidence(evidence, now) }, now)
 }
 
 /**
  * Discards a node's counts of right and wrong results, and moves the node to the `monitored` zone. This is used when a node was
  * outvoted, but the nodes that outvoted it cannot be believed either.
  */
-export function resetAccuracy({ evidence }: TrustState, now: Timestamp): TrustState {
-  return { ...initialTrustState(now), evidence: { ...decayEvidence(evidence, now), accuracy: EMPTY_TALLY } }
+export function resetAccuracy({ evidence, probation }: TrustState, now: Timestamp): TrustState {
+  return {
+    ...initialTrustState(now),
+    probation,
+    evidence: { ...decayEvidence(evidence, now), accuracy: EMPTY_TALLY },
+  }
 }
 
 function updateZone(state: TrustState, now: Timestamp): TrustState {

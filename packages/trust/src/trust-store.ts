@@ -2,17 +2,19 @@ import {
   AskeeError,
   type Clock,
   errorText,
+  getOrInsert,
+  ListenerSet,
   type Logger,
   type Milliseconds,
   type NodeId,
-  type Startable,
   silentLogger,
   type Timers,
 } from '@askee/core'
 import { DAY, MINUTE } from '@askee/core/units'
 import { createDeferredSync, type Database } from '@askee/store'
-import { createEmptyEvidence, decayEvidence, type Evidence, type Observation } from './evidence.ts'
-import { applyMisbehavior, isProvenMisbehavior, type NodeMisbehavior } from './fault.ts'
+import type { CampaignTrustStore, TrustStore } from './api.ts'
+import { createEmptyEvidence, decayEvidence, type Observation } from './evidence.ts'
+import { applyMisbehavior, isProvenMisbehavior } from './fault.ts'
 import {
   createMemoryNodeTable,
   type KnownNode,
@@ -21,10 +23,12 @@ import {
   type ZoneChange,
   type ZoneChangeCause,
 } from './node-table.ts'
-import type { Proof } from './proofs/proof.ts'
+import { openNoticeTable } from './notices/notice-table.ts'
+import { applyRestrictions, awaitsAudits, mergeProbation } from './probation.ts'
+import type { Proof, ProvenOffender } from './proofs/proof.ts'
 import { openProofTable, type ProofTable } from './proofs/proof-table.ts'
 import { combineEvidence } from './reports/aggregate.ts'
-import { openReportStore, type ReportSnapshot, type ReportStore } from './reports/report-store.ts'
+import { openReportStore, type ReportSnapshot } from './reports/report-store.ts'
 import { reputationOf } from './reputation.ts'
 import {
   applyObservation,
@@ -34,65 +38,12 @@ import {
   mayWork,
   quarantineSuspectedImpostor,
   resetAccuracy,
+  SUSPICION_PERIOD,
   type TrustState,
   trustStateAt,
 } from './trust-state.ts'
-import { openVolunteerTable, type VolunteerTable } from './volunteer-table.ts'
-import { isolatedUntil } from './zones.ts'
-
-/** This node's persistent record of how other nodes behaved. */
-export interface TrustStore extends Startable {
-  observe(node: NodeId, observation: Exclude<Observation, 'wrong'>): void
-  /** Records a node's misbehavior. The record is on disk before this returns, unless the disk fails. */
-  accuse(node: NodeId, fault: NodeMisbehavior): void
-  /** Quarantines a known node because an impostor seems to be using its keys. */
-  suspect(node: NodeId): void
-  /** Dismisses an impostor alarm. The node gets work again unless it also gave wrong results. */
-  acquit(node: NodeId): void
-  /** Whether a proof is new, still valid, and worth storing. */
-  wants(proof: Proof): boolean
-  /** Isolates the node that a proof convicts. Returns false if `wants` rejects the proof. */
-  isolate(proof: Proof): boolean
-  /** Nodes with an unexpired proof against them, newest first. */
-  convicted(): readonly NodeId[]
-  /** The encoded proofs against these nodes, which must come from `convicted`. */
-  proofsOf(nodes: readonly NodeId[]): readonly Uint8Array[]
-  /** Reports from other nodes, and which nodes this one may report on. */
-  readonly reports: ReportStore
-  /** The nodes that offered to work for this one. */
-  readonly volunteers: VolunteerTable
-  /**
-   * A node's reputation from 0 to 1, based on this node's observations and on the reports of other nodes.
-   * @param reported what other nodes reported about `node`; by default taken from the stored reports
-   */
-  reputation(node: NodeId, reported?: Evidence): number
-  mayWork(node: NodeId): boolean
-  /** Nodes excluded from work. A node whose exclusion has expired stays in the set until `mayWork` is called for that node. */
-  readonly stopped: ReadonlySet<NodeId>
-  /** Registers a listener for nodes that are added to `stopped`. */
-  onStopped(listener: (node: NodeId) => void): void
-  /** The node's current trust state. An unknown node has the initial state. */
-  standing(node: NodeId): TrustState
-  /** Nodes in the `trusted` zone. Once a day, nodes whose good results have become too old are removed from the set. */
-  readonly trusted: ReadonlySet<NodeId>
-  /** Nodes with at least `NEWCOMER_RESULT_THRESHOLD` judged results. An attacker cannot create such nodes without doing real work. */
-  readonly familiar: ReadonlySet<NodeId>
-  /** All known nodes, most recently seen first. */
-  list(): readonly KnownNode[]
-  /**
-   * Finds the only node whose id contains `id`.
-   * @throws AskeeError `trust/unknown-node`, `trust/ambiguous-node`
-   */
-  find(id: string): KnownNode
-  /** The node's zone changes, oldest first. */
-  history(node: NodeId): readonly ZoneChange[]
-}
-
-/** The part of a trust store that campaigns read and update. */
-export type CampaignTrustStore = Pick<
-  TrustStore,
-  'observe' | 'accuse' | 'reputation' | 'mayWork' | 'standing' | 'stopped' | 'trusted' | 'familiar'
->
+import { openVolunteerTable } from './volunteer-table.ts'
+import { isolatedUntil, nextZone } from './zones.ts'
 
 export interface TrustStoreComponents {
   /** Opened with TRUST_MIGRATIONS. */
@@ -120,9 +71,9 @@ export function createTrustStore({ database, ...components }: TrustStoreComponen
     writeLate: createDeferredSync(database).late,
     nodes: openNodeTable(database),
     proofs: openProofTable(database),
-    openReports: (trusted) => openReportStore(database, components.clock, trusted),
+    openReports: (trusted, followed) => openReportStore(database, components.clock, trusted, followed),
   })
-  return { ...store, volunteers: openVolunteerTable(database) }
+  return { ...store, volunteers: openVolunteerTable(database), notices: openNoticeTable(database) }
 }
 
 /** Creates an in-memory trust store for simulations. It applies the same rules, without reports or proofs. */
@@ -148,14 +99,19 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
   readonly writeLate: (write: () => void) => void
   readonly nodes: NodeTable
   readonly proofs: ProofTable
-  readonly openReports: (trusted: ReadonlySet<NodeId>) => Reports
-}): Omit<TrustStore, 'reports' | 'volunteers'> & { readonly reports: Reports } {
+  readonly openReports: (trusted: ReadonlySet<NodeId>, followed: ReadonlySet<NodeId>) => Reports
+}): Omit<TrustStore, 'reports' | 'volunteers' | 'notices'> & { readonly reports: Reports } {
   const { clock, timers, logger, writeLate, nodes, proofs, openReports } = components
   const trusted = new Set<NodeId>()
   const familiar = new Set<NodeId>()
   const stopped = new Set<NodeId>()
-  const reports = openReports(trusted)
-  const stopListeners: ((node: NodeId) => void)[] = []
+  const onProbation = new Set<NodeId>()
+  const readmitted = new Set<NodeId>()
+  const followed = new Set<NodeId>()
+  const reputations = new Map<NodeId, number>()
+  const reports = openReports(trusted, followed)
+  const stopListeners = new ListenerSet<[NodeId]>()
+  const exposeListeners = new ListenerSet<[NodeId]>()
   /** Records that are not yet written to disk. */
   const dirty = new Map<NodeId, KnownNode>()
   let changes: (ZoneChange & { readonly node: NodeId })[] = []
@@ -170,16 +126,21 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
   function stateOf(node: NodeId): TrustState {
     const now = clock.now()
     const known = read(node)
-    return known === undefined ? initialTrustState(now) : trustStateAt(known.standing, now)
+    return known === undefined ? initialTrustState(now) : effectiveState(known)
+  }
+
+  function effectiveState({ standing }: KnownNode): TrustState {
+    const now = clock.now()
+    return applyRestrictions(trustStateAt(standing, now), now)
   }
 
   /** Returns the node's current record, and logs any zone change caused by the passage of time. */
-  function current(node: NodeId): KnownNode {
+  function current(node: NodeId, isWorking = true): KnownNode {
     const now = clock.now()
     const known = read(node)
     if (known === undefined) {
       const standing = initialTrustState(now)
-      recordChange(node, standing, 'first-seen')
+      if (isWorking) recordChange(node, standing, 'first-seen')
       return { node, standing, counts: {}, word: null }
     }
     const standing = trustStateAt(known.standing, now)
@@ -190,8 +151,7 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
 
   function list(): readonly KnownNode[] {
     flush()
-    const now = clock.now()
-    return nodes.all().map((known) => ({ ...known, standing: trustStateAt(known.standing, now) }))
+    return nodes.all().map((known) => ({ ...known, standing: effectiveState(known) }))
   }
 
   function wants({ node, at }: Proof): boolean {
@@ -217,8 +177,42 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
     flush()
   }
 
-  function recordChange(node: NodeId, { zone, since }: TrustState, cause: ZoneChangeCause): void {
-    changes.push({ node, at: since, zone, cause, task: null, against: null })
+  function recordChange(
+    node: NodeId,
+    standing: TrustState,
+    cause: ZoneChangeCause,
+    at = standing.since,
+  ): void {
+    changes.push({ node, at, zone: applyRestrictions(standing, at).zone, cause, task: null, against: null })
+  }
+
+  /** Changes a node's state without an observation, and logs the cause if its zone changes. */
+  function amend(node: NodeId, cause: ZoneChangeCause, change: (own: TrustState) => TrustState): void {
+    const before = current(node, false)
+    const standing = change(before.standing)
+    const after = { ...before, standing, word: standing.zone === 'quarantined' ? before.word : null }
+    if (effectiveState(after).zone !== effectiveState(before).zone)
+      recordChange(node, standing, cause, clock.now())
+    put(after)
+  }
+
+  function quarantineBriefly(node: NodeId, cause: ZoneChangeCause): void {
+    const now = clock.now()
+    // Every message of an impostor repeats the alarm, so write at most once a minute.
+    if ((read(node)?.standing.until ?? 0) > now + SUSPICION_PERIOD - MINUTE) return
+    amend(node, cause, (own) => quarantineSuspectedImpostor(own, now))
+  }
+
+  function isolateOffender({ node, at }: ProvenOffender, cause: ZoneChangeCause): void {
+    amend(node, cause, (own) => isolateAfterProof(own, clock.now(), at))
+    flush()
+    pardonQuarantinedBy(node)
+  }
+
+  function reputation(node: NodeId, reported = reports.heard().of(node)): number {
+    const own = decayEvidence(stateOf(node).evidence, clock.now())
+    // Reports are cheap to make, so they may raise a reputation but never lower it.
+    return Math.max(reputationOf(own), reputationOf(combineEvidence(own, reported)))
   }
 
   function recordObservation(
@@ -236,15 +230,25 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
     cancelWrite ??= timers.after(WRITE_PERIOD, () => tryWrite(() => writeLate(flush)))
   }
 
-  function updateIndexes({ node, standing, counts }: KnownNode): void {
+  function updateIndexes({ node, standing: own, counts }: KnownNode): void {
+    const standing = applyRestrictions(own, clock.now())
+    reputations.delete(node)
+    if (awaitsAudits(own, clock.now())) onProbation.add(node)
+    else onProbation.delete(node)
+    if (mayWork(standing) && clock.now() < (own.probation?.until ?? 0)) readmitted.add(node)
+    else readmitted.delete(node)
     if (standing.zone === 'trusted') trusted.add(node)
     else trusted.delete(node)
     if (mayWork(standing)) stopped.delete(node)
     else if (!stopped.has(node)) {
       stopped.add(node)
-      for (const listener of stopListeners) listener(node)
+      stopListeners.emit(node)
     }
     if ((counts.right ?? 0) + (counts.wrong ?? 0) >= NEWCOMER_RESULT_THRESHOLD) familiar.add(node)
+  }
+
+  function reindex(known: KnownNode): void {
+    updateIndexes({ ...known, standing: trustStateAt(known.standing, clock.now()) })
   }
 
   function flush(): void {
@@ -277,13 +281,20 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
     standing: stateOf,
     convicted: () => proofs.nodes(clock.now()),
     proofsOf: proofs.read,
-    onStopped: (listener) => void stopListeners.push(listener),
+    onStopped: stopListeners.add,
+    onExposed: exposeListeners.add,
+    onProbation,
+    readmitted,
+    watched: new Set(),
+    reputation,
+    cachedReputation: (node) => getOrInsert(reputations, node, () => reputation(node)),
 
     async start() {
       const refresh = (): void => {
         tryWrite(() => nodes.prune(clock.now() - NODE_RETENTION, clock.now()))
-        for (const index of [trusted, familiar, stopped]) index.clear()
-        for (const known of list()) updateIndexes(known)
+        for (const index of [trusted, familiar, stopped, onProbation, readmitted, reputations]) index.clear()
+        flush()
+        for (const known of [...nodes.all(), ...dirty.values()]) reindex(known)
       }
       refresh()
       cancelRefresh = timers.every(DAY, refresh)
@@ -314,55 +325,66 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
       recordObservation({ ...before, word }, after, 'wrong')
       flush()
       if (!mayWork(after)) pardonQuarantinedBy(node)
+      if (fault.isRefereed || isProvenMisbehavior(fault)) exposeListeners.emit(node)
     },
 
     isolate(proof) {
       if (!wants(proof)) return false
-      const { node, at } = proof
-      const now = clock.now()
-      const known = read(node)
-      const before = known?.standing ?? initialTrustState(now)
-      const standing = isolateAfterProof(before, now, at)
-      if (trustStateAt(before, now).zone !== 'isolated') recordChange(node, standing, 'broken-commitment')
-      dirty.set(node, { node, counts: known?.counts ?? {}, standing, word: null })
-      updateIndexes({ node, counts: {}, standing, word: null })
-      tryWrite(() => proofs.put(proof, isolatedUntil(at), now))
-      flush()
-      pardonQuarantinedBy(node)
+      isolateOffender(proof, 'broken-commitment')
+      tryWrite(() => proofs.put(proof, isolatedUntil(proof.at), clock.now()))
       return true
     },
 
+    convict(offender) {
+      if (isolatedUntil(offender.at) > clock.now()) isolateOffender(offender, 'wrong-result')
+    },
+
     suspect(node) {
-      if (read(node) === undefined) return
-      const now = clock.now()
-      const before = current(node)
-      const standing = quarantineSuspectedImpostor(before.standing, now)
-      const isNew = standing.zone !== before.standing.zone
-      // Every message of an impostor repeats the alarm, so write at most once a minute.
-      if (!isNew && (standing.until ?? 0) - (before.standing.until ?? 0) < MINUTE) return
-      if (isNew) recordChange(node, standing, 'unlike-itself')
-      put({ ...before, standing })
+      if (read(node) !== undefined) quarantineBriefly(node, 'unlike-itself')
+    },
+
+    reportBehavior(node, score, cause) {
+      const zone = nextZone('trusted', score)
+      const demotedUntil = clock.now() + SUSPICION_PERIOD
+      if (zone === 'quarantined') quarantineBriefly(node, cause)
+      else if (zone === 'monitored' && (read(node)?.standing.demotedUntil ?? 0) < demotedUntil - MINUTE)
+        amend(node, cause, (own) => ({ ...own, demotedUntil }))
     },
 
     acquit(node) {
-      if (stateOf(node).zone !== 'quarantined') return
-      const known = current(node)
-      const standing = liftImpostorQuarantine(known.standing, clock.now())
-      if (!mayWork(standing)) return
-      recordChange(node, standing, 'accepted')
-      put({ ...known, standing, word: null })
+      if (read(node) === undefined) return
+      amend(node, 'accepted', (own) => {
+        const lifted = own.zone === 'quarantined' ? liftImpostorQuarantine(own, clock.now()) : own
+        return { ...(mayWork(lifted) ? lifted : own), demotedUntil: undefined }
+      })
     },
 
-    reputation(node, reported = reports.heard().of(node)) {
-      const own = decayEvidence(stateOf(node).evidence, clock.now())
-      // Reports are cheap to make, so they may raise a reputation but never lower it.
-      return Math.max(reputationOf(own), reputationOf(combineEvidence(own, reported)))
+    setFollowed(requesters) {
+      followed.clear()
+      for (const requester of requesters) followed.add(requester)
+      for (const { node, standing } of [...nodes.all(), ...dirty.values()]) {
+        if (standing.probation !== undefined && !followed.has(standing.probation.issuer))
+          amend(node, 'notice-ended', (own) => ({ ...own, probation: undefined }))
+      }
+    },
+
+    putOnProbation(node, notice) {
+      const before = read(node)?.standing.probation
+      const probation = mergeProbation(before, notice)
+      if (probation !== before && clock.now() < notice.until)
+        amend(node, 'notice', (own) => ({ ...own, probation }))
+    },
+
+    passAudit(node) {
+      const before = onProbation.has(node) ? read(node)?.standing.probation : undefined
+      if (before === undefined) return
+      amend(node, 'audits-passed', (own) => ({ ...own, probation: { ...before, passed: before.passed + 1 } }))
     },
 
     mayWork(node) {
-      const may = mayWork(stateOf(node))
-      if (may) stopped.delete(node)
-      return may
+      const known = read(node)
+      if (known !== undefined && stopped.has(node)) reindex(known)
+      return known === undefined || mayWork(effectiveState(known))
     },
 
     find(id) {
@@ -380,10 +402,11 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
       flush()
       const known = nodes.read(node)
       if (known === undefined) return []
-      const { zone, since } = trustStateAt(known.standing, clock.now())
+      const { zone, since, probation, demotedUntil = 0 } = effectiveState(known)
       const written = nodes.changes(node)
-      if (zone === known.standing.zone) return written
-      return [...written, { at: since, zone, cause: 'time', task: null, against: null }]
+      if (zone === (written.at(-1) ?? known.standing).zone) return written
+      const at = Math.max(since, ...[demotedUntil, probation?.until ?? 0].filter((end) => end <= clock.now()))
+      return [...written, { at, zone, cause: 'time', task: null, against: null }]
     },
   }
 }

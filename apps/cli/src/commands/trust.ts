@@ -24,6 +24,12 @@ import { type ClientOptions, createClient, createClientCommand } from './client.
 import { readFileArgument, writeFileArgument } from './files.ts'
 import { SYSTEM_COMPONENTS, withExecutor } from './local-executor.ts'
 import { createExecutorOption, defaultDataDirectory } from './options.ts'
+import {
+  createFollowCommand,
+  createNoticesCommand,
+  createPublishCommand,
+  createUnfollowCommand,
+} from './trust-notices.ts'
 
 /** With more nodes than this, the list is summarized, and nodes that get no work come first. */
 const MAX_LISTED = 50
@@ -34,6 +40,10 @@ export function createTrustCommand(): Command {
     .addCommand(listCommand(), { isDefault: true })
     .addCommand(showCommand())
     .addCommand(historyCommand())
+    .addCommand(createNoticesCommand())
+    .addCommand(createFollowCommand())
+    .addCommand(createUnfollowCommand())
+    .addCommand(createPublishCommand())
     .addCommand(createExportProofCommand())
     .addCommand(createVerifyProofCommand())
 }
@@ -116,7 +126,8 @@ function historyTable(changes: readonly TrustChangeView[]): string {
 }
 
 /** Lists the kinds of evidence behind a node's zone and reputation. */
-function evidenceOf({ heard, proven }: Pick<NodeTrustView, 'heard' | 'proven'>): string {
+function evidenceOf({ heard, proven, audits }: Pick<NodeTrustView, 'heard' | 'proven' | 'audits'>): string {
+  if (audits !== undefined) return 'a notice'
   return `${proven === true ? 'a proof, ' : ''}own results${heard === undefined ? '' : ', what others saw'}`
 }
 
@@ -129,7 +140,7 @@ const ZONE_EFFECTS: Readonly<Record<TrustZoneView, string>> = {
 
 /** Formats a node's trust zone, the reason for that zone, and the counts of the node's results and tasks. */
 export function formatTrustHistory(known: TrustHistoryView): string[] {
-  const { node, zone, since, until, seen, reputation, changes, heard, proven } = known
+  const { node, zone, since, until, seen, reputation, changes, heard, proven, audits } = known
   const last = changes.at(-1)
   const othersSaw =
     heard &&
@@ -138,6 +149,9 @@ export function formatTrustHistory(known: TrustHistoryView): string[] {
     `node        ${node}`,
     `zone        ${zone} since ${formatUtcMinute(since)}: ${ZONE_EFFECTS[zone]}${until === null ? '' : ` until ${formatUtcMinute(until)}`}`,
     ...(last === undefined ? [] : [`why         ${causeOf(last)}`]),
+    ...(audits === undefined
+      ? []
+      : [`audits      ${audits.passed} passed; ${audits.required} end the quarantine`]),
     ...(known.asked == null ? [] : [`asked       ${rankText(known.asked)}`]),
     `results     ${seen.right} right, ${seen.wrong} wrong`,
     `tasks       ${seen.finished} finished, ${seen.late} late, ${seen.declined} declined, ${formatCount(seen.absent, 'time')} away`,
@@ -186,6 +200,16 @@ function causeOf({ cause, task, purpose, against }: TrustChangeView): string {
       return "somebody else uses its keys, or it lost its files: see 'askee monitor partners'"
     case 'accepted':
       return 'you dismissed the alarm about it'
+    case 'notice':
+      return "a requester that you follow found a wrong result: see 'askee trust notices'"
+    case 'notice-ended':
+      return 'you no longer follow the requester that excluded it'
+    case 'audits-passed':
+      return 'gave the right results for tasks that this computer had run itself'
+    case 'behavior':
+      return "its behavior is anomalous: see 'askee monitor partners'"
+    case 'telemetry':
+      return 'the telemetry of a source that is mapped to it is anomalous'
     case 'pardoned':
       return 'the node that contradicted it turned out to give wrong results'
     default:

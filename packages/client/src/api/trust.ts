@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { get } from '../route.ts'
+import { get, post } from '../route.ts'
 import { queryInteger } from './common.ts'
 
 const zone = z.enum(['trusted', 'monitored', 'quarantined', 'isolated'])
@@ -24,12 +24,14 @@ const trustedNodeSchema = z.object({
     declined: z.number().int(),
   }),
   /**
-   * The median of other requesters' reports about this node. A report counts only if its author has also computed correct
+   * The median of other requesters' reports about this node. A report counts only if its author is followed or has computed correct
    * results for this agent. Omitted if there are too few such reports. Agents of version 0.1 always omit it.
    */
   heard: z.object({ observers: z.number().int(), right: z.number(), wrong: z.number() }).optional(),
   /** Whether there is a fraud proof that anybody can verify. */
   proven: z.boolean().optional(),
+  /** Present while a followed requester's notice quarantines the node. */
+  audits: z.object({ passed: z.number().int(), required: z.number().int() }).optional(),
 })
 export type NodeTrustView = z.output<typeof trustedNodeSchema>
 
@@ -48,7 +50,8 @@ const changeSchema = z.object({
   zone,
   /**
    * Why the zone changed: `first-seen`, `right-results`, `time`, `wrong-result`, `broken-commitment`, `unlike-itself`,
-   * `accepted` or `pardoned`. Clients display unknown codes unchanged.
+   * `accepted`, `pardoned`, `notice`, `notice-ended`, `audits-passed`, `behavior` or `telemetry`.
+   * Clients display unknown codes unchanged.
    */
   cause: z.string(),
   /** The task on which the node misbehaved, if any. `against` counts the nodes that agreed on a different result. */
@@ -76,6 +79,29 @@ export const trustHistorySchema = trustedNodeSchema.extend({
 })
 export type TrustHistoryView = z.output<typeof trustHistorySchema>
 
+const zoneNoticesSchema = z.object({
+  /** The requesters whose notices quarantine a node here. */
+  following: z.array(z.object({ requester: z.string(), source: z.enum(['followed', 'fleet']) })),
+  total: z.number().int(),
+  /** One for each issuer and node: this node's own, then those of followed requesters, then the others. */
+  notices: z.array(
+    z.object({
+      issuer: z.string(),
+      source: z.enum(['own', 'followed', 'fleet', 'other']),
+      node: z.string(),
+      /** The node's zone at the issuer. */
+      zone: z.enum(['quarantined', 'isolated']),
+      at: z.number(),
+      until: z.number(),
+      /** Whether the issuer claims to serve a proof. */
+      hasProof: z.boolean(),
+      /** How this agent treats the node. `audited` means more audits, and `none` that the node is this agent. */
+      effect: z.enum(['isolated', 'quarantined', 'audited', 'none']),
+    }),
+  ),
+})
+export type ZoneNoticesView = z.output<typeof zoneNoticesSchema>
+
 /** Routes for the trust records of volunteers that computed for this node. `node` is an ID or a unique part of one. */
 export const trustRoutes = {
   /** Lists the volunteers, most recently seen first. */
@@ -88,6 +114,29 @@ export const trustRoutes = {
     query: z.strictObject({ limit: queryInteger(0, 1000).default(50) }),
     response: trustSummarySchema,
     client: (send) => (limit?: number) => send({ query: { limit } }),
+  }),
+  zoneNotices: get('/v1/zone-notices', {
+    summary: 'The followed requesters, and the nodes that requesters have excluded for wrong results',
+    query: z.strictObject({ limit: queryInteger(0, 100_000).default(200) }),
+    response: zoneNoticesSchema,
+    client: (send) => (limit?: number) => send({ query: { limit } }),
+  }),
+  /** @throws AskeeError `trust/node-id`, `trust/self` */
+  follow: post('/v1/trust/:node/follow', {
+    summary: 'Lets a requester’s notices quarantine nodes here; needs its whole ID',
+  }),
+  /** @throws AskeeError `trust/node-id`, `trust/not-followed`, `trust/fleet` */
+  unfollow: post('/v1/trust/:node/unfollow', {
+    summary: 'Stops following a requester, and ends the quarantines that it caused',
+  }),
+  publishProofs: post('/v1/campaigns/:id/publish-proofs', {
+    summary:
+      'Publishes a campaign’s present and future proofs of wrong results, with its program and the disputed inputs',
+    response: z.object({
+      campaign: z.string(),
+      published: z.array(z.string()),
+      withheld: z.array(z.string()),
+    }),
   }),
   /** @throws AskeeError `trust/unknown-node`, `trust/ambiguous-node` */
   trustHistory: get('/v1/trust/:node', {

@@ -60,7 +60,10 @@ export interface VerifiedFraud {
  * @throws AskeeError `compute/no-fraud` if the documents prove nothing; `codec/*`, `signature/*`, `wasm/*`;
  * `compute/replay` if this machine could not run the task, which is no evidence about the node
  */
-export async function verifyFraudProof(bytes: Uint8Array, executor: Executor): Promise<VerifiedFraud> {
+export async function verifyFraudProof(
+  bytes: Uint8Array,
+  executor: Pick<Executor, 'execute'>,
+): Promise<VerifiedFraud> {
   const proof = decode(bytes, proofSchema, MAX_PROOF_BYTES)
   const campaign = verifyManifest(proof.manifest)
   if (sharedImageOf(campaign.manifest) !== undefined)

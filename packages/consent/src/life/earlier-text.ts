@@ -5,7 +5,10 @@
  */
 type Rewording = readonly (readonly [newer: RegExp, older: string])[]
 
-/** Turns the current consent text into its third version, which gave whole CPUs as a percentage. */
+/** Turns the current consent text into its fourth version, which did not list what reports on reliability contain. */
+const TO_FOURTH: Rewording = [[/^(Others learn: .*)\n +\(reports on reliability .*$/m, '$1']]
+
+/** Turns the fourth version of the consent text into the third, which gave whole CPUs as a percentage. */
 const TO_THIRD: Rewording = [
   [/^(For [\w ]+ it may use) as many processors as your rules allow/m, '$1 up to 100 % of the processor'],
 ]
@@ -71,10 +74,11 @@ const TO_FIRST: Rewording = [
   [/^(Ending it: .*) Running work stops/m, '$1 Running work dies'],
 ]
 
-/** Returns a consent text as its third and its second version read. */
+/** Returns a consent text as its fourth, third and second version read. */
 export function listRecentWordings(text: string): string[] {
-  const third = reword(text, TO_THIRD)
-  return [third, reword(third, TO_SECOND)]
+  const fourth = reword(text, TO_FOURTH)
+  const third = reword(fourth, TO_THIRD)
+  return [fourth, third, reword(third, TO_SECOND)]
 }
 
 /**
@@ -82,7 +86,7 @@ export function listRecentWordings(text: string): string[] {
  * 0.1 did not show.
  */
 export function toOldestConsentText(text: string): string {
-  return reword(text, [...TO_THIRD, ...TO_SECOND, ...TO_FIRST])
+  return reword(text, [...TO_FOURTH, ...TO_THIRD, ...TO_SECOND, ...TO_FIRST])
 }
 
 function reword(text: string, rewording: Rewording): string {

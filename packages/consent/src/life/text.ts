@@ -161,6 +161,7 @@ function details(
       : `While you work: tasks give way to you; Askee measures the load of the machine${monitoring.resourceMonitoring ? '' : ' for that alone'}; it logs what it does`,
     'What leaves:    results and saved states of the tasks, how much work they took, and this consent. No files of yours.',
     'Others learn:   the IP address of this machine, and that it takes part.',
+    '                (reports on reliability are public: counts of tasks, and for up to four weeks a wrong result and its proof)',
     `Where it runs:  ${CONTAINMENT_WORDS[containment]}`,
     `Ending it:      at any time, with ${isTab ? 'the button on this page' : 'one command: askee consent revoke'}. Running work stops at once and its data is erased.`,
   ].join('\n')

@@ -1,25 +1,23 @@
 import {
   AskeeError,
   type Clock,
-  createTokenBucket,
   decode,
   encode,
   errorText,
   type Logger,
   type Mesh,
-  type Milliseconds,
   type NodeId,
   type ProtocolLimits,
   type ProtocolName,
   type Startable,
-  sha256,
   type Timers,
   type TopicName,
   type TopicRules,
   toHex,
 } from '@askee/core'
 import { z } from 'zod'
-import type { TrustStore } from '../trust-store.ts'
+import type { TrustStore } from '../api.ts'
+import { createCatchUp, SHORT_ID_BYTES, shortIdOf, shortIdSchema } from '../catch-up.ts'
 import { decodeAndVerifyProof, encodeProof, MAX_PROOF_BYTES, type ProofVerifiers } from './proof.ts'
 import { MAX_PROOFS } from './proof-table.ts'
 
@@ -32,8 +30,6 @@ export const PROOFS_PROTOCOL: ProtocolName = '/askee/trust/proofs/1'
 const MAX_PROOFS_PER_RESPONSE = 16
 /** Number of responses needed to transfer a full proof table. */
 const MAX_RESPONSES = Math.ceil(MAX_PROOFS / MAX_PROOFS_PER_RESPONSE)
-/** Length of the hashed node ids by which a request lists its sender's proofs. Short ids let all of them fit in one request. */
-const SHORT_ID_BYTES = 8
 const LIMITS: ProtocolLimits = {
   maxRequestBytes: 64 + MAX_PROOFS * (SHORT_ID_BYTES + 1),
   maxResponseBytes: 64 + MAX_PROOFS_PER_RESPONSE * (MAX_PROOF_BYTES + 8),
@@ -41,16 +37,10 @@ const LIMITS: ProtocolLimits = {
   burst: 2 * MAX_RESPONSES,
   concurrency: 1,
 }
-/** Initial delay before retrying a peer that may still be starting. The delay doubles, and retries end after about a minute. */
-const INITIAL_RETRY_DELAY: Milliseconds = 1000
-const MAX_RETRY_DELAY: Milliseconds = 32_000
-/** How many newly connected peers are asked for older proofs. All peers have much the same ones, so a sample is enough. */
-const FETCH_RATE = { burst: 32, perSecond: 0.1 }
 /** How many proofs per second one node may publish on average. Short bursts above this rate are allowed. */
 const AUTHOR_RATE = 0.05
 const AUTHOR_BURST = 20
 
-const shortIdSchema = z.instanceof(Uint8Array).refine((id) => id.byteLength === SHORT_ID_BYTES)
 const requestSchema = z.strictObject({ v: z.literal(1), known: z.array(shortIdSchema).max(MAX_PROOFS) })
 const responseSchema = z.strictObject({
   proofs: z.array(z.instanceof(Uint8Array)).max(MAX_PROOFS_PER_RESPONSE),
@@ -100,11 +90,8 @@ export interface ProofExchange extends Startable {
 }
 
 export function createProofExchange(components: ProofExchangeComponents): ProofExchange {
-  const { mesh, book: store, kinds, clock, timers, logger } = components
-  const mayFetch = clock && createTokenBucket(clock, FETCH_RATE)
+  const { mesh, book: store, kinds, logger } = components
   const cleanup: (() => void)[] = []
-  const stopping = new AbortController()
-  const running = new Set<Promise<void>>()
 
   /** Applies a proof and returns whether it was new. */
   const accept = (bytes: Uint8Array): boolean => {
@@ -114,8 +101,7 @@ export function createProofExchange(components: ProofExchangeComponents): ProofE
     return true
   }
 
-  const fetchProofs = async (peer: NodeId): Promise<void> => {
-    const { signal } = stopping
+  const fetchProofs = async (peer: NodeId, signal: AbortSignal): Promise<void> => {
     const { maxResponseBytes } = LIMITS
     let isNew = true
     for (let responses = 0; isNew && responses < MAX_RESPONSES && !signal.aborted; responses++) {
@@ -126,24 +112,7 @@ export function createProofExchange(components: ProofExchangeComponents): ProofE
       isNew = proofs.map(accept).includes(true)
     }
   }
-  const fetchWithRetry = async (peer: NodeId): Promise<void> => {
-    const isConnected = (): boolean => mesh.isConnected(peer)
-    for (let delay = INITIAL_RETRY_DELAY; delay <= MAX_RETRY_DELAY && isConnected(); delay *= 2) {
-      try {
-        return await fetchProofs(peer)
-      } catch (error) {
-        logger.debug({ peer, error: errorText(error) }, 'a peer did not answer the request for proofs')
-      }
-      await timers.sleep(delay, stopping.signal)
-    }
-  }
-  const startFetch = (peer: NodeId): void => {
-    if (mayFetch?.() === false) return
-    const done = fetchWithRetry(peer)
-      .catch(() => undefined)
-      .finally(() => running.delete(done))
-    running.add(done)
-  }
+  const catchUp = createCatchUp(components, fetchProofs)
 
   return {
     async start() {
@@ -155,16 +124,12 @@ export function createProofExchange(components: ProofExchangeComponents): ProofE
           const missing = store.convicted().filter((node) => !knownIds.has(toHex(shortIdOf(node))))
           return encode({ proofs: [...store.proofsOf(missing.slice(0, MAX_PROOFS_PER_RESPONSE))] })
         }),
-        mesh.onPeer((peer, state) => {
-          if (state === 'connected') startFetch(peer)
-        }),
       )
-      for (const peer of mesh.peers()) startFetch(peer)
+      await catchUp.start()
     },
     async stop() {
       for (const clean of cleanup.splice(0)) clean()
-      stopping.abort()
-      await Promise.all(running)
+      await catchUp.stop()
     },
     async tell(kind, documents) {
       try {
@@ -181,8 +146,4 @@ export function createProofExchange(components: ProofExchangeComponents): ProofE
       }
     },
   }
-}
-
-function shortIdOf(node: NodeId): Uint8Array {
-  return Uint8Array.from(sha256(node).subarray(0, SHORT_ID_BYTES))
 }

@@ -11,8 +11,8 @@ import {
   type TopicRules,
 } from '@askee/core'
 import type { Identity } from '@askee/keys'
+import type { TrustStore } from '../api.ts'
 import type { ProofExchange } from '../proofs/exchange.ts'
-import type { TrustStore } from '../trust-store.ts'
 import { MAX_REPORT_BYTES, signReport, verifyReport } from './report.ts'
 
 /** Gossip topic on which requesters publish reports about volunteers that consented to being reported on. */

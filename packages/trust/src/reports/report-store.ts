@@ -1,7 +1,7 @@
 import type { Clock, Milliseconds, NodeId, Timestamp } from '@askee/core'
 import type { Database } from '@askee/store'
 import type { Evidence } from '../evidence.ts'
-import { aggregateReports } from './aggregate.ts'
+import { aggregateCommittees } from './aggregate.ts'
 import { type Report, verifyReport } from './report.ts'
 
 /** How long a report stays valid. */
@@ -35,13 +35,20 @@ export interface ReportStore {
   withdraw(node: NodeId, consent: string): void
   /** The nodes that this node may report on. */
   agreed(): ReadonlySet<NodeId>
+  hasAgreed(node: NodeId): boolean
 }
 
 /**
  * Opens the report store in a database that was opened with `TRUST_MIGRATIONS`.
  * @param trusted the nodes whose reports count. Only correct results earn trust, so fake reporters cost an attacker work.
+ * @param followed the requesters whose reports count by the choice of the user or the fleet
  */
-export function openReportStore(database: Database, clock: Clock, trusted: ReadonlySet<NodeId>): ReportStore {
+export function openReportStore(
+  database: Database,
+  clock: Clock,
+  trusted: ReadonlySet<NodeId>,
+  followed: ReadonlySet<NodeId>,
+): ReportStore {
   const selectAll = database.prepare('SELECT bytes FROM reports').pluck()
   const put = database.prepare('INSERT OR REPLACE INTO reports (observer, at, bytes) VALUES (?, ?, ?)')
   const deleteOld = database.prepare('DELETE FROM reports WHERE at < ?')
@@ -54,6 +61,7 @@ export function openReportStore(database: Database, clock: Clock, trusted: Reado
   const dropAgreement = database.prepare('DELETE FROM agreements WHERE node = ?')
   const dropConsent = database.prepare('DELETE FROM agreements WHERE node = ? AND consent = ?')
   const selectAgreed = database.prepare('SELECT node FROM agreements WHERE expires > ?').pluck()
+  const selectAgreement = database.prepare('SELECT 1 FROM agreements WHERE node = ? AND expires > ?')
   const latest = new Map<NodeId, { readonly report: Report; readonly bytes: Uint8Array }>()
   for (const row of selectAll.all() as Uint8Array[]) {
     const bytes = Uint8Array.from(row)
@@ -65,7 +73,7 @@ export function openReportStore(database: Database, clock: Clock, trusted: Reado
       const report = verifyReport(bytes)
       const { observer, at } = report
       const before = latest.get(observer)
-      if (!trusted.has(observer)) return undefined
+      if (!trusted.has(observer) && !followed.has(observer)) return undefined
       if (before !== undefined && before.report.at >= at) {
         return before.report.at === at && Buffer.compare(before.bytes, bytes) !== 0 ? before.bytes : undefined
       }
@@ -80,14 +88,20 @@ export function openReportStore(database: Database, clock: Clock, trusted: Reado
       const now = clock.now()
       const reports = [...latest.values()]
         .map(({ report }) => report)
-        .filter(({ observer, at }) => at > now - REPORT_LIFETIME && trusted.has(observer))
-      return { observers: reports.length, of: (node) => aggregateReports(node, reports, now) }
+        .filter(({ at }) => at > now - REPORT_LIFETIME)
+      const committees = {
+        followed: reports.filter(({ observer }) => followed.has(observer)),
+        trusted: reports.filter(({ observer }) => trusted.has(observer) && !followed.has(observer)),
+      }
+      const observers = committees.followed.length + committees.trusted.length
+      return { observers, of: (node) => aggregateCommittees(node, committees, now) }
     },
     agree(node, agreement) {
       if (agreement === null) dropAgreement.run(node)
       else putAgreement.run(node, agreement.consent, agreement.expires)
     },
     withdraw: (node, consent) => void dropConsent.run(node, consent),
+    hasAgreed: (node) => selectAgreement.get(node, clock.now()) !== undefined,
     agreed: () => new Set(selectAgreed.all(clock.now()) as NodeId[]),
   }
 }

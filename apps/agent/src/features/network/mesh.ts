@@ -4,7 +4,13 @@ import { createKeyTopicRules } from '@askee/keys'
 import { type Libp2pMesh, type Libp2pMeshInit, proxyFromEnvironment } from '@askee/network'
 import type { Router } from '@askee/routing'
 import { createFileCipher } from '@askee/store'
-import { createProofTopicRules, createReportTopicRules, type ProofTopicComponents } from '@askee/trust'
+import {
+  createNoticeTopicRules,
+  createProofTopicRules,
+  createReportTopicRules,
+  type ProofTopicComponents,
+  type TrustStore,
+} from '@askee/trust'
 import type { AgentContext } from '../../runtime/context.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
 import type { KnownPeers } from './known-peers.ts'
@@ -35,8 +41,10 @@ export function createBlockServingPolicy(): BlockServingPolicy {
 }
 
 export interface AgentMeshComponents {
-  /** Validates gossiped proofs of misbehavior. */
-  readonly proofs: ProofTopicComponents
+  /** Validates gossiped proofs of misbehavior, and knows which peers are excluded. */
+  readonly proofs: ProofTopicComponents & {
+    readonly book: Pick<TrustStore, 'stopped' | 'mayWork' | 'onStopped'>
+  }
   /** Ranks the relay nodes through which this node can be reached. */
   readonly routes: Pick<Router, 'relays'>
   readonly blockAccess: BlockServingPolicy
@@ -52,6 +60,7 @@ export function createAgentMesh(
 ): Libp2pMesh {
   const { init, paths, secrets, clock, timers, random, logger } = base
   const { node: identity, sealing } = secrets
+  const { stopped, mayWork, onStopped } = proofs.book
   return base.createMesh(
     { identity, blocks, clock, timers, random, logger },
     {
@@ -66,6 +75,7 @@ export function createAgentMesh(
       maxConnections: init.maxConnections,
       isKnown: knownPeers.isKnown,
       isDormant: knownPeers.isDormant,
+      excluded: { has: (peer) => stopped.has(peer) && !mayWork(peer), onAdded: onStopped },
       memory: { directory: paths.peers, sealing: createFileCipher(random, sealing.key, 'peers') },
       topics: new Map([
         ...createCampaignTopicRules(clock),
@@ -73,6 +83,7 @@ export function createAgentMesh(
         ...createKeyTopicRules(clock),
         ...createProofTopicRules(proofs),
         ...createReportTopicRules(clock),
+        ...createNoticeTopicRules(clock),
       ]),
       mayFetch: blockAccess.mayFetch,
       paceServing: blockAccess.paceServing,

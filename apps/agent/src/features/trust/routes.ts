@@ -1,7 +1,14 @@
-import type { NodeTrustView, TrustChangeView, trustRoutes } from '@askee/client'
+import type { NodeTrustView, TrustChangeView, trustRoutes, ZoneNoticesView } from '@askee/client'
 import type { Requester } from '@askee/compute'
 import { AskeeError, type NodeId } from '@askee/core'
-import type { KnownNode, TrustStore, ZoneChange } from '@askee/trust'
+import { publicKeyFromNodeId } from '@askee/keys'
+import {
+  type KnownNode,
+  type NoticeExchange,
+  REQUIRED_AUDITS,
+  type TrustStore,
+  type ZoneChange,
+} from '@askee/trust'
 import type { Components } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 
@@ -9,17 +16,20 @@ export function createTrustHandlers({
   trust,
   requester,
   routes,
+  zones: zoneService,
+  identity,
 }: Components): RouteHandlers<typeof trustRoutes> {
   // Nodes known only from a fraud proof are not listed, because anybody can invent nodes and convict them.
-  const hasWorked = ({ counts }: KnownNode): boolean => Object.keys(counts).length > 0
+  const isListed = ({ counts, standing }: KnownNode): boolean =>
+    Object.keys(counts).length > 0 || standing.zone === 'quarantined'
 
   return {
     trust: () => {
       const viewOf = createNodeFormatter(trust)
-      return trust.list().filter(hasWorked).map(viewOf)
+      return trust.list().filter(isListed).map(viewOf)
     },
     trustSummary: ({ query: { limit } }) => {
-      const known = trust.list().filter(hasWorked)
+      const known = trust.list().filter(isListed)
       const zones = { trusted: 0, monitored: 0, quarantined: 0, isolated: 0 }
       for (const { standing } of known) zones[standing.zone]++
       const { excluded = [], others = [] } = Object.groupBy(known, ({ standing }) =>
@@ -27,6 +37,24 @@ export function createTrustHandlers({
       )
       return { zones, nodes: [...excluded, ...others].slice(0, limit).map(createNodeFormatter(trust)) }
     },
+    zoneNotices: ({ query: { limit } }) => {
+      zoneService.notices.refresh()
+      const { store } = zoneService.notices
+      const all = listNewestEntries(store)
+      const effectOn = (node: NodeId): ZoneNoticesView['notices'][number]['effect'] => {
+        if (node === identity.id) return 'none'
+        const { zone } = trust.standing(node)
+        return zone === 'quarantined' || zone === 'isolated' ? zone : 'audited'
+      }
+      return {
+        following: [...store.following].map(([requester, source]) => ({ requester, source })),
+        total: all.length,
+        notices: all.slice(0, limit).map((entry) => ({ ...entry, effect: effectOn(entry.node) })),
+      }
+    },
+    follow: ({ params }) => void zoneService.notices.follow(parseNodeId(params.node)),
+    unfollow: ({ params }) => void zoneService.notices.unfollow(parseNodeId(params.node)),
+    publishProofs: ({ params }) => zoneService.publishProofs(requester.find(params.id)),
     trustHistory: ({ params }) => {
       const known = trust.find(params.node)
       const purposes = new Map<string, string>(requester.list().map(({ id, purpose }) => [id, purpose]))
@@ -45,6 +73,28 @@ export function createTrustHandlers({
   }
 }
 
+function parseNodeId(id: string): NodeId {
+  try {
+    publicKeyFromNodeId(id)
+    return id as NodeId
+  } catch (cause) {
+    const text = "expected the whole id of a node, as 'askee status' prints it on that computer"
+    throw new AskeeError('trust/node-id', text, {}, { cause })
+  }
+}
+
+/** Returns each issuer's newest entry about each node. */
+function listNewestEntries(store: NoticeExchange['store']) {
+  const all = store
+    .list()
+    .flatMap(({ issuer, at, entries }) =>
+      entries.map((entry) => ({ issuer, source: store.sourceOf(issuer), at, ...entry })),
+    )
+  return [...Map.groupBy(all, ({ issuer, node }) => `${issuer}/${node}`).values()].flatMap((same) =>
+    same.slice(0, 1),
+  )
+}
+
 async function newestProof(requester: Requester, node: NodeId): Promise<Uint8Array | undefined> {
   for (const { id } of requester.list()) {
     const { accused } = await requester.overview(id)
@@ -59,7 +109,7 @@ function createNodeFormatter(trust: TrustStore): (known: KnownNode) => NodeTrust
   const proven = new Set(trust.convicted())
   const { observers, of } = trust.reports.heard()
   const none = { right: 0, wrong: 0, finished: 0, late: 0, absent: 0, declined: 0 }
-  return ({ node, standing: { zone, since, until }, counts }) => {
+  return ({ node, standing: { zone, since, until, probation }, counts }) => {
     const peerEvidence = of(node)
     const { good: right, bad: wrong } = peerEvidence.accuracy
     const reputation = trust.reputation(node, peerEvidence)
@@ -67,6 +117,9 @@ function createNodeFormatter(trust: TrustStore): (known: KnownNode) => NodeTrust
       ...{ node, zone, since, until, reputation, seen: { ...none, ...counts } },
       ...(right + wrong > 0 && { heard: { observers, right, wrong } }),
       proven: proven.has(node),
+      ...(probation &&
+        until !== null &&
+        trust.onProbation.has(node) && { audits: { passed: probation.passed, required: REQUIRED_AUDITS } }),
     }
   }
 }
