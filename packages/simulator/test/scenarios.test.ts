@@ -42,6 +42,12 @@ describe('the real requester and workers on virtual time', () => {
     await run([FAST, FAST, SLOW], Array(12).fill(2 * MINUTE), { tick: 20 * SECOND, deadline: 50 * MINUTE })
   })
 
+  it('CMP-14 move tasks to a fast volunteer although slow ones took them all first', async () => {
+    const slow = times(3, { ...SLOW, slots: 6 }).map((one) => ({ ...one, joinsAt: 0 }))
+    const volunteers = [...slow, { ...FAST, joinsAt: 5 * SECOND }]
+    await run([], Array(6).fill(5 * SECOND), { f: 0, volunteers, deadline: 3 * MINUTE })
+  })
+
   it('CMP-15 end a task that exceeds its limit without waiting for slow volunteers', async () => {
     const options = { f: 0, tick: 20 * SECOND, timeLimit: 8 * MINUTE }
     const { reports } = await run(

@@ -15,6 +15,8 @@ const MIN_LATENESS: Milliseconds = 30_000
 /** It is also late if it has had less than this share of a CPU for `MIN_STARVATION`. */
 const MIN_CPU_SHARE = 0.2
 const MIN_STARVATION: Milliseconds = 600_000
+/** Until a campaign has an answer to compare with, less than this share for `MIN_LATENESS` is enough. */
+const MIN_EARLY_CPU_SHARE = 0.05
 /** It is overdue, and late in any case, once it has taken this multiple of the task's time limit. */
 const OVERDUE_FACTOR = 4
 const TURNAROUND_SAMPLES = 31
@@ -63,7 +65,13 @@ export function isLate(ctx: StepContext, lease: LeaseRecord): boolean {
   if (scaled > Math.max(MIN_LATENESS, LATE_FACTOR * expectedTurnaround(state, leases))) return true
   // A node that is downloading, or too old to report progress, may well be fast.
   if (lease.progress === undefined && lease.recalledAt === undefined) return false
-  return scaled > MIN_STARVATION && (lease.progress?.spent ?? 0) < MIN_CPU_SHARE * elapsed
+  const { spent = 0, since = now } = lease.progress ?? {}
+  if (scaled > MIN_STARVATION) return spent < MIN_CPU_SHARE * elapsed
+  // The time before the first report may have been a download.
+  const running = Math.min(scaled, now - since)
+  return (
+    typicalTurnaround(state) === undefined && running > MIN_LATENESS && spent < MIN_EARLY_CPU_SHARE * running
+  )
 }
 
 /** The typical turnaround, or the time of the quickest answer among a task's leases if that is longer. */
