@@ -33,20 +33,55 @@ const ASSURANCES: readonly AssuranceMode[] = ['strict', 'audited', 'adaptive']
 /** The default time limit of `askee run`. */
 const TIME_LIMIT: Milliseconds = 8 * HOUR
 const SHORT_LIMIT_FACTOR = 4
-/** One scenario in this many has enough tasks for a bound on wrong results that is lower than their number. */
-const LARGE_ONE_IN = 400
+
+/**
+ * The kinds of scenario, and how many in 1,000 are of each. The rare ones cost more.
+ * - `small`: a few tasks, with any faults and cheats
+ * - `backlog`: many more tasks than slots, frequent audits, and volunteers that are slow or leave
+ * - `overload`: honest machines that are all short of CPU, from start to end
+ * - `collusion`: enough tasks for a bound on wrong results that is lower than their number
+ */
+export const PROFILES = { small: 947, backlog: 30, overload: 20, collusion: 3 } as const
+export type Profile = keyof typeof PROFILES
+const PROFILE_DRAWS = Object.entries(PROFILES).flatMap(([name, count]) =>
+  Array<Profile>(count).fill(name as Profile),
+)
 
 /**
  * Draws the campaigns, the machines and the faults of one run. Each run uses only a few kinds of faults and cheats, so that the
  * rare combinations of those come up often (Groce et al., "Swarm testing", 2012).
  */
-export function drawScenario(seed: number): Scenario {
+export function drawScenario(seed: number): Scenario & { readonly profile: Profile } {
   const random = new SeededRandom(seed)
-  const isLarge = random.below(LARGE_ONE_IN) === 0
+  const profile = random.pick(PROFILE_DRAWS)
+  return { seed, profile, ...(profile === 'overload' ? drawOverload(random) : drawProject(random, profile)) }
+}
+
+function drawOverload(random: SeededRandom): Omit<Scenario, 'seed'> {
+  const [scale] = SCALES
+  const f = random.below(2)
+  const volunteers = Array.from({ length: 2 * f + 2 + random.below(3) }, () => drawSteady(random))
+  const jobs = drawJobs(random, scale, f, 'overload')
+  const callbackTime = random.pick([100, 300, 1000])
+  const share = random.pick([1, 0.3, 0.05])
+  const machines = [...volunteers.keys(), ...random.subset(['requester'] as const)]
+  const lasting = { kind: 'overload', at: SECOND, duration: Number.POSITIVE_INFINITY, share } as const
+  // The requester handles the messages of all volunteers.
+  const faults = machines.map((machine) => ({
+    ...lasting,
+    machine,
+    callbackTime: machine === 'requester' ? Math.ceil(callbackTime / volunteers.length) : callbackTime,
+  }))
+  const deadline = (4 * estimateDuration(jobs, volunteers)) / share + 15 * MINUTE
+  return { tick: scale.tick, jobs, volunteers, faults, deadline, maxWork: 2 * f + 2 }
+}
+
+function drawProject(random: SeededRandom, profile: Profile): Omit<Scenario, 'seed'> {
+  const isLarge = profile === 'collusion'
   const scale = isLarge ? SCALES[2] : random.pick(SCALES)
-  const f = isLarge ? 1 : random.pick([0, 1, 1])
+  const f = isLarge ? 1 : random.pick([0, 1, profile === 'backlog' ? 0 : 1])
   const steady = Array.from({ length: isLarge ? 28 : 2 * f + 1 + random.below(2) }, () => drawSteady(random))
-  const others = isLarge ? [] : drawUnsteady(random, scale)
+  const others = isLarge ? [] : drawUnsteady(random, scale, profile)
   const cheaters = isLarge ? drawColluders(random, 12) : drawCheaters(random, scale, steady.length)
   const volunteers = [...steady, ...others, ...cheaters]
   // Until a campaign has a result, only its time limit tells a long task from one that is never returned.
@@ -54,7 +89,7 @@ export function drawScenario(seed: number): Scenario {
     ({ cheats }) => cheats?.includes('silent') || cheats?.includes('patient-failure'),
   )
   const shortLimit = SHORT_LIMIT_FACTOR * scale.cpuTime
-  const jobs = drawJobs(random, scale, f, isLarge).map((job) =>
+  const jobs = drawJobs(random, scale, f, profile).map((job) =>
     hasStallers ? { ...job, timeLimit: shortLimit } : job,
   )
   const stalledTime = hasStallers ? 4 * shortLimit * cheaters.length : 0
@@ -69,7 +104,6 @@ export function drawScenario(seed: number): Scenario {
     tasks.some((task) => task.crashes || task.cpuTime > timeLimit),
   )
   return {
-    seed,
     tick: scale.tick,
     jobs,
     volunteers,
@@ -96,10 +130,10 @@ function drawSteady(random: SeededRandom): Volunteer {
 }
 
 /** Honest volunteers that are slow, browser tabs, or run the released worker. */
-function drawUnsteady(random: SeededRandom, { cpuTime }: Scale): Volunteer[] {
+function drawUnsteady(random: SeededRandom, { cpuTime }: Scale, profile: Profile): Volunteer[] {
   const kinds = [{ slots: random.pick([1, 6, 64]), cpuPercent: 1 }, { isTab: true }, { isReleased: true }]
   const kind = random.pick(kinds)
-  const length = random.pick([0, 0, 1, 1, 3])
+  const length = random.pick(profile === 'backlog' ? [1, 3, 4] : [0, 0, 1, 1, 3])
   return Array.from({ length }, () => ({
     slots: 1,
     joinsAt: random.pick([0, random.below(4 * cpuTime)]),
@@ -130,13 +164,15 @@ function drawColluders(random: SeededRandom, count: number): Volunteer[] {
   return Array.from({ length: count }, () => ({ slots, joinsAt: 0, cheats }))
 }
 
-function drawJobs(random: SeededRandom, scale: Scale, f: number, isLarge: boolean): ScenarioJob[] {
+function drawJobs(random: SeededRandom, scale: Scale, f: number, profile: Profile): ScenarioJob[] {
+  const isSmall = profile === 'small'
   let id = 0
   const isFirstLarge = random.happens(0.4)
-  return Array.from({ length: !isLarge && random.happens(0.2) ? 2 : 1 }, (_, index) => {
-    const count = isLarge ? 400 : 1 + random.below(f === 0 ? 14 : 6)
+  return Array.from({ length: isSmall && random.happens(0.2) ? 2 : 1 }, (_, index) => {
+    const count =
+      { small: 1, overload: 8, backlog: 20, collusion: 400 }[profile] + random.below(f === 0 ? 14 : 6)
     const memoryBytes = isFirstLarge === (index === 0) ? 1.9 * GIB : 20 * MIB
-    const failure = !isLarge && random.happens(0.1) ? random.pick(['crashes', 'endless']) : undefined
+    const failure = isSmall && random.happens(0.1) ? random.pick(['crashes', 'endless']) : undefined
     const timeLimit = failure === 'endless' ? SHORT_LIMIT_FACTOR * scale.cpuTime : TIME_LIMIT
     const failing = random.below(count)
     const tasks = Array.from({ length: count }, (_, i) => ({
@@ -148,8 +184,9 @@ function drawJobs(random: SeededRandom, scale: Scale, f: number, isLarge: boolea
       memoryBytes,
       crashes: failure === 'crashes' && i === failing,
     }))
-    const assurance = isLarge ? 'audited' : random.pick(ASSURANCES)
-    return { at: index * random.below(2 * scale.cpuTime), tasks, timeLimit, f, assurance }
+    const assurance = profile === 'collusion' ? 'audited' : random.pick(ASSURANCES)
+    const budget = profile === 'backlog' && { refereeBudget: random.pick([3, 30, 100]) }
+    return { at: index * random.below(2 * scale.cpuTime), tasks, timeLimit, f, assurance, ...budget }
   })
 }
 

@@ -18,11 +18,7 @@ export const KNOWN_FAULTS: Readonly<Record<string, readonly Edit[]>> = {
     ],
   ],
   'recalled-audits': [
-    [
-      `${COORDINATOR}/rebalance.ts`,
-      'if (lease.isDrawn && state.nodes[lease.node]?.present) return false',
-      '',
-    ],
+    [`${COORDINATOR}/rebalance.ts`, 'if (lease.isDrawn && node?.present) return false', ''],
     [`${COORDINATOR}/arbiters/referee.ts`, '(isUnverified && lease.isAuditor)', 'false'],
     [`${COORDINATOR}/confidence.ts`, 'Math.min(2, missedDraws + failedDraws)', '0'],
   ],
@@ -43,6 +39,17 @@ export const KNOWN_FAULTS: Readonly<Record<string, readonly Edit[]>> = {
       '<= 0 && takeIdleSlot()',
       '<= 0 && live.length - running.length < 2 && takeIdleSlot()',
     ],
+  ],
+  'load-makes-load': [
+    [
+      'packages/compute-protocol/src/adaptive-timeout.ts',
+      'const timeout = this.#current',
+      'const timeout = this.#minimum',
+    ],
+    ['packages/requester/src/effect-sender.ts', "if (code === 'mesh/timeout')", 'if (false)'],
+    [`${COORDINATOR}/liveness.ts`, 'allowances.get(node)?.time ?? 0', '0'],
+    [`${COORDINATOR}/liveness.ts`, 'state.unresponsive.add(node)', '{}'],
+    [`${COORDINATOR}/liveness.ts`, "delivery === 'sending' ? ALLOWANCE", 'false ? ALLOWANCE'],
   ],
   'finished-task-runs-again': [
     [

@@ -1,6 +1,7 @@
 /**
  * `npm run fuzz:mesh`: runs the product's requester and workers through random scenarios, and checks their invariants (M-27).
  * - `--seeds N` (default 1,000) from `--from SEED` (default: a fresh one), in `--jobs N` processes (default: one for each CPU)
+ * - `--profile NAME` skips the seeds of other kinds of scenario
  * - `--keep-going` does not stop at the first failure
  * - `--put-back FAULT` runs with one of the known faults, which the fuzzer must find
  * - `--replay SEED` prints one scenario and all its events
@@ -20,6 +21,7 @@ const { values } = parseArgs({
     seeds: { type: 'string', default: '1000' },
     from: { type: 'string', default: `${randomInt(2 ** 31)}` },
     jobs: { type: 'string', default: `${availableParallelism()}` },
+    profile: { type: 'string' },
     replay: { type: 'string' },
     'put-back': { type: 'string' },
     'keep-going': { type: 'boolean', default: false },
@@ -30,7 +32,11 @@ const fault = values['put-back'] === undefined ? [] : ['--put-back', values['put
 if (values['put-back'] !== undefined) putBack(values['put-back'])
 // The product is loaded only now, with the fault.
 const { isBoundRefuted, runSeed } = await import('./run-seed.ts')
-const { drawScenario } = await import('./draw-scenario.ts')
+const { drawScenario, PROFILES } = await import('./draw-scenario.ts')
+if (values.profile !== undefined && !Object.hasOwn(PROFILES, values.profile)) {
+  console.error(`--profile: expected one of ${Object.keys(PROFILES).join(', ')}, received ${values.profile}`)
+  process.exit(2)
+}
 
 if (process.send !== undefined) await serveSeeds()
 else if (values.replay !== undefined) await replay(wholeNumber('replay', 0))
@@ -44,7 +50,7 @@ function wholeNumber(name: 'seeds' | 'from' | 'jobs' | 'replay', min: number): n
 }
 
 async function serveSeeds(): Promise<void> {
-  const messages = on(process, 'message')
+  const messages = on(process, 'message', { close: ['disconnect'] })
   process.send?.('ready')
   for await (const [seed] of messages) process.send?.(await runSeed(seed))
 }
@@ -57,10 +63,15 @@ async function replay(seed: number): Promise<void> {
   process.exitCode = violation ? 1 : 0
 }
 
+function* seedsFrom(first: number): Generator<number, undefined> {
+  for (let seed = first; ; seed++)
+    if (values.profile === undefined || drawScenario(seed).profile === values.profile) yield seed
+}
+
 async function fuzz(from: number, count: number, jobs: number): Promise<void> {
   console.log(`${count} seeds from ${from}`)
   const total = { seeds: 0, failed: 0, campaigns: 0, bounded: 0, cpuTime: 0, overBound: [] as number[] }
-  let next = from
+  const seeds = seedsFrom(from).take(count)
   const fail = (seed: number, text: string): void => {
     total.failed++
     console.log(`\nseed ${seed} failed, after ${total.seeds} seeds: ${text}`)
@@ -85,7 +96,7 @@ async function fuzz(from: number, count: number, jobs: number): Promise<void> {
     let seed: number | undefined
     for await (const [result] of on(child, 'message', { close: ['exit'] })) {
       if (result !== 'ready') add(result)
-      seed = next < from + count && (total.failed === 0 || values['keep-going']) ? next++ : undefined
+      seed = total.failed === 0 || values['keep-going'] ? seeds.next().value : undefined
       if (seed === undefined) child.disconnect()
       else child.send(seed)
     }
@@ -94,7 +105,9 @@ async function fuzz(from: number, count: number, jobs: number): Promise<void> {
   await Promise.all(Array.from({ length: Math.min(jobs, count) }, work))
   const rate = Math.round((60_000 * total.campaigns) / Math.max(1, total.cpuTime))
   console.log(`\n${total.campaigns} campaigns, ${rate} for each CPU minute`)
-  console.log(`${total.overBound.length} of ${total.bounded} campaigns with cheaters and a bound exceeded it`)
+  console.log(
+    `${total.overBound.length} of ${total.bounded} campaigns with colluders and a bound exceeded it`,
+  )
   console.log(`${Math.max(0, total.seeds - total.failed)} passed, ${total.failed} failed`)
   process.exitCode = total.failed === 0 && total.seeds === count ? 0 : 1
 }

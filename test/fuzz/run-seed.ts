@@ -28,15 +28,11 @@ export async function runSeed(
   const scenario = drawScenario(seed)
   const { world, jobs } = await runScenario(scenario, { ...options, createReleasedWorker })
   const { user, system } = process.cpuUsage(usage)
-  const { volunteers } = scenario
-  // The bound assumes that at most half of the volunteers collude.
-  const cheaters = volunteers.filter(({ cheats }) => cheats !== undefined).length
   const bounds = jobs.flatMap(({ end }) => {
     const bound = end?.report.confidence
     const isTelling = bound && bound.wrongAtMost < bound.results - bound.refereed
-    return isTelling && cheaters > 0 && 2 * cheaters <= volunteers.length
-      ? [end.wrong > bound.wrongAtMost]
-      : []
+    // Campaigns in which no lie could pass would dilute the test.
+    return isTelling && scenario.profile === 'collusion' ? [end.wrong > bound.wrongAtMost] : []
   })
   return {
     seed,
