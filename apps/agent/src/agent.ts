@@ -33,6 +33,7 @@ import { createKnownPeers } from './features/network/known-peers.ts'
 import { createAgentMesh, createBlockServingPolicy } from './features/network/mesh.ts'
 import { openThroughputLog } from './features/progress/throughput.ts'
 import { openTrustStore, PROOF_VERIFIERS } from './features/trust/service.ts'
+import { createZoneService } from './features/trust/zones.ts'
 import { openUpdateService } from './features/updates/service.ts'
 import { createVolunteerRoster, listActiveVolunteers } from './features/volunteers/roster.ts'
 import { createControlServer, type StopRequest } from './http/server.ts'
@@ -238,6 +239,7 @@ async function compose(
     restart: () => requestStop('restart'),
     assertMayGrant: () => watch.health.assertGood(),
   })
+  const zones = createZoneService(context, { mesh, trust, requester, membership })
   const releases = openUpdateService(context)
   const backups = openBackupService(context, stores, requester, mesh, leaderLease, () => requestStop('stop'))
 
@@ -248,7 +250,7 @@ async function compose(
   const lastInput = () => governorService.rulesService.signals().input
   const keyUsage = openKeyUsageMonitor(context, stores.audit, lastInput)
   const security = { identity: secrets.node, audit, nodeKeys, ownerRoot, keyUsage, markers, trust }
-  const peers = { mesh, routes, personality, invitations, domains, domainWatch, membership }
+  const peers = { mesh, routes, zones, personality, invitations, domains, domainWatch, membership }
   const work = { ...compute, executor, governorService, activity, jobs, throughput, roster }
   const maintenance = { backups, backupHosting, releases }
   const components = { ...context, ...stores, ...security, ...peers, ...work, ...maintenance }
@@ -278,6 +280,7 @@ async function compose(
     trust,
     proofs,
     reports,
+    zones,
     personality,
     throughput,
     roster,

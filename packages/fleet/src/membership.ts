@@ -45,6 +45,8 @@ const OVERRIDES: Readonly<Record<string, string>> = {
 /** This machine's membership in a fleet, whose operator sets its rules and grants its consents. */
 export interface FleetMembership extends Startable {
   view(): FleetView
+  /** The requesters whose invitations the fleet's policy lists. */
+  requesters(): NodeId[]
   /**
    * Joins the fleet that a join code names.
    * @throws AskeeError `fleet/*`
@@ -305,6 +307,11 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
       const { name, at, service, policy, seen } = current
       const applied = policy === null ? null : { number: policy.number, at: policy.at }
       return { fleet: { name, at, service, policy: applied, seen, problems: departures(current) } }
+    },
+    requesters() {
+      const given = new Set(current?.given.map(({ consent }) => consent))
+      if (given.size === 0) return []
+      return parts.consents.list().flatMap(({ id, manifest }) => (given.has(id) ? [manifest.requester] : []))
     },
     join: (code) => queue.run(() => join(code)),
     sync: () =>

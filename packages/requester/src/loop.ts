@@ -11,7 +11,16 @@ import type { Journal, JournalEntry } from './journal.ts'
 import { reportLeasesToRouter } from './routing-feedback.ts'
 import { SharedSlots } from './shared-slots.ts'
 
-type LoopComponent = 'clock' | 'timers' | 'random' | 'logger' | 'trusted' | 'familiar' | 'stopped'
+type LoopComponent =
+  | 'clock'
+  | 'timers'
+  | 'random'
+  | 'logger'
+  | 'trusted'
+  | 'familiar'
+  | 'stopped'
+  | 'notices'
+  | 'mayWorkAlone'
 
 export interface CoordinatorLoopComponents extends Pick<RequesterComponents, LoopComponent> {
   readonly journal: Journal
@@ -225,7 +234,15 @@ export class CoordinatorLoop {
 
   #assignEvent(campaign: Campaign): EventOf<'assign'> {
     const { state, pacer, liveness, reconnecting } = campaign
-    const { clock, random, trusted = new Set<never>(), familiar, stopped } = this.#components
+    const {
+      clock,
+      random,
+      trusted = new Set<never>(),
+      familiar,
+      stopped,
+      notices,
+      mayWorkAlone,
+    } = this.#components
     const isFilled = (node: NodeId): boolean => this.#slots.isFilled(campaign, node)
     const route = campaign.routes.next()
     return {
@@ -236,6 +253,10 @@ export class CoordinatorLoop {
       trusted,
       ...(familiar && { familiar }),
       ...(stopped && { stopped }),
+      ...(notices && { notices }),
+      ...(mayWorkAlone && {
+        reputable: { has: (node) => mayWorkAlone(node, campaign.signed.manifest.kind) },
+      }),
       route: { worthOf: (node, load) => (isFilled(node) ? 0 : route.worthOf(node, load)) },
       reconnecting: { has: (node) => reconnecting.has(node) || liveness.unresponsive.has(node) },
       busy: { has: (node) => this.#slots.areClaimed(campaign) || isFilled(node) },

@@ -16,6 +16,7 @@ import type { JobService } from '../features/jobs/service.ts'
 import type { KeyServices } from '../features/keys/open.ts'
 import type { KeyUsageMonitor } from '../features/keys/usage-monitor.ts'
 import type { ThroughputLog } from '../features/progress/throughput.ts'
+import type { ZoneService } from '../features/trust/zones.ts'
 import type { UpdateService } from '../features/updates/service.ts'
 import type { VolunteerRoster } from '../features/volunteers/roster.ts'
 import type { AgentContext } from '../runtime/context.ts'
@@ -31,6 +32,7 @@ export interface Components extends AgentContext, Omit<AgentStores, 'audit'>, Co
   /** Null if behavioral markers are disabled. */
   readonly markers: MarkerService | null
   readonly trust: TrustStore
+  readonly zones: ZoneService
   readonly routes: Router
   readonly personality: PersonalityService
   readonly executor: Executor

@@ -241,7 +241,7 @@ export type CampaignEvent = { readonly campaign: CampaignId } & (
   | { readonly type: 'accepted'; readonly task: TaskId }
   | { readonly type: 'undecidable'; readonly task: TaskId; readonly reason: string }
   /** Enough other nodes returned the same result as this node. */
-  | { readonly type: 'agreed'; readonly node: NodeId }
+  | { readonly type: 'agreed'; readonly node: NodeId; readonly isProbe?: true }
   | { readonly type: 'accused'; readonly accusation: Accusation }
   | { readonly type: 'lease-lost'; readonly task: TaskId; readonly node: NodeId; readonly reason: string }
   | { readonly type: 'finished' }

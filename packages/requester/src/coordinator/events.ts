@@ -109,6 +109,10 @@ export type CoordinatorEvent = { readonly now: Timestamp } & Readonly<
       route?: Pick<NodeRankingPolicy, 'worthOf'>
       /** Nodes that get no new work, regardless of their record in this campaign. */
       stopped?: ReadonlySet<NodeId>
+      /** The effects of other requesters' zone notices (see `notices.ts`). */
+      notices?: Readonly<Record<'onProbation' | 'readmitted' | 'watched', NodeFilter>>
+      /** The trusted nodes whose reputation suffices for this kind of task. If absent, all. */
+      reputable?: NodeFilter
       /** Nodes that are silent, or have not reconnected since the requester's restart or sleep. They get no work yet. */
       reconnecting?: NodeFilter
       /** Nodes whose free slots other campaigns fill or are about to. A lease that moved there would wait again. */
@@ -165,6 +169,7 @@ export type CoordinatorEffect = Readonly<
   | { type: 'accused'; accusation: AccusationRecord }
   /** The node's vote agreed or disagreed with the decision, which counts toward its reputation. */
   | { type: 'judged'; node: NodeId; verdict: 'agreed' | 'dissented' }
+  | { type: 'probe-passed'; node: NodeId }
   | { type: 'lease-lost'; task: number; node: NodeId; lease: LeaseId; reason: string }
   /** Monitor a lease whose node committed and then became unreachable. Once back, the node must list it in heartbeats. */
   | { type: 'watch'; lease: LeaseId; node: NodeId }

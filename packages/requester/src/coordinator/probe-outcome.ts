@@ -18,6 +18,7 @@ export function judgeProbe(ctx: StepContext, probe: LeaseRecord): number[] {
   if (node === undefined || !reference) settleLease(ctx, probe, 'cancelled')
   else if (isSameVote(probe.vote, reference.vote)) {
     updateNode(ctx, node, { hasPassedProbe: true })
+    if (node.isStopped) ctx.effects.push({ type: 'probe-passed', node: node.id })
     settleLease(ctx, probe, 'accepted')
   } else if (probe.isResumed) {
     // The node had this task before, and may have continued from a forged checkpoint.

@@ -1,6 +1,7 @@
 import { type NodeId, sha256, type Timestamp } from '@askee/core'
 import type { StepContext } from './context.ts'
 import { acceptResult } from './decision.ts'
+import { drawExtraAudit } from './notices.ts'
 import type { CoordinatorState, LeaseRecord, ResultSortKey } from './state.ts'
 import { type OpenTask, QUORUM_REPLICATION, soleLeaseOf, type TaskRecord } from './task.ts'
 import { putEntry, updateNode, updateTask, updateTaskPart } from './updates.ts'
@@ -61,8 +62,9 @@ export function nextUnreplicatedResultAction(
   }
   if (lease.stage !== 'committed') return 'wait'
   const isDrawn = isSpotChecked(secret, lease, spotCheckInterval(ctx, lease.node))
-  if (!isDrawn && answersSinceCheck(ctx.state, lease) < MAX_SPOT_CHECK_INTERVAL - 1) return lease
-  updateTaskPart(ctx, task, 'review', { isSpotChecked: true })
+  if (isDrawn || answersSinceCheck(ctx.state, lease) >= MAX_SPOT_CHECK_INTERVAL - 1)
+    updateTaskPart(ctx, task, 'review', { isSpotChecked: true })
+  else if (!drawExtraAudit(ctx, [lease])) return lease
   requireQuorum(ctx, task)
   return 'vote'
 }

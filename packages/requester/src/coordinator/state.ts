@@ -271,6 +271,12 @@ export interface NodeRecord {
   /** Set if the node may have lied, but there is no proof. Its results need an auditor. */
   readonly isDoubted?: true
   readonly hasPassedProbe?: true
+  /** The last task that the node was given while on probation. */
+  readonly lastProbe?: number
+  /** Set while a zone notice names the node. */
+  readonly isWatched?: true
+  /** Set while a followed requester's notice names the node, although it has passed its probes. */
+  readonly isReadmitted?: true
   /**
    * The node's record: its credited results since others last completed a task that it failed at or was late with.
    * Absent until either has happened.

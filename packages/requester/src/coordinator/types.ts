@@ -63,6 +63,8 @@ export interface RefereeState {
   readonly answers: number
   /** Number of audits that were given to volunteers. */
   readonly volunteerAudits: number
+  /** Number of audits that zone notices have added. */
+  readonly extraAudits?: number
   /** The current run. The referee runs one task at a time, because exposing one liar often settles other disputes too. */
   readonly running?: RefereeRun
   /** Set once several nodes have been proven to give the same wrong answer, or to lie after earning trust. */

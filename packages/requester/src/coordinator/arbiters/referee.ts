@@ -10,6 +10,7 @@ import {
 import { discardCheaterVotes } from '../disputes.ts'
 import type { EventOf } from '../events.ts'
 import { settleLease } from '../leases.ts'
+import { applyNotices } from '../notices.ts'
 import { findUnanimousQuorum, nextRefereedTaskAction } from '../refereed-decision.ts'
 import {
   markNodeExcluded,
@@ -106,10 +107,11 @@ function salvage(ctx: StepContext, task: OpenTask): void {
   if (votes !== undefined) acceptResult(ctx, task, votes)
 }
 
-function reviewAcceptedResults(ctx: StepContext, { stopped }: EventOf<'assign'>): void {
+function reviewAcceptedResults(ctx: StepContext, event: EventOf<'assign'>): void {
   const { present, retry } = ctx.state
   // Another campaign may have caught a node that also worked for this one.
-  for (const node of stopped ?? []) markNodeExcluded(ctx, node)
+  for (const node of event.stopped ?? []) markNodeExcluded(ctx, node)
+  applyNotices(ctx, event)
   const limit = Math.max(MAX_WAITING_TASKS, present.size) - retry.size
   for (const index of reopenSuspectResults(ctx, limit)) evaluateTask(ctx, index)
 }

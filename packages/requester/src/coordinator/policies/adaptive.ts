@@ -62,7 +62,9 @@ function assign(ctx: StepContext, event: EventOf<'assign'>, limit: number): void
   if (pool === null) return
   // Two engines need two nodes, f = 0 needs only one result anyway, and no task starts without capacity.
   const allowsSingles = engines !== 'diverse' && f > 0 && pool.withCapacity.length > 0
-  const mayWorkAlone = allowsSingles ? allowUnreplicatedTasks(ctx, pool, trusted, limit) : undefined
+  const mayWorkAlone = allowsSingles
+    ? allowUnreplicatedTasks(ctx, pool, { trusted, reputable: event.reputable }, limit)
+    : undefined
   assignRetries(ctx, pool)
   // Buffered tasks must not use up the limit, beyond which every task is replicated.
   if (event.buffers && mayWorkAlone && limit > 0)
@@ -100,12 +102,13 @@ function trustedNodes(
 function allowUnreplicatedTasks(
   ctx: StepContext,
   pool: Pool,
-  trusted: ReadonlySet<NodeId>,
+  { trusted, reputable }: { trusted: ReadonlySet<NodeId>; reputable: EventOf<'assign'>['reputable'] },
   limit: number,
 ): () => boolean {
   const { state } = ctx
   const singles = unreplicatedLeases(state)
   let count = singles.length
+  const isQualified = (node: NodeId): boolean => trusted.has(node) && reputable?.has(node) !== false
   const unconfirmed = new Set<NodeId>()
   for (const lease of singles)
     if (lease.stage === 'revealed' && !hasLaterConfirmations(state, lease)) unconfirmed.add(lease.node)
@@ -116,14 +119,14 @@ function allowUnreplicatedTasks(
     voterCost: (node) => (unconfirmed.has(node) ? 0 : rules.voterCost(node)),
     onChosen(task, { id, node }, isFirst) {
       unconfirmed.delete(node)
-      if (!isFirst || !trusted.has(node) || count >= limit) return false
+      if (!isFirst || !isQualified(node) || count >= limit) return false
       count++
       updateTask(ctx, task, { replication: { kind: 'single', lease: id }, wanted: 1 })
       return true
     },
   }
   replicateLastResults(ctx, unconfirmed)
-  return () => count < limit && pool.withCapacity.some(({ id }) => trusted.has(id))
+  return () => count < limit && pool.withCapacity.some(({ id }) => isQualified(id))
 }
 
 /**
