@@ -1,7 +1,8 @@
 /**
- * `npm run test:windows [-- app|command|native|packages [FILE…]]`: tests Askee for Windows under Wine. The default is the first three.
+ * `npm run test:windows [-- app|command|idle|native|packages [FILE…]]`: tests Askee for Windows under Wine. The default is the first four.
  * - `app`: the installer and the desktop app, from installation to removal. Screenshots go to `dist/screenshots`.
  * - `command`: the README's first command, the installed command line and, if micromamba is installed, the Python client.
+ * - `idle`: a busy, sending or named program stops the work, and Askee's own load does not.
  * - `native`: tasks in the warden and the runner, and renames of locked files. It needs rustup.
  * - `packages`: the packages' own tests, except those in `wine-gaps.ts`. The log goes to `dist/windows-packages.log`.
  *
@@ -22,10 +23,10 @@ import { WINE_DRIVE_DIRECTORY } from './wine.ts'
 const TOOLS = ['wine', 'makensis', 'x86_64-w64-mingw32-gcc', 'xvfb-run', 'openbox', 'import', 'ip']
 const PACKAGES = 'wine wine64 fonts-wine nsis gcc-mingw-w64-x86-64 xvfb xauth openbox imagemagick iproute2'
 const [part, ...files] = process.argv.slice(2)
-const parts = part === undefined ? ['app', 'command', 'native'] : [part]
+const parts = part === undefined ? ['app', 'command', 'idle', 'native'] : [part]
 
-if (!parts.every((name) => ['app', 'command', 'native', 'packages'].includes(name)))
-  fail(`expected app, command, native or packages, received ${part}`)
+if (!parts.every((name) => ['app', 'command', 'idle', 'native', 'packages'].includes(name)))
+  fail(`expected app, command, idle, native or packages, received ${part}`)
 const missing = TOOLS.filter((name) => spawnSync('which', [name]).status !== 0)
 if (missing.length > 0) fail(`${missing.join(', ')} missing. On Debian: apt install ${PACKAGES}`)
 
@@ -52,7 +53,10 @@ const namespaces = [
 ]
 // xvfb-run hangs as process 1.
 const init = ['sh', '-c', '"$@"; exit', 'init']
-const session = ['sh', '-c', 'ip link set lo up; openbox 2>/dev/null & "$@"', 'session']
+// Wine takes the machine's total CPU time from /proc/stat. With a fixed copy, only Windows programs count as load.
+const hideLinuxLoad =
+  'cat /proc/stat > "$ASKEE_WINE_DIR/stat"; mount --bind "$ASKEE_WINE_DIR/stat" /proc/stat'
+const session = ['sh', '-c', `ip link set lo up; ${hideLinuxLoad}; openbox 2>/dev/null & "$@"`, 'session']
 const { status } = spawnSync('unshare', [...namespaces, ...init, ...screen, ...session, ...tests], {
   stdio: 'inherit',
   env: { ...process.env, ASKEE_WINE_DIR: WINE_DRIVE_DIRECTORY, ASKEE_WINE_TESTS: JSON.stringify(files) },

@@ -3,10 +3,12 @@ export {
   /** @deprecated */ readHardware as hardware,
 } from './hardware.ts'
 export {
-  /** @deprecated */ type CpuTicks as Ticks,
   /** @deprecated */ readCpuTicks as ticksOf,
 } from './linux/load.ts'
 export { /** @deprecated */ readMemoryPressure as memoryPressure } from './linux/pressure.ts'
+export type {
+  /** @deprecated */ CpuTicks as Ticks,
+} from './load/cpu.ts'
 export {
   /** @deprecated */ type MachineActivitySignals as Signals,
   /** @deprecated */ signalsWithoutUser as unattendedSignals,

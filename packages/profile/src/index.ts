@@ -2,8 +2,9 @@
 
 export * from './deprecated.ts'
 export { type HardwareDescription, readHardware } from './hardware.ts'
-export { type CpuTicks, readCpuTicks } from './linux/load.ts'
+export { readCpuTicks } from './linux/load.ts'
 export { readMemoryPressure } from './linux/pressure.ts'
+export type { CpuTicks } from './load/cpu.ts'
 export { createOwnTrafficCounter } from './own-traffic.ts'
 export { type MachineActivitySignals, signalsWithoutUser, unknownSignals } from './signals.ts'
 export { createSleepInhibitor, type SleepInhibitor } from './sleep/inhibitor.ts'

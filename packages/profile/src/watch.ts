@@ -1,17 +1,11 @@
 import type { TimeComponents } from './input/adapter.ts'
 import { type InputReading, watchUserInput } from './input/input-watch.ts'
-import {
-  type CpuTicks,
-  otherProgramsCpuPercent,
-  otherProgramsMemoryPercent,
-  readCpuTicks,
-  readProcessTreeMemory,
-} from './linux/load.ts'
 import { createMeteredNetworkDetector } from './linux/metered.ts'
 import { readBattery, readTemperature } from './linux/power.ts'
-import { findRunningPrograms } from './linux/programs.ts'
-import { type TrafficMonitorComponents, watchTraffic } from './linux/traffic.ts'
-import { type MachineActivitySignals, unknownSignals } from './signals.ts'
+import { createLoadSensors } from './load/index.ts'
+import { findRunningPrograms } from './load/programs.ts'
+import { type TrafficMonitorComponents, watchTraffic } from './load/traffic.ts'
+import type { MachineActivitySignals } from './signals.ts'
 import { systemSensors } from './system/index.ts'
 
 export interface ActivitySignalSamplerComponents extends TrafficMonitorComponents, TimeComponents {}
@@ -22,6 +16,8 @@ export interface ActivitySignalSampler {
   read(programs: readonly string[]): Promise<MachineActivitySignals>
   /** Each input adapter's last reading. */
   adapters(): InputReading['adapters']
+  /** The names of the signals that the last reading could not measure. Rates that only await another reading are not listed. */
+  unmeasured?(): readonly string[]
   close(): void
 }
 
@@ -33,33 +29,37 @@ export function createActivitySignalSampler(
   const metered = createMeteredNetworkDetector(components)
   const isLinux = process.platform === 'linux'
   const traffic = watchTraffic(components)
-  let before: CpuTicks | null = null
+  const load = createLoadSensors(clock)
+  const sensors = systemSensors ?? {
+    battery: isLinux ? readBattery : () => null,
+    temperature: readTemperature,
+    metered: () => metered.read(),
+  }
+  let unmeasured: readonly string[] = []
   let adapters: InputReading['adapters'] = []
   return {
     async read(programs) {
       const reading = await user.read(clock.now())
       adapters = reading.adapters
       const at = clock.now()
-      const known = { ...unknownSignals(at), input: reading.input }
-      if (systemSensors !== null) {
-        const { battery, temperature, metered } = systemSensors
-        return { ...known, battery: battery(), temperature: temperature(), metered: metered() }
+      const interfaces = await load.interfaces()
+      const network = traffic.read(at, interfaces)
+      const running = programs.length === 0 ? [] : await load.programs()
+      const signals = {
+        processor: await load.processor(),
+        memory: await load.memory(),
+        battery: sensors.battery(),
+        temperature: sensors.temperature(),
+        metered: await sensors.metered(),
+        programs: running && findRunningPrograms(programs, running),
       }
-      if (!isLinux) return known
-      const ticks = readCpuTicks(process.pid)
-      const last = before
-      before = ticks
-      return {
-        ...known,
-        processor: last && ticks ? otherProgramsCpuPercent(last, ticks) : null,
-        network: traffic.read(at),
-        memory: otherProgramsMemoryPercent(readProcessTreeMemory(process.pid)),
-        battery: readBattery(),
-        temperature: readTemperature(),
-        metered: await metered.read(),
-        programs: findRunningPrograms(programs),
-      }
+      unmeasured = Object.entries({ ...signals, network: interfaces }).flatMap(([name, value]) =>
+        value === null ? name : [],
+      )
+      const processor = signals.processor === 'pending' ? null : signals.processor
+      return { at, input: reading.input, ...signals, processor, network }
     },
+    unmeasured: () => unmeasured,
     adapters: () => adapters,
     close() {
       user.close()

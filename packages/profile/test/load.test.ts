@@ -2,12 +2,8 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { totalmem } from 'node:os'
 import { afterEach, describe, expect, it } from 'vitest'
-import {
-  otherProgramsCpuPercent,
-  otherProgramsMemoryPercent,
-  readCpuTicks,
-  readProcessTreeMemory,
-} from '../src/linux/load.ts'
+import { otherProgramsMemoryPercent, readCpuTicks, readProcessTreeMemory } from '../src/linux/load.ts'
+import { otherProgramsCpuPercent } from '../src/load/cpu.ts'
 
 const MIB = 1024 ** 2
 const children: ChildProcess[] = []

@@ -4,7 +4,10 @@ import { copyFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { findRunningPrograms } from '../src/linux/programs.ts'
+import { listPrograms } from '../src/linux/programs.ts'
+import { findRunningPrograms } from '../src/load/programs.ts'
+
+const find = (wanted: string[]) => findRunningPrograms(wanted, listPrograms() ?? [])
 
 describe.runIf(process.platform === 'linux')('the search for running programs', () => {
   const folder = mkdtempSync(join(tmpdir(), 'askee-programs-'))
@@ -29,22 +32,20 @@ describe.runIf(process.platform === 'linux')('the search for running programs', 
 
   it('GOV-3 finds a program by name, path, link or folder', () => {
     const wanted = ['AskeeGame', join(games, 'askeegame'), join(folder, 'launcher'), games, `${games}/`]
-    expect(findRunningPrograms(wanted)).toEqual(wanted)
+    expect(find(wanted)).toEqual(wanted)
   })
 
   it('GOV-3 finds long and non-ASCII names regardless of case and Unicode normalization', () => {
     const wanted = ['größenwahnsinnig', 'Größenwahnsinnig'.normalize('NFD'), 'ВИДЕОРЕДАКТОР']
-    expect(findRunningPrograms(wanted)).toEqual(wanted)
+    expect(find(wanted)).toEqual(wanted)
   })
 
   it('GOV-3 finds a Windows program with or without its suffix and folder', () => {
     const wanted = ['askeewine', 'C:\\Games\\AskeeWine.exe']
-    expect(findRunningPrograms(wanted)).toEqual(wanted)
+    expect(find(wanted)).toEqual(wanted)
   })
 
   it('GOV-3 does not match a name or folder that only shares a prefix', () => {
-    expect(
-      findRunningPrograms(['askeegam', 'askeegame2', 'Größe', join(folder, 'game'), '/nowhere/']),
-    ).toEqual([])
+    expect(find(['askeegam', 'askeegame2', 'Größe', join(folder, 'game'), '/nowhere/'])).toEqual([])
   })
 })

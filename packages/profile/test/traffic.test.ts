@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { describe, expect, it } from 'vitest'
-import { otherProgramsMbps } from '../src/linux/traffic.ts'
+import { otherProgramsMbps } from '../src/load/traffic.ts'
 import { createOwnTrafficCounter, isRemoteAddress } from '../src/own-traffic.ts'
 
 describe('the traffic of other programs', () => {

@@ -29,7 +29,14 @@ export function formatRuleWarnings(rules: Rules): string[] {
 }
 
 /** Formats the rules as a rules file, followed by statistics and warnings as comments. */
-export function formatRules({ rules, text, origin, contradictions, lastWeek }: RulesView): string[] {
+export function formatRules({
+  rules,
+  text,
+  origin,
+  contradictions,
+  lastWeek,
+  unmeasured = [],
+}: RulesView): string[] {
   const { allowed, recorded } = lastWeek
   const would = `these rules would have allowed ${hours(allowed)} of work`
   return [
@@ -40,6 +47,7 @@ export function formatRules({ rules, text, origin, contradictions, lastWeek }: R
     recorded === 0
       ? '# No activity is recorded yet, so they cannot be tested against last week.'
       : `# Of the last ${hours(recorded)}, ${would}.`,
+    ...unmeasured.map((key) => `# The rule "${key}" has no effect: this agent cannot measure that.`),
     ...contradictions.map((code) => `# CAREFUL: ${CONTRADICTIONS[code] ?? code}`),
   ]
 }

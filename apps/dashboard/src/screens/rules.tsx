@@ -56,7 +56,7 @@ function RulesForm(props: { saved: RulesView; reload: () => void; first: string 
   const rules = draft ?? saved.rules
   const isChanged = serialize(rules) !== serialize(saved.rules)
   const tried = usePreview(isChanged ? rules : undefined)
-  const { lastWeek, contradictions, origin } = tried.view ?? saved
+  const { lastWeek, contradictions, origin, unmeasured = [] } = tried.view ?? saved
   const text = messages.rules
   useEffect(() => {
     if (!isChanged) setDraft(undefined)
@@ -75,6 +75,8 @@ function RulesForm(props: { saved: RulesView; reload: () => void; first: string 
     setSaved(false)
     setDraft({ ...rules, ...next })
   }
+  const labelOf = (rule: string, label: string): string =>
+    unmeasured.includes(rule) ? text.unmeasured(label) : label
   const save = async (): Promise<void> => {
     // Reload even after an error: the rules may apply although they could not be stored.
     await getControlClient().setRules({ rules }).finally(reload)
@@ -102,11 +104,17 @@ function RulesForm(props: { saved: RulesView; reload: () => void; first: string 
       <Section title={text.waits}>
         <ul class="rows">
           {(Object.keys(CHOICES) as Limit[]).map((limit) => (
-            <LimitRow key={limit} limit={limit} rules={rules} change={change} />
+            <LimitRow
+              key={limit}
+              limit={limit}
+              label={labelOf(limit, text.limits[limit])}
+              rules={rules}
+              change={change}
+            />
           ))}
           <Choice
             id="rule-metered"
-            label={text.metered}
+            label={labelOf('metered', text.metered)}
             value={rules.metered}
             options={optionsOf(text.meteredChoices)}
             onChange={(metered) => change({ metered })}
@@ -228,8 +236,8 @@ function SleepAndTraffic({ rules, change }: { rules: Rules; change: Change }): J
   )
 }
 
-function LimitRow(props: { limit: Limit; rules: Rules; change: Change }): JSX.Element | null {
-  const { limit, rules, change } = props
+function LimitRow(props: { limit: Limit; label: string; rules: Rules; change: Change }): JSX.Element | null {
+  const { limit, label, rules, change } = props
   const value = rules[limit]
   // The quiet time is irrelevant when its threshold is off.
   if (limit === 'processorFor' && rules.processor === null) return null
@@ -239,7 +247,7 @@ function LimitRow(props: { limit: Limit; rules: Rules; change: Change }): JSX.El
   return (
     <Choice
       id={`rule-${limit}`}
-      label={messages.rules.limits[limit]}
+      label={label}
       value={value}
       options={all.map((one) => [one, valueText(limit, one)] as const)}
       onChange={(next) => change({ [limit]: next })}

@@ -18,6 +18,8 @@ export const rulesViewSchema = z.object({
   origin: z.enum(['default', 'person']),
   /** Codes for rules that conflict or leave no time to work. Clients display unknown codes unchanged. */
   contradictions: z.array(z.union([z.enum(RULE_WARNING_CODES), z.string()])),
+  /** The keys of the rules that have no effect, because the agent cannot measure their signals. Older agents omit it. */
+  unmeasured: z.array(z.string()).optional(),
   /** Milliseconds in the last seven days: `recorded` is the time with recorded signals, `allowed` the part that allowed work. */
   lastWeek: z.object({ allowed: z.number(), recorded: z.number() }),
 })

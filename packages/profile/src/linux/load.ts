@@ -1,14 +1,7 @@
+import { type CpuTicks, toPercent } from '../load/cpu.ts'
 import { listDirectory, readKernelFile } from './files.ts'
 
-/** CPU time in clock ticks since boot. */
-export interface CpuTicks {
-  /** Total of all CPUs, including idle time. */
-  readonly all: number
-  readonly busy: number
-  /** CPU time of the measured process and its descendants, including those that have exited. */
-  readonly own: number
-}
-
+/** Reads CPU times in clock ticks. */
 export function readCpuTicks(pid: number): CpuTicks | null {
   const first = /^cpu +(.*)$/m.exec(readKernelFile('/proc/stat') ?? '')?.[1]
   if (first === undefined) return null
@@ -37,14 +30,6 @@ function childrenOf(pid: number): readonly number[] {
   )
 }
 
-/** Percentage of all CPUs that other programs used between two readings; null if too little time passed. */
-export function otherProgramsCpuPercent(before: CpuTicks, after: CpuTicks): number | null {
-  const all = after.all - before.all
-  if (all <= 0) return null
-  const others = after.busy - before.busy - (after.own - before.own)
-  return Math.round((100 * Math.max(0, others)) / all)
-}
-
 /** Resident anonymous memory of a process and its descendants, in bytes. */
 export function readProcessTreeMemory(pid: number): number {
   const status = readKernelFile(`/proc/${pid}/status`) ?? ''
@@ -57,6 +42,5 @@ export function otherProgramsMemoryPercent(ownBytes: number): number | null {
   const info = readKernelFile('/proc/meminfo') ?? ''
   const field = (name: string): number => Number(new RegExp(`^${name}: +(\\d+) kB$`, 'm').exec(info)?.[1])
   const [total, available] = [field('MemTotal'), field('MemAvailable')]
-  if (!(total > 0) || Number.isNaN(available)) return null
-  return Math.round((100 * Math.max(0, total - available - ownBytes / 1024)) / total)
+  return toPercent(total - available - ownBytes / 1024, total)
 }

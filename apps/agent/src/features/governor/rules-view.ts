@@ -20,16 +20,20 @@ import type { MachineActivitySignals } from '@askee/profile'
 const WEEK = 7 * DAY
 /** How much signal history is needed before the user is warned that the rules would have allowed no work. */
 const MIN_HISTORY = DAY
+/** The rules that limit the signal of the same name. */
+const MEASURED_RULES = ['processor', 'network', 'memory', 'battery', 'temperature', 'metered'] as const
 
 /**
  * Describes the rules, and how much work they would have allowed in the last seven days.
  * @param past the recorded signals, oldest first
+ * @param isMeasured whether the agent can measure the signal with this name
  */
 export function toRulesView(
   rules: Rules,
   origin: RulesView['origin'],
   past: readonly MachineActivitySignals[],
   seesPrograms = true,
+  isMeasured = (_signal: string) => true,
 ): RulesView {
   const last = past.at(-1)?.at ?? 0
   const week = past.filter(({ at }) => at > last - WEEK)
@@ -41,13 +45,16 @@ export function toRulesView(
   const contradictions = findRuleWarnings(rules, {
     temperature: temperatures[Math.floor(temperatures.length / 2)] ?? null,
     worked: recorded < MIN_HISTORY ? null : allowed / 60_000,
-    seesPrograms,
+    seesPrograms: seesPrograms && isMeasured('programs'),
   })
   return {
     rules,
     text: formatRulesFile(rules),
     origin,
     contradictions: [...contradictions],
+    unmeasured: MEASURED_RULES.filter(
+      (key) => rules[key] !== null && rules[key] !== 'work' && !isMeasured(key),
+    ),
     // Less than an hour of history is too little to judge any rules.
     lastWeek: recorded < HOUR ? { allowed: 0, recorded: 0 } : { allowed, recorded },
   }
