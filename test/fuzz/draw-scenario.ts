@@ -39,9 +39,9 @@ const SHORT_LIMIT_FACTOR = 4
  * - `small`: a few tasks, with any faults and cheats
  * - `backlog`: many more tasks than slots, frequent audits, and volunteers that are slow or leave
  * - `overload`: honest machines that are all short of CPU, from start to end
- * - `collusion`: enough tasks for a bound on wrong results that is lower than their number
+ * - `collusion`: half of the volunteers collude, and frequent audits make the bound on wrong results low
  */
-export const PROFILES = { small: 947, backlog: 30, overload: 20, collusion: 3 } as const
+export const PROFILES = { small: 940, backlog: 30, overload: 20, collusion: 10 } as const
 export type Profile = keyof typeof PROFILES
 const PROFILE_DRAWS = Object.entries(PROFILES).flatMap(([name, count]) =>
   Array<Profile>(count).fill(name as Profile),
@@ -54,7 +54,24 @@ const PROFILE_DRAWS = Object.entries(PROFILES).flatMap(([name, count]) =>
 export function drawScenario(seed: number): Scenario & { readonly profile: Profile } {
   const random = new SeededRandom(seed)
   const profile = random.pick(PROFILE_DRAWS)
-  return { seed, profile, ...(profile === 'overload' ? drawOverload(random) : drawProject(random, profile)) }
+  const draw = { small: drawProject, backlog: drawProject, overload: drawOverload, collusion: drawCollusion }
+  return { seed, profile, ...draw[profile](random, profile) }
+}
+
+function drawCollusion(random: SeededRandom): Omit<Scenario, 'seed'> {
+  const [, , scale] = SCALES
+  const honest = Array.from({ length: 6 }, () => ({ slots: 1, joinsAt: 0 }))
+  const lies = random.happens(0.25) ? (['plotter'] as const) : []
+  const cheats = [
+    ...lies,
+    'false-start',
+    ...random.subset(['false-slots', 'false-cpu-time'] as const),
+  ] as const
+  const slots = random.pick([4, 16])
+  const volunteers = [...honest, ...honest.map((one) => ({ ...one, slots, cheats }))]
+  const jobs = drawJobs(random, scale, 1, 'collusion')
+  const deadline = 4 * estimateDuration(jobs, honest) + 20 * scale.tick
+  return { tick: scale.tick, jobs, volunteers, faults: [], deadline }
 }
 
 function drawOverload(random: SeededRandom): Omit<Scenario, 'seed'> {
@@ -77,12 +94,11 @@ function drawOverload(random: SeededRandom): Omit<Scenario, 'seed'> {
 }
 
 function drawProject(random: SeededRandom, profile: Profile): Omit<Scenario, 'seed'> {
-  const isLarge = profile === 'collusion'
-  const scale = isLarge ? SCALES[2] : random.pick(SCALES)
-  const f = isLarge ? 1 : random.pick([0, 1, profile === 'backlog' ? 0 : 1])
-  const steady = Array.from({ length: isLarge ? 28 : 2 * f + 1 + random.below(2) }, () => drawSteady(random))
-  const others = isLarge ? [] : drawUnsteady(random, scale, profile)
-  const cheaters = isLarge ? drawColluders(random, 12) : drawCheaters(random, scale, steady.length)
+  const scale = random.pick(SCALES)
+  const f = random.pick([0, 1, profile === 'backlog' ? 0 : 1])
+  const steady = Array.from({ length: 2 * f + 1 + random.below(2) }, () => drawSteady(random))
+  const others = drawUnsteady(random, scale, profile)
+  const cheaters = drawCheaters(random, scale, steady.length)
   const volunteers = [...steady, ...others, ...cheaters]
   // Until a campaign has a result, only its time limit tells a long task from one that is never returned.
   const hasStallers = cheaters.some(
@@ -94,7 +110,7 @@ function drawProject(random: SeededRandom, profile: Profile): Omit<Scenario, 'se
   )
   const stalledTime = hasStallers ? 4 * shortLimit * cheaters.length : 0
   const duration = estimateDuration(jobs, steady)
-  const faults = drawFaults(random, volunteers, isLarge ? 0 : duration, scale)
+  const faults = drawFaults(random, volunteers, duration, scale)
   const isEnding = (fault: Fault): boolean => Number.isFinite(fault.duration)
   const calmAt = Math.max(duration, ...faults.filter(isEnding).map(({ at, duration }) => at + duration))
   const isOnlyLoad =
@@ -155,22 +171,13 @@ function drawCheaters(random: SeededRandom, { cpuTime }: Scale, honest: number):
   }))
 }
 
-function drawColluders(random: SeededRandom, count: number): Volunteer[] {
-  const cheats = [
-    'plotter',
-    ...random.subset(['false-start', 'false-slots', 'false-cpu-time'] as const),
-  ] as const
-  const slots = random.pick([2, 16])
-  return Array.from({ length: count }, () => ({ slots, joinsAt: 0, cheats }))
-}
-
 function drawJobs(random: SeededRandom, scale: Scale, f: number, profile: Profile): ScenarioJob[] {
   const isSmall = profile === 'small'
   let id = 0
   const isFirstLarge = random.happens(0.4)
   return Array.from({ length: isSmall && random.happens(0.2) ? 2 : 1 }, (_, index) => {
     const count =
-      { small: 1, overload: 8, backlog: 20, collusion: 400 }[profile] + random.below(f === 0 ? 14 : 6)
+      { small: 1, overload: 8, backlog: 20, collusion: 50 }[profile] + random.below(f === 0 ? 14 : 6)
     const memoryBytes = isFirstLarge === (index === 0) ? 1.9 * GIB : 20 * MIB
     const failure = isSmall && random.happens(0.1) ? random.pick(['crashes', 'endless']) : undefined
     const timeLimit = failure === 'endless' ? SHORT_LIMIT_FACTOR * scale.cpuTime : TIME_LIMIT
@@ -185,7 +192,10 @@ function drawJobs(random: SeededRandom, scale: Scale, f: number, profile: Profil
       crashes: failure === 'crashes' && i === failing,
     }))
     const assurance = profile === 'collusion' ? 'audited' : random.pick(ASSURANCES)
-    const budget = profile === 'backlog' && { refereeBudget: random.pick([3, 30, 100]) }
+    const budget = {
+      ...(profile === 'backlog' && { refereeBudget: random.pick([3, 30, 100]) }),
+      ...(profile === 'collusion' && { refereeBudget: 100 }),
+    }
     return { at: index * random.below(2 * scale.cpuTime), tasks, timeLimit, f, assurance, ...budget }
   })
 }
@@ -218,7 +228,7 @@ function drawFaults(
   const kinds = Array.from({ length: 1 + random.below(3) }, () =>
     random.pick([...MACHINE_FAULTS, ...OWNER_FAULTS]),
   )
-  for (let left = span === 0 ? 0 : random.pick([2, 6, 16]); left > 0; left--) {
+  for (let left = random.pick([2, 6, 16]); left > 0; left--) {
     const kind = random.pick(kinds)
     const isOwnerFault = (OWNER_FAULTS as readonly string[]).includes(kind)
     const previous = faults.at(-1)

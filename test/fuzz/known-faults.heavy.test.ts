@@ -2,24 +2,28 @@ import { spawn } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
 import { waitForCommandExit } from '../e2e/askee.ts'
 import { releasedVersionSkipReason } from '../e2e/released.ts'
+import { KNOWN_FAULTS } from './known-faults.ts'
 
-/** The known faults that the first few hundred seeds find. docs/reference/measurements.md has the state of the others. */
-const FOUND_EARLY = [
-  'false-failures',
-  'finished-task-runs-again',
-  'large-task-idles-slots',
-  'job-submitted-twice',
-]
+/** The kind of scenario that finds each fault. Skipping the other seeds only saves time. */
+const FOUND_BY: Record<string, string> = {
+  'recalled-audits': 'collusion',
+  'lost-backup': 'backlog',
+  'slow-backups': 'backlog',
+  'closed-tab-is-awaited': 'backlog',
+  'load-makes-load': 'overload',
+}
 
 async function fuzz(...args: readonly string[]) {
   return waitForCommandExit(spawn(process.execPath, ['test/fuzz/main.ts', ...args]))
 }
 
 describe.skipIf(releasedVersionSkipReason())('the fuzzer', () => {
-  it.for(FOUND_EARLY)('SIM-3 finds the fault %s when it is put back', async (fault) => {
-    const { stdout } = await fuzz('--put-back', fault, '--from', '1', '--seeds', '500', '--jobs', '1')
+  it.for(Object.keys(KNOWN_FAULTS))('SIM-3 finds the fault %s when it is put back', async (fault) => {
+    const seeds = ['--profile', FOUND_BY[fault] ?? 'small', '--from', '1', '--seeds', '500']
+    const { stdout } = await fuzz('--put-back', fault, ...seeds, '--jobs', '1')
     const [, seed = ''] = /^seed (\d+) failed/m.exec(stdout) ?? []
     expect(seed, stdout).not.toBe('')
+    console.log(`${fault}: found by seed ${seed}`)
     expect(stdout).not.toMatch(/its process ended|an agent crashed/)
     expect((await fuzz('--replay', seed)).stdout).toContain(`seed ${seed}: passed`)
   })

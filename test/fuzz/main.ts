@@ -11,6 +11,7 @@ import { randomInt } from 'node:crypto'
 import { on } from 'node:events'
 import { availableParallelism } from 'node:os'
 import { inspect, parseArgs } from 'node:util'
+import { BoundCheck } from './bound-check.ts'
 import { putBack } from './known-faults.ts'
 import type { SeedResult } from './run-seed.ts'
 
@@ -31,7 +32,7 @@ const { values } = parseArgs({
 const fault = values['put-back'] === undefined ? [] : ['--put-back', values['put-back']]
 if (values['put-back'] !== undefined) putBack(values['put-back'])
 // The product is loaded only now, with the fault.
-const { isBoundRefuted, runSeed } = await import('./run-seed.ts')
+const { runSeed } = await import('./run-seed.ts')
 const { drawScenario, PROFILES } = await import('./draw-scenario.ts')
 if (values.profile !== undefined && !Object.hasOwn(PROFILES, values.profile)) {
   console.error(`--profile: expected one of ${Object.keys(PROFILES).join(', ')}, received ${values.profile}`)
@@ -57,8 +58,9 @@ async function serveSeeds(): Promise<void> {
 
 async function replay(seed: number): Promise<void> {
   console.log(inspect(drawScenario(seed), { depth: null, breakLength: 140, compact: 2, maxArrayLength: 40 }))
-  const { violation, overBound, eventLogHash } = await runSeed(seed, { onEvent: console.log })
-  const outcome = violation?.message ?? (overBound > 0 ? 'more wrong results than the bound' : 'passed')
+  const { violation, bound, eventLogHash } = await runSeed(seed, { onEvent: console.log })
+  if (bound) console.log(bound)
+  const outcome = violation?.message ?? 'passed'
   console.log(`seed ${seed}: ${outcome}\nevent log ${eventLogHash}`)
   process.exitCode = violation ? 1 : 0
 }
@@ -70,25 +72,21 @@ function* seedsFrom(first: number): Generator<number, undefined> {
 
 async function fuzz(from: number, count: number, jobs: number): Promise<void> {
   console.log(`${count} seeds from ${from}`)
-  const total = { seeds: 0, failed: 0, campaigns: 0, bounded: 0, cpuTime: 0, overBound: [] as number[] }
+  const total = { seeds: 0, failed: 0, campaigns: 0, cpuTime: 0 }
+  const bounds = new BoundCheck()
   const seeds = seedsFrom(from).take(count)
   const fail = (seed: number, text: string): void => {
     total.failed++
     console.log(`\nseed ${seed} failed, after ${total.seeds} seeds: ${text}`)
     console.log(`replay it: npm run fuzz:mesh -- ${['--replay', seed, ...fault].join(' ')}`)
   }
-  const add = ({ seed, campaigns, bounded, overBound, violation, cpuTime }: SeedResult): void => {
+  const add = ({ seed, campaigns, bound, violation, cpuTime }: SeedResult): void => {
     total.seeds++
     total.campaigns += campaigns
-    total.bounded += bounded
     total.cpuTime += cpuTime
     if (violation)
       fail(seed, [violation.message, ...(values['keep-going'] ? [] : violation.events)].join('\n  '))
-    if (overBound > 0 && isBoundRefuted(total.bounded, total.overBound.push(seed)))
-      fail(
-        seed,
-        `of ${total.bounded} campaigns, too many exceed their bound on wrong results: ${total.overBound}`,
-      )
+    if (bound && !bounds.add(bound)) fail(seed, `the bound on wrong results does not hold: ${bounds}`)
     if (total.seeds % PROGRESS_SEEDS === 0) console.log(`${total.seeds} seeds, ${total.failed} failed`)
   }
   const work = async (): Promise<void> => {
@@ -105,9 +103,7 @@ async function fuzz(from: number, count: number, jobs: number): Promise<void> {
   await Promise.all(Array.from({ length: Math.min(jobs, count) }, work))
   const rate = Math.round((60_000 * total.campaigns) / Math.max(1, total.cpuTime))
   console.log(`\n${total.campaigns} campaigns, ${rate} for each CPU minute`)
-  console.log(
-    `${total.overBound.length} of ${total.bounded} campaigns with colluders and a bound exceeded it`,
-  )
+  console.log(`${bounds}`)
   console.log(`${Math.max(0, total.seeds - total.failed)} passed, ${total.failed} failed`)
   process.exitCode = total.failed === 0 && total.seeds === count ? 0 : 1
 }

@@ -8,6 +8,9 @@ import type { SimulatedRun } from './sandbox.ts'
 export interface TaskAccount {
   /** The computations that were begun. One that resumes on the same machine does not count again. */
   begun: number
+  /** The machines that were given it, in order. */
+  readonly assignedTo: string[]
+  isRefereed?: true
   /** The machines that have finished it, in order. */
   readonly finishedBy: string[]
   readonly machines: Set<string>
@@ -23,6 +26,7 @@ export class WorkAccounts {
   of(task: number): TaskAccount {
     return getOrInsert(this.#tasks, task, () => ({
       begun: 0,
+      assignedTo: [],
       finishedBy: [],
       machines: new Set(),
       stretches: [],

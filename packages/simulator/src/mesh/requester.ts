@@ -105,7 +105,13 @@ export class SimulatedRequester extends Computer<Requester> {
   }
 
   protected sandboxInit(): SimulatedSandboxInit {
-    return { speed: 1, hasCheckpoints: true }
+    return {
+      speed: 1,
+      hasCheckpoints: true,
+      onEnd: ({ task }, outcome) => {
+        if (outcome.kind === 'completed') this.accounts.of(task.id).isRefereed = true
+      },
+    }
   }
 
   protected createService(parts: AgentParts, checkExecutor: SimulatedSandbox): Requester {
@@ -191,6 +197,7 @@ export class SimulatedRequester extends Computer<Requester> {
       const holders = getOrInsert(this.coalition.holders, task.id, () => new Set<NodeId>())
       if (event.type === 'lease-lost') holders.delete(node)
       else holders.add(node)
+      if (event.type === 'assigned' && volunteer) this.accounts.of(task.id).assignedTo.push(volunteer.name)
     }
     if (event.type === 'accused' && !this.accused.has(event.accusation.node)) {
       this.accused.add(event.accusation.node)
