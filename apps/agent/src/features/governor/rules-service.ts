@@ -80,7 +80,7 @@ export function createRulesService(
     init.signals === 'watch'
       ? (base.scriptedActivity ?? createActivitySignalSampler({ clock, timers, datagrams }))
       : null
-  const seesPrograms = watch !== null && process.platform === 'linux'
+  const isMeasured = (signal: string): boolean => watch !== null && !watch.unmeasured?.().includes(signal)
   let userRules: z.output<typeof storedRulesSchema> | undefined
   let signals = signalsWithoutUser(clock.now())
   let observed: ObservedSignals | undefined
@@ -124,14 +124,14 @@ export function createRulesService(
     view() {
       const [now, past] = [rules(), history.past()]
       const origin = userRules !== undefined && 'hours' in userRules ? 'person' : 'default'
-      const key = JSON.stringify([now, origin])
+      const key = JSON.stringify([now, origin, watch?.unmeasured?.()])
       // Cached, because the window asks after every event and replaying a week is slow.
       if (cached?.key !== key || cached.past !== past) {
-        cached = { key, past, view: toRulesView(now, origin, past, seesPrograms) }
+        cached = { key, past, view: toRulesView(now, origin, past, watch !== null, isMeasured) }
       }
       return cached.view
     },
-    test: (others) => toRulesView(others, 'person', history.past(), seesPrograms),
+    test: (others) => toRulesView(others, 'person', history.past(), watch !== null, isMeasured),
     set(next) {
       userRules = next
       observed = undefined
