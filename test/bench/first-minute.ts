@@ -41,7 +41,7 @@ export async function measureFirstSimulation(log: ProgressLogger): Promise<Bench
       },
       {
         id: 'M-14',
-        what: 'after npm ci: whole table',
+        what: 'after npm ci: whole simulation',
         value: whole,
         least: 60,
         aim: 45,
@@ -62,7 +62,7 @@ function run(command: string, args: readonly string[], cwd: string): number {
   return (performance.now() - startedAt) / 1000
 }
 
-/** Returns the seconds until the progress output shows the first accepted task, and until the simulation ends. */
+/** Returns the seconds until the output shows the first verified results, and until the simulation ends. */
 async function simulate(
   cwd: string,
   options: readonly string[] = [],
@@ -71,12 +71,12 @@ async function simulate(
   const seconds = (): number => (performance.now() - startedAt) / 1000
   const child = spawn('npm', ['run', 'simulate', '--', ...options], {
     cwd,
-    stdio: ['ignore', 'ignore', 'pipe'],
+    stdio: ['ignore', 'pipe', 'ignore'],
   })
   const ended = new Promise((resolve) => child.once('exit', resolve))
   let first = Number.POSITIVE_INFINITY
-  for await (const line of createInterface({ input: child.stderr })) {
-    if (first === Number.POSITIVE_INFINITY && /[1-9]\d* of \d+ tasks accepted/.test(line)) first = seconds()
+  for await (const line of createInterface({ input: child.stdout })) {
+    if (first === Number.POSITIVE_INFINITY && line.startsWith('✓ voting')) first = seconds()
   }
   if ((await ended) !== 0) throw new Error('the simulation failed')
   return { first, whole: seconds() }

@@ -1,3 +1,4 @@
+import type { DesignStepView } from '@askee/client'
 import type { AssuranceMode, EnginePolicy } from '@askee/compute'
 import { AskeeError } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
@@ -14,6 +15,7 @@ import {
   printJson,
   printNote,
   printResult,
+  printToStdout,
   stdoutFailureSignal,
 } from '../terminal/output.ts'
 import { createLimitOptions, type LimitOptions, toExecutionLimits } from './limits.ts'
@@ -40,6 +42,9 @@ const MAX_HOURS = 168
 /** Options that cannot be combined with `--virtual`. */
 const REAL_ONLY = ['workload', 'module', 'input', 'scenario', 'engines', 'executor', 'rounds', 'live']
 
+/** Options that `--scenario design` accepts. */
+const DESIGN_OPTIONS = ['scenario', 'executor', 'json', 'live']
+
 /** Default number of rounds of `--scenario revoke`; each takes a few seconds. */
 const REVOCATIONS = 50
 
@@ -63,7 +68,8 @@ interface SimulateOptions extends LimitOptions, RefereeOptions, JsonOption {
   seed: number
   executor: ExecutorPolicy
   engines: EnginePolicy
-  scenario?: 'revoke' | 'day' | 'impostor'
+  designByDefault?: boolean
+  scenario?: 'design' | 'revoke' | 'day' | 'impostor'
   assurance: AssuranceMode
   rounds?: number
   live?: boolean
@@ -127,9 +133,10 @@ export function createSimulateCommand(): Command {
     .addOption(
       new Option(
         '--scenario <name>',
-        "instead of workloads: consents are revoked in mid task; a person's day goes through the rules; or impostors pose as a node. The last two run on a virtual clock, without agents",
-      ).choices(['revoke', 'day', 'impostor']),
+        "instead of workloads: each mechanism of the design is shown and checked; consents are revoked in mid task; a person's day goes through the rules; or impostors pose as a node. The last two run on a virtual clock, without agents",
+      ).choices(['design', 'revoke', 'day', 'impostor']),
     )
+    .addOption(new Option('--design-by-default', 'without other options, run --scenario design').hideHelp())
     .option(
       '--rounds <count>',
       'how often each task is computed (default: 1); with --scenario revoke: how often consents are revoked (default: 50)',
@@ -165,6 +172,11 @@ async function run(given: SimulateOptions, command: Command): Promise<void> {
   process.once('SIGINT', onSignal).once('SIGTERM', onSignal)
   stdoutFailureSignal.addEventListener('abort', () => interrupted.abort(stdoutFailureSignal.reason))
   if (given.scenario === 'revoke') return runRevocations(given, interrupted.signal)
+  const typed = command.options.filter(
+    (option) => !option.hidden && command.getOptionValueSource(option.attributeName()) === 'cli',
+  )
+  if (given.scenario === 'design' || (given.designByDefault === true && typed.length === 0))
+    return runDesign(given, typed, interrupted.signal)
   const limit = createLimitOptions().find(
     (option) => command.getOptionValueSource(option.attributeName()) === 'cli',
   )
@@ -204,6 +216,28 @@ async function runVirtual(given: SimulateOptions, command: Command): Promise<voi
   const { formatVirtualReport } = await import('../simulate/virtual/report.ts')
   const options = parseVirtualMeshOptions({ nodes: DEFAULT_VIRTUAL_NODES, hours: DEFAULT_HOURS, ...given })
   printResult(given, await simulateVirtually(options), formatVirtualReport)
+}
+
+async function runDesign(
+  given: SimulateOptions,
+  typed: readonly Option[],
+  signal: AbortSignal,
+): Promise<void> {
+  const other = typed.find((option) => !DESIGN_OPTIONS.includes(option.attributeName()))
+  if (other !== undefined) throw usageError(`${other.long} cannot be combined with --scenario design`)
+  const { simulateDesign } = await import('../simulate/design/scenario.ts')
+  const { DESIGN_INTRODUCTION, formatConclusion, formatStep } = await import('../simulate/design/report.ts')
+  const emit = given.live === true ? printJson : undefined
+  const print = given.live === true || given.json === true ? printNote : printToStdout
+  const onStep = (step: DesignStepView): void => {
+    print(formatStep(step))
+    emit?.({ type: 'step', step })
+  }
+  print(DESIGN_INTRODUCTION)
+  const report = await simulateDesign({ executor: given.executor, onStep, emit }, signal)
+  if (emit === undefined) printResult(given, report, formatConclusion)
+  else emit({ type: 'report', report })
+  process.exitCode = report.passed ? EXIT_CODES.ok : EXIT_CODES.failure
 }
 
 async function runDay(given: SimulateOptions): Promise<void> {

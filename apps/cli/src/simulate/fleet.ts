@@ -70,6 +70,25 @@ export class SimulatedFleet {
   async launch(plan: AgentPlan): Promise<FleetAgent> {
     if (this.#stopping) throw new AskeeError('simulate/start', 'the simulation has ended')
     const child = this.#spawn(plan)
+    const agent = await this.#register(child, plan)
+    this.#keepAlive(plan, agent, child)
+    return agent
+  }
+
+  /** Starts a program that runs an agent, and sends it `setup` and its data `directory` over IPC. It is never restarted. */
+  async launchProgram(
+    program: string,
+    name: string,
+    setup: object,
+  ): Promise<{ agent: FleetAgent; child: ChildProcess }> {
+    if (this.#stopping) throw new AskeeError('simulate/start', 'the simulation has ended')
+    const child = spawn(process.execPath, [program], { stdio: ['pipe', 'pipe', 'inherit', 'ipc'] })
+    this.#children.set(name, child)
+    child.send({ ...setup, directory: join(this.#directory, name) }, () => undefined)
+    return { agent: await this.#register(child, { name, faults: [] }), child }
+  }
+
+  async #register(child: ChildProcess, plan: Pick<AgentPlan, 'name' | 'faults'>): Promise<FleetAgent> {
     const ready = await firstLine(child, plan.name)
     const agent: FleetAgent = {
       name: plan.name,
@@ -83,7 +102,6 @@ export class SimulatedFleet {
       names: new Set([ready.node]),
     }
     this.agents.push(agent)
-    this.#keepAlive(plan, agent, child)
     return agent
   }
 

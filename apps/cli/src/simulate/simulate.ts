@@ -28,7 +28,7 @@ const MEET_TIMEOUT_MS = 240_000
 /** After a failure, how long to wait for a SIGINT, which would show that Ctrl-C caused the failure. */
 const INTERRUPTION_MS = 1000
 const MEET_POLL_MS = 50
-const EXECUTOR_COMPONENTS = { clock: systemClock, timers: systemTimers, logger: silentLogger }
+export const EXECUTOR_COMPONENTS = { clock: systemClock, timers: systemTimers, logger: silentLogger }
 
 /**
  * Starts real agents in child processes, one requester and several workers, and compares every accepted result with a
@@ -134,7 +134,10 @@ async function assertTwoEngines(): Promise<void> {
   }
 }
 
-async function prepareJobs({ modules, workloads }: SimulationOptions, executor: Executor): Promise<Job[]> {
+export async function prepareJobs(
+  { modules, workloads }: SimulationOptions,
+  executor: Executor,
+): Promise<Job[]> {
   const references = new ReferenceRunner(executor)
   const jobs: Job[] = []
   if (modules !== undefined) {
@@ -244,11 +247,11 @@ export async function waitForWorkers(
   }
 }
 
-async function runJob(
+export async function runJob(
   job: Job,
   requester: FleetAgent,
   options: SimulationOptions,
-  progress: SimulationProgress,
+  progress: SimulationProgress | null,
   onCampaign: (campaign: string, workload: string, tasks: number) => void,
   signal: AbortSignal,
 ): Promise<WorkloadRun> {
@@ -268,7 +271,7 @@ async function runJob(
       return null
     throw error
   })
-  progress.workloadDone(job.name, job.expected === null || actual === job.expected ? 'right' : 'wrong')
+  progress?.workloadDone(job.name, job.expected === null || actual === job.expected ? 'right' : 'wrong')
   const seconds = (performance.now() - begun) / 1000
   const tasks = (await Promise.all(ended.map(pairWithExpectedResults))).flat()
   const campaigns = ended.map(({ campaign }) => campaign)

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { post } from '../route.ts'
 import { readServerSentEvents } from '../transport.ts'
+import { trustListSchema } from './trust.ts'
 
 /** Maximum nodes in a simulation started from the dashboard; each is a 100 MB process. The command line allows more. */
 export const MAX_SIMULATED_NODES = 16
@@ -30,6 +31,41 @@ const workloadVerdict = z.object({
   actual: z.string().nullable(),
 })
 
+/** The steps of the design scenario, in order. */
+export const DESIGN_STEPS = [
+  'consent',
+  'voting',
+  'gossip',
+  'sandbox',
+  'idle',
+  'revocation',
+  'fragments',
+  'impostor',
+] as const
+
+const designStep = z.object({
+  name: z.enum(DESIGN_STEPS),
+  passed: z.boolean(),
+  /** What the step saw, or why it failed, in English. */
+  observed: z.string(),
+  seconds: z.number(),
+})
+export type DesignStepView = z.output<typeof designStep>
+
+/** A machine of the design scenario. An impostor has the `label` and `node` of its victim. */
+const simulatedNode = z.object({
+  role: z.enum(['project', 'volunteer', 'replacement', 'impostor']),
+  label: z.string(),
+  node: z.string(),
+  state: z.enum(['unused', 'idle', 'working', 'in-use', 'frozen', 'dead']),
+  peers: z.array(z.string()),
+  /** The node's zone at each project that has a record of it, by the project's label. */
+  zones: z.array(z.object({ project: z.string(), zone: trustListSchema.element.shape.zone })),
+  /** Whether it was given the core fragment that the scenario follows. */
+  holdsFragment: z.boolean(),
+})
+export type SimulatedNodeView = z.output<typeof simulatedNode>
+
 /** An event of a simulation. `report` is the last one. */
 export const simulationEventSchema = z.discriminatedUnion('type', [
   /** Lists all participating nodes. This event is sent again when more nodes join. */
@@ -42,6 +78,9 @@ export const simulationEventSchema = z.discriminatedUnion('type', [
     node: z.string(),
   }),
   z.object({ type: z.enum(['accepted', 'undecidable']), campaign: z.string(), task: z.string() }),
+  /** Only the design scenario sends `step` and `mesh`. */
+  z.object({ type: z.literal('step'), step: designStep }),
+  z.object({ type: z.literal('mesh'), nodes: z.array(simulatedNode) }),
   z.object({
     type: z.literal('report'),
     report: z.looseObject({
@@ -67,12 +106,25 @@ export const simulationRoutes = {
         request: SimulationRequest,
         signal?: AbortSignal,
       ): AsyncGenerator<SimulationEventView> {
-        const answer = await send({ body: request, signal })
-        for await (const data of readServerSentEvents(answer.parts())) {
-          // Skips event types that this version does not know.
-          const event = simulationEventSchema.safeParse(JSON.parse(data))
-          if (event.success) yield event.data
-        }
+        yield* readEvents(await send({ body: request, signal }))
       },
   }),
+  simulateDesign: post('/v1/simulations/design', {
+    summary: 'Shows and checks each mechanism of the design while the request lasts',
+    response: 'events',
+    client: (send) =>
+      async function* (signal?: AbortSignal): AsyncGenerator<SimulationEventView> {
+        yield* readEvents(await send({ signal }))
+      },
+  }),
+}
+
+async function* readEvents(answer: {
+  parts(): AsyncIterable<Uint8Array>
+}): AsyncGenerator<SimulationEventView> {
+  for await (const data of readServerSentEvents(answer.parts())) {
+    // Skips event types that this version does not know.
+    const event = simulationEventSchema.safeParse(JSON.parse(data))
+    if (event.success) yield event.data
+  }
 }

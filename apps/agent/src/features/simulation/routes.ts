@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import type { SimulationRequest, simulationRoutes } from '@askee/client'
 import { AskeeError } from '@askee/core'
+import type { FastifyReply } from 'fastify'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 import type { AgentInit } from '../../runtime/init.ts'
 
@@ -15,55 +16,56 @@ export function createSimulationHandlers(
   /** The running simulation. It stays set until its process has exited. */
   let current: { isStopped: boolean; readonly ended: Promise<void> } | undefined
 
+  const stream = async (args: readonly string[], reply: FastifyReply): Promise<FastifyReply> => {
+    const [program, ...first] = init.simulator ?? []
+    if (program === undefined) throw new AskeeError('control/no-simulator', 'this agent has no simulation')
+    while (current !== undefined) {
+      if (!current.isStopped)
+        throw new AskeeError('control/simulation-runs', 'a simulation is already running: stop it first')
+      // A stopped simulation needs a moment to shut down its agents.
+      await current.ended
+    }
+    reply.hijack()
+    const { raw } = reply
+    if (raw.destroyed) return reply
+    const { promise: ended, resolve } = Promise.withResolvers<void>()
+    const run = { isStopped: false, ended }
+    current = run
+    raw.writeHead(200, { 'content-type': 'text/event-stream', 'cache-control': 'no-store' })
+    raw.flushHeaders()
+    const child = spawn(program, [...first, ...args], {
+      stdio: ['ignore', 'pipe', 'pipe'],
+      windowsHide: true,
+    })
+    let stderr = ''
+    child.stderr.setEncoding('utf8').on('data', (text: string) => {
+      stderr = `${stderr}${text}`.slice(-MAX_STDERR_LENGTH)
+    })
+    let last = ''
+    createInterface({ input: child.stdout }).on('line', (line) => {
+      last = line
+      raw.write(`data: ${line}\n\n`)
+    })
+    const end = (text: string): void => {
+      current = undefined
+      resolve()
+      if (!last.startsWith('{"type":"report"')) {
+        raw.write(`data: ${JSON.stringify({ type: 'failed', text })}\n\n`)
+      }
+      raw.end()
+    }
+    child.once('error', (error) => end(error.message))
+    child.once('close', () => end(stderr.trim().split('\n').at(-1) ?? ''))
+    // On SIGTERM the simulator stops its agents and removes their files.
+    raw.once('close', () => {
+      run.isStopped = true
+      child.kill('SIGTERM')
+    })
+    return reply
+  }
   return {
-    simulate: async ({ body }, reply) => {
-      const [program, ...first] = init.simulator ?? []
-      const args = argumentsOf(body)
-      if (program === undefined) throw new AskeeError('control/no-simulator', 'this agent has no simulation')
-      while (current !== undefined) {
-        if (!current.isStopped)
-          throw new AskeeError('control/simulation-runs', 'a simulation is already running: stop it first')
-        // A stopped simulation needs a moment to shut down its agents.
-        await current.ended
-      }
-      reply.hijack()
-      const { raw } = reply
-      if (raw.destroyed) return reply
-      const { promise: ended, resolve } = Promise.withResolvers<void>()
-      const run = { isStopped: false, ended }
-      current = run
-      raw.writeHead(200, { 'content-type': 'text/event-stream', 'cache-control': 'no-store' })
-      raw.flushHeaders()
-      const child = spawn(program, [...first, ...args], {
-        stdio: ['ignore', 'pipe', 'pipe'],
-        windowsHide: true,
-      })
-      let stderr = ''
-      child.stderr.setEncoding('utf8').on('data', (text: string) => {
-        stderr = `${stderr}${text}`.slice(-MAX_STDERR_LENGTH)
-      })
-      let last = ''
-      createInterface({ input: child.stdout }).on('line', (line) => {
-        last = line
-        raw.write(`data: ${line}\n\n`)
-      })
-      const end = (text: string): void => {
-        current = undefined
-        resolve()
-        if (!last.startsWith('{"type":"report"')) {
-          raw.write(`data: ${JSON.stringify({ type: 'failed', text })}\n\n`)
-        }
-        raw.end()
-      }
-      child.once('error', (error) => end(error.message))
-      child.once('close', () => end(stderr.trim().split('\n').at(-1) ?? ''))
-      // On SIGTERM the simulator stops its agents and removes their files.
-      raw.once('close', () => {
-        run.isStopped = true
-        child.kill('SIGTERM')
-      })
-      return reply
-    },
+    simulate: ({ body }, reply) => stream(argumentsOf(body), reply),
+    simulateDesign: (_request, reply) => stream(['--live', '--scenario=design'], reply),
   }
 }
 

@@ -1,0 +1,191 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { DESIGN_STEPS, type DesignStepView } from '@askee/client'
+import { AskeeError, errorText, type Milliseconds } from '@askee/core'
+import { chooseExecutor, type ExecutorPolicy } from '@askee/sandbox'
+import { ProgressLine } from '../../terminal/progress-line.ts'
+import type { Job } from '../campaigns.ts'
+import { SimulatedFleet } from '../fleet.ts'
+import type { SimulationOptions } from '../options.ts'
+import { EXECUTOR_COMPONENTS, isInterrupted, prepareJobs, runJob } from '../simulate.ts'
+import { evaluateWorkload, type SimulationReport, type WorkloadRun } from '../verdict.ts'
+import { createMeshObserver } from './observer.ts'
+import { showConsent, showRevocation } from './steps/consent.ts'
+import { showIdleDetection } from './steps/idle.ts'
+import { showFragments, showImpostor } from './steps/personality.ts'
+import { showSandbox } from './steps/sandbox.ts'
+import { showGossip, showVoting } from './steps/trust.ts'
+import { type Participants, Testbed } from './testbed.ts'
+
+/** Generous, because tasks wait for all other programs on this computer. */
+const STEP_TIMEOUT: Milliseconds = 180_000
+const REFRESH_INTERVAL: Milliseconds = 500
+/** Seven volunteers are the fewest for a fragment's owner, its five holders, and a liar who may hold none. */
+const VOTE = {
+  nodes: 7,
+  faulty: 1,
+  f: 1,
+  faults: ['liar'],
+  workloads: ['primes'],
+  seed: 0,
+  engines: 'any',
+  assurance: 'strict',
+  rounds: 1,
+} as const satisfies Partial<SimulationOptions>
+
+export interface DesignReport
+  extends Pick<SimulationReport, 'workloads' | 'accused' | 'honestAccused' | 'wallSeconds'> {
+  readonly scenario: 'design'
+  /** The steps that ran. Each builds on the earlier ones, so the first failure ends the run. */
+  readonly steps: readonly DesignStepView[]
+  readonly passed: boolean
+}
+
+export interface DesignOptions {
+  readonly executor: ExecutorPolicy
+  readonly onStep: (step: DesignStepView) => void
+  /** Receives the mesh and the votes, in the format of the client's `simulationEventSchema`. */
+  readonly emit?: ((event: object) => void) | undefined
+}
+
+/**
+ * Shows and checks each mechanism of Askee's design on real agents.
+ * @throws AskeeError `simulate/start`, or the signal's reason
+ */
+export async function simulateDesign(
+  { executor, onStep, emit }: DesignOptions,
+  signal: AbortSignal,
+): Promise<DesignReport> {
+  const startedAt = performance.now()
+  const options = { ...VOTE, executor }
+  const reference = chooseExecutor(EXECUTOR_COMPONENTS, { policy: executor })
+  const [job] = (await prepareJobs(options, reference)) as [Job]
+  const fleet = await SimulatedFleet.create()
+  const ended = new AbortController()
+  const bed = new Testbed(fleet, executor, AbortSignal.any([signal, ended.signal]))
+  const progress = new ProgressLine()
+  const redraw = setInterval(() => progress.update(() => `waiting for ${bed.awaited}`), REFRESH_INTERVAL)
+  try {
+    const [participants] = await Promise.all([launchParticipants(bed), reference.start(signal)])
+    const stopStreaming = emit && streamMesh(bed, participants, emit)
+    const runs: WorkloadRun[] = []
+    const compute = async (): Promise<WorkloadRun> => {
+      const onCampaign = (campaign: string, workload: string, tasks: number): void =>
+        emit?.({ type: 'campaign', campaign, workload, tasks })
+      const run = await runJob(job, participants.project, options, null, onCampaign, signal)
+      runs.push(run)
+      return run
+    }
+    const shows = {
+      consent: showConsent,
+      voting: () => showVoting(bed, participants, compute),
+      gossip: showGossip,
+      sandbox: showSandbox,
+      idle: showIdleDetection,
+      revocation: showRevocation,
+      fragments: showFragments,
+      impostor: showImpostor,
+    }
+    const steps: DesignStepView[] = []
+    for (const name of DESIGN_STEPS) {
+      const step = await runStep(name, () => shows[name](bed, participants), bed)
+      steps.push(step)
+      progress.clear()
+      onStep(step)
+      if (!step.passed) break
+    }
+    await stopStreaming?.()
+    const accusations = runs.flatMap(({ campaigns }) => campaigns).flatMap(({ accused }) => accused)
+    const accused = [...new Set(accusations.map(({ node }) => node))]
+    return {
+      scenario: 'design',
+      steps,
+      passed: steps.every(({ passed }) => passed),
+      workloads: runs.map(evaluateWorkload),
+      accused,
+      honestAccused: accused.filter((node) => node !== participants.liar.node).length,
+      wallSeconds: secondsSince(startedAt),
+    }
+  } catch (error) {
+    throw (await isInterrupted(signal)) ? signal.reason : error
+  } finally {
+    ended.abort()
+    clearInterval(redraw)
+    progress.clear()
+    await Promise.all([fleet.stop(), reference.stop()])
+  }
+}
+
+async function launchParticipants(bed: Testbed): Promise<Participants> {
+  const project = await bed.launch('project', 'A')
+  const [follower, laptop, liar, victim, ...others] = await Promise.all([
+    bed.launch('project', 'B', { bootstrap: project.addresses }),
+    bed.launch('volunteer', '1', { isInUse: true }),
+    bed.launch('volunteer', '2', { isLiar: true }),
+    bed.launch('volunteer', '3'),
+    ...Array.from({ length: VOTE.nodes - 3 }, (_, i) => bed.launch('volunteer', `${i + 4}`)),
+  ])
+  // Following fetches earlier notices. It begins before there are any, so that only gossip can deliver one.
+  await follower.client.follow(project.node)
+  return { project, follower, laptop, liar, victim, volunteers: [laptop, liar, victim, ...others] }
+}
+
+async function runStep(
+  name: DesignStepView['name'],
+  show: () => Promise<string>,
+  bed: Testbed,
+): Promise<DesignStepView> {
+  const startedAt = performance.now()
+  const { signal } = bed
+  const timeOut = async (): Promise<never> => {
+    await sleep(STEP_TIMEOUT, undefined, { signal })
+    throw new AskeeError(
+      'simulate/design',
+      `timed out after ${STEP_TIMEOUT / 1000} s waiting for ${bed.awaited}. Is this computer busy?`,
+    )
+  }
+  try {
+    signal.throwIfAborted()
+    return {
+      name,
+      passed: true,
+      observed: await Promise.race([show(), timeOut()]),
+      seconds: secondsSince(startedAt),
+    }
+  } catch (error) {
+    if (await isInterrupted(signal)) throw error
+    return { name, passed: false, observed: errorText(error), seconds: secondsSince(startedAt) }
+  }
+}
+
+/** Emits the project's events and the state of the mesh. The returned function emits the final state. */
+function streamMesh(
+  bed: Testbed,
+  participants: Participants,
+  emit: (event: object) => void,
+): () => Promise<void> {
+  const observe = createMeshObserver(bed, participants)
+  let isEnding = false
+  const forwardEvents = async (): Promise<void> => {
+    for await (const event of participants.project.client.events(bed.signal)) emit(event)
+  }
+  const poll = async (): Promise<void> => {
+    for (;;) {
+      const isLast = isEnding
+      emit({ type: 'mesh', nodes: await observe() })
+      if (isLast) return
+      await sleep(REFRESH_INTERVAL, undefined, { signal: bed.signal })
+    }
+  }
+  emit({ type: 'workers', nodes: participants.volunteers.map(({ node }) => node) })
+  // Both only feed the picture. If a project stops answering, a step reports it.
+  forwardEvents().catch(() => undefined)
+  const polling = poll().catch(() => undefined)
+  return () => {
+    isEnding = true
+    return polling
+  }
+}
+
+function secondsSince(start: Milliseconds): number {
+  return Math.round((performance.now() - start) / 100) / 10
+}

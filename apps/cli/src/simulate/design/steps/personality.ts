@@ -1,0 +1,78 @@
+import { errorCode } from '@askee/core'
+import { HOUR, MINUTE } from '@askee/core/units'
+import { NO_OPERATION, submitTask } from '../tasks.ts'
+import { check, type Machine, type Participants, type Testbed } from '../testbed.ts'
+import { invite } from './consent.ts'
+import { listExcluded } from './trust.ts'
+
+const DEAD_HOLDERS = 3
+/** A personality's continent is stored only in its core fragment: neither its shares nor its partners know it. */
+const CONTINENT = 'Antarctica'
+
+/** Returns where the core fragment of a machine's personality is stored. */
+export async function findCoreFragment({
+  client,
+}: Machine): Promise<{ holders: string[]; wanted: number } | undefined> {
+  return (await client.personality()).fragments.own.find(({ kind }) => kind === 'core')
+}
+
+export async function showFragments(
+  bed: Testbed,
+  { project, volunteers, victim }: Participants,
+): Promise<string> {
+  const { id } = await victim.client.placePersonality({ place: CONTINENT })
+  const shares = await victim.client.splitPersonality({ total: 5, threshold: 3 })
+  const replacement = await bed.launch('replacement', victim.label, { bootstrap: project.addresses })
+  const holders = await bed.waitFor('the fragment to be stored', async () => {
+    const core = await findCoreFragment(victim)
+    return core !== undefined && core.holders.length >= core.wanted && core.holders
+  })
+  await bed.waitFor(
+    'the new machine to connect',
+    async () => (await replacement.client.status()).peers.length > 0,
+  )
+
+  // The owner dies first, so that it cannot replace the holders.
+  await victim.kill()
+  const dead = volunteers.filter(({ node }) => holders.slice(0, DEAD_HOLDERS).includes(node))
+  await Promise.all(dead.map((machine) => machine.kill()))
+  // A personality that has just been active cannot be restored.
+  await bed.skip(2 * MINUTE)
+  bed.awaited = 'the fragment to be found'
+  const restored = await replacement.client.restorePersonality(shares.slice(0, 3))
+  const loss = `${victim.name} and ${dead.length} of its ${holders.length} holders were killed`
+  check(restored.id === id && restored.place === CONTINENT, `the fragment was lost when ${loss}`)
+  return `${loss}; a new machine found its personality in the DHT`
+}
+
+export async function showImpostor(bed: Testbed, { project, victim }: Participants): Promise<string> {
+  const listSuspects = async (): Promise<string[]> =>
+    (await project.client.behavior()).filter(({ alarm }) => alarm !== null).map(({ peer }) => peer)
+  // Partners raise no alarms on their first day.
+  await bed.skip(25 * HOUR)
+  check((await listSuspects()).length === 0, 'an alarm was raised before any key was stolen')
+  bed.awaited = 'the impostor to join'
+  const thief = await bed.launch('impostor', victim.label, { nodeKey: victim.nodeKey, logLevel: 'silent' })
+  // Detection needs several messages, and each campaign causes a few.
+  await bed.waitFor('the alarm about the impostor', async () => {
+    if ((await listSuspects()).includes(victim.node)) return true
+    await poseAsVolunteer(thief, project)
+    if ((await project.client.status()).campaigns.running.length === 0)
+      await submitTask(project, NO_OPERATION)
+    return false
+  })
+  check((await listSuspects()).length === 1, 'a genuine volunteer was taken for an impostor')
+  check((await listExcluded(project)).includes(victim.node), 'the impostor was noticed, but not quarantined')
+  return `a day later a thief used the key of ${victim.name}; ${project.name} noticed its behavior and quarantined it`
+}
+
+/** Keeps the thief's agent working. It halts whenever a witness tells it of the victim's audit log, and the thief overrides that. */
+async function poseAsVolunteer(thief: Machine, project: Machine): Promise<void> {
+  const { audit, consents } = await thief.client.status()
+  try {
+    if (audit.state === 'held') await thief.client.acceptAudit({ reason: 'a simulated theft' })
+    else if (consents.live.length === 0) await invite(project, [thief])
+  } catch (error) {
+    if (!errorCode(error)?.startsWith('audit/')) throw error
+  }
+}

@@ -1,0 +1,112 @@
+import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
+import type { SimulatedNodeView } from '@askee/client'
+import { AskeeError, type Milliseconds } from '@askee/core'
+import type { ExecutorPolicy } from '@askee/sandbox'
+import type { FleetAgent, SimulatedFleet } from '../fleet.ts'
+import type { MachineCommand, MachineSetup, TaskSample } from './machine/protocol.ts'
+
+const PROGRAM = fileURLToPath(new URL('../../../bin/scripted-agent.js', import.meta.url))
+const POLL_INTERVAL: Milliseconds = 200
+
+/** A real agent on a simulated machine. */
+export interface Machine extends FleetAgent {
+  readonly role: SimulatedNodeView['role']
+  /** The machine's letter or number in the report and the picture. */
+  readonly label: string
+  readonly nodeKey: string
+  isAlive(): boolean
+  /** Sends one command. The caller must await it before it sends the next. */
+  send(command: MachineCommand): Promise<TaskSample>
+  /** Kills the agent without warning. It is not restarted. */
+  kill(): Promise<void>
+}
+
+/** The machines that are present from the start. */
+export interface Participants {
+  readonly project: Machine
+  /** A second project, which follows the first. The liar never works for it. */
+  readonly follower: Machine
+  /** All volunteers, including the three below. */
+  readonly volunteers: readonly Machine[]
+  /** The only volunteer whose user is present at the start. */
+  readonly laptop: Machine
+  readonly liar: Machine
+  /** The volunteer whose machine is lost, and whose key is stolen. */
+  readonly victim: Machine
+}
+
+/** Fails the current step with `problem`, unless the condition holds. */
+export function check(condition: unknown, problem: string): asserts condition {
+  if (!condition) throw new AskeeError('simulate/design', problem)
+}
+
+/** Starts and observes the machines of the design scenario. */
+export class Testbed {
+  readonly machines: Machine[] = []
+  readonly signal: AbortSignal
+  /** Describes the observation that the scenario is waiting for. */
+  awaited = 'the agents to start'
+  readonly #fleet: SimulatedFleet
+  readonly #executor: ExecutorPolicy
+  #clockOffset: Milliseconds = 0
+
+  constructor(fleet: SimulatedFleet, executor: ExecutorPolicy, signal: AbortSignal) {
+    this.#fleet = fleet
+    this.#executor = executor
+    this.signal = signal
+  }
+
+  async launch(role: Machine['role'], label: string, options: Partial<MachineSetup> = {}): Promise<Machine> {
+    const setup: Omit<MachineSetup, 'directory'> = {
+      nodeKey: randomBytes(32).toString('hex'),
+      bootstrap: [],
+      isLiar: false,
+      isInUse: false,
+      logLevel: 'error',
+      executor: this.#executor,
+      clockOffset: this.#clockOffset,
+      ...options,
+    }
+    const { agent, child } = await this.#fleet.launchProgram(PROGRAM, `${role} ${label}`, setup)
+    const exited = new Promise<undefined>((resolve) => child.once('exit', () => resolve(undefined)))
+    const machine: Machine = {
+      ...agent,
+      role,
+      label,
+      nodeKey: setup.nodeKey,
+      isAlive: () => child.connected,
+      send: async (command) => {
+        child.send(command, () => undefined)
+        const answer = await Promise.race([once(child, 'message', { signal: this.signal }), exited])
+        check(answer, `${agent.name} has crashed`)
+        return answer[0] as TaskSample
+      },
+      async kill() {
+        child.kill('SIGKILL')
+        await exited
+      },
+    }
+    this.machines.push(machine)
+    return machine
+  }
+
+  /** Sets all clocks forward, as if every machine had slept. */
+  async skip(span: Milliseconds): Promise<void> {
+    this.#clockOffset += span
+    const alive = this.machines.filter((machine) => machine.isAlive())
+    await Promise.all(alive.map((machine) => machine.send({ type: 'set-clock', offset: this.#clockOffset })))
+  }
+
+  /** Polls until the probe returns a truthy value, and returns it. */
+  async waitFor<T>(what: string, probe: () => Promise<T | false | null | undefined>): Promise<T> {
+    this.awaited = what
+    for (;;) {
+      const value = await probe()
+      if (value) return value
+      await sleep(POLL_INTERVAL, undefined, { signal: this.signal })
+    }
+  }
+}
