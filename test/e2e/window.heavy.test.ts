@@ -1,7 +1,7 @@
 import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { isChromiumInstalled, openChromium } from './browser/chromium.ts'
-import { findProblemsOnAllScreens, openDashboardPage } from './browser/window.ts'
+import { findAccessibilityViolations, isChromiumInstalled, openChromium } from './browser/chromium.ts'
+import { findProblemsOnAllScreens, openDashboardPage, saveScreenshot } from './browser/window.ts'
 import { AgentMeshFixture, grantTestConsent, type InProcessAgent } from './mesh.ts'
 
 const mesh = new AgentMeshFixture()
@@ -59,6 +59,28 @@ describe.skipIf(!isChromiumInstalled)('the dashboard (needs Chromium at /usr/bin
     await page.waitForSelector('h1:has-text("has not answered")')
     await mesh.host('other')
     await page.waitForSelector('h1:has-text("Nobody may use this computer")')
+  })
+
+  it('SIM-4 draws the mesh while the design scenario runs', async () => {
+    const page = await openDashboardPage(await mesh.start('showing'), browser, 'simulation')
+    page.setDefaultTimeout(600_000)
+    await page.click('button:text-is("Show the whole design")')
+    const machine = (name: string) => page.locator('.mesh li', { hasText: name })
+    await machine('Volunteer 1').getByText('in use').waitFor()
+    await machine('Volunteer 2').getByText('B: quarantined').waitFor()
+    await machine('Volunteer 1').getByText('frozen').waitFor()
+    await saveScreenshot(page, 'design-running')
+    await page.waitForSelector('button:text-is("Save the report")')
+    await saveScreenshot(page, 'design')
+    expect(await page.textContent('h1')).toBe('All 8 steps passed.')
+    expect(await machine('Volunteer 2').textContent()).toContain('Wrong answer')
+    expect(await machine('Impostor of 3').textContent()).toContain('A: quarantined')
+    expect(await page.locator('.mesh [data-state="dead"]').count()).toBe(4)
+    expect(await page.locator('.mesh .fragment').count()).toBe(2)
+    expect(await findAccessibilityViolations(page)).toEqual([])
+    await page.setViewportSize({ width: 390, height: 800 })
+    await saveScreenshot(page, 'design-small')
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(390)
   })
 
   it('SIM-1 runs a simulation that shows results live and identifies the cheating node', async () => {

@@ -18,6 +18,7 @@ const STYLES = [
   'asking',
   'jobs',
   'volunteers',
+  'mesh',
 ]
 
 /** Removes the route summaries from the bundle, because only the API documentation uses them. */

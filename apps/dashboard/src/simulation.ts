@@ -1,4 +1,4 @@
-import type { SimulationEventView } from '@askee/client'
+import type { DesignStepView, SimulatedNodeView, SimulationEventView } from '@askee/client'
 
 /** A node's state for one task: it was assigned the task, has answered (`committed`), or was proven wrong (`accused`). */
 export type VoteState = 'assigned' | 'committed' | 'accused'
@@ -17,11 +17,21 @@ export interface SimulationState {
   readonly workloads: Readonly<Record<string, string>>
   readonly planned: number
   readonly tasks: ReadonlyMap<string, SimulatedTask>
+  /** The finished steps and the machines of the design scenario. Empty in other simulations. */
+  readonly steps: readonly DesignStepView[]
+  readonly mesh: readonly SimulatedNodeView[]
   readonly report?: Extract<SimulationEventView, { type: 'report' }>['report']
   readonly failure?: string
 }
 
-export const EMPTY_SIMULATION: SimulationState = { nodes: [], workloads: {}, planned: 0, tasks: new Map() }
+export const EMPTY_SIMULATION: SimulationState = {
+  nodes: [],
+  workloads: {},
+  planned: 0,
+  tasks: new Map(),
+  steps: [],
+  mesh: [],
+}
 
 export function applySimulationEvent(
   simulation: SimulationState,
@@ -34,6 +44,10 @@ export function applySimulationEvent(
       const workloads = { ...simulation.workloads, [event.campaign]: event.workload }
       return { ...simulation, workloads, planned: simulation.planned + event.tasks }
     }
+    case 'step':
+      return { ...simulation, steps: [...simulation.steps, event.step] }
+    case 'mesh':
+      return { ...simulation, mesh: event.nodes }
     case 'report':
       return { ...simulation, report: event.report }
     case 'failed':
@@ -46,7 +60,14 @@ export function applySimulationEvent(
   }
 }
 
-type TaskEvent = Exclude<SimulationEventView, { type: 'workers' | 'campaign' | 'report' | 'failed' }>
+/** Counts a node's answers: `other` were proven wrong, and `same` were not. */
+export function countVotes({ tasks }: SimulationState, node: string): { same: number; other: number } {
+  const count = (state: VoteState): number =>
+    [...tasks.values()].filter(({ votes }) => votes[node] === state).length
+  return { same: count('committed'), other: count('accused') }
+}
+
+type TaskEvent = Extract<SimulationEventView, { task: string }>
 
 function after(task: SimulatedTask, event: TaskEvent): SimulatedTask {
   if (!('node' in event)) return { ...task, state: event.type }

@@ -2,6 +2,7 @@ import { commonMessages } from './de/common.ts'
 import { jobMessages } from './de/jobs.ts'
 import { joinScreenMessages } from './de/join.ts'
 import { machineMessages } from './de/machine.ts'
+import { designMessages, nodeMessages } from './de/mesh.ts'
 import { researcherMessages } from './de/researcher.ts'
 import { rulesMessages } from './de/rules.ts'
 import { trayMessages } from './de/tray.ts'
@@ -21,4 +22,6 @@ export const de: Messages = {
   trust: trustMessages,
   volunteers: volunteerListMessages,
   jobs: jobMessages,
+  design: designMessages,
+  node: nodeMessages,
 }

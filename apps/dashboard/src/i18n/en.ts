@@ -2,6 +2,7 @@ import { commonMessages } from './en/common.ts'
 import { jobMessages } from './en/jobs.ts'
 import { joinScreenMessages } from './en/join.ts'
 import { machineMessages } from './en/machine.ts'
+import { designMessages, nodeMessages } from './en/mesh.ts'
 import { researcherMessages } from './en/researcher.ts'
 import { rulesMessages } from './en/rules.ts'
 import { trayMessages } from './en/tray.ts'
@@ -21,6 +22,8 @@ export const en = {
   trust: trustMessages,
   volunteers: volunteerListMessages,
   jobs: jobMessages,
+  design: designMessages,
+  node: nodeMessages,
 }
 
 export type Messages = typeof en

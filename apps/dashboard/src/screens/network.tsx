@@ -4,6 +4,7 @@ import { useEffect } from 'preact/hooks'
 import { useAgentQuery } from '../agent/connection.ts'
 import { Headline, ListRow, ListSection, Loading } from '../components/basics.tsx'
 import { ConnectionLimitAlert } from '../components/connection-limit.tsx'
+import { Alarms, Notices, Personality } from '../components/node-security.tsx'
 import { messages } from '../i18n/index.ts'
 
 /** The interval for polling the peer list, because the agent emits no event when a peer connects or a dial fails. */
@@ -26,8 +27,11 @@ export function NetworkScreen(): JSX.Element {
     <>
       <Headline say={text.say(open)} because={open === 0 ? text.alone : text.because} />
       <ConnectionLimitAlert connections={connections} />
+      <Alarms status={value} />
       {firstPeers.length > 0 && <FirstPeers peers={firstPeers} />}
       {known.value !== undefined && known.value.nodes.length > 0 && <Volunteers summary={known.value} />}
+      <Notices />
+      <Personality />
       <Texts title={text.id} texts={[node]} />
       <Texts title={text.addresses} texts={addresses} />
       {peers.length > 0 && (

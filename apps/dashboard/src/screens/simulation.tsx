@@ -1,9 +1,11 @@
+import { DESIGN_STEPS } from '@askee/client'
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { getControlClient } from '../agent/connection.ts'
 import { useActionRunner } from '../components/actions.tsx'
-import { Headline, Icon, RawError, Section, saveJson } from '../components/basics.tsx'
+import { Headline, Icon, ListSection, RawError, Section, saveJson } from '../components/basics.tsx'
 import { Button, Choice } from '../components/controls.tsx'
+import { MeshPicture } from '../components/mesh-picture.tsx'
 import { count, messages } from '../i18n/index.ts'
 import {
   applySimulationEvent,
@@ -35,11 +37,13 @@ export function SimulationScreen(): JSX.Element {
   const [fault, setFault] = useState<string>('liar')
   const [workload, setWorkload] = useState<string>('primes')
   const [simulation, setSimulation] = useState<SimulationState>()
+  const [isDesign, setIsDesign] = useState(false)
   const running = useRef<AbortController | undefined>(undefined)
   const act = useActionRunner()
   useEffect(() => () => running.current?.abort(), [])
 
-  const run = async (): Promise<void> => {
+  const run = async (design: boolean): Promise<void> => {
+    setIsDesign(design)
     const controller = new AbortController()
     running.current = controller
     let state = EMPTY_SIMULATION
@@ -50,8 +54,12 @@ export function SimulationScreen(): JSX.Element {
       faults: fault === '' ? [] : [fault],
       workloads: workload === '' ? [] : [workload],
     }
+    const client = getControlClient()
+    const events = design
+      ? client.simulateDesign(controller.signal)
+      : client.simulate(request, controller.signal)
     try {
-      for await (const event of getControlClient().simulate(request, controller.signal)) {
+      for await (const event of events) {
         state = applySimulationEvent(state, event)
         setSimulation(state)
       }
@@ -65,60 +73,71 @@ export function SimulationScreen(): JSX.Element {
   const numbers = (...values: number[]) => values.map((value) => [value, count(value)] as const)
   return (
     <>
-      <Headline {...headlineOf(simulation)} />
-      <div class="acts choices">
-        <Choice
-          inline
-          id="nodes"
-          label={text.nodes}
-          value={nodes}
-          options={numbers(3, 5, 7, 9)}
-          onChange={setNodes}
-        />
-        <Choice
-          inline
-          id="faulty"
-          label={text.faulty}
-          value={faulty}
-          options={numbers(0, 1, 2).filter(([value]) => value <= maxFaulty)}
-          onChange={setFaulty}
-        />
-        <Choice
-          inline
-          id="fault"
-          label={text.fault}
-          value={fault}
-          options={[...FAULTS.map((name) => [name, text.faults[name]] as const), ['', text.everything]]}
-          onChange={setFault}
-        />
-        <Choice
-          inline
-          id="workload"
-          label={text.workload}
-          value={workload}
-          options={[...WORKLOADS.map((name) => [name, name] as const), ['', text.everything]]}
-          onChange={setWorkload}
-        />
+      <Headline {...headlineOf(simulation, isDesign)} />
+      <div class="acts">
         {act.busy ? (
           <Button class="button" text={text.stop} onClick={() => running.current?.abort()} />
         ) : (
-          <Button class="button" text={text.run} onClick={() => act.run(run)} />
+          <Button class="button" text={messages.design.run} onClick={() => act.run(() => run(true))} />
         )}
       </div>
       {failure !== undefined && <RawError role="alert" text={failure} />}
+      {simulation !== undefined && simulation.mesh.length > 0 && <MeshPicture simulation={simulation} />}
+      {simulation !== undefined && isDesign && <Steps simulation={simulation} />}
       {simulation !== undefined && simulation.nodes.length > 0 && <Votes simulation={simulation} />}
       {report !== undefined && (
         <Button text={text.export} onClick={() => saveJson('askee-simulation.json', report)} />
       )}
+      <Section title={messages.design.custom}>
+        <div class="acts choices">
+          <Choice
+            inline
+            id="nodes"
+            label={text.nodes}
+            value={nodes}
+            options={numbers(3, 5, 7, 9)}
+            onChange={setNodes}
+          />
+          <Choice
+            inline
+            id="faulty"
+            label={text.faulty}
+            value={faulty}
+            options={numbers(0, 1, 2).filter(([value]) => value <= maxFaulty)}
+            onChange={setFaulty}
+          />
+          <Choice
+            inline
+            id="fault"
+            label={text.fault}
+            value={fault}
+            options={[...FAULTS.map((name) => [name, text.faults[name]] as const), ['', text.everything]]}
+            onChange={setFault}
+          />
+          <Choice
+            inline
+            id="workload"
+            label={text.workload}
+            value={workload}
+            options={[...WORKLOADS.map((name) => [name, name] as const), ['', text.everything]]}
+            onChange={setWorkload}
+          />
+          {!act.busy && <Button text={text.run} onClick={() => act.run(() => run(false))} />}
+        </div>
+      </Section>
     </>
   )
 }
 
-function headlineOf(simulation: SimulationState | undefined): { say: string; because: string } {
+function headlineOf(
+  simulation: SimulationState | undefined,
+  isDesign: boolean,
+): { say: string; because: string } {
   const text = messages.simulation
   if (simulation === undefined) return { say: text.say, because: text.because }
   const { report, tasks, planned } = simulation
   if (simulation.failure !== undefined) return { say: text.failed, because: text.because }
+  if (isDesign) return { say: describeDesignProgress(simulation), because: messages.design.because }
   if (report === undefined) {
     const accepted = [...tasks.values()].filter(({ state }) => state === 'accepted').length
     return { say: text.running(accepted, planned), because: text.because }
@@ -127,10 +146,50 @@ function headlineOf(simulation: SimulationState | undefined): { say: string; bec
   return { say: text.found(report.accused.length), because: wrong ? text.wrong : text.right }
 }
 
+function describeDesignProgress({ steps, mesh }: SimulationState): string {
+  const text = messages.design
+  const failed = steps.find(({ passed }) => !passed)
+  if (failed !== undefined) return text.failed(text.steps[failed.name])
+  if (mesh.length === 0) return messages.simulation.running(0, 0)
+  const next = DESIGN_STEPS[steps.length]
+  return next === undefined
+    ? text.passed(steps.length)
+    : text.running(steps.length + 1, DESIGN_STEPS.length, text.steps[next])
+}
+
+function Steps({ simulation }: { simulation: SimulationState }): JSX.Element {
+  const text = messages.design
+  return (
+    <ListSection title={text.checks}>
+      {DESIGN_STEPS.map((name, index) => {
+        const step = simulation.steps[index]
+        return (
+          <li key={name}>
+            <div class="lines only">
+              <p>{text.steps[name]}</p>
+              {step && (
+                <p class="quiet small notes" lang="en">
+                  {step.observed}
+                </p>
+              )}
+            </div>
+            <span class="number">
+              {step === undefined ? text.outcomes.open : text.outcomes[step.passed ? 'passed' : 'failed']}
+            </span>
+          </li>
+        )
+      })}
+    </ListSection>
+  )
+}
+
 function Votes({ simulation }: { simulation: SimulationState }): JSX.Element {
   const text = messages.simulation
   const { nodes, tasks, workloads } = simulation
-  const recent = [...tasks.values()].slice(-MAX_ROWS).reverse()
+  const recent = [...tasks.values()]
+    .filter(({ workload }) => workload in workloads)
+    .slice(-MAX_ROWS)
+    .reverse()
   const accused = new Set(
     [...tasks.values()].flatMap(({ votes }) => nodes.filter((node) => votes[node] === 'accused')),
   )

@@ -11,14 +11,18 @@ export function VolunteerScreen({ id }: { id: string }): JSX.Element {
   if (errorCode(error) === 'trust/unknown-node')
     return <Headline say={messages.trust.unknown} because={<code>{id}</code>} />
   if (value === undefined) return <Loading error={error} />
-  const { node, zone, until, seen, changes, heard, proven } = value
+  const { node, zone, until, seen, changes, heard, proven, audits } = value
   const text = messages.trust
   const last = changes.at(-1)
+  // A quarantine need not come from a wrong result.
+  const otherCause =
+    zone === 'quarantined' && last?.cause !== 'wrong-result' ? text.causes[last?.cause ?? ''] : undefined
+  const outlook = until === null ? last && causeOf(last) : `${last ? details(last) : ''} ${text.until(until)}`
   return (
     <>
       <Headline
-        say={text.say[zone]}
-        because={until === null ? last && causeOf(last) : `${last ? details(last) : ''} ${text.until(until)}`}
+        say={otherCause ?? text.say[zone]}
+        because={audits === undefined ? outlook : text.audits(audits.passed, audits.required)}
       />
       <ListSection title={text.noted} note={text.note}>
         {(['right', 'wrong', 'finished', 'late', 'absent', 'declined'] as const).map((what) => (

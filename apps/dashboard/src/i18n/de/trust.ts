@@ -21,6 +21,8 @@ export const trustMessages: typeof english = {
   },
   until: (at: number) =>
     `Er bekommt bis ${moment(at)} keine neue Arbeit von Ihnen. Danach ist er wieder auf Probe.`,
+  audits: (passed: number, required: number) =>
+    `Nach ${count(required)} Prüfungen bekommt er wieder Arbeit. ${count(passed)} hat er bestanden.`,
   unknown: 'Dieser Computer hat noch keine Aufgabe für Sie beendet.',
   more: (others: number) => `und ${count(others)} weitere`,
   noted: 'Was Sie über ihn wissen',
@@ -46,6 +48,11 @@ export const trustMessages: typeof english = {
     'unlike-itself': 'Jemand anderes sprach mit seinen Schlüsseln, oder er hatte seine Dateien verloren.',
     accepted: 'Sie sagten, dass er es selbst ist. Er bekommt wieder Arbeit.',
     pardoned: 'Wer ihm widersprochen hatte, lieferte selbst falsche Ergebnisse. Er bekommt wieder Arbeit.',
+    notice: 'Ein Projekt, dem Sie folgen, hat diesen Computer ausgeschlossen.',
+    'notice-ended': 'Die Meldung über ihn gilt nicht mehr.',
+    'audits-passed': 'Er hat Ihre Prüfungen bestanden und bekommt wieder Arbeit.',
+    behavior: 'Seine Nachrichten waren lange ungewöhnlich.',
+    telemetry: 'Seine Telemetrie war lange ungewöhnlich.',
   } as Record<string, string>,
   against: (others: number) =>
     others === 0

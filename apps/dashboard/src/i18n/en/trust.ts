@@ -19,6 +19,8 @@ export const trustMessages = {
     isolated: 'This computer contradicted itself.',
   },
   until: (at: number) => `It gets no new work from you until ${moment(at)}. Then it is on trial again.`,
+  audits: (passed: number, required: number) =>
+    `It gets work again after ${count(required)} audits, and has passed ${count(passed)}.`,
   unknown: 'This computer has not finished a task for you yet.',
   more: (others: number) => `and ${count(others)} more`,
   noted: 'What you know about it',
@@ -44,6 +46,11 @@ export const trustMessages = {
     'unlike-itself': 'Somebody else used its keys, or it had lost its files.',
     accepted: 'You confirmed its identity. It gets work again.',
     pardoned: 'The computer that contradicted this one gave wrong results. This one gets work again.',
+    notice: 'A project that you follow excluded this computer.',
+    'notice-ended': 'The notice about it no longer applies.',
+    'audits-passed': 'It passed your audits, and gets work again.',
+    behavior: 'Its messages were unusual for a long time.',
+    telemetry: 'Its telemetry was unusual for a long time.',
   } as Record<string, string>,
   against: (others: number) =>
     others === 0

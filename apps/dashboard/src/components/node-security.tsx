@@ -1,0 +1,113 @@
+import type { NodeStatusView } from '@askee/client'
+import type { JSX } from 'preact'
+import { getControlClient } from '../agent/connection.ts'
+import { usePolledQuery } from '../agent/polling.ts'
+import { count, messages, moment } from '../i18n/index.ts'
+import { useActionRunner } from './actions.tsx'
+import { ErrorAlert, ListRow, ListSection } from './basics.tsx'
+import { Button } from './controls.tsx'
+
+/** Maximum rows of a list. The rest are only counted. */
+const MAX_ROWS = 20
+
+const shorten = (node: string): string => `…${node.slice(-8)}`
+const translate = (name: string): string => messages.node.names[name] ?? name
+
+/** This agent's personality, and the nodes that store its fragments. */
+export function Personality(): JSX.Element {
+  const { value, error } = usePolledQuery((agent) => agent.personality())
+  if (value === undefined) return <ErrorAlert error={error} />
+  const text = messages.node
+  const traits = Object.entries(value.traits).map(
+    ([name, share]) => `${translate(name)}\u00a0${count(Math.round(100 * share))}\u00a0%`,
+  )
+  const quirks = Object.entries(value.quirks).map((quirk) => quirk.map(translate).join(': '))
+  const { active, own, others } = value.fragments
+  return (
+    <>
+      <ListSection title={text.personality} note={text.recognized}>
+        <ListRow name={text.id} note={shorten(value.id)} />
+        <ListRow name={text.traits} note={traits.join(', ')} />
+        <ListRow name={text.quirks} note={quirks.join(', ')} />
+      </ListSection>
+      <ListSection title={text.fragments} note={text.stored(others.count)}>
+        {active ? (
+          own.map(({ kind, holders, wanted }) => (
+            <ListRow
+              key={kind}
+              name={translate(kind)}
+              note={holders.map(shorten).join(', ')}
+              value={text.copies(holders.length, wanted)}
+            />
+          ))
+        ) : (
+          <ListRow name={text.inactive} />
+        )}
+      </ListSection>
+    </>
+  )
+}
+
+/** The zone notices that this node issued or received, with their effect here. */
+export function Notices(): JSX.Element {
+  const { value, error } = usePolledQuery((agent) => agent.zoneNotices(MAX_ROWS))
+  if (value === undefined) return <ErrorAlert error={error} />
+  const text = messages.node
+  const { notices, following, total } = value
+  return (
+    <ListSection title={text.notices} note={text.following(following.length)}>
+      {notices.map(({ issuer, source, node, until, effect }) => (
+        <ListRow
+          key={issuer + node}
+          name={<code>{shorten(node)}</code>}
+          note={text.notice(`${text.issuers[source]} (${shorten(issuer)})`, until)}
+          value={text.effects[effect]}
+        />
+      ))}
+      {total === 0 && <ListRow name={text.none} />}
+      {total > notices.length && <ListRow name={messages.trust.more(total - notices.length)} />}
+    </ListSection>
+  )
+}
+
+/** Alarms about this node and its partners. The user can dismiss those about a partner. */
+export function Alarms({ status }: { status: NodeStatusView }): JSX.Element {
+  const { value, error, reload } = usePolledQuery((agent) => Promise.all([agent.behavior(), agent.mode()]))
+  const act = useActionRunner()
+  if (value === undefined) return <ErrorAlert error={error} />
+  const text = messages.node
+  const [partners, { mode }] = value
+  const suspects = partners.filter(({ alarm, tier }) => alarm !== null || tier === 3)
+  const own = [
+    ...(mode === 'paranoid' ? [text.paranoid] : []),
+    ...(status.audit.alarms.length > 0 ? [text.audit] : []),
+    ...(status.keyAlarms ?? []),
+  ]
+  const dismiss = (peer: string) => act.run(() => getControlClient().acceptBehavior(peer).then(reload))
+  return (
+    <>
+      <ListSection title={text.alarms}>
+        {own.map((alarm) => (
+          <ListRow key={alarm} name={alarm} />
+        ))}
+        {suspects.slice(0, MAX_ROWS).map(({ peer, alarm }) => (
+          <ListRow
+            key={peer}
+            name={<code>{shorten(peer)}</code>}
+            note={alarm === null ? text.causes.demoted : `${moment(alarm.at)}: ${text.causes[alarm.cause]}`}
+            value={
+              <Button
+                text={text.dismiss}
+                label={`${text.dismiss}: ${shorten(peer)}`}
+                onClick={() => dismiss(peer)}
+              />
+            }
+          />
+        ))}
+        {own.length + suspects.length === 0 && <ListRow name={text.none} />}
+        {suspects.length > MAX_ROWS && <ListRow name={messages.trust.more(suspects.length - MAX_ROWS)} />}
+      </ListSection>
+      <ErrorAlert error={act.error} />
+    </>
+  )
+}
