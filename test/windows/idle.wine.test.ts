@@ -65,9 +65,15 @@ describe('idle detection under Wine', () => {
     const requester = await mesh.start('requester')
     const data = join(WORK, 'data')
     const agent = `apps/cli/bin/askee.js agent --network local --no-mdns --bootstrap ${requester.addresses[0]} --data`
-    startInWine([WINDOWS_NODE_EXECUTABLE, ...agent.split(' '), toWindowsPath(data)], options)
+    const { output } = startInWine(
+      [WINDOWS_NODE_EXECUTABLE, ...agent.split(' '), toWindowsPath(data)],
+      options,
+    )
     client = await connectToWindowsAgent(data)
-    await waitForCondition('the agent', () => isReachable(client))
+    await waitForCondition('the agent', () => {
+      expect(output().status, output().stderr).toBeNull()
+      return isReachable(client)
+    })
     await grantTestConsent({ client }, requester)
     const modules = await compileModules(['endless'])
     await requester.client.submit({

@@ -3,6 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import {
   cpSync,
   existsSync,
+  globSync,
   lstatSync,
   mkdirSync,
   mkdtempSync,
@@ -143,8 +144,21 @@ function replaceWorkspaceLinks(): void {
       }
       writeFileSync(
         join(folder, 'package.json'),
-        JSON.stringify({ name, type: 'module', exports: stub(exports) }),
+        JSON.stringify({ name, type: 'module', exports: stub(expandExportPatterns(workspace, exports)) }),
       )
     }
   }
+}
+
+/** Replaces each export such as `./*` with one for every file that it matches. */
+function expandExportPatterns(workspace: string, exports: Record<string, unknown>): Record<string, unknown> {
+  const entries = Object.entries(exports).flatMap(([name, target]) => {
+    if (typeof target !== 'string' || !name.includes('*')) return [[name, target]]
+    const [prefix = '', suffix = ''] = target.split('*')
+    return globSync(`**/*${suffix}`, { cwd: join(workspace, prefix) }).map((file) => [
+      name.replace('*', file.slice(0, file.length - suffix.length)),
+      prefix + file,
+    ])
+  })
+  return Object.fromEntries(entries)
 }

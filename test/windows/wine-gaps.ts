@@ -2,6 +2,7 @@
 export const KNOWN_WINE_FAILURE_PATTERNS: readonly RegExp[] = [
   // `fetch` cannot connect, because it sets the socket option TCP_KEEPALIVE, which Wine rejects.
   /^packages\/network\/test\/firewalls.*requests of fetch/,
+  /^packages\/server\/test\/web-server.*(cached file|resumes a download)/,
   /^packages\/updates\/test\/releases.*(tuf-js client|slow retrieval)/,
   // A socket write of more than 1,024 buffers fails with EMSGSIZE, because Wine passes them all to one `sendmsg`.
   /^packages\/network\/test\/gossip.*burst of 1,000 messages/,
