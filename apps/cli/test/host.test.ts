@@ -1,12 +1,14 @@
+import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
+import { connect as connectSocket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import fc from 'fast-check'
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { createRemoteTransport } from '../../../packages/client/src/http.ts'
 import { createProgram } from '../src/program.ts'
 import { parseHost } from '../src/remote/host.ts'
@@ -80,6 +82,26 @@ describe.skipIf(process.platform === 'win32')('the connection to a remote agent'
     const endless = await send({ method: 'GET', path: '/endless' })
     process.kill(Number(logins()[0]), 'SIGKILL')
     await expect(endless.bytes()).rejects.toMatchObject({ code: 'client/cut', details: { host: 'lab' } })
+  })
+
+  it('OPS-3 shows login instructions at once, is no master, and keeps the login through Ctrl-C', async () => {
+    const [visited, socket] = [join(folder, 'visited'), join(folder, 'tunnel')]
+    // Node would restore the default action of SIGINT, so it runs behind a shell that stands in for ssh.
+    const remote = `NODE_OPTIONS="--import=data:text/javascript,process.on('SIGINT',()=>{})"`
+    connect(
+      `echo "Visit a link $*" >&2; until [ -e ${visited} ]; do /bin/sleep 0.05; done; ${LOGIN.replace('exec', remote)}; exit`,
+    )
+    const tunnel = spawn(process.execPath, [askee, 'tunnel', `lab${data}`, socket], { detached: true })
+    const signal = (name: string): void => void process.kill(-(tunnel.pid as number), name)
+    onTestFinished(() => signal('SIGKILL'))
+    expect(String(await once(tunnel.stderr, 'data'))).toMatch(/Visit a link .*-oControlMaster=no/)
+    writeFileSync(visited, '')
+    await once(tunnel.stdout, 'data')
+    const before = logins()
+    signal('SIGINT')
+    const send = createRemoteTransport('lab', async () => connectSocket(socket))
+    await (await send({ method: 'GET', path: '/' })).bytes()
+    expect(logins()).toEqual(before)
   })
 
   it('OPS-3 reports that no agent runs on the server', async () => {

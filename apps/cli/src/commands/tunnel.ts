@@ -2,8 +2,9 @@ import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { controlAddress } from '@askee/client'
 import { Command } from 'commander'
+import { parseHost } from '../remote/host.ts'
 import { printJson } from '../terminal/output.ts'
-import { controlSocketIn, dialRemote } from './client.ts'
+import { controlSocketIn } from './client.ts'
 
 /** The command that `--host` runs on the server. */
 export function createDialStdioCommand(): Command {
@@ -27,14 +28,18 @@ export function createTunnelCommand(): Command {
     .option('--json', 'print errors as JSON too')
     .action(async (host: string, socket: string) => {
       const { splice } = await import('../remote/multiplex.ts')
-      const probe = await dialRemote(host, 'control')
+      const { createSshDialer } = await import('../remote/ssh.ts')
+      const dial = createSshDialer(parseHost(host), { survivesInterrupt: true })
+      let isLoggedIn = false
+      // Interrupting a notebook's cell signals its whole process group. That should end only a pending first login.
+      process.on('SIGINT', () => isLoggedIn || process.exit(130))
+      const probe = await dial('control')
       probe.destroy()
-      // Interrupting a notebook's cell signals its whole process group.
-      process.on('SIGINT', () => undefined)
+      isLoggedIn = true
       process.umask(0o077)
       const server = createServer((local) => {
         local.on('error', () => local.destroy())
-        dialRemote(host, 'control').then(
+        dial('control').then(
           (remote) => splice(local, remote),
           () => local.destroy(),
         )

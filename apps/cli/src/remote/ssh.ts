@@ -1,7 +1,9 @@
-import { spawn } from 'node:child_process'
+import { type ChildProcessByStdio, spawn } from 'node:child_process'
 import type { Socket } from 'node:net'
-import type { Duplex } from 'node:stream'
+import type { Duplex, Readable, Writable } from 'node:stream'
 import { AskeeError, systemClock, systemTimers } from '@askee/core'
+import { EXIT_CODES } from '../exit.ts'
+import { writeStderr } from '../terminal/output.ts'
 import type { RemoteHost } from './host.ts'
 import { GREETING, openSession } from './multiplex.ts'
 
@@ -15,19 +17,29 @@ const SSH_OPTIONS = [
   'ServerAliveInterval=10',
   'ClearAllForwardings=yes',
   'RemoteCommand=none',
+  // As a master, this ssh would take the user's later sessions with it when it ends.
+  'ControlMaster=no',
 ]
+/** ssh keeps ignoring a signal that is ignored at its start. A session of its own would cost it the terminal for passwords. */
+const IGNORING_SIGINT =
+  'command -v ssh >/dev/null || { echo "ssh is not installed" >&2; exit 255; }; trap "" INT; exec ssh "$@"'
+
+interface DialerOptions {
+  /** Whether the login outlives a Ctrl-C that reaches this process's group. */
+  readonly survivesInterrupt?: boolean
+}
 
 /** Connects to the remote agent's control socket, or to a loopback port. @throws AskeeError `client/unreachable` */
 export type RemoteDialer = (target: 'control' | number) => Promise<Duplex>
 
 /** Logs in with the user's own ssh on first use, and again after the connection is lost. */
-export function createSshDialer(host: RemoteHost): RemoteDialer {
+export function createSshDialer(host: RemoteHost, options: DialerOptions = {}): RemoteDialer {
   let login: Promise<RemoteDialer> | undefined
   let nextLoginAt = 0
   return async (target) => {
     login ??= systemTimers.sleep(Math.max(0, nextLoginAt - systemClock.monotonic())).then(() => {
       nextLoginAt = systemClock.monotonic() + LOGIN_INTERVAL_MS
-      return logIn(host, () => {
+      return logIn(host, options, () => {
         login = undefined
       })
     })
@@ -50,17 +62,30 @@ function sshArguments({ destination, port, data }: RemoteHost): string[] {
   ]
 }
 
-async function logIn(host: RemoteHost, onClose: () => void): Promise<RemoteDialer> {
+function startSsh(
+  host: RemoteHost,
+  { survivesInterrupt }: DialerOptions,
+): ChildProcessByStdio<Writable, Readable, Readable | null> {
+  const wrapper = survivesInterrupt && process.platform !== 'win32' ? ['/bin/sh', '-c', IGNORING_SIGINT] : []
+  const [program = '', ...args] = [...wrapper, 'ssh', ...sshArguments(host)]
+  // ssh asks for the touch of a security key only if its standard error is a terminal.
+  return process.stderr.isTTY
+    ? spawn(program, args, { stdio: ['pipe', 'pipe', 'inherit'] })
+    : spawn(program, args)
+}
+
+async function logIn(host: RemoteHost, options: DialerOptions, onClose: () => void): Promise<RemoteDialer> {
   const { destination } = host
   const unreachable = (text: string): AskeeError =>
     new AskeeError('client/unreachable', text, { host: destination })
-  // ssh asks for passwords and about unknown host keys on the terminal, not on these pipes.
-  const ssh = spawn('ssh', sshArguments(host))
+  const ssh = startSsh(host, options)
+  // A login may need the user to read a banner or to follow a link.
+  ssh.stderr?.on('data', writeStderr)
   const kill = (): boolean => ssh.kill()
   process.once('exit', kill)
   await new Promise<void>((resolve, reject) => {
     let [output, messages] = ['', '']
-    ssh.stderr.on('data', (chunk) => {
+    ssh.stderr?.on('data', (chunk) => {
       messages = `${messages}${chunk}`.slice(-MAX_MESSAGE_LENGTH)
     })
     ssh.once('error', ({ message }) => reject(unreachable(`--host needs OpenSSH's ssh command (${message})`)))
@@ -78,10 +103,11 @@ async function logIn(host: RemoteHost, onClose: () => void): Promise<RemoteDiale
       resolve()
     })
   })
+  ssh.stderr?.off('data', writeStderr)
   const session = openSession(ssh.stdout, ssh.stdin)
   session.on('error', kill).once('close', kill)
   // Only open connections keep this process alive.
-  for (const pipe of ssh.stdio) (pipe as Socket).unref()
+  for (const pipe of ssh.stdio) (pipe as Socket | null)?.unref()
   let openStreams = 0
   const lost = (): AskeeError => unreachable(`the connection to ${destination} was lost`)
   return (target) =>
@@ -110,7 +136,8 @@ async function logIn(host: RemoteHost, onClose: () => void): Promise<RemoteDiale
 function explainExit(destination: string, code: number | null, messages: string): string {
   if (code === COMMAND_NOT_FOUND)
     return `${destination} has no askee command on the PATH of non-interactive logins. Install it there, or link it into /usr/local/bin.`
-  if (messages.includes("unknown command 'dial-stdio'"))
+  // On a terminal the user has seen the messages, and only the exit code is known here.
+  if (messages === '' ? code === EXIT_CODES.usage : messages.includes("unknown command 'dial-stdio'"))
     return `Askee on ${destination} is too old for --host. Update it.`
   return `ssh to ${destination} failed: ${messages.replaceAll('\r', '').trim() || `exit code ${code}`}`
 }

@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 import atexit
+import io
 import json
 import os
 import shutil
 import subprocess
+import sys
 import tempfile
 import threading
 from pathlib import Path
+from typing import cast
 
 from ._agent import control_socket
 from ._errors import AskeeError
@@ -38,10 +41,22 @@ def _open_tunnel(host: str) -> tuple[subprocess.Popen[bytes], Path]:
     socket = Path(tempfile.mkdtemp(prefix="askee-"), "control.sock")
     atexit.register(shutil.rmtree, socket.parent, ignore_errors=True)
     command = [*_command(), "tunnel", "--json", "--", host, str(socket)]
-    process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+    # A login may show a link, or ask for a security key. A notebook displays only what is written to `sys.stderr`.
+    is_direct = sys.stderr is None or sys.stderr.isatty()
+    process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=None if is_direct else subprocess.PIPE)
+    if not is_direct:
+        # Unbuffered, because a thread that holds a buffer's lock at exit aborts the interpreter.
+        messages, process.stderr = cast(io.BufferedReader, process.stderr).detach(), None
+        threading.Thread(target=_relay, args=(messages,), name="askee-tunnel", daemon=True).start()
     answer = json.loads(next(iter(process.stdout or ()), b"{}"))
     if "socket" in answer:
         return process, socket
     process.communicate()
     error = answer.get("error", {"code": "askee/command", "message": f"{command[0]} could not connect to {host}"})
     raise AskeeError(error["code"], error["message"])
+
+
+def _relay(messages: io.RawIOBase) -> None:
+    with messages:
+        for line in messages:
+            print(line.decode(errors="replace"), end="", file=sys.stderr, flush=True)
