@@ -15,6 +15,7 @@ import sys
 import tempfile
 import types
 import unittest
+from unittest import mock
 
 import askee
 from askee import _codec
@@ -162,3 +163,30 @@ class HostileAnswer(unittest.TestCase):
         self.assert_refused(message(["nullable", "Int64", ["list", ["range", 0, 10**6, 1]]]))
         self.assert_refused(message(["intervals", *[["range-index", ["range", 0, 10**6, 1], None]] * 2, "right"]))
         self.assert_refused(message(["sparse", "csr_array", ["tuple", 1, 1], one, one, pair], b"A" * 8 + b"\0\0\0\0\1\0\0\0"))
+
+    def test_a_failed_programs_message_cannot_inject_escape_sequences(self):
+        with self.assertRaisesRegex(askee.TaskFailed, r"u001b\[2J"):
+            _ = askee.Result(0, None, error="\x1b[2J").output
+
+
+class Libraries(unittest.TestCase):
+    @unittest.skipUnless(importlib.util.find_spec("pandas"), "needs pandas")
+    def test_periods_decode_under_the_names_of_any_pandas(self):
+        for names in (("A-JUN", "Y-JUN"), ("2H", "2h"), ("T", "min"), ("S", "s"), ("L", "ms"), ("U", "us"), ("N", "ns")):
+            old, new = (_codec.loads(message(["period", 5, name]), {}) for name in names)
+            column = _codec.loads(message(["periods", ["array", "<i8", ["tuple", 1], ["bytearray", 8]], names[0]], b"\5" + bytes(7)), {})
+            self.assertEqual((old, column[0]), (new, new))
+            self.assertIn(new.freqstr, names)
+
+    @unittest.skipUnless(importlib.util.find_spec("sklearn"), "needs scikit-learn")
+    def test_the_joblib_backend_leaves_distances_in_one_piece(self):
+        import joblib
+        from sklearn.metrics import pairwise
+
+        from askee.joblib import AskeeBackend
+
+        with joblib.parallel_config(backend=AskeeBackend(local=True)):
+            measure = mock.Mock(wraps=pairwise.euclidean_distances)
+            with mock.patch.dict(pairwise.PAIRWISE_DISTANCE_FUNCTIONS, euclidean=measure):
+                pairwise.pairwise_distances([[x] for x in range(50)])
+            self.assertEqual((measure.call_count, joblib.effective_n_jobs(-1)), (1, 10_000))

@@ -17,6 +17,21 @@ def run(script, **files):
     return test_shipping.run(PRELUDE + textwrap.dedent(script), **files)
 
 
+class Exit(unittest.TestCase):
+    SCRIPT = """
+        class Settings:
+            scale = 2
+        def scaled(x): return x * Settings.scale
+        executor = askee.Executor(local=True)
+        for x in range(3):
+            executor.submit(scaled, x).add_done_callback(lambda future: print(future.exception() or future.result()))
+    """
+
+    def test_pending_calls_finish_before_the_script_exits(self):
+        for ending in ("", "executor.shutdown(wait=False)"):
+            self.assertEqual(sorted(run(textwrap.dedent(self.SCRIPT) + ending)), ["0", "2", "4"])
+
+
 class Isolation(unittest.TestCase):
     def test_a_call_sees_no_change_that_another_made_to_arguments_or_variables(self):
         script = """

@@ -5,14 +5,13 @@ from __future__ import annotations
 import builtins
 import contextlib
 import functools
-import re
 import sys
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from . import _codec
 from ._campaign import Result
-from ._errors import RemoteError
+from ._errors import RemoteError, escape_controls
 from ._guest_files import CALLS_FOLDER
 from ._guest_main import ANSWER_FILE
 
@@ -29,7 +28,6 @@ _EXCEPTIONS = {
 #: The packages whose exception and warning classes an answer can choose, if this process has loaded them.
 _LIBRARIES = ("builtins", "decimal", "json", "networkx", "numpy", "pandas", "patsy", "scipy", "sklearn", "statistics", "statsmodels", "sympy")
 #: Control characters, which could inject terminal escape sequences.
-_CONTROL = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f\ud800-\udfff]")
 
 
 def read_answers(made: Mapping[str, bytes], items: Sequence[tuple[int, Any]], classes: Mapping[str, type]) -> list[Result]:
@@ -126,4 +124,4 @@ def _malformed(error: Exception) -> str:
 
 
 def printable(text: Any) -> str:
-    return _CONTROL.sub(lambda found: f"\\u{ord(found[0]):04x}", _codec.expect(text, str))
+    return escape_controls(_codec.expect(text, str))

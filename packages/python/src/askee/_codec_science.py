@@ -17,6 +17,8 @@ from ._codec import Encoder, NotData, expect
 _PLAIN_DTYPE = re.compile(r"[<>|](?:[biufcSU][1-9]\d{0,8}|[Mm]8(?:\[\d{0,9}[a-zA-Z]{1,2}\])?)")
 _NULLABLE_DTYPE = re.compile(r"U?Int(?:8|16|32|64)|Float(?:32|64)|boolean|string|str")
 _FREQUENCY = re.compile(r"\d{0,9}[A-Za-z]{1,4}(?:-[A-Z]{3})?")
+#: The old and new names of the units of periods that pandas 2.2 renamed.
+_PERIOD_UNITS = {"A": "Y", "H": "h", "T": "min", "S": "s", "L": "ms", "U": "us", "N": "ns"}
 
 
 def encode_science(encoder: Encoder, value: Any) -> list[Any] | None:
@@ -204,6 +206,13 @@ def _index(values: Any, name: Any, frequency: str | None) -> Any:
     return index
 
 
+def _period_frequency(name: str) -> str:
+    """Translates the name for this pandas, because the sender's may be older or newer."""
+    is_old = tuple(map(int, _pandas().__version__.split(".")[:2])) < (2, 2)
+    units = {new: old for old, new in _PERIOD_UNITS.items()} if is_old else _PERIOD_UNITS
+    return re.sub("[A-Za-z]+", lambda unit: units.get(unit[0], unit[0]), _matching(_FREQUENCY, name), count=1)
+
+
 def _nullable(dtype: str, items: list[Any]) -> Any:
     pd = _pandas()
     # Before pandas 3, plain text was stored as objects.
@@ -238,7 +247,7 @@ BUILDERS: dict[str, Callable[..., Any]] = {
     "NaT": lambda: _pandas().NaT,
     "timestamp": _timestamp,
     "duration": lambda length: _pandas().Timedelta(expect(length, np.timedelta64)),
-    "period": lambda ordinal, frequency: _pandas().Period(ordinal=expect(ordinal, int), freq=_matching(_FREQUENCY, frequency)),
+    "period": lambda ordinal, frequency: _pandas().Period(ordinal=expect(ordinal, int), freq=_period_frequency(frequency)),
     "interval": lambda left, right, closed: _pandas().Interval(left, right, expect(closed, str)),
     "frame": _frame,
     "series": _series,
@@ -253,7 +262,7 @@ BUILDERS: dict[str, Callable[..., Any]] = {
     "categorical": lambda codes, names, ordered: _pandas().Categorical.from_codes(_plain(codes), _labels(names), expect(ordered, bool)),
     "intervals": lambda left, right, closed: _pandas().arrays.IntervalArray.from_arrays(_labels(left), _labels(right), expect(closed, str)),
     "periods": lambda ordinals, frequency: _pandas().arrays.PeriodArray(
-        _column(ordinals), dtype=_pandas().PeriodDtype(_matching(_FREQUENCY, frequency))
+        _column(ordinals), dtype=_pandas().PeriodDtype(_period_frequency(frequency))
     ),
     "zoned": lambda instants, zone: _pandas().DatetimeIndex(_column(instants)).tz_localize("UTC").tz_convert(_time_zone(zone)).array,
     "nullable": _nullable,

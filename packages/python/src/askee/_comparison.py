@@ -166,7 +166,11 @@ class _NativeRun:
         self._stopped = threading.Event()
         self._ended = threading.Event()
         atexit.register(self.stop)
-        threading.Thread(target=self._run, args=(pickled, files, seed_offset, seconds), name="askee-compare", daemon=True).start()
+        try:
+            threading.Thread(target=self._run, args=(pickled, files, seed_offset, seconds), name="askee-compare", daemon=True).start()
+        except RuntimeError:
+            # Early releases of Python 3.12 start no thread once the script has ended.
+            self._run(pickled, files, seed_offset, seconds)
 
     def answer(self, index: int) -> bytes:
         while index not in self._answers and not self._ended.wait(0.02):

@@ -1,6 +1,9 @@
 from __future__ import annotations
 
+import re
 from typing import Any
+
+_CONTROL = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069\ud800-\udfff]")
 
 
 class AskeeError(Exception):
@@ -18,6 +21,10 @@ class AskeeError(Exception):
 
 class TaskFailed(AskeeError):
     """The program failed on one input."""
+
+    def __init__(self, code: str, message: str) -> None:
+        # The message may quote a volunteer's output, and tracebacks go to terminals.
+        super().__init__(code, escape_controls(message))
 
 
 class RemoteError(TaskFailed):
@@ -37,3 +44,7 @@ class ResultDiffers(TaskFailed):
 
 class ResultDiffersWarning(RuntimeWarning):
     """A function's result differs from the one that your own Python computes."""
+
+
+def escape_controls(text: str) -> str:
+    return _CONTROL.sub(lambda found: f"\\u{ord(found[0]):04x}", text)

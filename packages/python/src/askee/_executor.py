@@ -2,6 +2,7 @@ from __future__ import annotations
 
 import concurrent.futures
 import logging
+import sys
 import threading
 import time
 from collections.abc import Callable, Iterable
@@ -25,6 +26,7 @@ _AWAITED_QUIET_SECONDS = 0.01
 _RESTART_SECONDS = 300
 #: Errors that a single call can cause. They must not fail the calls that were submitted with it.
 _CALL_ERRORS = ("askee/missing-module", "askee/no-source", "askee/cannot-send")
+_THREAD_NAME = "askee-executor"
 
 _Pending = list[tuple[Item, "Future[Any]"]]
 
@@ -96,7 +98,7 @@ class Executor(concurrent.futures.Executor):
             if not self._is_gathering:
                 self._is_gathering = True
                 self._threads += 1
-                threading.Thread(target=self._work, args=(self._progress,), name="askee-executor", daemon=True).start()
+                threading.Thread(target=self._work, args=(self._progress,), name=_THREAD_NAME, daemon=True).start()
         return future
 
     def starmap(self, fn: Callable[..., _T], iterable: Iterable[Iterable[Any]], chunksize: int | None = None) -> list[_T]:
@@ -222,3 +224,16 @@ def _fail(pending: _Pending, error: Exception, progress: Progress) -> None:
             progress.update(done=1)
             progress.clear()
             future.set_exception(error)
+
+
+def _finish_pending_calls() -> None:
+    """Delays the exit until all futures are done, as `concurrent.futures` promises, unless Ctrl-C has ended the script."""
+    if isinstance(getattr(sys, "last_value", None), KeyboardInterrupt) and not hasattr(sys, "ps1"):
+        return
+    # A future's callback may submit further calls.
+    while threads := [one for one in threading.enumerate() if one.name == _THREAD_NAME and one.is_alive()]:
+        threads[0].join()
+
+
+# The standard executors use this hook too. It runs before the handlers of `atexit`, which remove tunnels and temporary folders.
+threading._register_atexit(_finish_pending_calls)  # type: ignore[attr-defined]

@@ -59,7 +59,7 @@ def class_source(kind: type, scope: dict[str, Any]) -> Source | None:
     """Finds the newest `class` statement of `kind`: in the files of its methods, then its module, then the notebook's cells."""
     methods = [one.__code__ for one in vars(kind).values() if hasattr(one, "__code__")]
     cells = [name for name in reversed(list(linecache.cache)) if "ipykernel" in name or name.startswith("<")]
-    for filename in (*(code.co_filename for code in methods), scope.get("__file__", "<string>"), *cells):
+    for filename in (*(code.co_filename for code in methods), _file_of(scope) or "<string>", *cells):
         text = _text_of(filename, scope)
         found = _definitions(text).get((kind.__name__, None), [])
         lines = [code.co_firstlineno for code in methods if code.co_filename == filename]
@@ -74,7 +74,7 @@ def class_source(kind: type, scope: dict[str, Any]) -> Source | None:
 def is_outdated(code: CodeType, scope: dict[str, Any], text: str | bytes) -> bool:
     """Whether the present text of a file defines a function differently from its loaded code."""
     # Notebooks and import hooks, such as that of pytest, compile something other than the file's text.
-    if code.co_filename != scope.get("__file__") or type(scope.get("__loader__")).__name__ not in ("SourceFileLoader", "NoneType"):
+    if code.co_filename != _file_of(scope) or type(scope.get("__loader__")).__name__ not in ("SourceFileLoader", "NoneType"):
         return False
     return _differs(code, text)
 
@@ -190,3 +190,8 @@ def _source(text: str, filename: str, node: Any) -> Source:
     line = _first_line(node)
     lines = text.split("\n")[line - 1 : node.end_lineno]
     return Source("\n".join(lines), os.path.basename(filename), line, node)
+
+
+def _file_of(scope: dict[str, Any]) -> Any:
+    """Python removes a script's `__file__` when it ends, and an executor may send calls after that."""
+    return scope.get("__file__") or getattr(scope.get("__loader__"), "path", None)

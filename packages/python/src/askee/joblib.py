@@ -25,6 +25,8 @@ __all__ = ["AskeeBackend"]
 _ALL_JOBS = 10_000
 #: The parts of scikit-learn whose parallel calls return fitted estimators, which are not data.
 _FITTING = tuple(f"sklearn.{name}" for name in ("calibration", "compose", "ensemble", "multiclass", "multioutput", "pipeline"))
+#: The parts that split their data into one slice for each job, and process the slices on this machine.
+_SLICING = ("sklearn.metrics.pairwise", "sklearn.neighbors")
 
 
 class AskeeBackend(ParallelBackendBase):  # type: ignore[misc]
@@ -39,6 +41,8 @@ class AskeeBackend(ParallelBackendBase):  # type: ignore[misc]
     def effective_n_jobs(self, n_jobs: int | None) -> int:
         if n_jobs == 0:
             raise ValueError("n_jobs == 0 in Parallel has no meaning")
+        if _caller().startswith(_SLICING):
+            return 1
         return _ALL_JOBS if n_jobs is None or n_jobs < 0 else n_jobs
 
     def configure(self, n_jobs: int | None = 1, parallel: Any = None, prefer: str | None = None, **options: Any) -> int:
@@ -73,11 +77,16 @@ class AskeeBackend(ParallelBackendBase):  # type: ignore[misc]
         self._executor = Executor(**self._options)
 
 
+def _caller() -> str:
+    """The name of the module that uses joblib."""
+    names = (str(frame.f_globals.get("__name__", "")) for frame, _ in traceback.walk_stack(sys._getframe()))
+    return next((name for name in names if not name.startswith(("askee.", "joblib.", "sklearn.utils."))), "")
+
+
 def _is_fitting() -> bool:
     """Whether the caller is a search that refits its best model, or an estimator that fits its parts. joblib has no hint for this."""
     frames = [(frame.f_globals.get("__name__", ""), frame) for frame, _ in traceback.walk_stack(sys._getframe())]
-    caller = next((name for name, _ in frames if not name.startswith(("askee.", "joblib.", "sklearn.utils."))), "")
-    return caller.startswith(_FITTING) or any(name.startswith("sklearn.") and "refit_start_time" in frame.f_locals for name, frame in frames)
+    return _caller().startswith(_FITTING) or any(name.startswith("sklearn.") and "refit_start_time" in frame.f_locals for name, frame in frames)
 
 
 joblib.register_parallel_backend("askee", AskeeBackend)
