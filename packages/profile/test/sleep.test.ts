@@ -66,7 +66,7 @@ it.each(['askee-missing-program', 'false'])(
 )
 
 /** Starts a fake power manager on the test's session bus. */
-async function startPowerManager(name: string) {
+async function startPowerManager(owned: readonly string[]) {
   const bus = sessionBus()
   onTestFinished(() => bus.disconnect())
   const calls: Message[] = []
@@ -75,14 +75,14 @@ async function startPowerManager(name: string) {
     bus.send(Message.newMethodReturn(call, 'u', [calls.length]))
     return true
   })
-  await bus.requestName(name, 0)
+  for (const name of owned) await bus.requestName(name, 0)
   const daemon = { destination: 'org.freedesktop.DBus', path: '/', interface: 'org.freedesktop.DBus' }
   /** The arguments of the locks whose callers are still connected. */
   const locks = async (): Promise<unknown[]> => {
     const names = (await bus.call(new Message({ ...daemon, member: 'ListNames' })))?.body[0] as unknown[]
     return calls.filter(({ sender }) => names.includes(sender)).map(({ body }) => body)
   }
-  return { locks, quit: () => bus.releaseName(name) }
+  return { locks, quit: () => Promise.all(owned.map((name) => bus.releaseName(name))) }
 }
 
 /** Installs a fake `systemd-inhibit`. Returns a function that reports whether it has an idle lock. */
@@ -97,8 +97,11 @@ describe.skipIf(process.platform !== 'linux' || !isInstalled('dbus-daemon'))(
   'the sleep lock on Linux',
   () => {
     it.each([
-      [GNOME, ['Askee', 0, 'tests', 4]],
-      ['org.freedesktop.PowerManagement', ['Askee', 'tests']],
+      [[GNOME], ['Askee', 0, 'tests', 4]],
+      [
+        ['org.kde.Solid.PowerManagement', 'org.freedesktop.PowerManagement'],
+        ['Askee', 'tests'],
+      ],
     ])('GOV-8 is taken once from %s, and again after its restart', async (name, args) => {
       await simulateSystemdUserUnit()
       const lock = createLinuxSleepLock(systemTimers, 'tests')
@@ -116,7 +119,7 @@ describe.skipIf(process.platform !== 'linux' || !isInstalled('dbus-daemon'))(
     it('GOV-8 comes from logind only until a desktop starts, so that the screen still locks', async () => {
       const runtime = await simulateSystemdUserUnit()
       const isLocked = installLogindCommand(runtime)
-      const lock = createLinuxSleepLock(systemTimers, 'tests')
+      const lock = createLinuxSleepLock(systemTimers, 'tests', () => [])
       onTestFinished(() => lock.release())
       expect([await lock.acquire(), isLocked()]).toEqual([true, true])
       writeFileSync(join(runtime, 'wayland-0'), '')
@@ -124,11 +127,28 @@ describe.skipIf(process.platform !== 'linux' || !isInstalled('dbus-daemon'))(
       await expect.poll(isLocked).toBe(false)
     })
 
+    it('GOV-8 is not taken from Xfce, which would leave the screen unlocked', async () => {
+      writeFileSync(join(await simulateSystemdUserUnit(), 'wayland-0'), '')
+      const xfce = await startPowerManager(['org.xfce.PowerManager', 'org.freedesktop.PowerManagement'])
+      const lock = createLinuxSleepLock(systemTimers, 'tests')
+      onTestFinished(() => lock.release())
+      expect([await lock.acquire(), await xfce.locks()]).toEqual([false, []])
+    })
+
+    it("GOV-8 is unavailable at GNOME's login screen", async () => {
+      installLogindCommand(await simulateSystemdUserUnit())
+      const lock = createLinuxSleepLock(systemTimers, 'tests', () => [
+        { name: 'gsd-power', executable: null },
+      ])
+      onTestFinished(() => lock.release())
+      expect(await lock.acquire()).toBe(false)
+    })
+
     it('GOV-8 ends when its process is killed', async () => {
       const isLocked = installLogindCommand(await simulateSystemdUserUnit())
       const code = `
       const { createLinuxSleepLock } = await import('${new URL('../src/sleep/linux.ts', import.meta.url)}')
-      console.log(await createLinuxSleepLock({ after: () => () => {} }, 'tests').acquire())`
+      console.log(await createLinuxSleepLock({ after: () => () => {} }, 'tests', () => []).acquire())`
       const child = spawn(process.execPath, ['--input-type=module', '-e', code])
       onTestFinished(() => void child.kill())
       await once(child.stdout, 'data')

@@ -1,6 +1,7 @@
 import type { Timers } from '@askee/core'
 import { type DBusCall, DBusConnection } from '../input/bus.ts'
 import { findDesktopSession } from '../input/desktop.ts'
+import { listPrograms } from '../linux/programs.ts'
 import { createCommandSleepLock } from './command.ts'
 import type { SleepLock } from './lock.ts'
 
@@ -15,10 +16,14 @@ const GET_NAME_OWNER: DBusCall = {
   signature: 's',
 }
 
-/** The calls that inhibit a desktop's automatic suspend: for GNOME and its forks, and for KDE and Xfce. */
-function listInhibitCalls(reason: string): DBusCall[] {
+/**
+ * The calls that inhibit a desktop's automatic suspend: for GNOME and its forks, and for KDE. Xfce has KDE's interface too, but
+ * there it also keeps the screen on and unlocked. `owner` is a bus name that only the right desktop has.
+ */
+function listInhibitCalls(reason: string): (DBusCall & { readonly owner: string })[] {
   return [
     {
+      owner: 'org.gnome.SessionManager',
       destination: 'org.gnome.SessionManager',
       path: '/org/gnome/SessionManager',
       interface: 'org.gnome.SessionManager',
@@ -27,6 +32,7 @@ function listInhibitCalls(reason: string): DBusCall[] {
       body: [APPLICATION, NO_WINDOW, reason, GNOME_INHIBIT_SUSPEND],
     },
     {
+      owner: 'org.kde.Solid.PowerManagement',
       destination: 'org.freedesktop.PowerManagement',
       path: '/org/freedesktop/PowerManagement/Inhibit',
       interface: 'org.freedesktop.PowerManagement.Inhibit',
@@ -41,7 +47,7 @@ function listInhibitCalls(reason: string): DBusCall[] {
  * Creates a lock at the desktop's power manager, which ends it when the bus connection closes. logind is used only without a
  * desktop: its `idle` lock would also keep some screens on and unlocked, and its `sleep` lock would block a manual suspend.
  */
-export function createLinuxSleepLock(timers: Timers, reason: string): SleepLock {
+export function createLinuxSleepLock(timers: Timers, reason: string, programs = listPrograms): SleepLock {
   const bus = new DBusConnection('session', timers)
   const logind = createCommandSleepLock('systemd-inhibit', [
     '--what=idle',
@@ -50,10 +56,12 @@ export function createLinuxSleepLock(timers: Timers, reason: string): SleepLock 
   ])
   /** The unique bus name of the power manager that has the lock. A restarted manager has another name, and no locks. */
   let manager: unknown
+  /** At the login screen or in another user's session, GNOME's power manager suspends regardless of logind's idle lock. */
+  const isGnomeRunning = (): boolean => programs()?.some(({ name }) => name === 'gsd-power') ?? false
 
   async function acquireFromDesktop(): Promise<boolean> {
-    for (const call of listInhibitCalls(reason)) {
-      const [owner] = (await bus.call({ ...GET_NAME_OWNER, body: [call.destination] })) ?? []
+    for (const { owner: name, ...call } of listInhibitCalls(reason)) {
+      const [owner] = (await bus.call({ ...GET_NAME_OWNER, body: [name] })) ?? []
       if (owner === undefined || (owner !== manager && (await bus.call(call)) === null)) continue
       manager = owner
       return true
@@ -65,7 +73,7 @@ export function createLinuxSleepLock(timers: Timers, reason: string): SleepLock 
   return {
     async acquire() {
       const isHeld = await acquireFromDesktop()
-      if (!isHeld && (await findDesktopSession(bus)) === null) return logind.acquire()
+      if (!isHeld && (await findDesktopSession(bus)) === null && !isGnomeRunning()) return logind.acquire()
       logind.release()
       return isHeld
     },
