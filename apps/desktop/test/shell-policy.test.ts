@@ -60,6 +60,27 @@ describe('the desktop app', () => {
     expect(app.getLoginItemSettings).toHaveBeenCalledWith({ args: ['--hidden'] })
   })
 
+  it.skipIf(process.platform === 'win32')(
+    'DSK-1 starts at login through a launch agent on macOS',
+    ({ onTestFinished }) => {
+      const home = mkdtempSync(join(tmpdir(), 'askee-login-'))
+      vi.stubEnv('HOME', home)
+      onTestFinished(() => {
+        vi.unstubAllEnvs()
+        rmSync(home, { recursive: true })
+      })
+      const app = { setLoginItemSettings: vi.fn(), getLoginItemSettings: () => ({ openAtLogin: false }) }
+      const item = createLoginItem(app as unknown as App, ['/R&D/Askee'], 'darwin')
+      item.set(true)
+      expect(readFileSync(join(home, 'Library/LaunchAgents/askee.login.plist'), 'utf8')).toContain(
+        '<string>/R&#38;D/Askee</string><string>--hidden</string>',
+      )
+      expect(item.isSet()).toBe(true)
+      item.set(false)
+      expect(item.isSet()).toBe(false)
+    },
+  )
+
   it.runIf(process.platform === 'linux')('DSK-1 starts at login without a window on Linux', () => {
     const folder = mkdtempSync(join(tmpdir(), 'askee-login-'))
     vi.stubEnv('XDG_CONFIG_HOME', folder)
