@@ -173,6 +173,8 @@ export class TabSession {
     if (this.#node !== undefined) return
     // In a frame, another website could trick the visitor into agreeing.
     if (top !== self) throw new AskeeError('tab/unsupported', 'the page is in a frame')
+    if (!crossOriginIsolated && navigator.userAgent.includes('; wv)'))
+      throw new AskeeError('tab/unsupported', "Android's in-app browser cannot be cross-origin isolated")
     if (!('locks' in navigator && 'WebAssembly' in self && 'Iterator' in self))
       throw new AskeeError('tab/unsupported', 'expected Web Locks, WebAssembly and iterator helpers')
     const response = await fetch('tab-node.js', { cache: 'no-cache' })

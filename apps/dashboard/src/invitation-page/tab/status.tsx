@@ -47,6 +47,7 @@ function Work({ session, state }: { session: TabSession; state: Helping }): JSX.
   // The page may have a newer invitation than the one that the visitor agreed to.
   const manifest = useMemo(() => verifyAndParseManifest(agreement.manifest), [agreement.manifest])
   const [say, because] = describe(state, requesterName(manifest.name ?? null))
+  useProgressTitle(status.completed, status.cpuTime)
   return (
     <>
       <Headline say={say} because={because} />
@@ -87,6 +88,18 @@ function Work({ session, state }: { session: TabSession; state: Helping }): JSX.
       </Section>
     </>
   )
+}
+
+/** Chrome's Memory Saver discards a hidden tab after some hours, unless its title has changed meanwhile. */
+function useProgressTitle(completed: number, cpuTime: number): void {
+  const progress = `${text.completed}: ${count(completed)} · ${span(cpuTime)}`
+  useEffect(() => {
+    const { title } = document
+    document.title = `${progress} · ${title}`
+    return () => {
+      document.title = title
+    }
+  }, [progress])
 }
 
 /** Phones suspend a page when their screen goes off. */
