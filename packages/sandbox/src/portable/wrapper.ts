@@ -28,8 +28,11 @@ export async function findWorkingCommandWrapper(stackKiB: number): Promise<Comma
   const setpriv = SETPRIV.find((path) => existsSync(path))
   const prlimit = PRLIMIT.find((path) => existsSync(path))
   if (setpriv === undefined) return NO_WRAPPER
+  // A server's right to use port 443 would pass to its tasks. An old setpriv may refuse this option.
+  const dropping = [setpriv, '--ambient-caps=-all']
+  const prefix = (await runs({ command: dropping })) ? dropping : [setpriv]
   const basic: CommandWrapper = {
-    command: [setpriv, '--pdeathsig', 'KILL', '--no-new-privs', '--'],
+    command: [...prefix, '--pdeathsig', 'KILL', '--no-new-privs', '--'],
     layers: ['killed with the agent (parent death signal)', 'no new privileges'],
     diesWithParent: true,
   }
@@ -43,7 +46,7 @@ export async function findWorkingCommandWrapper(stackKiB: number): Promise<Comma
   return (await runs(basic)) ? basic : NO_WRAPPER
 }
 
-function runs(wrapper: CommandWrapper): Promise<boolean> {
+function runs(wrapper: Pick<CommandWrapper, 'command'>): Promise<boolean> {
   const [command, ...args] = [...wrapper.command, '/bin/true']
   return new Promise((resolve) => {
     const child = spawn(command!, args, { env: {}, cwd: '/', stdio: 'ignore' })

@@ -65,6 +65,8 @@ LimitNOFILE=524288
 # The agent saves its running tasks before it exits, so only it gets the signal.
 KillMode=mixed
 TimeoutStopSec=300
+# A task that runs out of memory must not stop the service.
+OOMPolicy=continue
 Restart=on-failure
 RestartSec=10
 
