@@ -16,7 +16,16 @@ tests:
       - { series: 'askee_peers{instance="lab"}', values: '3x30 0x60' }
       - { series: 'askee_peers_refused_total{instance="lab"}', values: '0x30 5x60' }
       - { series: 'node_textfile_mtime_seconds{file="/var/lib/node/askee.prom"}', values: '0+60x30 1800x60' }
+      - { series: 'askee_certificate_alarms{instance="lab"}', values: '0x30 1x60' }
     alert_rule_test:
+      - { eval_time: 55m, alertname: AskeeCertificate, exp_alerts: [] }
+      - eval_time: 65m
+        alertname: AskeeCertificate
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: lab }
+            exp_annotations:
+              summary: The certificate of lab was not renewed
+              description: "'askee status' says why."
       - { eval_time: 30m, alertname: AskeeFull, exp_alerts: [] }
       - eval_time: 35m
         alertname: AskeeFull

@@ -47,6 +47,13 @@ groups:
         annotations:
           summary: A backup of {{ $labels.instance }} is too old or cannot be restored
           description: "'askee recovery status' says which and why."
+      - alert: AskeeCertificate
+        expr: askee_certificate_alarms > 0
+        for: 30m
+        labels: { severity: critical }
+        annotations:
+          summary: The certificate of {{ $labels.instance }} was not renewed
+          description: "'askee status' says why."
       - alert: AskeeKeys
         expr: askee_key_alarms > 0
         labels: { severity: critical }

@@ -1,11 +1,14 @@
+import { X509Certificate } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
 import { Agent } from 'node:https'
 import type { Duplex } from 'node:stream'
-import { systemTimers } from '@askee/core'
+import { AskeeError, systemClock, systemTimers, type Timestamp } from '@askee/core'
 import { connectTls, proxyFromEnvironment, type TlsCertificate } from '@askee/network'
 import { writeDurably } from '@askee/store'
 
 const REQUEST_TIMEOUT_MS = 30_000
+/** Matches the DER of the extension "authority key identifier" in hexadecimal: the identifier's length, and all that follows. */
+const AUTHORITY_KEY = /0603551d2304..30..80(..)(.*)/
 
 export interface CertificateOrder {
   readonly domain: string
@@ -45,6 +48,22 @@ export async function orderCertificate(order: CertificateOrder): Promise<TlsCert
   return { cert, key: key.toString() }
 }
 
+/** Returns when the authority wants a certificate renewed (RFC 9773), if it says so. That is at once after a revocation. */
+export async function fetchRenewalTime(
+  directoryUrl: string,
+  { cert }: TlsCertificate,
+): Promise<Timestamp | undefined> {
+  const { axios } = await loadLibrary()
+  const { raw, serialNumber } = new X509Certificate(cert)
+  const [, length = '', rest] = AUTHORITY_KEY.exec(raw.toString('hex')) ?? []
+  const url: unknown = (await axios.get(directoryUrl)).data?.renewalInfo
+  if (typeof url !== 'string' || rest === undefined) return undefined
+  // DER puts a zero before an integer whose highest bit is set.
+  const parts = [rest.slice(0, 2 * Number.parseInt(length, 16)), serialNumber.replace(/^(?=[89A-F])/, '00')]
+  const id = parts.map((hex) => Buffer.from(hex, 'hex').toString('base64url')).join('.')
+  return Date.parse((await axios.get(`${url}/${id}`)).data?.suggestedWindow?.start) || undefined
+}
+
 async function loadLibrary(): Promise<typeof import('acme-client')> {
   // The X.509 library fails to load without it.
   await import('reflect-metadata')
@@ -52,6 +71,17 @@ async function loadLibrary(): Promise<typeof import('acme-client')> {
   // The caller retries. The library's own retries sleep for as long as a rate limit lasts, and turn network errors into a TypeError.
   acme.axios.interceptors.request.clear()
   acme.axios.interceptors.response.clear()
+  acme.axios.interceptors.response.use((response) => {
+    const { status, headers, data } = response
+    if (status !== 429 && status !== 503) return response
+    const after = String(headers['retry-after'])
+    const retryAfterMs =
+      (/^\d+$/.test(after) ? 1000 * Number(after) : Date.parse(after) - systemClock.now()) || 0
+    const reason = String(data?.detail ?? `HTTP ${status}`).slice(0, 1000)
+    throw new AskeeError('server/certificate', `the certificate authority asks to wait: ${reason}`, {
+      retryAfterMs,
+    })
+  })
   Object.assign(acme.axios.defaults, {
     proxy: false,
     timeout: REQUEST_TIMEOUT_MS,

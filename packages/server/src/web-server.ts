@@ -11,6 +11,7 @@ import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
 import { AskeeError, errorText, type Logger } from '@askee/core'
 import type { TlsCertificate } from '@askee/network'
+import { planFileResponse } from './file-range.ts'
 
 const ACME_PROTOCOL = 'acme-tls/1'
 const HANDSHAKE_TIMEOUT_MS = 15_000
@@ -103,10 +104,14 @@ export class WebServer {
     const file = await this.#init.site(url.replace(/\?.*/s, ''))
     const { name, status = 200, location } = file
     const isCompressed = file.isStatic === true && /\bgzip\s*(,|$)/.test(String(headers['accept-encoding']))
+    const plan =
+      file.content === undefined ? planFileResponse(headers, await stat(name), isCompressed) : undefined
+    const hasBody = method === 'GET' && (plan === undefined || plan.status < 300)
     const content = isCompressed ? await this.#compress(name) : file.content
-    response.writeHead(status, {
+    response.writeHead(plan?.status ?? status, {
       'content-type': CONTENT_TYPES[extname(name)] ?? 'application/octet-stream',
-      'content-length': content === undefined ? (await stat(name)).size : Buffer.byteLength(content),
+      ...(content !== undefined && { 'content-length': Buffer.byteLength(content) }),
+      ...plan?.headers,
       'cache-control': 'no-cache',
       'content-security-policy': "frame-ancestors 'none'",
       'x-content-type-options': 'nosniff',
@@ -116,12 +121,13 @@ export class WebServer {
       ...(isCompressed && { 'content-encoding': 'gzip', vary: 'accept-encoding' }),
       ...(location === undefined ? {} : { location }),
     })
-    if (content !== undefined || method === 'HEAD') return void response.end(content)
+    if (!hasBody) return void response.end()
+    if (content !== undefined) return void response.end(content)
     // Pipelined requests wait without an open file. Their buffered headers make Node stop reading further ones.
     response.flushHeaders()
     if (response.socket === null) await once(response, 'socket')
     // For a closed response, `pipeline` would throw and leave the file open.
-    if (!response.destroyed) await pipeline(createReadStream(name), response)
+    if (!response.destroyed) await pipeline(createReadStream(name, plan?.range), response)
   }
 
   #compress(path: string): Promise<Uint8Array> {

@@ -1,11 +1,12 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { AskeeError } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
-import { HOUR, MINUTE } from '@askee/core/units'
+import { DAY, HOUR, MINUTE } from '@askee/core/units'
 import type { TlsCertificate } from '@askee/network'
 import { afterAll, expect, it, vi } from 'vitest'
-import { readCertificate, reloadCertificate, renewCertificate } from '../src/index.ts'
+import { describeExpiry, readCertificate, reloadCertificate, renewCertificate } from '../src/index.ts'
 import { createCertificate, DOMAIN } from './support.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-certificates-'))
@@ -62,4 +63,22 @@ it('OPS-3 reloads certificate files, but not while only one of them is replaced'
 it('OPS-3 refuses a certificate for another domain', () => {
   const file = write('other', long)
   expect(() => readCertificate('other.example', file, file)).toThrow('not for other.example')
+})
+
+it('OPS-3 renews early on advice, and then waits as long as a rate limit lasts', async () => {
+  const components = setUp()
+  const order = vi.fn().mockRejectedValue(new AskeeError('server/certificate', 'wait', { retryAfterMs: DAY }))
+  void renewCertificate(components, DOMAIN, write('revoked', long), order, async () => 1)
+  await components.timers.advance(29 * HOUR)
+  expect(order).toHaveBeenCalledTimes(1)
+  await components.timers.advance(2 * HOUR)
+  expect(order).toHaveBeenCalledTimes(2)
+})
+
+it('OPS-3 warns of the expiry only after the renewal was due', () => {
+  const after = (certificate: TlsCertificate, days: number) =>
+    describeExpiry(certificate, Date.now() + days * DAY)
+  expect([after(long, 70), after(short, 2)]).toEqual([undefined, undefined])
+  expect(after(long, 77)).toContain('expires on')
+  expect(after(short, 4)).toContain('expired on')
 })

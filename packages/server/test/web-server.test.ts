@@ -1,16 +1,17 @@
 import { once } from 'node:events'
-import { createReadStream } from 'node:fs'
+import { createReadStream, readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { type AddressInfo, connect as connectTcp, type Socket } from 'node:net'
 import { connect } from 'node:tls'
 import { silentLogger } from '@askee/core'
+import fc from 'fast-check'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { WebServer } from '../src/index.ts'
 import { createCertificate, DOMAIN } from './support.ts'
 
 vi.mock('node:fs', async (load) => {
   const fs = await load<typeof import('node:fs')>()
-  return { ...fs, createReadStream: vi.fn((path: string) => fs.createReadStream(path)) }
+  return { ...fs, createReadStream: vi.fn(fs.createReadStream) }
 })
 
 const host = '127.0.0.1'
@@ -28,7 +29,7 @@ async function start(isBehindProxy = false) {
   await once(agent.listen(0, host), 'listening')
   const agentPort = (agent.address() as AddressInfo).port
   const site = async (path: string) =>
-    path === '/installer' ? installer.promise : { name: 'page.txt', content: path }
+    path === '/installer' ? installer.promise : { name: import.meta.filename, isStatic: true }
   const server = new WebServer({ isBehindProxy, agentPort, site, logger: silentLogger })
   server.setCertificate(first)
   const port = await server.listen(0, host)
@@ -69,6 +70,7 @@ it('OPS-3 presents the challenge certificate only to a client that asks for it',
 
 it('OPS-3 opens one file per connection, and none for a visitor who has left', async () => {
   const { port } = await start(true)
+  vi.mocked(createReadStream).mockClear()
   const request = 'GET /installer HTTP/1.1\r\nhost: a\r\n\r\n'
   await once(connectTcp(port, host).end(request).resume(), 'close')
   installer.resolve({ name: process.execPath })
@@ -76,4 +78,29 @@ it('OPS-3 opens one file per connection, and none for a visitor who has left', a
   socket.write(request.repeat(20))
   while (socket.bytesRead < 1_000_000) await once(socket, 'data')
   expect(createReadStream).toHaveBeenCalledOnce()
+})
+
+it.each(['gzip', 'identity'])('OPS-3 does not send a cached file again (%s)', async (encoding) => {
+  const url = `http://${host}:${(await start(true)).port}/`
+  const get = (etag: string) =>
+    fetch(url, { headers: { 'accept-encoding': encoding, 'if-none-match': etag } })
+  const response = await get('"older"')
+  expect(await response.text()).toBe(readFileSync(import.meta.filename, 'utf8'))
+  expect((await get(response.headers.get('etag') ?? '')).status).toBe(304)
+})
+
+it('OPS-3 resumes a download at any byte, unless the file has changed', async () => {
+  const [url, bytes] = [`http://${host}:${(await start(true)).port}/`, readFileSync(import.meta.filename)]
+  const get = async (range: string, headers = {}) => {
+    const response = await fetch(url, { headers: { range, 'accept-encoding': 'identity', ...headers } })
+    return [response.status, await response.text()]
+  }
+  const offsets = fc.nat(2 * bytes.length)
+  const property = fc.asyncProperty(offsets, fc.option(offsets), async (first, last) => {
+    const part = bytes.subarray(first, (last ?? Infinity) + 1).toString()
+    expect(await get(`bytes=${first}-${last ?? ''}`)).toEqual([part === '' ? 416 : 206, part])
+  })
+  await fc.assert(property, { seed: 1, numRuns: 30 })
+  expect(await get('bytes=-9')).toEqual([206, bytes.subarray(-9).toString()])
+  expect(await get('bytes=5-', { 'if-range': '"older"' })).toEqual([200, bytes.toString()])
 })

@@ -12,6 +12,8 @@ export interface AgentInit {
   readonly announce?: readonly string[]
   /** The domain at which this node's website publishes its invitations (`askee serve`). */
   readonly domain?: string
+  /** Returns what is wrong with that website's certificate, if anything is. */
+  readonly certificateProblem?: () => string | undefined
   /** The certificate for listen addresses that end in `/tls/ws`. */
   readonly tls?: TlsCertificate
   /** Multiaddrs of bootstrap peers, each ending in `/p2p/<id>`. */

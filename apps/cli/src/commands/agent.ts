@@ -173,6 +173,7 @@ function tuneGarbageCollectionForCrowd({ mesh }: Agent): void {
 /** The website that `askee serve` puts in front of its agent. */
 interface Website {
   readonly domain: string
+  readonly certificateProblem: () => string | undefined
   /** Returns a function that stops the website. */
   start(agent: Agent): Promise<() => void>
 }
@@ -192,7 +193,7 @@ export async function runAgent(options: AgentCommandOptions, website?: Website):
     dataDirectory: options.data,
     listen: options.listen ?? DEFAULT_AGENT_INIT.listen,
     ...(await loadNetworkConfig(options)),
-    ...(website && { domain: website.domain }),
+    ...(website && { domain: website.domain, certificateProblem: website.certificateProblem }),
     bootstrap: options.bootstrap ?? [],
     ...(options.control === undefined ? {} : { controlSocket: options.control }),
     network: options.network,

@@ -44,6 +44,9 @@ function statusLines(status: NodeStatusView, mode: Mode, suspended: readonly Con
     ...formatConnections(status),
     ...formatBootstrapPeers(status.firstPeers, status.connections?.open ?? status.peers.length, 10),
     ...(status.listenProblems ?? []).map((problem) => `NETWORK   ${escapeTerminalText(problem)}`),
+    ...(status.certificateProblem === undefined
+      ? []
+      : [`ALARM     ${escapeTerminalText(status.certificateProblem)}`]),
     `executor  ${executor.name}: ${executor.engine} ${executor.engineVersion}, containment "${executor.tier}"`,
     ...(executor.reason === undefined ? [] : [`          ${executor.reason}`]),
     ...consentLines(status.consents),

@@ -36,7 +36,14 @@ export function StatusScreen(): JSX.Element {
   const activity = useAgentQuery((agent) => agent.activity())
   const act = useActionRunner()
   if (state.value === undefined) return <Loading error={state.error} />
-  const { upgradedTo, keyAlarms = [], backups, connections, firstPeers } = status.value ?? {}
+  const {
+    upgradedTo,
+    keyAlarms = [],
+    backups,
+    connections,
+    firstPeers,
+    certificateProblem,
+  } = status.value ?? {}
   return (
     <>
       <Headline {...describeWorkState(state.value, messages)} />
@@ -58,6 +65,13 @@ export function StatusScreen(): JSX.Element {
         <div role="alert">
           <p class="error">{messages.now.backupAlarm}</p>
           <ShellCommand>askee recovery status</ShellCommand>
+        </div>
+      )}
+      {certificateProblem !== undefined && (
+        <div role="alert">
+          <p class="error">{messages.now.certificateAlarm}</p>
+          <p lang="en">{certificateProblem}</p>
+          <ShellCommand>askee serve --check</ShellCommand>
         </div>
       )}
       <ConnectionLimitAlert connections={connections} />

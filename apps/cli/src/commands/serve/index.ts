@@ -18,7 +18,7 @@ export function createServeCommand(): Command {
       "this machine's DNS name; without it, the stored settings apply (docs/operators/server.md)",
     )
     .option('--agree-tos', "agree to the certificate authority's terms of service; a terminal asks")
-    .option('--email <address>', 'contact address for the certificate authority')
+    .option('--email <address>', 'contact address for the certificate authority; expect no mail about expiry')
     .addOption(
       new Option('--acme-directory <address>', 'ACME directory of the certificate authority')
         .env('ASKEE_ACME_DIRECTORY')

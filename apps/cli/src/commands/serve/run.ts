@@ -48,12 +48,16 @@ export async function runServe(command: Command): Promise<void> {
     await store(command)
     return runAsService(options)
   }
+  let certificateProblem: string | undefined
   await runAgent(toAgentOptions(options), {
     domain: options.domain,
+    certificateProblem: () => certificateProblem,
     async start(agent) {
       // The agent holds the data directory's lock by now, so these are not the settings of another running server.
       await store(command)
-      const stop = await startWebsite(agent, options)
+      const stop = await startWebsite(agent, options, (problem) => {
+        certificateProblem = problem
+      })
       printNextStep(options)
       return stop
     },

@@ -5,6 +5,8 @@ import { createControlClient } from '@askee/client'
 import { AskeeError, createLogger, systemClock, systemTimers } from '@askee/core'
 import {
   checkReachability,
+  describeExpiry,
+  fetchRenewalTime,
   orderCertificate,
   readCertificate,
   reloadCertificate,
@@ -32,8 +34,15 @@ export function isAwaitingCertificate(options: ServeOptions): boolean {
   )
 }
 
-/** Opens the public port in front of a running agent. Returns a function that closes it. */
-export async function startWebsite(agent: Agent, options: ServeOptions): Promise<() => void> {
+/**
+ * Opens the public port in front of a running agent. Returns a function that closes it.
+ * @param onProblem receives what is wrong with the certificate, or undefined once nothing is
+ */
+export async function startWebsite(
+  agent: Agent,
+  options: ServeOptions,
+  onProblem: (problem?: string) => void,
+): Promise<() => void> {
   const { behindProxy } = options
   const [agentPort] = portsOf(agent.mesh.addresses(), /^\/ip4\/127\.0\.0\.1\/tcp\/(\d+)\/ws\//)
   if (agentPort === undefined) throw new AskeeError('server/listen', 'the agent cannot listen on 127.0.0.1')
@@ -43,7 +52,7 @@ export async function startWebsite(agent: Agent, options: ServeOptions): Promise
   const [, host, port = 443] = /^\[?(.+?)\]?:(\d+)$/.exec(behindProxy ?? '') ?? []
   await server.listen(Number(port), host)
   const stopping = new AbortController()
-  void maintainCertificate(server, options, stopping.signal).then(async () => {
+  void maintainCertificate(server, options, stopping.signal, onProblem).then(async () => {
     const checks = await checkServer(options, agent.node, agent.mesh.addresses())
     if (!stopping.signal.aborted) printNote(formatChecks(checks))
   })
@@ -58,11 +67,19 @@ async function maintainCertificate(
   server: WebServer,
   options: ServeOptions,
   signal: AbortSignal,
+  onProblem: (problem?: string) => void,
 ): Promise<void> {
   const { domain, email, acmeDirectory: directoryUrl, tlsCert, tlsKey } = options
   const attempted = Promise.withResolvers<void>()
   const errorFile = serverPath(options, CERTIFICATE_ERROR_FILE)
-  const record = (problem?: string): void => {
+  let current: ReturnType<typeof readCertificate> | undefined
+  let logged: string | undefined
+  const record = (failure?: string): void => {
+    const problem =
+      [current && describeExpiry(current, systemClock.now()), failure].filter(Boolean).join('; ') || undefined
+    if (problem !== undefined && problem !== logged) printNote(`warning: ${escapeTerminalText(problem)}`)
+    logged = problem
+    onProblem(problem)
     const written = problem === undefined ? rm(errorFile, { force: true }) : writeFile(errorFile, problem)
     // The problem is in the log even if the disk is full.
     attempted.resolve(written.catch(() => undefined))
@@ -73,6 +90,7 @@ async function maintainCertificate(
     signal,
     onCertificate(certificate) {
       server.setCertificate(certificate)
+      current = certificate
       record()
     },
     onError(error) {
@@ -81,8 +99,7 @@ async function maintainCertificate(
         error instanceof AskeeError
           ? reason
           : `${reason}. This machine must reach ${new URL(directoryUrl).host}, which must reach port 443 of ${domain}.`
-      printNote(`warning: the certificate was not updated; this is retried: ${escapeTerminalText(problem)}`)
-      record(problem)
+      record(`the certificate was not updated; this is retried: ${problem}`)
     },
   }
   const order = (): ReturnType<typeof orderCertificate> => {
@@ -99,7 +116,9 @@ async function maintainCertificate(
   }
   // The loops reject only when the server stops.
   if (usesAcme(options))
-    renewCertificate(components, domain, certificateFile(options), order).catch(() => undefined)
+    renewCertificate(components, domain, certificateFile(options), order, (certificate) =>
+      fetchRenewalTime(directoryUrl, certificate),
+    ).catch(() => undefined)
   else if (tlsCert !== undefined && tlsKey !== undefined)
     reloadCertificate(components, () => readCertificate(domain, tlsCert, tlsKey)).catch(() => undefined)
   else record()

@@ -15,6 +15,8 @@ export const volunteerMessages: typeof english = {
       'Es wird installiert. Laufende Aufgaben werden zuerst fertig; dann kommt dieses Fenster von selbst wieder.',
     notInstalled: (why) => `Es ließ sich nicht installieren. ${why}`,
     installByHand: 'So wird es installiert:',
+    certificateAlarm:
+      'Dieser Server braucht ein neues Zertifikat. Sonst fallen seine Website und alle helfenden Tabs aus.',
     backupAlarm:
       'Eine Sicherung dieses Computers ist zu alt oder lässt sich nicht wiederherstellen. Was zu tun ist, sagt:',
     helping: (names: string) => `Ihr Computer hilft ${names}.`,

@@ -13,6 +13,8 @@ export const volunteerMessages = {
     installing: 'It is being installed. Running tasks finish first, then this window reconnects.',
     notInstalled: (why: string) => `It could not be installed. ${why}`,
     installByHand: 'To install it, type:',
+    certificateAlarm:
+      'This server needs a new certificate. Without one, its website and all helping tabs stop.',
     backupAlarm: 'A backup of this computer is too old or cannot be restored. To see what to do, type:',
     helping: (names: string) => `Your computer is helping ${names}.`,
     helpingMany: (many: number) => `Your computer is helping ${many} projects.`,
