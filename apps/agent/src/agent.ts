@@ -191,7 +191,11 @@ async function compose(
   const proofs = createProofExchange({ ...context, ...proofChecks, mesh })
   const reports = createReportExchange({ ...context, identity: secrets.node, book: trust, mesh, proofs })
   const personality = await openPersonalityService(context, stores, mesh)
-  const markers = openBehavioralMarkers(context, { isKnown: knownPeers.isKnown, manner: personality.traits })
+  const markers = openBehavioralMarkers(context, {
+    isKnown: knownPeers.isKnown,
+    manner: personality.traits,
+    quirks: personality.quirks,
+  })
   markers?.onAlarm((peer) => trust.suspect(peer))
   const { nodeKeys, ownerRoot } = await openKeyServices(context, stores, { mesh, knownPeers, markers })
 

@@ -11,6 +11,7 @@ import {
   type PartnerMarkerState,
   partnershipPhase,
 } from './partner.ts'
+import { type MarkerQuirks, quirkDelay, quirkPadding } from './quirks.ts'
 import { deriveInitialRatchetKey, MarkerKeyRatchet } from './ratchet.ts'
 import { decodeMessageSections, encodeMessageSections } from './sections.ts'
 import { deriveMessageStyle, type MarkerMode, type MarkerTraits } from './style.ts'
@@ -23,6 +24,7 @@ export interface MarkerCodecComponents {
   /** Whether this node works with the peer. It stores state only for such peers. */
   readonly isKnown: () => boolean
   readonly traits: () => MarkerTraits
+  readonly quirks?: (() => MarkerQuirks) | undefined
   readonly clock: Clock
   readonly random: Random
   /** Evidence shared by all sessions with this partner. */
@@ -74,6 +76,7 @@ export function createMarkerCodec(
 ): MessageEncoding {
   const { partner, makesSecret, isKnown, traits, clock, random, shared, isAttacked, changed, alarm } =
     components
+  const { quirks } = components
   const { role, conv } = session
   const ratchetOf = (sender: typeof role, pairSecret: Uint8Array) =>
     new MarkerKeyRatchet(deriveInitialRatchetKey(session.secret, pairSecret, sender), REORDER_WINDOW)
@@ -88,6 +91,7 @@ export function createMarkerCodec(
   let tokenExchanged = false
   let partnerLacksSecret = false
   let highestSeq = 0
+  let beat = 0
 
   const isActive = (): boolean => partnershipPhase(partner, clock.now()) === 'active'
   const isSendingSecret = (): boolean => partner.since === null || partnerLacksSecret
@@ -167,6 +171,7 @@ export function createMarkerCodec(
     get renewAfter() {
       return isAttacked() ? ATTACKED_RENEWAL : Number.POSITIVE_INFINITY
     },
+    nextDelay: (occasion) => (quirks === undefined ? 0 : quirkDelay(quirks(), ownMode(), occasion, beat++)),
     write(content, header) {
       if (!session.isMutual) return PLAIN_ENCODING.write(content, header)
       if (makesSecret && partner.secret === null && isKnown()) {
@@ -178,8 +183,11 @@ export function createMarkerCodec(
       if (secret !== null) components.marked()
       const ratchet = secret === null ? firstRatchet : pairRatchets(secret).own
       const mode = ownMode()
-      const style = deriveMessageStyle(ratchet.at(header.seq) as Uint8Array, mode)
-      return encodeMessageSections({ content, mode, told: controlData() }, header.ts, style, traits())
+      const seed = ratchet.at(header.seq) as Uint8Array
+      const style = deriveMessageStyle(seed, mode)
+      // No marker depends on the seed's last byte.
+      const pad = quirks && ((length: number) => quirkPadding(quirks(), mode, length, seed.at(-1) as number))
+      return encodeMessageSections({ content, mode, told: controlData() }, header.ts, style, traits(), pad)
     },
     read(header, bytes) {
       const startedAt = clock.monotonic()

@@ -26,6 +26,7 @@ import {
   partnerMarkerStateSchema,
   partnershipPhase,
 } from './partner.ts'
+import type { MarkerQuirks } from './quirks.ts'
 import type { MarkerTraits } from './style.ts'
 
 /** Maximum number of partners whose state is stored. The partners whose messages were verified longest ago are dropped first. */
@@ -45,6 +46,8 @@ export interface MarkerServiceComponents {
   readonly isKnown: (peer: NodeId) => boolean
   /** This node's personality traits. */
   readonly manner: () => MarkerTraits
+  /** This node's quirks. Default: no extra padding and no delays. */
+  readonly quirks?: () => MarkerQuirks
   /** Persists partners across restarts. `read` returns undefined if the state is missing or unreadable. */
   readonly memory: {
     read(): z.output<typeof storedPartnerListSchema> | undefined
@@ -205,6 +208,7 @@ export function createMarkerService(
         makesSecret: self < peer,
         isKnown: () => isKnown(peer),
         traits,
+        quirks: components.quirks,
         clock,
         random,
         shared: evidence,

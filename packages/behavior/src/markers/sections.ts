@@ -33,11 +33,13 @@ const OFFSETS: Readonly<Record<MarkerMode, number>> = { normal: 20, attacked: 40
 const HUNDREDTH = 10
 const EMPTY = new Uint8Array(0)
 
+/** @param extraPadding returns the number of bytes to add to a message of a given length */
 export function encodeMessageSections(
   { content, mode, told }: MarkedMessage,
   ts: Timestamp,
   style: MessageStyle,
   traits: MarkerTraits,
+  extraPadding: (length: number) => number = () => 0,
 ): Uint8Array {
   const { typ, checkpoint, body } = content
   const sections = [
@@ -50,6 +52,9 @@ export function encodeMessageSections(
     told,
     new Uint8Array(PADDING_LENGTHS[style.padding] ?? 0),
   ]
+  // The length of section 7 is a marker. Every version reads only the first byte of section 5, so extra padding goes there.
+  const extra = extraPadding(sections.reduce((sum, { byteLength }) => sum + HEAD_BYTES + byteLength, 0))
+  if (extra > 0) sections[5] = concat(sections[5] as Uint8Array, new Uint8Array(extra))
   return concat(
     ...style.order.flatMap((number) => {
       const bytes = sections[number] as Uint8Array

@@ -39,6 +39,8 @@ export interface SecureMessagingComponents {
 /** Encrypts and decrypts envelopes. Paranoid mode adds a second encryption layer and allows only critical conversations. */
 export interface SecureMessaging {
   readonly mode: () => ParanoidState['mode']
+  /** The sequence number of the last accepted alert, or 0. */
+  readonly lastAlert: () => number
   /** Returns the sequence number for a new alert: the current time, or the last alert's number plus one if that is higher. */
   readonly nextAlert: () => number
   /**
@@ -107,6 +109,7 @@ export async function openSecureMessaging(
   await step({ type: 'loaded' })
   return {
     mode: () => state.mode,
+    lastAlert: () => state.sequence,
     nextAlert: () => Math.max(state.sequence + 1, clock.now()),
     async seal(message, atLeast = 'single') {
       assertAllowed(message.conv)

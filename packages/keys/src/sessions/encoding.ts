@@ -6,6 +6,8 @@ import type { FrameHeader } from './frame.ts'
 /** The header fields of a session message that a `MessageEncoding` may depend on. */
 export type FrameMetadata = Pick<FrameHeader, 'kind' | 'seq' | 'ts' | 'checkpoint'>
 
+export type DelayOccasion = 'background' | 'retry'
+
 export interface MessageEncoding {
   write(content: FrameContent, metadata: FrameMetadata): Uint8Array
   /**
@@ -16,6 +18,8 @@ export interface MessageEncoding {
   read(metadata: FrameMetadata, content: Uint8Array): FrameContent
   /** The age at which the session should be renewed. */
   readonly renewAfter: Milliseconds
+  /** How long to hold back the session's next background request, or a retry. Default: not at all. */
+  nextDelay?(occasion: DelayOccasion): Milliseconds
 }
 
 /** The properties of a new session from which the encoding of its messages is chosen. */

@@ -12,6 +12,7 @@ export type { OpenedFrame, Session, SessionErrorCode } from './session.ts'
 export {
   type ConversationRules,
   createSessionService,
+  type SessionObserver,
   type SessionService,
   type SessionServiceComponents,
   type SessionServiceInit,

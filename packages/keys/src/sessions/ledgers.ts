@@ -1,6 +1,7 @@
-import { AskeeError, type Milliseconds } from '@askee/core'
+import { AskeeError, type Milliseconds, toHex } from '@askee/core'
 import {
   type CheckpointWithDigests,
+  hashFrame,
   joinMessageDigests,
   MAX_MESSAGES_PER_CHECKPOINT,
   messageDigestAt,
@@ -32,6 +33,19 @@ const MARK_PERIOD: Milliseconds = 1000
  */
 export type MessageCheckpointRole = 'waits' | 'carries'
 
+/** A summary of a session's messages in one direction. */
+export interface Transcript {
+  /** A SHA-256 chain over the messages' digests in sequence order, in hexadecimal. Empty if there were no messages. */
+  readonly hash: string
+  readonly messages: number
+  /** How many of the messages their sender's checkpoints cover. */
+  readonly signed: number
+}
+
+function extendChain(chain: string, leaf: string): string {
+  return hashFrame(joinMessageDigests([chain, leaf]))
+}
+
 /** Tracks how long messages have waited for a checkpoint or an acknowledgment. It stores at most one timestamp per second. */
 class WaitTracker {
   #marks: { to: number; readonly at: Milliseconds }[] = []
@@ -60,12 +74,14 @@ export class SentMessageDigests {
   #first = 1
   /** The highest sequence number that a sent checkpoint covers. */
   #signedTo = 0
+  #chain = ''
   readonly #unsigned = new WaitTracker()
   readonly #unacknowledged = new WaitTracker()
 
   /** Records a sent message. It must be called for every message, in order. */
   add(leaf: string, at: Milliseconds, role: MessageCheckpointRole): void {
     this.#leaves.push(leaf)
+    this.#chain = extendChain(this.#chain, leaf)
     if (role === 'carries') return
     this.#unsigned.add(this.#last, at)
     this.#unacknowledged.add(this.#last, at)
@@ -108,6 +124,10 @@ export class SentMessageDigests {
     this.#unsigned.end(to)
   }
 
+  transcript(): Transcript {
+    return { hash: toHex(joinMessageDigests([this.#chain])), messages: this.#last, signed: this.#signedTo }
+  }
+
   get #last(): number {
     return this.#first + this.#leaves.length - 1
   }
@@ -121,6 +141,15 @@ export class ReceivedMessageDigests {
   readonly #coveredInAdvance = new Map<number, string>()
   readonly #waiting = new WaitTracker()
   #coveredTo = 0
+  /** The hash chain of the messages up to `#coveredTo`. */
+  #chain = ''
+
+  transcript(): Transcript {
+    const rest = [...this.#uncovered].sort(([a], [b]) => a - b)
+    const chain = rest.reduce((before, [, leaf]) => extendChain(before, leaf), this.#chain)
+    const signed = this.#coveredTo
+    return { hash: toHex(joinMessageDigests([chain])), messages: signed + rest.length, signed }
+  }
 
   get coveredTo(): number {
     return this.#coveredTo
@@ -169,8 +198,9 @@ export class ReceivedMessageDigests {
       if (own === undefined) this.#coveredInAdvance.set(seq, leaf)
       else if (own !== leaf) throw mismatch(seq)
       this.#uncovered.delete(seq)
+      this.#chain = extendChain(this.#chain, leaf)
+      this.#coveredTo = seq
     }
-    this.#coveredTo = last
     this.#waiting.end(last)
     for (const seq of this.#coveredInAdvance.keys())
       if (seq < oldestWanted) this.#coveredInAdvance.delete(seq)

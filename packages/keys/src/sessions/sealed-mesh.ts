@@ -48,6 +48,15 @@ export interface SealedMeshInit {
   /** The conversation name of the encrypted sessions in which the requests of `protocols` are sent. */
   readonly conv: string
   readonly protocols: readonly ProtocolName[]
+  /** Those of `protocols` that no work waits for. The session's encoding may delay their requests. */
+  readonly background?: readonly ProtocolName[]
+}
+
+interface Channel {
+  readonly conv: string
+  readonly background: ReadonlySet<ProtocolName>
+  /** For each peer with a delayed request, the function that sends it now. */
+  readonly delayed: Map<NodeId, () => void>
 }
 
 /**
@@ -57,10 +66,11 @@ export interface SealedMeshInit {
  */
 export function createSealedMesh(
   components: SealedMeshComponents,
-  { conv, protocols }: SealedMeshInit,
+  { conv, protocols, background = [] }: SealedMeshInit,
 ): Mesh {
   const { mesh } = components
   const sealed = new Set(protocols)
+  const channel: Channel = { conv, background: new Set(background), delayed: new Map() }
   return {
     self: mesh.self,
     start: (signal) => mesh.start(signal),
@@ -72,7 +82,7 @@ export function createSealedMesh(
     dial: (address, signal) => mesh.dial(address, signal),
     request: (to, protocol, body, options) =>
       sealed.has(protocol)
-        ? requestSealed(components, conv, to, protocol, body, options ?? {})
+        ? requestSealed(components, channel, to, protocol, body, options ?? {})
         : mesh.request(to, protocol, body, options),
     handle(protocol, limits, handler) {
       if (!sealed.has(protocol)) return mesh.handle(protocol, limits, handler)
@@ -101,7 +111,7 @@ class UnprocessedRequest extends Error {
 
 async function requestSealed(
   components: SealedMeshComponents,
-  conv: string,
+  { conv, background, delayed }: Channel,
   to: NodeId,
   protocol: ProtocolName,
   body: Uint8Array,
@@ -118,6 +128,19 @@ async function requestSealed(
     deadline.abort(new AskeeError('mesh/timeout', `${to} did not answer ${protocol} within ${timeout} ms`)),
   )
   const { signal } = deadline
+  /** Waits for `delay`, or until the next request to the same peer, so that requests keep their order. */
+  const wait = (delay: number): Promise<void> =>
+    new Promise((resolve) => {
+      const release = (): void => {
+        cancelDelay()
+        delayed.delete(to)
+        resolve()
+      }
+      const cancelDelay = timers.after(delay, release)
+      delayed.get(to)?.()
+      delayed.set(to, release)
+    })
+  let used: Session | undefined
   const send = async (): Promise<Uint8Array> => {
     const session = await sessions.to(to, conv, signal).catch((error: unknown) => {
       const code = errorCode(error)
@@ -125,12 +148,19 @@ async function requestSealed(
         signal.aborted || code === undefined || (code.startsWith('mesh/') && code !== 'mesh/refused')
       throw isPassed ? error : unreachable(to, peerCode(error) ?? code, error)
     })
+    used = session
+    const delay = background.has(protocol) ? session.nextDelay('background') : 0
+    if (delay > 0) await wait(delay)
+    // Yield, so that the released request is sent first.
+    else if (delayed.has(to)) await Promise.resolve(delayed.get(to)?.())
     const left = Math.max(1, until - clock.monotonic())
     return requestInSession(components, session, protocol, body, { ...options, signal, timeout: left })
   }
   try {
-    return await send().catch((error: unknown) => {
+    return await send().catch(async (error: unknown) => {
       if (!(error instanceof UnprocessedRequest)) throw error
+      const delay = used?.nextDelay('retry') ?? 0
+      if (delay > 0) await wait(delay)
       return send()
     })
   } catch (error) {

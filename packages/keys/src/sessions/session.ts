@@ -20,7 +20,7 @@ import {
 } from './checkpoint.ts'
 import { decryptAllLayers, encryptAllLayers } from './cipher.ts'
 import type { FrameContent } from './content.ts'
-import { type MessageEncoding, PLAIN_ENCODING } from './encoding.ts'
+import { type DelayOccasion, type MessageEncoding, PLAIN_ENCODING } from './encoding.ts'
 import {
   encodeFrameHeader,
   FRAME_KINDS,
@@ -29,7 +29,12 @@ import {
   type FrameKind,
   joinHeaderAndCiphertext,
 } from './frame.ts'
-import { type MessageCheckpointRole, ReceivedMessageDigests, SentMessageDigests } from './ledgers.ts'
+import {
+  type MessageCheckpointRole,
+  ReceivedMessageDigests,
+  SentMessageDigests,
+  type Transcript,
+} from './ledgers.ts'
 import { ReplayWindow } from './replay-window.ts'
 import type { OneWaySessionKeys, SessionKeyDerivationContext } from './schedule.ts'
 
@@ -164,6 +169,15 @@ export class Session {
   /** Whether the peer is overdue in signing its messages with its identity key, which suggests stolen session keys. */
   get isUnsigned(): boolean {
     return this.#received.isOverdue(this.#clock.monotonic())
+  }
+
+  /** The hashes of all messages so far. Unless messages were lost, `sent` equals the peer's `received`. */
+  transcripts(): { readonly sent: Transcript; readonly received: Transcript } {
+    return { sent: this.#sent.transcript(), received: this.#received.transcript() }
+  }
+
+  nextDelay(occasion: DelayOccasion): Milliseconds {
+    return this.#encoding.nextDelay?.(occasion) ?? 0
   }
 
   /** Ends the session permanently. */

@@ -67,6 +67,14 @@ export interface SessionServiceComponents
   readonly logger: Logger
   /** Whether this node has a relationship with the peer, whose sessions then take priority. Must be fast. Default: false. */
   readonly isKnown?: (peer: NodeId) => boolean
+  readonly observer?: SessionObserver
+}
+
+export interface SessionObserver {
+  /** Called when a session opens and with each request in it. Must be fast. */
+  readonly onUsed: (session: Session) => void
+  /** Called once for each session, after its end. */
+  readonly onClosed: (session: Session) => void
 }
 
 export interface SessionServiceInit {
@@ -97,7 +105,7 @@ export function createSessionService(
   components: SessionServiceComponents,
   init: SessionServiceInit,
 ): SessionService {
-  const { mesh, clock, timers, keyRing, peerKeys, logger } = components
+  const { mesh, clock, timers, keyRing, peerKeys, logger, observer } = components
   const windows = new Map(init.conversations.map(({ conv, window }) => [conv, window]))
   const limits = { ...SESSION_LIMITS, ...init.limits }
   const handshake: HandshakeComponents = {
@@ -105,7 +113,7 @@ export function createSessionService(
     windowOf: (conv) => windows.get(conv),
     ages: limits,
   }
-  const table = new SessionTable(limits, components.isKnown)
+  const table = new SessionTable(limits, components.isKnown, observer?.onClosed)
   /** Handshakes in progress, at most one per peer and conversation. */
   const pending = new Map<string, Promise<Session>>()
   /** The earliest time of the next attempt to renew a session. */
@@ -118,6 +126,7 @@ export function createSessionService(
     if (session === undefined) {
       throw new AskeeError('session/unknown', 'there is no such session here; open it again')
     }
+    observer?.onUsed(session)
     if (session.peer === from) return session
     throw new AskeeError('session/wrong-peer', `the session is with ${session.peer}, not with ${from}`)
   }
@@ -128,6 +137,7 @@ export function createSessionService(
       throw new AskeeError('paranoid/single-layer', 'this node accepts only messages with two layers')
     }
     table.add(session)
+    observer?.onUsed(session)
     return session
   }
 
@@ -211,6 +221,7 @@ export function createSessionService(
         renewAt.set(current, clock.monotonic() + RENEW_RETRY)
         inBackground(current, open(peer, conv))
       }
+      observer?.onUsed(current)
       return current
     },
     find,

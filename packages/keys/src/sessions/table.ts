@@ -35,6 +35,7 @@ const ACCEPTED_SHARE = 3 / 4
 export class SessionTable {
   readonly #limits: SessionLimits
   readonly #isKnown: (peer: NodeId) => boolean
+  readonly #onRemoved: ((session: Session) => void) | undefined
   readonly #bySid = new Map<string, Session>()
   readonly #accepted = new Map<NodeId, Session[]>()
   #acceptedCount = 0
@@ -44,7 +45,12 @@ export class SessionTable {
   readonly #current = new Map<string, Session>()
 
   /** @param isKnown whether this node has a relationship with a peer */
-  constructor(limits: SessionLimits, isKnown: (peer: NodeId) => boolean = () => false) {
+  constructor(
+    limits: SessionLimits,
+    isKnown: (peer: NodeId) => boolean = () => false,
+    onRemoved?: (session: Session) => void,
+  ) {
+    this.#onRemoved = onRemoved
     this.#limits = limits
     this.#isKnown = isKnown
   }
@@ -99,6 +105,7 @@ export class SessionTable {
     }
     const name = nameOf(peer, context.conv)
     if (this.#current.get(name) === session) this.#current.delete(name)
+    this.#onRemoved?.(session)
   }
 
   /** Ends the sessions for which `why` returns a reason, and returns them. */

@@ -48,6 +48,7 @@ export function useTemporaryKeyFolder(): void {
 }
 
 export const TEST_PROTOCOL: ProtocolName = '/askee/test/talk/1'
+export const BACKGROUND_PROTOCOL = '/askee/test/background/1'
 export const TEST_PROTOCOL_LIMITS = {
   maxRequestBytes: 65_536,
   maxResponseBytes: 65_536,
@@ -145,7 +146,10 @@ export async function startSessionNode(
     id: identity.id,
     identity,
     mesh,
-    sealed: createSealedMesh({ mesh, sessions, clock, timers }, { conv: 'test', protocols: [TEST_PROTOCOL] }),
+    sealed: createSealedMesh(
+      { mesh, sessions, clock, timers },
+      { conv: 'test', protocols: [TEST_PROTOCOL, BACKGROUND_PROTOCOL], background: [BACKGROUND_PROTOCOL] },
+    ),
     ring,
     exchange,
     peerKeys,

@@ -15,6 +15,7 @@ import {
   encodeGenesis,
   genesisHash,
   type PersonalityGenesis,
+  type PersonalityQuirks,
   type PersonalityTraits,
 } from '../genesis.ts'
 import type { BehaviorSummary } from '../greeting.ts'
@@ -50,6 +51,7 @@ export interface OwnPersonalityComponents
 export interface OwnPersonality {
   readonly genesis: PersonalityGenesis
   readonly traits: PersonalityTraits
+  readonly quirks: PersonalityQuirks
   view(): Omit<PersonalityView, 'fragments' | 'recovery'>
   placements(): readonly FragmentPlacement[]
   /** Announces the personality and distributes any fragments that are missing or outdated. */
@@ -134,6 +136,7 @@ export function createOwnPersonality(
   return {
     genesis,
     traits,
+    quirks,
     view: () => ({ id: identity.id, hash: genesisHash(seed), birth, place, traits, quirks }),
     placements: () => fragments.placements(),
     refresh() {

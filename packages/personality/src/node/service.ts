@@ -20,7 +20,13 @@ import {
 import { openDatabase } from '@askee/store'
 import { signAnnouncement } from '../announcement.ts'
 import type { CacheStats } from '../cache.ts'
-import { type Continent, deriveTraits, type PersonalityGenesis, type PersonalityTraits } from '../genesis.ts'
+import {
+  type Continent,
+  deriveTraits,
+  type PersonalityGenesis,
+  type PersonalityQuirks,
+  type PersonalityTraits,
+} from '../genesis.ts'
 import { createPartnerGreeter } from '../greeting.ts'
 import {
   computePartnerFamiliarity,
@@ -43,6 +49,7 @@ export interface PersonalityService extends Startable {
   view(): PersonalityView
   counts(): PersonalityMetrics
   traits(): PersonalityTraits
+  quirks(): PersonalityQuirks
   /**
    * Looks up the personality that another node announced.
    * @throws AskeeError `personality/unknown`, `mesh/*`
@@ -216,6 +223,7 @@ export async function openPersonalityService(
       credit = source
     },
     traits: () => own.traits,
+    quirks: () => own.quirks,
     counts: () => ({ found: relationships.use(), changes, loading }),
     view: () => ({
       ...own.view(),

@@ -10,7 +10,7 @@ import { openDisposableStateFile } from '../../runtime/state-files.ts'
 /** Opens the behavioral markers by which partners recognize each other. Returns null if they are turned off. */
 export function openBehavioralMarkers(
   base: AgentContext,
-  callbacks: Pick<MarkerServiceComponents, 'isKnown' | 'manner'>,
+  callbacks: Pick<MarkerServiceComponents, 'isKnown' | 'manner' | 'quirks'>,
 ): MarkerService | null {
   const { init, secrets } = base
   const policy = init.behavior ?? 'watch'

@@ -16,6 +16,7 @@ import {
   type SecureMessaging,
 } from '@askee/keys'
 import type { SystemPorts } from '../../runtime/context.ts'
+import { createSessionLog } from './session-log.ts'
 
 /** The encrypted channel between requesters and workers. Its replay window is large, because requests may arrive out of order. */
 const COMPUTE = { conv: 'compute', window: 1024 }
@@ -23,6 +24,7 @@ const COMPUTE = { conv: 'compute', window: 1024 }
 const CONSENT = { conv: 'consent/exchange', window: 64 }
 /** Name prefixes of the conversations that continue in paranoid mode. */
 const CRITICAL = ['consent/']
+const HEARTBEATS = [COMPUTE_PROTOCOL_IDS.pacedHeartbeat, COMPUTE_PROTOCOL_IDS.bufferedHeartbeat]
 
 export interface NodeConversationsComponents extends SystemPorts {
   readonly identity: Identity
@@ -48,6 +50,7 @@ export interface NodeConversations extends Startable {
   /** A mesh that sends all compute and consent requests in encrypted sessions. */
   readonly mesh: Mesh
   mode(): ReturnType<SecureMessaging['mode']>
+  lastAlert(): ReturnType<SecureMessaging['lastAlert']>
   nextAlert(): ReturnType<SecureMessaging['nextAlert']>
   /**
    * Applies a signed alert that turns paranoid mode on or off. An alert that turns the mode off must be signed by the owner.
@@ -69,8 +72,9 @@ export function createNodeConversations(components: NodeConversationsComponents)
     recipientKey: (node, use) => exchange.current(node, use),
   })
   const opener = createEnvelopeOpener({ ...components, self: identity.id })
+  const log = createSessionLog(components)
   const sessions = createSessionService(
-    { ...components, sealer, conversations },
+    { ...components, sealer, conversations, observer: log },
     { conversations: [COMPUTE, CONSENT] },
   )
   const sealed = { sessions, clock, timers }
@@ -82,9 +86,10 @@ export function createNodeConversations(components: NodeConversationsComponents)
   return {
     mesh: createSealedMesh(
       { ...sealed, mesh: forConsent },
-      { conv: COMPUTE.conv, protocols: Object.values(COMPUTE_PROTOCOL_IDS) },
+      { conv: COMPUTE.conv, protocols: Object.values(COMPUTE_PROTOCOL_IDS), background: HEARTBEATS },
     ),
     mode: () => conversations().mode(),
+    lastAlert: () => conversations().lastAlert(),
     nextAlert: () => conversations().nextAlert(),
     alert: (bytes) => conversations().alert(bytes),
     async start() {
@@ -93,6 +98,9 @@ export function createNodeConversations(components: NodeConversationsComponents)
       started = await openSecureMessaging({ ...components, sealer, opener, onFreeze }, rules)
       await sessions.start()
     },
-    stop: () => sessions.stop(),
+    async stop() {
+      await sessions.stop()
+      await log.settled()
+    },
   }
 }

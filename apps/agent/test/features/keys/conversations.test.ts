@@ -5,6 +5,7 @@ import { COMPUTE_PROTOCOL_IDS } from '@askee/compute/protocol/names'
 import { CONSENT_PROTOCOLS } from '@askee/consent'
 import {
   AskeeError,
+  type AuditEvent,
   errorCode,
   fromUtf8,
   type Mesh,
@@ -54,10 +55,11 @@ interface Node {
   readonly sent: { protocol: string; body: Uint8Array }[]
   /** The messages that this node received. */
   readonly received: string[]
+  readonly events: AuditEvent[]
 }
 
 /** A node over real libp2p and TCP, with the keys and conversations of the agent. */
-async function node(owner: Identity, first?: Node): Promise<Node> {
+async function node(owner: Identity, first?: Node, isKnown = () => false): Promise<Node> {
   const identity = createIdentity(random)
   const parts = { identity, clock: systemClock, timers: systemTimers, random, logger: silentLogger }
   const topics = createKeyTopicRules(systemClock)
@@ -84,7 +86,8 @@ async function node(owner: Identity, first?: Node): Promise<Node> {
   })
   const deviceKey = await openSoftwareDeviceKey({ path: join(folder, `${identity.id}.key`), random })
   const store = await openKeyStore({ directory: join(folder, identity.id), deviceKey, random })
-  const audit = { append: async () => ({ index: 0, leaf: '' }) }
+  const events: AuditEvent[] = []
+  const audit = { append: async (event: AuditEvent) => ({ index: events.push(event), leaf: '' }) }
   const keys = createNodeKeyService({
     ...parts,
     owner: owner.id,
@@ -92,7 +95,7 @@ async function node(owner: Identity, first?: Node): Promise<Node> {
     audit,
     sealLog: () => {},
     mesh: wire,
-    isKnown: () => false,
+    isKnown,
     isAdmitted: () => false,
   })
   await keys.start()
@@ -105,7 +108,7 @@ async function node(owner: Identity, first?: Node): Promise<Node> {
     if (text === 'no') throw new AskeeError('test/refused', 'a reason')
     return utf8(`${text} heard`)
   })
-  return { identity, keys, wire, mesh, sent, received }
+  return { identity, keys, wire, mesh, sent, received, events }
 }
 
 function say(from: Node, to: Node, text: string): Promise<string> {
@@ -120,6 +123,29 @@ async function outcome(promise: Promise<unknown>): Promise<unknown> {
 }
 
 describe('conversations of requester and worker over libp2p', () => {
+  it('AUD-1 leave the same hashes in the audit logs of both partners, and none for an unknown peer', async () => {
+    const owner = createIdentity(random)
+    let hasConsent = true
+    const alice = await node(owner, undefined, () => true)
+    const [bob, carol] = [await node(owner, alice, () => hasConsent), await node(owner, alice)]
+    for (let round = 0; round < 7; round++)
+      await Promise.all(Array.from({ length: 20 }, (_, i) => say(alice, bob, `${i}`)))
+    await say(alice, carol, 'hello')
+    hasConsent = false
+    for (const { keys } of [alice, bob, carol]) await keys.conversations.stop()
+    const logged = ({ events }: Node, { identity }: Node) =>
+      events
+        .filter(({ action, subject }) => action === 'session.closed' && subject === identity.id)
+        .map(({ content }) => content)
+    const { session, sentHash, receivedHash } = logged(alice, bob)[0]!
+    expect(sentHash).toMatch(/^[0-9a-f]{64}$/)
+    expect(sentHash).not.toBe(receivedHash)
+    expect(logged(bob, alice)).toMatchObject([
+      { session, sentHash: receivedHash, receivedHash: sentHash, sent: 140, received: 140, signed: 128 },
+    ])
+    expect(logged(carol, alice)).toEqual([])
+  })
+
   it('MSG-1 KEY-1 stay encrypted and lose no messages while keys are rotated and revoked', async () => {
     const owner = createIdentity(random)
     const alice = await node(owner)
