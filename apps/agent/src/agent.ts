@@ -233,6 +233,7 @@ async function compose(
     ...stores,
     version: AGENT_VERSION,
     codeFile: init.fleetCodeFile,
+    messaging: nodeKeys.conversations,
     mesh,
     invitations,
     executor,

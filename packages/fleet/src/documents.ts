@@ -8,6 +8,9 @@ const CODE_PREFIX = 'askee-fleet-'
 const MAX_CODE_BYTES = 512
 const POLICY_DOMAIN = 'askee/fleet-policy/1'
 export const MAX_POLICY_BYTES = 512 * 1024
+const ALERT_DOMAIN = 'askee/fleet-alert/1'
+const MAX_ALERT_BYTES = 1024
+export const MAX_ALERT_REASON_LENGTH = 200
 const MAX_INVITATIONS = 64
 export const MAX_PROBLEMS = 100
 const MAX_PEERS = 16
@@ -81,6 +84,29 @@ export function verifyFleetPolicy(bytes: Uint8Array, signer: NodeId): FleetPolic
   return policy
 }
 
+const alertSchema = z.strictObject({
+  v: z.literal(1),
+  action: z.enum(['enter', 'leave']),
+  /** When the alert was signed. It is always later than the previous alert's time. */
+  at: z.number().int(),
+  reason: z.string().max(MAX_ALERT_REASON_LENGTH),
+})
+/** The operator's order to all machines to enter or leave paranoid mode. */
+export type FleetAlert = Omit<z.output<typeof alertSchema>, 'v'>
+
+export function signFleetAlert(service: Identity, alert: FleetAlert): Uint8Array {
+  return signDocument(service, ALERT_DOMAIN, { v: 1, ...alert })
+}
+
+/** @throws AskeeError `signature/*`, `codec/*` */
+export function verifyFleetAlert(bytes: Uint8Array, signer: NodeId): FleetAlert {
+  const { v: _, ...alert } = verifyDocument(bytes, ALERT_DOMAIN, alertSchema, {
+    maxBytes: MAX_ALERT_BYTES,
+    signer,
+  }).value
+  return alert
+}
+
 const base64 = z
   .base64()
   .max(2 * MAX_POLICY_BYTES)
@@ -108,6 +134,8 @@ export const machineReportSchema = z.object({
   policy: z.number().int().min(0),
   /** That policy's signing time. It identifies the policy, whose number may repeat after the fleet's folder is restored. */
   policyAt: z.number().optional(),
+  /** The signing time of the last alert that the machine has applied, or 0. Absent if its version knows no alerts. */
+  alertAt: z.number().optional(),
   /** The number of running tasks. */
   tasks: z.number().int().min(0).optional(),
   /** The agent's process: a random ID, and the time since its first successful report, or null before that. */
@@ -116,6 +144,8 @@ export const machineReportSchema = z.object({
 export type MachineReport = z.output<typeof machineReportSchema>
 export const checkInResponseSchema = z.object({
   policy: base64.nullable(),
+  /** The fleet's newest alert, unless the machine has applied it. */
+  alert: base64.optional(),
   /** The server's new address, if it has moved. */
   at: addressSchema.optional(),
   /** The host name of another machine that is running with the same key. */

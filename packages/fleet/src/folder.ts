@@ -21,13 +21,17 @@ import { writeDurably } from '@askee/store'
 import { z } from 'zod'
 import {
   encodeJoinCode,
+  type FleetAlert,
   type FleetPolicy,
   isHostAndPort,
   JOIN_SECRET_BYTES,
+  MAX_ALERT_REASON_LENGTH,
   type MachineReport,
   machineReportSchema,
   parseJoinCode,
+  signFleetAlert,
   signPolicy,
+  verifyFleetAlert,
   verifyFleetPolicy,
 } from './documents.ts'
 
@@ -69,6 +73,8 @@ export interface FleetFolder {
   readonly service: NodeId
   /** The policy in signed and parsed form. Undefined until one is published. */
   policy(): { readonly bytes: Uint8Array; readonly policy: FleetPolicy } | undefined
+  /** The newest alert in signed and parsed form. Undefined until one is published. */
+  alert(): { readonly bytes: Uint8Array; readonly alert: FleetAlert } | undefined
   machines(): FleetMachine[]
   machine(node: string): FleetMachine | undefined
   /** The address to which machines should switch, or undefined if the server has not moved. */
@@ -170,6 +176,16 @@ export function openFleetFolder(directory: string): FleetFolder {
       if (!existsSync(paths.policy)) return undefined
       const bytes = new Uint8Array(readFileSync(paths.policy))
       return { bytes, policy: verifyFleetPolicy(bytes, service) }
+    },
+    alert() {
+      if (!existsSync(paths.alert)) return undefined
+      const bytes = new Uint8Array(readFileSync(paths.alert))
+      try {
+        return { bytes, alert: verifyFleetAlert(bytes, service) }
+      } catch (cause) {
+        const message = `${paths.alert} is not an alert of this fleet. Remove it, and publish the alert again.`
+        throw new AskeeError('fleet/damaged', message, { path: paths.alert }, { cause })
+      }
     },
     machines: () => listJsonFiles(paths.machines).flatMap((node) => machine(node) ?? []),
     machine,
@@ -287,6 +303,24 @@ export async function publishPolicy(
 }
 
 /**
+ * Signs and stores an alert, which the server then distributes.
+ * @throws AskeeError `fleet/too-large`
+ */
+export async function publishAlert(
+  init: AuthorityInit,
+  content: Omit<FleetAlert, 'at'>,
+): Promise<FleetAlert> {
+  const fleet = openFleetFolder(init.directory)
+  if (content.reason.length > MAX_ALERT_REASON_LENGTH)
+    throw new AskeeError('fleet/too-large', `Shorten the reason to ${MAX_ALERT_REASON_LENGTH} characters.`)
+  return withServerIdentity(init, async (service) => {
+    const alert = { ...content, at: Math.max(systemClock.now(), (fleet.alert()?.alert.at ?? 0) + 1) }
+    writeDurably(fleetPaths(init.directory).alert, signFleetAlert(service, alert))
+    return alert
+  })
+}
+
+/**
  * Removes a machine. It receives no more policies or certificates, and leaves the fleet at its next check-in.
  * @param node the machine's host name, or a suffix of its ID
  * @throws AskeeError `fleet/unknown-machine`
@@ -319,6 +353,7 @@ function fleetPaths(directory: string) {
   return {
     settings: path('fleet.json'),
     policy: path('policy.signed'),
+    alert: path('alert.signed'),
     machines: path('machines'),
     machine: (node: string) => path('machines', `${node}.json`),
     report: (node: string) => path('reports', `${node}.json`),

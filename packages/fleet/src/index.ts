@@ -9,6 +9,7 @@ export {
   joinCodeId,
   listJoinCodes,
   openFleetFolder,
+  publishAlert,
   publishPolicy,
   removeMachine,
   revokeJoinCode,

@@ -1,5 +1,5 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
-import type { FleetPolicy, MachineReport } from './documents.ts'
+import type { FleetAlert, FleetPolicy, MachineReport } from './documents.ts'
 import type { FleetMachine } from './folder.ts'
 
 /** After this time, which is three missed check-ins, a report no longer describes the present. */
@@ -19,6 +19,7 @@ export function assessMachine(
   machine: FleetMachine,
   policy: FleetPolicy | undefined,
   now: Timestamp,
+  alert?: FleetAlert,
 ): MachineStatus {
   const { seen, report, copy, removed } = machine
   const reported = removed ? 'removed' : (report?.state ?? 'offline')
@@ -27,6 +28,11 @@ export function assessMachine(
   const departures = [...report.problems]
   if (policy !== undefined && !hasApplied(report, policy))
     departures.push(`It has not received policy ${policy.number}.`)
+  if (report.alertAt === undefined) {
+    if (alert?.action === 'enter')
+      departures.push('Its version ignores alerts. At the machine: askee keys paranoid enter --reason TEXT')
+  } else if (alert !== undefined && report.alertAt !== alert.at)
+    departures.push(`It has not received the alert to ${alert.action} paranoid mode.`)
   if (copy !== undefined && now - copy.at < STALE_AFTER) {
     departures.push(
       `Copies of it recently ran on ${copy.hosts.toSorted().join(' and ')}. They become separate machines if their agents have a valid code in --fleet-code-file, and no rules, consents or work of their own.`,

@@ -28,6 +28,7 @@ import {
   parseJoinCode,
   verifyFleetPolicy,
 } from './documents.ts'
+import { type MemberAlertComponents, openMemberAlerts } from './member-alerts.ts'
 import { type Membership, membershipSchema } from './membership-state.ts'
 import { openPolicyConsents, type PolicyConsentComponents } from './policy-consents.ts'
 
@@ -61,7 +62,7 @@ export interface FleetMembership extends Startable {
   leave(): Promise<void>
 }
 
-export interface FleetMembershipComponents extends PolicyConsentComponents {
+export interface FleetMembershipComponents extends PolicyConsentComponents, MemberAlertComponents {
   readonly audit: AuditLog
   readonly mesh: Pick<Mesh, 'dial' | 'peers'>
   readonly version: string
@@ -84,6 +85,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
   const stored = file.read()
   let current = stored === 'damaged' ? null : (stored ?? null)
   const policyConsents = openPolicyConsents(base, parts, current)
+  const alerts = openMemberAlerts(base, parts)
   const processId = toHex(base.random.bytes(16))
   let firstReportAt: number | undefined
   const unreachablePeers = new Set<string>()
@@ -153,6 +155,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
 
   const departures = (fleet: Membership): string[] => [
     ...fleet.problems,
+    ...alerts.departures(fleet.service),
     ...(hasOwnRules(fleet) ? ["Somebody replaced the policy's rules. The next policy restores them."] : []),
     ...governorService.state().reasons.flatMap(({ code }) => OVERRIDES[code] ?? []),
     ...(fleet.policy?.peers ?? [])
@@ -173,6 +176,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
       policy: fleet.policy?.number ?? 0,
       // A policy that was stored without its rules is requested again.
       policyAt: fleet.policy?.rules === undefined ? 0 : fleet.policy.at,
+      alertAt: alerts.applied(fleet.service)?.at ?? 0,
       tasks: running.length,
       process: {
         id: processId,
@@ -198,8 +202,9 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
 
   const checkIn = async (start: Membership, secret?: Uint8Array): Promise<void> => {
     let fleet = await ensureCertificate(start, secret)
-    const { policy: bytes, at, copyOn } = await sendReport(fleet)
+    const { policy: bytes, alert, at, copyOn } = await sendReport(fleet)
     firstReportAt ??= clock.monotonic()
+    if (alert !== undefined) await alerts.apply(fleet.service, alert)
     if (copyOn !== undefined && (await shouldSeparate(fleet, copyOn))) return separate(fleet)
     const policy = bytes === null ? null : verifyFleetPolicy(bytes, fleet.service as NodeId)
     // Compare times, because numbers repeat after the operator restores an old copy of the folder.
@@ -211,7 +216,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
     fleet = { ...(await policyConsents.reconcile(fleet, stopping.signal)), seen: clock.now() }
     if (at !== undefined && at !== fleet.at) fleet = await followMove(fleet, at)
     save(fleet)
-    if (policy === null && fleet.problems.join() === start.problems.join()) return
+    if (policy === null && alert === undefined && fleet.problems.join() === start.problems.join()) return
     // Report again, so that the operator sees the outcome at once.
     await sendReport(fleet).catch((error: unknown) => {
       logger.info({ error: errorText(error) }, 'the fleet hears in a minute what came of its policy')
@@ -306,7 +311,17 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
       if (current === null) return { fleet: null }
       const { name, at, service, policy, seen } = current
       const applied = policy === null ? null : { number: policy.number, at: policy.at }
-      return { fleet: { name, at, service, policy: applied, seen, problems: departures(current) } }
+      return {
+        fleet: {
+          name,
+          at,
+          service,
+          policy: applied,
+          alert: alerts.applied(service),
+          seen,
+          problems: departures(current),
+        },
+      }
     },
     requesters() {
       const given = new Set(current?.given.map(({ consent }) => consent))

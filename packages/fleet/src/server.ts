@@ -107,8 +107,11 @@ export async function serveFleet(
     fleet.keepReport(node, report, copy)
     const policy = fleet.policy()
     const isNewPolicy = policy !== undefined && !hasApplied(report, policy.policy)
+    const alert = fleet.alert()
+    const isNewAlert = alert !== undefined && alert.alert.at > (report.alertAt ?? 0)
     return {
       policy: isNewPolicy ? Buffer.from(policy.bytes).toString('base64') : null,
+      alert: isNewAlert ? Buffer.from(alert.bytes).toString('base64') : undefined,
       at: fleet.movedTo(),
       copyOn,
     }

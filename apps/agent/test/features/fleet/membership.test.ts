@@ -1,4 +1,4 @@
-import { cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createControlClient, invitationRequestSchema } from '@askee/client'
@@ -8,12 +8,18 @@ import { parseRulesFile } from '@askee/governor/rules'
 import { createIdentity } from '@askee/keys'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { createNullExecutor } from '../../../../../packages/compute/bench/coordination.ts'
-import { encodeJoinCode, parseJoinCode } from '../../../../../packages/fleet/src/documents.ts'
+import {
+  encodeJoinCode,
+  parseJoinCode,
+  signFleetAlert,
+  verifyFleetAlert,
+} from '../../../../../packages/fleet/src/documents.ts'
 import {
   changeFleetAddress,
   createJoinCode,
   initFleet,
   openFleetFolder,
+  publishAlert,
   publishPolicy,
   removeMachine,
 } from '../../../../../packages/fleet/src/folder.ts'
@@ -120,6 +126,44 @@ describe('a machine of a fleet', () => {
     expect(await liveUnder()).toBe(1)
     await client().revoke(id, 'no longer')
     expect(await liveUnder(link)).toBe(0)
+  })
+
+  const modeAfter = async (action?: 'enter' | 'leave'): Promise<string> => {
+    if (action !== undefined) await publishAlert(operator, { action, reason: 'drill' })
+    await client().syncFleet()
+    return (await client().mode()).mode
+  }
+
+  it('MSG-2 stays in paranoid mode from one fleet alert to the next, across a restart and a replayed alert', async () => {
+    const file = join(directory, 'fleet', 'alert.signed')
+    expect(await modeAfter('leave')).toBe('normal')
+    const earlier = readFileSync(file)
+    await fleet('alert', 'enter', '--reason', 'stolen laptop')
+    expect(await modeAfter()).toBe('paranoid')
+    expect((await client().fleet()).fleet?.alert?.reason).toBe('stolen laptop')
+    writeFileSync(file, earlier)
+    await agent.stop()
+    await start()
+    expect(await departures()).toContain('has not received the alert to leave')
+    expect(await modeAfter()).toBe('paranoid')
+    expect(await modeAfter('leave')).toBe('normal')
+    expect(await departures()).not.toContain('paranoid')
+  })
+
+  it('MSG-2 lets the user overrule a fleet alert in both directions, and reports that to the operator', async () => {
+    await modeAfter('enter')
+    await client().paranoid({ action: 'leave', reason: 'checked' })
+    expect(await departures()).toContain('Somebody ended paranoid mode')
+    await client().paranoid({ action: 'enter', reason: 'my own worry' })
+    expect(await modeAfter('leave')).toBe('paranoid')
+    await client().paranoid({ action: 'leave', reason: 'over' })
+  })
+
+  it('MSG-2 rejects a fleet alert that another key signed', () => {
+    const forged = signFleetAlert(createIdentity(systemRandom), { action: 'enter', at: 1, reason: '' })
+    expect(() => verifyFleetAlert(forged, openFleetFolder(directory).service)).toThrow(
+      expect.objectContaining({ code: expect.stringMatching(/^signature/) }),
+    )
   })
 
   it('OPS-1 reports its own rules and a pause as departures, until they end', async () => {

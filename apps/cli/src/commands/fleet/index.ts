@@ -1,5 +1,5 @@
 import { createLogger, shellQuote } from '@askee/core'
-import { Command, InvalidArgumentError } from 'commander'
+import { Argument, Command, InvalidArgumentError } from 'commander'
 import { extractKeyUnlockOptions, printNpxHint } from '../../terminal/hints.ts'
 import {
   escapeTerminalText,
@@ -33,6 +33,7 @@ export function fleetCommand(): Command {
     createListCodesCommand(),
     createRevokeCodeCommand(),
     createFleetPolicyCommand(),
+    createFleetAlertCommand(),
     createFleetMachinesCommand(),
     createFleetRemoveCommand(),
     createChangeAddressCommand(),
@@ -86,6 +87,33 @@ function createFleetServeCommand(): Command {
       await service.close()
       process.exit()
     })
+}
+
+function createFleetAlertCommand(): Command {
+  return createAuthoritySubcommand('alert')
+    .description(
+      'put all machines into paranoid mode, in which they replace their keys and do no work, or end it',
+    )
+    .addArgument(new Argument('<action>', 'enter or leave paranoid mode').choices(['enter', 'leave']))
+    .requiredOption('--reason <text>', 'why; each machine shows it and records it in its audit log')
+    .action(
+      async (
+        directory: string,
+        action: 'enter' | 'leave',
+        options: AuthorityOptions & { reason: string },
+      ) => {
+        const { publishAlert } = await import('@askee/agent/fleet')
+        const alert = await publishAlert(toAuthorityInit(directory, options), {
+          action,
+          reason: options.reason,
+        })
+        if (options.json === true) return printJson(alert)
+        printToStdout(
+          `The alert is signed. Machines that reach the service ${action} paranoid mode within a minute.`,
+        )
+        printNpxHint(`To see which have not: askee fleet machines ${shellQuote(directory)}`)
+      },
+    )
 }
 
 function createJoinCodeCommand(): Command {

@@ -28,7 +28,7 @@ export function createFleetJoinCommand(): Command {
 async function confirmJoin(name: string, at: string): Promise<void> {
   printNote(
     `The fleet "${escapeTerminalText(name)}" (${escapeTerminalText(at)}) will decide for this machine:
-- when and how hard it works: its rules replace yours;
+- when and how hard it works: its rules replace yours, and its alerts stop all work;
 - for whom it works: it accepts invitations in your name, as they are offered.
 It learns this machine's name and id, the version of Askee, whether it works, and where it departs from the policy.
 You can still pause the work, end each consent, and leave: ${makeCommandsPasteable('askee fleet leave')}
@@ -75,10 +75,12 @@ function show(view: FleetView, { json }: ClientOptions): void {
   if (json === true) printJson(view)
   else if (view.fleet === null) printToStdout('This machine belongs to no fleet.')
   else {
-    const { name, at, policy, seen, problems } = view.fleet
+    const { name, at, policy, alert, seen, problems } = view.fleet
     printToStdout(`fleet    ${escapeTerminalText(name)} (${escapeTerminalText(at)})`)
     const signed = policy === null ? 'none yet' : `${policy.number}, signed ${formatLocalTime(policy.at)}`
     printToStdout(`policy   ${signed}`)
+    if (alert?.action === 'enter')
+      printToStdout(`alert    since ${formatLocalTime(alert.at)}: ${escapeTerminalText(alert.reason)}`)
     printToStdout(`asked    ${seen === null ? 'never answered' : formatLocalTime(seen)}`)
     for (const problem of problems) printNote(escapeTerminalText(problem))
   }

@@ -22,10 +22,11 @@ export function createFleetMachinesCommand(): Command {
       const { assessMachine, openFleetFolder } = await import('@askee/agent/fleet')
       const fleet = openFleetFolder(directory)
       const policy = fleet.policy()?.policy
+      const alert = fleet.alert()?.alert
       const { compare } = new Intl.Collator('en', { numeric: true })
       const machines = fleet
         .machines()
-        .map((machine) => assessMachine(machine, policy, systemClock.now()))
+        .map((machine) => assessMachine(machine, policy, systemClock.now(), alert))
         .sort((a, b) => compare(nameOf(a), nameOf(b)))
       if (options.json === true) return printJson(machines)
       if (machines.length === 0) return printToStdout('No machine has joined yet.')
