@@ -25,6 +25,7 @@ import {
 import { openDomainPoller } from './features/domains/service.ts'
 import { createActivityRecorder } from './features/governor/activity.ts'
 import { createGovernorService } from './features/governor/service.ts'
+import { openInbox } from './features/invitations/inbox.ts'
 import { openInvitationStore } from './features/invitations/service.ts'
 import { JobService } from './features/jobs/service.ts'
 import { openKeyServices } from './features/keys/open.ts'
@@ -222,6 +223,7 @@ async function compose(
 
   // Features for the user and the operator.
   const invitations = openInvitationStore(context, mesh, consents)
+  const inbox = openInbox(context, mesh, consents, invitations)
   const domains = createDomainDiscovery(context)
   const domainWatch = openDomainPoller(context, domains, consents, invitations)
   const mode = () => nodeKeys.conversations.mode()
@@ -255,7 +257,7 @@ async function compose(
   const lastInput = () => governorService.rulesService.signals().input
   const keyUsage = openKeyUsageMonitor(context, stores.audit, lastInput)
   const security = { identity: secrets.node, audit, nodeKeys, ownerRoot, keyUsage, markers, trust }
-  const peers = { mesh, routes, zones, personality, invitations, domains, domainWatch, membership }
+  const peers = { mesh, routes, zones, personality, invitations, inbox, domains, domainWatch, membership }
   const work = { ...compute, executor, governorService, activity, jobs, throughput, roster }
   const maintenance = { backups, backupHosting, releases }
   const components = { ...context, ...stores, ...security, ...peers, ...work, ...maintenance }
@@ -295,6 +297,7 @@ async function compose(
     revocationExchange,
     consentService,
     invitations,
+    inbox,
     domainWatch,
     governorService,
     activity,

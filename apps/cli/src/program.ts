@@ -12,6 +12,7 @@ import { dataCommand } from './commands/data.ts'
 import { createDiscoverCommand } from './commands/discover.ts'
 import { createDoctorCommand } from './commands/doctor.ts'
 import { fleetCommand } from './commands/fleet/index.ts'
+import { createInboxCommand } from './commands/inbox.ts'
 import { createInterferenceCommand } from './commands/interference.ts'
 import { createInviteCommand } from './commands/invite.ts'
 import { createJoinCommand } from './commands/join.ts'
@@ -62,6 +63,7 @@ export function createProgram(): Command {
     ],
     'For volunteers, who lend a computer:': [
       createJoinCommand(),
+      createInboxCommand(),
       createDiscoverCommand(),
       createWhyCommand(),
       createPauseCommand(),

@@ -21,6 +21,10 @@ export type InvitationErrorCode =
   | 'invitation/unknown'
   /** This node has no address that others could reach. */
   | 'invitation/no-address'
+  /** The volunteer publishes no verified readiness, has closed its inbox, or has blocked the sender. */
+  | 'invitation/not-ready'
+  /** The volunteer's inbox has reached one of its limits. */
+  | 'invitation/inbox-full'
 
 export function invitationError(
   code: InvitationErrorCode,

@@ -13,5 +13,8 @@ export { createDomainWatcher, type DomainWatcher, watchedDomainsSchema } from '.
 export { WELL_KNOWN_PATH } from './domains/website.ts'
 export { type InvitationErrorCode, invitationError as refuseInvitation } from './errors.ts'
 export { findInvitationLink } from './find-link.ts'
+export { deliverInvitation } from './inbox/delivery.ts'
+export { createInbox, type Inbox, inboxStateSchema } from './inbox/inbox.ts'
+export { listReadinessSignals, signReadinessCode, verifyReadinessCode } from './inbox/signal.ts'
 export * from './invitations.ts'
 export { buildFullLink, isPeerAddress, parseInvitationLink } from './link.ts'

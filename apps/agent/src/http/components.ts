@@ -1,5 +1,5 @@
 import type { MarkerService } from '@askee/behavior'
-import type { DomainDiscovery, DomainWatcher, InvitationService } from '@askee/discovery'
+import type { DomainDiscovery, DomainWatcher, Inbox, InvitationService } from '@askee/discovery'
 import type { FleetMembership } from '@askee/fleet/membership'
 import type { Identity } from '@askee/keys'
 import type { Libp2pMesh } from '@askee/network'
@@ -37,6 +37,7 @@ export interface Components extends AgentContext, Omit<AgentStores, 'audit'>, Co
   readonly personality: PersonalityService
   readonly executor: Executor
   readonly invitations: InvitationService
+  readonly inbox: Inbox
   readonly domains: DomainDiscovery
   readonly domainWatch: DomainWatcher
   readonly governorService: GovernorService

@@ -39,6 +39,7 @@ async function announce(domain: string, options: AnnounceOptions): Promise<void>
   const client = createClient(options)
   const announcement = await client.announce({ domain, peers: [...(options.peer ?? [])] })
   if (options.check === true) return check(client, announcement, options)
+  const hasInbox = announcement.file.line.includes(';inbox=')
   if (options.output !== undefined) await writeLine(options.output, announcement)
   if (options.json === true) return printJson(announcement)
   const { record, file, invitation } = announcement
@@ -54,6 +55,8 @@ async function announce(domain: string, options: AnnounceOptions): Promise<void>
       ? `\nThis says that your computer may be asked to help. To ask others for help, first invite them: askee invite create --domain ${announcement.domain} --purpose TEXT`
       : `\nThis leads to your invitation ${invitation.slice(0, 8)}. Announce again when it expires or you replace it: askee invite list`,
   )
+  if (invitation === null && !hasInbox)
+    printHint('To receive invitations, open your inbox and then announce again: askee inbox open')
   printHint(`Then check the result: askee announce ${announcement.domain} --check`)
 }
 
@@ -106,6 +109,12 @@ async function check(
     throw new AskeeError(
       'domain/outdated',
       `${domain} names this computer, but not your newest invitation. Publish what this prints: askee announce ${domain}`,
+    )
+  }
+  if (own.inbox !== /;inbox=(\w+)/.exec(file.line)?.[1]) {
+    throw new AskeeError(
+      'domain/outdated',
+      `${domain} names this computer, but you have since opened or closed your inbox. Publish what this prints: askee announce ${domain}`,
     )
   }
   if (options.json === true) return printJson(own)

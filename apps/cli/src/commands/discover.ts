@@ -71,6 +71,7 @@ export function formatDiscoveredDomain({ domain, written, participants }: Domain
         ? `  Confirmed: the website of ${domain} names it.`
         : '  NOT CONFIRMED: nothing proves that it belongs to the domain.',
       ...invitationLines(one.invitation, inviting.length === 1 ? domain : undefined),
+      ...(one.inbox === undefined ? [] : [`  Send it your invitation: askee invite send ${domain}`]),
       ...one.peers.map((peer) => `  First peer: ${escapeTerminalText(peer)}`),
     ]),
   ]

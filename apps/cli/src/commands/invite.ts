@@ -30,6 +30,7 @@ import {
   preparePageFolder,
   writeInvitationPage,
 } from './invitation-page/index.ts'
+import { createInviteSendCommand } from './invite-send.ts'
 import { collectOptionValues, createDecimalParser } from './options.ts'
 
 interface CreateOptions extends ClientOptions, ConsentTermOptions, PageOptions {
@@ -51,6 +52,7 @@ export function createInviteCommand(): Command {
     .description('invite volunteers with a link or a QR code')
     .addCommand(createCommand())
     .addCommand(listCommand())
+    .addCommand(createInviteSendCommand())
     .addCommand(withdrawCommand())
 }
 

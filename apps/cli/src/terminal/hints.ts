@@ -14,14 +14,15 @@ const AUTHORITY_OPTIONS = [...TOKEN_OPTIONS, '--device-passphrase-file']
 const INHERITED_OPTIONS: readonly (readonly [commands: string, options: readonly string[]])[] = [
   ['agent|discover|doctor|finish|join|leave|pause|profile|resume|serve|update|why', AGENT_OPTIONS],
   ['announce|results|runtime|status(?! --id)|submit|ui|volunteers', REMOTE_OPTIONS],
-  ['invite (?:create|list|withdraw)|trust (?:history|list|proof|show)', REMOTE_OPTIONS],
+  ['invite (?:create|list|send|withdraw)|trust (?:history|list|proof|show)', REMOTE_OPTIONS],
   ['audit (?:accept|compliance|erase|export|hold|log|prove|purge|release|removals|verify)', AGENT_OPTIONS],
   ['campaigns(?: cancel| hold| list| priority| release)?', REMOTE_OPTIONS],
   [
     'consent (?:list(?: --all)?|grant|history|offer|refuse|renew|resume|revoke|show|suspend|verify)',
     AGENT_OPTIONS,
   ],
-  ['fleet (?:leave|show|sync)|monitor (?:accept|partners)', AGENT_OPTIONS],
+  ['fleet (?:leave|show|sync)|monitor (?:accept|attach|detach|partners|sources)', AGENT_OPTIONS],
+  ['inbox(?: (?:block|close|list|open|unblock))?', AGENT_OPTIONS],
   ['keys (?:backup|emergency|list|paranoid(?: enter| leave)?|request|rotate)', AGENT_OPTIONS],
   ['keys root (?:certify|create|publish)', AGENT_OPTIONS],
   ['personality(?: (?:fragments|partners|place|restore|shares|show))?', AGENT_OPTIONS],
@@ -29,7 +30,7 @@ const INHERITED_OPTIONS: readonly (readonly [commands: string, options: readonly
   ['rules (?:set|show|test)', AGENT_OPTIONS],
   ['keys (?:restore|passphrase(?! --backup))', ['--data']],
   ['data accept-restored', ['--data', ...TOKEN_OPTIONS, '--passphrase-file']],
-  ['authority (?:init|issue|lists|recover|renew-intermediate|revoke)', AUTHORITY_OPTIONS],
+  ['authority (?:init|issue|lists|recover|renew-intermediate|revoke)|fleet alert', AUTHORITY_OPTIONS],
 ]
 
 /** Matches the command name `askee`, but not at the end of a path or of a longer word. */
@@ -42,7 +43,7 @@ const SUGGESTION = new RegExp(
 )
 
 const ANY_COMMAND = new RegExp(
-  `(?<!npx )${PROGRAM}(?=(?:agent|announce|audit|authority|campaigns|completion|consent|data|discover|doctor|finish|fleet|help|interference|invite|join|keys|leave|monitor|new|pause|personality|profile|recovery|results|resume|rules|run|runtime|serve|simulate|status|submit|trust|ui|update|volunteers|wasm|why)\\b)`,
+  `(?<!npx )${PROGRAM}(?=(?:agent|announce|audit|authority|campaigns|completion|consent|data|discover|doctor|finish|fleet|help|inbox|interference|invite|join|keys|leave|monitor|new|pause|personality|profile|recovery|results|resume|rules|run|runtime|serve|simulate|status|submit|trust|ui|update|volunteers|wasm|why)\\b)`,
   'g',
 )
 

@@ -50,6 +50,8 @@ export const domainLookupResultSchema = z.object({
       capabilities: z.array(z.enum(['volunteer', 'requester'])),
       announced: z.number(),
       peers: z.array(z.string()),
+      /** The ticket of the node's inbox. Absent if the node takes no invitations. */
+      inbox: z.string().optional(),
       invitation: z
         .object({
           link: z.string(),

@@ -7,7 +7,7 @@ import {
 import { HOUR } from '@askee/core/units'
 import { z } from 'zod'
 import { get, post } from '../route.ts'
-import { consentSchema, manifestRequestSchema } from './consents.ts'
+import { type ConsentView, consentSchema, manifestRequestSchema } from './consents.ts'
 
 /** The maximum length of an invitation link. A link with a whole manifest and bootstrap peers is far shorter. */
 export const MAX_LINK_LENGTH = 16_384
@@ -56,6 +56,63 @@ export const openedInvitationSchema = consentSchema.extend({
 })
 export type OpenedInvitationView = z.output<typeof openedInvitationSchema>
 
+/** Whether a requester's invitation still waits for the user's answer. Terms that the user drafted do not count. */
+export function isWaitingInvitation(
+  { phase, author, requester, expires }: ConsentView,
+  now: number,
+): boolean {
+  return (phase === 'invited' || phase === 'reviewed') && author === requester && now < expires
+}
+
+const inboxSchema = z.object({
+  /** Whether those who have this node's readiness signal can send it invitations. */
+  isOpen: z.boolean(),
+  /** All unanswered invitations, including those that the user or a watched domain opened. */
+  waiting: z.array(consentSchema),
+  /** The node IDs of the blocked senders. */
+  blocked: z.array(z.string()),
+})
+export type InboxView = z.output<typeof inboxSchema>
+
+/** Routes for invitations that a requester sends to a volunteer who has published readiness. */
+export const inboxRoutes = {
+  /** @throws AskeeError `invitation/*` or `domain/*` if there is no such invitation, or no verified signal */
+  sendInvitation: post('/v1/invitations/send', {
+    summary: 'Sends an invitation to the volunteers of a domain, or to the one that signed a readiness code',
+    body: z.strictObject({
+      to: z.string().min(1).max(MAX_LINK_LENGTH),
+      /** A prefix of the invitation's ID. It may be omitted if only one invitation is valid. */
+      invitation: z.string().max(64).optional(),
+    }),
+    response: z.object({
+      invitation: z.string(),
+      /** `problem` is null if the invitation was delivered. */
+      recipients: z.array(
+        z.object({ node: z.string(), problem: z.object({ code: z.string(), text: z.string() }).nullable() }),
+      ),
+    }),
+  }),
+  inbox: get('/v1/inbox', { summary: 'Unanswered invitations and blocked senders', response: inboxSchema }),
+  openInbox: post('/v1/inbox/open', {
+    summary: 'Opens the inbox, and signs a readiness code with which requesters can send invitations',
+    response: z.object({ code: z.string() }),
+  }),
+  closeInbox: post('/v1/inbox/close', {
+    summary: 'Closes the inbox, and invalidates all readiness signals',
+    response: inboxSchema,
+  }),
+  /** @throws AskeeError `consent/unknown` */
+  blockSender: post('/v1/inbox/:id/block', {
+    summary: 'Blocks the sender of an invitation, and declines its unanswered ones',
+    response: inboxSchema,
+  }),
+  /** @throws AskeeError `invitation/unknown` */
+  unblockSender: post('/v1/inbox/senders/:node/unblock', {
+    summary: 'Lets a blocked node send invitations again',
+    response: inboxSchema,
+  }),
+}
+
 /** Routes for invitations, which a requester creates and a volunteer opens. */
 export const invitationRoutes = {
   createInvitation: post('/v1/invitations', {
@@ -88,4 +145,5 @@ export const invitationRoutes = {
     response: openedInvitationSchema,
     client: (send) => (link: string) => send({ body: { link } }),
   }),
+  ...inboxRoutes,
 }

@@ -1,4 +1,5 @@
 import { concat, type NodeId, type Timestamp, utf8 } from '@askee/core'
+import { hexId } from '@askee/core/schemas'
 import { type Identity, publicKeyFromNodeId, verifySignature } from '@askee/keys'
 import { z } from 'zod'
 import { isPeerAddress, MAX_LINK_BOOTSTRAP_PEERS, parseInvitationLink } from '../link.ts'
@@ -15,9 +16,9 @@ const SIGNED = utf8('askee/participation/1\0')
 /** Maximum length of a participation line, enough for an invitation with its manifest and four addresses. */
 export const MAX_PARTICIPATION_LINE_LENGTH = 12_288
 /** A participation line that was not re-signed for this long is treated as abandoned. */
-const MAX_AGE_MS = 366 * 86_400_000
+export const MAX_SIGNAL_AGE_MS = 366 * 86_400_000
 /** Tolerated clock skew for timestamps in the future. */
-const MAX_AHEAD_MS = 3_600_000
+export const MAX_AHEAD_MS = 3_600_000
 
 /** The roles that a node can declare in its participation line: a `volunteer` offers computing, and a `requester` asks for it. */
 export const PARTICIPANT_CAPABILITIES = ['volunteer', 'requester'] as const
@@ -33,6 +34,8 @@ export interface VerifiedParticipationLine {
   readonly announced: Timestamp
   /** Addresses of bootstrap peers and relays. */
   readonly peers: readonly string[]
+  /** The ticket of the node's inbox, if it is open. */
+  readonly ticket?: string | undefined
   /** The published invitation. `manifest` is null for a short link. */
   readonly invitation: { readonly link: string; readonly manifest: string | null } | null
 }
@@ -47,6 +50,7 @@ const fieldsSchema = z.object({
     .array(z.string().max(512).refine(isPeerAddress, 'expected an address that ends in /p2p/ID'))
     .max(MAX_LINK_BOOTSTRAP_PEERS),
   join: z.string().optional(),
+  inbox: hexId.optional(),
 })
 /** Splits a line into its signed text and its signature, which must come last so that nothing is unsigned. */
 const LINE = /^(.*);sig=([\w-]{86})$/
@@ -66,6 +70,7 @@ export function signParticipationLine(identity: Identity, announcement: Unsigned
     `can=${announcement.capabilities.join(',')}`,
     `time=${Math.floor(announcement.announced / 1000)}`,
     ...announcement.peers.map((peer) => `peer=${peer}`),
+    ...(announcement.ticket === undefined ? [] : [`inbox=${announcement.ticket}`]),
     ...(announcement.invitation === null ? [] : [`join=${announcement.invitation}`]),
   ].join(';')
   return `${text};sig=${Buffer.from(identity.sign(concat(SIGNED, utf8(text)))).toString('base64url')}`
@@ -116,7 +121,7 @@ export function verifyParticipationLine(
     )
   }
   const announced = Number(fields.time) * 1000
-  if (now - announced > MAX_AGE_MS || announced - now > MAX_AHEAD_MS) {
+  if (now - announced > MAX_SIGNAL_AGE_MS || announced - now > MAX_AHEAD_MS) {
     throw domainError(
       'domain/stale',
       announced > now
@@ -130,6 +135,7 @@ export function verifyParticipationLine(
     capabilities: PARTICIPANT_CAPABILITIES.filter((one) => fields.can.split(',').includes(one)),
     announced,
     peers: fields.peer,
+    ...(fields.inbox !== undefined && { ticket: fields.inbox }),
     invitation: fields.join === undefined ? null : invitationOf(fields.join),
   }
 }

@@ -13,6 +13,8 @@ const MAX_MEGAPIXELS = 64
 /** Maximum number of scans (passes over the image) in a JPEG file. Photographs have about ten, and each is costly to decode. */
 const MAX_SCANS = 100
 const PNG_SIGNATURE = '\u0089PNG\r\n\u001a\n'
+/** Matches a volunteer's readiness code, which may be wrapped and quoted, up to the end of its paragraph. */
+const READINESS_CODE = /askee:\/\/ready\/[\w/]+(?:\r?\n[> ]*\w+){0,100}/i
 
 interface Pixels {
   readonly width: number
@@ -121,7 +123,7 @@ function scansOf(jpeg: Uint8Array): number {
 /** Extracts the link from a text file. */
 function linkIn(bytes: Uint8Array): string {
   const text = decodeTextFile(bytes)
-  const link = findInvitationLink(text)
+  const link = findInvitationLink(text) ?? READINESS_CODE.exec(text)?.[0]
   if (link !== undefined) return link
   const problem = text.includes('\ufffd')
     ? 'This file is not a picture that Askee can read. Save the code as PNG or JPEG, or take a screenshot of it.'

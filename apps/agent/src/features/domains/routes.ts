@@ -17,7 +17,7 @@ import { toInvitationError } from '../invitations/routes.ts'
 type Participant = DomainLookupResultView['participants'][number]
 
 export function createDomainHandlers(components: Components): RouteHandlers<typeof domainRoutes> {
-  const { identity, domains, domainWatch, invitations, clock } = components
+  const { identity, domains, domainWatch, invitations, inbox, clock } = components
 
   return {
     announce: ({ body: { domain: name, peers } }) => {
@@ -38,6 +38,7 @@ export function createDomainHandlers(components: Components): RouteHandlers<type
           capabilities: [link === undefined ? 'volunteer' : 'requester'],
           announced: clock.now(),
           peers,
+          ticket: link === undefined ? (inbox.ticket() ?? undefined) : undefined,
           invitation: link ?? null,
         })
       return {
@@ -63,7 +64,8 @@ export function createDomainHandlers(components: Components): RouteHandlers<type
 function discoveredView(found: DomainDiscoveryResult, now: number): DomainLookupResultView {
   const { domain } = found
   const problems: DomainLookupResultView['problems'] = [...found.problems]
-  const participants = found.participants.map((one) => {
+  const participants = found.participants.map(({ ticket, ...listed }) => {
+    const one = { ...listed, ...(ticket !== undefined && { inbox: ticket }) }
     const lists = { sources: [...one.sources], capabilities: [...one.capabilities], peers: [...one.peers] }
     try {
       return { ...one, ...lists, invitation: invitationView(one, now) }

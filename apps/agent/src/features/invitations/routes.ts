@@ -13,6 +13,7 @@ import type { Components } from '../../http/components.ts'
 import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
 import { toConsentView } from '../../http/views.ts'
 import { signOwnManifest } from '../consents/terms.ts'
+import { createInboxHandlers } from './inbox-routes.ts'
 
 /** Handlers that create and open invitations. None of them grants consent. */
 export function createInvitationHandlers(components: Components): RouteHandlers<typeof invitationRoutes> {
@@ -25,6 +26,7 @@ export function createInvitationHandlers(components: Components): RouteHandlers<
   }
 
   return {
+    ...createInboxHandlers(components),
     createInvitation: ({ body }) => {
       const manifest = signOwnManifest(components, { ...body, domain: body.domain ?? init.domain })
       const { id, until } = verifyConsentManifest(manifest).manifest

@@ -1,0 +1,52 @@
+import { join } from 'node:path'
+import { createControlClient } from '@askee/client'
+import { deliverInvitation, listReadinessSignals, verifyReadinessCode } from '@askee/discovery'
+import { expect, it } from 'vitest'
+import { mergeDomainLookupResults } from '../../../../../packages/discovery/src/domains/findings.ts'
+import { runAskeeInReusedProcess } from '../../../../../test/e2e/askee.ts'
+import { createVolunteerFixture } from '../../support/volunteering.ts'
+
+const { folder, started } = createVolunteerFixture()
+const askee = (name: string, ...args: string[]) =>
+  runAskeeInReusedProcess([...args, '--data', join(folder, name)])
+
+it('DIS-5 a researcher asks a volunteer by QR code or domain, and the volunteer agrees or blocks', async () => {
+  const [volunteer, reef, spam] = [await started('volunteer'), await started('reef'), await started('spam')]
+  const client = createControlClient(volunteer.socket)
+  const invite = (socket: string, name: string) =>
+    createControlClient(socket).createInvitation({ name, purpose: 'corals', kinds: ['scientific-compute'] })
+  const [ofReef, ofSpam] = [await invite(reef.socket, 'Reef Atlas'), await invite(spam.socket, 'Spam')]
+  const announced = async () => {
+    const { record } = await client.announce({
+      domain: 'example.edu',
+      peers: [...volunteer.mesh.addresses()],
+    })
+    return listReadinessSignals(
+      mergeDomainLookupResults('example.edu', { dns: [record.value], wellknown: [] }, Date.now()),
+    )
+  }
+  await expect(announced()).rejects.toMatchObject({ code: 'invitation/not-ready' })
+
+  const picture = join(folder, 'ready.png')
+  const { stdout: code } = await askee('volunteer', 'inbox', 'open', '--png', picture)
+  const { signal } = new AbortController()
+  await expect(
+    deliverInvitation(spam.mesh, verifyReadinessCode(code, Date.now()), ofReef.link, signal),
+  ).rejects.toThrow('invitation/forged')
+  expect((await askee('reef', 'invite', 'send', picture)).stdout).toContain(`${volunteer.node}: delivered`)
+  await deliverInvitation(spam.mesh, (await announced())[0]!, ofSpam.link, signal)
+  expect((await askee('volunteer', 'inbox')).stdout).toContain('Reef Atlas')
+  expect(await client.consents()).toEqual([])
+
+  const { waiting } = await client.inbox()
+  const idOf = (node: string): string => waiting.find(({ requester }) => requester === node)!.id
+  await askee('volunteer', 'inbox', 'block', idOf(spam.node).slice(0, 8))
+  expect((await askee('spam', 'invite', 'send', code)).stdout).toContain('does not take your invitations')
+  await client.agree(idOf(reef.node), (await client.review(idOf(reef.node), {})).textDigest)
+  expect(await client.consents()).toMatchObject([{ requester: reef.node, live: true }])
+
+  // Sending an answered invitation again does not ask again.
+  await askee('reef', 'invite', 'send', code)
+  expect(await client.inbox()).toEqual({ isOpen: true, waiting: [], blocked: [spam.node] })
+  expect((await client.unblockSender(spam.node)).blocked).toEqual([])
+})

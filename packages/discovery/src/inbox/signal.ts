@@ -1,0 +1,86 @@
+import type { NodeId, Timestamp } from '@askee/core'
+import { hexId } from '@askee/core/schemas'
+import { type Identity, signDocument, verifyDocument } from '@askee/keys'
+import { base32upper } from 'multiformats/bases/base32'
+import { z } from 'zod'
+import { sortForCode } from '../addresses.ts'
+import type { DomainDiscoveryResult } from '../domains/findings.ts'
+import { MAX_AHEAD_MS, MAX_SIGNAL_AGE_MS } from '../domains/participation.ts'
+import { invitationError } from '../errors.ts'
+import { isPeerAddress } from '../link.ts'
+
+const PREFIX = 'ASKEE://READY/1/'
+const DOMAIN = 'askee/readiness/1'
+const MAX_BYTES = 2048
+/** More addresses would make the QR code hard to scan. */
+const MAX_PEERS = 2
+
+const schema = z.object({
+  at: z.number().int(),
+  ticket: hexId,
+  peers: z.array(z.string().refine(isPeerAddress)).max(MAX_PEERS),
+})
+
+/** A volunteer's verified statement that it may be sent invitations. */
+export interface ReadinessSignal {
+  readonly node: NodeId
+  /** A random value that a sender presents to show that it has read the signal, and is not scanning the mesh. */
+  readonly ticket: string
+  readonly peers: readonly string[]
+}
+
+/** Signs a readiness signal as the text of a QR code. */
+export function signReadinessCode(
+  identity: Identity,
+  ticket: string,
+  addresses: readonly string[],
+  at: Timestamp,
+): string {
+  const peers = sortForCode(addresses).slice(0, MAX_PEERS)
+  return PREFIX + base32upper.baseEncode(signDocument(identity, DOMAIN, { at, ticket, peers }))
+}
+
+/**
+ * Verifies a readiness code, which may be wrapped across lines, quoted or in lower case.
+ * @throws AskeeError `invitation/not-askee`, `invitation/damaged`, `invitation/expired`
+ */
+export function verifyReadinessCode(text: string, now: Timestamp): ReadinessSignal {
+  const code = text.replace(/[\s<>"']/g, '').toUpperCase()
+  if (!code.startsWith(PREFIX)) {
+    const problem = `This is neither a domain nor a volunteer's code, which begins with ${PREFIX}.`
+    throw invitationError('invitation/not-askee', problem)
+  }
+  const { signer, value } = verifyBody(code.slice(PREFIX.length))
+  if (now - value.at > MAX_SIGNAL_AGE_MS || value.at - now > MAX_AHEAD_MS) {
+    const problem =
+      'This code is more than a year old, or one of the two clocks is wrong. Ask the volunteer for a new one.'
+    throw invitationError('invitation/expired', problem)
+  }
+  return { node: signer, ticket: value.ticket, peers: value.peers }
+}
+
+function verifyBody(body: string) {
+  try {
+    return verifyDocument(base32upper.baseDecode(body), DOMAIN, schema, { maxBytes: MAX_BYTES })
+  } catch (cause) {
+    const problem = 'A part of this code is missing or was changed. Copy or scan all of it again.'
+    throw invitationError('invitation/damaged', problem, cause)
+  }
+}
+
+/**
+ * The readiness signals that a domain publishes. A DNS record suffices, because the recipient itself has signed it.
+ * @throws AskeeError `invitation/not-ready` if there is none
+ */
+export function listReadinessSignals({
+  domain,
+  participants,
+  problems,
+}: DomainDiscoveryResult): ReadinessSignal[] {
+  const signals = participants.flatMap(({ node, ticket, peers }) =>
+    ticket === undefined ? [] : [{ node, ticket, peers }],
+  )
+  if (signals.length > 0) return signals
+  const reasons = problems.map(({ text }) => ` ${text}`).join('')
+  throw invitationError('invitation/not-ready', `${domain} names no computer with an open inbox.${reasons}`)
+}
