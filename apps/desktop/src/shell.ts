@@ -10,7 +10,13 @@ import type { ElectronApi } from './electron.ts'
 import { APP_ID } from './identity.ts'
 import { createLoginItem, START_HIDDEN_OPTION } from './login-item.ts'
 import { loadMessages } from './tray/language.ts'
-import { buildTrayModel, listRenewalReminders, type TrayAction, type TrayItem } from './tray/model.ts'
+import {
+  buildTrayModel,
+  listConsentRequests,
+  listRenewalReminders,
+  type TrayAction,
+  type TrayItem,
+} from './tray/model.ts'
 import { describeStatus } from './tray/status-text.ts'
 import { createAgentWindow, STORAGE_PARTITION } from './window.ts'
 
@@ -100,15 +106,19 @@ export async function runDesktopApp(electron: ElectronApi, init: DesktopAppInit)
   icon.on('click', () => openApp(null))
   let drawn = ''
   const announced = new Set<string>()
+  /** Notifies the user once for each key. A click opens the consent. */
+  const announce = (key: string, consent: string, title: string, body: string): void => {
+    if (announced.has(key)) return
+    announced.add(key)
+    notify(title, body, () => void perform({ type: 'open', screen: `consent/${consent}` }))
+  }
   const draw = (status: AgentStatus): void => {
     // Any change to TZ, even a deletion, makes Node detect the system's time zone again.
     if (process.env.TZ === undefined) delete process.env.TZ
-    for (const { consent, text, key } of listRenewalReminders(status, messages)) {
-      if (announced.has(key)) continue
-      announced.add(key)
-      const open = (): void => void perform({ type: 'open', screen: `consent/${consent}` })
-      notify(text, messages.renewal.because, open)
-    }
+    for (const { consent, text, key } of listRenewalReminders(status, messages))
+      announce(key, consent, text, messages.renewal.because)
+    for (const { consent, text, isUnread } of listConsentRequests(status, messages))
+      if (isUnread) announce(consent, consent, text, messages.tray.asksWhy)
     const model = buildTrayModel(status, { messages, startsAtLogin: atLogin?.isSet() ?? null })
     // Replacing the menu would close it if it is open.
     if (JSON.stringify(model) === drawn) return
@@ -149,6 +159,9 @@ export async function runDesktopApp(electron: ElectronApi, init: DesktopAppInit)
           break
         case 'revoke':
           await client.revoke(act.consent, 'ended from the tray')
+          break
+        case 'decline':
+          await client.refuseConsent(act.consent, 'declined from the tray')
           break
         case 'renew':
           await client.renew(act.consent, {})

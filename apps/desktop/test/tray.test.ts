@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { AgentStatus } from '../src/agent/status.ts'
 import { loadMessages } from '../src/tray/language.ts'
-import { buildTrayModel, type TrayItem } from '../src/tray/model.ts'
+import { buildTrayModel, listConsentRequests, type TrayItem } from '../src/tray/model.ts'
 
 const context = { messages: getMessages('en'), startsAtLogin: false }
 const tonight = new Date().setHours(21, 9)
@@ -42,6 +42,29 @@ function labels(items: readonly TrayItem[]): string[] {
 }
 
 describe('the tray', () => {
+  it('DSK-1 DIS-5 offers to review or decline a waiting invitation, but not an answered, expired or self-written one', () => {
+    const invitation = {
+      ...consent,
+      live: false,
+      phase: 'invited',
+      author: 'r',
+      requester: 'r',
+      expires: Date.now() + 3_600_000,
+    } as const
+    const status = answers({ state: 'unused' }, [
+      { ...invitation, name: 'Reef\nAtlas' },
+      { ...invitation, phase: 'refused' },
+      { ...invitation, expires: 1 },
+      { ...invitation, author: 'me' },
+    ])
+    expect(listConsentRequests(status, context.messages)).toMatchObject([{ isUnread: true }])
+    expect(buildTrayModel(status, context).items.slice(3, 6)).toMatchObject([
+      { label: '“Reef Atlas” asks for your idle computer.' },
+      { label: 'Review…', act: { type: 'open', screen: 'consent/c1' } },
+      { label: 'Decline', act: { type: 'decline', consent: 'c1' } },
+    ])
+  })
+
   it("DSK-1 prefers the language chosen in the window to the system's language", async () => {
     const speaks = async (value: string | undefined, locale: string): Promise<string> => {
       const get = async ({ name }: { name?: string }) =>

@@ -59,7 +59,7 @@ export function monitorAgent(client: ControlClient, program: AgentLaunchSettings
   let workedAt = Number.NEGATIVE_INFINITY
   const poll = async (): Promise<void> => {
     const sequence = ++pollCount
-    const [state, consents] = await Promise.all([client.state(), client.consents()])
+    const [state, consents] = await Promise.all([client.state(), client.consents('all')])
     // This response is stale: the agent may have exited or been replaced since.
     if (sequence < minSequence) return poll()
     minSequence = sequence

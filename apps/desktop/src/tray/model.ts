@@ -1,4 +1,4 @@
-import { type ConsentView, isDueForRenewal, type PauseRequest } from '@askee/client'
+import { type ConsentView, isDueForRenewal, isWaitingInvitation, type PauseRequest } from '@askee/client'
 import { systemClock } from '@askee/core'
 import { MINUTE } from '@askee/core/units'
 import type { Messages } from '@askee/dashboard/i18n'
@@ -13,7 +13,7 @@ export type TrayAction =
   | { readonly type: 'pause'; readonly request: PauseRequest }
   | { readonly type: 'resume' | 'run-anyway' | 'finish' | 'start' | 'stop' | 'quit' }
   | { readonly type: 'open'; readonly screen: string }
-  | { readonly type: 'revoke' | 'renew'; readonly consent: string }
+  | { readonly type: 'revoke' | 'renew' | 'decline'; readonly consent: string }
   | { readonly type: 'at-login'; readonly isWanted: boolean }
 
 export type TrayItem =
@@ -35,6 +35,9 @@ export interface TrayContext {
   readonly startsAtLogin: boolean | null
 }
 
+/** How many waiting invitations the menu shows. The others follow as these are answered. */
+const MAX_REQUESTS = 3
+
 function item(label: string, act: TrayAction): TrayItem {
   return { type: 'act', label, act }
 }
@@ -46,6 +49,9 @@ export function buildTrayModel(status: AgentStatus, { messages, startsAtLogin }:
     { type: 'text', label: say },
     { type: 'text', label: because },
     { type: 'line' },
+    ...listConsentRequests(status, messages)
+      .slice(0, MAX_REQUESTS)
+      .flatMap((request) => requestItems(request, messages)),
     ...listRenewalReminders(status, messages).flatMap((request) => renewalItems(request, messages)),
     ...actionItems(status, messages),
     { type: 'line' },
@@ -65,6 +71,36 @@ export function buildTrayModel(status: AgentStatus, { messages, startsAtLogin }:
   items.push(item(runs ? messages.tray.quit : messages.tray.quitAlone, { type: 'quit' }))
   if (status.agent === 'answers') items.push(item(messages.tray.stop, { type: 'stop' }))
   return { icon: iconOf(status), tip: `${say}\n${because}`, items }
+}
+
+/** An invitation that waits for the user's answer. */
+export interface ConsentRequest {
+  readonly consent: string
+  readonly text: string
+  /** Whether the user has not seen its terms yet. */
+  readonly isUnread: boolean
+}
+
+/** Lists the waiting invitations, newest first. */
+export function listConsentRequests(status: AgentStatus, messages: Messages): ConsentRequest[] {
+  if (status.agent !== 'answers') return []
+  return status.consents
+    .filter((consent) => isWaitingInvitation(consent, systemClock.now()))
+    .sort((a, b) => b.changed - a.changed)
+    .map(({ id, name, purpose, phase }) => ({
+      consent: id,
+      text: messages.tray.asks(quoteRequesterName(name ?? purpose, messages)),
+      isUnread: phase === 'invited',
+    }))
+}
+
+function requestItems({ consent, text }: ConsentRequest, messages: Messages): TrayItem[] {
+  return [
+    { type: 'text', label: text },
+    item(messages.tray.review, { type: 'open', screen: `consent/${consent}` }),
+    item(messages.tray.decline, { type: 'decline', consent }),
+    { type: 'line' },
+  ]
 }
 
 /** A request to renew a consent that is about to expire. */
