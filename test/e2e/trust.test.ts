@@ -72,6 +72,25 @@ describe('trust in volunteers', () => {
         const complaints = collectPageErrors(page)
         const row = `a[href="#volunteer/${liar.node}"]`
         await page.waitForSelector(row)
+        const section = (title: string) => page.locator(`section:has(h2:text-is("${title}"))`)
+        await section('Quarantine notices').getByText(liar.node.slice(-8)).waitFor()
+        await section('Alarms').getByText('None.').waitFor()
+        await requester.client.exchangeFragments({ setting: 'on' })
+        await section('Who holds its fragments').getByText('2 of 5').waitFor()
+        const { id } = await requester.client.personality()
+        expect(await section('Personality').textContent()).toContain(id.slice(-8))
+        // A real alarm needs a day's partnership, which the design scenario covers.
+        const alarm = {
+          peer: liar.node,
+          phase: 'active',
+          since: 0,
+          alarm: { at: Date.now(), cause: 'copy' },
+          odd: null,
+          tier: 3,
+        }
+        await page.route('**/v1/behavior', (route) => route.fulfill({ json: [alarm] }))
+        await section('Alarms').getByText('Two computers use its keys.').waitFor()
+        expect(await findAccessibilityViolations(page)).toEqual([])
         await saveScreenshot(page, 'network')
         await page.click(row)
         await page.waitForSelector('[data-screen=volunteer] h1')

@@ -60,11 +60,12 @@ export function applySimulationEvent(
   }
 }
 
-/** Counts a node's answers: `other` were proven wrong, and `same` were not. */
+/** Counts a node's answers: one proven lie turns all of them from `same` into `other`, because none is relied on. */
 export function countVotes({ tasks }: SimulationState, node: string): { same: number; other: number } {
   const count = (state: VoteState): number =>
     [...tasks.values()].filter(({ votes }) => votes[node] === state).length
-  return { same: count('committed'), other: count('accused') }
+  const [answers, lies] = [count('committed'), count('accused')]
+  return lies === 0 ? { same: answers, other: 0 } : { same: 0, other: answers + lies }
 }
 
 type TaskEvent = Extract<SimulationEventView, { task: string }>

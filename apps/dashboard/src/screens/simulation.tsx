@@ -86,7 +86,9 @@ export function SimulationScreen(): JSX.Element {
       {simulation !== undefined && isDesign && <Steps simulation={simulation} />}
       {simulation !== undefined && simulation.nodes.length > 0 && <Votes simulation={simulation} />}
       {report !== undefined && (
-        <Button text={text.export} onClick={() => saveJson('askee-simulation.json', report)} />
+        <div class="acts">
+          <Button text={text.export} onClick={() => saveJson('askee-simulation.json', report)} />
+        </div>
       )}
       <Section title={messages.design.custom}>
         <div class="acts choices">
@@ -223,7 +225,11 @@ function Votes({ simulation }: { simulation: SimulationState }): JSX.Element {
               </th>
               {nodes.map((node) => (
                 <td key={node}>
-                  <Cell vote={task.votes[node]} />
+                  <Cell
+                    vote={
+                      task.votes[node] === 'committed' && accused.has(node) ? 'accused' : task.votes[node]
+                    }
+                  />
                 </td>
               ))}
               <td class="number">{text.states[task.state]}</td>

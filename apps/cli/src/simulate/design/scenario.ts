@@ -11,7 +11,7 @@ import { evaluateWorkload, type SimulationReport, type WorkloadRun } from '../ve
 import { createMeshObserver } from './observer.ts'
 import { showConsent, showRevocation } from './steps/consent.ts'
 import { showIdleDetection } from './steps/idle.ts'
-import { showFragments, showImpostor } from './steps/personality.ts'
+import { CONTINENT, showFragments, showImpostor } from './steps/personality.ts'
 import { showSandbox } from './steps/sandbox.ts'
 import { showGossip, showVoting } from './steps/trust.ts'
 import { type Participants, Testbed } from './testbed.ts'
@@ -124,6 +124,8 @@ async function launchParticipants(bed: Testbed): Promise<Participants> {
     bed.launch('volunteer', '3'),
     ...Array.from({ length: VOTE.nodes - 3 }, (_, i) => bed.launch('volunteer', `${i + 4}`)),
   ])
+  // Set before any fragment leaves the machine, so that all copies contain it.
+  await victim.client.placePersonality({ place: CONTINENT })
   // Following fetches earlier notices. It begins before there are any, so that only gossip can deliver one.
   await follower.client.follow(project.node)
   return { project, follower, laptop, liar, victim, volunteers: [laptop, liar, victim, ...others] }

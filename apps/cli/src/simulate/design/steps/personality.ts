@@ -7,7 +7,7 @@ import { listExcluded } from './trust.ts'
 
 const DEAD_HOLDERS = 3
 /** A personality's continent is stored only in its core fragment: neither its shares nor its partners know it. */
-const CONTINENT = 'Antarctica'
+export const CONTINENT = 'Antarctica'
 
 /** Returns where the core fragment of a machine's personality is stored. */
 export async function findCoreFragment({
@@ -18,8 +18,9 @@ export async function findCoreFragment({
 
 export async function showFragments(
   bed: Testbed,
-  { project, volunteers, victim }: Participants,
+  { project, volunteers, victim, liar }: Participants,
 ): Promise<string> {
+  // Setting the continent again publishes the fragment now, when all volunteers accept it.
   const { id } = await victim.client.placePersonality({ place: CONTINENT })
   const shares = await victim.client.splitPersonality({ total: 5, threshold: 3 })
   const replacement = await bed.launch('replacement', victim.label, { bootstrap: project.addresses })
@@ -32,9 +33,13 @@ export async function showFragments(
     async () => (await replacement.client.status()).peers.length > 0,
   )
 
+  check(holders.length > DEAD_HOLDERS, `the fragment has only ${holders.length} holders`)
+
   // The owner dies first, so that it cannot replace the holders.
   await victim.kill()
-  const dead = volunteers.filter(({ node }) => holders.slice(0, DEAD_HOLDERS).includes(node))
+  const dead = volunteers
+    .filter((machine) => machine !== liar && holders.includes(machine.node))
+    .slice(0, DEAD_HOLDERS)
   await Promise.all(dead.map((machine) => machine.kill()))
   // A personality that has just been active cannot be restored.
   await bed.skip(2 * MINUTE)
@@ -58,7 +63,7 @@ export async function showImpostor(bed: Testbed, { project, victim }: Participan
     if ((await listSuspects()).includes(victim.node)) return true
     await poseAsVolunteer(thief, project)
     if ((await project.client.status()).campaigns.running.length === 0)
-      await submitTask(project, NO_OPERATION)
+      await submitTask(project, NO_OPERATION, { f: 0 })
     return false
   })
   check((await listSuspects()).length === 1, 'a genuine volunteer was taken for an impostor')
