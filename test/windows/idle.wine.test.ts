@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { linkSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
+import { cpSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { cpus } from 'node:os'
 import { join } from 'node:path'
 import type { ControlClient } from '@askee/client'
@@ -58,7 +58,7 @@ describe('idle detection under Wine', () => {
   beforeAll(async () => {
     rmSync(WORK, { recursive: true, force: true })
     mkdirSync(join(WORK, 'My Games'), { recursive: true })
-    linkSync(join(NODE_FOLDER, 'node.exe'), PROGRAM)
+    cpSync(join(NODE_FOLDER, 'node.exe'), PROGRAM)
     await bootWine()
     const options = { cwd: WINDOWS_CHECKOUT }
     await runInWine([WINDOWS_NODE_EXECUTABLE, 'scripts/build.ts', '--quiet', '--no-window'], options)

@@ -24,7 +24,7 @@ async function startAuthority(respond: RequestListener): Promise<string> {
 
 it('OPS-3 reports a rate limit with its reason and duration', async () => {
   const directoryUrl = await startAuthority((_, response) =>
-    response.writeHead(429, { 'retry-after': 7200 }).end('{"detail":"too many certificates"}'),
+    response.writeHead(429, { 'retry-after': '7200' }).end('{"detail":"too many certificates"}'),
   )
   const folder = mkdtempSync(join(tmpdir(), 'askee-acme-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))

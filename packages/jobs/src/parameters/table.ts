@@ -84,7 +84,8 @@ export function parseTable(
       : refuse(escapeTerminalText(error.message), Number(error.lines))
   }
   const start = hasHeader ? headerIndex(records.slice(0, SAMPLE_RECORDS), names) : 0
-  const [header, ...body] = hasHeader ? records.slice(start) : [numberColumns(records), ...records]
+  const header = hasHeader ? records[start] : numberColumns(records)
+  const body = hasHeader ? records.slice(start + 1) : records
   if (header === undefined) throw refuse('the table is empty')
   if (!isLiteral) for (const record of records.slice(start)) assertQuotesClosed(record, delimiter, refuse)
   if (start > 0)

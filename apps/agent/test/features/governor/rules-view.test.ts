@@ -66,3 +66,12 @@ describe('the view of the rules', () => {
     })
   })
 })
+
+it('GOV-2 names the rules that are on and cannot be measured', () => {
+  const rules = { ...DEFAULT_RULES, battery: null, programs: ['steam'] }
+  const isMeasured = (signal: string) => ['processor', 'network', 'memory'].includes(signal)
+  expect(toRulesView(rules, 'person', [], true, isMeasured)).toMatchObject({
+    unmeasured: ['temperature', 'metered'],
+    contradictions: ['unmatched/unsupported'],
+  })
+})
