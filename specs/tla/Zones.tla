@@ -8,17 +8,26 @@ CONSTANTS
   Liars,   \* nodes that may return wrong results and collude on them
   F,       \* F + 1 equal answers decide a task
   Needed,  \* consecutive correct results that make a node trusted
-  Faults   \* number of wrong results in the model
+  Faults,  \* number of wrong results in the model
+  Issuers,     \* other requesters, which publish zone notices
+  Followed,    \* the issuers that this requester follows
+  Slanderers,  \* the issuers that also name honest nodes
+  Audits       \* passed audits that end a probation
 
 VARIABLES
   zone,
   streak,   \* correct results since the last wrong one that still count
   accuser,  \* the node whose vote put each node in quarantine
-  faults    \* wrong results so far
+  faults,   \* wrong results so far
+  noticed,  \* the issuers whose notice about each node has arrived
+  owed      \* the audits that each node must still pass
 
-vars == <<zone, streak, accuser, faults>>
+local == <<zone, streak, accuser, faults>>
+gossip == <<noticed, owed>>
+vars == <<zone, streak, accuser, faults, noticed, owed>>
 
 Working == {"trusted", "monitored"}
+MayWork(n) == zone[n] \in Working /\ owed[n] = 0
 QuarantinedBy(w) == {n \in Nodes : zone[n] = "quarantined" /\ accuser[n] = w}
 
 Init ==
@@ -26,6 +35,8 @@ Init ==
   /\ streak = [n \in Nodes |-> 0]
   /\ accuser = [n \in Nodes |-> "nobody"]
   /\ faults = 0
+  /\ noticed = [n \in Nodes |-> {}]
+  /\ owed = [n \in Nodes |-> 0]
 
 \* Moves a node to a zone after a wrong result. If that excludes it from work, the nodes that it had put in quarantine
 \* are released.
@@ -36,6 +47,7 @@ Demote(n, z, w) ==
   IN /\ zone' = Set(zone, z, "monitored")
      /\ accuser' = Set(accuser, w, "nobody")
      /\ streak' = Set(streak, 0, 0)
+     /\ UNCHANGED gossip
 
 \* The node's result matched the accepted one.
 Agree(n) ==
@@ -43,7 +55,7 @@ Agree(n) ==
   /\ streak' = [streak EXCEPT ![n] = IF @ < Needed THEN @ + 1 ELSE @]
   /\ \/ zone' = zone
      \/ streak'[n] = Needed /\ zone' = [zone EXCEPT ![n] = "trusted"]
-  /\ UNCHANGED <<accuser, faults>>
+  /\ UNCHANGED <<accuser, faults, noticed, owed>>
 
 \* The node was outvoted. Only liars can outvote an honest node.
 Dissent(n, judges) ==
@@ -56,7 +68,7 @@ Dissent(n, judges) ==
         ELSE IF free = {} THEN Demote(n, "monitored", "nobody")
         ELSE \E j \in free : Demote(n, "quarantined", j)
 
-\* The node signed two contradictory statements.
+\* The node signed two contradictory statements, or a result that a proof refutes. Any requester may have found it.
 Equivocate(n) ==
   /\ n \in Liars
   /\ faults < Faults
@@ -71,12 +83,33 @@ PassTime(n) ==
      \/ zone[n] = "isolated" /\ zone' = [zone EXCEPT ![n] = "quarantined"]
   /\ accuser' = [accuser EXCEPT ![n] = "nobody"]
   /\ streak' = [streak EXCEPT ![n] = 0]
-  /\ UNCHANGED faults
+  /\ UNCHANGED <<faults, noticed, owed>>
+
+\* A notice arrives, by gossip or catch-up. A copy of a known notice changes nothing.
+Notice(i, n) ==
+  /\ n \in Liars \/ i \in Slanderers
+  /\ i \notin noticed[n]
+  /\ noticed' = [noticed EXCEPT ![n] = @ \cup {i}]
+  /\ owed' = [owed EXCEPT ![n] = IF i \in Followed THEN Audits ELSE @]
+  /\ UNCHANGED local
+
+\* A node on probation answers a probe correctly. A liar can do so too.
+PassAudit(n) ==
+  /\ zone[n] \in Working /\ owed[n] > 0
+  /\ owed' = [owed EXCEPT ![n] = @ - 1]
+  /\ UNCHANGED <<zone, streak, accuser, faults, noticed>>
+
+ExpireNotices(n) ==
+  /\ owed[n] > 0
+  /\ owed' = [owed EXCEPT ![n] = 0]
+  /\ UNCHANGED <<zone, streak, accuser, faults, noticed>>
 
 Outvoted(n) == \E judges \in SUBSET Nodes : Dissent(n, judges)
-Next == \E n \in Nodes : Agree(n) \/ Outvoted(n) \/ Equivocate(n) \/ PassTime(n)
+Next == \E n \in Nodes :
+  \/ Agree(n) \/ Outvoted(n) \/ Equivocate(n) \/ PassTime(n)
+  \/ PassAudit(n) \/ ExpireNotices(n) \/ \E i \in Issuers : Notice(i, n)
 
-Spec == Init /\ [][Next]_vars /\ \A n \in Nodes : WF_vars(PassTime(n) /\ zone[n] \notin Working)
+Spec == Init /\ [][Next]_vars /\ \A n \in Nodes : WF_vars((PassTime(n) /\ zone[n] \notin Working) \/ PassAudit(n))
 
 -----------------------------------------------------------------------------
 \* Safety
@@ -91,12 +124,19 @@ OneQuarantinePerAccuser == \A w \in Nodes : Cardinality(QuarantinedBy(w)) <= 1
 ExclusionsBounded ==
   Cardinality({n \in Nodes \ Liars : zone[n] \notin Working}) <= Cardinality(Liars)
 
+\* No number of slanderers costs an honest node its work, unless the user follows one of them.
+SlanderIsHarmless == \A n \in Nodes \ Liars : owed[n] > 0 => noticed[n] \cap Followed # {}
+
+\* A followed requester's notice stops the node's work at once.
+FollowedNoticesBind ==
+  [][\A n \in Nodes : (noticed'[n] \ noticed[n]) \cap Followed # {} => owed'[n] > 0]_vars
+
 \* Trust is earned by work alone.
 TrustIsEarned ==
   [][\A n \in Nodes : zone'[n] = "trusted" /\ zone[n] # "trusted" => streak'[n] = Needed]_vars
 
 \* Liveness
 
-\* Every excluded node eventually gets work again.
-EventuallyReadmitted == \A n \in Nodes : zone[n] \notin Working ~> zone[n] \in Working
+\* Every excluded node eventually gets work again, even if no notice expires.
+EventuallyReadmitted == \A n \in Nodes : ~MayWork(n) ~> MayWork(n)
 =============================================================================

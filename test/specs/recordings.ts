@@ -135,7 +135,17 @@ export async function recordTrustStoreTrace(): Promise<TraceRecording> {
   return {
     specification: 'ZonesTrace',
     // Ten results suffice for a node that was trusted before and then idle for a long time.
-    constants: { Nodes: nodes, Liars: liars, F: 1, Needed: 10, Faults: 60 },
+    constants: {
+      Nodes: nodes,
+      Liars: liars,
+      F: 1,
+      Needed: 10,
+      Faults: 60,
+      Issuers: [],
+      Followed: [],
+      Slanderers: [],
+      Audits: 1,
+    },
     invariants: ['HonestNotIsolated', 'OneQuarantinePerAccuser', 'ExclusionsBounded'],
     traces,
   }

@@ -1,8 +1,9 @@
-import { type NodeId, systemRandom } from '@askee/core'
+import { ListenerSet, type NodeId, silentLogger, systemRandom } from '@askee/core'
 import { createIdentity } from '@askee/keys'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { fragmentDhtKey, signFragment, verifyFragment } from '../src/document.ts'
+import { createFragmentPublisher } from '../src/index.ts'
 import { FRAGMENT_LOOKUP_PROTOCOL } from '../src/protocol.ts'
 import { createHolderNetwork, type TestHolder } from './nodes.ts'
 
@@ -38,6 +39,29 @@ describe('the fragment publisher', () => {
     await time.advance(61 * MINUTE)
     expect(holding()).toEqual([])
     expect([...all.values()].every(({ holder }) => holder.holds().bytes === 0)).toBe(true)
+  })
+
+  it('TRU-6 replaces a holder that is quarantined', async () => {
+    const { time, node, owner, holding } = await createHolderNetwork(12)
+    const quarantined = new Set<NodeId>()
+    const listeners = new ListenerSet<[NodeId]>()
+    const excluded = { has: (peer: NodeId) => quarantined.has(peer), onAdded: listeners.add }
+    const fragments = createFragmentPublisher({
+      ...{ clock: time, timers: time, random: systemRandom, logger: silentLogger },
+      mesh: Object.assign(await node('owner'), { excluded }),
+      owner,
+      secret: systemRandom.bytes(32),
+      fields: { core: () => ({ traits }) },
+    })
+    await fragments.start()
+    await time.advance(10)
+    const liar = holding()[0] as NodeId
+    quarantined.add(liar)
+    listeners.emit(liar)
+    await time.advance(5000)
+    expect(fragments.placements()[0]?.holders).toHaveLength(5)
+    expect(fragments.placements()[0]?.holders).not.toContain(liar)
+    await fragments.stop()
   })
 
   it('PER-2 retries later if reading the content fails', async () => {

@@ -59,6 +59,30 @@ describe('gossip against hostile peers', () => {
     expect(received).toEqual([])
   })
 
+  it('TRU-6 prunes a quarantined peer from the mesh, but still receives its messages', async () => {
+    let isQuarantined = false
+    const excluded = { has: () => isQuarantined, onAdded: () => () => {} }
+    const node = createLoopbackNode({ topics: new Map([[TOPIC, rules()]]), excluded })
+    await node.start()
+    const peer = await startHostileNode()
+    stops.push(
+      () => node.stop(),
+      () => peer.stop(),
+    )
+    const { pubsub } = peer.services
+    const received = new Promise((resolve) => node.subscribe(TOPIC, resolve))
+    const next = (event: 'gossipsub:graft' | 'gossipsub:prune') =>
+      new Promise((resolve) => pubsub.addEventListener(event, resolve))
+    const [grafted, pruned] = [next('gossipsub:graft'), next('gossipsub:prune')]
+    pubsub.subscribe(TOPIC)
+    await connectTo(peer, node.addresses()[0] as string)
+    await grafted
+    isQuarantined = true
+    await pruned
+    await pubsub.publish(TOPIC, utf8('revocation'))
+    expect(await received).toMatchObject({ from: peer.peerId.toString() })
+  })
+
   it('NET-3 drops messages over an author’s rate limit before validation, with no penalty', async () => {
     let judged = 0
     const strict = rules({

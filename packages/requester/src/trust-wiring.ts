@@ -28,7 +28,7 @@ export function createTrustComponents(trust: CampaignTrustStore): TrustComponent
     familiar: trust.familiar,
     stopped: trust.stopped,
     notices: { onProbation: trust.onProbation, readmitted: trust.readmitted, watched: trust.watched },
-    mayWorkAlone: (node, kind) => trust.cachedReputation(node) >= REPUTATION_FLOORS[kind],
+    mayWorkAlone: (node, kind) => trust.bestReputation(node) >= REPUTATION_FLOORS[kind],
     mayWork: (node) => trust.mayWork(node),
     reputation: { of: (node) => reputationAboveNewcomerLevel(trust.reputation(node)) },
   }

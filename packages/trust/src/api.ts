@@ -57,8 +57,11 @@ export interface TrustStore extends Startable {
    * @param reported what other nodes reported about `node`; by default taken from the stored reports
    */
   reputation(node: NodeId, reported?: Evidence): number
-  /** Like `reputation`, but cached until the node's next observation, and for a day at most. */
-  cachedReputation(node: NodeId): number
+  /**
+   * The higher of `reputation` and the reputation of the node's lifetime totals, which a slow node can reach too. It is cached
+   * until the node's next observation, and for a day at most.
+   */
+  bestReputation(node: NodeId): number
   mayWork(node: NodeId): boolean
   /** Nodes excluded from work. A node whose exclusion has expired stays in the set until `mayWork` is called for that node. */
   readonly stopped: ReadonlySet<NodeId>
@@ -96,5 +99,5 @@ export type CampaignTrustStore = Pick<
   | 'onProbation'
   | 'readmitted'
   | 'watched'
-  | 'cachedReputation'
+  | 'bestReputation'
 >

@@ -5,6 +5,7 @@ export const MEDIAN_GROUP_SIZE = 64
  * A median of medians that tolerates a minority of arbitrary values. Each group of `MEDIAN_GROUP_SIZE` values is replaced by its
  * median, repeatedly, until one value is left. O(n).
  * @param values is overwritten. An attacker must not control the order, or the attacker could put all false values in one group.
+ * @deprecated Unused: `aggregateCommittees` takes exact medians.
  */
 export function robustMedian(values: Float64Array): number {
   let left = values

@@ -29,7 +29,7 @@ import type { Proof, ProvenOffender } from './proofs/proof.ts'
 import { openProofTable, type ProofTable } from './proofs/proof-table.ts'
 import { combineEvidence } from './reports/aggregate.ts'
 import { openReportStore, type ReportSnapshot } from './reports/report-store.ts'
-import { reputationOf } from './reputation.ts'
+import { reputationOf, wilsonLowerBound } from './reputation.ts'
 import {
   applyObservation,
   initialTrustState,
@@ -287,7 +287,11 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
     readmitted,
     watched: new Set(),
     reputation,
-    cachedReputation: (node) => getOrInsert(reputations, node, () => reputation(node)),
+    bestReputation: (node) =>
+      getOrInsert(reputations, node, () => {
+        const { right = 0, wrong = 0 } = read(node)?.counts ?? {}
+        return Math.max(reputation(node), wilsonLowerBound(right, right + wrong))
+      }),
 
     async start() {
       const refresh = (): void => {
@@ -311,7 +315,8 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
       const isWaiting = observation === 'right' && before.standing.zone === 'monitored'
       const reported = isWaiting ? reports.heard().of(node).accuracy : undefined
       const after = applyObservation(before.standing, observation, now, reported)
-      if (after.zone !== before.standing.zone) recordChange(node, after, 'right-results')
+      const isChanged = applyRestrictions(after, now).zone !== applyRestrictions(before.standing, now).zone
+      if (isChanged) recordChange(node, after, 'right-results')
       recordObservation(before, after, observation)
     },
 

@@ -17,7 +17,7 @@ function reports(nodes: readonly (readonly (readonly [number, number])[])[]): Ob
 }
 
 describe('anomaly detection from reports', () => {
-  it('TRU-3 ignores a minority of observers that give falsely bad or good reports', () => {
+  it('ignores a minority of observers that give falsely bad or good reports', () => {
     const observers = 20
     const number = fc.double({ min: 0, max: 1e12, noNaN: true })
     const liars = fc.array(fc.tuple(number, number), { maxLength: observers / 2 - 1 })
@@ -35,7 +35,7 @@ describe('anomaly detection from reports', () => {
     )
   })
 
-  it('TRU-4 keeps the robust median within the range of honest values when a fifth of the nodes lie', () => {
+  it('keeps the robust median within the range of honest values when a fifth of the nodes lie', () => {
     const nodes = 5000
     const lies = fc.constantFrom(-1e300, 1e300, 0, Number.MAX_VALUE)
     fc.assert(
@@ -54,11 +54,11 @@ describe('anomaly detection from reports', () => {
     )
   })
 
-  it('TRU-4 needs a logarithmic number of observers per node', () => {
+  it('needs a logarithmic number of observers per node', () => {
     expect([10, 500, 100_000].map(observersPerNode)).toEqual([9, 28, 50])
   })
 
-  it('TRU-4 flags only outliers when all nodes have some errors', () => {
+  it('flags only outliers when all nodes have some errors', () => {
     const rate = (share: number) => Array.from({ length: 20 }, () => [100 - share, share] as const)
     const mesh = [10, 11, 12, 13, 14, 15, 16, 17, 18, 60].map(rate)
     const anomalies = [...computeAnomalyScores(reports(mesh))]

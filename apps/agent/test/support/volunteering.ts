@@ -21,6 +21,7 @@ export function createVolunteerFixture() {
     name: string,
     bootstrap: readonly string[] = [],
     decorators: FaultInjectionWrappers = {},
+    executor: typeof DEFAULT_AGENT_INIT.executor = 'portable',
   ): Promise<Agent> {
     const init = {
       ...DEFAULT_AGENT_INIT,
@@ -29,7 +30,7 @@ export function createVolunteerFixture() {
       bootstrap,
       network: 'local' as const,
       localDiscovery: 'off' as const,
-      executor: 'portable' as const,
+      executor,
       logLevel: 'silent' as const,
     }
     const agent = await startAgent(init, decorators)
@@ -43,6 +44,11 @@ export function createVolunteerFixture() {
     decorators: FaultInjectionWrappers,
   ): Promise<Agent> {
     const agent = await started(name, requester.mesh.addresses(), decorators)
+    await grant(agent, requester)
+    return agent
+  }
+
+  async function grant(agent: Agent, requester: Agent): Promise<void> {
     const terms = {
       requester: requester.node,
       purpose: TEST_PURPOSE,
@@ -57,8 +63,7 @@ export function createVolunteerFixture() {
     }
     const client = createControlClient(agent.socket)
     await client.grant({ ...terms, textDigest: digestOfConsentText(await client.consentText(terms)) })
-    return agent
   }
 
-  return { folder, agents, started, volunteer }
+  return { folder, agents, started, volunteer, grant }
 }

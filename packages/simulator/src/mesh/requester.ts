@@ -79,11 +79,11 @@ export class SimulatedRequester extends Computer<Requester> {
   readonly #jobsByCampaign = new Map<string, Job>()
   readonly #revokedAt = new Map<string, Milliseconds>()
 
-  constructor(world: World, maxConnections?: number) {
+  constructor(world: World, maxConnections?: number, trust = createMemoryTrustStore(world.time)) {
     const network = new SimulatedNetwork(world, maxConnections)
     super(world, network, 'requester')
     this.network = network
-    this.#trust = createMemoryTrustStore(world.time)
+    this.#trust = trust
     this.coalition = new Coalition((node) => this.#trust.trusted.has(node))
   }
 

@@ -5,6 +5,7 @@ import { COMPUTE_PROTOCOL_IDS, verifyReceipts } from '@askee/compute'
 import { type CampaignId, decode, encode, type Fuel, systemRandom } from '@askee/core'
 import { overrideMethods } from '@askee/core/testing'
 import { openSecrets } from '@askee/data-directory'
+import type { Libp2pMesh } from '@askee/network'
 import type { Executor } from '@askee/sandbox'
 import { createEmptyEvidence } from '@askee/trust'
 import { describe, expect, it } from 'vitest'
@@ -77,7 +78,7 @@ function submit({ requester }: Agent, tasks: number): Promise<CampaignId> {
 }
 
 describe("a requester's trust in its volunteers", () => {
-  it('TRU-2 is withdrawn for all campaigns after a volunteer returns a wrong result, and a restart does not restore it', async () => {
+  it('TRU-2 TRU-6 is withdrawn for all campaigns and at followers after a volunteer returns a wrong result, and a restart does not restore it', async () => {
     const first = await started('requester')
     const liar = await volunteer('liar', first, { executor: lyingExecutor })
     for (const name of ['anna', 'bert']) await volunteer(name, first, { executor: createNullExecutor })
@@ -93,6 +94,13 @@ describe("a requester's trust in its volunteers", () => {
     expect(changes.at(-1)).toMatchObject({ cause: 'wrong-result', purpose: TEST_PURPOSE, against: 0 })
     const honest = nodes.find(({ zone }) => zone === 'trusted')
     expect((await client.trustHistory(honest?.node ?? '')).asked).toMatchObject({ others: 2, failures: 0 })
+
+    const follower = await started('follower', liar.mesh.addresses())
+    await createControlClient(follower.socket).follow(first.node)
+    await expect
+      .poll(() => createControlClient(follower.socket).trust())
+      .toMatchObject([{ node: liar.node, zone: 'quarantined', audits: { passed: 0 } }])
+    await expect.poll(() => (follower.mesh as Libp2pMesh).scoreOf(liar.node)).toBeLessThan(0)
 
     agents.delete(first)
     await first.stop()
