@@ -70,7 +70,6 @@ describe("a requester's trust in its volunteers", () => {
     // Only the system's sandbox may run the program of a requester that is not followed.
     const { executor } = await createControlClient(second.socket).status()
     if (executor.tier !== 'contained') await trust('follow', doubter.node)
-    console.log(executor.tier, (await trust('notices')).stdout)
     await grant(liar, second)
     await second.requester.submit(request)
     await expect.poll(effect, { timeout: 120_000 }).toBe('isolated')
