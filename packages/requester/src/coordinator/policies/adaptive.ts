@@ -112,7 +112,7 @@ function allowUnreplicatedTasks(
   const unconfirmed = new Set<NodeId>()
   for (const lease of singles)
     if (lease.stage === 'revealed' && !hasLaterConfirmations(state, lease)) unconfirmed.add(lease.node)
-  const rules = limitUntrustedNodes(state, (node) => trusted.has(node))
+  const rules = limitUntrustedNodes(state, isQualified)
   pool.rules = {
     ...rules,
     // The replica's result can also confirm the node's earlier unreplicated results.
