@@ -16,6 +16,7 @@ import { type LeaderLease, openBackupHosting, openBackupService, openLeaderLease
 import { createProofExchange, createReportExchange } from '@askee/trust'
 import { openAuditService } from './features/audit/service.ts'
 import { openBehavioralMarkers } from './features/behavior/markers.ts'
+import { openSentinel } from './features/behavior/sentinel.ts'
 import { applyIsolationTiers } from './features/behavior/tiers.ts'
 import {
   createComputeService,
@@ -198,12 +199,14 @@ async function compose(
     quirks: personality.quirks,
   })
   markers?.onAlarm((peer) => trust.suspect(peer))
+  markers?.onDemotion((peer, score) => trust.reportBehavior(peer, score, 'behavior'))
+  const sentinel = openSentinel(context, trust)
   const { nodeKeys, ownerRoot } = await openKeyServices(context, stores, { mesh, knownPeers, markers })
 
   // The requester and the worker.
   const executors = createExecutors(context, decorators)
   const { executor, freezer } = executors
-  const gate = applyIsolationTiers(watch.gate(consents), markers, () => executor.describe().tier)
+  const gate = applyIsolationTiers(watch.gate(consents), [markers, sentinel], () => executor.describe().tier)
   const computeParts = {
     ...executors,
     nodeKeys,
@@ -256,7 +259,7 @@ async function compose(
   const roster = createVolunteerRoster({ ...context, ...stores, table: trust.volunteers, requester, mesh })
   const lastInput = () => governorService.rulesService.signals().input
   const keyUsage = openKeyUsageMonitor(context, stores.audit, lastInput)
-  const security = { identity: secrets.node, audit, nodeKeys, ownerRoot, keyUsage, markers, trust }
+  const security = { identity: secrets.node, audit, nodeKeys, ownerRoot, keyUsage, markers, sentinel, trust }
   const peers = { mesh, routes, zones, personality, invitations, inbox, domains, domainWatch, membership }
   const work = { ...compute, executor, governorService, activity, jobs, throughput, roster }
   const maintenance = { backups, backupHosting, releases }
@@ -289,6 +292,7 @@ async function compose(
     reports,
     zones,
     personality,
+    sentinel,
     throughput,
     roster,
     requester,

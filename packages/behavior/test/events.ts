@@ -40,3 +40,11 @@ export function generateEvents(
     events.push({ agent, type, at, failed: type.endsWith('failed') })
   }
 }
+
+export const PASSWORD_GUESSING: TrafficPattern = { perMinute: 100, types: { login_failed: 1 } }
+
+export function toJsonLines(events: readonly BehavioralEvent[]): string {
+  return events
+    .map(({ agent, type, at }) => `${JSON.stringify({ source: agent, type, timestamp: Math.floor(at) })}\n`)
+    .join('')
+}

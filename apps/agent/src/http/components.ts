@@ -1,4 +1,5 @@
 import type { MarkerService } from '@askee/behavior'
+import type { Sentinel } from '@askee/behavior/monitor'
 import type { DomainDiscovery, DomainWatcher, Inbox, InvitationService } from '@askee/discovery'
 import type { FleetMembership } from '@askee/fleet/membership'
 import type { Identity } from '@askee/keys'
@@ -31,6 +32,7 @@ export interface Components extends AgentContext, Omit<AgentStores, 'audit'>, Co
   readonly keyUsage: KeyUsageMonitor
   /** Null if behavioral markers are disabled. */
   readonly markers: MarkerService | null
+  readonly sentinel: Sentinel
   readonly trust: TrustStore
   readonly zones: ZoneService
   readonly routes: Router

@@ -13,6 +13,7 @@ import {
 } from '@askee/core'
 import type { EncodingSelector } from '@askee/keys'
 import { z } from 'zod'
+import { demotedUntil, dismissDemotion } from '../monitor/demotion.ts'
 import { createBehaviorMonitor } from '../monitor/monitor.ts'
 import type { AnomalyEpisode, RiskTier } from '../monitor/records.ts'
 import { UNUSUAL_SCORE_THRESHOLD } from './evidence.ts'
@@ -86,7 +87,7 @@ export interface MarkerCounters {
 export interface MarkerService extends Startable {
   readonly formOf: EncodingSelector
   partners(): readonly PartnerStatus[]
-  /** A peer's risk tier: 3 for an hour after an impostor used its keys, 2 while its messages are unusual, otherwise 1. */
+  /** A peer's risk tier: 3 for an hour after an impostor alarm or a demotion, 2 while its messages are unusual, otherwise 1. */
   tierOf(peer: NodeId): RiskTier
   /**
    * Registers a listener that is called for each message from a detected impostor. An unknown peer cannot trigger the listener,
@@ -94,8 +95,10 @@ export interface MarkerService extends Startable {
    * @returns a function that removes the listener
    */
   onAlarm(listener: (peer: NodeId) => void): () => void
+  /** Registers a listener that is called with the anomaly score while a sustained anomaly demotes a partner. */
+  onDemotion(listener: (peer: NodeId, score: number) => void): () => void
   /**
-   * Dismisses an alarm as false. If the partner lost the shared secret, the two nodes exchange a new one.
+   * Dismisses an alarm or a demotion as false. If the partner lost the shared secret, the two nodes exchange a new one.
    * @param id the partner's id, or a part of it that is unique among partners with alarms
    * @returns the partner's full id
    * @throws AskeeError `behavior/no-alarm`, `behavior/ambiguous-node`
@@ -130,7 +133,20 @@ export function createMarkerService(
   const shared = new Map<string, PartnerSuspicion>()
   const counts = { marked: 0, verified: 0, unusual: 0, alarms: 0, falseAlarms: 0, seconds: 0 }
   let attackedUntil = NEVER
-  const workload = createBehaviorMonitor()
+  const demotionListeners = new ListenerSet<[peer: NodeId, score: number]>()
+  const workload = createBehaviorMonitor({
+    onDemotion(peer, score) {
+      logger.warn(
+        { peer, score },
+        'a partner is demoted, because its messages stay anomalous: askee monitor partners',
+      )
+      demotionListeners.emit(peer as NodeId, score)
+    },
+  })
+  const isDemoted = (peer: string): boolean => {
+    const profile = workload.profileOf(peer)
+    return profile !== undefined && demotedUntil(profile, clock.now()) !== null
+  }
   const listeners = new ListenerSet<[peer: NodeId]>()
   let cancelEvaluation = (): void => undefined
   let cancelWrite: (() => void) | undefined
@@ -177,7 +193,7 @@ export function createMarkerService(
   }
   const tierOf = (peer: string): RiskTier => {
     const alarmedAt = shared.get(peer)?.alarmedAt ?? NEVER
-    if (clock.monotonic() - alarmedAt < ALERT_DURATION) return 3
+    if (clock.monotonic() - alarmedAt < ALERT_DURATION || isDemoted(peer)) return 3
     return workload.tierOf(peer) > 1 ? 2 : 1
   }
   const evictPartners = (): void => {
@@ -226,11 +242,10 @@ export function createMarkerService(
       return createMarkerCodec(codecComponents, session)
     },
     partners() {
-      workload.judge()
-      const episodes = new Map(workload.profiles().map(({ agent, episodes }) => [agent, episodes.at(-1)]))
+      workload.judge(clock.now())
       return [...partners.values()].filter(shouldPersist).map((partner) => {
         const { peer, since, alarm } = partner
-        const last = episodes.get(peer)
+        const last = workload.profileOf(peer)?.episodes.at(-1)
         const odd = last === undefined || last.isOver ? null : last
         const phase = partnershipPhase(partner, clock.now())
         return { peer: peer as NodeId, phase, since, alarm, odd, tier: tierOf(peer) }
@@ -238,8 +253,11 @@ export function createMarkerService(
     },
     tierOf,
     onAlarm: listeners.add,
+    onDemotion: demotionListeners.add,
     accept(id) {
-      const suspects = [...partners.values()].filter(({ peer, alarm }) => alarm !== null && peer.includes(id))
+      const suspects = [...partners.values()].filter(
+        ({ peer, alarm }) => (alarm !== null || isDemoted(peer)) && peer.includes(id),
+      )
       const [partner] = suspects
       if (partner === undefined)
         throw new AskeeError('behavior/no-alarm', `there is no alarm about a node ${id}`)
@@ -249,6 +267,8 @@ export function createMarkerService(
       }
       if (isSilentSinceAlarm(partner)) discardPairSecret(partner)
       partner.alarm = null
+      const profile = workload.profileOf(partner.peer)
+      if (profile !== undefined) dismissDemotion(profile)
       const evidence = shared.get(partner.peer)
       if (evidence !== undefined) Object.assign(evidence, emptyEvidence())
       counts.falseAlarms++
@@ -258,7 +278,7 @@ export function createMarkerService(
     counts: () => ({ ...counts }),
     async start() {
       for (const partner of memory.read()?.partners ?? []) partners.set(partner.peer, partner)
-      cancelEvaluation = timers.every(EVALUATION_INTERVAL, () => workload.judge())
+      cancelEvaluation = timers.every(EVALUATION_INTERVAL, () => workload.judge(clock.now()))
     },
     async stop() {
       cancelEvaluation()

@@ -4,6 +4,13 @@
  */
 export { type TelemetryFileState, telemetryFileStateSchema } from '../telemetry/file.ts'
 export { type FileErrors, type FolderReadResult, readFolder } from '../telemetry/folder.ts'
+export {
+  createSentinel,
+  type Sentinel,
+  sentinelSettingsSchema,
+  sentinelStateSchema,
+} from '../telemetry/sentinel.ts'
+export { createSourceReport, type TelemetrySourceReport } from '../telemetry/source-report.ts'
 export type { ScoreWeights } from './baseline.ts'
 export * from './deprecated.ts'
 export {

@@ -1,6 +1,7 @@
 import { AskeeError, type Milliseconds, type Timestamp } from '@askee/core'
 import { z } from 'zod'
 import { DEFAULT_SCORE_WEIGHTS, type ScoreWeights } from './baseline.ts'
+import { demotedUntil } from './demotion.ts'
 import {
   addEventToProfile,
   createProfile,
@@ -15,6 +16,8 @@ export interface BehaviorMonitorInit {
   readonly window: Milliseconds
   readonly weights: ScoreWeights
   readonly prognose?: EvaluationOptions['prognose']
+  /** Called by `judge(now)` for each agent whose demotion began or was prolonged, with the anomaly score. */
+  readonly onDemotion?: (agent: string, score: number) => void
 }
 
 const DEFAULTS: BehaviorMonitorInit = { window: 300_000, weights: DEFAULT_SCORE_WEIGHTS }
@@ -35,6 +38,7 @@ export interface BehaviorMonitor {
   judge(now?: Timestamp): void
   /** Returns an agent's risk tier as of its last evaluation, or 1 for an unknown agent. */
   tierOf(agent: string): RiskTier
+  profileOf(agent: string): AgentBehavioralProfile | undefined
   /** All profiles, sorted by agent name. */
   profiles(): readonly AgentBehavioralProfile[]
   /** Serializable state that `createBehaviorMonitor` can resume from. */
@@ -50,7 +54,7 @@ export function createBehaviorMonitor(
   init: Partial<BehaviorMonitorInit> = {},
   state?: BehaviorMonitorState,
 ): BehaviorMonitor {
-  const { window, weights, prognose } = { ...DEFAULTS, ...init }
+  const { window, weights, prognose, onDemotion } = { ...DEFAULTS, ...init }
   if (state !== undefined && state.window !== window) {
     throw new AskeeError(
       'behavior/other-window',
@@ -70,9 +74,16 @@ export function createBehaviorMonitor(
       return addEventToProfile(profile, event, step)
     },
     judge(now = Number.POSITIVE_INFINITY) {
-      for (const profile of profiles.values()) evaluateWindows(profile, { step, weights, prognose }, now)
+      for (const profile of profiles.values()) {
+        const before = profile.demotion?.at
+        evaluateWindows(profile, { step, weights, prognose }, now)
+        const { agent, demotion } = profile
+        if (demotion !== undefined && demotion.at !== before && demotedUntil(profile, now) !== null)
+          onDemotion?.(agent, demotion.score)
+      }
     },
     tierOf: (agent) => profiles.get(agent)?.tier ?? 1,
+    profileOf: (agent) => profiles.get(agent),
     profiles: () => [...profiles.values()].sort((a, b) => (a.agent < b.agent ? -1 : 1)),
     state: () => ({ window, profiles: [...profiles.values()] }),
   }

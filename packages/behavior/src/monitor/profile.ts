@@ -10,6 +10,7 @@ import {
   unseenEventTypes,
   WARMUP_WINDOWS,
 } from './baseline.ts'
+import { recordAnomalousWindow } from './demotion.ts'
 import type {
   AgentBehavioralProfile,
   AnomalyEvidence,
@@ -148,6 +149,7 @@ function evaluateWindow(
   if (tier === 1) return
   const until = Math.min((at + 1) * step, profile.last)
   const evidence = evidenceOf(profile.baseline, window, found)
+  recordAnomalousWindow(profile, evidence, at, until)
   if (!isOpen) {
     profile.episodes.push({ since: at * step, until, isOver: false, tier, evidence })
     if (profile.episodes.length > MAX_EPISODES) profile.episodes.shift()

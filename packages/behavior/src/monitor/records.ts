@@ -97,6 +97,10 @@ export const profileSchema = z.object({
   tier,
   /** Index of the last window step that confirmed or changed the risk tier. */
   oddAt: z.int(),
+  /** The first and last step of the latest unbroken run of hostile windows, and whether the user dismissed that run. */
+  streak: z.object({ first: z.int(), last: z.int(), isDismissed: z.boolean() }).optional(),
+  /** The time and score of the latest window that confirmed a demotion. */
+  demotion: z.object({ at: time, score: share }).optional(),
   /** Recent episodes, oldest first. */
   episodes: z.array(episode),
   /** Index of the last window step whose evaluation is final. */

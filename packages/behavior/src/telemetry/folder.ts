@@ -36,7 +36,7 @@ export async function readFolder(
   now: Timestamp,
   onEvent: (event: BehavioralEvent) => void,
 ): Promise<FolderReadResult> {
-  const paths = await telemetryIn(folder)
+  const paths = await listTelemetryFiles(folder)
   const files = new Map<string, TelemetryFileState>()
   const damages: FileErrors[] = []
   const keyOf = (path: string, id: string): string => `${id} ${path}`
@@ -73,7 +73,8 @@ export async function readFolder(
   return { files: [...files.values(), ...missing.slice(0, MAX_MISSING_FILES)], damages }
 }
 
-async function telemetryIn(folder: string): Promise<readonly string[]> {
+/** @throws AskeeError `file/*` if the folder cannot be read */
+export async function listTelemetryFiles(folder: string): Promise<readonly string[]> {
   try {
     const names = await readdir(folder, { recursive: true })
     const paths = names.filter((name) => TELEMETRY.test(name)).map((name) => join(folder, name))

@@ -1,6 +1,8 @@
 import { z } from 'zod'
 import { get, post } from '../route.ts'
 
+const tier = z.union([z.literal(1), z.literal(2), z.literal(3)])
+
 /** The state of impostor and anomaly detection for each partner. Times are milliseconds since 1970. */
 export const behaviorListSchema = z.array(
   z.object({
@@ -18,24 +20,92 @@ export const behaviorListSchema = z.array(
     alarm: z.object({ at: z.number(), cause: z.enum(['impostor', 'copy']) }).nullable(),
     /** Set while the kinds or the rate of the partner's messages are unusual. This is no alarm: a campaign can be the cause. */
     odd: z.object({ since: z.number() }).nullable(),
-    /** The isolation tier for the partner's tasks: 1 by default, 2 while `odd` is set, and 3 for an hour after an alarm. */
-    tier: z.union([z.literal(1), z.literal(2), z.literal(3)]),
+    /** The isolation tier for the partner's tasks: 2 during an anomaly, and 3 for an hour after an alarm or a demotion. */
+    tier,
   }),
 )
 export type BehaviorView = z.output<typeof behaviorListSchema>[number]
 
-/** Routes for detecting impostors among this node's partners. */
+const mappedSource = { source: z.string().trim().min(1).max(200), node: z.string().max(64) }
+
+const evidenceSchema = z.object({
+  score: z.number(),
+  rate: z.number(),
+  mixture: z.number(),
+  failures: z.number(),
+  events: z.number(),
+  usualEvents: z.number(),
+  failed: z.number(),
+  usualFailed: z.number(),
+  newTypes: z.array(z.string()),
+  mostly: z.object({ type: z.string(), share: z.number(), usualShare: z.number() }).nullable(),
+})
+
+/** A source's state, in the format of `askee monitor watch --json`. */
+const sourceReportSchema = z.object({
+  source: z.string(),
+  state: z.enum(['learning', 'usual', 'odd', 'silent']),
+  tier,
+  events: z.number(),
+  last: z.number(),
+  odd: z
+    .array(
+      z.object({ since: z.number(), until: z.number(), isOver: z.boolean(), tier, evidence: evidenceSchema }),
+    )
+    .readonly(),
+})
+
+const telemetrySchema = z.object({
+  /** The watched folder, or null. */
+  folder: z.string().nullable(),
+  /** Why the folder cannot be watched at present. */
+  problem: z.string().nullable(),
+  /** `report` is null until the source has an event. */
+  sources: z.array(
+    z.object({ ...mappedSource, demotedUntil: z.number().nullable(), report: sourceReportSchema.nullable() }),
+  ),
+  /** Some of the sources in the folder that are mapped to no node. */
+  unmapped: z.array(z.string()),
+  /** The most recent invalid lines. */
+  damages: z.array(
+    z.object({
+      file: z.string(),
+      count: z.number(),
+      first: z.array(z.object({ line: z.number(), why: z.string() })),
+    }),
+  ),
+})
+export type TelemetryView = z.output<typeof telemetrySchema>
+
+/** Routes for detecting impostors and anomalies among this node's partners. */
 export const behaviorRoutes = {
   behavior: get('/v1/behavior', {
     summary: 'Whether each partner matches its known behavior',
     response: behaviorListSchema,
   }),
   /**
-   * Clears a partner's alarm. `node` is the partner's ID, or a part of it that is unique among partners with an alarm.
+   * Clears a node's alarm or demotion. `node` is its ID, or a part of it that is unique among such nodes.
    * @throws AskeeError `behavior/no-alarm`, `behavior/ambiguous-node`
    */
   acceptBehavior: post('/v1/behavior/:node/accept', {
     summary: 'Marks the alarm about this node as a false alarm',
     response: behaviorListSchema,
+  }),
+  telemetry: get('/v1/telemetry', {
+    summary: 'The sources of the watched telemetry folder, and the nodes that they demote',
+    response: telemetrySchema,
+  }),
+  /** Replaces the folder and all mappings. @throws AskeeError `file/*`, `keys/node-id` */
+  attachTelemetry: post('/v1/telemetry/attach', {
+    summary: 'Watches a telemetry folder, and maps its sources to nodes',
+    body: z.strictObject({
+      folder: z.string().min(1).max(4096),
+      sources: z.array(z.strictObject(mappedSource)).min(1).max(256),
+    }),
+    response: telemetrySchema,
+  }),
+  detachTelemetry: post('/v1/telemetry/detach', {
+    summary: 'Stops watching telemetry, and forgets its baselines',
+    response: telemetrySchema,
   }),
 }

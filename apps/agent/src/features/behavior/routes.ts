@@ -1,21 +1,49 @@
+import { isAbsolute } from 'node:path'
 import type { BehaviorView, behaviorRoutes } from '@askee/client'
+import { AskeeError } from '@askee/core'
+import { publicKeyFromNodeId } from '@askee/keys'
 import type { Components } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
+import { highestTier } from './tiers.ts'
 
 export function createBehaviorHandlers({
   markers,
+  sentinel,
   trust,
-}: Pick<Components, 'markers' | 'trust'>): RouteHandlers<typeof behaviorRoutes> {
+}: Pick<Components, 'markers' | 'sentinel' | 'trust'>): RouteHandlers<typeof behaviorRoutes> {
   const behavior = (): BehaviorView[] =>
     (markers?.partners() ?? []).map(({ odd, ...partner }) => ({
       ...partner,
       odd: odd && { since: odd.since },
+      tier: highestTier([markers, sentinel], partner.peer),
     }))
   return {
     behavior,
-    acceptBehavior: ({ params }) => {
-      if (markers !== null) trust.acquit(markers.accept(params.node))
+    acceptBehavior: async ({ params: { node: id } }) => {
+      const partners = (markers?.partners() ?? [])
+        .filter(({ alarm, tier }) => alarm !== null || tier === 3)
+        .map(({ peer }) => peer)
+      const mapped = sentinel.demotedNodes()
+      const [node, other] = [...new Set([...partners, ...mapped])].filter((one) => one.includes(id))
+      if (node === undefined) {
+        if (markers === null) return []
+        throw new AskeeError('behavior/no-alarm', `there is no alarm about a node ${id}`)
+      }
+      if (other !== undefined)
+        throw new AskeeError('behavior/ambiguous-node', `${id} matches several nodes: ${node}, ${other}`)
+      if (partners.includes(node)) markers?.accept(node)
+      if (mapped.includes(node)) await sentinel.dismiss(node)
+      trust.acquit(node)
       return behavior()
     },
+    telemetry: () => sentinel.poll(),
+    attachTelemetry: ({ body }) => {
+      if (!isAbsolute(body.folder))
+        throw new AskeeError('control/bad-request', `expected an absolute path, received ${body.folder}`)
+      // Throws for an invalid node ID.
+      for (const { node } of body.sources) publicKeyFromNodeId(node)
+      return sentinel.configure(body).then(sentinel.poll)
+    },
+    detachTelemetry: () => sentinel.configure(null).then(sentinel.poll),
   }
 }

@@ -1,3 +1,4 @@
+import { createSentinel } from '@askee/behavior/monitor'
 import { silentLogger } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { openDatabase } from '@askee/store'
@@ -21,8 +22,17 @@ it('TRU-2 MON-3 lets a suspected partner work again once the user marks the alar
   for (let i = 0; i < 10; i++) openMarkerTestSession(other, bob, time).ask()
   expect(trust.mayWork(alice.id)).toBe(false)
 
+  const memory = { read: () => undefined, write() {} }
+  const sentinel = createSentinel({
+    clock: time,
+    timers: time,
+    logger: silentLogger,
+    settings: memory,
+    memory,
+    onDemotion() {},
+  })
   const server = fastify()
-  registerRoutes(server, createBehaviorHandlers({ markers: bob.markers, trust }))
+  registerRoutes(server, createBehaviorHandlers({ markers: bob.markers, sentinel, trust }))
   const { statusCode } = await server.inject({ method: 'POST', url: '/v1/behavior/ali/accept' })
   expect([statusCode, trust.mayWork(alice.id)]).toEqual([200, true])
   await server.close()

@@ -34,7 +34,7 @@ async function setUp() {
     lifetime: 24 * HOUR,
   })
   const machine = { containment: 'contained' as ContainmentTier }
-  const gate = applyIsolationTiers(registry, volunteer.markers, () => machine.containment)
+  const gate = applyIsolationTiers(registry, [volunteer.markers], () => machine.containment)
   const series: (string | undefined)[] = []
   const executor = createFunctionExecutor((request) => {
     series.push(request.series)
@@ -75,7 +75,7 @@ it('MON-3 runs each task of a suspected impostor in its own process, and only if
   machine.containment = 'process'
   await expect(mayFollow()).rejects.toMatchObject({
     code: 'consent/suspended',
-    message: expect.stringContaining('somebody else speaks with the keys'),
+    message: expect.stringContaining('has an impostor'),
   })
   await time.advance(HOUR)
   expect(await mayFollow()).toBe(true)
@@ -103,4 +103,32 @@ it('MON-3 isolates the tasks of a requester whose messages are anomalous', async
     await time.advance(60_000)
   }
   expect([volunteer.markers.tierOf(partner.id), await mayFollow()]).toEqual([1, true])
+})
+
+it('MON-3 MON-6 demotes a partner to tier 3 after a sustained flood of refusals, until the user accepts it', async () => {
+  const { time, volunteer, partner, machine, mayFollow } = await setUp()
+  machine.containment = 'process'
+  const scores: number[] = []
+  volunteer.markers.onDemotion((_peer, score) => scores.push(score))
+  const [own, theirs] = openMarkerTestSession(partner, volunteer, time).forms
+  let seq = 0
+  const send = async (minutes: number, perMinute: number, kind: 1 | 3): Promise<void> => {
+    for (let minute = 0; minute < minutes; minute++) {
+      for (let i = 0; i < perMinute; i++) {
+        const header = { kind, seq: ++seq, ts: time.now(), checkpoint: false }
+        theirs.read(
+          header,
+          own.write({ typ: `type ${i % 5}`, checkpoint: undefined, body: utf8('') }, header),
+        )
+      }
+      await time.advance(60_000)
+    }
+  }
+  await send(360, 1, 1)
+  await send(20, 50, 3)
+  expect(scores.at(-1)).toBeGreaterThan(0.95)
+  await expect(mayFollow()).rejects.toMatchObject({ code: 'consent/suspended' })
+  volunteer.markers.accept(partner.id)
+  await send(20, 50, 3)
+  expect(volunteer.markers.partners()).toMatchObject([{ tier: 2, phase: 'active' }])
 })

@@ -6,11 +6,15 @@ import { formatTable } from '../../terminal/table.ts'
 import { formatUtcMinute } from '../../terminal/time.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
 import type { TelemetryWatchOptions } from './poll.ts'
+import { createAttachCommand, createDetachCommand, createSourcesCommand } from './sentinel.ts'
 
 export function monitorCommand(): Command {
   return new Command('monitor')
     .description('report odd behavior of your web sites and of the nodes that you work with')
     .addCommand(createMonitorWatchCommand())
+    .addCommand(createAttachCommand())
+    .addCommand(createSourcesCommand())
+    .addCommand(createDetachCommand())
     .addCommand(createPartnersCommand())
     .addCommand(createDismissAlarmCommand())
 }
@@ -80,8 +84,9 @@ function formatPartnersTable(partners: readonly BehaviorView[]): string {
   return formatTable(['node', 'known since', 'behavior'], rows)
 }
 
-function behaviorText({ phase, alarm, odd }: BehaviorView): string {
+function behaviorText({ phase, alarm, odd, tier }: BehaviorView): string {
   if (alarm === null) {
+    if (tier === 3) return 'DEMOTED: its messages or its telemetry stayed very odd'
     const own = phase === 'active' ? 'its own' : 'being learned, for a day'
     return odd === null ? own : `${own}; unusual messages since ${formatUtcMinute(odd.since)}`
   }

@@ -4,10 +4,12 @@ import { join, resolve } from 'node:path'
 import {
   behaviorMonitorStateSchema,
   createBehaviorMonitor,
+  createSourceReport,
   type FileErrors,
   readFolder,
   type ScoreWeights,
   type TelemetryFileState,
+  type TelemetrySourceReport,
   telemetryFileStateSchema,
 } from '@askee/behavior/monitor'
 import {
@@ -32,12 +34,7 @@ import {
   printToStdout,
   stdoutFailureSignal,
 } from '../../terminal/output.ts'
-import {
-  createSourceReport,
-  formatParseErrors,
-  formatSourceReport,
-  type TelemetrySourceReport,
-} from './report.ts'
+import { formatParseErrors, formatSourceReport } from './report.ts'
 
 export interface TelemetryWatchOptions extends JsonOption {
   once?: boolean

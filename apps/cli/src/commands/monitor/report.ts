@@ -1,35 +1,12 @@
-import {
-  type AgentBehavioralProfile,
-  type AnomalyEpisode,
-  type AnomalyEvidence,
-  type FileErrors,
-  isLearningBaseline,
-  isUnusuallySilent,
-  type RiskTier,
+import type {
+  AnomalyEpisode,
+  AnomalyEvidence,
+  FileErrors,
+  TelemetrySourceReport,
 } from '@askee/behavior/monitor'
-import type { Timestamp } from '@askee/core'
 import { formatCount } from '../../terminal/count.ts'
 import { escapeTerminalText } from '../../terminal/output.ts'
 import { formatUtcMinute } from '../../terminal/time.ts'
-
-/** The JSON report for one telemetry source. Times are milliseconds since 1970. */
-export interface TelemetrySourceReport {
-  readonly source: string
-  readonly state: 'learning' | 'usual' | 'odd' | 'silent'
-  readonly tier: RiskTier
-  readonly events: number
-  readonly last: Timestamp
-  /** Recent anomalous episodes, oldest first. */
-  readonly odd: readonly AnomalyEpisode[]
-}
-
-export function createSourceReport(profile: AgentBehavioralProfile, now: Timestamp): TelemetrySourceReport {
-  const { agent, tier, events, last, episodes } = profile
-  const isOdd = episodes.at(-1)?.isOver === false
-  const calm = isUnusuallySilent(profile, now) ? 'silent' : 'usual'
-  const state = isLearningBaseline(profile) ? 'learning' : isOdd ? 'odd' : calm
-  return { source: agent, state, tier, events, last, odd: episodes }
-}
 
 /** Formats a telemetry source's current state, the reasons for it, and its earlier periods of anomalous behavior. */
 export function formatSourceReport({ source, state, last, odd }: TelemetrySourceReport): string[] {

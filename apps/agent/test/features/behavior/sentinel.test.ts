@@ -1,0 +1,54 @@
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { createControlClient } from '@askee/client'
+import { systemRandom } from '@askee/core'
+import { createIdentity } from '@askee/keys'
+import { expect, it } from 'vitest'
+import {
+  generateEvents,
+  MINUTE,
+  PASSWORD_GUESSING,
+  SHOP_TRAFFIC,
+  toJsonLines,
+} from '../../../../../packages/behavior/test/events.ts'
+import { runAskeeInReusedProcess } from '../../../../../test/e2e/askee.ts'
+import { createVolunteerFixture } from '../../support/volunteering.ts'
+
+const { folder, agents, started } = createVolunteerFixture()
+const monitor = (...args: string[]) =>
+  runAskeeInReusedProcess(['monitor', ...args, '--data', join(folder, 'agent')])
+
+it('MON-6 quarantines the node that an attacked site is mapped to, across a restart, until the user accepts it', async () => {
+  const agent = await started('agent')
+  const client = createControlClient(agent.socket)
+  const [shop, blog] = [createIdentity(systemRandom).id, createIdentity(systemRandom).id]
+  const logs = join(folder, 'logs')
+  const attach = () => monitor('attach', logs, '--map', `shop=${shop}`, '--map', `blog=${blog}`)
+  expect((await attach()).stderr).toContain(logs)
+
+  const now = Date.now()
+  const events = [
+    ...['shop', 'blog', 'wiki'].flatMap((site) =>
+      generateEvents(site, now - 360 * MINUTE, now, () => SHOP_TRAFFIC),
+    ),
+    ...generateEvents('shop', now - 20 * MINUTE, now, () => PASSWORD_GUESSING),
+  ]
+  mkdirSync(logs)
+  writeFileSync(join(logs, 'events.jsonl'), toJsonLines(events))
+  const { stdout, stderr } = await attach()
+  expect(stdout).toContain(`${shop} is DEMOTED`)
+  expect(stdout).toContain(`blog: as usual\n  node ${blog}\n`)
+  expect(stderr).toContain('mapped to no node: wiki')
+  const { zone, changes } = await client.trustHistory(shop)
+  expect([zone, changes.at(-1)?.cause]).toEqual(['quarantined', 'telemetry'])
+
+  const { sources } = await client.telemetry()
+  agents.delete(agent)
+  await agent.stop()
+  await started('agent')
+  expect((await client.telemetry()).sources).toEqual(sources)
+  await monitor('accept', shop.slice(-8))
+  expect((await monitor('sources')).stdout).not.toContain('DEMOTED')
+  expect((await client.trustHistory(shop)).zone).toBe('monitored')
+  expect(await client.detachTelemetry()).toMatchObject({ folder: null, sources: [] })
+})

@@ -1,0 +1,77 @@
+import { resolve } from 'node:path'
+import type { TelemetryView } from '@askee/client'
+import { type Command, InvalidArgumentError } from 'commander'
+import { EXIT_CODES } from '../../exit.ts'
+import { makeCommandsPasteable } from '../../terminal/hints.ts'
+import { escapeTerminalText, printJson, printNote, printToStdout } from '../../terminal/output.ts'
+import { formatUtcMinute } from '../../terminal/time.ts'
+import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
+import { formatParseErrors, formatSourceReport } from './report.ts'
+
+interface Mapping {
+  source: string
+  node: string
+}
+
+export function createAttachCommand(): Command {
+  return createClientCommand('attach')
+    .description(
+      'let the agent watch a folder of telemetry, and demote a node while its source stays very odd',
+    )
+    .argument('<folder>', 'folder with .json and .jsonl files; it replaces the earlier folder and mappings')
+    .requiredOption(
+      '--map <source=node>',
+      'a source, and the id of the node on its machine; repeatable',
+      collectMappings,
+    )
+    .action(async (folder: string, options: ClientOptions & { map: Mapping[] }) =>
+      show(
+        await createClient(options).attachTelemetry({ folder: resolve(folder), sources: options.map }),
+        options,
+      ),
+    )
+}
+
+export function createSourcesCommand(): Command {
+  return createClientCommand('sources')
+    .description('show the sources that the agent watches, and which nodes they demote')
+    .action(async (options: ClientOptions) => show(await createClient(options).telemetry(), options))
+}
+
+export function createDetachCommand(): Command {
+  return createClientCommand('detach')
+    .description('make the agent stop watching telemetry, and forget what it learned')
+    .action(async (options: ClientOptions) => show(await createClient(options).detachTelemetry(), options))
+}
+
+function collectMappings(text: string, earlier: Mapping[] = []): Mapping[] {
+  const [, source, node] = /^(.+)=\s*(\w+)\s*$/.exec(text) ?? []
+  if (source === undefined || node === undefined)
+    throw new InvalidArgumentError('expected a source and a node id, such as shop.example=12D3KooW…')
+  return [...earlier, { source, node }]
+}
+
+function show(view: TelemetryView, { json }: ClientOptions): void {
+  const { folder, problem, sources, unmapped, damages } = view
+  if (problem !== null) process.exitCode = EXIT_CODES.failure
+  if (json === true) {
+    printJson(view)
+    return
+  }
+  printToStdout(`The agent watches ${folder === null ? 'no telemetry' : escapeTerminalText(folder)}.`)
+  for (const line of sources.flatMap(formatSource)) printToStdout(line)
+  if (unmapped.length > 0) printNote(`mapped to no node: ${escapeTerminalText(unmapped.join(', '))}`)
+  for (const line of damages.flatMap(formatParseErrors)) printNote(line)
+  if (problem !== null) printNote(escapeTerminalText(problem))
+}
+
+function formatSource({ source, node, demotedUntil, report }: TelemetryView['sources'][number]): string[] {
+  const lines =
+    report === null ? [`${escapeTerminalText(source)}: no events yet`] : formatSourceReport(report)
+  if (demotedUntil === null) return [...lines, `  node ${node}`]
+  return [
+    ...lines,
+    `  node ${node} is DEMOTED until ${formatUtcMinute(demotedUntil)}`,
+    makeCommandsPasteable(`  if this is a false alarm: askee monitor accept ${node.slice(-8)}`),
+  ]
+}
