@@ -34,6 +34,14 @@ export interface BlockStoreInit {
   readonly onDamaged?: (error: AskeeError) => void
 }
 
+export interface ReservableBlockStore extends BlockStore {
+  /**
+   * Sets how much of the limit other data takes, and evicts blocks in the background to make up for it.
+   * @returns how much more could be reserved. It is negative if the pinned blocks and `bytes` exceed the limit
+   */
+  reserve(bytes: number): number
+}
+
 /**
  * Opens a store with one file for each block. A file gets its final name only when it is complete and synced, so a
  * crash leaves at most temporary files, which the next start removes.
@@ -43,7 +51,7 @@ export interface BlockStoreInit {
 export async function createBlockStore(
   { clock }: { readonly clock: Clock },
   { directory, maxBytes, sealing, onDamaged }: BlockStoreInit,
-): Promise<BlockStore> {
+): Promise<ReservableBlockStore> {
   await mkdir(directory, { recursive: true, mode: 0o700 })
   const damage = await checkBlockStoreKey(directory, sealing?.key)
   if (damage !== undefined) onDamaged?.(damage)
@@ -59,6 +67,7 @@ export async function createBlockStore(
   let lastRemoval: Promise<unknown> = Promise.resolve()
   /** Serializes evictions, renames and removals, so that no deletion hits a file that was just renamed into place. */
   const exclusive = new SerialQueue()
+  let reservedBytes = 0
   const blockOf = (digest: Digest): Block => ({ digest, name: format.nameOf(digest) })
 
   /** Indexes the block files on disk, oldest first, and deletes temporary files. */
@@ -186,17 +195,24 @@ export async function createBlockStore(
 
   /** Evicts the least recently used blocks until the new block fits. Evicts nothing if the new block clearly cannot fit. */
   async function evictFor(name: string, length: number): Promise<void> {
-    while (files.usedBytes + files.neededBytes(name, length) > maxBytes) {
+    while (files.usedBytes + files.neededBytes(name, length) > maxBytes - reservedBytes) {
       const oldest = index.unpinned().next().value
-      const inUse = files.usedBytes - index.unpinnedBytes
+      const inUse = files.usedBytes - index.unpinnedBytes + reservedBytes
       if (oldest === undefined || inUse - files.subdirectoryBytes + files.diskBytes(length) > maxBytes) {
         throw new AskeeError(
           'blocks/full',
-          `${length} bytes do not fit: they take ${files.neededBytes(name, length)} on disk, and ${inUse} of ${maxBytes} are in use. Raise the storage limit or wait.`,
+          `${length} bytes do not fit: they take ${files.neededBytes(name, length)} on disk, and ${inUse} of ${maxBytes} are in use. Raise the storage limit or wait.${reservedBytes > 0 ? ' Ended jobs count against --storage-gb too: askee campaigns delete' : ''}`,
         )
       }
       // A file that cannot be deleted must not block eviction for ever.
       await deleteBlock(oldest).catch(() => index.delete(oldest))
+    }
+  }
+
+  async function evictExcess(): Promise<void> {
+    for (const name of index.unpinned()) {
+      if (files.usedBytes + reservedBytes <= maxBytes) return
+      await deleteBlock(name).catch(() => index.delete(name))
     }
   }
 
@@ -236,6 +252,11 @@ export async function createBlockStore(
     pin: (digest) => index.pin(format.nameOf(digest)),
     size: () => files.usedBytes,
     diskBytes: (bytes) => files.diskBytes(bytes),
+    reserve(bytes) {
+      reservedBytes = bytes
+      if (files.usedBytes + bytes > maxBytes) void exclusive.run(evictExcess)
+      return maxBytes - bytes - (files.usedBytes - index.unpinnedBytes)
+    },
     async get(digest) {
       const block = blockOf(digest)
       const entry = index.get(block.name)
