@@ -1,4 +1,4 @@
-import { encode, type NodeId } from '@askee/core'
+import { AskeeError, encode, type NodeId, silentLogger } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { expect, it } from 'vitest'
 import { CampaignFinder } from '../src/campaign-finder.ts'
@@ -34,4 +34,34 @@ it('NET-7 a volunteer follows the spread of a growing crowd, at doubling interva
 
 it('NET-7 a volunteer asks a small project only once', async () => {
   expect(await pollForAnHour(() => 0)).toEqual({ asked: [0], spread: 0 })
+})
+
+it.each([
+  ['a requester that restarted until it answers', [true, false, false, true], 4],
+  ['a requester of an earlier version once for each connection', [false, false, false], 2],
+])('NET-7 a volunteer asks %s', async (_, answers, expected) => {
+  const clock = new VirtualTime()
+  let asked = 0
+  const request = async () => {
+    if (answers[asked++]) return encode({ manifests: [], spread: 0 })
+    throw new AskeeError('mesh/unsupported-protocol', 'no handler')
+  }
+  const mesh = { isConnected: () => true, request }
+  const context = {
+    mesh,
+    clock,
+    logger: silentLogger,
+    init: { retryDelay: 300 },
+    stopping: () => undefined,
+    hasLiveConsent: () => true,
+  }
+  const finder = new CampaignFinder(context as unknown as WorkerContext, () => {})
+  for (let second = 0; second < 20; second++) {
+    if (second % 10 === 0)
+      for (const state of ['disconnected', 'connected'] as const) finder[state](REQUESTER)
+    finder.poll()
+    await new Promise(setImmediate)
+    await clock.advance(1000)
+  }
+  expect(asked).toBe(expected)
 })
