@@ -16,6 +16,8 @@ export const AGENT_FEATURES = [
   'queue',
   /** Campaigns and runs accept `idempotencyKey`, and the list of campaigns shows it. */
   'idempotency',
+  /** Campaigns form jobs, count their `outcomes`, and can be annotated and deleted. */
+  'jobs',
 ] as const
 export type AgentFeature = (typeof AGENT_FEATURES)[number]
 

@@ -65,8 +65,18 @@ export async function* decodeLines(parts: AsyncIterable<Uint8Array>): AsyncGener
 export function toAskeeError(body: Uint8Array, status: number): AskeeError {
   try {
     const problem = problemDetailsSchema.parse(JSON.parse(fromUtf8(body)))
-    return new AskeeError(problem.code, problem.detail, { status })
+    return new AskeeError(problem.code, explainVersionMismatch(problem.detail), { status })
   } catch {
     return new AskeeError('client/answer', `the agent answered with status ${status}`, { status })
   }
+}
+
+/** An agent that lacks a route or a field of this client is older than the client. */
+function explainVersionMismatch(detail: string): string {
+  const remedy = 'Update Askee there, and restart the agent'
+  if (/^(?:GET|POST) \/\S+ does not exist$/.test(detail))
+    return `the agent runs an older version, which cannot do this. ${remedy}`
+  return /Unrecognized keys?: /.test(detail)
+    ? `${detail}. The agent may run an older version. ${remedy}`
+    : detail
 }

@@ -1,10 +1,10 @@
 import { verifyManifest } from '@askee/compute-protocol/manifest'
-import type { CampaignId, Timestamp } from '@askee/core'
+import type { CampaignId } from '@askee/core'
 import type { CampaignSummary } from './api.ts'
 import type { Campaign } from './campaign.ts'
 import type { Journal, JournaledKey } from './journal.ts'
 import { type CampaignLookupFields, findCampaign } from './lookup.ts'
-import { buildCampaignSummary, type CampaignReportInput } from './report.ts'
+import type { CampaignReportInput } from './report.ts'
 
 /** The in-memory summary of a campaign that has ended and is fully settled. Its full state is in the journal. */
 interface EndedCampaign extends CampaignLookupFields {
@@ -45,10 +45,22 @@ export class CampaignRegistry {
   }
 
   /** Replaces a fully settled campaign with its summary to free memory. */
-  end(campaign: Campaign, now: Timestamp): void {
+  end(campaign: CampaignReportInput, summary: CampaignSummary): void {
     const { id, manifest } = campaign.signed
     const signed = { id, manifest: { purpose: manifest.purpose } }
-    this.#all.set(id, { signed, summary: buildCampaignSummary(campaign, now) })
+    this.#all.set(id, { signed, summary })
+  }
+
+  delete(id: CampaignId): void {
+    this.#all.delete(id)
+    this.#byKey.delete(this.#keys.get(id) ?? '')
+    this.#keys.delete(id)
+  }
+
+  /** The campaign's summary, if it has ended and is fully settled. */
+  ended(id: CampaignId): CampaignSummary | undefined {
+    const campaign = this.#all.get(id)
+    return campaign !== undefined && isEnded(campaign) ? campaign.summary : undefined
   }
 
   clear(): void {
@@ -93,9 +105,9 @@ export class CampaignRegistry {
   }
 
   /** Summaries of all campaigns, newest first. */
-  list(now: Timestamp): CampaignSummary[] {
+  list(summarize: (campaign: Campaign) => CampaignSummary): CampaignSummary[] {
     return [...this.#all.values()].reverse().map((campaign) => {
-      const summary = isEnded(campaign) ? campaign.summary : buildCampaignSummary(campaign, now)
+      const summary = isEnded(campaign) ? campaign.summary : summarize(campaign)
       const idempotencyKey = this.#keys.get(summary.id)
       return idempotencyKey === undefined ? summary : { ...summary, idempotencyKey }
     })

@@ -89,8 +89,6 @@ export async function prepareCampaign(
       ...(referee && { referee }),
       ...(checker && { check: checker[0] }),
       ...(referee && fitsProof && spec.engines !== 'diverse' && { disputes: true }),
-      ...(spec.job && { job: spec.job }),
-      ...(spec.priority !== undefined && { priority: spec.priority }),
       ...(spec.claims && { minVersion: version }),
       policy: { ...policy, leaseSlack: policy.leaseSlack + Math.ceil(download / SLOWEST_BYTES_PER_MS) },
     }

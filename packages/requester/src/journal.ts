@@ -1,5 +1,6 @@
 import { type CampaignId, type Digest, digestOf, type NodeId, type Timestamp } from '@askee/core'
-import type { Database } from '@askee/store'
+import { type Database, reclaimSpace, usedDatabaseBytes } from '@askee/store'
+import { JobCatalog } from './catalog.ts'
 import { restoreState, type StateRecord } from './coordinator/records.ts'
 import type { CoordinatorConfig, CoordinatorState } from './coordinator/state.ts'
 import { runGeneratorToEnd } from './generators.ts'
@@ -46,11 +47,14 @@ const PAGE_SIZE = 500
  * Decisions are stored rather than recomputed from events, so they stay valid when a new version changes the rules.
  */
 export interface Journal {
+  readonly catalog: JobCatalog
   /** Writes a new campaign, yielding between transactions. The campaign exists only once the last one has committed. */
   create(
     campaign: Omit<JournaledCampaign, 'state' | 'isTidy'> & { readonly idempotencyKey?: string | undefined },
     config: CoordinatorConfig,
     blobs: readonly Blob[],
+    /** Writes more in the transaction that creates the campaign. */
+    alongside?: () => void,
   ): Generator<void>
   /** Writes all entries in one transaction (group commit). */
   append(entries: readonly JournalEntry[]): void
@@ -70,19 +74,39 @@ export interface Journal {
   files(): Iterable<Digest>
   document(campaign: CampaignId, digest: Digest): Uint8Array | undefined
   /** Deletes an ended campaign's data, except its results and evidence. Yields between transactions. */
-  tidy(campaign: CampaignId, state: CoordinatorState): Generator<void>
+  tidy(campaign: CampaignId, state: CoordinatorState, ended?: Timestamp): Generator<void>
+  manifests(): Uint8Array[]
+  /** Deletes campaigns atomically. Their data stays until `purge` or the next `load`. */
+  delete(campaigns: readonly CampaignId[]): void
+  /** Deletes the data of deleted campaigns and shrinks the file. Yields between transactions. */
+  purge(campaigns: readonly CampaignId[]): Generator<void>
+  /** The journal's size, or 0 if it has no campaign. */
+  usedBytes(): number
 }
 
-/** Deletes blobs whose campaign no longer exists. It skips from one campaign id to the next instead of scanning all blobs. */
-const DELETE_ORPHANED_BLOBS = `
+/** The tables with a campaign's data, each with the column that identifies a row within the campaign. */
+const CAMPAIGN_TABLES = Object.entries({
+  blobs: 'digest',
+  documents: 'digest',
+  exit_codes: 'digest',
+  records: 'key',
+  task_names: 'campaign',
+})
+/** Rows deleted per transaction. Deleted pages are overwritten, so a large one would need space that a full disk lacks. */
+const PURGE_ROWS = 100
+
+/** Selects the campaigns that have rows but do not exist. It skips from one campaign id to the next instead of scanning. */
+const selectOrphans = (table: string): string => `
   WITH RECURSIVE named (id) AS (
-    SELECT min(campaign) FROM blobs
-    UNION ALL SELECT (SELECT min(campaign) FROM blobs WHERE campaign > named.id) FROM named WHERE named.id IS NOT NULL
+    SELECT min(campaign) FROM ${table}
+    UNION ALL SELECT (SELECT min(campaign) FROM ${table} WHERE campaign > named.id) FROM named WHERE named.id IS NOT NULL
   )
-  DELETE FROM blobs WHERE campaign IN (SELECT id FROM named WHERE id NOT IN (SELECT id FROM campaigns))`
+  SELECT id FROM named WHERE id IS NOT NULL AND id NOT IN (SELECT id FROM campaigns)`
 
 /** Creates a journal in a database that was opened with `JOURNAL_MIGRATIONS`. */
 export function createJournal(database: Database): Journal {
+  const catalog = new JobCatalog(database)
+  const selectAny = database.prepare('SELECT 1 FROM campaigns LIMIT 1')
   const insertCampaign = database.prepare(
     'INSERT INTO campaigns (id, manifest, config, submitted) VALUES (?, ?, ?, ?)',
   )
@@ -148,22 +172,53 @@ export function createJournal(database: Database): Journal {
     }
     // Replicas of one task mostly give the same output.
     const outputs = new Map(entry.outputs.map((bytes) => [digestOf(bytes), bytes]))
-    for (const [digest, bytes] of outputs) insertBlob.run(campaign, digest, bytes)
+    for (const [digest, bytes] of outputs) {
+      insertBlob.run(campaign, digest, bytes)
+      catalog.recordExitCode(campaign, digest, bytes)
+    }
     for (const digest of entry.files) insertFile.run(campaign, digest)
     for (const { kind, bytes } of entry.documents) insertDocument.run(campaign, digestOf(bytes), kind, bytes)
     for (const { node, verdict } of entry.judgements)
       judge.run({ node, agreed: verdict === 'agreed' ? 1 : 0 })
   }
 
+  function* deleteData(campaigns: Iterable<unknown>): Generator<void> {
+    for (const [table, key] of CAMPAIGN_TABLES) {
+      const some = `SELECT ${key} FROM ${table} WHERE campaign = @id LIMIT ${PURGE_ROWS}`
+      const drop = database.prepare(`DELETE FROM ${table} WHERE campaign = @id AND ${key} IN (${some})`)
+      for (const id of campaigns) while (drop.run({ id }).changes > 0) yield
+    }
+  }
+
   return {
-    *create(campaign, config, blobs) {
+    catalog,
+    manifests: () =>
+      database
+        .prepare('SELECT manifest FROM campaigns')
+        .pluck()
+        .all()
+        .flatMap((one) => bytesOf(one) ?? []),
+    delete: database.transaction((campaigns) => {
+      for (const id of campaigns) {
+        database.prepare('DELETE FROM campaigns WHERE id = ?').run(id)
+        database.prepare('DELETE FROM files WHERE campaign = ?').run(id)
+      }
+    }),
+    *purge(campaigns) {
+      yield* deleteData(campaigns)
+      yield* reclaimSpace(database)
+    },
+    usedBytes: () => (selectAny.get() === undefined ? 0 : usedDatabaseBytes(database)),
+    *create(campaign, config, blobs, alongside) {
       const last = Math.max(0, Math.ceil(blobs.length / PAGE_SIZE) - 1) * PAGE_SIZE
       // The key is part of the campaign's row, so a crash leaves both or neither.
       const settings = JSON.stringify({ ...config, idempotencyKey: campaign.idempotencyKey })
       const write = database.transaction((from: number) => {
         for (const [digest, bytes] of blobs.slice(from, from + PAGE_SIZE))
           insertBlob.run(campaign.id, digest, bytes)
-        if (from === last) insertCampaign.run(campaign.id, campaign.manifest, settings, campaign.submitted)
+        if (from < last) return
+        insertCampaign.run(campaign.id, campaign.manifest, settings, campaign.submitted)
+        alongside?.()
       })
       for (let from = 0; from <= last; from += PAGE_SIZE) {
         write(from)
@@ -174,8 +229,11 @@ export function createJournal(database: Database): Journal {
       for (const entry of entries) writeEntry(entry)
     }),
     *load() {
-      // Clean up after a crash during `create`.
-      database.exec(DELETE_ORPHANED_BLOBS)
+      // Clean up after a crash during `create` or `purge`.
+      const orphans = CAMPAIGN_TABLES.flatMap(([table]) =>
+        database.prepare(selectOrphans(table)).pluck().all(),
+      )
+      runGeneratorToEnd(deleteData(new Set(orphans)))
       const rows = database.prepare('SELECT id FROM campaigns ORDER BY submitted, id').all()
       for (const { id } of rows as { id: CampaignId }[]) yield runGeneratorToEnd(reading(id))
     },
@@ -188,7 +246,7 @@ export function createJournal(database: Database): Journal {
     hasFile: (campaign, digest) => hasFile.get(campaign, digest) !== undefined,
     files: () => selectFiles.all() as Digest[],
     document: (campaign, digest) => bytesOf(selectDocument.get(campaign, digest)),
-    *tidy(campaign, state) {
+    *tidy(campaign, state, ended) {
       const accepted = new Set(
         state.tasks.flatMap(({ outcome }) => (outcome?.kind === 'accepted' ? [outcome.vote.output] : [])),
       )
@@ -218,7 +276,7 @@ export function createJournal(database: Database): Journal {
           yield
         }
       }
-      database.prepare('UPDATE campaigns SET tidy = 1 WHERE id = ?').run(campaign)
+      database.prepare('UPDATE campaigns SET tidy = 1, ended = ? WHERE id = ?').run(ended ?? null, campaign)
     },
   }
 }

@@ -62,6 +62,8 @@ export class CoordinatorLoop {
   /** Whether a disk sync is in progress. Events that arrive meanwhile form the next batch. */
   #isWriting = false
   #stopped = false
+  /** Why the last write or sync failed, until one succeeds. */
+  writeError: unknown
 
   /** @param period how long events are batched before a group commit */
   constructor(components: CoordinatorLoopComponents, period: Milliseconds, carryOut: EffectRunner) {
@@ -155,6 +157,7 @@ export class CoordinatorLoop {
       try {
         await log.synced()
         isOnDisk = true
+        this.writeError = undefined
       } catch (error) {
         // The database is closed, or is about to close and sync.
         if (this.#stopped) break
@@ -176,6 +179,7 @@ export class CoordinatorLoop {
   }
 
   #logWriteError(cause: unknown): void {
+    this.writeError = cause
     this.#components.logger.error({ error: String(cause) }, 'the journal could not be written')
   }
 

@@ -90,4 +90,23 @@ export const JOURNAL_MIGRATIONS: readonly Migration[] = [
     sql: '',
     convert: upgradeRecords,
   },
+  {
+    // The job catalog. A NULL code marks an output whose exit code has not been read yet.
+    version: 8,
+    sql: `
+      ALTER TABLE campaigns ADD COLUMN labels TEXT;
+      ALTER TABLE campaigns ADD COLUMN ended INTEGER;
+      ALTER TABLE campaigns ADD COLUMN fetched INTEGER NOT NULL DEFAULT 0;
+      CREATE TABLE task_names (campaign TEXT PRIMARY KEY, names TEXT NOT NULL) STRICT;
+      CREATE TABLE exit_codes (
+        campaign TEXT NOT NULL,
+        digest TEXT NOT NULL,
+        code INTEGER,
+        PRIMARY KEY (campaign, digest)
+      ) STRICT, WITHOUT ROWID;
+      INSERT INTO exit_codes SELECT campaign, digest, NULL FROM files;
+      INSERT OR IGNORE INTO exit_codes SELECT campaign, digest, NULL FROM blobs
+        WHERE substr(bytes, -9, 5) = x'0004000000' AND substr(bytes, -4) != x'00000000';
+    `,
+  },
 ]

@@ -1,5 +1,6 @@
 import { storeAndPinBlock } from '@askee/compute-protocol/pinned-block'
-import { AskeeError, type BlockStore, type CampaignId, type Digest } from '@askee/core'
+import { AskeeError, type BlockStore, type CampaignId, type Digest, toFileError } from '@askee/core'
+import type { StorageProblem } from './api.ts'
 import type { JournalAttachments } from './campaign.ts'
 import type { Journal } from './journal.ts'
 
@@ -16,27 +17,79 @@ interface StoredOutput {
 
 export type ByteRange = { readonly offset: number; readonly length: number }
 
+/** The space that results may take. */
+export interface ResultQuota {
+  /** Reports how much of the storage limit the results take, and returns how much more they may take. */
+  reserve(bytes: number): number
+  /** How much more may be written to the disk. */
+  freeDiskBytes(): number
+}
+
+export function toStorageProblem(error: unknown): StorageProblem {
+  return toFileError(error)?.code === 'file/disk-full' ? 'disk-full' : 'disk-error'
+}
+
 /** Stores the outputs of all campaigns: small ones in the journal, large ones as files. */
 export class OutputStore {
   readonly #journal: Journal
   readonly #files: BlockStore | undefined
+  readonly #quota: ResultQuota | undefined
+  /** Each campaign's last output, if it could not be stored. */
+  readonly #refused = new Map<CampaignId, { readonly bytes: number; readonly problem?: StorageProblem }>()
 
   /** @param files an unbounded store; without it every output goes into the journal */
-  constructor(journal: Journal, files?: BlockStore) {
+  constructor(journal: Journal, files?: BlockStore, quota?: ResultQuota) {
+    this.#quota = quota
     this.#journal = journal
     this.#files = files
   }
 
+  usedBytes(): number {
+    return this.#journal.usedBytes() + (this.#files?.size() ?? 0)
+  }
+
+  /** What prevents storing the campaign's next output. By default, that is as large as the one that was last refused. */
+  shortage(
+    campaign: CampaignId,
+    bytes = this.#refused.get(campaign)?.bytes ?? 0,
+  ): StorageProblem | undefined {
+    if (this.#quota === undefined) return undefined
+    if (this.#quota.reserve(this.usedBytes()) < bytes) return 'storage-limit'
+    return this.#quota.freeDiskBytes() < bytes ? 'disk-full' : undefined
+  }
+
+  /** Like {@link shortage}, but also reports a failed write that has not been repeated yet. */
+  problem(campaign: CampaignId): StorageProblem | undefined {
+    return this.shortage(campaign) ?? this.#refused.get(campaign)?.problem
+  }
+
+  /** Throws `compute/journal` if a new output of this size does not fit. */
+  assertSpace(campaign: CampaignId, bytes: number): void {
+    if (this.shortage(campaign, bytes) === undefined) {
+      if (this.#refused.get(campaign)?.problem === undefined) this.#refused.delete(campaign)
+      return
+    }
+    this.#refused.set(campaign, { bytes })
+    throw new AskeeError('compute/journal', 'there is no space for an output')
+  }
+
+  forget(campaign: CampaignId): void {
+    this.#refused.delete(campaign)
+  }
+
   /** Writes a large output to its file. Throws `compute/journal` if that fails. */
-  async keep(bytes: Uint8Array, digest: Digest): Promise<StoredOutput> {
+  async keep(campaign: CampaignId, bytes: Uint8Array, digest: Digest): Promise<StoredOutput> {
     const files = this.#files
     if (files === undefined || bytes.byteLength <= MAX_JOURNALED_OUTPUT_BYTES) {
       return { attachments: { outputs: [bytes] }, release: () => undefined }
     }
     try {
+      this.#journal.catalog.recordExitCode(campaign, digest, bytes)
       const release = await storeAndPinBlock(files, bytes, () => files.put(bytes, digest))
+      this.#refused.delete(campaign)
       return { attachments: { files: [digest] }, release }
     } catch (cause) {
+      this.#refused.set(campaign, { bytes: bytes.byteLength, problem: toStorageProblem(cause) })
       throw new AskeeError('compute/journal', 'an output could not be written', {}, { cause })
     }
   }

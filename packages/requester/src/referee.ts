@@ -76,7 +76,7 @@ export class Referee {
         throw new Error(outcome.kind === 'fault' ? outcome.message : outcome.kind)
       const { output, trap, fuel } = outcome.result
       const vote = { output: digestOf(output), trap, fuel: `${fuel}` }
-      const stored = await outputs.keep(output, vote.output)
+      const stored = await outputs.keep(campaign.signed.id, output, vote.output)
       const event = {
         type: 'refereed',
         now: clock.now(),

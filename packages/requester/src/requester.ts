@@ -5,6 +5,7 @@ import { createDeferredSync, type Database, type DeferredSync, openDatabase } fr
 import { AgreedCheckpointService } from './agreed-checkpoints.ts'
 import { startAnnouncingCampaign } from './announcer.ts'
 import type {
+  CampaignAnnotation,
   CampaignEvent,
   CampaignOverview,
   CampaignReport,
@@ -12,6 +13,7 @@ import type {
   CampaignSchedule,
   CampaignSummary,
   Requester,
+  TaskNames,
   TaskOverview,
   VolunteerActivity,
   VolunteerLoad,
@@ -26,8 +28,9 @@ import { LegacyCheckpointService } from './checkpoints.ts'
 import type { RequesterComponents } from './components.ts'
 import type { RequesterContext } from './context.ts'
 import type { CoordinatorEffect } from './coordinator/events.ts'
-import { initialCoordinatorState } from './coordinator/records.ts'
+import { initialCoordinatorState, serializeStateRecords } from './coordinator/records.ts'
 import type { StateRecordKey } from './coordinator/types.ts'
+import { deleteCampaigns } from './deletion.ts'
 import { DisputeResolver } from './dispute-resolver.ts'
 import { prepareCampaign } from './draft.ts'
 import { EffectSender } from './effect-sender.ts'
@@ -35,17 +38,17 @@ import { runCooperatively, runGeneratorToEnd } from './generators.ts'
 import { registerRequesterHandlers } from './handlers.ts'
 import { registerImageTracker } from './image-tracker.ts'
 import { type RequesterInit, type ResolvedRequesterInit, resolveRequesterInit } from './init.ts'
+import { assertOneNamePerTask, inheritFromJob, JobQueue, type JobQueueContext } from './jobs.ts'
 import { createJournal, type JournaledCampaign } from './journal.ts'
 import { CoordinatorLoop } from './loop.ts'
 import { registerLostWorkHandler } from './lost-work.ts'
 import { JOURNAL_MIGRATIONS } from './migrations.ts'
-import { type ByteRange, OutputStore } from './outputs.ts'
+import { type ByteRange, OutputStore, type ResultQuota } from './outputs.ts'
 import { Referee } from './referee.ts'
 import {
   buildAccusation,
   buildCampaignOverview,
   buildCampaignReport,
-  buildCampaignSummary,
   buildTaskOverview,
   type CampaignReportInput,
 } from './report.ts'
@@ -54,12 +57,17 @@ import { restoreCampaign } from './restore.ts'
 import { changedLoads, listActivities } from './volunteer-activity.ts'
 import { WorkerMonitor } from './worker-monitor.ts'
 
-export function createRequester(components: RequesterComponents, init: RequesterInit): Requester {
+interface Components extends RequesterComponents {
+  /** Without it, results may take any space. */
+  readonly quota?: ResultQuota
+}
+
+export function createRequester(components: Components, init: RequesterInit): Requester {
   return new JournalingRequester(components, init)
 }
 
 class JournalingRequester implements Requester {
-  readonly #components: RequesterComponents
+  readonly #components: Components
   readonly #init: ResolvedRequesterInit
   readonly #listeners = new ListenerSet<[CampaignEvent]>((error) =>
     this.#components.logger.warn({ error: errorText(error) }, 'a listener of campaign events failed'),
@@ -77,7 +85,7 @@ class JournalingRequester implements Requester {
   readonly #cleanup: (() => void)[] = []
   #services: Services | null = null
 
-  constructor(components: RequesterComponents, init: RequesterInit) {
+  constructor(components: Components, init: RequesterInit) {
     this.#components = components
     this.#init = resolveRequesterInit(init)
     this.#routes = components.routes ?? createRouter()
@@ -99,10 +107,22 @@ class JournalingRequester implements Requester {
       init.commitPeriod,
       this.#carryOut.bind(this),
     )
-    const outputs = new OutputStore(journal, components.results)
+    const outputs = new OutputStore(journal, components.results, components.quota)
     const find = (id: CampaignId): Campaign | undefined => this.#campaigns.current(id)
     const isRegistered = (node: NodeId): boolean => this.#registered.has(node)
-    const ctx: RequesterContext = { ...components, init, journal, outputs, loop, find, isRegistered }
+    const run = this.#runCooperatively.bind(this)
+    const ctx = {
+      ...components,
+      init,
+      journal,
+      outputs,
+      loop,
+      find,
+      isRegistered,
+      campaigns: this.#campaigns,
+      run,
+    }
+    const queue = new JobQueue(ctx)
     const checkpoints = new LegacyCheckpointService(ctx)
     const agreedCheckpoints = new AgreedCheckpointService(ctx)
     const monitor = new WorkerMonitor(ctx, this.#campaigns)
@@ -111,19 +131,25 @@ class JournalingRequester implements Requester {
     const disputing = new DisputeResolver(ctx, () => checking.executor())
     const referee = new Referee(ctx, () => checking.executor())
     const parts = { delivery, checkpoints, agreedCheckpoints, monitor, checking, disputing, referee }
-    this.#services = { database, log, journal, outputs, loop, ...parts }
+    this.#services = { ctx, queue, database, log, journal, outputs, loop, ...parts }
     // Volunteers may reconnect while the campaigns are being loaded.
     this.#cleanup.push(mesh.onPeer((peer, state) => monitor[state](peer)))
     // Delete output files that a crash left without a journal entry.
     await outputs.tidy()
     for (const stored of journal.load()) await this.#resume(stored)
+    this.#reserveStorage()
+    // The next start continues where this fails.
+    queue
+      .readMissingExitCodes()
+      .catch((error: unknown) =>
+        components.logger.debug({ error: errorText(error) }, 'some exit codes were not read'),
+      )
     const reputation = createJournalReputationSource(database, components.reputation)
     this.#cleanup.push(
       ...registerRequesterHandlers({
         ...ctx,
         reputation,
         routes: this.#routes,
-        campaigns: this.#campaigns,
         peerCount: () => monitor.peerCount,
       }),
       registerCampaignStatusHandler(ctx),
@@ -163,25 +189,66 @@ class JournalingRequester implements Requester {
     return this.#campaigns.createOnce(request.idempotencyKey, () => this.#create(request))
   }
 
-  async #create({ idempotencyKey, ...request }: CampaignRequest): Promise<CampaignId> {
-    const { journal } = this.#started()
+  async #create({ idempotencyKey, taskNames, ...request }: CampaignRequest): Promise<CampaignId> {
+    const { journal, queue } = this.#started()
+    assertOneNamePerTask(taskNames, request.inputs.length)
+    // An empty journal is cheap to convert to the format that can shrink.
+    if (this.#components.quota && journal.usedBytes() === 0) await this.#runCooperatively(journal.purge([]))
     const draft = await prepareCampaign(this.#components, request, this.#init, this.#admissions)
-    const { signed, submitted, config, inputs, blobs, chunks, unpin } = draft
+    const { signed, submitted, inputs, blobs, chunks, unpin } = draft
+    const { id } = signed
+    let replaced: CampaignId[] = []
     try {
-      const written = { id: signed.id, manifest: signed.bytes, submitted, idempotencyKey }
-      await this.#runCooperatively(journal.create(written, config, blobs))
-      const routes = this.#routes.open(signed.manifest.kind)
-      const about = { signed, inputs, submitted, state: initialCoordinatorState(config), routes }
+      const earlier = queue.campaignsOf(request.job?.id)
+      const { held, ...inherited } = inheritFromJob(request, earlier)
+      const state = {
+        ...initialCoordinatorState({ ...draft.config, ...inherited }),
+        ...(held && { isHeld: true as const }),
+      }
+      const joinJob = (): void => {
+        const records = serializeStateRecords(state, ['campaign'])
+        if (held)
+          journal.append([{ campaign: id, records, outputs: [], files: [], documents: [], judgements: [] }])
+        if (taskNames === undefined) return
+        journal.catalog.annotate(id, { taskNames })
+        const names = new Set(taskNames)
+        replaced = earlier.map((one) => one.id).filter((one) => journal.catalog.replaceTasks(one, names))
+      }
+      const written = { id, manifest: signed.bytes, submitted, idempotencyKey }
+      await this.#runCooperatively(journal.create(written, state.config, blobs, joinJob))
+      const about = { signed, inputs, submitted, state, routes: this.#routes.open(signed.manifest.kind) }
       this.#open({ ...createCampaign(about, this.#init.silence), chunks, unpin })
-      return signed.id
     } catch (error) {
       for (const release of unpin) release()
       throw error
     }
+    for (const one of replaced) await queue.refresh(one)
+    return id
   }
 
   list(): readonly CampaignSummary[] {
-    return this.#campaigns.list(this.#components.clock.now())
+    return this.#services?.queue.list() ?? []
+  }
+
+  async annotate(id: CampaignId, change: CampaignAnnotation): Promise<void> {
+    await this.#started().queue.annotate(this.find(id), change)
+  }
+
+  taskNames(id: CampaignId): TaskNames | undefined {
+    return this.#started().journal.catalog.taskNames(this.find(id))
+  }
+
+  async delete(ids: readonly CampaignId[], force = false): Promise<void> {
+    await deleteCampaigns(
+      this.#started().ctx,
+      ids.map((id) => this.find(id)),
+      force,
+    )
+    this.#reserveStorage()
+  }
+
+  storedBytes(): number {
+    return this.#services?.outputs.usedBytes() ?? 0
   }
 
   report(id: CampaignId): CampaignReport {
@@ -194,9 +261,10 @@ class JournalingRequester implements Requester {
   }
 
   async overview(id: CampaignId): Promise<CampaignOverview> {
-    const { journal } = this.#started()
+    const { journal, queue } = this.#started()
     const campaign = await this.#runCooperatively(this.#campaigns.read(id, journal))
-    return buildCampaignOverview(journal, campaign, this.#components.clock.now())
+    const overview = buildCampaignOverview(journal, campaign, this.#components.clock.now())
+    return { ...overview, ...queue.describe(overview.id) }
   }
 
   task(id: CampaignId, index: number): TaskOverview {
@@ -238,7 +306,7 @@ class JournalingRequester implements Requester {
     const hold = held !== undefined && { isHeld: held }
     await this.#started().loop.feed(campaign, { type: 'scheduled', now, ...change, ...hold })
     this.#updateSleepInhibitor()
-    return buildCampaignSummary(campaign, now)
+    return this.#started().queue.summarize(campaign)
   }
 
   async wait(id: CampaignId, signal?: AbortSignal): Promise<CampaignReport> {
@@ -331,6 +399,10 @@ class JournalingRequester implements Requester {
     this.#updateSleepInhibitor()
   }
 
+  #reserveStorage(): void {
+    this.#components.quota?.reserve(this.storedBytes())
+  }
+
   #updateSleepInhibitor(): void {
     this.#components.sleepInhibitor?.set(this.#campaigns.running().some(({ state }) => !state.isHeld))
   }
@@ -353,18 +425,22 @@ class JournalingRequester implements Requester {
       const event = toCampaignEvent(id, effect, (record) => buildAccusation(journal, id, record))
       if (event !== undefined) this.#listeners.emit(event)
     }
+    services.queue.enforceFailureLimit(campaign, effects)
     const isOver = campaign.state.phase !== 'running' && Object.keys(campaign.state.unsettled).length === 0
     if (isOver && this.#campaigns.current(id) === campaign) this.#end(campaign, false)
   }
 
   /** Frees a fully settled campaign's memory, and deletes the stored data that only a running campaign needs. */
   #end(campaign: Campaign, isTidy: boolean): void {
-    const { journal, outputs, delivery, checking, referee } = this.#started()
+    const { journal, outputs, delivery, checking, referee, queue } = this.#started()
     for (const service of [delivery, checking, referee]) service.forget(campaign)
-    this.#campaigns.end(campaign, this.#components.clock.now())
+    outputs.forget(campaign.signed.id)
+    const now = this.#components.clock.now()
+    queue.archive(campaign, isTidy ? undefined : now)
     if (isTidy) return
-    this.#runCooperatively(journal.tidy(campaign.signed.id, campaign.state))
+    this.#runCooperatively(journal.tidy(campaign.signed.id, campaign.state, now))
       .then(() => outputs.tidy())
+      .then(() => this.#reserveStorage())
       .catch((error: unknown) => {
         // The cleanup is retried at the next start.
         this.#components.logger.debug({ error: errorText(error) }, 'some data of a campaign was not deleted')
@@ -388,6 +464,8 @@ class JournalingRequester implements Requester {
 
 /** The resources and services that exist between `start` and `stop`. */
 interface Services extends Pick<RequesterContext, 'journal' | 'outputs' | 'loop'> {
+  readonly ctx: JobQueueContext
+  readonly queue: JobQueue
   readonly monitor: WorkerMonitor
   readonly database: Database
   readonly log: DeferredSync

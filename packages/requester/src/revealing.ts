@@ -21,6 +21,7 @@ type Unfetched = { leases: LeaseId[]; error: unknown }
 const FETCH_BUDGET_BYTES = 64 * 1024 * 1024
 /** Outputs above 16 MiB share this separate budget of bytes being downloaded. An output that exceeds it is downloaded alone. */
 const HUGE_FETCH_BUDGET_BYTES = 256 * 1024 * 1024
+const SPACE_POLL_PERIOD: Milliseconds = 2000
 
 /**
  * Requests reveals and downloads the outputs. Each worker's large outputs are fetched and journaled one at a time,
@@ -48,6 +49,11 @@ export class RevealCollector {
     let since = activeTime()
     let failures = 0
     while (left.length > 0 && !campaign.abort.signal.aborted) {
+      if (this.#lacksSpace(campaign)) {
+        await this.#waitForSpace(campaign, node)
+        since = activeTime()
+        continue
+      }
       try {
         const round = parseRevealResponse(campaign, node, left, await this.#ask(campaign, node, left))
         this.#lose(campaign, node, round.lost)
@@ -81,6 +87,34 @@ export class RevealCollector {
     }
   }
 
+  #lacksSpace({ signed, state, abort }: Campaign): boolean {
+    return (
+      !abort.signal.aborted &&
+      state.phase === 'running' &&
+      this.#ctx.outputs.shortage(signed.id) !== undefined
+    )
+  }
+
+  /** Leaves the results with their worker until they can be stored, so that none is downloaded or computed in vain. */
+  async #waitForSpace(campaign: Campaign, node: NodeId): Promise<void> {
+    const stop = this.#suspendRevealTimeout(campaign, node)
+    while (this.#lacksSpace(campaign))
+      await this.#ctx.timers.sleep(SPACE_POLL_PERIOD, campaign.abort.signal).catch(() => undefined)
+    stop()
+  }
+
+  /** Keeps restarting the node's reveal timeout until the returned function is called. */
+  #suspendRevealTimeout(campaign: Campaign, node: NodeId): () => void {
+    const { loop, clock, timers } = this.#ctx
+    const progress = (): void => loop.post(campaign, { type: 'progressed', now: clock.now(), node })
+    const stop = timers.every(
+      Math.max(1, Math.floor(campaign.state.config.policy.revealTimeout / 3)),
+      progress,
+    )
+    progress()
+    return stop
+  }
+
   /** How long a worker's reveals are retried. */
   #retryPeriodOf(campaign: Campaign, node: NodeId): Milliseconds {
     const { revealTimeout } = campaign.state.config.policy
@@ -107,12 +141,8 @@ export class RevealCollector {
   async #fetchAll(campaign: Campaign, node: NodeId, round: RevealResponse): Promise<Unfetched> {
     const missing: Unfetched = { leases: [], error: null }
     if (round.large.length === 0) return missing
-    const { clock, loop, timers } = this.#ctx
     // While a download is running, none of this worker's reveals counts as withheld.
-    const progress = (): void => loop.post(campaign, { type: 'progressed', now: clock.now(), node })
-    const { revealTimeout } = campaign.state.config.policy
-    const stop = timers.every(Math.max(1, Math.floor(revealTimeout / 3)), progress)
-    progress()
+    const stop = this.#suspendRevealTimeout(campaign, node)
     let budget = MAX_REVEAL_OUTPUT_BYTES
     for (const reveal of round.large) {
       try {
@@ -162,7 +192,9 @@ export class RevealCollector {
               admit: (bytes) => admit(bytes, over),
             }),
           ))
-        const stored = await outputs.keep(bytes, output)
+        if ((await outputs.sizeOf(campaign.signed.id, output)) === undefined)
+          outputs.assertSpace(campaign.signed.id, bytes.byteLength)
+        const stored = await outputs.keep(campaign.signed.id, bytes, output)
         // The download time does not count against later reveals.
         await this.#feed(campaign, node, round, [reveal], stored.attachments).finally(stored.release)
         return bytes.byteLength

@@ -48,6 +48,15 @@ export function decodeProgramOutput(output: Uint8Array): ProgramOutput {
   return { stdout: joined(stdout), stderr: joined(stderr), files, exitCode }
 }
 
+/** Whether a task's output is in the encoding of {@link decodeProgramOutput}. It has an exit code, unless the task trapped. */
+export function isProgramOutput(output: Uint8Array, trap: string | null): boolean {
+  try {
+    return decodeProgramOutput(output).exitCode !== null || (trap !== null && output.byteLength > HEAD_BYTES)
+  } catch {
+    return false
+  }
+}
+
 function joined(pieces: readonly Uint8Array[]): Uint8Array {
   const whole = new Uint8Array(pieces.reduce((sum, piece) => sum + piece.byteLength, 0))
   let at = 0

@@ -4,7 +4,13 @@ import { z } from 'zod'
 import { get, post } from '../route.ts'
 import { decodeLines } from '../transport.ts'
 import { decimalStringSchema, hexDigestSchema, reasonSchema } from './common.ts'
-import { campaignScheduleSchema, jobLabelsSchema, queueEntrySchema, volunteerCountsSchema } from './queue.ts'
+import {
+  campaignScheduleSchema,
+  jobLabelsSchema,
+  queueEntrySchema,
+  taskNamesSchema,
+  volunteerCountsSchema,
+} from './queue.ts'
 
 /** Maximum size of a module or input that is uploaded in a single, unstreamed request. */
 const MAX_BLOCK_BYTES = 64 * 1024 * 1024
@@ -87,7 +93,8 @@ export const campaignSubmissionSchema = z.strictObject({
   baseline: taskResourcesSchema.pick({ memoryBytes: true, wallTimeMs: true }).optional(),
   minReputation: z.number().min(0).max(1),
   job: jobLabelsSchema.optional(),
-  priority: campaignScheduleSchema.shape.priority,
+  ...campaignScheduleSchema.shape,
+  taskNames: taskNamesSchema.exactOptional(),
   /** Makes the request safe to repeat: all requests with one key return the first one's campaign, whatever their other fields. */
   idempotencyKey: z.string().min(1).max(255).exactOptional(),
 })
@@ -212,6 +219,11 @@ const campaignSummarySchema = z.object({
   volunteers: volunteerCountsSchema,
   tasks: z.number().int(),
   accepted: z.number().int(),
+  /** Counts without the replaced tasks. An accepted task has `failed` if its program did. Older agents omit them. */
+  outcomes: z.object({ tasks: z.int(), succeeded: z.int(), failed: z.int(), outputs: z.int() }).optional(),
+  ended: z.number().optional(),
+  /** Set once a client has confirmed that it received all results. */
+  fetched: z.literal(true).optional(),
   provisional: z.number().int().default(0),
   /** The number of results that the checker rejected, among tasks that have no accepted result. */
   refused: z.number().int().default(0),
@@ -356,6 +368,30 @@ export const campaignRoutes = {
     summary: 'Holds or releases a campaign, or changes its priority',
     body: campaignScheduleSchema,
     response: campaignSummarySchema,
+  }),
+  annotateCampaign: post('/v1/campaigns/:id/annotate', {
+    summary: "Changes a campaign's labels, or confirms that all its results were fetched",
+    body: z.strictObject({
+      job: jobLabelsSchema.exactOptional(),
+      taskNames: taskNamesSchema.exactOptional(),
+      fetched: z.literal(true).exactOptional(),
+    }),
+    maxBodyBytes: MAX_BLOCK_BYTES,
+  }),
+  /** @throws AskeeError `compute/running`, or `compute/unfetched` unless `force` is set */
+  deleteCampaigns: post('/v1/campaigns/delete', {
+    summary: 'Deletes ended campaigns with their results',
+    body: z.strictObject({ ids: z.array(hexDigestSchema).max(100_000), force: z.boolean().default(false) }),
+    maxBodyBytes: MAX_BLOCK_BYTES,
+  }),
+  taskNames: get('/v1/campaigns/:id/names', {
+    summary: "The names of a campaign's tasks, if it has any",
+    response: z.object({ names: taskNamesSchema.optional() }),
+  }),
+  resultsArchive: get('/v1/campaigns/:id/archive', {
+    summary: "A ZIP archive of the results of a campaign's whole job",
+    response: 'bytes',
+    client: (send) => async (id: string) => (await send({ params: { id } })).parts(),
   }),
   overview: get('/v1/campaigns/:id/overview', {
     summary: 'One campaign without its outputs',

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { hexDigestSchema } from './common.ts'
 
 export const MAX_CAMPAIGN_PRIORITY = 100
 export const MAX_CAMPAIGN_NAME_LENGTH = 200
@@ -6,11 +7,36 @@ const MAX_PATH_LENGTH = 32_768
 
 /** Labels by which the researcher recognizes a campaign. They are never sent to volunteers. */
 export const jobLabelsSchema = z.object({
+  /** The ID of the job's first campaign, in each later one. They inherit the job's name, owner, priority and hold. */
+  id: hexDigestSchema.exactOptional(),
+  /** The account that first submitted the job, as its client reports it. It grants no rights. */
+  owner: z.string().max(MAX_CAMPAIGN_NAME_LENGTH).exactOptional(),
   name: z.string().min(1).max(MAX_CAMPAIGN_NAME_LENGTH).exactOptional(),
   program: z.string().max(MAX_PATH_LENGTH).exactOptional(),
   /** The folder to which the submitting client writes the results. */
   outputDir: z.string().max(MAX_PATH_LENGTH).exactOptional(),
+  /** `program`: outputs are in the encoding of @askee/wasi. `task`: they are plain bytes. */
+  format: z.enum(['program', 'task']).exactOptional(),
+  /** Nonzero exit codes that count as success. */
+  okExit: z.array(z.int()).max(1000).exactOptional(),
+  /** The job is cancelled when this many of its tasks have failed. Default 0: never. */
+  maxFailures: z.int().min(0).exactOptional(),
 })
+export type JobLabelsView = z.output<typeof jobLabelsSchema>
+
+/** Each task's name. A task replaces the job's earlier task with the same name, whose name becomes null. */
+export const taskNamesSchema = z.array(z.string().max(MAX_PATH_LENGTH).nullable()).max(100_000)
+
+export const STALL_CAUSES = [
+  'disk-full',
+  'disk-error',
+  'storage-limit',
+  'held',
+  'no-volunteers',
+  'few-volunteers',
+  'volunteers-paused',
+] as const
+export type StallCauseView = (typeof STALL_CAUSES)[number]
 
 /** A campaign's place in the queue. In a request, an omitted field stays as it is. */
 export const campaignScheduleSchema = z.strictObject({
@@ -25,6 +51,8 @@ export type CampaignScheduleView = z.output<typeof campaignScheduleSchema>
 export const queueEntrySchema = z.object({
   ...campaignScheduleSchema.shape,
   job: jobLabelsSchema.optional(),
+  /** Why a running campaign cannot advance. */
+  stalled: z.enum(STALL_CAUSES).optional(),
   /** Work that has to be repeated although no task failed. */
   lost: z
     .object({

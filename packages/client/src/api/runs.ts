@@ -49,6 +49,8 @@ const files = z.record(z.string(), content)
 const runSubmissionSchema = z.strictObject({
   options: runSettingsSchema,
   idempotencyKey: campaign.idempotencyKey,
+  job: jobLabelsSchema.pick({ id: true, owner: true }).optional(),
+  taskNames: campaign.taskNames,
   /** The digest of a compiler's output, or a WASI program that `askee runtime --store` has prepared. */
   program: z.union([hexDigestSchema, campaignSubmissionSchema.pick({ module: true, shared: true })]),
   /** What the queue shows as the program. Default: the first of `args`. */

@@ -37,10 +37,44 @@ export interface TaskResources {
 
 /** Labels by which the researcher recognizes a campaign. They are never sent to volunteers. */
 export interface JobLabels {
+  /** The id of the job's first campaign, in each later one. They inherit the job's name, owner, priority and hold. */
+  readonly id?: string
   readonly name?: string
+  readonly owner?: string
   readonly program?: string
   readonly outputDir?: string
+  /** `program`: outputs are in the encoding of @askee/wasi. `task`: they are plain bytes. Earlier clients omit it. */
+  readonly format?: 'program' | 'task'
+  /** Nonzero exit codes that count as success. */
+  readonly okExit?: number[]
+  /** The job is cancelled when this many of its tasks have failed. Default 0: never. */
+  readonly maxFailures?: number
 }
+
+/** Each task's name, or null if a later campaign of the job has a task with that name, which replaces it. */
+export type TaskNames = readonly (string | null)[]
+
+/** A change to what is recorded about a campaign. Omitted fields and labels stay as they are. */
+export interface CampaignAnnotation {
+  readonly job?: JobLabels
+  readonly taskNames?: TaskNames
+  /** Confirms that the user has received all results. Ignored while the campaign runs. */
+  readonly fetched?: true
+}
+
+/** Counts of a campaign's tasks, without those that were replaced. */
+export interface TaskOutcomes {
+  readonly tasks: number
+  readonly succeeded: number
+  /** Tasks that trapped, exited with an error, or exceeded a limit. */
+  readonly failed: number
+  /** Tasks with an output to fetch, whether they succeeded or not. */
+  readonly outputs: number
+}
+
+/** Why results cannot be stored. */
+export type StorageProblem = 'disk-full' | 'disk-error' | 'storage-limit'
+export type StallCause = StorageProblem | 'held' | 'no-volunteers' | 'few-volunteers' | 'volunteers-paused'
 
 /** A campaign's place in its requester's queue. */
 export interface CampaignSchedule {
@@ -64,10 +98,12 @@ export interface LostWork {
 export interface QueueEntry extends CampaignSchedule {
   readonly job?: JobLabels
   readonly lost?: LostWork
+  /** Why a running campaign cannot advance. */
+  readonly stalled?: StallCause
 }
 
 /** The parameters of a campaign. The requester's node turns them into a signed manifest. */
-export interface CampaignSpec extends Pick<QueueEntry, 'job' | 'priority'> {
+export interface CampaignSpec extends Pick<QueueEntry, 'job' | 'priority' | 'held'> {
   /** A plain-language description that is shown to volunteers. */
   readonly purpose: string
   readonly kind: TaskKind
@@ -140,6 +176,7 @@ export interface CampaignRequest extends Omit<CampaignSpec, 'inputs' | 'module'>
    * campaign's id and ignores the other fields, also after a restart. The key is never sent to volunteers.
    */
   readonly idempotencyKey?: string
+  readonly taskNames?: TaskNames
 }
 
 export type TaskState = 'pending' | 'running' | 'accepted' | 'undecidable'
@@ -253,6 +290,10 @@ export interface CampaignSummary
     Pick<CampaignReport, 'id' | 'purpose' | 'state' | 'cancelled' | 'submitted' | 'volunteers'> {
   readonly tasks: number
   readonly accepted: number
+  readonly outcomes?: TaskOutcomes
+  /** Absent for a campaign that ended under an earlier version. */
+  readonly ended?: Timestamp
+  readonly fetched?: true
   /** Number of results from a single trusted node that are not accepted yet. */
   readonly provisional: number
   /** Number of results that the checker rejected, among tasks that have no accepted result. */

@@ -1,11 +1,13 @@
 import type { CampaignId, Digest, NodeId, Startable, Timestamp } from '@askee/core'
 import type {
+  CampaignAnnotation,
   CampaignEvent,
   CampaignOverview,
   CampaignReport,
   CampaignRequest,
   CampaignSchedule,
   CampaignSummary,
+  TaskNames,
   TaskOverview,
 } from './campaign.ts'
 
@@ -62,6 +64,18 @@ export interface Requester extends Startable {
    * @throws AskeeError `compute/unknown-campaign`, `compute/over` if the campaign has ended, `compute/journal`
    */
   schedule(id: CampaignId, change: CampaignSchedule): Promise<CampaignSummary>
+  /** @throws AskeeError `compute/unknown-campaign`, `compute/spec` if the names do not match the tasks */
+  annotate(id: CampaignId, change: CampaignAnnotation): Promise<void>
+  /** Undefined if the campaign was submitted without names. */
+  taskNames(id: CampaignId): TaskNames | undefined
+  /**
+   * Deletes ended campaigns with their results, evidence and cached inputs, and returns the space to the file system.
+   * @param force whether to delete results that were not fetched
+   * @throws AskeeError `compute/unknown-campaign`, `compute/running` or `compute/unfetched`, before anything is deleted
+   */
+  delete(ids: readonly CampaignId[], force?: boolean): Promise<void>
+  /** The disk space of all campaigns' results and records. */
+  storedBytes(): number
   /**
    * Returns the report with every output in memory. Meant for campaigns with small results.
    * @throws AskeeError `compute/unknown-campaign`, or `compute/large-results` if an output is stored in a separate

@@ -1,0 +1,132 @@
+import type { CampaignId, Fuel } from '@askee/core'
+import { createMemoryBlockStore } from '@askee/core/testing'
+import type { Database } from '@askee/store'
+import { afterEach, beforeEach, expect, it } from 'vitest'
+import { JOURNAL_MIGRATIONS } from '../../requester/src/migrations.ts'
+import type { CampaignRequest, Requester } from '../src/index.ts'
+import { Cluster, createCampaignSpec } from './support/cluster.ts'
+import type { TaskFunction } from './support/function-executor.ts'
+
+const JOURNAL = 'journal.db'
+let cluster: Cluster
+beforeEach(() => {
+  cluster = new Cluster()
+})
+afterEach(() => cluster.stop())
+
+/** Exits with the input's first byte. An odd code comes with an output that is stored as a file. */
+const exitingTask: TaskFunction = ({ input: [code = 0] }) => {
+  const output = new Uint8Array(code % 2 === 1 ? 300_000 : 9)
+  output.set([0, 4, 0, 0, 0, code], output.length - 9)
+  return { output, trap: null, fuel: 1n as Fuel }
+}
+
+function request(codes: Record<string, number>, more: Partial<CampaignRequest> = {}): CampaignRequest {
+  const spec = createCampaignSpec(1, {
+    f: 0,
+    inputs: Object.values(codes).map((code) => Uint8Array.of(code)),
+  })
+  return {
+    ...spec,
+    resources: { ...spec.resources, outputBytes: 1e6 },
+    taskNames: Object.keys(codes),
+    ...more,
+  }
+}
+
+const summaryOf = (requester: Requester, id: CampaignId) => requester.list().find((one) => one.id === id)
+
+function withJournal<T>(use: (database: Database) => T): T {
+  const database = cluster.openDatabase(JOURNAL, JOURNAL_MIGRATIONS)
+  try {
+    return use(database)
+  } finally {
+    database.close()
+  }
+}
+
+async function finishCampaign() {
+  await cluster.volunteer(exitingTask)
+  const results = createMemoryBlockStore()
+  const start = () => cluster.requester(JOURNAL, { results })
+  const requester = await start()
+  const id = await requester.submit(request({ a: 0, b: 1, c: 2 }, { idempotencyKey: 'key' }))
+  await cluster.time.until(() => summaryOf(requester, id)?.ended !== undefined)
+  return { requester, id, results, start }
+}
+
+it('CMP-18 a later campaign has the name, owner, priority and hold of its job, also after a restart', async () => {
+  const requester = await cluster.requester(JOURNAL)
+  const id = await requester.submit(request({ a: 0 }, { job: { name: 'survey', owner: 'first' } }))
+  await requester.schedule(id, { held: true, priority: -5 })
+  const later = await requester.submit(request({ b: 0 }, { job: { id, owner: 'second' } }))
+  await requester.stop()
+  await requester.mesh.stop()
+  expect(summaryOf(await cluster.requester(JOURNAL), later)).toMatchObject({
+    held: true,
+    stalled: 'held',
+    priority: -5,
+    job: { name: 'survey', owner: 'first' },
+  })
+})
+
+it('CMP-18 counts exit codes as failures, unless they are accepted or their tasks are replaced', async () => {
+  const { requester, id } = await finishCampaign()
+  expect(summaryOf(requester, id)?.outcomes).toEqual({ tasks: 3, succeeded: 1, failed: 2, outputs: 3 })
+  await requester.annotate(id, { job: { okExit: [2] } })
+  await requester.submit(request({ b: 0 }, { job: { id } }))
+  expect(summaryOf(requester, id)?.outcomes).toEqual({ tasks: 2, succeeded: 2, failed: 0, outputs: 2 })
+})
+
+it('CMP-18 counts the failures of all campaigns of a job towards its limit', async () => {
+  const { requester, id } = await finishCampaign()
+  const job = { id, maxFailures: 3 }
+  const waiting = await requester.submit(request({ d: 0 }, { job, purpose: 'no volunteer' }))
+  expect(summaryOf(requester, waiting)?.stalled).toBe('no-volunteers')
+  await requester.submit(request({ e: 4 }, { job }))
+  expect((await requester.wait(waiting)).cancelled).toBe('stopped after 3 failed tasks')
+})
+
+it('STO-2 CMP-18 finds the failures in a journal of 0.2.0', async () => {
+  const { requester, id, start } = await finishCampaign()
+  await requester.stop()
+  await requester.mesh.stop()
+  const columns = ['labels', 'ended', 'fetched'].map((name) => `ALTER TABLE campaigns DROP COLUMN ${name};`)
+  withJournal((database) =>
+    database.exec(
+      `${columns.join('')} DROP TABLE task_names; DROP TABLE exit_codes; PRAGMA user_version = 7`,
+    ),
+  )
+  const upgraded = await start()
+  await cluster.time.until(() => summaryOf(upgraded, id)?.outcomes?.failed === 2)
+  expect(summaryOf(upgraded, id)?.outcomes?.succeeded).toBe(1)
+})
+
+it('OPS-4 deletes only what has ended and was fetched, and frees its files and its key', async () => {
+  const { requester, id, results } = await finishCampaign()
+  const running = await requester.submit(request({ a: 0 }, { held: true }))
+  await expect(requester.delete([id])).rejects.toMatchObject({ code: 'compute/unfetched' })
+  await expect(requester.delete([id, running], true)).rejects.toMatchObject({ code: 'compute/running' })
+  for (const one of [id, running]) await requester.annotate(one, { fetched: true })
+  await requester.delete([id])
+  expect([requester.list().map((one) => [one.id, one.fetched]), results.size()]).toEqual([
+    [[running, undefined]],
+    0,
+  ])
+  expect(await requester.submit(request({ a: 0 }, { idempotencyKey: 'key' }))).not.toBe(id)
+})
+
+it('OPS-4 completes a deletion that a crash interrupted', async () => {
+  const { requester, results, start } = await finishCampaign()
+  await requester.stop()
+  await requester.mesh.stop()
+  withJournal((database) => database.exec('DELETE FROM campaigns; DELETE FROM files'))
+  await (await start()).stop()
+  const rows = ['blobs', 'documents', 'records', 'task_names', 'exit_codes'].map(
+    (table) => `SELECT campaign FROM ${table}`,
+  )
+  expect([withJournal((database) => database.prepare(rows.join(' UNION ')).all()), results.size()]).toEqual([
+    [],
+    0,
+  ])
+})

@@ -1,0 +1,72 @@
+import { type Manifest, verifyManifest } from '@askee/compute-protocol/manifest'
+import { readChunkDigests, sharedImageOf } from '@askee/compute-protocol/shared-image'
+import { AskeeError, type CampaignId, CooperativeYield, type Digest, type Milliseconds } from '@askee/core'
+import { decodeInputList } from './campaign.ts'
+import type { JobQueueContext } from './jobs.ts'
+
+const SETTLEMENT_POLL_PERIOD: Milliseconds = 50
+
+/** Implements `Requester.delete`. */
+export async function deleteCampaigns(
+  ctx: JobQueueContext,
+  ids: readonly CampaignId[],
+  force: boolean,
+): Promise<void> {
+  const { campaigns, journal, outputs, blocks, run } = ctx
+  for (const id of ids) await untilSettled(ctx, id)
+  for (const id of ids) {
+    const { fetched, outcomes } = campaigns.ended(campaigns.find(id)) ?? {}
+    if (!force && !fetched && outcomes?.outputs !== 0)
+      throw new AskeeError('compute/unfetched', `campaign ${id} has results that were not fetched`)
+  }
+  const signed = journal.manifests()
+  journal.delete(ids)
+  for (const id of ids) campaigns.delete(id)
+  // Files go first, because deleting rows needs some free space.
+  await outputs.tidy()
+  // A block that a running campaign needs is pinned, and stays.
+  for await (const digest of listOwnBlocks(ctx, signed, new Set(ids)))
+    if (await blocks.has(digest)) await blocks.remove(digest)
+  await run(journal.purge(ids))
+}
+
+/** Waits until an ended campaign has sent its volunteers their credit. */
+async function untilSettled({ find, clock, timers, init }: JobQueueContext, id: CampaignId): Promise<void> {
+  if (find(id)?.state.phase === 'running')
+    throw new AskeeError('compute/running', `campaign ${id} is running: cancel it first`)
+  const deadline = clock.monotonic() + 2 * init.retryFor
+  while (find(id) !== undefined) {
+    if (clock.monotonic() > deadline)
+      throw new AskeeError(
+        'compute/running',
+        `campaign ${id} is still crediting its volunteers: try again later`,
+      )
+    await timers.sleep(SETTLEMENT_POLL_PERIOD)
+  }
+}
+
+/** Lists the blocks of the deleted campaigns, except the modules, input lists and shared data that another campaign has too. */
+async function* listOwnBlocks(
+  ctx: JobQueueContext,
+  all: readonly Uint8Array[],
+  ids: ReadonlySet<CampaignId>,
+): AsyncGenerator<Digest> {
+  const { blocks } = ctx
+  const turn = new CooperativeYield(ctx)
+  const deleted: Manifest[] = []
+  const kept = new Set<Digest | undefined>()
+  for (const bytes of all) {
+    const { id, manifest } = verifyManifest(bytes)
+    if (ids.has(id)) deleted.push(manifest)
+    else kept.add(manifest.module).add(manifest.inputs).add(sharedImageOf(manifest)?.digest)
+    await turn.pause()
+  }
+  for (const manifest of deleted) {
+    const { module, inputs } = manifest
+    const image = sharedImageOf(manifest)
+    if (!kept.has(module)) yield module
+    if (!kept.has(inputs)) yield* [...decodeInputList((await blocks.get(inputs)) ?? new Uint8Array()), inputs]
+    if (image && !kept.has(image.digest))
+      yield* [...(await readChunkDigests(blocks, image).catch(() => [])), image.digest]
+  }
+}
