@@ -4,6 +4,7 @@ import { buffer } from 'node:stream/consumers'
 import {
   AGENT_FEATURES,
   type CampaignSubmission,
+  campaignOverviewSchema,
   createControlClient,
   ROUTES,
   statusSchema,
@@ -39,6 +40,7 @@ function emptyValue(schema: z.ZodType): unknown {
 /** A mock agent that serves the campaign routes on a socket. It computes nothing: `answer` gives each task's result. */
 export class MockAgent {
   readonly requests: CampaignSubmission[] = []
+  node = 'first'
   invited: Partial<ConsentLimitValues> | null = {}
   /** Whether the mock refuses request fields that were added later, as an agent of Askee's first release does. */
   isOlder = false
@@ -89,7 +91,7 @@ export class MockAgent {
 
   async #handle(request: IncomingMessage): Promise<unknown> {
     const body = await buffer(request)
-    const [, , route, id] = (request.url ?? '').split(/[/?]/)
+    const [, , route, id, action] = (request.url ?? '').split(/[/?]/)
     if (route === 'status') return this.#status()
     if (route === 'runs') return this.#run(id, body)
     if (route === 'blocks') {
@@ -99,15 +101,27 @@ export class MockAgent {
     if (route === 'shared') return { digest: digestOf(body), bytes: body.byteLength }
     if (route === 'programs') return { module: digestOf(body), kind: 'program' }
     if (route === 'invitations') return this.#invitations()
+    if (action === 'cancel') return this.#cancel(Number(id?.[0]))
+    if (action === 'annotate') return ''
     if (request.method === 'POST') return this.#submit(JSON.parse(body.toString()), request)
     return id === undefined ? this.requests.map((_, i) => this.#summary(i)) : this.#results(Number(id[0]))
+  }
+
+  #cancel(index: number): unknown {
+    this.#stalled.delete(index)
+    return emptyValue(campaignOverviewSchema)
   }
 
   #status(): unknown {
     const features = this.isOlder
       ? undefined
       : AGENT_FEATURES.filter((name) => this.isIdempotent || name !== 'idempotency')
-    return { ...(emptyValue(statusSchema) as object), features, storage: { bytes: 0, maxBytes: 2 ** 30 } }
+    return {
+      ...(emptyValue(statusSchema) as object),
+      node: this.node,
+      features,
+      storage: { bytes: 0, maxBytes: 2 ** 30 },
+    }
   }
 
   #run(route: string | undefined, body: Buffer): unknown {

@@ -177,9 +177,7 @@ describe('askee run with an existing output folder', () => {
     expect(agent.requests).toHaveLength(1)
     agent.isStalled = false
     const { notes } = await run(['a'], '--', 'other')
-    expect(notes).toMatch(
-      /campaign 0{12} still runs tasks that this command replaces.*askee campaigns cancel 0{12}/,
-    )
+    expect(notes).toMatch(/cancelled campaign 0{12}: this command replaces/)
   })
 
   it('CMP-9 reads the entries that another command added to the run record, skipping a truncated line', async () => {

@@ -19,6 +19,8 @@ export type NoticeCode =
   | 'followed-link'
   | 'legacy-results'
   | 'lost-work'
+  | 'lost-campaign'
+  | 'replaced-campaign'
   | 'missing-file'
   | 'missing-import'
   | 'module'
@@ -89,6 +91,8 @@ export type JobEvent =
   | { readonly type: 'step-ended' }
   /** An earlier campaign still runs tasks that the job has resubmitted. The job may await that campaign's other tasks. */
   | { readonly type: 'campaign-replaced'; readonly campaign: string; readonly isAwaited: boolean }
+  /** An earlier command for the same output folder left a campaign that this one does not need. */
+  | { readonly type: 'campaign-left'; readonly campaign: string }
   /** The agent also runs campaigns that do not belong to the job. */
   | { readonly type: 'other-campaigns'; readonly campaigns: readonly string[] }
 

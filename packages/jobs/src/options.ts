@@ -11,6 +11,8 @@ export interface CampaignOptions extends LimitOptions, CampaignTermsOptions {
   /** The campaign's name in the queue. */
   readonly name?: string
   readonly priority?: number
+  /** Cancels the job when this many tasks have failed. */
+  readonly maxFailures?: number
   readonly f: number
   readonly engines: EnginePolicy
   readonly assurance: AssuranceMode
@@ -38,6 +40,14 @@ export interface RunOptions extends CampaignOptions, JobOptions {
   readonly okExit?: readonly number[]
   /** Whether a local run covers every task, not only the first. */
   readonly all?: boolean
+  /** The name of the one task that a local run covers. */
+  readonly task?: string
+  /** Runs only the tasks that failed or have no result, even if the others came from another program. */
+  readonly retryFailed?: boolean
+  /** Submits unfinished tasks although another agent has them. */
+  readonly resend?: boolean
+  /** Whether the output folder belongs to the agent, so that the results in it do not count as fetched. */
+  readonly isStaging?: boolean
   readonly executor: ExecutorPolicy
   /** What a difference from the native run causes. Unless it is set, nothing runs outside the sandbox. */
   readonly compare?: 'warn' | 'error' | false

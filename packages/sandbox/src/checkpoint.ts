@@ -104,6 +104,14 @@ export function extractCheckpointState(checkpoint: Checkpoint): Uint8Array {
   return checkpoint.slice(HEADER_BYTES, checkpoint.byteLength - DIGEST_BYTES)
 }
 
+/** Returns what the task had written when a checkpoint was made on this machine. */
+export function extractCheckpointOutput(checkpoint: Checkpoint): Uint8Array {
+  const view = new DataView(checkpoint.buffer, checkpoint.byteOffset, checkpoint.byteLength)
+  // The fuel and the counted words precede the output's length.
+  const at = HEADER_BYTES + 12 + 8 * view.getUint32(HEADER_BYTES + 8, true)
+  return checkpoint.subarray(at + 4, at + 4 + view.getUint32(at, true))
+}
+
 /** The digest at a checkpoint's end. A spooled checkpoint is compared by identity. */
 export type CheckpointId = string | SpooledCheckpoint
 

@@ -4,7 +4,7 @@
  * (V8 in a plain Node process). `chooseExecutor` selects the strongest one available. FRAMES.md specifies the frames
  * and checkpoints that they share.
  */
-export { encodeTaskCheckpoint, extractCheckpointState } from './checkpoint.ts'
+export { encodeTaskCheckpoint, extractCheckpointOutput, extractCheckpointState } from './checkpoint.ts'
 export { type ChooseExecutorInit, chooseExecutor, type ExecutorPolicy } from './choose.ts'
 export * from './deprecated.ts'
 export * from './executor.ts'

@@ -9,7 +9,14 @@ import {
   type RevocationStore,
 } from '@askee/consent'
 import { type BlockStore, errorText } from '@askee/core'
-import { createBlockStore, createVault, type Database, openDatabase, type Vault } from '@askee/store'
+import {
+  createBlockStore,
+  createVault,
+  type Database,
+  openDatabase,
+  type ReservableBlockStore,
+  type Vault,
+} from '@askee/store'
 import type { AgentContext } from './context.ts'
 
 /** The storage that several features share: the audit log, the consents and the block stores. */
@@ -21,8 +28,8 @@ export interface AgentStores {
   readonly consents: ConsentRegistry
   readonly revocations: RevocationStore
   readonly holdings: ConsentInventory
-  readonly blocks: BlockStore
-  /** Large results of this node's own campaigns, which are never evicted. */
+  readonly blocks: ReservableBlockStore
+  /** Large results of this node's own campaigns, which are never evicted. The requester reserves their space in `blocks`. */
   readonly results: BlockStore
 }
 
@@ -44,7 +51,7 @@ export async function openStores(base: AgentContext): Promise<AgentStores> {
   )
   const onDamaged = (error: unknown) =>
     logger.warn({ error: errorText(error) }, 'a file of the block store was damaged')
-  const openBlocks = (directory: string, maxBytes: number): Promise<BlockStore> =>
+  const openBlocks = (directory: string, maxBytes: number): Promise<ReservableBlockStore> =>
     createBlockStore({ clock }, { directory, maxBytes, sealing: { key: sealing.key, random }, onDamaged })
   return {
     auditDatabase,

@@ -36,10 +36,15 @@ export function addCampaignOptions(command: Command, defaults: 'fixed' | 'invita
   command
     .option(
       '--name <text>',
-      'a name for the campaign in askee campaigns; never sent to volunteers',
+      'a name for the job, which other commands take in place of its id; never sent to volunteers',
       parseName,
     )
     .option('--priority <number>', `${PRIORITY_HELP} (default: 0)`, parsePriority)
+    .option(
+      '--max-failures <count>',
+      'cancel the job when this many tasks have failed',
+      createIntegerParser(1, 1_000_000),
+    )
     .option('--invitation <id>', 'invitation to take purpose and kind from; not needed if there is only one')
     .option(
       '--purpose <text>',

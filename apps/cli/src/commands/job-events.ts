@@ -51,6 +51,11 @@ export function createTerminalContext(
       case 'campaign-replaced':
         printNote(formatReplacedCampaign(event.campaign, event.isAwaited))
         break
+      case 'campaign-left':
+        printNote(
+          `campaign ${shortId(event.campaign)} still has tasks of an earlier command for this folder. To end it: ${cancelCommand(event.campaign)} --only`,
+        )
+        break
       case 'other-campaigns':
         printNote(formatOtherCampaigns(event.campaigns))
     }
@@ -71,7 +76,9 @@ function formatProgress({ step, done, total }: JobProgress): string {
 }
 
 function formatReplacedCampaign(id: string, isAwaited: boolean): string {
-  const rest = isAwaited ? 'This command waits for its other tasks.' : `To end it: ${cancelCommand(id)}`
+  const rest = isAwaited
+    ? 'This command waits for its other tasks.'
+    : `To end it: ${cancelCommand(id)} --only`
   return `campaign ${shortId(id)} still runs tasks that this command replaces: their program, input or options have changed. ${rest}`
 }
 

@@ -1,14 +1,17 @@
+import { join } from 'node:path'
 import type { CampaignOverviewView, ControlClient } from '@askee/client'
 import type { Fuel } from '@askee/core'
 import {
   collectCampaignResults,
   explainTraps,
   type FailureAdviceContext,
+  fetchJobResults,
   formatLostWork,
   formatTaskList,
   formatUndecidedReasons,
+  loadJobPart,
 } from '@askee/jobs'
-import { Command } from 'commander'
+import { Command, Option } from 'commander'
 import { EXIT_CODES } from '../exit.ts'
 import { formatCount } from '../terminal/count.ts'
 import {
@@ -22,30 +25,99 @@ import { formatOutputCell } from '../terminal/output-cell.ts'
 import { alignRight, formatTable } from '../terminal/table.ts'
 import { type ClientOptions, createClient } from './client.ts'
 import { InterruptNotice } from './interrupt-notice.ts'
+import { createTerminalContext } from './job-events.ts'
+import {
+  type EndedPart,
+  formatPreview,
+  listTasks,
+  MAX_ROWS,
+  printJobTable,
+  printTaskStream,
+  readFetchedPart,
+  waitForPart,
+} from './job-results.ts'
+import { JOBS_HELP, type SelectedJob, selectJobs } from './job-selection.ts'
 import { OutputFolder } from './output-folder.ts'
-import { type AwaitedCampaigns, reportWhileWaiting } from './waiting.ts'
+import { type AwaitedCampaigns, reportWhileWaiting, shortId } from './waiting.ts'
 
-/** How many leading bytes of a large output are read for its preview in the results table. */
-const HEAD_BYTES = 4096
-const MAX_ROWS = 1000
+interface ResultsOptions extends ClientOptions {
+  readonly outputDir?: string | undefined
+  readonly stdout?: string
+  readonly stderr?: string
+}
 
 export function createResultsCommand(): Command {
   return new Command('results')
-    .argument('<campaign>', 'its id as submit printed it, or a prefix of it')
-    .description('wait for a campaign and show its results')
-    .option('--output-dir <directory>', 'write each accepted output to a file, named by its number')
+    .argument('<job...>', JOBS_HELP)
+    .description('wait for jobs and show their results')
+    .option(
+      '--output-dir <directory>',
+      'write each result to a file named after its task; several jobs get a folder each',
+    )
+    .addOption(
+      new Option('--stdout <task>', "print one task's output").conflicts(['json', 'outputDir', 'stderr']),
+    )
+    .addOption(
+      new Option('--stderr <task>', "print one task's error output").conflicts(['json', 'outputDir']),
+    )
     .option('--data <directory>', 'data directory of the agent')
     .option('--control <socket>', 'control socket of the agent')
-    .option('--json', 'print one object')
-    .action(async (given: string, options: ClientOptions & { outputDir?: string }) => {
+    .option('--json', 'print one object for each campaign')
+    .action(async (words: string[], options: ResultsOptions) => {
       const client = createClient(options)
-      const { id, purpose, f, engines, assurance } = await client.overview(given)
-      const folder =
-        options.outputDir === undefined ? undefined : await OutputFolder.open(options.outputDir, id)
-      const notice = new InterruptNotice()
-      using _listener = notice.listen()
-      await showResults(client, { ids: [id], purpose, f, engines, assurance }, options, notice, folder)
+      const jobs = selectJobs(await client.campaigns(), words, 'none')
+      for (const job of jobs) {
+        const outputDir =
+          options.outputDir && jobs.length > 1 ? join(options.outputDir, shortId(job.id)) : options.outputDir
+        await showJob(client, job, { ...options, outputDir })
+      }
     })
+}
+
+async function showJob(client: ControlClient, job: SelectedJob, options: ResultsOptions): Promise<void> {
+  const { outputDir, stdout, stderr } = options
+  const loadParts = () => Promise.all(job.campaigns.map((campaign) => loadJobPart(client, campaign)))
+  if (stdout !== undefined) return printTaskStream(client, await loadParts(), stdout, 'stdout')
+  if (stderr !== undefined) return printTaskStream(client, await loadParts(), stderr, 'stderr')
+  const ids = job.campaigns.map(({ id }) => id)
+  const { id, purpose, f, engines, assurance } = await client.overview(ids.at(-1) ?? '')
+  const awaited = { ids, purpose, f, engines, assurance }
+  const notice = new InterruptNotice()
+  using _listener = notice.listen()
+  notice.onEvent({ type: 'waiting', awaited })
+  const reporting = <T>(work: Promise<T>): Promise<T> =>
+    work.finally(reportWhileWaiting(client, { ...awaited, onPoll: notice.onPoll }))
+  const parts = await reporting(loadParts())
+  if (parts.length === 1 && parts[0]?.format === 'task' && !parts[0].isNamed) {
+    const folder = outputDir === undefined ? undefined : await OutputFolder.open(outputDir, id)
+    return showResults(client, awaited, options, notice, folder)
+  }
+  const record =
+    outputDir && (await reporting(fetchJobResults(client, parts, outputDir, createTerminalContext().emit)))
+  const ended = await reporting(
+    Array.fromAsync(parts, (part) =>
+      record ? readFetchedPart(client, part, record) : waitForPart(client, part),
+    ),
+  )
+  notice.onEvent({ type: 'step-ended' })
+  if (options.json !== true) printJobTable(job.id, ended)
+  for (const part of ended) {
+    if (options.json === true && job.named.includes(part.campaign))
+      await printCampaign(client, withEndings(part))
+    for (const line of [...formatLostWork(part.view.lost), ...confidenceLines(part.view)]) printNote(line)
+  }
+  if (outputDir !== undefined) printNote(`results are in ${escapeTerminalText(outputDir)}`)
+  if (listTasks(ended).some(({ status }) => status !== 'ok')) process.exitCode = EXIT_CODES.failure
+}
+
+/** Adds each task's `name` and, if it has a result, its program's `error`. */
+function withEndings({ view, names, endings }: EndedPart): CampaignOverviewView {
+  const tasks = view.tasks.map((task) => ({
+    ...task,
+    name: names.get(task.index) ?? null,
+    error: endings.get(task.index)?.error,
+  }))
+  return { ...view, tasks }
 }
 
 /** Waits for a campaign to end while writing its outputs, then prints its results. */
@@ -80,6 +152,9 @@ export async function showResults(
       `${formatCount(changed.length, 'file')} changed after being written: ${names}. Delete such a file, and the same command restores it.`,
     )
   }
+  // An older agent lacks the route. Without the mark, an agent only keeps the results longer.
+  if (folder !== undefined && changed.length === 0)
+    await client.annotateCampaign(id, { fetched: true }).catch(() => undefined)
   if (changed.length > 0 || view.tasks.some((task) => task.state !== 'accepted'))
     process.exitCode = EXIT_CODES.failure
 }
@@ -129,7 +204,7 @@ async function takeResults(
     if (small !== null) cells.set(index, formatOutputCell(Buffer.from(small, 'base64')))
     const ending = trap === null ? 'out' : 'failed'
     const pieces =
-      small !== null ? output : withPreview(output, (head) => cells.set(index, formatOutputCell(head)))
+      small !== null ? output : withPreview(output, (head) => cells.set(index, formatPreview(head)))
     if (folder === undefined) for await (const _ of pieces) break
     else if (folder.has(index)) await folder.compare(index, pieces, ending)
     else await folder.write(index, pieces, ending)
@@ -144,8 +219,7 @@ async function* withPreview(
 ): AsyncGenerator<Uint8Array> {
   let isFirst = true
   for await (const piece of pieces) {
-    // Truncation may split a UTF-8 character, which must not make the text look binary.
-    if (isFirst) show(Buffer.from(new TextDecoder().decode(piece.subarray(0, HEAD_BYTES), { stream: true })))
+    if (isFirst) show(piece)
     isFirst = false
     yield piece
   }

@@ -33,7 +33,9 @@ interface RunCommandOptions extends RunOptions, ClientOptions {
 
 export function runProgramCommand(): Command {
   const running = new Command('run')
-    .description('run a program or a Python script on the machines of volunteers, once for each input')
+    .description(
+      'run a program or a Python script on the machines of volunteers, once for each input, or once if there is none',
+    )
     .argument(
       '<program>',
       'a program compiled for WASI preview 1, for example by clang, rustc or go; or a .py script',
@@ -52,6 +54,7 @@ export function runProgramCommand(): Command {
       collectOptionValues,
     )
     .option('--params <file>', 'a CSV table: one task per row; a cell that names a file brings it along')
+    .option('--no-header', 'the table has no header: every row is a task, with the cells {1}, {2} and so on')
     .option(
       '--sweep <list>',
       'NAME=VALUES: one task per value, as in seed=1..1000 or rate=0.1,0.2; can be repeated',
@@ -97,6 +100,16 @@ export function runProgramCommand(): Command {
     )
     .option('--local', 'run the first input here, in the same sandbox, and send nothing')
     .addOption(new Option('--all', 'with --local: run every input'))
+    .addOption(
+      new Option('--task <name>', 'with --local: run the task whose result has this name').conflicts('all'),
+    )
+    .addOption(
+      new Option(
+        '--retry-failed',
+        'run only the tasks that failed or have no result, even if the program has changed',
+      ).conflicts('local'),
+    )
+    .option('--resend', "send the output folder's unfinished tasks although another agent has them")
     .option('--dry-run', 'list the commands of the tasks and the files that would be sent, and run none')
     .addOption(createExecutorOption())
     .action(run)
@@ -128,10 +141,10 @@ function parseSweepOption(text: string, earlier?: readonly ParameterSweep[]): Pa
 
 async function run(program: string, args: readonly string[], options: RunCommandOptions): Promise<void> {
   if (options.all === true && options.local !== true) throw usageError('--all needs --local')
-  const again =
-    options.outputDir === undefined
-      ? ', but only this command receives its results: --output-dir would keep them'
-      : ', and the same command resumes it'
+  if (options.task !== undefined && options.local !== true) throw usageError('--task needs --local')
+  if (options.retryFailed && options.outputDir === undefined)
+    throw usageError('--retry-failed needs the --output-dir of the earlier run')
+  const again = options.outputDir === undefined ? undefined : ', and the same command resumes it'
   const notice = new InterruptNotice(again)
   const context = createTerminalContext(
     (awaited) => reportWhileWaiting(createClient(options), { ...awaited, again, onPoll: notice.onPoll }),

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { CampaignSummaryView, ControlClient, VolunteerCountsView } from '@askee/client'
+import type { CampaignSummaryView, ControlClient, StallCauseView, VolunteerCountsView } from '@askee/client'
 import { shellQuote } from '@askee/core'
 import { formatDuration } from '@askee/core/text'
 import { formatLostWork, formatTaskFailure, type AwaitedCampaigns as SubmittedCampaigns } from '@askee/jobs'
@@ -16,7 +16,7 @@ const POLL_MS_PER_VOLUNTEER = 3
 
 export interface AwaitedCampaigns extends SubmittedCampaigns {
   /** How to get the results later, as text appended to "Ctrl-C leaves the campaign running". Default: ": askee results ID". */
-  readonly again?: string
+  readonly again?: string | undefined
   /** Called with the campaigns' summaries at each poll. */
   readonly onPoll?: (campaigns: readonly CampaignSummaryView[]) => void
 }
@@ -60,7 +60,9 @@ async function report(
     const elapsed = performance.now() - started
     const running = campaigns.filter(({ state }) => state === 'running')
     awaited.onPoll?.(campaigns)
-    for (const { id, held, lost, failure } of running) {
+    for (const { id, held, lost, failure, stalled } of running) {
+      const remedy = formatStorageRemedy(stalled)
+      if (remedy !== undefined) noteOnce(remedy, remedy)
       if (held) noteOnce(id, formatHold(id))
       // Lost progress is routine, and is reported at the end. Failing checkpoints may need a remedy now.
       for (const line of formatLostWork(lost && { ...lost, replicas: 0 }))
@@ -86,6 +88,31 @@ async function report(
       signal,
     })
   }
+}
+
+export const STALL_LABELS: Readonly<Record<StallCauseView, string>> = {
+  'disk-full': 'disk full',
+  'disk-error': 'disk error',
+  'storage-limit': 'storage limit',
+  held: 'held',
+  'no-volunteers': 'no volunteers',
+  'few-volunteers': 'too few volunteers',
+  'volunteers-paused': 'volunteers paused',
+}
+
+const STORAGE_REMEDIES: Readonly<Partial<Record<StallCauseView, string>>> = {
+  'disk-full': "the agent's disk is full. Free some space",
+  'disk-error': 'the agent cannot write to its disk. Check the disk and your quota',
+  'storage-limit': 'the agent has reached its storage limit. Restart it with a larger --storage-gb',
+}
+
+/** Explains a stall that the agent's storage causes. Returns undefined for any other. */
+export function formatStorageRemedy(cause: StallCauseView | undefined): string | undefined {
+  const remedy = cause && STORAGE_REMEDIES[cause]
+  return (
+    remedy &&
+    `Results wait at the volunteers, because ${remedy}, or delete ended jobs: askee campaigns delete --older-than 7d${extractAgentOptions(process.argv)}. The job then continues.`
+  )
 }
 
 export function formatHold(id: string): string {
@@ -123,9 +150,13 @@ export function createProgressFormatter(): ProgressFormatter {
     const frozen = maxOf((c) => c.volunteers.frozen)
     const paused = maxOf((c) => c.volunteers.paused)
     const unconsented = maxOf((c) => c.volunteers.unconsented)
-    const failed = sum((c) => c.failed)
+    const failed = sum((c) => c.outcomes?.failed ?? c.failed)
     const refused = sum((c) => c.refused)
     const longest = Math.floor(maxOf((c) => c.progress?.cpuTimeMs) / 1000) * 1000
+    const causes = campaigns
+      .filter(({ state }) => state === 'running')
+      .map(({ held, stalled }) => stalled ?? (held ? 'held' : undefined))
+    const cause = causes.every(Boolean) ? causes[0] : undefined
     const parts = [
       formatCount(ready, 'volunteer'),
       frozen > 0 && `${frozen} in use by the owner`,
@@ -136,7 +167,7 @@ export function createProgressFormatter(): ProgressFormatter {
       provisional > 0 && `${provisional} provisional`,
       refused > 0 && `${formatCount(refused, 'answer')} not right`,
       longest > 0 && `longest task at ${formatDuration(longest)} of CPU time`,
-      campaigns.some(({ held }) => held) ? 'held' : formatTimeLeft(done, tasks - before, lastDoneAt, elapsed),
+      cause ? `waiting: ${STALL_LABELS[cause]}` : formatTimeLeft(done, tasks - before, lastDoneAt, elapsed),
     ]
     return parts.filter(Boolean).join(', ')
   }

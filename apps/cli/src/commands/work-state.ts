@@ -56,6 +56,7 @@ const REASONS: Readonly<Record<string, string>> = {
   'rules/beside-you': 'Your rules allow a little work beside you.',
   'safety/log-held': 'The data on its disk is older than other nodes remember.',
   'work/running': 'Somebody you help has work for it.',
+  'work/asking': 'It is asking those you help for work. See what comes of it with: askee why',
   'work/none': 'Nobody you help has work for it now.',
   'work/uncovered':
     'Somebody you help has work, but it needs more than you allow, or is for another purpose.',
@@ -167,7 +168,12 @@ export function createResumeCommand(): Command {
       const client = createClient(options)
       const { for: forMs } = options
       if (forMs !== undefined && forMs > DAY) throw usageError('--for: a day at most, such as 30m or 2h')
-      printWorkState(await (forMs === undefined ? client.resumeWork() : client.runAnyway({ forMs })), options)
+      const state = await (forMs === undefined ? client.resumeWork() : client.runAnyway({ forMs }))
+      // The requesters have not answered yet, so it is unknown whether they have work.
+      const reasons = state.reasons.map((one) =>
+        one.code === 'work/none' ? { ...one, code: 'work/asking' } : one,
+      )
+      printWorkState(options.json === true ? state : { ...state, reasons }, options)
     })
 }
 

@@ -1,8 +1,10 @@
+import { userInfo } from 'node:os'
 import { basename, resolve } from 'node:path'
 import {
   type CampaignSubmission,
   type ControlClient,
   hasAgentFeature,
+  type JobLabelsView,
   type NodeStatusView,
 } from '@askee/client'
 import { systemRandom, toHex } from '@askee/core'
@@ -40,7 +42,10 @@ export interface CampaignPlan {
   readonly limits: ExecutionLimits
   /** Whether `limits` are upper bounds, so that volunteers with lower limits still receive the tasks that fit. */
   readonly areCeilings: boolean
-  readonly options: CampaignOptions & { readonly outputDir?: string | undefined }
+  readonly options: CampaignOptions & {
+    readonly outputDir?: string | undefined
+    readonly okExit?: readonly number[]
+  }
 }
 
 /** Reads and prepares the checker that the options name. @throws AskeeError `cli/usage`, `wasm/*` */
@@ -78,6 +83,8 @@ export interface SendOptions {
   readonly idempotencyKey?: string | undefined
   /** Called after the uploads, before each attempt to submit. If it throws, the attempt is not made. */
   readonly beforeSubmit?: () => void
+  /** What makes the campaign a part of a job. It is left out for an agent without the feature `jobs`. */
+  readonly part?: Pick<CampaignSubmission, 'job' | 'held' | 'taskNames'>
 }
 
 /**
@@ -90,12 +97,23 @@ export async function sendCampaign(
   plan: CampaignDraft,
   inputs: readonly TaskInput[],
   emit: Emit,
-  { status: known, idempotencyKey = createIdempotencyKey(), beforeSubmit }: SendOptions = {},
+  { status: known, idempotencyKey = createIdempotencyKey(), beforeSubmit, part }: SendOptions = {},
 ): Promise<string> {
   const status = known ?? (await client.status(undefined, 0))
   const hasQueue = hasAgentFeature(status, 'queue')
   if (!hasQueue && (plan.options.priority ?? plan.options.name) !== undefined)
     throw usageError('the agent runs an older version without --name and --priority. Restart it: askee agent')
+  const hasJobs = hasAgentFeature(status, 'jobs')
+  if (!hasJobs && plan.options.maxFailures !== undefined)
+    throw usageError('the agent runs an older version without --max-failures. Restart it: askee agent')
+  const queued = buildQueueFields(plan.program, plan.options)
+  const job: JobLabelsView = {
+    ...queued.job,
+    ...buildJobRules(plan.options),
+    ...currentOwner(),
+    format: 'task',
+    ...part?.job,
+  }
   const inlineBytes = hasAgentFeature(status, 'large-requests') ? undefined : LEGACY_MAX_INLINE_TOTAL_BYTES
   const isIdempotent = hasAgentFeature(status, 'idempotency')
   const attempt = async (): Promise<string> => {
@@ -107,7 +125,8 @@ export async function sendCampaign(
       ...buildSubmitRequest(module, listed, plan),
       ...(check !== undefined && { check }),
       ...(shared && { shared }),
-      ...(hasQueue && buildQueueFields(plan.program, plan.options)),
+      ...(hasQueue && queued),
+      ...(hasJobs && { ...part, job }),
       ...(isIdempotent && { idempotencyKey }),
     }
     beforeSubmit?.()
@@ -130,6 +149,20 @@ export function buildQueueFields(
     ...(outputDir !== undefined && { outputDir: resolve(outputDir) }),
   }
   return { job, ...(priority !== undefined && { priority }) }
+}
+
+/** The labels that decide what counts as a failure, and how many a job may have. */
+export function buildJobRules({ okExit = [], maxFailures = 0 }: CampaignPlan['options']): JobLabelsView {
+  return { okExit: [...okExit], maxFailures }
+}
+
+function currentOwner(): JobLabelsView {
+  try {
+    return { owner: userInfo().username }
+  } catch {
+    // A container may run under a user ID that has no name.
+    return {}
+  }
 }
 
 /** Stores a module in the agent, and returns the module's digest. A large module is uploaded only if the agent lacks it. */
@@ -198,24 +231,19 @@ export function toAwaitedCampaigns(ids: readonly string[], plan: CampaignPlan): 
 
 /**
  * Reports running campaigns that the user may have forgotten, because they still use the volunteers' time.
- * @param own the campaigns that this job waits for
- * @param replaced earlier campaigns with tasks that this job has resubmitted
+ * @param own the campaigns of this job
  */
 export async function warnAboutOtherCampaigns(
   client: ControlClient,
   emit: Emit,
   own: ReadonlySet<string>,
-  replaced: ReadonlySet<string> = new Set(),
 ): Promise<void> {
   // A command that failed here would be repeated, although its campaign exists.
   const all = await client.campaigns().catch(() => [])
   const running = all.filter(({ state, held }) => state === 'running' && !held)
-  for (const { id } of running) {
-    if (replaced.has(id)) emit({ type: 'campaign-replaced', campaign: id, isAwaited: own.has(id) })
-  }
   const ownPriority = running.find(({ id }) => own.has(id))?.priority ?? 0
   const campaigns = running
-    .filter(({ id, priority = 0 }) => !own.has(id) && !replaced.has(id) && priority >= ownPriority)
+    .filter(({ id, priority = 0 }) => !own.has(id) && priority >= ownPriority)
     .map(({ id }) => id)
   if (campaigns.length > 0) emit({ type: 'other-campaigns', campaigns })
 }

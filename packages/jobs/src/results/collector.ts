@@ -21,9 +21,9 @@ const OUT_OF_MEMORY = /out of memory|MemoryError|bad_alloc|cannot allocate|alloc
 
 interface CollectorPlan {
   readonly task: Pick<PreparedTask, 'kind'>
-  readonly options: RunOptions
+  readonly options: Pick<RunOptions, 'outputDir' | 'okExit'>
   /** Called after a result has been stored. */
-  readonly onResult: (name: string) => void
+  readonly onResult?: (name: string) => void
 }
 
 /** Writes each accepted result of a run's campaigns to the output folder, exactly once. */
@@ -70,7 +70,7 @@ export class ResultCollector {
       const output = typeof ending === 'string' ? undefined : ending.output
       const written = output && { stdout: digestOf(output.stdout), hasFiles: output.files.length > 0 }
       this.#record.save([[name, { ...entry, failure, cpuTimeMs, corrected, written }]])
-      this.#plan.onResult(name)
+      this.#plan.onResult?.(name)
     }
     const withdraw = (index: number): void => {
       const [name, entry] = entryFor(index, '') ?? []

@@ -44,6 +44,8 @@ const entrySchema = z.object({
   written: z.object({ stdout: z.string(), hasFiles: z.boolean() }).optional(),
 })
 const lineSchema = z.tuple([z.string(), entrySchema])
+/** A line that names the agent to which the following tasks were sent. */
+const agentLineSchema = z.object({ agent: z.string() })
 
 /** The record of one task, stored under the name of its result. */
 export type RunRecordEntry = z.output<typeof entrySchema>
@@ -55,6 +57,7 @@ export class RunRecord {
   readonly #campaigns = new Set<string>()
   readonly #idempotencyKeys = new Set<string>()
   #bytesRead = 0
+  #agent: string | undefined
 
   /**
    * Reads the entries of earlier runs. Damaged entries are skipped.
@@ -92,6 +95,17 @@ export class RunRecord {
   /** The key of every submission that the record mentions, whether or not its campaign is known. */
   get idempotencyKeys(): ReadonlySet<string> {
     return this.#idempotencyKeys
+  }
+
+  /** The node ID of the agent that has the folder's work. Earlier versions did not record it. */
+  get agent(): string | undefined {
+    return this.#agent
+  }
+
+  saveAgent(agent: string): void {
+    if (this.#log === undefined || agent === this.#agent) return
+    appendFileSync(this.#log, `\n${JSON.stringify({ agent })}\n`)
+    this.refresh()
   }
 
   /**
@@ -136,6 +150,7 @@ export class RunRecord {
   }
 
   #load(pair: unknown): void {
+    if (!Array.isArray(pair)) this.#agent = agentLineSchema.safeParse(pair).data?.agent ?? this.#agent
     const { data } = lineSchema.safeParse(pair)
     // A name leads to files that are replaced, so it must stay inside the folder.
     if (data === undefined || data[0].replaceAll(sep, '/').split('/').includes('..')) return

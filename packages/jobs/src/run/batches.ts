@@ -53,7 +53,7 @@ export function splitIntoBatches(tasks: readonly PlannedTask[]): Batch[] {
   const batches: PlannedTask[][] = []
   let remainingBytes = 0
   for (const task of tasks) {
-    const inline = task.length <= MAX_INLINE_INPUT_BYTES ? task.length : 0
+    const inline = Buffer.byteLength(task.name) + (task.length <= MAX_INLINE_INPUT_BYTES ? task.length : 0)
     const last = batches.at(-1)
     if (last !== undefined && last.length < MAX_CAMPAIGN_TASKS && inline <= remainingBytes) last.push(task)
     else {

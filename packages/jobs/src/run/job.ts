@@ -1,15 +1,18 @@
+import { existsSync } from 'node:fs'
 import { type ControlClient, hasAgentFeature } from '@askee/client'
+import { errorCode } from '@askee/core'
 import type { ExecutionLimits } from '@askee/sandbox'
 import { limitOutputForOlderNodes, prepareWithinLimits, resolveLimits } from '../campaign/defaults.ts'
 import { DEFAULT_MEMORY_AND_TIME } from '../campaign/limits.ts'
 import { limitToDeclaredMemory, readCheckerModule } from '../campaign/send.ts'
-import { assertWithinInvitationLimits, resolveCampaignTerms } from '../campaign/terms.ts'
+import { assertWithinInvitationLimits, type CampaignTerms, resolveCampaignTerms } from '../campaign/terms.ts'
 import { NativeCheck } from '../comparison/check.ts'
 import { usageError } from '../errors.ts'
 import { note, warning } from '../events.ts'
 import { type RunOptions, selectAssuranceLevel } from '../options.ts'
 import type { PlannedJob } from '../planning/plan.ts'
 import { prepareModule } from '../program/prepare.ts'
+import { RunRecord } from '../results/record.ts'
 import { type MeshRunPlan, runOnMesh } from './mesh.ts'
 
 /** The longest deadline that agents of earlier versions accept for every kind of work. */
@@ -49,7 +52,7 @@ export async function runJobOnMesh(job: PlannedJob, client: ControlClient): Prom
     emit(warning('agent-outdated', text))
   }
   const options = areCeilings ? job.options : toLegacyOptions(job.options)
-  const work = await resolveCampaignTerms(client, options)
+  const { work, refusal } = await resolveTerms(client, options)
   const checker = await readCheckerModule(options, emit)
   const limits = await resolveLimits(
     options,
@@ -63,9 +66,46 @@ export async function runJobOnMesh(job: PlannedJob, client: ControlClient): Prom
     options,
     mayBeLarge ? limits : limitOutputForOlderNodes(limits, options, emit),
   )
-  assertWithinInvitationLimits(work, prepared.limits)
-  const plan = { ...prepared, program, shared, work, checker, areCeilings, nativeCheck, status }
+  const assertMaySubmit = (): void => {
+    if (refusal !== undefined) throw refusal
+    assertWithinInvitationLimits(work, prepared.limits)
+  }
+  if (options.outputDir === undefined || !existsSync(options.outputDir)) assertMaySubmit()
+  const plan = {
+    ...prepared,
+    program,
+    shared,
+    work,
+    checker,
+    areCeilings,
+    nativeCheck,
+    status,
+    assertMaySubmit,
+  }
   return await runOnMesh(client, plan, invocation, definitions, context)
+}
+
+/**
+ * Determines the job's terms. Without a fitting invitation, they are those of the output folder's last campaign, and `refusal`
+ * is the error for a run that has to submit something.
+ */
+async function resolveTerms(
+  client: ControlClient,
+  options: RunOptions,
+): Promise<{ work: CampaignTerms; refusal?: unknown }> {
+  try {
+    return { work: await resolveCampaignTerms(client, options) }
+  } catch (refusal) {
+    if (errorCode(refusal) !== 'cli/usage' || options.outputDir === undefined) throw refusal
+    const last = [...RunRecord.read(options.outputDir).values()].findLast(({ key }) => key !== '')
+    if (last === undefined) throw refusal
+    const { purpose = '' } = (await client.campaigns()).find(({ id }) => id === last.campaign) ?? {}
+    const invited = last.limits && { memoryBytes: last.limits.memoryBytes, timeMs: last.limits.wallTime }
+    return {
+      work: { purpose, kind: options.kind ?? 'scientific-compute', ...(invited && { invited }) },
+      refusal,
+    }
+  }
 }
 
 /** Reduces the options to those that an agent without the features `ceilings` and `referee` accepts. */

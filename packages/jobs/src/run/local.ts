@@ -1,10 +1,17 @@
 import { existsSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { AskeeError, systemTimers } from '@askee/core'
-import { escapeTerminalText, formatCpuTime } from '@askee/core/text'
-import type { ExecutionOutcome, ExecutionRequest, Executor } from '@askee/sandbox'
+import { escapeTerminalText, formatCount, formatCpuTime } from '@askee/core/text'
+import {
+  type ExecutionOutcome,
+  type ExecutionRequest,
+  type Executor,
+  extractCheckpointOutput,
+} from '@askee/sandbox'
 import { instrument } from '@askee/wasm'
 import { explainTraps, formatMemoryLimitAdvice, formatTimeLimitAdvice } from '../campaign/advice.ts'
+import { MAX_TASK_TIME } from '../campaign/limits.ts'
+import { usageError } from '../errors.ts'
 import { type Emit, type JobContext, type JobNotice, note, warning, withProgress } from '../events.ts'
 import type { JobDefinition } from '../planning/combinations.ts'
 import { createInputEncoder, type TaskCommandBuilder } from '../planning/invocation.ts'
@@ -28,6 +35,12 @@ import { type ResultsTableRow, writeResultsTable } from '../results/table.ts'
 import { withExecutor } from './executor.ts'
 import type { MeshRunPlan } from './mesh.ts'
 
+/** The failure of a task that was stopped at its time limit. */
+const OUT_OF_TIME = 'out-of-time'
+/** The CPU time beyond its limit in which a task can hand over its output. */
+const STOP_GRACE_MS = 5000
+const POLL_MS = 250
+
 interface LocalPlan extends Pick<MeshRunPlan, 'task' | 'limits' | 'shared' | 'options' | 'nativeCheck'> {
   readonly signal: AbortSignal | undefined
 }
@@ -49,12 +62,15 @@ export async function runLocally(
   context: JobContext,
 ): Promise<number> {
   const { emit } = context
-  const { outputDir, okExit, all, executor: policy } = plan.options
-  const chosen = all === true ? jobs : jobs.slice(0, 1)
+  const { outputDir, okExit, all, task: wanted, maxFailures, executor: policy } = plan.options
   const record = new RunRecord(outputDir)
   // All tasks are named, so that the first gets the name that it has in a run on the mesh.
   const tasks: PlannedTask[] =
-    outputDir === undefined ? [] : await buildPlannedTasks(jobs, invocation, plan, record, outputDir, emit)
+    outputDir === undefined && wanted === undefined
+      ? []
+      : await buildPlannedTasks(jobs, invocation, plan, record, outputDir, emit)
+  const first = wanted === undefined ? 0 : findTask(tasks, wanted)
+  const chosen = all === true ? jobs : jobs.slice(first, first + 1)
   const encode = await createInputEncoder(plan.task.kind, invocation)
   const module = await instrumented(plan, emit)
   const outcomes: ResultsTableRow['entry'][] = tasks.map((task) =>
@@ -66,11 +82,15 @@ export async function runLocally(
   )
   const hasOtherResults = verified.some((isVerified, i) => isVerified && outcomes[i] === undefined)
   let exitCode = 0
+  let failures = 0
   const saveFiles = createFileSaver(emit)
   const { nativeCheck } = plan
   nativeCheck.start(chosen)
   await withExecutor(policy, async (executor) => {
-    for (const [i, job] of chosen.entries()) {
+    for (const [offset, job] of chosen.entries()) {
+      if (failures === maxFailures)
+        return emit(note('summary', `stopped after ${formatCount(failures, 'failed task')}`))
+      const i = first + offset
       const isKept = verified[i] === true
       const named = isKept ? undefined : tasks[i]
       const input = encode(job, job.input.read())
@@ -82,7 +102,7 @@ export async function runLocally(
           ? describeFailure(result.ending)
           : writeOutcome(outputDir, named.name, result.ending, okExit)
       if (!isKept) outcomes[i] = { failure, cpuTimeMs: result.cpuTimeMs }
-      report(plan, job, result, failure, jobs.length - chosen.length, emit)
+      report(plan, job, result, failure, wanted === undefined ? jobs.length - chosen.length : 0, emit)
       const { output } = result.ending
       const isSuccess = ignoreAcceptedExitCode(failure, okExit) === null
       const name =
@@ -98,7 +118,11 @@ export async function runLocally(
         emit(note('written-files', describeFiles(output.files, folder)))
       }
       if (isSuccess) nativeCheck.offer(job, name, () => output)
-      else exitCode ||= output.exitCode || 1
+      else {
+        if (failure !== OUT_OF_TIME) nativeCheck.offerFailure(job, name, failure ?? '')
+        exitCode ||= output.exitCode || 1
+        failures++
+      }
     }
   })
   if (nativeCheck.isWanted && !(await nativeCheck.conclude())) exitCode ||= 1
@@ -107,6 +131,14 @@ export async function runLocally(
   const rows = tasks.map((task, i) => ({ ...task, entry: outcomes[i] }))
   writeResultsTable(outputDir, invocation.parameters, rows, okExit, context)
   return exitCode
+}
+
+function findTask(tasks: readonly PlannedTask[], wanted: string): number {
+  const index = tasks.findIndex(({ name }) => name === wanted)
+  if (index >= 0) return index
+  throw usageError(
+    escapeTerminalText(`--task: there is no task ${wanted}. The first is named ${tasks[0]?.name}`),
+  )
 }
 
 /** Returns the task's record entry if the output folder has a result that volunteers computed for it. */
@@ -139,6 +171,7 @@ function report(
 ): void {
   emitOutput(ending, emit)
   if (failure !== describeFailure(ending)) emit(note('task-failed', failure ?? ''))
+  if (ending.trap === OUT_OF_TIME) emit(note('task-failed', formatTimeout(limits)))
   for (const line of explainTraps([ending.trap], { limits, cpuTimeMs })) emit(note('advice', line))
   const isSuccess = ignoreAcceptedExitCode(failure, okExit) === null
   if (!isSuccess) for (const line of suggestOkExitOption([failure], okExit)) emit(note('advice', line))
@@ -153,9 +186,7 @@ function report(
     )
   const name =
     [input.path, label].filter(Boolean).join(', ') ||
-    (input.read().byteLength > 0
-      ? 'standard input'
-      : 'no input (name files with --each, or give one with < FILE)')
+    (input.read().byteLength > 0 ? 'standard input' : 'no input')
   emit(
     note(
       'summary',
@@ -164,9 +195,16 @@ function report(
   )
 }
 
-async function instrumented({ task, limits }: LocalPlan, emit: Emit): Promise<Uint8Array> {
-  // Checkpoints change no result. Adding them only serves the warning below, and takes long for an interpreter.
-  const checkpoints = task.module.byteLength < LARGE_MODULE_THRESHOLD_BYTES
+function formatTimeout(limits: LocalPlan['limits']): string {
+  return `it did not finish in time. ${formatTimeLimitAdvice({ limits })}`
+}
+
+async function instrumented(
+  { task, limits, options: { task: wanted } }: LocalPlan,
+  emit: Emit,
+): Promise<Uint8Array> {
+  // Checkpoints change no result. They save the output of a task that runs out of time, but take long to add to an interpreter.
+  const checkpoints = wanted !== undefined || task.module.byteLength < LARGE_MODULE_THRESHOLD_BYTES
   const options = { maxMemoryBytes: limits.memoryBytes, checkpoints }
   const convert = () => instrument(task.module, options)
   const converted = await convertModuleWithCache(task.module, options, 'for this machine', convert, emit)
@@ -183,7 +221,7 @@ async function instrumented({ task, limits }: LocalPlan, emit: Emit): Promise<Ui
 
 /**
  * Runs one task as a volunteer would: with the same module, limits and sandbox, and so with the same result.
- * @throws AskeeError `run/local` if the task exceeded its time limit, or this machine could not run it
+ * @throws AskeeError `run/local` if a task without checkpoints exceeded its time limit, or this machine could not run it
  */
 async function execute(
   executor: Executor,
@@ -206,12 +244,16 @@ async function execute(
     const ending = await decodeOutcome(task.kind, outcome.result)
     return { ending, fuel: outcome.result.fuel, cpuTimeMs: cpuTime }
   }
-  const why =
-    outcome.kind !== 'fault'
-      ? `it was stopped (${outcome.kind === 'killed' ? outcome.reason : outcome.kind})`
-      : outcome.code === 'fault/wall-time'
-        ? `it did not finish in time. ${formatTimeLimitAdvice({ limits })}`
-        : `${outcome.message} (${outcome.code})`
+  if (outcome.kind === 'checkpointed') {
+    const ending = await decodeOutcome(task.kind, {
+      output: extractCheckpointOutput(outcome.checkpoint),
+      trap: OUT_OF_TIME,
+    })
+    return { ending, fuel: outcome.fuel, cpuTimeMs: cpuTime }
+  }
+  const cause = outcome.kind === 'killed' ? outcome.reason : outcome.code
+  let why = outcome.kind === 'killed' ? `it was stopped (${cause})` : `${outcome.message} (${cause})`
+  if (cause === 'fault/wall-time') why = formatTimeout(limits)
   throw new AskeeError('run/local', `the program could not be run here: ${why}`)
 }
 
@@ -229,7 +271,11 @@ async function runAttempt(
   signal: AbortSignal | undefined,
   emit: Emit,
 ): Promise<{ outcome: ExecutionOutcome; cpuTime: number }> {
-  const execution = await executor.execute(request)
+  const { wallTime } = request.limits
+  const execution = await executor.execute({
+    ...request,
+    limits: { ...request.limits, wallTime: Math.min(MAX_TASK_TIME, wallTime + STOP_GRACE_MS) },
+  })
   const kill = (): void => void execution.kill('cancelled').catch(() => undefined)
   if (signal?.aborted) kill()
   signal?.addEventListener('abort', kill)
@@ -237,9 +283,13 @@ async function runAttempt(
     let isRunning = true
     const show = async (): Promise<void> => {
       const { cpuTime } = await execution.usage()
-      if (isRunning) progress({ step: 'run', done: cpuTime, total: request.limits.wallTime })
+      if (!isRunning) return
+      progress({ step: 'run', done: cpuTime, total: wallTime })
+      if (cpuTime < wallTime) return
+      isRunning = false
+      await execution.checkpoint().catch(() => execution.kill('fault/wall-time'))
     }
-    const cancel = systemTimers.every(1000, () => void show().catch(() => undefined))
+    const cancel = systemTimers.every(POLL_MS, () => void show().catch(() => undefined))
     return execution.outcome.finally(() => {
       isRunning = false
       cancel()

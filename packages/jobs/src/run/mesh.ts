@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type ControlClient, mergeConfidenceReports, type NodeStatusView } from '@askee/client'
-import { errorCode } from '@askee/core'
+import { shellQuote } from '@askee/core'
 import { escapeTerminalText, formatCount } from '@askee/core/text'
 import {
   explainTraps,
@@ -33,6 +33,7 @@ import {
   updateResultTimestamps,
 } from '../planning/tasks.ts'
 import { ResultCollector } from '../results/collector.ts'
+import { confirmFetched } from '../results/fetch.ts'
 import {
   createFileSaver,
   detectResultChange,
@@ -46,6 +47,7 @@ import {
 import { RunRecord, type RunRecordEntry } from '../results/record.ts'
 import { writeResultsTable } from '../results/table.ts'
 import { adoptCampaigns, type Batch, findPendingBatches, splitIntoBatches } from './batches.ts'
+import { FolderJob } from './folder-job.ts'
 
 export interface MeshRunPlan extends CampaignPlan {
   /** The path of the program or script. */
@@ -53,6 +55,8 @@ export interface MeshRunPlan extends CampaignPlan {
   readonly options: RunOptions
   readonly nativeCheck: NativeCheck
   readonly status: NodeStatusView
+  /** Throws if no invitation covers new tasks. Fetching results needs none. */
+  readonly assertMaySubmit: () => void
 }
 
 /**
@@ -87,7 +91,9 @@ export async function runOnMesh(
     const rows = tasks.map((task) => ({ ...task, entry: run.entryOf(task) }))
     writeResultsTable(outputDir, invocation.parameters, rows, okExit, context)
   }
-  return run.conclude()
+  const isSuccess = await run.conclude()
+  if (!plan.options.isStaging) await confirmFetched(client, record)
+  return isSuccess
 }
 
 /** The state of one `askee run` on the mesh, with a method for each phase: resume, send, wait and conclude. */
@@ -98,6 +104,9 @@ class MeshRun {
   readonly #tasks: readonly PlannedTask[]
   readonly #emit: Emit
   readonly #collector: ResultCollector
+  readonly #job: FolderJob
+  /** Whether this run has cancelled a held campaign, whose hold the new ones take over. */
+  #isHeld = false
   /** For each running campaign, maps the index of each awaited task to the name of its result. */
   readonly #awaited = new Map<string, Map<number, string>>()
   /** The earlier campaigns that contain tasks which this run resubmits. */
@@ -122,17 +131,21 @@ class MeshRun {
     this.#record = record
     this.#tasks = tasks
     this.#emit = emit
+    this.#job = new FolderJob(client, plan, record, emit)
     const byName = new Map(tasks.map((task) => [task.name, task]))
     const onResult = (name: string): void => this.compare(byName.get(name) as PlannedTask)
     this.#collector = new ResultCollector({ ...plan, onResult }, record, emit)
   }
 
-  /** Offers a task's result to the native check, if it has a successful one. */
+  /** Offers a task's result or failure to the native check, if it has one. */
   compare(task: PlannedTask): void {
     const { job, name } = task
+    if (this.#isOutdated(task)) return
     const { outputDir = '', okExit } = this.#plan.options
     const failure = this.entryOf(task)?.failure
-    if (ignoreAcceptedExitCode(failure, okExit) !== null || this.changed.has(name)) return
+    const error = ignoreAcceptedExitCode(failure, okExit)
+    if (error === undefined || this.changed.has(name)) return
+    if (error !== null) return void this.#plan.nativeCheck.offerFailure(job, name, error)
     this.#plan.nativeCheck.offer(
       job,
       name,
@@ -148,7 +161,7 @@ class MeshRun {
 
   /** Collects the results of tasks that have finished since the previous run, and determines which tasks must be submitted. */
   async resume(): Promise<void> {
-    const { outputDir, okExit } = this.#plan.options
+    const { outputDir, okExit, retryFailed } = this.#plan.options
     if (outputDir !== undefined) {
       this.#record.save(this.#tasks.flatMap((task) => this.#reconcile(task, outputDir)))
       for (const task of this.#tasks) {
@@ -160,8 +173,10 @@ class MeshRun {
         if (change) this.changed.set(task.name, change)
       }
     }
-    const listed = await this.#client.campaigns()
+    let listed = await this.#client.campaigns()
     adoptCampaigns(this.#record, listed)
+    await this.#job.open(listed)
+    if (retryFailed && (await this.#cancelOutdated())) listed = await this.#client.campaigns()
     const campaigns = new Map(listed.map((campaign) => [campaign.id, campaign]))
     /** The IDs of earlier campaigns that are still computing a task of this run. */
     const needed = new Set<string>()
@@ -188,7 +203,10 @@ class MeshRun {
       const entry = this.entryOf(task)
       if (entry?.failure === undefined)
         return this.#awaited.get(entry?.campaign ?? '')?.has(entry?.index ?? 0) !== true
-      return ignoreAcceptedExitCode(entry.failure, okExit) !== null && haveLimitsChanged(entry, this.#plan)
+      return (
+        ignoreAcceptedExitCode(entry.failure, okExit) !== null &&
+        (retryFailed || haveLimitsChanged(entry, this.#plan))
+      )
     })
     for (const { name } of this.#unsent) {
       const entry = this.#record.entries.get(name)
@@ -196,9 +214,32 @@ class MeshRun {
     }
     const currentEntryOf = (task: PlannedTask): RunRecordEntry | undefined => {
       const entry = this.entryOf(task)
-      return entry && !haveLimitsChanged(entry, this.#plan) ? entry : undefined
+      return entry && task.isTaskOf(entry) && !haveLimitsChanged(entry, this.#plan) ? entry : undefined
     }
     this.#pending = findPendingBatches(this.#unsent, currentEntryOf, listed)
+  }
+
+  /** Whether the task's entry is from another program, input or options. */
+  #isOutdated(task: PlannedTask): boolean {
+    const entry = this.#record.entries.get(task.name)
+    return entry !== undefined && !task.isTaskOf(entry)
+  }
+
+  /** Cancels the campaigns that only run the program from before its fix, so that their results are final. */
+  async #cancelOutdated(): Promise<boolean> {
+    const outdated = new Set(this.#tasks.filter((task) => this.#isOutdated(task)).map(({ name }) => name))
+    const needed = new Set(
+      this.#record.entries
+        .entries()
+        .flatMap(([name, { campaign }]) => (outdated.has(name) ? [] : [campaign])),
+    )
+    const obsolete = this.#job.running.filter(({ id }) => !needed.has(id))
+    for (const { id, held = false } of obsolete) {
+      this.#plan.assertMaySubmit()
+      this.#isHeld ||= held
+      await this.#job.cancel(id)
+    }
+    return obsolete.length > 0
   }
 
   /** Updates a task's entry in the run record to match the files in the output folder. Returns the entry if it has changed. */
@@ -218,7 +259,12 @@ class MeshRun {
       }
     }
     // A key of version 0.1.0 that depends on the other rows is replaced by one that does not.
-    const current = { source, sourceDigest, row, key: task.job.legacyRepeat > 0 ? task.key : entry.key }
+    const current = {
+      source,
+      sourceDigest,
+      row,
+      key: task.job.legacyRepeat > 0 && task.isTaskOf(entry) ? task.key : entry.key,
+    }
     // A deleted result is fetched again.
     if (failure !== undefined && !hasOutput(outputDir, name)) return [[name, { ...unfinished, ...current }]]
     const isCurrent = entry.source === source && entry.sourceDigest === sourceDigest && entry.row === row
@@ -227,7 +273,10 @@ class MeshRun {
 
   /** Submits the unsent tasks. `assertUnchanged` throws if a shared file has changed since its digest was computed. */
   async send(assertUnchanged: () => void): Promise<void> {
-    await this.#reprioritize()
+    if (this.#unsent.length > 0) {
+      this.#plan.assertMaySubmit()
+      this.#record.saveAgent(this.#plan.status.node)
+    }
     const uploads = this.#unsent.filter(({ length }) => length > MAX_INLINE_INPUT_BYTES)
     await assertInputsFitStorage(this.#client, uploads)
     const pending = new Set(this.#pending.flatMap(({ tasks }) => tasks))
@@ -240,7 +289,21 @@ class MeshRun {
       this.#emit(
         note('submitted', `${before} of ${formatCount(this.#tasks.length, 'task')} were sent before`),
       )
-    await warnAboutOtherCampaigns(this.#client, this.#emit, new Set(this.#awaited.keys()), this.#replaced)
+    const kept = this.#tasks.filter((task) => this.#isOutdated(task)).length
+    if (kept > 0)
+      this.#emit(
+        note(
+          'stale-result',
+          `kept ${formatCount(kept, 'task')} of an earlier program, input or options. A run without --retry-failed computes them again`,
+        ),
+      )
+    const awaited = new Set(this.#awaited.keys())
+    await this.#job.retire(awaited, this.#replaced)
+    await warnAboutOtherCampaigns(
+      this.#client,
+      this.#emit,
+      new Set([...awaited, ...this.#job.running.map(({ id }) => id)]),
+    )
   }
 
   async #submit({ idempotencyKey, tasks }: Batch, assertUnchanged: () => void): Promise<void> {
@@ -261,24 +324,20 @@ class MeshRun {
       assertUnchanged()
       this.#record.save(entries({ campaign: '', idempotencyKey }), { flush: true })
     }
-    const sending = { status, idempotencyKey, beforeSubmit }
+    const { id } = this.#job
+    const part = {
+      job: { format: this.#plan.task.kind, ...(id && { id }) },
+      taskNames: tasks.map(({ name }) => name),
+      ...(this.#isHeld && { held: true }),
+    }
+    const sending = { status, idempotencyKey, beforeSubmit, part }
     const campaign = await sendCampaign(this.#client, this.#plan, tasks, this.#emit, sending)
     this.#record.save(entries({ campaign }))
+    this.#job.id ??= campaign
     this.#awaited.set(campaign, new Map(tasks.map(({ name }, index) => [index, name])))
     this.#emit(
       note('submitted', `campaign ${campaign}: ${formatCount(tasks.length, 'task')}, f = ${options.f}`),
     )
-  }
-
-  /** Gives the resumed campaigns the priority of this run. */
-  async #reprioritize(): Promise<void> {
-    const { priority } = this.#plan.options
-    if (priority === undefined) return
-    for (const id of this.#awaited.keys()) {
-      await this.#client.scheduleCampaign(id, { priority }).catch((error: unknown) => {
-        if (errorCode(error) !== 'compute/over') throw error
-      })
-    }
   }
 
   async wait(): Promise<void> {
@@ -303,6 +362,14 @@ class MeshRun {
       const nameOf = (index: number): string => escapeTerminalText(names.get(index) ?? '')
       for (const line of formatUndecidedReasons(own, awaited.context, nameOf))
         this.#emit(note('undecided', line.trim()))
+      const late = own.find(({ failure }) => failure?.cause === 'time')
+      if (late !== undefined)
+        this.#emit(
+          note(
+            'advice',
+            `To see what a task writes before its time ends, add: --local --task ${shellQuote(nameOf(late.index))}`,
+          ),
+        )
     }
   }
 
@@ -333,6 +400,13 @@ class MeshRun {
       this.#emit(note('advice', `The program reports a lack of memory. ${formatMemoryLimitAdvice(context)}`))
     for (const line of suggestOkExitOption(failures, options.okExit)) this.#emit(note('advice', line))
     const { outputDir } = options
+    if (outputDir !== undefined && failed.length > 0 && failed.length < ended.length && !options.retryFailed)
+      this.#emit(
+        note(
+          'advice',
+          'After you fix the program, --retry-failed keeps the successful results and runs only the rest.',
+        ),
+      )
     if (outputDir !== undefined && failed.some(({ name }) => existsSync(join(outputDir, `${name}.out`))))
       this.#emit(
         warning(
@@ -360,9 +434,12 @@ class MeshRun {
     return isAcceptable && failed.length + undecided + changed === 0
   }
 
-  /** Returns the task's entry in the run record. Returns undefined unless the entry has the same program, arguments and input. */
+  /** The task's record entry, if it has the same program, arguments and input. With `retryFailed`, the same name is enough. */
   entryOf(task: PlannedTask): RunRecordEntry | undefined {
     const entry = this.#record.entries.get(task.name)
-    return entry !== undefined && task.isTaskOf(entry) ? entry : undefined
+    return entry !== undefined &&
+      (task.isTaskOf(entry) || (this.#plan.options.retryFailed && entry.campaign !== ''))
+      ? entry
+      : undefined
   }
 }

@@ -93,7 +93,13 @@ export function submitRun(
     const request = buildSubmitRequest(program.module, inputs, { work, limits, options, areCeilings: true })
     const queued = buildQueueFields(run.label ?? run.args[0], options)
     const keyed = run.idempotencyKey !== undefined && { idempotencyKey: run.idempotencyKey }
-    const { id } = await client.submit({ ...request, ...program, ...queued, ...keyed })
+    const { taskNames } = run
+    const part = {
+      job: { ...queued.job, ...run.job, format: kind },
+
+      ...(taskNames && { taskNames }),
+    }
+    const { id } = await client.submit({ ...request, ...program, ...queued, ...keyed, ...part })
     const advice = listAdvice({ limits, invited: work.invited })
     return { id, kind, replicas: replicasOf(options), warnings, advice }
   })

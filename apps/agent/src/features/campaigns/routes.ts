@@ -11,6 +11,7 @@ import { AskeeError, type Digest, type Fuel, isDigest } from '@askee/core'
 import { prepareTask } from '@askee/wasi'
 import type { Components } from '../../http/components.ts'
 import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
+import { archiveJobResults } from './archive.ts'
 import { createLargeOutputProbe } from './peer-features.ts'
 import { sendCampaignJson, sendResultStream } from './results.ts'
 
@@ -29,15 +30,15 @@ function throwUnknownBlock(digest: string): never {
 export function createCampaignHandlers(
   components: Components,
 ): RouteHandlers<typeof campaignRoutes & typeof runRoutes> {
-  const { requester, blocks, init, mesh, paths, throughput, clock } = components
+  const { requester, blocks, init, mesh, paths, throughput, clock, jobs } = components
   const client = createControlClient(paths.socket)
   const probeLargeOutputs = createLargeOutputProbe(mesh)
   const requireBlock = async (digest: string): Promise<Uint8Array> =>
     (await blocks.get(digest as Digest)) ?? throwUnknownBlock(digest)
   const withTimeLeft = (campaign: CampaignSummary): CampaignSummaryView => {
-    const { id, state, held, volunteers, submitted: start, tasks, accepted: done, undecided } = campaign
+    const { id, state, stalled, submitted: start, tasks, accepted: done, undecided } = campaign
     const open = tasks - done - undecided
-    if (state !== 'running' || held || volunteers.ready === 0 || open === 0) return campaign
+    if (state !== 'running' || stalled || open === 0) return campaign
     return {
       ...campaign,
       timeLeftMs: estimateRemainingTime([throughput.of(id)], { start, done, open }, clock.now()),
@@ -98,6 +99,8 @@ export function createCampaignHandlers(
           baseline: { memoryBytes: body.baseline.memoryBytes, wallTime: body.baseline.wallTimeMs },
         }),
         minReputation: body.minReputation,
+        ...(body.held !== undefined && { held: body.held }),
+        ...(body.taskNames && { taskNames: body.taskNames }),
         ...(body.job && { job: body.job }),
         ...(body.priority !== undefined && { priority: body.priority }),
         ...(body.idempotencyKey !== undefined && { idempotencyKey: body.idempotencyKey }),
@@ -107,6 +110,19 @@ export function createCampaignHandlers(
     campaigns: () => requester.list().map(withTimeLeft),
     scheduleCampaign: async ({ params, body }) =>
       withTimeLeft(await requester.schedule(requester.find(params.id), body)),
+    annotateCampaign: async ({ params, body }) =>
+      void (await requester.annotate(requester.find(params.id), body)),
+    deleteCampaigns: async ({ body: { ids, force } }) => {
+      await requester.delete(
+        ids.map((id) => requester.find(id)),
+        force,
+      )
+      throughput.forget(ids)
+      await jobs.deleteWithCampaigns(new Set(ids))
+    },
+    taskNames: ({ params }) => ({ names: requester.taskNames(requester.find(params.id))?.slice() }),
+    resultsArchive: ({ params }, reply) =>
+      reply.type('application/zip').send(archiveJobResults(requester, requester.find(params.id))),
     campaign: ({ params }, reply) => sendCampaignJson(reply, requester, requester.find(params.id)),
     wait: async ({ params }, reply) => {
       const id = requester.find(params.id)

@@ -29,6 +29,7 @@ import { type ConsentService, createConsentService } from '../consents/service.t
 import type { NodeKeyService } from '../keys/service.ts'
 import type { KnownPeers } from '../network/known-peers.ts'
 import { publishTrustReports, requesterReputation } from '../trust/service.ts'
+import { freeDiskBytes } from './disk.ts'
 import { usableMemoryBytes } from './slots.ts'
 
 /** Wrappers through which a simulation injects faults into an agent. Normal agents use none. */
@@ -104,6 +105,7 @@ export function createComputeService(
       revocations,
       blocks,
       results,
+      quota: { reserve: blocks.reserve, freeDiskBytes: () => freeDiskBytes(paths.results) },
       ...createTrustComponents(trust),
       routes,
       onConsent: (node, { consent, expires, conduct }) => {

@@ -11,7 +11,7 @@ import {
   type JobView,
   jobSettingsSchema,
 } from '@askee/client'
-import type { Requester } from '@askee/compute'
+import type { CampaignSummary, Requester } from '@askee/compute'
 import { AskeeError, type CampaignId, errorText, type Logger, utf8 } from '@askee/core'
 import { RunRecord } from '@askee/jobs/record'
 import { writeDurably } from '@askee/store'
@@ -37,7 +37,7 @@ type Stored = z.output<typeof storedSchema>
 export interface JobComponents {
   /** The agent's control socket. */
   readonly socket: string
-  readonly requester: Pick<Requester, 'list' | 'cancel'>
+  readonly requester: Pick<Requester, 'list' | 'cancel' | 'delete'>
   readonly logger: Logger
 }
 
@@ -145,6 +145,10 @@ export class DashboardJob {
   async delete(): Promise<void> {
     await this.suspend()
     await this.#cancelCampaigns()
+    await this.#components.requester.delete(
+      (await this.#storedCampaigns()).map(({ id }) => id),
+      true,
+    )
     await rm(this.folder.path, { recursive: true, force: true })
   }
 
@@ -154,14 +158,17 @@ export class DashboardJob {
     return this.#record.campaigns
   }
 
-  async #runningCampaigns(): Promise<CampaignId[]> {
+  async #storedCampaigns(): Promise<CampaignSummary[]> {
     const campaigns = await this.#campaigns()
-    const running = this.#components.requester.list().filter(({ state }) => state === 'running')
     // A run that ended during a submission has recorded only the key.
     const keys = this.#record.idempotencyKeys
-    return running
+    return this.#components.requester
+      .list()
       .filter(({ id, idempotencyKey = '' }) => campaigns.has(id) || keys.has(idempotencyKey))
-      .map(({ id }) => id)
+  }
+
+  async #runningCampaigns(): Promise<CampaignId[]> {
+    return (await this.#storedCampaigns()).filter(({ state }) => state === 'running').map(({ id }) => id)
   }
 
   async #cancelCampaigns(): Promise<void> {

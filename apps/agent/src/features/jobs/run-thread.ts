@@ -58,6 +58,7 @@ async function run(): Promise<boolean> {
     ...DEFAULT_RUN_OPTIONS,
     // An uploaded program must never run outside the sandbox.
     compare: false,
+    isStaging: true,
     ...(mesh && { purpose: mesh.purpose, kind: mesh.kind, f: mesh.f }),
     ...(inputFolders.length > 0 && { inputDir: inputFolders }),
     ...(shared.length > 0 && { files: shared }),

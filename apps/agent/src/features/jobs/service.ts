@@ -70,6 +70,12 @@ export class JobService implements Startable {
     return summaries.filter(({ state }) => state !== 'draft').sort((a, b) => b.created - a.created)
   }
 
+  /** Deletes the jobs whose campaigns have all been deleted. */
+  async deleteWithCampaigns(deleted: ReadonlySet<string>): Promise<void> {
+    for (const { id, campaigns } of await this.list())
+      if (campaigns.length > 0 && campaigns.every((one) => deleted.has(one))) await this.delete(id)
+  }
+
   async delete(id: string): Promise<void> {
     await this.get(id).delete()
     this.#jobs.delete(id)

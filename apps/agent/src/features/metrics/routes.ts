@@ -1,5 +1,12 @@
 import type { MarkerService } from '@askee/behavior'
-import { type nodeRoutes, workStateSchema } from '@askee/client'
+import {
+  groupJobs,
+  JOB_STATES,
+  type nodeRoutes,
+  type QueuedJob,
+  STALL_CAUSES,
+  workStateSchema,
+} from '@askee/client'
 import type { PersonalityService } from '@askee/personality/node'
 import type { Components } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
@@ -29,7 +36,8 @@ function metricsOf(components: Components): string[] {
   const fuel = [...credit.values()].reduce((sum, own) => sum + own, 0n)
   const tasks = leases.filter((lease) => lease.state === 'running')
   const live = consents.list().filter((consent) => consent.live)
-  const campaigns = requester.list().filter((campaign) => campaign.state === 'running')
+  const jobs = groupJobs(requester.list())
+  const campaigns = jobs.flatMap(({ running }) => running)
   return [
     gauge('askee_info', 'Version and engine.', [[{ version: AGENT_VERSION, engine, tier }, 1]]),
     gauge('askee_state', 'Whether this machine works now: 1 for its state, 0 for the others.', states),
@@ -41,6 +49,7 @@ function metricsOf(components: Components): string[] {
     counter('askee_credit_fuel_total', 'Agreed work for others, in units of fuel.', fuel),
     gauge('askee_consents_live', 'Consents under which work may be done.', live.length),
     gauge('askee_campaigns_running', 'Running campaigns of this node.', campaigns.length),
+    ...jobMetrics(jobs),
     ...behaviorMetrics(components.markers),
     gauge('askee_nodes_trusted', 'Nodes whose results have been right for a long time.', trust.trusted.size),
     gauge('askee_peers', 'Connected peers.', mesh.peers().length),
@@ -52,8 +61,34 @@ function metricsOf(components: Components): string[] {
       "Unusual uses of the person's keys in the last week.",
       keyUsage.alarms().length,
     ),
-    gauge('askee_storage_bytes', 'Bytes of stored blocks.', blocks.size()),
-    gauge('askee_storage_limit_bytes', 'Storage limit for blocks, in bytes.', init.storageBytes),
+    gauge(
+      'askee_storage_bytes',
+      'Bytes of stored blocks and results.',
+      blocks.size() + requester.storedBytes(),
+    ),
+    gauge('askee_storage_limit_bytes', 'Storage limit for blocks and results, in bytes.', init.storageBytes),
+  ]
+}
+
+function jobMetrics(jobs: readonly QueuedJob[]): string[] {
+  const sum = (field: 'tasks' | 'succeeded' | 'failed'): number =>
+    jobs.reduce((all, job) => all + job[field], 0)
+  return [
+    gauge(
+      'askee_jobs',
+      'Stored jobs of this node, by state.',
+      JOB_STATES.map((state) => [{ state }, jobs.filter((job) => job.state === state).length]),
+    ),
+    gauge(
+      'askee_jobs_stalled',
+      'Jobs that cannot advance, by cause.',
+      STALL_CAUSES.map((cause) => [{ cause }, jobs.filter((job) => job.stalled === cause).length]),
+    ),
+    gauge('askee_job_tasks', 'Tasks of the stored jobs, by outcome.', [
+      [{ outcome: 'succeeded' }, sum('succeeded')],
+      [{ outcome: 'failed' }, sum('failed')],
+      [{ outcome: 'none' }, sum('tasks') - sum('succeeded') - sum('failed')],
+    ]),
   ]
 }
 

@@ -46,7 +46,10 @@ export function createNodeHandlers(
           processor: components.worker.processorUse(),
           worked: Object.fromEntries(worked),
         },
-        storage: { bytes: components.blocks.size(), maxBytes: init.storageBytes },
+        storage: {
+          bytes: components.blocks.size() + components.requester.storedBytes(),
+          maxBytes: init.storageBytes,
+        },
         traffic: governorService.traffic(),
         stayAwake: governorService.stayAwake(),
         backups: summarizeBackups(components.backups),

@@ -29,14 +29,15 @@ export function createProgramErrorFinder(
       budget -= Math.max(MIN_OUTPUT_BYTES, output.byteLength)
       return endingOf(output)
     }
-    for (const { index, result } of (await requester.overview(campaign)).tasks) {
+    const { tasks, job } = await requester.overview(campaign)
+    for (const { index, result } of tasks) {
       if (result === null) continue
       if (budget <= 0) return { errors, isComplete: false }
       const { output: digest, trap } = result
       const ending = exitCodes.has(digest) ? undefined : await read(digest)
       if (ending !== undefined) exitCodes.set(digest, ending.exitCode)
       const exitCode = exitCodes.get(digest) ?? null
-      if (trap === null && (exitCode ?? 0) === 0) continue
+      if (trap === null && (!exitCode || job?.okExit?.includes(exitCode))) continue
       const earlier = counts.get(trap ?? exitCode) ?? 0
       counts.set(trap ?? exitCode, earlier + 1)
       const stderr =

@@ -12,6 +12,7 @@ const NONE: ThroughputView = { bucketMs: 1000, buckets: [] }
 
 export interface ThroughputLog extends Startable {
   of(campaign: string): ThroughputView
+  forget(campaigns: readonly string[]): void
 }
 
 /** Opens the log that counts each campaign's accepted results over time. Only the most recently active are kept. */
@@ -43,6 +44,10 @@ export function openThroughputLog(base: AgentContext, requester: Pick<Requester,
   }
   return {
     of: (campaign) => campaigns.get(campaign) ?? NONE,
+    forget(ids) {
+      for (const id of ids) campaigns.delete(id)
+      isSaved = false
+    },
     async start() {
       cleanup.push(
         requester.onEvent((event) => {

@@ -1,0 +1,118 @@
+/** Reads a job's results without the command that submitted it. */
+import { buffer } from 'node:stream/consumers'
+import type { CampaignSummaryView, ControlClient } from '@askee/client'
+import { escapeTerminalText } from '@askee/core/text'
+import { usageError } from '../errors.ts'
+import type { Emit } from '../events.ts'
+import { ResultCollector } from './collector.ts'
+import { decodeOutcome, existingResultPaths, hasOutput, type TaskOutcome } from './outputs.ts'
+import { RunRecord, type RunRecordEntry } from './record.ts'
+
+/** One campaign of a job. */
+export interface JobPart {
+  readonly campaign: CampaignSummaryView
+  readonly format: 'program' | 'task'
+  /** The names of the tasks that were not replaced, by index. Tasks that were submitted without names have their numbers. */
+  readonly names: ReadonlyMap<number, string>
+  readonly isNamed: boolean
+}
+
+/** If an earlier version submitted the campaign, this waits for its first output, which shows the format. */
+export async function loadJobPart(client: ControlClient, campaign: CampaignSummaryView): Promise<JobPart> {
+  const { id, job, outcomes, tasks: length } = campaign
+  const given = outcomes && (await client.taskNames(id)).names
+  const prefix = job?.id === undefined ? '' : `${id.slice(0, 12)}-`
+  const all = given ?? Array.from({ length }, (_, index) => `${prefix}${index}`)
+  const names = new Map(all.flatMap((name, index) => (name === null ? [] : [[index, name] as const])))
+  return {
+    campaign,
+    names,
+    isNamed: given !== undefined,
+    format: job?.format ?? (await detectFormat(client, id)),
+  }
+}
+
+async function detectFormat(client: ControlClient, id: string): Promise<JobPart['format']> {
+  const { isProgramOutput } = await import('@askee/wasi')
+  for await (const line of client.results(id)) {
+    if (line.type !== 'accepted' || (line.output === '' && line.trap !== null)) continue
+    return isProgramOutput(await buffer(await client.output(id, line.digest)), line.trap) ? 'program' : 'task'
+  }
+  return 'task'
+}
+
+/** @throws AskeeError `wasi/output` if the output is malformed */
+export async function readOutcome(
+  { format }: JobPart,
+  output: AsyncIterable<Uint8Array>,
+  trap: string | null,
+): Promise<TaskOutcome> {
+  return decodeOutcome(format, { output: await buffer(output), trap })
+}
+
+/**
+ * Writes a job's results as `askee run` does, until the job has ended. The folder may be the one of that command.
+ * @throws AskeeError `cli/usage`, before writing anything, if the folder has other results with the same names
+ */
+export async function fetchJobResults(
+  client: ControlClient,
+  parts: readonly JobPart[],
+  outputDir: string,
+  emit: Emit,
+): Promise<RunRecord> {
+  const record = new RunRecord(outputDir)
+  const own = new Set(parts.map(({ campaign }) => campaign.id))
+  const due: [string, RunRecordEntry][] = []
+  const named = parts.map((part) => ({ ...part, names: namesInFolder(part, record) }))
+  for (const {
+    campaign: { id },
+    names,
+  } of named) {
+    for (const [index, name] of names) {
+      const entry = record.entries.get(name)
+      if (entry === undefined ? existingResultPaths(outputDir, name).length > 0 : !own.has(entry.campaign))
+        throw usageError(
+          escapeTerminalText(`${outputDir} has another job's result ${name}: name a new or empty folder`),
+        )
+      if (entry?.campaign !== id) due.push([name, { key: '', campaign: id, index }])
+      else if (!hasOutput(outputDir, name)) due.push([name, { ...entry, failure: undefined }])
+    }
+  }
+  record.save(due)
+  for (const { campaign, format, names } of named) {
+    const options = { outputDir, okExit: campaign.job?.okExit ?? [] }
+    await new ResultCollector({ task: { kind: format }, options }, record, emit).follow(
+      client,
+      campaign.id,
+      names,
+    )
+  }
+  await confirmFetched(client, record)
+  return record
+}
+
+/** The folder of an earlier version's `askee run` has the names that the agent lacks. */
+function namesInFolder({ campaign: { id }, names, isNamed }: JobPart, record: RunRecord): JobPart['names'] {
+  if (isNamed || !record.campaigns.has(id)) return names
+  return new Map(
+    record.entries
+      .entries()
+      .flatMap(([name, entry]) => (entry.campaign === id ? [[entry.index, name] as const] : [])),
+  )
+}
+
+/** Marks the ended campaigns whose results the record has in full, so that they may be deleted. */
+export async function confirmFetched(client: ControlClient, record: RunRecord): Promise<void> {
+  const written = Map.groupBy(
+    record.entries.values().filter(({ failure }) => failure !== undefined),
+    ({ campaign }) => campaign,
+  )
+  try {
+    for (const { id, state, fetched, outcomes } of await client.campaigns()) {
+      const isComplete = outcomes !== undefined && (written.get(id)?.length ?? -1) >= outcomes.outputs
+      if (isComplete && !fetched && state !== 'running') await client.annotateCampaign(id, { fetched: true })
+    }
+  } catch {
+    // The user has the results. Without the mark, the agent only keeps them longer.
+  }
+}

@@ -1,0 +1,145 @@
+/** Keeps the campaigns of one output folder together as one job in the agent's queue. */
+import { isDeepStrictEqual } from 'node:util'
+import type { CampaignSummaryView, ControlClient, NodeStatusView } from '@askee/client'
+import { errorCode } from '@askee/core'
+import { escapeTerminalText, formatCount } from '@askee/core/text'
+import { buildJobRules, type CampaignPlan } from '../campaign/send.ts'
+import { usageError } from '../errors.ts'
+import { type Emit, note, warning } from '../events.ts'
+import { tryRealPath } from '../inputs/links.ts'
+import type { RunOptions } from '../options.ts'
+import { RunRecord } from '../results/record.ts'
+
+interface Plan extends Pick<CampaignPlan, 'task'> {
+  readonly options: RunOptions
+  readonly status: NodeStatusView
+}
+
+export class FolderJob {
+  readonly #client: ControlClient
+  readonly #plan: Plan
+  readonly #record: RunRecord
+  readonly #emit: Emit
+  /** The campaigns of earlier runs, oldest first. */
+  #earlier: CampaignSummaryView[] = []
+  /** Undefined until the job has a campaign. */
+  id: string | undefined
+
+  constructor(client: ControlClient, plan: Plan, record: RunRecord, emit: Emit) {
+    this.#client = client
+    this.#plan = plan
+    this.#record = record
+    this.#emit = emit
+  }
+
+  /** The campaigns of earlier runs that have not ended. */
+  get running(): CampaignSummaryView[] {
+    return this.#earlier.filter(({ state }) => state === 'running')
+  }
+
+  /**
+   * Finds the folder's campaigns among the agent's, and gives them the name, rules and priority of this run.
+   * @throws AskeeError `cli/usage` if another agent has unfinished tasks of the folder
+   */
+  async open(listed: readonly CampaignSummaryView[]): Promise<void> {
+    const { options } = this.#plan
+    this.#checkAgent(new Set(listed.map(({ id }) => id)))
+    this.#earlier = listed
+      .filter((one) => this.#record.campaigns.has(one.id) && !this.#isCopied(one))
+      .reverse()
+    this.id = this.#earlier[0]?.job?.id ?? this.#earlier[0]?.id
+    // An agent that counts no outcomes is too old to change labels.
+    for (const campaign of this.#earlier) if (campaign.outcomes) await this.#relabel(campaign)
+    const { priority } = options
+    if (priority === undefined) return
+    for (const { id } of this.running)
+      await this.#client.scheduleCampaign(id, { priority }).catch(ignoreEnded)
+  }
+
+  async cancel(id: string): Promise<void> {
+    await this.#client.cancelled(id, 'replaced by a later command').catch(ignoreEnded)
+    this.#earlier = this.#earlier.filter((one) => one.id !== id)
+    this.#emit(
+      note(
+        'replaced-campaign',
+        `cancelled campaign ${id.slice(0, 12)}: this command replaces its unfinished tasks`,
+      ),
+    )
+  }
+
+  /**
+   * Cancels each earlier campaign that has only replaced tasks left, and reports the others that compute in vain.
+   * @param replaced the campaigns with tasks that this run has submitted again
+   */
+  async retire(awaited: ReadonlySet<string>, replaced: ReadonlySet<string>): Promise<void> {
+    const needed = new Set(
+      this.#record.entries.values().flatMap((entry) => (entry.failure === undefined ? [entry.campaign] : [])),
+    )
+    for (const { id: campaign, tasks, accepted, undecided } of this.running) {
+      const isAwaited = awaited.has(campaign)
+      if (accepted + undecided === tasks) continue
+      if (!isAwaited && !needed.has(campaign)) await this.cancel(campaign)
+      else if (replaced.has(campaign)) this.#emit({ type: 'campaign-replaced', campaign, isAwaited })
+      else if (!isAwaited) this.#emit({ type: 'campaign-left', campaign })
+    }
+  }
+
+  #checkAgent(known: ReadonlySet<string>): void {
+    const { options, status } = this.#plan
+    const { agent = status.node, entries } = this.#record
+    const isElsewhere = agent !== status.node
+    const missing = [...entries.values()].filter(
+      ({ failure, campaign, idempotencyKey }) =>
+        failure === undefined &&
+        (campaign === '' ? isElsewhere && idempotencyKey !== undefined : !known.has(campaign)),
+    )
+    if (missing[0] === undefined) return
+    const tasks = `${formatCount(missing.length, 'unfinished task')} of ${options.outputDir}`
+    if (isElsewhere && !options.resend)
+      throw usageError(
+        escapeTerminalText(
+          `another agent (node ${agent}) has ${tasks}. Use the --host or --data of the earlier command, or add --resend to compute them here too. Nothing was sent.`,
+        ),
+      )
+    this.#emit(
+      warning(
+        'lost-campaign',
+        escapeTerminalText(
+          `this agent does not have ${tasks}: their campaign ${missing[0].campaign.slice(0, 12)} was deleted, or is on another agent`,
+        ),
+      ),
+    )
+  }
+
+  /** Whether the campaign belongs to a folder of which this one is a copy. The original's job must stay as it is. */
+  #isCopied({ id, job }: CampaignSummaryView): boolean {
+    const original = job?.outputDir && tryRealPath(job.outputDir)
+    if (!original || original === tryRealPath(this.#plan.options.outputDir ?? '')) return false
+    return RunRecord.read(original)
+      .values()
+      .some(({ campaign }) => campaign === id)
+  }
+
+  async #relabel({ id, job: before, tasks }: CampaignSummaryView): Promise<void> {
+    const { options, task } = this.#plan
+    const { name } = options
+    const job = {
+      format: task.kind,
+      ...before,
+      ...buildJobRules(options),
+      ...(name && { name }),
+      ...(this.id !== id && { id: this.id ?? id }),
+    }
+    if (isDeepStrictEqual(job, before)) return
+    // Earlier versions sent neither the format nor the names.
+    const taskNames = before?.format === undefined && Array<string | null>(tasks).fill(null)
+    if (taskNames)
+      for (const [name, { campaign, index }] of this.#record.entries)
+        if (campaign === id) taskNames[index] = name
+    await this.#client.annotateCampaign(id, { job, ...(taskNames && { taskNames }) })
+  }
+}
+
+function ignoreEnded(error: unknown): void {
+  if (errorCode(error) !== 'compute/over') throw error
+}
