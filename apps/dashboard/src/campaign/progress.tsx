@@ -32,7 +32,12 @@ function outlook(work: CampaignsWithTasks): string {
   if (campaign === undefined) return ''
   const failed = countTasksInStates(work, 'failed')
   if (campaign.state === 'finished' && failed > 0) return text.failures.total(failed)
+  if (campaign.state === 'cancelled' && failed >= (campaign.job?.maxFailures || Infinity))
+    return text.failures.total(failed)
   if (campaign.state !== 'running') return text.over[campaign.state]
+  const { stalled } = campaign
+  if (stalled === 'disk-full' || stalled === 'disk-error' || stalled === 'storage-limit')
+    return text.waitsForSpace(text.stalled[stalled])
   if (campaign.held) return text.queue.isHeld
   const { ready, paused = 0, frozen = 0, unconsented = 0 } = campaign.volunteers
   if (ready + paused === 0 && unconsented > 0) return text.waitsForConsent

@@ -3,6 +3,7 @@ import {
   type CompactCampaignView,
   type ControlClient,
   estimateRemainingTime,
+  findJobOfCampaign,
   mergeThroughput,
   type TaskFailureView,
   type TaskStatusView,
@@ -27,6 +28,7 @@ export interface Task extends Pick<TaskStatusView, 'provisional' | 'corrected' |
   /** The name of the task's result file. Only the tasks of a job have one. */
   readonly name: string | undefined
   readonly state: TaskState
+  readonly hasOutput: boolean
   /** The task's latest failure. A task that is still pending or running may yet succeed. */
   readonly failure: TaskFailure | undefined
   readonly cpuTimeMs: number | undefined
@@ -72,6 +74,19 @@ export async function loadCampaignsWithTasks(
   return { campaigns, tasks: tasks.filter(({ name }) => names === undefined || name !== undefined) }
 }
 
+/** Fetches all campaigns of the job that a campaign belongs to. */
+export async function loadJobOfCampaign(agent: ControlClient, id: string): Promise<CampaignsWithTasks> {
+  const campaigns = findJobOfCampaign(await agent.campaigns(), id)?.campaigns ?? [{ id }]
+  const ids = campaigns.map((campaign) => campaign.id)
+  const names: Record<string, Record<string, string>> = {}
+  for (const one of ids) {
+    const own = (await agent.taskNames(one)).names
+    if (own === undefined) return loadCampaignsWithTasks(agent, ids)
+    names[one] = Object.fromEntries(own.flatMap((name, index) => (name === null ? [] : [[index, name]])))
+  }
+  return loadCampaignsWithTasks(agent, ids, names)
+}
+
 function taskOf(
   task: TaskStatusView & Pick<Task, 'index' | 'cpuTimeMs'>,
   error: TaskError | undefined,
@@ -84,7 +99,13 @@ function taskOf(
   else if (error !== undefined)
     failure = { cause: 'exit', code: String(error.exitCode), stderr: error.stderr }
   const isDecided = task.state === 'accepted' || task.state === 'undecidable'
-  return { ...task, name, failure, state: isDecided && failure ? 'failed' : task.state }
+  return {
+    ...task,
+    name,
+    failure,
+    hasOutput: task.state === 'accepted',
+    state: isDecided && failure ? 'failed' : task.state,
+  }
 }
 
 export function mayResultsStillChange({ campaigns }: CampaignsWithTasks): boolean {

@@ -4,37 +4,59 @@ import type { JSX } from 'preact'
 import { usePolledQuery } from '../agent/polling.ts'
 import { ProgressDetails, ProgressHeadline } from '../campaign/progress.tsx'
 import { QueueControls } from '../campaign/queue-controls.tsx'
-import { loadCampaignsWithTasks, mayResultsStillChange } from '../campaign/work.ts'
+import { confirmSaved, saveArchive } from '../campaign/save-archive.ts'
+import { countTasksInStates, loadJobOfCampaign, mayResultsStillChange } from '../campaign/work.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Loading, saveFile } from '../components/basics.tsx'
 import { messages } from '../i18n/index.ts'
+import { navigateTo } from '../routes.ts'
 
 const REASON = 'ended in the window'
 
-/** Shows a campaign that the command line or another client started. */
+/** Shows a job that the command line or another client started. */
 export function CampaignScreen({ id }: { id: string }): JSX.Element {
-  const query = usePolledQuery((agent) => loadCampaignsWithTasks(agent, [id]), id, mayResultsStillChange)
+  const query = usePolledQuery((agent) => loadJobOfCampaign(agent, id), id, mayResultsStillChange)
   const { value: work, error, reload } = query
   const act = useActionRunner()
   const campaign = work?.campaigns[0]
   if (work === undefined || campaign === undefined) return <Loading error={error} />
   const text = messages.campaigns
-  const { statuses, statusIndexes } = campaign.tasks
-  const results = statusIndexes.filter((index) => statuses[index]?.state === 'accepted').length
-  const save = async (agent: ControlClient): Promise<void> =>
-    saveFile(`askee-${campaign.id.slice(0, 8)}.jsonl`, linesOf(await agent.campaign(id)), 'application/jsonl')
+  const name = campaign.job?.name ?? campaign.purpose
+  const running = work.campaigns.filter(({ state }) => state === 'running')
+  const results = countTasksInStates(work, 'accepted')
+  const save = async (agent: ControlClient): Promise<void> => {
+    const file = `askee-${campaign.id.slice(0, 8)}`
+    // Earlier versions did not record the format. The archive is right for both.
+    const isPlain =
+      work.campaigns.length === 1 && (campaign.job === undefined || campaign.job.format === 'task')
+    if (isPlain) saveFile(`${file}.jsonl`, linesOf(await agent.campaign(id)), 'application/jsonl')
+    else await saveArchive(file, await agent.resultsArchive(id))
+    await confirmSaved(agent, work)
+  }
+  const end = (agent: ControlClient) =>
+    Promise.all(running.map((one) => agent.cancelled(one.id, REASON))).finally(reload)
+  const remove = async (agent: ControlClient): Promise<void> => {
+    if (!confirm(messages.jobs.confirmDelete(messages.quoted(name)))) return
+    await agent.deleteCampaigns({ ids: work.campaigns.map((one) => one.id), force: true })
+    navigateTo('campaigns')
+  }
   return (
     <>
-      <ProgressHeadline name={campaign.job?.name ?? campaign.purpose} work={work} />
+      <ProgressHeadline name={name} work={work} />
       <div class="acts">
-        {results > 0 && <ActionButton text={text.save(results)} class="button" actions={act} act={save} />}
-        <QueueControls work={work} actions={act} reload={reload} />
-        {campaign.state === 'running' && (
+        {work.tasks.some(({ hasOutput }) => hasOutput) && (
           <ActionButton
-            text={text.end}
+            text={results > 0 ? text.save(results) : messages.jobs.saveErrors}
+            class="button"
             actions={act}
-            act={(agent) => agent.cancelled(id, REASON).then(reload)}
+            act={save}
           />
+        )}
+        <QueueControls work={work} actions={act} reload={reload} />
+        {running.length > 0 ? (
+          <ActionButton text={text.end} key="end" actions={act} act={end} />
+        ) : (
+          <ActionButton text={messages.jobs.delete} key="delete" actions={act} act={remove} />
         )}
       </div>
       <ErrorAlert error={act.error} />

@@ -1,4 +1,4 @@
-import type { CampaignSummaryView, JobSummaryView } from '@askee/client'
+import { type CampaignSummaryView, groupJobs, type JobSummaryView, type QueuedJob } from '@askee/client'
 import type { JSX } from 'preact'
 import { usePolledQuery } from '../agent/polling.ts'
 import { formatPriority } from '../campaign/queue-controls.tsx'
@@ -16,7 +16,7 @@ interface Entry {
   readonly details: readonly string[]
 }
 
-/** Lists this node's jobs, and the campaigns that are not part of a job. */
+/** Lists this node's jobs. */
 export function CampaignsScreen(): JSX.Element {
   const { value, error } = usePolledQuery(async (agent) =>
     entriesOf(await agent.jobs(), await agent.campaigns()),
@@ -52,45 +52,48 @@ export function CampaignsScreen(): JSX.Element {
   )
 }
 
-/** Merges jobs and standalone campaigns into one list, newest first. */
+/** Merges the window's jobs and those of other clients into one list, newest first. */
 function entriesOf(jobs: readonly JobSummaryView[], campaigns: readonly CampaignSummaryView[]): Entry[] {
-  const byId = new Map(campaigns.map((campaign) => [campaign.id, campaign]))
+  const queued = groupJobs(campaigns)
+  const byCampaign = new Map(queued.flatMap((job) => job.campaigns.map(({ id }) => [id, job] as const)))
   const ofJobs = new Set(jobs.flatMap((job) => job.campaigns))
-  const jobEntries = jobs.map(({ id, program, state, created, collected, tasks, campaigns: own }): Entry => {
-    const last = byId.get(own[own.length - 1] ?? '')
-    const phase = state === 'running' ? state : (last?.state ?? 'unsent')
-    return {
-      link: `#job/${id}`,
-      name: program ?? '',
-      state: last?.held ? 'held' : phase,
-      since: created,
-      done: collected,
-      details: describeSchedule(last),
-      tasks,
-    }
-  })
-  const others = campaigns
+  const jobEntries = jobs.map(
+    ({ id, program, state, created, collected, failed, tasks, campaigns: own }): Entry => {
+      const job = byCampaign.get(own[own.length - 1] ?? '')
+      return {
+        link: `#job/${id}`,
+        name: program ?? '',
+        state: state === 'running' && job?.state !== 'held' ? state : (job?.state ?? 'unsent'),
+        since: created,
+        done: collected - failed,
+        details: job === undefined ? [] : describeJob(job),
+        tasks,
+      }
+    },
+  )
+  const others = queued
     .filter(({ id }) => !ofJobs.has(id))
     .map(
-      (campaign): Entry => ({
-        link: `#campaign/${campaign.id}`,
-        name: campaign.job?.name ?? campaign.purpose,
-        state: campaign.held ? 'held' : campaign.state,
-        since: campaign.submitted,
-        done: campaign.accepted,
-        tasks: campaign.tasks,
-        details: describeSchedule(campaign).concat(campaign.job?.program ?? []),
+      (job): Entry => ({
+        link: `#campaign/${job.campaigns[0]?.id}`,
+        name: job.title,
+        state: job.state,
+        since: job.submitted,
+        done: job.succeeded,
+        tasks: job.tasks,
+        details: describeJob(job).concat(job.labels.program ?? [], job.labels.owner ?? []),
       }),
     )
   return [...jobEntries, ...others].sort((a, b) => b.since - a.since)
 }
 
-/** The priority and the time left of a running campaign, where they are worth showing. */
-function describeSchedule({ state, priority, timeLeftMs }: Partial<CampaignSummaryView> = {}): string[] {
-  if (state !== 'running') return []
-  const text = messages.campaigns.queue
+/** A job's failures, priority, and its time left or why it waits, where they are worth showing. */
+function describeJob({ running, failed, priority, stalled, timeLeftMs }: QueuedJob): string[] {
+  const text = messages.campaigns
   return [
-    ...(priority === undefined ? [] : [text.withPriority(formatPriority(priority))]),
-    ...(timeLeftMs === undefined ? [] : [text.left(span(Math.max(1000, timeLeftMs)))]),
-  ]
+    failed > 0 && text.failedCount(failed),
+    running.length > 0 && priority !== 0 && text.queue.withPriority(formatPriority(priority)),
+    stalled !== undefined && stalled !== 'held' && text.stalled[stalled],
+    timeLeftMs !== undefined && text.queue.left(span(Math.max(1000, timeLeftMs))),
+  ].filter((detail) => detail !== false)
 }

@@ -4,9 +4,10 @@ import { getControlClient } from '../agent/connection.ts'
 import { usePolledQuery } from '../agent/polling.ts'
 import { ProgressDetails, ProgressHeadline } from '../campaign/progress.tsx'
 import { QueueControls } from '../campaign/queue-controls.tsx'
+import { confirmSaved, saveArchive } from '../campaign/save-archive.ts'
 import { type CampaignsWithTasks, loadCampaignsWithTasks, mayResultsStillChange } from '../campaign/work.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
-import { ErrorAlert, Headline, Loading, ProgramOutput, saveFile } from '../components/basics.tsx'
+import { ErrorAlert, Headline, Loading, ProgramOutput } from '../components/basics.tsx'
 import { messages } from '../i18n/index.ts'
 import { navigateTo } from '../routes.ts'
 
@@ -35,6 +36,11 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
     job.collected > job.failed ? messages.campaigns.save(job.collected - job.failed) : text.saveErrors
   // The command ended although its campaigns have more to collect, as it does on a full disk.
   const isInterrupted = !isRunning && job.collected < accepted
+  const save = async (agent: ControlClient): Promise<void> => {
+    await saveArchive(`${name.replace(/\.\w+$/, '')}-results`, await agent.jobResults(id))
+    if (job.collected >= work.tasks.filter(({ hasOutput }) => hasOutput).length)
+      await confirmSaved(agent, work)
+  }
   const remove = async (): Promise<void> => {
     if (!confirm(text.confirmDelete(messages.quoted(name)))) return
     await getControlClient().deleteJob(id)
@@ -48,9 +54,7 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
         <Headline say={isRunning ? text.preparing : text.notStarted} />
       )}
       <div class="acts">
-        {job.collected > 0 && (
-          <ActionButton text={saveText} class="button" actions={act} act={() => saveResults(job)} />
-        )}
+        {job.collected > 0 && <ActionButton text={saveText} class="button" actions={act} act={save} />}
         {!isRunning && settings !== null && (!isSent || job.collected < job.tasks) && (
           <ActionButton
             text={text.resume}
@@ -79,12 +83,4 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
       <ProgressDetails work={work} />
     </>
   )
-}
-
-async function saveResults({ id, program }: JobView): Promise<void> {
-  // Blobs, because the browser can move them out of memory.
-  const parts: Blob[] = []
-  for await (const part of await getControlClient().jobResults(id))
-    parts.push(new Blob([new Uint8Array(part)]))
-  saveFile(`${program?.replace(/\.\w+$/, '')}-results.zip`, new Blob(parts), 'application/zip')
 }

@@ -14,7 +14,7 @@ from ._comparison import Comparison, Sample
 from ._errors import AskeeError
 from ._files import Files, user_files
 from ._guest import get_precision
-from ._guest_main import ANSWER_FILE, RUN_SEPARATELY
+from ._guest_main import ANSWER_FILE, CALL_RAISED, RUN_SEPARATELY
 from ._interrupts import reporting_interrupts
 from ._modules import Modules
 from ._progress import Progress
@@ -65,6 +65,8 @@ class Job:
     def __init__(self, options: Options) -> None:
         self.options = options
         self.comparison = Comparison(options)
+        #: The id of the first campaign, which stands for all of them in the queue.
+        self.id: str | None = None
         self.precision = get_precision()
         #: Derived from the first calls, so that it does not depend on how later ones are grouped.
         self.seed: int | None = None
@@ -161,7 +163,7 @@ class Calls:
             self._rounds.popleft()
             return []
         batch = current.batches[task.index]
-        if task.error is None:
+        if task.error is None or (task._exit_code == CALL_RAISED and ANSWER_FILE in task.files):
             return self._results(batch, task.files)
         if len(batch.items) > 1 and current.splits < _MAX_SPLITS and task._is_own_failure and not self._is_cancelled:
             current.failed.append(batch)
@@ -240,7 +242,9 @@ class Calls:
             program = {name: stored[name] for name in ("module", "shared")}
             tasks = [task(batch.parcel) for batch in batches]
             work = [program, [batch.parcel.digest for batch in batches]]
-            return submitter.submit(work, program=program, label=label, args=[*runtime.args, SCRIPT], env=runtime.env, tasks=tasks)
+            names = [str(batch.items[0].index) for batch in batches]
+            args = [*runtime.args, SCRIPT]
+            return submitter.submit(work, self._job.id, names, program=program, label=label, args=args, env=runtime.env, tasks=tasks)
 
         try:
             submitted = submit(refresh=False)
@@ -251,6 +255,7 @@ class Calls:
             submitted = submit(refresh=True)
         campaign = Campaign(submitter.agent, submitted, [b""] * len(batches), runs_function=True)
         self.campaigns.append(campaign)
+        self._job.id = self._job.id or campaign.id
         self._rounds.append(_Round(batches, splits, campaign))
         if self._scheduled:
             campaign._schedule(self._scheduled)
@@ -259,7 +264,7 @@ class Calls:
         if self._is_cancelled:
             return _failures(batch, "cancelled")
         files = self._sandbox_files(batch.parcel.values)
-        made, messages = self._runtime.run_locally(files, batch.parcel.pickled, self._options.for_command())
+        made, messages = self._runtime.run_locally(files, batch.parcel.pickled, [*self._options.for_command(), f"--ok-exit={CALL_RAISED}"])
         return self._results(batch, made) if ANSWER_FILE in made else _failures(batch, with_keywords(messages.strip()[-1000:]))
 
     def _results(self, batch: _Batch, made: Any) -> list[Result]:

@@ -1,6 +1,7 @@
 from __future__ import annotations
 
 import base64
+import contextlib
 import logging
 import threading
 import time
@@ -23,6 +24,11 @@ _LOG = logging.getLogger("askee")
 #: The interval between reports while a loop waits. It grows with the elapsed time, within these bounds.
 _MIN_REPORT_SECONDS = 5.0
 _MAX_REPORT_SECONDS = 600.0
+_STORAGE_REMEDIES = {
+    "disk-full": "the agent's disk is full. Free some space",
+    "disk-error": "the agent cannot write to its disk. Check the disk and your quota",
+    "storage-limit": "the agent has reached its storage limit. Restart it with a larger --storage-gb",
+}
 
 
 @dataclass(frozen=True)
@@ -49,6 +55,7 @@ class Result:
     _warnings: tuple[tuple[Warning, str, int], ...] = field(default=(), repr=False, compare=False)
     #: Identifies the states of the random generators that the call received and drew from.
     _streams: frozenset[int] = field(default=frozenset(), repr=False, compare=False)
+    _exit_code: int | None = field(default=None, repr=False, compare=False)
 
     def __repr__(self) -> str:
         if self._value:
@@ -185,6 +192,9 @@ class Campaign(Iterator[Result], Queued):
                 if line["type"] == "over":
                     self._is_over = True
                     _interrupts.untrack(self.id)
+                    # An older agent lacks the route. Without the mark, an agent only keeps the results longer.
+                    with contextlib.suppress(AskeeError):
+                        self._agent.ask("POST", f"/v1/campaigns/{self.id}/annotate", {"fetched": True})
                     return
                 version = line["index"], line.get("digest")
                 is_correction = (line.get("corrected") or line.get("withdrawn")) and version not in self._corrected
@@ -214,7 +224,7 @@ class Campaign(Iterator[Result], Queued):
             # With f = 0 a single volunteer can send anything. That must not cost the other results.
             return Result(index, given, error=str(malformed))
         error = _exit_text(ending) if trap is None else self._advice[trap]
-        return Result(index, given, ending.stdout, ending.stderr, ending.files, error)
+        return Result(index, given, ending.stdout, ending.stderr, ending.files, error, _exit_code=ending.exit_code)
 
     def _report(self, done: threading.Event) -> None:
         """Until `done` is set, logs the campaign's progress, its failures and any shortage of volunteers."""
@@ -252,6 +262,9 @@ class Campaign(Iterator[Result], Queued):
             yield f"Interruptions at volunteers cost {duration_text(lost['cpuTimeMs'] / 1000)} of CPU time. That work is repeated"
         if lost.get("checkpoints"):
             yield f"Checkpoints failed ({lost['checkpointCode']}), so an interruption loses more work"
+        if remedy := _STORAGE_REMEDIES.get(campaign.get("stalled", "")):
+            yield f"Results wait at the volunteers, because {remedy}, or delete ended jobs: askee campaigns delete --older-than 7d"
+            return
         if campaign.get("held"):
             yield f"Campaign {self.id[:12]} is held. To continue: release(), or askee campaigns release {self.id[:12]}"
             return
@@ -263,9 +276,13 @@ class Campaign(Iterator[Result], Queued):
             yield f"{agreed}; {self._needed} are needed.{paused} Still waiting"
             if "progress" not in campaign:
                 return
+        elif "volunteers" in campaign.get("stalled", ""):
+            yield "Too few volunteers are available now. The work continues when they return"
         if self.progress is not None and self.progress.is_shown:
             return
         text = f"{campaign['accepted'] + campaign['undecided']} of {campaign['tasks']} tasks decided"
+        if failed := campaign.get("outcomes", {}).get("failed"):
+            text += f", {failed} failed"
         if campaign.get("progress", {}).get("cpuTimeMs", 0) >= 1000:
             text += f", longest task at {duration_text(campaign['progress']['cpuTimeMs'] / 1000)} of CPU time"
         yield text

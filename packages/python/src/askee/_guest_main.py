@@ -23,6 +23,8 @@ from ._guest_state import Snapshot, copy_call, is_iterator, reachable
 ANSWER_FILE = ".askee-answer"
 #: The content of that file if each call of the batch needs a task of its own.
 RUN_SEPARATELY = b"run separately"
+#: The exit code of a task in which a call raised an exception, so that the queue counts the task as failed.
+CALL_RAISED = 70
 MAX_WARNINGS = 100
 #: Only this many generators in variables are checked for use by several calls, because there may be one for each item.
 _MAX_GENERATORS = 16
@@ -39,17 +41,22 @@ def main() -> None:
     sys.meta_path.insert(0, _ImportHook(lambda name: name == "matplotlib", _unpack_matplotlib_data, lambda _: None))
     try:
         batch = Batch(sys.stdin.buffer.read())
-        content = _codec.dumps(list(dict(batch.answers()).values()))
+        answers = list(dict(batch.answers()).values())
+        content = _codec.dumps(answers)
+        code = CALL_RAISED if any(type(answer[0]) is dict for answer in answers) else 0
     except SharedState:
-        content = RUN_SEPARATELY
+        content, code = RUN_SEPARATELY, 0
     except BaseException as error:
-        content = _codec.dumps(describe(error))
+        content, code = _codec.dumps(describe(error)), CALL_RAISED
     with open(path, "wb") as file:
         file.write(content)
+    if sys.platform != "wasi":
+        return
     # Python's shutdown frees every object, which can take longer than the calls. Only open files need it, to be flushed.
-    if sys.platform == "wasi" and not has_open_files():
+    if not has_open_files():
         atexit._run_exitfuncs()
-        os._exit(0)
+        os._exit(code)
+    sys.exit(code)
 
 
 def _unpack_matplotlib_data(module: Any) -> None:

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import base64
+import contextlib
 import datetime
+import getpass
 import hashlib
 import json
 import logging
@@ -111,7 +113,9 @@ class Submitter:
         self._options = options.for_agent()
         #: What the agent resolved the options to.
         self.plan = self._post("/v1/runs/plan", self._options)
-        self._is_idempotent = "idempotency" in self.agent.ask("GET", "/v1/status?peers=0").get("features", ())
+        features = self.agent.ask("GET", "/v1/status?peers=0").get("features", ())
+        self._is_idempotent = "idempotency" in features
+        self._has_jobs = "jobs" in features
         if options.idempotency_key is not None and not self._is_idempotent:
             raise AskeeError("askee/older-agent", "the agent is too old for idempotency_key=: update Askee, and restart the agent")
         self._key = secrets.token_hex() if options.idempotency_key is None else options.idempotency_key
@@ -132,15 +136,26 @@ class Submitter:
             self._uploaded.add(digest)
         return digest
 
-    def submit(self, work: Any = None, **fields: Any) -> Any:
+    def submit(self, work: Any = None, job: str | None = None, names: Sequence[str] = (), **fields: Any) -> Any:
         """
         Submits a campaign once, even if the response is lost. An agent without idempotency keys gets one attempt.
 
         :param work: identifies the work, if `fields` differ between two runs of one script
+        :param job: the id of the job's first campaign, whose priority and hold this one inherits
+        :param names: a name for each task. A task replaces the job's earlier task with its name
         """
         self._inline_bytes = 0
         self._uploaded.clear()
         body = {"options": self._options, **fields}
+        if self._has_jobs:
+            body["job"] = {}
+            with contextlib.suppress(OSError, KeyError):
+                body["job"]["owner"] = getpass.getuser()
+            if job is not None:
+                body["job"]["id"] = job
+                body["options"] = {name: value for name, value in self._options.items() if name != "priority"}
+            if names:
+                body["taskNames"] = names
         if not self._is_idempotent:
             return self._post("/v1/runs", body)
         # The work is part of the key, so a key that is used again never returns the results of other work.

@@ -18,8 +18,21 @@ export const researcherMessages: typeof english = {
       finished: 'fertig',
       expired: 'Zeit abgelaufen',
       cancelled: 'von Ihnen beendet',
+      failed: 'mit Fehlern beendet',
+      undecided: 'ohne Ergebnisse beendet',
       unsent: 'konnte nicht starten',
     },
+    failedCount: (tasks: number) => `${count(tasks)} fehlgeschlagen`,
+    stalled: {
+      'disk-full': 'Datenträger voll',
+      'disk-error': 'Datenträger nicht beschreibbar',
+      'storage-limit': 'Speichergrenze erreicht',
+      'no-volunteers': 'keine Freiwilligen',
+      'few-volunteers': 'zu wenige Freiwillige',
+      'volunteers-paused': 'Freiwillige pausieren',
+    },
+    waitsForSpace: (cause: string) =>
+      `Ergebnisse können nicht gespeichert werden: ${cause}. Löschen Sie beendete Aufträge, dann geht es weiter.`,
     queue: {
       hold: 'Anhalten',
       release: 'Freigeben',

@@ -17,8 +17,21 @@ export const researcherMessages = {
       finished: 'finished',
       expired: 'ran out of time',
       cancelled: 'ended by you',
+      failed: 'ended with failures',
+      undecided: 'ended without results',
       unsent: 'could not start',
     },
+    failedCount: (tasks: number) => `${count(tasks)} failed`,
+    stalled: {
+      'disk-full': 'the disk is full',
+      'disk-error': 'the disk cannot be written',
+      'storage-limit': 'the storage limit is reached',
+      'no-volunteers': 'no volunteers',
+      'few-volunteers': 'too few volunteers',
+      'volunteers-paused': 'volunteers are paused',
+    },
+    waitsForSpace: (cause: string) =>
+      `Results cannot be stored: ${cause}. Delete jobs that have ended, and the work continues.`,
     queue: {
       hold: 'Hold',
       release: 'Release',
