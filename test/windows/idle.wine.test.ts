@@ -22,8 +22,10 @@ import {
 const WORK = join(WINE_DRIVE_DIRECTORY, 'idle')
 const PROGRAM = join(WORK, 'My Games', 'Rënder.exe')
 const SPIN = `for (let i = 0; i < ${cpus().length}; i++) new worker_threads.Worker('for (;;);', { eval: true })`
-/** The default limits for CPU and network apply. Memory is off, because Wine reports that of the whole Linux machine. */
-const RULES = 'away after: 0 min\naway: 100 %\nmemory: off\n'
+/** Below the default, because on a loaded machine neither the task nor the busy program may get a fifth of the CPUs. */
+const CPU_LIMIT = 5
+/** Memory is off, because Wine reports that of the whole Linux machine. */
+const RULES = `away after: 0 min\naway: 100 %\nmemory: off\nprocessor: ${CPU_LIMIT} % for 5 min\n`
 
 describe('idle detection under Wine', () => {
   const mesh = new AgentMeshFixture()
@@ -50,7 +52,7 @@ describe('idle detection under Wine', () => {
 
   /** Setting rules ends the quiet time of the previous test. */
   async function workUnder(rules = ''): Promise<void> {
-    await expect.poll(async () => (await client.signals()).processor ?? 100).toBeLessThan(20)
+    await expect.poll(async () => (await client.signals()).processor ?? 100).toBeLessThan(CPU_LIMIT)
     await client.setRules({ text: RULES + rules })
     await expect.poll(state).toBe('working')
   }
@@ -97,7 +99,7 @@ describe('idle detection under Wine', () => {
     await workUnder()
     await nextSignals()
     const { processor, memory } = await nextSignals()
-    const own = (await client.status()).worker.processor?.used
+    const own = (await client.status()).worker.processor?.used.toFixed()
     process.stdout.write(
       `alone: tasks ${own} %, other programs ${processor} % of the CPUs and ${memory} % of the memory\n`,
     )
@@ -122,6 +124,7 @@ describe('idle detection under Wine', () => {
       await workUnder(`not beside: ${name}`)
       startOtherProgram('setInterval(() => {}, 1000)')
       await expect.poll(reasons).toContain('rules/program')
+      await expect.poll(state).toBe('waiting')
     },
   )
 
