@@ -18,7 +18,8 @@ const MAX_PEERS = 2
 const schema = z.object({
   at: z.number().int(),
   ticket: hexId,
-  peers: z.array(z.string().refine(isPeerAddress)).max(MAX_PEERS),
+  /** The signer's addresses without its ID, which keeps the QR code small. */
+  peers: z.array(z.string()).max(MAX_PEERS),
 })
 
 /** A volunteer's verified statement that it may be sent invitations. */
@@ -36,7 +37,9 @@ export function signReadinessCode(
   addresses: readonly string[],
   at: Timestamp,
 ): string {
-  const peers = sortForCode(addresses).slice(0, MAX_PEERS)
+  const peers = sortForCode(addresses)
+    .slice(0, MAX_PEERS)
+    .map((address) => address.replace(`/p2p/${identity.id}`, ''))
   return PREFIX + base32upper.baseEncode(signDocument(identity, DOMAIN, { at, ticket, peers }))
 }
 
@@ -56,7 +59,8 @@ export function verifyReadinessCode(text: string, now: Timestamp): ReadinessSign
       'This code is more than a year old, or one of the two clocks is wrong. Ask the volunteer for a new one.'
     throw invitationError('invitation/expired', problem)
   }
-  return { node: signer, ticket: value.ticket, peers: value.peers }
+  const peers = value.peers.map((address) => `${address}/p2p/${signer}`).filter(isPeerAddress)
+  return { node: signer, ticket: value.ticket, peers }
 }
 
 function verifyBody(body: string) {
