@@ -16,7 +16,9 @@ afterEach(() => mesh.stop())
 const inMesh = (name: string): string => join(mesh.directory, name)
 const audit = (name: string, ...args: string[]) => askee(['audit', ...args, '--data', inMesh(name)])
 const acts = async (agent: RunningAgent, about: string) =>
-  (await agent.client.auditLog({ about, limit: 1000 })).entries
+  (await agent.client.auditLog({ about, limit: 1000 })).entries.filter(({ action }) =>
+    action.startsWith('audit.'),
+  )
 
 /** Waits until `by` witnesses have cosigned the agent's audit log up to its current end. */
 async function witnessed(agent: RunningAgent, by: number): Promise<void> {

@@ -1,9 +1,4 @@
-import type {
-  AnomalyEpisode,
-  AnomalyEvidence,
-  FileErrors,
-  TelemetrySourceReport,
-} from '@askee/behavior/monitor'
+import type { AnomalyEpisode, FileErrors, TelemetrySourceReport } from '@askee/behavior/monitor'
 import { formatCount } from '../../terminal/count.ts'
 import { escapeTerminalText } from '../../terminal/output.ts'
 import { formatUtcMinute } from '../../terminal/time.ts'
@@ -39,7 +34,7 @@ function oddLines(name: string, { since, until, tier, evidence }: AnomalyEpisode
 /** A measurement is listed as a reason for an anomaly only if its anomaly score is at least this. */
 const MIN_REASON_SCORE = 0.25
 
-function reasons(evidence: AnomalyEvidence): string[] {
+function reasons(evidence: AnomalyEpisode['evidence']): string[] {
   const { rate, mixture, failures, events, usualEvents, failed, usualFailed, newTypes, mostly } = evidence
   const lines: string[] = []
   if (rate >= MIN_REASON_SCORE)
