@@ -23,6 +23,8 @@ export const statusSchema = z.object({
   addresses: z.array(z.string()),
   /** A message for each configured address on which the agent cannot listen, with a remedy. Older agents omit it. */
   listenProblems: z.array(z.string()).optional(),
+  /** On a project's server: why its certificate was not renewed, or that it is about to expire. */
+  certificateProblem: z.string().optional(),
   /** The connected peers, or as many of them as the query's `peers` asks for. */
   peers: z.array(z.string()),
   /** The number of connected peers, and the limit. Older agents omit it. */

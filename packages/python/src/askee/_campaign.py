@@ -186,7 +186,9 @@ class Campaign(Iterator[Result], Queued):
         if self._is_over:
             return
         done = threading.Event()
-        threading.Thread(target=self._report, args=(done,), daemon=True).start()
+        # Early releases of Python 3.12 start no thread once the script has ended.
+        with contextlib.suppress(RuntimeError):
+            threading.Thread(target=self._report, args=(done,), daemon=True).start()
         try:
             for line in self._agent.lines(f"/v1/campaigns/{self.id}/results"):
                 if line["type"] == "over":

@@ -54,6 +54,11 @@ function metricsOf(components: Components): string[] {
     gauge('askee_nodes_trusted', 'Nodes whose results have been right for a long time.', trust.trusted.size),
     gauge('askee_peers', 'Connected peers.', mesh.peers().length),
     ...networkMetrics(mesh),
+    gauge(
+      'askee_certificate_alarms',
+      "1 if the server's certificate was not renewed.",
+      init.certificateProblem?.() === undefined ? 0 : 1,
+    ),
     ...personalityMetrics(personality),
     ...backupMetrics(summarizeBackups(components.backups)),
     gauge(

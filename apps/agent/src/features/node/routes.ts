@@ -34,6 +34,7 @@ export function createNodeHandlers(
         deviceKey: toDeviceKeyView(secrets.deviceKey),
         addresses: mesh.addresses(),
         listenProblems: mesh.listenFailures?.().map(({ message }) => message) ?? [],
+        certificateProblem: init.certificateProblem?.(),
         peers: query.peers === 0 ? [] : mesh.peers().slice(0, query.peers),
         connections: mesh.connectionStats(),
         firstPeers: [...(mesh.firstPeers?.() ?? [])],

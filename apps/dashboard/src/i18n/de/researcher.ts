@@ -242,7 +242,7 @@ export const researcherMessages: typeof english = {
     states: { open: '', accepted: 'bestätigt', undecidable: 'nicht entschieden' },
     computing: 'rechnet',
     same: 'Antwort ist da',
-    other: 'Falsche Antwort',
+    other: 'Antwort eines überführten Lügners',
     accused: 'Von den anderen beschuldigt',
     export: 'Bericht sichern',
   },

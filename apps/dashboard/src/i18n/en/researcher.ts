@@ -215,7 +215,7 @@ export const researcherMessages = {
     states: { open: '', accepted: 'confirmed', undecidable: 'not decided' },
     computing: 'computing',
     same: 'Answer is in',
-    other: 'Wrong answer',
+    other: 'Answer of a proven liar',
     accused: 'Accused by the others',
     export: 'Save the report',
   },
