@@ -1,6 +1,6 @@
 import type { CampaignId, Fuel } from '@askee/core'
 import { createMemoryBlockStore } from '@askee/core/testing'
-import type { Database } from '@askee/store'
+import { type Database, migrateDatabase } from '@askee/store'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { JOURNAL_MIGRATIONS } from '../../requester/src/migrations.ts'
 import type { CampaignRequest, Requester } from '../src/index.ts'
@@ -97,6 +97,7 @@ it('STO-2 CMP-18 finds the failures in a journal of 0.2.0', async () => {
       `${columns.join('')} DROP TABLE task_names; DROP TABLE exit_codes; PRAGMA user_version = 7`,
     ),
   )
+  withJournal((database) => migrateDatabase(database, JOURNAL, JOURNAL_MIGRATIONS))
   const upgraded = await start()
   await cluster.time.until(() => summaryOf(upgraded, id)?.outcomes?.failed === 2)
   expect(summaryOf(upgraded, id)?.outcomes?.succeeded).toBe(1)

@@ -3,6 +3,7 @@ import { refusalCodeOf } from '@askee/compute-protocol/refusal'
 import { Semaphore } from '@askee/compute-protocol/semaphore'
 import { SLOWEST_BYTES_PER_MS } from '@askee/compute-protocol/task-limits'
 import { AskeeError, digestOf, type LeaseId, type Milliseconds, type NodeId } from '@askee/core'
+import { HOUR } from '@askee/core/units'
 import type { Campaign, JournalAttachments } from './campaign.ts'
 import type { RequesterContext } from './context.ts'
 import type { RevealedResult } from './coordinator/events.ts'
@@ -98,8 +99,14 @@ export class RevealCollector {
   /** Leaves the results with their worker until they can be stored, so that none is downloaded or computed in vain. */
   async #waitForSpace(campaign: Campaign, node: NodeId): Promise<void> {
     const stop = this.#suspendRevealTimeout(campaign, node)
+    const { loop, clock, timers } = this.#ctx
+    // A campaign with results to collect must not expire for lack of progress.
+    const stopExtending = timers.every(HOUR, () =>
+      loop.post(campaign, { type: 'downloaded', now: clock.now() }),
+    )
     while (this.#lacksSpace(campaign))
-      await this.#ctx.timers.sleep(SPACE_POLL_PERIOD, campaign.abort.signal).catch(() => undefined)
+      await timers.sleep(SPACE_POLL_PERIOD, campaign.abort.signal).catch(() => undefined)
+    stopExtending()
     stop()
   }
 

@@ -99,7 +99,14 @@ export class DashboardJob {
       names[campaign] ??= {}
       names[campaign][index] = name
     }
-    return { ...summary, names, log: this.#stored.log }
+    // The campaigns of an earlier version's job can be deleted one by one.
+    const stored = new Set<string>(this.#components.requester.list().map(({ id }) => id))
+    return {
+      ...summary,
+      campaigns: summary.campaigns.filter((id) => stored.has(id)),
+      names,
+      log: this.#stored.log,
+    }
   }
 
   async addFile(role: JobFileRole, path: string, content: Readable): Promise<void> {
