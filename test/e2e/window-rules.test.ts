@@ -56,6 +56,7 @@ describe.skipIf(!isChromiumInstalled)(
       await answer(page, 'rules{,/test}', (real) => ({ ...real, lastWeek }))
       await page.click('nav >> text=Rules')
       await page.waitForSelector('h1:has-text("may work 168 hours a week")')
+      expect(await page.textContent('[for=rule-temperature]')).toContain('cannot be measured here')
       // Working days from eight to six, in one drag.
       await page.hover('[aria-label="Fri 17:00"]')
       await page.mouse.down()

@@ -80,6 +80,23 @@ it.each(BROWSERS)('DSK-3 %s computes from a static website, through a relay', as
   expect(await listStorage(page)).toEqual(EMPTY_STORAGE)
 })
 
+it("DSK-3 refuses Android's in-app browser before the terms, and elsewhere has the progress in its title", async () => {
+  const { page } = await publish()
+  const inApp = await page.context().newPage()
+  await inApp.addInitScript(
+    `Object.defineProperty(navigator, 'userAgent', { value: 'Mozilla/5.0 (Linux; Android 14; wv)' })`,
+  )
+  await inApp.goto(page.url())
+  await press(inApp, 'Help in this tab')
+  await waitForHeadline(inApp, 'This browser cannot help')
+  await inApp.close()
+  await agree(page)
+  await waitForHeadline(page, 'Waiting for work')
+  await expect.poll(() => page.title()).toContain('Finished tasks: 0')
+  await stopAndErase(page)
+  await expect.poll(() => page.title()).toBe('Stopped and erased. Askee')
+})
+
 it('DSK-3 two tabs that agree at once on a static website become one volunteer', async () => {
   const { page } = await publish()
   const pages = [page, await page.context().newPage()]

@@ -2,6 +2,7 @@ import { chmodSync, existsSync, readFileSync } from 'node:fs'
 import { createControlClient } from '@askee/client'
 import { DEFAULT_RUN_OPTIONS, planJob, runJobOnMesh } from '@askee/jobs'
 import { describe, expect, it, vi } from 'vitest'
+import { encodeProgramOutput } from './mock-agent.ts'
 import { createResearcherFixture } from './run-command.ts'
 
 vi.mock('../src/terminal/output.ts', async (original) => ({
@@ -49,6 +50,15 @@ describe.skipIf(process.platform === 'win32')('the native check of askee run', (
     expect((await compare(['a'])).notes).toContain(
       'no difference; ignored the times in 1 line ("31 ms" in standard output)',
     )
+  })
+
+  it.each([
+    ['cat', /only the task failed.*exit code 3.*1 differs/s],
+    ['exit 3', /not compared.*so did its native run/],
+  ])('WSM-9 compares a failed task with the native program %s', async (script, expected) => {
+    const { compare, agent } = await withNative(script)
+    agent.answer = () => ({ output: encodeProgramOutput('', 3) })
+    expect((await compare(['b'])).notes).toMatch(expected)
   })
 
   it('WSM-9 counts a crash of the native program as a difference', async () => {

@@ -99,7 +99,7 @@ export const rulesMessages: typeof english = {
     save: 'Speichern',
     discard: 'Änderungen verwerfen',
     saved: 'Diese Regeln gelten jetzt.',
-    unmeasured: (rule) => `${rule} (ohne Wirkung: hier nicht messbar)`,
+    unmeasured: (rule) => `(Ohne Wirkung: hier nicht messbar.) ${rule}`,
     contradictions: {
       'never/low-threshold':
         'Die Grenze für Prozessor, Netz oder Speicher ist so niedrig, dass er immer warten würde.',

@@ -99,7 +99,7 @@ export const rulesMessages = {
     save: 'Save',
     discard: 'Discard the changes',
     saved: 'These rules apply now.',
-    unmeasured: (rule: string) => `${rule} (no effect: cannot be measured here)`,
+    unmeasured: (rule: string) => `(No effect: cannot be measured here.) ${rule}`,
     contradictions: {
       'never/hours': 'No hour is allowed, so it will never work.',
       'never/processor': 'It may not use the processor at all, so it will never work.',

@@ -47,7 +47,11 @@ function Work({ session, state }: { session: TabSession; state: Helping }): JSX.
   // The page may have a newer invitation than the one that the visitor agreed to.
   const manifest = useMemo(() => verifyAndParseManifest(agreement.manifest), [agreement.manifest])
   const [say, because] = describe(state, requesterName(manifest.name ?? null))
-  useProgressTitle(status.completed, status.cpuTime)
+  // Chrome's Memory Saver discards a hidden tab after some hours, unless its title has changed meanwhile.
+  const title = `${say} ${text.completed}: ${count(status.completed)} · ${span(status.cpuTime)}`
+  useEffect(() => {
+    document.title = title
+  }, [title])
   return (
     <>
       <Headline say={say} because={because} />
@@ -88,18 +92,6 @@ function Work({ session, state }: { session: TabSession; state: Helping }): JSX.
       </Section>
     </>
   )
-}
-
-/** Chrome's Memory Saver discards a hidden tab after some hours, unless its title has changed meanwhile. */
-function useProgressTitle(completed: number, cpuTime: number): void {
-  const progress = `${text.completed}: ${count(completed)} · ${span(cpuTime)}`
-  useEffect(() => {
-    const { title } = document
-    document.title = `${progress} · ${title}`
-    return () => {
-      document.title = title
-    }
-  }, [progress])
 }
 
 /** Phones suspend a page when their screen goes off. */
