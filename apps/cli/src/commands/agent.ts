@@ -98,7 +98,7 @@ export function addAgentOptions(command: Command): Command {
     )
     .option(
       '--storage-gb <size>',
-      'disk space for the programs and data of tasks',
+      'disk space for the programs and data of tasks, and the results of your jobs',
       createDecimalParser(0.01, 100_000),
       10,
     )

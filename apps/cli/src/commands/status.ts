@@ -6,6 +6,7 @@ import { escapeTerminalText, printJson, printToStdout } from '../terminal/output
 import { formatUtcMinute } from '../terminal/time.ts'
 import { formatBootstrapPeers } from './bootstrap-peers.ts'
 import { type ClientOptions, createClient } from './client.ts'
+import { STALL_LABELS } from './waiting.ts'
 
 /** Maximum number of consents, leases or campaigns that are listed. */
 const MAX_LISTED = 8
@@ -162,8 +163,8 @@ function campaignLines({ running, over }: NodeStatusView['campaigns'], mode: Mod
     ...listSome(
       running,
       'askee campaigns',
-      ({ id, held, accepted, provisional, tasks, volunteers, purpose }) => [
-        `          ${id.slice(0, 12)}  ${held ? 'held, ' : ''}${accepted} of ${formatCount(tasks, 'task')} accepted, ${provisional === 0 ? '' : `${provisional} provisional, `}${formatCount(volunteers.ready, 'volunteer')}, "${escapeTerminalText(purpose)}"`,
+      ({ id, held, stalled, outcomes, accepted, provisional, tasks, volunteers, purpose }) => [
+        `          ${id.slice(0, 12)}  ${stalled ? `${STALL_LABELS[stalled]}, ` : held ? 'held, ' : ''}${accepted} of ${formatCount(tasks, 'task')} accepted, ${outcomes?.failed ? `${outcomes.failed} failed, ` : ''}${provisional === 0 ? '' : `${provisional} provisional, `}${formatCount(volunteers.ready, 'volunteer')}, "${escapeTerminalText(purpose)}"`,
       ],
     ),
   ]

@@ -16,7 +16,7 @@ const INHERITED_OPTIONS: readonly (readonly [commands: string, options: readonly
   ['announce|results|runtime|status(?! --id)|submit|ui|volunteers', REMOTE_OPTIONS],
   ['invite (?:create|list|send|withdraw)|trust (?:history|list|proof|show)', REMOTE_OPTIONS],
   ['audit (?:accept|compliance|erase|export|hold|log|prove|purge|release|removals|verify)', AGENT_OPTIONS],
-  ['campaigns(?: cancel| hold| list| priority| release)?', REMOTE_OPTIONS],
+  ['campaigns(?: cancel| delete| hold| list| priority| release)?', REMOTE_OPTIONS],
   [
     'consent (?:list(?: --all)?|grant|history|offer|refuse|renew|resume|revoke|show|suspend|verify)',
     AGENT_OPTIONS,
