@@ -58,9 +58,9 @@ it.each([
   ['a short burst of failures', 5, PASSWORD_GUESSING, 10],
   ['an attack that ended hours ago', 20, PASSWORD_GUESSING, 120],
   [
-    'a rush of visitors with a few errors',
+    'a rush of visitors of whom most succeed',
     30,
-    { perMinute: 200, types: { page_view: 40, order: 45, payment_failed: 15 } },
+    { perMinute: 200, types: { page_view: 60, payment_failed: 40 } },
     0,
   ],
 ])('MON-3 demotes no node for %s', async (_what, minutes, pattern, calmMinutes) => {
