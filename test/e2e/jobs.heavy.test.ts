@@ -137,6 +137,25 @@ it('CMP-18 a fixed program runs only the failed tasks', async () => {
   })
 })
 
+it('CMP-18 --retry-failed runs an edited row again, and the replaced result can still be fetched', async () => {
+  const args = [
+    ...runArgs('edit', '').slice(0, 12),
+    '--params',
+    at('edit.csv'),
+    '--retry-failed',
+    '--',
+    '{w}',
+  ]
+  for (const word of ['a', 'd']) {
+    writeFileSync(at('edit.csv'), `sample,w\nS1,${word}\nS2,c\n`)
+    const { stderr } = await runAskeeInReusedProcess(args)
+    expect(read('edit/S1.out'), stderr).toBe(word)
+  }
+  await command('results', 'edit', '--replaced', '--output-dir', at('edit-all'))
+  const outputs = readdirSync(at('edit-all')).filter((name) => name.endsWith('.out'))
+  expect(outputs.map((name) => read(`edit-all/${name}`)).sort()).toEqual(['a', 'c', 'd'])
+})
+
 it('CMP-18 a job stops after --max-failures, also with --local', async () => {
   expect((await run('halt', 'f1,t1,l1', '--max-failures', '2')).stderr).toContain(
     'stopped after 2 failed tasks',
@@ -177,6 +196,8 @@ it('CMP-18 shows what a task wrote before its time ended', async () => {
 it('CLI-1 runs a program without inputs once', async () => {
   const args = [...runArgs('', '').slice(0, 8), '--', 'alone']
   expect(await runAskeeInReusedProcess(args)).toMatchObject({ code: 0, stdout: 'alone' })
+  // The pipe's reader may have dropped the result.
+  expect(groupJobs(await server.client.campaigns())[0]?.isFetched).toBe(false)
 })
 
 it('OPS-4 a job waits at the storage limit until fetched results are deleted', async () => {

@@ -86,7 +86,7 @@ function toJob(id: string, campaigns: readonly CampaignSummaryView[]): QueuedJob
     tasks,
     succeeded,
     failed,
-    isFetched: campaigns.every((one) => one.fetched || outcomesOf(one).outputs === 0),
+    isFetched: campaigns.every((one) => one.fetched || one.accepted === 0),
     stalled: running.every(({ stalled }) => stalled) ? running[0]?.stalled : undefined,
     timeLeftMs: estimateTimeLeft(running),
   }

@@ -117,6 +117,12 @@ it('OPS-4 deletes only what has ended and was fetched, and frees its files and i
   expect(await requester.submit(request({ a: 0 }, { idempotencyKey: 'key' }))).not.toBe(id)
 })
 
+it('OPS-4 keeps unfetched results although their tasks were replaced', async () => {
+  const { requester, id } = await finishCampaign()
+  await requester.submit(request({ a: 0, b: 0, c: 0 }, { job: { id }, held: true }))
+  await expect(requester.delete([id])).rejects.toMatchObject({ code: 'compute/unfetched' })
+})
+
 it('OPS-4 completes a deletion that a crash interrupted', async () => {
   const { requester, results, start } = await finishCampaign()
   await requester.stop()

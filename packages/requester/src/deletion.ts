@@ -15,8 +15,8 @@ export async function deleteCampaigns(
   const { campaigns, journal, outputs, blocks, run } = ctx
   for (const id of ids) await untilSettled(ctx, id)
   for (const id of ids) {
-    const { fetched, outcomes } = campaigns.ended(campaigns.find(id)) ?? {}
-    if (!force && !fetched && outcomes?.outputs !== 0)
+    const { fetched, accepted } = campaigns.ended(campaigns.find(id)) ?? {}
+    if (!force && !fetched && accepted !== 0)
       throw new AskeeError('compute/unfetched', `campaign ${id} has results that were not fetched`)
   }
   const signed = journal.manifests()

@@ -95,7 +95,7 @@ export class JobQueue {
       (effect.type === 'accepted' || effect.type === 'undecidable') &&
       hasTaskFailed(entry, state.tasks[effect.task] as TaskRecord)
     if (!entry.job?.maxFailures || !effects.some(isFailure)) return
-    const parts = this.campaignsOf(entry.job.id ?? id)
+    const parts = this.campaignsOf(entry.job.id ?? id).filter((one) => one.state !== 'cancelled')
     const failed = parts.reduce((sum, { outcomes }) => sum + (outcomes?.failed ?? 0), 0)
     if (failed < entry.job.maxFailures) return
     const reason = `stopped after ${formatCount(failed, 'failed task')}`
@@ -146,9 +146,13 @@ export function inheritFromJob(
 ): Pick<QueueEntry, 'job' | 'priority' | 'held'> {
   const model = earlier.find(({ state }) => state === 'running') ?? earlier[0]
   const { name, owner } = earlier[0]?.job ?? {}
+  // A job that has stopped continues without its limit, unless the user repeats it.
+  const maxFailures = model?.state === 'running' && model.job?.maxFailures
   const { job, priority = model?.priority, held = model?.held } = request
   return {
-    ...(job && { job: { ...(name && { name }), ...job, ...(owner && { owner }) } }),
+    ...(job && {
+      job: { ...(name && { name }), ...(maxFailures && { maxFailures }), ...job, ...(owner && { owner }) },
+    }),
     ...(priority !== undefined && { priority }),
     ...(held && { held }),
   }

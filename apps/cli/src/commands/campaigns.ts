@@ -195,12 +195,13 @@ async function deleteJobs(
   )
   if (deleted.length > 0)
     await client.deleteCampaigns({ ids: deleted.flatMap((job) => job.campaigns.map(({ id }) => id)), force })
-  for (const { id, running } of kept) {
+  for (const { id, running, campaigns } of kept) {
+    const hasReplaced = campaigns.some((one) => !one.fetched && one.accepted !== one.outcomes?.outputs)
     const target = `${shortId(id)}${extractAgentOptions(process.argv)}`
     printNpxHint(
       running.length > 0
         ? `kept ${shortId(id)}: it has not ended. To end it: askee campaigns cancel ${target}`
-        : `kept ${shortId(id)}: its results were not fetched. Add --force, or fetch them: askee results ${target} --output-dir FOLDER`,
+        : `kept ${shortId(id)}: its results were not fetched. Add --force, or fetch them: askee results ${target} --output-dir FOLDER${hasReplaced ? ' --replaced' : ''}`,
     )
   }
   const freedBytes = Math.max(0, before.storage.bytes - (await client.status(undefined, 0)).storage.bytes)

@@ -42,6 +42,7 @@ import { type AwaitedCampaigns, reportWhileWaiting, shortId } from './waiting.ts
 
 interface ResultsOptions extends ClientOptions {
   readonly outputDir?: string | undefined
+  readonly replaced?: boolean
   readonly stdout?: string
   readonly stderr?: string
 }
@@ -60,6 +61,7 @@ export function createResultsCommand(): Command {
     .addOption(
       new Option('--stderr <task>', "print one task's error output").conflicts(['json', 'outputDir']),
     )
+    .option('--replaced', 'include the tasks that a later command replaced')
     .option('--data <directory>', 'data directory of the agent')
     .option('--control <socket>', 'control socket of the agent')
     .option('--json', 'print one object for each campaign')
@@ -76,7 +78,12 @@ export function createResultsCommand(): Command {
 
 async function showJob(client: ControlClient, job: SelectedJob, options: ResultsOptions): Promise<void> {
   const { outputDir, stdout, stderr } = options
-  const loadParts = () => Promise.all(job.campaigns.map((campaign) => loadJobPart(client, campaign)))
+  const loadParts = () =>
+    Promise.all(
+      job.campaigns.map((campaign) =>
+        loadJobPart(client, campaign, { withReplaced: options.replaced === true }),
+      ),
+    )
   if (stdout !== undefined) return printTaskStream(client, await loadParts(), stdout, 'stdout')
   if (stderr !== undefined) return printTaskStream(client, await loadParts(), stderr, 'stderr')
   const ids = job.campaigns.map(({ id }) => id)
@@ -106,6 +113,9 @@ async function showJob(client: ControlClient, job: SelectedJob, options: Results
       await printCampaign(client, withEndings(part))
     for (const line of [...formatLostWork(part.view.lost), ...confidenceLines(part.view)]) printNote(line)
   }
+  const omitted = job.campaigns.filter((one) => !job.named.includes(one)).map((one) => shortId(one.id))
+  if (options.json === true && omitted.length > 0)
+    printNote(`this job has more results. To print them too, add: ${omitted.join(' ')}`)
   if (outputDir !== undefined) printNote(`results are in ${escapeTerminalText(outputDir)}`)
   if (listTasks(ended).some(({ status }) => status !== 'ok')) process.exitCode = EXIT_CODES.failure
 }

@@ -4,7 +4,7 @@ import { getControlClient } from '../agent/connection.ts'
 import { usePolledQuery } from '../agent/polling.ts'
 import { ProgressDetails, ProgressHeadline } from '../campaign/progress.tsx'
 import { QueueControls } from '../campaign/queue-controls.tsx'
-import { confirmSaved, saveArchive } from '../campaign/save-archive.ts'
+import { saveArchive } from '../campaign/save-archive.ts'
 import { type CampaignsWithTasks, loadCampaignsWithTasks, mayResultsStillChange } from '../campaign/work.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Headline, Loading, ProgramOutput } from '../components/basics.tsx'
@@ -38,8 +38,6 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
   const isInterrupted = !isRunning && job.collected < accepted
   const save = async (agent: ControlClient): Promise<void> => {
     await saveArchive(`${name.replace(/\.\w+$/, '')}-results`, await agent.jobResults(id))
-    if (job.collected >= work.tasks.filter(({ hasOutput }) => hasOutput).length)
-      await confirmSaved(agent, work)
   }
   const remove = async (): Promise<void> => {
     if (!confirm(text.confirmDelete(messages.quoted(name)))) return

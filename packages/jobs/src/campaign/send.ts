@@ -152,8 +152,8 @@ export function buildQueueFields(
 }
 
 /** The labels that decide what counts as a failure, and how many a job may have. */
-export function buildJobRules({ okExit = [], maxFailures = 0 }: CampaignPlan['options']): JobLabelsView {
-  return { okExit: [...okExit], maxFailures }
+export function buildJobRules({ okExit = [], maxFailures }: CampaignPlan['options']): JobLabelsView {
+  return { okExit: [...okExit], ...(maxFailures !== undefined && { maxFailures }) }
 }
 
 function currentOwner(): JobLabelsView {

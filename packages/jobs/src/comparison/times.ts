@@ -1,6 +1,6 @@
 /** Finds the parts of a line that depend on the clock, which is simulated in a task. */
 
-const LABEL = '(?:(?:cpu|wall|clock|real|run|running|execution|user|system)[ _-]?time|elapsed)'
+const LABEL = '(?:(?:cpu|wall|clock|real|run|running|execution|user|system)[ _-]?time|elapsed|took)'
 const DECIMAL = String.raw`\d{0,20}\.\d{1,20}(?:e[-+]?\d{1,3})?`
 const NUMBER = String.raw`(?<![\w.])(?:${DECIMAL}|\d{1,20}(?:e[-+]?\d{1,3})?|inf|-?nan)`
 const UNIT = '(?:(?:milli|micro|nano)?sec(?:ond)?s?|min(?:ute)?s?|[mun]?s)'
@@ -8,12 +8,14 @@ const CLOCK = String.raw`\d{1,4}:\d\d(?::\d\d)?(?:\.\d+|,\d{3}(?=[ \]]))?`
 const MONTH = '(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)[a-z]{0,6}'
 
 /** Matches a report of the program's run time. A bare "time" is often a result, and does not match. */
-const TIMING = new RegExp(String.raw`\b(?:${LABEL}|took \d)`, 'i')
+const TIMING = new RegExp(String.raw`\b${LABEL}`, 'i')
+const SPAN = String.raw`(?:(?<![\w.])${CLOCK}|${NUMBER}(?: {0,8}${UNIT}|u)\b)`
+/** Only a duration next to its label is a run time. Another one in the line may be a result, such as a half-life. */
 const DURATION = anyOf(
-  CLOCK,
-  String.raw`${NUMBER}(?: {0,8}${UNIT}|u)\b`,
+  String.raw`(?=[-\d.in])(?<=${LABEL}[^\d,;]{0,60})${SPAN}(?: {1,8}${SPAN}){0,3}`,
+  String.raw`${SPAN}(?= {1,8}(?:of )?${LABEL}(?![ \t:=]{0,40}[\d.]))`,
   // Without a unit, the number must follow the label. "Elapsed: 365 days" is a result.
-  String.raw`(?=[\d.])(?<=${LABEL}(?:[ _(\[]{1,2}(?:time|used|was|is|in|${UNIT})){0,3}[ \t:=")\]]{0,40})(?:${DECIMAL}|${NUMBER}\b(?! [a-z]))`,
+  String.raw`(?=[\d.])(?<=${LABEL}(?:[ _(\[]{1,2}(?:time|used|was|is|in|${UNIT})){0,3}[ \t:=")\]]{0,40})(?:(?<!took )${DECIMAL}|${NUMBER}\b(?! [a-z]|\.\d))`,
 )
 const RATE = anyOf(
   String.raw`${NUMBER}(?= ?[a-z]{0,20}/s(?:ec)?\b)`,

@@ -1,6 +1,6 @@
 /** Reads a job's results without the command that submitted it. */
 import { buffer } from 'node:stream/consumers'
-import type { CampaignSummaryView, ControlClient } from '@askee/client'
+import { type CampaignSummaryView, type ControlClient, groupJobs } from '@askee/client'
 import { escapeTerminalText } from '@askee/core/text'
 import { usageError } from '../errors.ts'
 import type { Emit } from '../events.ts'
@@ -18,11 +18,18 @@ export interface JobPart {
 }
 
 /** If an earlier version submitted the campaign, this waits for its first output, which shows the format. */
-export async function loadJobPart(client: ControlClient, campaign: CampaignSummaryView): Promise<JobPart> {
+export async function loadJobPart(
+  client: ControlClient,
+  campaign: CampaignSummaryView,
+  { withReplaced = false } = {},
+): Promise<JobPart> {
   const { id, job, outcomes, tasks: length } = campaign
   const given = outcomes && (await client.taskNames(id)).names
   const prefix = job?.id === undefined ? '' : `${id.slice(0, 12)}-`
-  const all = given ?? Array.from({ length }, (_, index) => `${prefix}${index}`)
+  const named = withReplaced
+    ? given?.map((name, index) => name ?? `replaced-${id.slice(0, 12)}-${index}`)
+    : given
+  const all = named ?? Array.from({ length }, (_, index) => `${prefix}${index}`)
   const names = new Map(all.flatMap((name, index) => (name === null ? [] : [[index, name] as const])))
   return {
     campaign,
@@ -108,9 +115,15 @@ export async function confirmFetched(client: ControlClient, record: RunRecord): 
     ({ campaign }) => campaign,
   )
   try {
-    for (const { id, state, fetched, outcomes } of await client.campaigns()) {
-      const isComplete = outcomes !== undefined && (written.get(id)?.length ?? -1) >= outcomes.outputs
-      if (isComplete && !fetched && state !== 'running') await client.annotateCampaign(id, { fetched: true })
+    for (const job of groupJobs(await client.campaigns())) {
+      if (!job.campaigns.some(({ id }) => written.has(id))) continue
+      const isDone = job.succeeded + job.failed === job.tasks
+      for (const { id, state, fetched, outcomes, accepted } of job.campaigns) {
+        if (outcomes === undefined || fetched || state === 'running') continue
+        // A replaced result matters until its replacement has ended.
+        if ((written.get(id)?.length ?? 0) >= (isDone ? outcomes.outputs : accepted))
+          await client.annotateCampaign(id, { fetched: true })
+      }
     }
   } catch {
     // The user has the results. Without the mark, the agent only keeps them longer.

@@ -8,7 +8,7 @@ import { usageError } from '../errors.ts'
 import { type Emit, note, warning } from '../events.ts'
 import { tryRealPath } from '../inputs/links.ts'
 import type { RunOptions } from '../options.ts'
-import { RunRecord } from '../results/record.ts'
+import type { RunRecord } from '../results/record.ts'
 
 interface Plan extends Pick<CampaignPlan, 'task'> {
   readonly options: RunOptions
@@ -111,13 +111,12 @@ export class FolderJob {
     )
   }
 
-  /** Whether the campaign belongs to a folder of which this one is a copy. The original's job must stay as it is. */
-  #isCopied({ id, job }: CampaignSummaryView): boolean {
-    const original = job?.outputDir && tryRealPath(job.outputDir)
-    if (!original || original === tryRealPath(this.#plan.options.outputDir ?? '')) return false
-    return RunRecord.read(original)
-      .values()
-      .some(({ campaign }) => campaign === id)
+  /** Whether the campaign was sent from another path. This folder may be a copy, so the original's job must stay as it is. */
+  #isCopied({ job }: CampaignSummaryView): boolean {
+    return (
+      job?.outputDir !== undefined &&
+      tryRealPath(job.outputDir) !== tryRealPath(this.#plan.options.outputDir ?? '')
+    )
   }
 
   async #relabel({ id, job: before, tasks }: CampaignSummaryView): Promise<void> {

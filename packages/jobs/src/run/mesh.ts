@@ -92,7 +92,7 @@ export async function runOnMesh(
     writeResultsTable(outputDir, invocation.parameters, rows, okExit, context)
   }
   const isSuccess = await run.conclude()
-  if (!plan.options.isStaging) await confirmFetched(client, record)
+  if (outputDir !== undefined && !plan.options.isStaging) await confirmFetched(client, record)
   return isSuccess
 }
 
@@ -231,9 +231,12 @@ class MeshRun {
     const needed = new Set(
       this.#record.entries
         .entries()
-        .flatMap(([name, { campaign }]) => (outdated.has(name) ? [] : [campaign])),
+        .flatMap(([name, { campaign, failure }]) =>
+          outdated.has(name) || failure !== undefined ? [] : [campaign],
+        ),
     )
-    const obsolete = this.#job.running.filter(({ id }) => !needed.has(id))
+    const stale = new Set(outdated.values().map((name) => this.#record.entries.get(name)?.campaign))
+    const obsolete = this.#job.running.filter(({ id }) => stale.has(id) && !needed.has(id))
     for (const { id, held = false } of obsolete) {
       this.#plan.assertMaySubmit()
       this.#isHeld ||= held
@@ -434,12 +437,13 @@ class MeshRun {
     return isAcceptable && failed.length + undecided + changed === 0
   }
 
-  /** The task's record entry, if it has the same program, arguments and input. With `retryFailed`, the same name is enough. */
+  /** The task's record entry, if it has the same program, arguments and input. With `retryFailed`, the same row or input file is enough. */
   entryOf(task: PlannedTask): RunRecordEntry | undefined {
     const entry = this.#record.entries.get(task.name)
-    return entry !== undefined &&
-      (task.isTaskOf(entry) || (this.#plan.options.retryFailed && entry.campaign !== ''))
-      ? entry
-      : undefined
+    if (entry === undefined || task.isTaskOf(entry)) return entry
+    if (!this.#plan.options.retryFailed || entry.campaign === '' || entry.row !== task.row) return undefined
+    // The digest of any other task also covers the script, which the fix may have changed.
+    const isOneFile = task.job.label === '' && task.job.input.isFolder !== true
+    return !isOneFile || entry.sourceDigest === task.sourceDigest ? entry : undefined
   }
 }

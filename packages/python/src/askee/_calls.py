@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import collections
 import math
+import threading
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
@@ -67,6 +68,8 @@ class Job:
         self.comparison = Comparison(options)
         #: The id of the first campaign, which stands for all of them in the queue.
         self.id: str | None = None
+        #: Held while a campaign is submitted, so that only one can be the first.
+        self.submitting = threading.Lock()
         self.precision = get_precision()
         #: Derived from the first calls, so that it does not depend on how later ones are grouped.
         self.seed: int | None = None
@@ -237,25 +240,27 @@ class Calls:
             own = {name: submitter.content(self._shipment.values[name]) for name in sorted(parcel.values) if name not in shared}
             return {"stdin": submitter.content(parcel.pickled), "files": own}
 
-        def submit(refresh: bool) -> Any:
+        def submit(refresh: bool) -> Campaign:
             stored = runtime.store(submitter.agent.control, submitter.plan["memoryMb"], shared, refresh)
             program = {name: stored[name] for name in ("module", "shared")}
             tasks = [task(batch.parcel) for batch in batches]
             work = [program, [batch.parcel.digest for batch in batches]]
             names = [str(batch.items[0].index) for batch in batches]
             args = [*runtime.args, SCRIPT]
-            return submitter.submit(work, self._job.id, names, program=program, label=label, args=args, env=runtime.env, tasks=tasks)
+            with self._job.submitting:
+                response = submitter.submit(work, self._job.id, names, program=program, label=label, args=args, env=runtime.env, tasks=tasks)
+                campaign = Campaign(submitter.agent, response, [b""] * len(batches), runs_function=True)
+                self._job.id = self._job.id or campaign.id
+            return campaign
 
         try:
-            submitted = submit(refresh=False)
+            campaign = submit(refresh=False)
         except AskeeError as error:
             # The agent may have dropped the runtime since this process stored it.
             if not error.code.startswith(("blocks/", "compute/", "control/unknown-block")):
                 raise
-            submitted = submit(refresh=True)
-        campaign = Campaign(submitter.agent, submitted, [b""] * len(batches), runs_function=True)
+            campaign = submit(refresh=True)
         self.campaigns.append(campaign)
-        self._job.id = self._job.id or campaign.id
         self._rounds.append(_Round(batches, splits, campaign))
         if self._scheduled:
             campaign._schedule(self._scheduled)
