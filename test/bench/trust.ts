@@ -10,7 +10,7 @@ export function measureFaultDetection(log: ProgressLogger): BenchmarkResult[] {
   return [
     {
       id: 'M-9',
-      what: 'CPU time per observation among 500 nodes, including the update of its trust zone',
+      what: 'CPU time per observation among 500 nodes, including its zone and the notices to a follower',
       value: observation,
       unit: 'ms',
       least: 0.03,

@@ -1,9 +1,13 @@
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { type NodeId, silentLogger, type TaskId } from '@askee/core'
+import { type NodeId, silentLogger, systemRandom, type TaskId } from '@askee/core'
 import { benchmarkSize, VirtualTime } from '@askee/core/testing'
+import { DAY } from '@askee/core/units'
+import { createIdentity } from '@askee/keys'
 import { type Database, openDatabase } from '@askee/store'
 import { createTrustStore, TRUST_MIGRATIONS, type TrustStore } from '@askee/trust'
+import { signNotice } from '../src/notices/notice.ts'
+import { NoticeStore } from '../src/notices/notice-store.ts'
 
 /** Number of observations per node. */
 const SEEN = 10
@@ -11,7 +15,8 @@ const SEEN = 10
 const FAULTY = 100
 
 /**
- * Creates an in-memory trust store and records results for `nodes` different nodes.
+ * Creates an in-memory trust store and records results for `nodes` different nodes. Each liar gets its own notice, which a
+ * follower verifies and applies.
  * @param after called after each observation
  */
 function observe(
@@ -21,6 +26,16 @@ function observe(
   const time = new VirtualTime()
   const database = openDatabase(':memory:', TRUST_MIGRATIONS)
   const store = createTrustStore({ database, clock: time, timers: time, logger: silentLogger })
+  const followerDatabase = openDatabase(':memory:', TRUST_MIGRATIONS)
+  const ports = { clock: time, timers: time, logger: silentLogger }
+  const trust = createTrustStore({ ...ports, database: followerDatabase })
+  const issuer = createIdentity(systemRandom)
+  const follower = new NoticeStore({ ...ports, trust, self: 'follower' as NodeId, fleet: () => [issuer.id] })
+  follower.load()
+  let at = time.now()
+  const unsubscribe = store.onExposed((node) => {
+    follower.add(signNotice(issuer, at++, [{ node, zone: 'quarantined', until: at + DAY, hasProof: false }]))
+  })
   for (let i = 0; i < nodes; i++) {
     const node = `${i}`.padStart(52, 'n') as NodeId
     for (let seen = 1; seen <= SEEN; seen++) {
@@ -32,6 +47,9 @@ function observe(
   }
   // Writes what is still pending.
   void store.stop()
+  void trust.stop()
+  unsubscribe()
+  followerDatabase.close()
   return { store, database }
 }
 

@@ -116,7 +116,8 @@ export const joinScreenMessages: typeof english = {
       personal: 'Sie dürfen Daten über Personen verarbeiten.',
     },
     address: 'Sie und andere Freiwillige sehen Ihre IP-Adresse.',
-    conduct: 'Sie dürfen anderen sagen, wie zuverlässig dieser Computer rechnet.',
+    conduct:
+      'Sie dürfen anderen sagen, wie zuverlässig dieser Computer rechnet, und auch falsche Ergebnisse melden.',
     files: {
       contained: 'Die Arbeit sieht keine Ihrer Dateien.',
       process:

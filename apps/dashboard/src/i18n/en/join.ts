@@ -100,7 +100,7 @@ export const joinScreenMessages = {
       personal: 'They may process personal data.',
     },
     address: 'They and other volunteers see your IP address.',
-    conduct: 'They may tell others how reliably this computer works.',
+    conduct: 'They may tell others how reliably this computer works, including any wrong result.',
     files: {
       contained: 'The work sees none of your files.',
       process:
