@@ -1,16 +1,20 @@
-import { verifyFraudProof } from '@askee/compute-protocol/disputes/proof'
+import { type FraudProof, verifyFraudProof } from '@askee/compute-protocol/disputes/proof'
+import { type Manifest, signManifest, verifyManifest } from '@askee/compute-protocol/manifest'
 import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import {
   type CampaignId,
   type Digest,
   decode,
+  encode,
   errorCode,
   type Fuel,
   silentLogger,
   systemClock,
+  systemRandom,
   systemTimers,
 } from '@askee/core'
 import { overrideMethods } from '@askee/core/testing'
+import { createIdentity } from '@askee/keys'
 import {
   createPortableExecutor,
   type Executor,
@@ -22,6 +26,7 @@ import { type Code, get, i32, ModuleBuilder, type } from '@askee/wasm/testing'
 import { loadModule, WORKLOADS, type Workload } from '@askee/workloads'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { z } from 'zod'
+import { FACTORS_PROOF_FEATURE } from '../../proofs/src/key.ts'
 import type { CampaignReport, CampaignSpec, Requester } from '../../requester/src/api.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import { onVirtualTime } from './support/real-executor.ts'
@@ -136,6 +141,22 @@ describe('a dispute between two volunteers', () => {
     const proof = requester.proof(id, accused[0]?.proof as Digest) as Uint8Array
     expect(decode(proof, z.object({ from: z.unknown() }), proof.byteLength).from).not.toBeNull()
     expect(await verifyFraudProof(proof, executor)).toMatchObject({ node: guilty.id })
+  })
+
+  it.each([
+    ['from a checkpoint', { f: 0 }],
+    ['is a proof', { v: 3, engines: 'any', needs: [FACTORS_PROOF_FEATURE] }],
+  ] as const)('CMP-8 convicts nobody if an honest result differs from a replay: %s', async (why, terms) => {
+    await cluster.volunteer(undefined, { executor: forger() })
+    await cluster.volunteer(undefined, { executor })
+    const { requester, report } = await compute()
+    const bytes = requester.proof(report.id, report.accused[0]?.proof as Digest) as Uint8Array
+    const proof = decode(bytes, z.custom<FraudProof>(), bytes.byteLength)
+    const framer = createIdentity(systemRandom)
+    const changed = { ...verifyManifest(proof.manifest).manifest, requester: framer.id, ...terms }
+    const { bytes: manifest } = signManifest(framer, changed as Manifest)
+    const framed = encode({ ...proof, manifest, said: { ...proof.said, kind: 'receipts' } })
+    await expect(verifyFraudProof(framed, executor)).rejects.toThrow(why)
   })
 
   it('CMP-8 rejects a fraud proof with any byte changed', async () => {

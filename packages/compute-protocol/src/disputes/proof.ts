@@ -13,7 +13,7 @@ import { instrumentInThread, referenceDigestOf, surveyModule } from '@askee/wasm
 import { z } from 'zod'
 import { MAX_RECEIPTS_BYTES, verifyReceipts } from '../documents.ts'
 import { boundedBytesField } from '../fields.ts'
-import { MAX_MANIFEST_BYTES, type SignedManifest, verifyManifest } from '../manifest.ts'
+import { MAX_MANIFEST_BYTES, requiresZkProof, type SignedManifest, verifyManifest } from '../manifest.ts'
 import { readMemoryGuardLimit } from '../memory-guard.ts'
 import { BASELINE_MAX_INPUT_BYTES, MAX_DISPUTED_STATE_BYTES, MAX_MODULE_BYTES } from '../names.ts'
 import { sharedImageOf } from '../shared-image.ts'
@@ -68,6 +68,10 @@ export async function verifyFraudProof(
   const campaign = verifyManifest(proof.manifest)
   if (sharedImageOf(campaign.manifest) !== undefined)
     throw noFraud('the task cannot be run without its shared data')
+  if (requiresZkProof(campaign.manifest)) throw noFraud('the result is a proof, which no replay gives')
+  // Such a receipt does not say whether the requester supplied a checkpoint. The time limit that allows it can be extended.
+  if (campaign.manifest.f === 0 && proof.said.kind === 'receipts')
+    throw noFraud('the result may have come from a checkpoint of the requester')
   const node = readDocumentSigner(proof.said.document)
   const [module, input] = [digestOf(proof.module), digestOf(proof.input)]
   if (module !== campaign.manifest.module) throw noFraud('the module is not that of the campaign')

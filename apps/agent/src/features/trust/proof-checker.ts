@@ -48,11 +48,14 @@ export function createProofChecker(components: ProofCheckerComponents): Startabl
 
   const isIsolated = (node: NodeId): boolean => trust.standing(node).zone === 'isolated'
 
+  /** Whether the user has chosen the issuer. A fleet's policy or a stolen key must not lift the limits on running its code. */
+  const isChosen = (issuer: NodeId): boolean => store.sourceOf(issuer) === 'followed' && trust.mayWork(issuer)
+
   function checkClaims(node: NodeId): void {
     for (const { issuer, hasProof } of store.about(node)) {
       const key = `${issuer}/${node}`
       if (!hasProof || (retryAt.get(key) ?? 0) > clock.monotonic() || isIsolated(node)) continue
-      if (!store.following.has(issuer) && !mayCheckUnknown()) continue
+      if (!isChosen(issuer) && !mayCheckUnknown()) continue
       retryAt.set(key, clock.monotonic() + RETRY_DELAY)
       queue
         .run(() => check(issuer, node))
@@ -72,7 +75,7 @@ export function createProofChecker(components: ProofCheckerComponents): Startabl
       await executor.start()
       running = executor
       signal.throwIfAborted()
-      if (executor.describe().tier !== 'contained' && !store.following.has(issuer))
+      if (executor.describe().tier !== 'contained' && !isChosen(issuer))
         throw new AskeeError('trust/no-sandbox', "an unknown peer's program needs the system's sandbox")
       const { node, campaign } = await verifyFraudProof(proof, withLimits(executor))
       trust.convict({ node, at: Math.min(campaign.manifest.deadline, clock.now()) })

@@ -20,7 +20,8 @@ export const MAX_PUBLISHED_PROOF_BYTES = 16 * MIB
 const LIMITS: ProtocolLimits = {
   maxRequestBytes: 64,
   maxResponseBytes: MAX_PUBLISHED_PROOF_BYTES,
-  ratePerSecond: 0.1,
+  // Far below the rate for all, so that the accused node cannot use that up.
+  ratePerSecond: 0.002,
   burst: 16,
   concurrency: 1,
 }
