@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import type { Milliseconds } from '@askee/core'
 import type { StepContext } from './context.ts'
-import { drawExtraAudit } from './notices.ts'
+import { areAllReadmitted, drawExtraAudit } from './notices.ts'
 import { AUDIT_BUDGET_FRACTION, canAffordAudit, refereeBudget, startRefereeRun } from './referee.ts'
 import { maxReplicas, requestReplicas } from './replicas.ts'
 import type { CoordinatorState } from './state.ts'
@@ -102,8 +102,7 @@ export function mustRecomputeResult(
   witnesses: readonly AcceptedVoteRecord[],
 ): boolean {
   if (witnesses.some(({ node }) => nodes[node]?.accused)) return true
-  // A liar can recognize probes, so nodes that passed them may not decide a result among themselves.
-  if (witnesses.length > 0 && witnesses.every(({ node }) => nodes[node]?.isReadmitted)) return true
+  if (areAllReadmitted(nodes, witnesses)) return true
   // A node that resumed from a checkpoint vouches only for the part after it, and f+1 liars can forge a checkpoint.
   const mayBeForged = referee.hasConspiracy || accusations.length > config.f
   const undoubted = witnesses.filter(({ node }) => !nodes[node]?.isDoubted)

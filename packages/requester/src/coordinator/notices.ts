@@ -4,7 +4,7 @@ import { SeededIdGenerator } from './entropy.ts'
 import type { EventOf } from './events.ts'
 import { issueLease } from './leases.ts'
 import { isNodeAvailable } from './pool.ts'
-import type { NodeRecord } from './state.ts'
+import type { CoordinatorState, LeaseRecord, NodeRecord } from './state.ts'
 import type { TaskRecord } from './task.ts'
 import { updateNode, updateReferee } from './updates.ts'
 import type { Leases } from './votes.ts'
@@ -27,16 +27,24 @@ export function applyNotices(ctx: StepContext, { notices, stopped }: EventOf<'as
   }
 }
 
-/** Gives the node the referee's latest task, once. Its answer is never a vote, so it cannot make a result wrong. */
+/** Gives the node the referee's latest task, until it has answered. Its answer is never a vote, so it cannot make a result wrong. */
 function probe(ctx: StepContext, node: NodeRecord): void {
   const { state, now } = ctx
   const { probeTask } = state.referee
-  if (probeTask === undefined || probeTask === node.lastProbe || node.inFlight > 0) return
+  if (probeTask === undefined || probeTask === node.lastProbe || state.leases.ofNode(node.id).length > 0)
+    return
   const { isStopped: _, ...readmitted } = node
   if (state.isHeld || state.open === 0 || !isNodeAvailable(state, readmitted, now)) return
   const id = new SeededIdGenerator(`${state.config.referee?.secret}/probation/${node.id}/${now}`).leaseId()
   issueLease(ctx, id, state.tasks[probeTask] as TaskRecord, node, { isAuditor: true, isProbe: true })
-  updateNode(ctx, node, { lastProbe: probeTask })
+}
+
+/** A liar can recognize probes, so nodes that passed them may not decide a result among themselves. */
+export function areAllReadmitted(
+  nodes: CoordinatorState['nodes'],
+  voters: readonly Pick<LeaseRecord, 'node'>[],
+): boolean {
+  return voters.length > 0 && voters.every(({ node }) => nodes[node]?.isReadmitted)
 }
 
 /**

@@ -15,6 +15,7 @@ export function judgeProbe(ctx: StepContext, probe: LeaseRecord): number[] {
   const { state } = ctx
   const node = state.nodes[probe.node]
   const reference = state.tasks[probe.task]?.reference
+  if (node?.isStopped) updateNode(ctx, node, { lastProbe: probe.task })
   if (node === undefined || !reference) settleLease(ctx, probe, 'cancelled')
   else if (isSameVote(probe.vote, reference.vote)) {
     updateNode(ctx, node, { hasPassedProbe: true })

@@ -6,6 +6,7 @@ import { startDispute } from './disputes.ts'
 import { describeConflictingQuorums, describeMissingEngine, meetsEnginePolicy } from './engines.ts'
 import { MAX_ATTEMPTS_PER_NODE } from './failures.ts'
 import { isLate } from './lateness.ts'
+import { areAllReadmitted } from './notices.ts'
 import { isEligibleForCampaign, isEligibleForTask, someNodeMatches } from './pool.ts'
 import { probeVoters } from './probes.ts'
 import { planDisputeRun, planTimeLimitedRun, refereeBudget, startRefereeRun } from './referee.ts'
@@ -89,6 +90,7 @@ export function nextRefereedTaskAction(
 export function findUnanimousQuorum(state: CoordinatorState, task: OpenTask): LeaseRecord[] | undefined {
   const [votes, other] = groupVotes(leasesByStage(state, task).revealed)
   if (votes === undefined || other !== undefined || task.reference !== null) return undefined
+  if (areAllReadmitted(state.nodes, votes)) return undefined
   const needed = Math.min(state.config.f + 1, task.delivered?.witnesses ?? Number.POSITIVE_INFINITY)
   return votes.length >= needed && meetsEnginePolicy(state.config, votes) ? votes : undefined
 }
@@ -233,8 +235,12 @@ function confirm(ctx: StepContext, open: Evaluation, votes: readonly LeaseRecord
     return WAITING
   }
   // Every volunteer has had the task.
-  const run = task.review.isRecomputed && planDisputeRun(state, task.index)
-  return run ? awaitRefereeRun(ctx, run) : accepted
+  const isUnsupported = areAllReadmitted(state.nodes, votes)
+  const run = (task.review.isRecomputed || isUnsupported) && planDisputeRun(state, task.index)
+  if (run) return awaitRefereeRun(ctx, run)
+  const reason =
+    'a project that you follow has quarantined all volunteers that computed it (askee trust notices)'
+  return isUnsupported ? { kind: 'undecidable', reason } : accepted
 }
 
 function awaitRefereeRun(ctx: StepContext, run: RefereeRun): RefereedTaskAction {

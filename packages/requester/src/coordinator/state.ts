@@ -271,7 +271,7 @@ export interface NodeRecord {
   /** Set if the node may have lied, but there is no proof. Its results need an auditor. */
   readonly isDoubted?: true
   readonly hasPassedProbe?: true
-  /** The last task that the node was given while on probation. */
+  /** The last task that the node answered while on probation. */
   readonly lastProbe?: number
   /** Set while a zone notice names the node. */
   readonly isWatched?: true
