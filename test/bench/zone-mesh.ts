@@ -96,7 +96,11 @@ export class ZoneMesh {
     const { world } = this
     const requester = Object.assign(new SimulatedRequester(world, undefined, trust), { identity })
     const machines = volunteers.map(({ identity, cheats }, i) => {
-      trust.reports.agree(identity.id, { consent: `c${i}`, expires: world.time.now() + 30 * DAY })
+      trust.reports.agree(identity.id, {
+        consent: `c${i}`,
+        expires: world.time.now() + 30 * DAY,
+        allowsNotices: true,
+      })
       return Object.assign(new SimulatedVolunteer(requester, `v${i}`, { slots: 1, cheats }), { identity })
     })
     /** When each node committed to each of its results. */

@@ -44,6 +44,8 @@ export type ProtocolFeature = (typeof PROTOCOL_FEATURES)[number]
 
 /** A flag in an offer's feature list. It allows the requester to publish reports on the offering node's reliability. */
 export const ALLOWS_TRUST_REPORTS_FLAG = 'conduct-told'
+/** A flag that also allows zone notices about the node, and proofs of its wrong results. */
+export const ALLOWS_ZONE_NOTICES_FLAG = 'zone-notices'
 
 /** Maximum number of features that a node may list, and maximum length of each name. */
 export const MAX_FEATURES = 64

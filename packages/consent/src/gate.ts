@@ -22,6 +22,8 @@ export interface CoveringConsent {
   readonly token: string
   /** `told` if the consent allows the requester to report this node's reliability to others, otherwise `kept`. */
   readonly conduct: 'told' | 'kept'
+  /** Whether the requester may also publish zone notices about this node. Default: false. */
+  readonly allowsNotices?: boolean
 }
 
 /**

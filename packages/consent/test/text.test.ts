@@ -3,7 +3,12 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type ConsentTerms, diffTerms } from '../src/index.ts'
 import { toOldestConsentText } from '../src/life/earlier-text.ts'
-import { digestOfConsentText, renderConsentText, resolveAcceptedTextDigest } from '../src/life/text.ts'
+import {
+  digestOfConsentText,
+  digestWithoutNotices,
+  renderConsentText,
+  resolveAcceptedTextDigest,
+} from '../src/life/text.ts'
 import { buildPermissions, flattenLimits, LIMIT_NAMES } from '../src/terms.ts'
 import { arbitraryTerms, requester, SAMPLE_CONSENT_TERMS } from './support.ts'
 
@@ -164,8 +169,8 @@ describe('the consent text', () => {
     const agreed = hashes.map((hash) => resolveAcceptedTextDigest(text, hash))
     expect(agreed).toEqual([
       digestOfConsentText(text),
-      digestOfConsentText(text),
-      digestOfConsentText(text),
+      digestWithoutNotices(text),
+      digestWithoutNotices(text),
       BEFORE_REPORTS,
       BEFORE_REPORTS,
     ])
@@ -188,7 +193,7 @@ describe('the consent text', () => {
     const released = digestOfConsentText(
       half.replace(/\n.*reports on reliability.*/, '').replaceAll('50 %', '100 %'),
     )
-    expect(resolveAcceptedTextDigest(text, released)).toBe(digestOfConsentText(text))
+    expect(resolveAcceptedTextDigest(text, released)).toBe(digestWithoutNotices(text))
     expect(resolveAcceptedTextDigest(text, digestOfConsentText(half))).toBeUndefined()
   })
 

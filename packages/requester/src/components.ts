@@ -51,7 +51,12 @@ export interface RequesterComponents {
   /** Called with the consent of each accepted offer. `conduct` is `told` if the volunteer allows reports on its reliability. */
   readonly onConsent?: (
     node: NodeId,
-    agreed: { readonly consent: string; readonly expires: Timestamp; readonly conduct: 'told' | 'kept' },
+    agreed: {
+      readonly consent: string
+      readonly expires: Timestamp
+      readonly conduct: 'told' | 'kept'
+      readonly allowsNotices: boolean
+    },
   ) => void
   /** Runs checkers and the referee's tasks; started on first use. If absent, campaigns can have no checker and no referee. */
   readonly checkExecutor?: Executor

@@ -2,6 +2,7 @@ import { CHALLENGE_BYTES, verifySoftwareClaims } from '@askee/compute-protocol/c
 import { type PubliclyVerifiableCommitment, verifyCommitment } from '@askee/compute-protocol/documents'
 import {
   ALLOWS_TRUST_REPORTS_FLAG,
+  ALLOWS_ZONE_NOTICES_FLAG,
   knownFeatures,
   missingFeatures,
   PROTOCOL_FEATURES,
@@ -154,7 +155,12 @@ async function handleOffer(ctx: HandlerContext, from: NodeId, offer: Offer): Pro
   const conduct = features.includes(ALLOWS_TRUST_REPORTS_FLAG) ? 'told' : 'kept'
   // Check again: another offer may have reached the node limit meanwhile.
   const replaces = checkCapacity()
-  ctx.onConsent?.(from, { consent, expires, conduct })
+  ctx.onConsent?.(from, {
+    consent,
+    expires,
+    conduct,
+    allowsNotices: features.includes(ALLOWS_ZONE_NOTICES_FLAG),
+  })
   recordContact(campaign.liveness, from, clock.monotonic())
   // In a large pool, even the first heartbeat may be delayed.
   if (features.includes('paced-heartbeats' satisfies ProtocolFeature))

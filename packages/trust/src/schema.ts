@@ -81,6 +81,7 @@ export const TRUST_MIGRATIONS: readonly Migration[] = [
       CREATE TABLE followed (id TEXT PRIMARY KEY) STRICT, WITHOUT ROWID;
       -- campaigns whose proofs of wrong results may be published
       CREATE TABLE public_campaigns (id TEXT PRIMARY KEY) STRICT, WITHOUT ROWID;
+      ALTER TABLE agreements ADD COLUMN notices INTEGER NOT NULL DEFAULT 0;
     `,
   },
 ]

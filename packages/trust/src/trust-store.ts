@@ -345,7 +345,7 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
     },
 
     suspect(node) {
-      if (read(node) !== undefined) quarantineBriefly(node, 'unlike-itself')
+      if (read(node) !== undefined || followed.has(node)) quarantineBriefly(node, 'unlike-itself')
     },
 
     reportBehavior(node, score, cause) {

@@ -38,7 +38,7 @@ async function join(
   const notices = createNoticeExchange({ ...ports, mesh, identity, trust, fleet: () => fleet })
   for (const part of [trust, mesh, notices]) await part.start()
   const allowReports = (node: NodeId): void =>
-    trust.reports.agree(node, { consent: 'c', expires: time.now() + DAY })
+    trust.reports.agree(node, { consent: 'c', expires: time.now() + DAY, allowsNotices: true })
   return {
     ...{ id: identity.id, identity, database, trust, mesh, notices, fleet, allowReports },
     zoneOf: (node: NodeId) => trust.standing(node).zone,
@@ -82,6 +82,25 @@ describe('a zone notice', () => {
     expect([...follower.trust.onProbation, ...other.trust.watched, ...follower.trust.notices.all()]).toEqual(
       [],
     )
+  })
+
+  it('CON-3 is not published under a consent that allows only reports', async () => {
+    const { issuer, follower } = await joinPair()
+    issuer.trust.reports.agree(LIAR, { consent: 'c', expires: time.now() + DAY })
+    issuer.trust.accuse(LIAR, LIE)
+    await time.advance(MINUTE)
+    expect(follower.notices.store.list()).toEqual([])
+  })
+
+  it('TRU-6 binds although another followed requester has named its issuer, but not after an impostor alarm', async () => {
+    const { issuer, follower } = await joinPair()
+    const rival = await join()
+    follower.notices.follow(rival.id)
+    await rival.expose(issuer.id)
+    await issuer.expose(LIAR)
+    follower.trust.suspect(rival.id)
+    await rival.expose(HONEST)
+    expect([follower.zoneOf(LIAR), follower.zoneOf(HONEST)]).toEqual(['quarantined', 'monitored'])
   })
 
   it('TRU-6 reaches a late joiner through others, after its issuer has left', async () => {

@@ -2,6 +2,7 @@ import { AdaptiveTimeout } from '@askee/compute-protocol/adaptive-timeout'
 import { signSoftwareClaims } from '@askee/compute-protocol/claims'
 import {
   ALLOWS_TRUST_REPORTS_FLAG,
+  ALLOWS_ZONE_NOTICES_FLAG,
   PROTOCOL_FEATURES,
   type ProtocolFeature,
 } from '@askee/compute-protocol/features'
@@ -269,6 +270,7 @@ export class OfferService {
       const canProve = prover?.hindrance() === null
       const features: string[] = own.filter((name) => canProve || name !== FACTORS_PROOF_FEATURE)
       if (conduct === 'told') features.push(ALLOWS_TRUST_REPORTS_FLAG)
+      if (covering.allowsNotices) features.push(ALLOWS_ZONE_NOTICES_FLAG)
       const body = await request('featuredOffer', { ...offer, v: 2, features })
       const response = decode(body, offerResponseSchema, PROTOCOL_LIMITS.featuredOffer.maxResponseBytes)
       this.#features.set(

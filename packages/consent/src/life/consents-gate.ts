@@ -5,7 +5,7 @@ import type { ConsentPermissions } from '../terms.ts'
 import { assertConsentCoversWork } from '../token/scope.ts'
 import { checkValidityPeriod } from '../token/verify.ts'
 import { type Consent, type ConsentIndex, getTokenIds } from './consents.ts'
-import { allowsReliabilityReports, getWorkRefusalCode } from './machine.ts'
+import { allowsReliabilityReports, allowsZoneNotices, getWorkRefusalCode } from './machine.ts'
 
 const GIGABYTE = 1e9
 const MEGABIT = 1e6
@@ -29,7 +29,12 @@ export function createLocalGate(consents: ConsentIndex, clock: Clock): ConsentGa
         const { claims, token } = consent.newest
         try {
           checkWork(consent, work)
-          return { claims, token, conduct: allowsReliabilityReports(consent.state) ? 'told' : 'kept' }
+          return {
+            claims,
+            token,
+            conduct: allowsReliabilityReports(consent.state) ? 'told' : 'kept',
+            allowsNotices: allowsZoneNotices(consent.state),
+          }
         } catch {
           // Another consent may cover the work.
         }

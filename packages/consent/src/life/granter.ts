@@ -10,7 +10,12 @@ import { allowsWork, INITIAL_CONSENT_STATE, transitionConsent } from './machine.
 import { signConsentManifest, verifyConsentManifest } from './manifest.ts'
 import type { ConsentEntry, ConsentRegistry } from './registry.ts'
 import type { ConsentAction } from './state.ts'
-import { digestOfConsentText, digestWithoutReliabilityReports, renderConsentText } from './text.ts'
+import {
+  digestOfConsentText,
+  digestWithoutNotices,
+  digestWithoutReliabilityReports,
+  renderConsentText,
+} from './text.ts'
 
 /** Maximum number of unanswered invitations. Beyond it the oldest is evicted. */
 const MAX_OPEN = 64
@@ -94,7 +99,12 @@ export function createGranter(context: RegistryContext, { act }: EffectRunner): 
       const terms = intersectTerms(manifest.terms, choices)
       const text = renderConsentText(manifest, terms, containment, processor, domain)
       const textDigest = digestOfConsentText(text)
-      const shown = { terms, textDigest, untold: digestWithoutReliabilityReports(text) }
+      const shown = {
+        terms,
+        textDigest,
+        untold: digestWithoutReliabilityReports(text),
+        withoutNotices: digestWithoutNotices(text),
+      }
       act(consent, { type: 'Review', now: clock.now(), shown })
       shownTexts.set(consent, text)
       const live = consents
@@ -109,7 +119,7 @@ export function createGranter(context: RegistryContext, { act }: EffectRunner): 
       const text = shownTexts.get(consent)
       const isPrevious =
         text !== undefined && listRecentWordings(text).map(digestOfConsentText).includes(accepted)
-      const textDigest = isPrevious ? digestOfConsentText(text) : accepted
+      const textDigest = isPrevious ? digestWithoutNotices(text) : accepted
       const now = clock.now()
       const { state, manifest, id: token } = consent
       const terms = state.phase === 'reviewed' ? state.shown.terms : manifest.terms

@@ -75,6 +75,13 @@ export function allowsReliabilityReports(state: ConsentState): boolean {
   return untold !== undefined && textDigest !== untold
 }
 
+/** Whether the user also agreed that the requester may publish this node's wrong results. */
+export function allowsZoneNotices(state: ConsentState): boolean {
+  if (!isGrantedOrSuspended(state) || !allowsReliabilityReports(state)) return false
+  const { withoutNotices, textDigest } = state.given
+  return withoutNotices !== undefined && textDigest !== withoutNotices
+}
+
 /** Returns the error code that explains why this consent allows no work, or null if it allows work. */
 export function getWorkRefusalCode(
   state: ConsentState,
@@ -107,7 +114,7 @@ function grant(state: ConsentState, action: Of<'Grant'>): ConsentStep {
   if (state.phase !== 'reviewed') return wrongPhase(state, action)
   const { asked, shown } = state
   const { now, textDigest, token, expires } = action
-  if (textDigest !== shown.textDigest && textDigest !== shown.untold) {
+  if (![shown.textDigest, shown.untold, shown.withoutNotices].includes(textDigest)) {
     const text = `the text that was shown (${textDigest}) is not the one for these terms (${shown.textDigest})`
     return reject(state, 'consent/text', text)
   }

@@ -18,6 +18,8 @@ export interface ReviewedTerms {
    * others. Absent if an older version of Askee stored these terms.
    */
   readonly untold?: string
+  /** The digest of the same text without the line on zone notices. Absent if 0.2.0 or earlier stored these terms. */
+  readonly withoutNotices?: string
 }
 
 export interface GrantedTerms extends ReviewedTerms {

@@ -76,17 +76,23 @@ export function digestWithoutReliabilityReports(text: string): string {
   return digestOfConsentText(toOldestConsentText(text.replace(`\n${CONDUCT_LINE}\n\n`, '\n\n')))
 }
 
+/** Returns the digest of a consent text in the wording of 0.2.0, which allows reports on reliability but no zone notices. */
+export function digestWithoutNotices(text: string): string {
+  return digestOfConsentText(listRecentWordings(text)[0] as string)
+}
+
 /**
  * Checks the hash that the user agreed to, and returns the text digest to put into the token.
  * The oldest wordings of the consent text did not mention reports on this node's reliability. If the user agreed to one of
- * those, the returned digest is that of a text that does not allow such reports.
+ * those, the returned digest is that of a text that does not allow such reports. The same holds for zone notices.
  * @param accepted the hash of `text`, in its current or an older wording
  * @returns undefined if `accepted` matches no wording of `text`
  */
 export function resolveAcceptedTextDigest(text: string, accepted: string): string | undefined {
   const earlier = toOldestConsentText(text)
-  if ([text, ...listRecentWordings(text), earlier].map(digestOfConsentText).includes(accepted))
-    return digestOfConsentText(text)
+  if (accepted === digestOfConsentText(text)) return accepted
+  if ([...listRecentWordings(text), earlier].map(digestOfConsentText).includes(accepted))
+    return digestWithoutNotices(text)
   const released = digestOfConsentText(earlier.slice(earlier.indexOf('\n\n') + 2))
   const withoutReports = digestWithoutReliabilityReports(text)
   return accepted === withoutReports || accepted === released ? withoutReports : undefined

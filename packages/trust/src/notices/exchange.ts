@@ -111,7 +111,7 @@ export function createNoticeExchange(components: NoticeExchangeComponents): Noti
 
   function announce(node: NodeId, withProof: boolean): boolean {
     const { zone, until } = trust.standing(node)
-    if (until === null || !trust.reports.hasAgreed(node)) return false
+    if (until === null || !trust.reports.allowsNotices(node)) return false
     const hasProof = withProof || pending.get(node)?.hasProof === true
     // Each further lie extends a quarantine a little, which is not worth another notice.
     const covers = (entry: NoticeEntry): boolean => entry.until + DAY > until && (entry.hasProof || !hasProof)

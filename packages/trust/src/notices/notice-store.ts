@@ -119,8 +119,9 @@ export class NoticeStore {
     this.#ids.add(id)
     // Unknown peers must not be able to cause disk writes.
     if (this.sourceOf(issuer) !== 'other') this.#write('put', notice)
-    // A requester that is excluded here, for example because its keys seem stolen, cannot exclude others.
-    const isBinding = this.#following.has(issuer) && trust.mayWork(issuer)
+    // A requester that is excluded here, for example because its keys seem stolen, cannot exclude others. A mere notice
+    // does not count, or one followed requester could silence the rest.
+    const isBinding = this.#following.has(issuer) && (trust.mayWork(issuer) || trust.onProbation.has(issuer))
     for (const entry of notice.entries) {
       const { node, until } = entry
       getOrInsert(this.#byNode, node, () => new Map()).set(notice, entry)

@@ -11,6 +11,8 @@ const REPORT_LIFETIME: Milliseconds = 2 * 24 * 3_600_000
 export interface ReliabilityReportingConsent {
   readonly consent: string
   readonly expires: Timestamp
+  /** Whether it also allows zone notices. Default: false. */
+  readonly allowsNotices?: boolean
 }
 
 /** The current reports of all trusted observers. */
@@ -35,7 +37,7 @@ export interface ReportStore {
   withdraw(node: NodeId, consent: string): void
   /** The nodes that this node may report on. */
   agreed(): ReadonlySet<NodeId>
-  hasAgreed(node: NodeId): boolean
+  allowsNotices(node: NodeId): boolean
 }
 
 /**
@@ -54,14 +56,16 @@ export function openReportStore(
   const deleteOld = database.prepare('DELETE FROM reports WHERE at < ?')
   const putAgreement = database.prepare(
     // Every offer repeats the agreement, which must not cost a disk write.
-    `INSERT INTO agreements (node, consent, expires) VALUES (?, ?, ?)
-     ON CONFLICT (node) DO UPDATE SET consent = excluded.consent, expires = excluded.expires
+    `INSERT INTO agreements (node, consent, expires, notices) VALUES (?, ?, ?, ?)
+     ON CONFLICT (node) DO UPDATE SET consent = excluded.consent, expires = excluded.expires, notices = excluded.notices
      WHERE consent != excluded.consent OR expires != excluded.expires`,
   )
   const dropAgreement = database.prepare('DELETE FROM agreements WHERE node = ?')
   const dropConsent = database.prepare('DELETE FROM agreements WHERE node = ? AND consent = ?')
   const selectAgreed = database.prepare('SELECT node FROM agreements WHERE expires > ?').pluck()
-  const selectAgreement = database.prepare('SELECT 1 FROM agreements WHERE node = ? AND expires > ?')
+  const selectAgreement = database.prepare(
+    'SELECT 1 FROM agreements WHERE node = ? AND expires > ? AND notices',
+  )
   const latest = new Map<NodeId, { readonly report: Report; readonly bytes: Uint8Array }>()
   for (const row of selectAll.all() as Uint8Array[]) {
     const bytes = Uint8Array.from(row)
@@ -98,10 +102,10 @@ export function openReportStore(
     },
     agree(node, agreement) {
       if (agreement === null) dropAgreement.run(node)
-      else putAgreement.run(node, agreement.consent, agreement.expires)
+      else putAgreement.run(node, agreement.consent, agreement.expires, agreement.allowsNotices ? 1 : 0)
     },
     withdraw: (node, consent) => void dropConsent.run(node, consent),
-    hasAgreed: (node) => selectAgreement.get(node, clock.now()) !== undefined,
+    allowsNotices: (node) => selectAgreement.get(node, clock.now()) !== undefined,
     agreed: () => new Set(selectAgreed.all(clock.now()) as NodeId[]),
   }
 }

@@ -108,9 +108,9 @@ export function createComputeService(
       quota: { reserve: blocks.reserve, freeDiskBytes: () => freeDiskBytes(paths.results) },
       ...createTrustComponents(trust),
       routes,
-      onConsent: (node, { consent, expires, conduct }) => {
+      onConsent: (node, { consent, expires, conduct, allowsNotices }) => {
         knownPeers.addVolunteer(node, consent)
-        trust.reports.agree(node, conduct === 'told' ? { consent, expires } : null)
+        trust.reports.agree(node, conduct === 'told' ? { consent, expires, allowsNotices } : null)
       },
       sleepInhibitor: createSleepInhibitor({ timers, logger }, 'A campaign is running'),
       checkExecutor,
