@@ -72,7 +72,8 @@ describe('askee simulate with faults', () => {
       expectCorrectReport(report)
       expect(code).toBe(0)
       expect(report.accused).toHaveLength(1)
-      expect(report.replicasPerTask).toBeLessThan(1.6)
+      // About the first 28 results of each node are replicated, until it reaches the reputation floor.
+      expect(report.replicasPerTask).toBeLessThan(1.8)
     },
     SIMULATION_TIMEOUT_MS,
   )

@@ -104,6 +104,13 @@ describe('a machine of a fleet', () => {
     rmSync(folder, { recursive: true })
   })
 
+  it('TRU-6 follows a requester while the policy lists its invitation', async () => {
+    await liveUnder(invitationLink())
+    expect((await client().zoneNotices()).following).toMatchObject([{ source: 'fleet' }])
+    await liveUnder()
+    expect((await client().zoneNotices()).following).toEqual([])
+  })
+
   it('OPS-1 consents again to an invitation that returns to the fleet policy, unless the user had revoked the consent', async () => {
     const link = invitationLink()
     expect(await liveUnder(link)).toBe(1)
