@@ -14,7 +14,7 @@ const MUTATIONS: readonly (readonly [
   message: string,
   ...Edit[],
 ])[] = [
-  ['the QR picture is blank', 'consent', 'picture/', ['isDark===true?0:255', '255']],
+  ['the QR picture is blank', 'consent', 'invitation/no-code', ['isDark===true?0:255', '255']],
   ['tasks are not replicated', 'voting', 'simulate/design', ['f:body.f,', 'f:0,']],
   [
     'a liar is not quarantined',

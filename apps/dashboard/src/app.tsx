@@ -31,8 +31,8 @@ import { IdleReasonsScreen } from './screens/why.tsx'
 
 const GROUPS = [
   ['help', ['now', 'why', 'rules', 'join', 'consents', 'impact']],
-  ['ask', ['new-job', 'campaigns', 'volunteers', 'invite', 'simulation']],
-  ['machine', ['network', 'audit', 'diagnostics', 'settings']],
+  ['ask', ['new-job', 'campaigns', 'volunteers', 'invite']],
+  ['machine', ['network', 'simulation', 'audit', 'diagnostics', 'settings']],
 ] as const
 
 const SCREENS: Readonly<Record<string, (props: { id: string }) => JSX.Element>> = {

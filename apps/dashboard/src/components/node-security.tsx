@@ -72,12 +72,21 @@ export function Notices(): JSX.Element {
 
 /** Alarms about this node and its partners. The user can dismiss those about a partner. */
 export function Alarms({ status }: { status: NodeStatusView }): JSX.Element {
-  const { value, error, reload } = usePolledQuery((agent) => Promise.all([agent.behavior(), agent.mode()]))
+  const { value, error, reload } = usePolledQuery((agent) =>
+    Promise.all([agent.behavior(), agent.mode(), agent.telemetry()]),
+  )
   const act = useActionRunner()
   if (value === undefined) return <ErrorAlert error={error} />
   const text = messages.node
-  const [partners, { mode }] = value
-  const suspects = partners.filter(({ alarm, tier }) => alarm !== null || tier === 3)
+  const [partners, { mode }, { sources }] = value
+  const suspects = [
+    ...new Map([
+      ...sources.filter(({ demotedUntil }) => demotedUntil !== null).map(({ node }) => [node, null] as const),
+      ...partners
+        .filter(({ alarm, tier }) => alarm !== null || tier === 3)
+        .map(({ peer, alarm }) => [peer, alarm] as const),
+    ]),
+  ]
   const own = [
     ...(mode === 'paranoid' ? [text.paranoid] : []),
     ...(status.audit.alarms.length > 0 ? [text.audit] : []),
@@ -90,7 +99,7 @@ export function Alarms({ status }: { status: NodeStatusView }): JSX.Element {
         {own.map((alarm) => (
           <ListRow key={alarm} name={alarm} />
         ))}
-        {suspects.slice(0, MAX_ROWS).map(({ peer, alarm }) => (
+        {suspects.slice(0, MAX_ROWS).map(([peer, alarm]) => (
           <ListRow
             key={peer}
             name={<code>{shorten(peer)}</code>}
