@@ -2,7 +2,7 @@ import type { ScenarioResult } from '../../packages/simulator/src/mesh/scenario.
 
 /** The share of campaigns that may have more wrong results than their bound, which has a confidence of 95 %. */
 const ALPHA = 0.05
-/** A correct bound fails a check by chance with at most this probability. */
+/** A correct bound fails the check after one sample by chance with at most this probability. */
 const FALSE_ALARM = 1e-5
 
 /** What one campaign with colluders shows about its reported bound on wrong results. */

@@ -25,6 +25,7 @@ describe.skipIf(releasedVersionSkipReason())('the fuzzer', () => {
     expect(seed, stdout).not.toBe('')
     console.log(`${fault}: found by seed ${seed}`)
     expect(stdout).not.toMatch(/its process ended|an agent crashed/)
-    expect((await fuzz('--replay', seed)).stdout).toContain(`seed ${seed}: passed`)
+    const [, replay = ''] = /^replay it: .* -- (.*) --put-back/m.exec(stdout) ?? []
+    expect(await fuzz(...replay.split(' '))).toMatchObject({ code: 0 })
   })
 })

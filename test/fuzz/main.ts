@@ -65,9 +65,9 @@ async function replay(seed: number): Promise<void> {
   process.exitCode = violation ? 1 : 0
 }
 
-function* seedsFrom(first: number): Generator<number, undefined> {
+function* seedsFrom(first: number, profile = values.profile): Generator<number, undefined> {
   for (let seed = first; ; seed++)
-    if (values.profile === undefined || drawScenario(seed).profile === values.profile) yield seed
+    if (profile === undefined || drawScenario(seed).profile === profile) yield seed
 }
 
 async function fuzz(from: number, count: number, jobs: number): Promise<void> {
@@ -75,10 +75,10 @@ async function fuzz(from: number, count: number, jobs: number): Promise<void> {
   const total = { seeds: 0, failed: 0, campaigns: 0, cpuTime: 0 }
   const bounds = new BoundCheck()
   const seeds = seedsFrom(from).take(count)
-  const fail = (seed: number, text: string): void => {
+  const fail = (seed: number, text: string, replayArgs = ['--replay', seed]): void => {
     total.failed++
     console.log(`\nseed ${seed} failed, after ${total.seeds} seeds: ${text}`)
-    console.log(`replay it: npm run fuzz:mesh -- ${['--replay', seed, ...fault].join(' ')}`)
+    console.log(`replay it: npm run fuzz:mesh -- ${[...replayArgs, ...fault].join(' ')}`)
   }
   const add = ({ seed, campaigns, bound, violation, cpuTime }: SeedResult): void => {
     total.seeds++
@@ -86,7 +86,14 @@ async function fuzz(from: number, count: number, jobs: number): Promise<void> {
     total.cpuTime += cpuTime
     if (violation)
       fail(seed, [violation.message, ...(values['keep-going'] ? [] : violation.events)].join('\n  '))
-    if (bound && !bounds.add(bound)) fail(seed, `the bound on wrong results does not hold: ${bounds}`)
+    if (bound && !bounds.add(bound)) {
+      // No single seed refutes the bound.
+      const seen = seedsFrom(from, 'collusion')
+      let length = 1
+      while (seen.next().value !== seed) length++
+      const replayArgs = ['--profile', 'collusion', '--from', from, '--seeds', length, '--jobs', 1]
+      fail(seed, `the bound on wrong results does not hold: ${bounds}`, replayArgs)
+    }
     if (total.seeds % PROGRESS_SEEDS === 0) console.log(`${total.seeds} seeds, ${total.failed} failed`)
   }
   const work = async (): Promise<void> => {

@@ -3,7 +3,7 @@ import type { StepContext } from './context.ts'
 import { SeededIdGenerator } from './entropy.ts'
 import type { EventOf } from './events.ts'
 import { issueLease } from './leases.ts'
-import { isNodeAvailable } from './pool.ts'
+import { canTakeTaskNow, isNodeAvailable } from './pool.ts'
 import type { CoordinatorState, LeaseRecord, NodeRecord } from './state.ts'
 import type { TaskRecord } from './task.ts'
 import { updateNode, updateReferee } from './updates.ts'
@@ -35,8 +35,10 @@ function probe(ctx: StepContext, node: NodeRecord): void {
     return
   const { isStopped: _, ...readmitted } = node
   if (state.isHeld || state.open === 0 || !isNodeAvailable(state, readmitted, now)) return
+  const task = state.tasks[probeTask] as TaskRecord
+  if (!canTakeTaskNow(ctx, task, node.id)) return
   const id = new SeededIdGenerator(`${state.config.referee?.secret}/probation/${node.id}/${now}`).leaseId()
-  issueLease(ctx, id, state.tasks[probeTask] as TaskRecord, node, { isAuditor: true, isProbe: true })
+  issueLease(ctx, id, task, node, { isAuditor: true, isProbe: true })
 }
 
 /** A liar can recognize probes, so nodes that passed them may not decide a result among themselves. */
