@@ -1,5 +1,14 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
-import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
+import {
+  cpSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statfsSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import { userInfo } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -230,4 +239,18 @@ it('OPS-4 a job waits on a full disk, and continues when there is space', async 
   rmSync(at('small/filler'))
   expect((await waiting).code).toBe(0)
   expect(readdirSync(at('full')).filter((name) => name.endsWith('.out'))).toHaveLength(4)
+})
+
+it('CMP-18 a job that is too large for one campaign is held, cancelled and deleted as one', async () => {
+  const large = await mesh.host('large', [], { executor: 'portable' })
+  const data = ['--data', at('large')]
+  const campaigns = (...args: string[]) => runAskeeInReusedProcess(['campaigns', ...args, ...data])
+  await runAskeeAndInterrupt(runArgs('split', '1..100002', '--priority', '3', ...data), 'Still waiting')
+  await campaigns('hold', 'split')
+  const part = { held: true, priority: 3 }
+  expect(await jobOf('split', large)).toMatchObject({ tasks: 100_002, campaigns: [part, part] })
+  await campaigns('cancel', 'split')
+  const { stdout, stderr } = await campaigns('delete', 'split')
+  expect(stdout, stderr).toContain('deleted 1 job')
+  expect(statSync(at('large/compute.db')).size).toBeLessThan(1e6)
 })

@@ -1,8 +1,8 @@
-import { execFileSync } from 'node:child_process'
 import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { groupJobs } from '@askee/client'
 import { afterAll, expect, it } from 'vitest'
+import { allocatedBytes } from '../../packages/store/test/support/folder.ts'
 import { askee, runAskeeInReusedProcess } from './askee.ts'
 import { writeJobProgram } from './job-program.ts'
 import { AgentMeshFixture, grantTestConsent, TEST_CONSENT_PURPOSE, waitForCondition } from './mesh.ts'
@@ -96,7 +96,7 @@ it.skipIf(process.platform !== 'linux')(
         expect((await askee(['campaigns', ...data])).stdout).toContain('job-')
         figures.listMs = Math.min(figures.listMs, cpuMs(process.pid, 'children') - before)
         await server.stop()
-        figures.diskKb ||= Number.parseInt(String(execFileSync('du', ['-sk', at('server')])), 10)
+        figures.diskKb ||= allocatedBytes(at('server')) / 1024
         server = await start()
         figures.startMs = Math.min(figures.startMs, cpuMs(server.pid, 'own'))
       }

@@ -34,7 +34,7 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
     const code = `print(next(askee.map("p.wasm", [pathlib.Path("a")], data=".", ${options})).text)`
     expect(await python(at('.'), code)).toEqual(['1'])
     const { module: _, job: __, idempotencyKey: ___, ...fromRun } = agent.requests[0] ?? {}
-    expect(agent.requests[1]).toMatchObject(fromRun)
+    expect({ ...agent.requests[1], taskNames: ['a'] }).toMatchObject(fromRun)
   })
 
   it.each([
