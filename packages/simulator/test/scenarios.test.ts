@@ -68,6 +68,16 @@ describe('the real requester and workers on virtual time', () => {
     expect(reports[0]?.failure?.cause).toBe('time')
   })
 
+  it('CMP-15 end a failing task although a liar has answered it and a volunteer has left', async () => {
+    const volunteers = [...times(4, FAST), { slots: 4, cheats: ['liar'] } as const]
+    const faults = [{ kind: 'kill', machine: 0, at: 3 * SECOND, duration: Number.POSITIVE_INFINITY }] as const
+    await run(volunteers, [SECOND, SECOND, HOUR, SECOND], {
+      timeLimit: 8 * SECOND,
+      faults,
+      deadline: 5 * MINUTE,
+    })
+  })
+
   it('CMP-2 keep their timeouts after the requester’s clock was an hour ahead', async () => {
     const jump = {
       kind: 'clock-jump',

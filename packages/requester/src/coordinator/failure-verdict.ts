@@ -49,14 +49,15 @@ function isFailureEstablished(ctx: StepContext, task: OpenTask, { code }: TaskFa
 }
 
 /** Whether a volunteer's answer may yet be confirmed. The requester's machine may be slower than theirs. */
-function mayStillSucceed({ state }: StepContext, task: OpenTask): boolean {
-  const answers = leasesOf(state, task).filter(({ stage }) => stage !== 'live')
-  if (answers.length === 0) return false
-  return (
-    answers.some(({ stage }) => stage === 'asked') ||
-    !isPassedOnOften(task) ||
-    !hasCredibleFailure(state, task)
+function mayStillSucceed({ state, now }: StepContext, task: OpenTask): boolean {
+  const answers = leasesOf(state, task).filter(
+    ({ stage, node }) => stage !== 'live' && !state.nodes[node]?.accused,
   )
+  if (answers.length === 0) return false
+  // A small pool runs out of attempts before it has passed the task on often.
+  const isExhausted =
+    isPassedOnOften(task) || now - (task.stuckSince ?? now) >= state.config.policy.misfitGrace
+  return answers.some(({ stage }) => stage === 'asked') || !isExhausted || !hasCredibleFailure(state, task)
 }
 
 function isPassedOnOften({ replicas, wanted }: OpenTask): boolean {
