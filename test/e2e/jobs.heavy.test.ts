@@ -165,6 +165,19 @@ it('CMP-18 --retry-failed runs an edited row again, and the replaced result can 
   expect(outputs.map((name) => read(`edit-all/${name}`)).sort()).toEqual(['a', 'c', 'd'])
 })
 
+it('OPS-4 a changed command keeps the results of a deleted job, and does not list them as its own', async () => {
+  await run('only', 'a,c')
+  await command('campaigns', 'delete', 'only')
+  await runAskeeAndInterrupt(
+    runArgs('only', 'a,c', '--purpose', 'no volunteer', '--env', 'A=1'),
+    'Still waiting',
+  )
+  await command('campaigns', 'cancel', 'only')
+  const folder = readdirSync(at('only')).find((name) => name.startsWith('.askee-replaced-'))
+  expect(read(`only/${folder}/w=a.out`)).toBe('a')
+  expect(read('only/results.csv')).toContain('a,no result')
+})
+
 it('CMP-18 a job stops after --max-failures, also with --local', async () => {
   expect((await run('halt', 'f1,t1,l1', '--max-failures', '2')).stderr).toContain(
     'stopped after 2 failed tasks',

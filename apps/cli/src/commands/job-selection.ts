@@ -31,7 +31,7 @@ export function selectJobs(
   for (const word of words) {
     const isPrefix = ({ id }: CampaignSummaryView): boolean =>
       word.length >= MIN_PREFIX_LENGTH && id.startsWith(word)
-    const byName = jobs.filter(({ labels }) => labels.name === word)
+    const byName = jobs.filter(({ title }) => title === word)
     const running = namesakes === 'running' ? byName.filter((job) => job.running.length > 0) : []
     const found =
       [running, byName].find(({ length }) => length > 0) ?? jobs.filter((job) => job.campaigns.some(isPrefix))

@@ -176,7 +176,7 @@ function confidenceLines({ tasks, confidence }: CampaignOverviewView): string[] 
     if (indexes.length === 0) return []
     return `${formatCount(indexes.length, 'result')} ${what} after volunteers were caught lying: task ${indexes.join(', ')}`
   })
-  return confidence === undefined ? revisions : [...revisions, confidence.summary]
+  return confidence === undefined || confidence.results === 0 ? revisions : [...revisions, confidence.summary]
 }
 
 /** Formats a note on the tasks that trapped. A trap counts as an accepted result, so the exit code does not reveal it. */

@@ -222,6 +222,7 @@ export function reserveResultNames(
   record: RunRecord,
   outputDir: string | undefined,
   emit: Emit,
+  isOnlyCopy: (entry: RunRecordEntry) => boolean = () => false,
 ): void {
   if (outputDir === undefined) return
   const known = tasks.filter(({ name }) => record.entries.has(name))
@@ -240,7 +241,10 @@ export function reserveResultNames(
     )
   })
   const doubtful = unattributed.flatMap(({ name }) => existingResultPaths(outputDir, name))
-  setAside(doubtful, outputDir, emit)
+  setAside(doubtful, outputDir, emit, 'that result may belong to another input with the same name')
+  const unique = known.filter(({ name }) => isOnlyCopy(record.entries.get(name) as RunRecordEntry))
+  const uniquePaths = unique.flatMap(({ name }) => existingResultPaths(outputDir, name))
+  setAside(uniquePaths, outputDir, emit, 'this command replaces that result, and the agent no longer has it')
   for (const { name } of known) removeOutput(outputDir, name)
   record.save(
     tasks.map(({ name, source, sourceDigest, row, insteadOf }) => [
@@ -262,8 +266,8 @@ function foreignError(path: string): Error {
   )
 }
 
-/** Moves result files to a backup folder, because they may be the results of a different input with the same name. */
-function setAside(paths: readonly string[], outputDir: string, emit: Emit): void {
+/** Moves result files to a backup folder. */
+function setAside(paths: readonly string[], outputDir: string, emit: Emit, reason: string): void {
   const [first] = paths
   if (first === undefined) return
   const folder = mkdtempSync(join(outputDir, '.askee-replaced-'))
@@ -276,7 +280,7 @@ function setAside(paths: readonly string[], outputDir: string, emit: Emit): void
   emit(
     warning(
       'moved-result',
-      `moved ${escapeTerminalText(first)}${others} to ${escapeTerminalText(folder)}: that result may belong to another input with the same name`,
+      `moved ${escapeTerminalText(first)}${others} to ${escapeTerminalText(folder)}: ${reason}`,
     ),
   )
 }

@@ -45,7 +45,7 @@ import {
   suggestOkExitOption,
 } from '../results/outputs.ts'
 import { RunRecord, type RunRecordEntry } from '../results/record.ts'
-import { writeResultsTable } from '../results/table.ts'
+import { isResultsTable, writeResultsTable } from '../results/table.ts'
 import { adoptCampaigns, type Batch, findPendingBatches, splitIntoBatches } from './batches.ts'
 import { FolderJob } from './folder-job.ts'
 
@@ -74,8 +74,14 @@ export async function runOnMesh(
   const record = new RunRecord(outputDir)
   const tasks = await buildPlannedTasks(jobs, invocation, plan, record, outputDir, context.emit)
   const run = new MeshRun(client, plan, record, tasks, context.emit)
+  const writeTable = (folder: string): void => {
+    const rows = tasks.map((task) => ({ ...task, entry: run.entryOf(task) }))
+    writeResultsTable(folder, invocation.parameters, rows, okExit, context)
+  }
   await run.resume()
   await run.send(() => invocation.common.assertUnchanged())
+  // An interrupted run must not leave a table that lists the results that it replaces.
+  if (outputDir !== undefined && isResultsTable(join(outputDir, 'results.csv'))) writeTable(outputDir)
   // Touch before waiting, so that an input that changes in the meantime stays newer than its result.
   if (outputDir !== undefined) {
     updateResultTimestamps(
@@ -87,10 +93,7 @@ export async function runOnMesh(
   plan.nativeCheck.start(jobs)
   for (const task of tasks) run.compare(task)
   await run.wait()
-  if (outputDir !== undefined) {
-    const rows = tasks.map((task) => ({ ...task, entry: run.entryOf(task) }))
-    writeResultsTable(outputDir, invocation.parameters, rows, okExit, context)
-  }
+  if (outputDir !== undefined) writeTable(outputDir)
   const isSuccess = await run.conclude()
   if (outputDir !== undefined && !plan.options.isStaging) await confirmFetched(client, record)
   return isSuccess
@@ -111,6 +114,8 @@ class MeshRun {
   readonly #awaited = new Map<string, Map<number, string>>()
   /** The earlier campaigns that contain tasks which this run resubmits. */
   readonly #replaced = new Set<string>()
+  /** The campaigns that the agent has. */
+  #stored = new Set<string>()
   #unsent: PlannedTask[] = []
   /** The batches of unsent tasks that an earlier run may have sent. */
   #pending: Batch[] = []
@@ -178,6 +183,7 @@ class MeshRun {
     await this.#job.open(listed)
     if (retryFailed && (await this.#cancelOutdated())) listed = await this.#client.campaigns()
     const campaigns = new Map(listed.map((campaign) => [campaign.id, campaign]))
+    this.#stored = new Set(campaigns.keys())
     /** The IDs of earlier campaigns that are still computing a task of this run. */
     const needed = new Set<string>()
     for (const task of this.#tasks) {
@@ -284,7 +290,10 @@ class MeshRun {
     await assertInputsFitStorage(this.#client, uploads)
     const pending = new Set(this.#pending.flatMap(({ tasks }) => tasks))
     const fresh = this.#unsent.filter((task) => !pending.has(task))
-    reserveResultNames(fresh, this.#record, this.#plan.options.outputDir, this.#emit)
+    const { outputDir, okExit } = this.#plan.options
+    const isOnlyCopy = ({ campaign, failure }: RunRecordEntry): boolean =>
+      ignoreAcceptedExitCode(failure, okExit) === null && !this.#stored.has(campaign)
+    reserveResultNames(fresh, this.#record, outputDir, this.#emit, isOnlyCopy)
     for (const batch of [...this.#pending, ...splitIntoBatches(fresh)])
       await this.#submit(batch, assertUnchanged)
     const before = this.#tasks.length - this.#unsent.length
