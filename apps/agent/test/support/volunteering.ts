@@ -21,7 +21,7 @@ export function createVolunteerFixture() {
     name: string,
     bootstrap: readonly string[] = [],
     decorators: FaultInjectionWrappers = {},
-    executor: typeof DEFAULT_AGENT_INIT.executor = 'portable',
+    executor: 'best' | 'portable' = 'portable',
   ): Promise<Agent> {
     const init = {
       ...DEFAULT_AGENT_INIT,
