@@ -20,6 +20,7 @@ export async function showFragments(
   bed: Testbed,
   { project, volunteers, victim, liar }: Participants,
 ): Promise<string> {
+  bed.awaited = 'a new machine to start'
   // Setting the continent again publishes the fragment now, when all volunteers accept it.
   const { id } = await victim.client.placePersonality({ place: CONTINENT })
   const shares = await victim.client.splitPersonality({ total: 5, threshold: 3 })
