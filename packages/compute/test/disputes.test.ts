@@ -15,6 +15,7 @@ import {
 } from '@askee/core'
 import { overrideMethods } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
+import { FACTORS_PROOF_FEATURE } from '@askee/proofs'
 import {
   createPortableExecutor,
   type Executor,
@@ -26,7 +27,6 @@ import { type Code, get, i32, ModuleBuilder, type } from '@askee/wasm/testing'
 import { loadModule, WORKLOADS, type Workload } from '@askee/workloads'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import { FACTORS_PROOF_FEATURE } from '@askee/proofs'
 import type { CampaignReport, CampaignSpec, Requester } from '../../requester/src/api.ts'
 import { Cluster, createCampaignSpec } from './support/cluster.ts'
 import { onVirtualTime } from './support/real-executor.ts'

@@ -14,7 +14,10 @@ const AUTHORITY_OPTIONS = [...TOKEN_OPTIONS, '--device-passphrase-file']
 const INHERITED_OPTIONS: readonly (readonly [commands: string, options: readonly string[]])[] = [
   ['agent|discover|doctor|finish|join|leave|pause|profile|resume|serve|update|why', AGENT_OPTIONS],
   ['announce|results|runtime|status(?! --id)|submit|ui|volunteers', REMOTE_OPTIONS],
-  ['invite (?:create|list|send|withdraw)|trust (?:follow|history|list|notices|proof|publish|show|unfollow)', REMOTE_OPTIONS],
+  [
+    'invite (?:create|list|send|withdraw)|trust (?:follow|history|list|notices|proof|publish|show|unfollow)',
+    REMOTE_OPTIONS,
+  ],
   ['audit (?:accept|compliance|erase|export|hold|log|prove|purge|release|removals|verify)', AGENT_OPTIONS],
   ['campaigns(?: cancel| delete| hold| list| priority| release)?', REMOTE_OPTIONS],
   [
