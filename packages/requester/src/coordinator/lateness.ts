@@ -65,10 +65,10 @@ export function isLate(ctx: StepContext, lease: LeaseRecord): boolean {
   if (scaled > Math.max(MIN_LATENESS, LATE_FACTOR * expectedTurnaround(state, leases))) return true
   // A node that is downloading, or too old to report progress, may well be fast.
   if (lease.progress === undefined && lease.recalledAt === undefined) return false
-  const { spent = 0, since = now } = lease.progress ?? {}
+  const { spent = 0, since = now, at = since } = lease.progress ?? {}
   if (scaled > MIN_STARVATION) return spent < MIN_CPU_SHARE * elapsed
-  // The time before the first report may have been a download.
-  const running = Math.min(scaled, now - since)
+  // The time before the first report may have been a download, and the next report may be delayed.
+  const running = Math.min(scaled, at - since)
   return (
     typicalTurnaround(state) === undefined && running > MIN_LATENESS && spent < MIN_EARLY_CPU_SHARE * running
   )

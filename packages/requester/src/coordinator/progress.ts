@@ -29,7 +29,9 @@ export function recordProgress(ctx: StepContext, event: EventOf<'advanced'>): vo
   // The first report may include the time of the checkpoint that the replica resumed from.
   const gained = Math.min(wallTime, Math.max(0, cpuTime - (lease.progress?.cpuTime ?? 0)))
   const spent = (lease.progress?.spent ?? 0) + gained
-  updateLease(ctx, lease, { progress: { cpuTime, fuel, spent, since: lease.progress?.since ?? ctx.now } })
+  updateLease(ctx, lease, {
+    progress: { cpuTime, fuel, spent, since: lease.progress?.since ?? ctx.now, at: ctx.now },
+  })
   markStarted(ctx, lease, cpuTime)
   const node = ctx.state.nodes[lease.node]
   if (node !== undefined) enableBuffer(ctx, node, cpuTime)
