@@ -34,8 +34,12 @@ const dropRouteSummaries: Plugin = {
 const dropWindowMessages: Plugin = {
   name: 'drop-window-messages',
   transform: {
-    filter: { id: /i18n[\\/]\w\w[\\/](machine|researcher|rules|tray|trust|volunteers)\.ts$/ },
-    handler: (code) => `${/^export const \w+Messages/m.exec(code)} = {}`,
+    filter: { id: /i18n[\\/]\w\w[\\/](machine|mesh|researcher|rules|tray|trust|volunteers)\.ts$/ },
+    handler: (code) =>
+      code
+        .match(/^export const \w+Messages/gm)
+        ?.map((start) => `${start} = {}`)
+        .join('\n'),
   },
 }
 

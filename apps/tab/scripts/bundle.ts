@@ -112,7 +112,7 @@ export async function bundleForWorker(
     platform: 'browser',
     logLevel: 'warn',
     onLog: (level, log, print) => (log.code === 'SHIMMED_EXPORT' ? undefined : print(level, log)),
-    plugins: [browserPlatform, deduplicate(/^protons-runtime$/), trimSqlite],
+    plugins: [browserPlatform, deduplicate(/^protons-runtime$/), deduplicate(/^uint8arraylist$/), trimSqlite],
     resolve: { alias },
     // A package's entry point also exports what only agents use, including from replaced files.
     shimMissingExports: true,
