@@ -55,8 +55,8 @@ describe('the command line under Wine', () => {
     await mesh.stop()
   })
 
-  it("CLI-1 runs the README's first command in a fresh checkout", async () => {
-    const report = await runInWine(['cmd', '/c', 'npm run simulate'], { cwd: WINDOWS_CHECKOUT })
+  it('CLI-1 runs the simulation of ten workloads in a fresh checkout', async () => {
+    const report = await runInWine(['cmd', '/c', 'npm run simulate -- --nodes 7'], { cwd: WINDOWS_CHECKOUT })
     process.stdout.write(report)
     expect(report).toContain('primes')
   })

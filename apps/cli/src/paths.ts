@@ -11,7 +11,7 @@ export type PathKind = 'directory' | 'file' | 'file-or-text'
 const PLACEHOLDERS: Readonly<Record<PathKind, readonly string[]>> = {
   directory: ['directory', 'folder', 'copy'],
   file: ['file', 'path', 'socket', 'module', 'program', 'input', 'output', 'request', 'certificate'],
-  'file-or-text': ['place', 'invitation', 'link', 'code', 'what'],
+  'file-or-text': ['place', 'invitation', 'link', 'code', 'what', 'to'],
 }
 
 const SEPARATOR = sep === '/' ? '/' : String.raw`[/\\]`

@@ -82,7 +82,8 @@ describe('limits of askee run', () => {
     expect(agent.requests[1]).toEqual({
       ...agent.requests[0],
       idempotencyKey: undefined,
-      job: { program: 'p' },
+      taskNames: undefined,
+      job: { program: 'p', format: 'program' },
       module: expect.any(String),
     })
     expect(advice.time).toContain('--time 3h')

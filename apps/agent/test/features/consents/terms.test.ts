@@ -102,8 +102,9 @@ describe('the terms of consents and invitations', () => {
 
   it('CON-2 a volunteer can accept an invitation with the hash of an earlier Askee version’s wording of the consent text', async () => {
     const id = await open()
-    const { text, textDigest: current } = await volunteer.review(id, {})
-    const previous = text
+    const { text } = await volunteer.review(id, {})
+    const withoutNotices = text.replace(/\n.*reports on reliability.*/, '')
+    const previous = withoutNotices
       .replace('as many processors as your rules allow', 'up to 100 % of the processor')
       .replace(/ of processor time (and .*)\n.*\n.*/, ' $1')
       .replace(', saved tasks', '')
@@ -111,7 +112,7 @@ describe('the terms of consents and invitations', () => {
       .replace(' and saved states', '')
     expect(await volunteer.agree(id, digestOfConsentText(previous))).toMatchObject({
       live: true,
-      textDigest: current,
+      textDigest: digestOfConsentText(withoutNotices),
     })
   })
 
