@@ -78,6 +78,17 @@ describe('the real requester and workers on virtual time', () => {
     })
   })
 
+  it('CMP-15 end a failing task that liars have answered without waiting for a slow volunteer', async () => {
+    const liars = times(2, { slots: 1, cheats: ['liar'] }).map((liar) => ({ ...liar, joinsAt: 0 }))
+    const honest = [...times(3, FAST), SLOW].map((one) => ({ ...one, joinsAt: MINUTE }))
+    await run([], [10 * HOUR], {
+      volunteers: [...liars, ...honest],
+      tick: 20 * SECOND,
+      timeLimit: 8 * MINUTE,
+      deadline: 35 * MINUTE,
+    })
+  })
+
   it('CMP-2 keep their timeouts after the requester’s clock was an hour ahead', async () => {
     const jump = {
       kind: 'clock-jump',

@@ -10,6 +10,7 @@ import {
   hasCredibleFailure,
   isConfirmedByReferee,
   isFailingByDraws,
+  isReportedFailing,
   MAX_ATTEMPTS_PER_NODE,
   summarizeTaskFailure,
   type TaskFailure,
@@ -49,15 +50,17 @@ function isFailureEstablished(ctx: StepContext, task: OpenTask, { code }: TaskFa
 }
 
 /** Whether a volunteer's answer may yet be confirmed. The requester's machine may be slower than theirs. */
-function mayStillSucceed({ state, now }: StepContext, task: OpenTask): boolean {
+function mayStillSucceed(ctx: StepContext, task: OpenTask): boolean {
+  const { state, now } = ctx
   const answers = leasesOf(state, task).filter(
     ({ stage, node }) => stage !== 'live' && !state.nodes[node]?.accused,
   )
-  if (answers.length === 0) return false
+  if (answers.some(({ stage }) => stage === 'asked')) return true
+  if (answers.length === 0 || (isReportedFailing(state, task) && areReplicasLate(ctx, task))) return false
   // A small pool runs out of attempts before it has passed the task on often.
   const isExhausted =
     isPassedOnOften(task) || now - (task.stuckSince ?? now) >= state.config.policy.misfitGrace
-  return answers.some(({ stage }) => stage === 'asked') || !isExhausted || !hasCredibleFailure(state, task)
+  return !isExhausted || !hasCredibleFailure(state, task)
 }
 
 function isPassedOnOften({ replicas, wanted }: OpenTask): boolean {
@@ -66,8 +69,10 @@ function isPassedOnOften({ replicas, wanted }: OpenTask): boolean {
 
 /** Whether volunteers will not decide the task soon: it has been passed on often, or it has credibly failed and its replicas are late. */
 function isHeldUp(ctx: StepContext, task: OpenTask): boolean {
-  if (isPassedOnOften(task)) return true
-  if (!hasCredibleFailure(ctx.state, task)) return false
+  return isPassedOnOften(task) || (hasCredibleFailure(ctx.state, task) && areReplicasLate(ctx, task))
+}
+
+function areReplicasLate(ctx: StepContext, task: OpenTask): boolean {
   const unfinished = leasesOf(ctx.state, task).filter(({ stage }) => stage === 'live')
   return unfinished.length > 0 && unfinished.every((lease) => isLate(ctx, lease))
 }
