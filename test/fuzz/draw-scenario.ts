@@ -109,6 +109,10 @@ function drawProject(random: SeededRandom, profile: Profile): Omit<Scenario, 'se
     hasStallers ? { ...job, timeLimit: shortLimit } : job,
   )
   const stalledTime = hasStallers ? 4 * shortLimit * cheaters.length : 0
+  // A liar's many identities can use up the referee's budget. A clear majority then needs the votes of slow volunteers.
+  const needsSlowVotes =
+    others.some(({ cpuPercent }) => cpuPercent === 1) &&
+    cheaters.some(({ cheats = [] }) => cheats.includes('renamer') && cheats.some((one) => LIES.includes(one)))
   const duration = estimateDuration(jobs, steady)
   const faults = drawFaults(random, volunteers, duration, scale)
   const isEnding = (fault: Fault): boolean => Number.isFinite(fault.duration)
@@ -127,6 +131,7 @@ function drawProject(random: SeededRandom, profile: Profile): Omit<Scenario, 'se
     deadline:
       calmAt +
       stalledTime +
+      (needsSlowVotes ? 2 * 100 * scale.cpuTime : 0) +
       (hasFailures ? 8 : 4) * duration +
       (hasFailures ? 45 : 15) * MINUTE +
       20 * scale.tick,
