@@ -48,6 +48,17 @@ describe('the real requester and workers on virtual time', () => {
     await run([], Array(6).fill(5 * SECOND), { f: 0, volunteers, deadline: 3 * MINUTE })
   })
 
+  it('CMP-14 wait for no audit that only overloaded slow volunteers could take', async () => {
+    const tasks = Array.from({ length: 20 }, (_, id) => ({
+      id,
+      cpuTime: 2 * MINUTE,
+      memoryBytes: MIB,
+      crashes: false,
+    }))
+    const job = { at: 0, tasks, timeLimit: 8 * HOUR, f: 0, assurance: 'audited', refereeBudget: 100 } as const
+    await run([{ slots: 4 }, SLOW, SLOW], [], { jobs: [job], tick: 20 * SECOND, deadline: HOUR })
+  })
+
   it('CMP-15 end a task that exceeds its limit without waiting for slow volunteers', async () => {
     const options = { f: 0, tick: 20 * SECOND, timeLimit: 8 * MINUTE }
     const { reports } = await run(

@@ -5,9 +5,9 @@ import type { StepContext } from './context.ts'
 import { startDispute } from './disputes.ts'
 import { describeConflictingQuorums, describeMissingEngine, meetsEnginePolicy } from './engines.ts'
 import { MAX_ATTEMPTS_PER_NODE } from './failures.ts'
-import { isLate } from './lateness.ts'
+import { isLagging, isLate } from './lateness.ts'
 import { areAllReadmitted } from './notices.ts'
-import { isEligibleForCampaign, isEligibleForTask, someNodeMatches } from './pool.ts'
+import { isEligibleForCampaign, isEligibleForTask, type NodeFilter, someNodeMatches } from './pool.ts'
 import { probeVoters } from './probes.ts'
 import { planDisputeRun, planTimeLimitedRun, refereeBudget, startRefereeRun } from './referee.ts'
 import { maxReplicas, requestReplicas } from './replicas.ts'
@@ -222,9 +222,16 @@ function confirm(ctx: StepContext, open: Evaluation, votes: readonly LeaseRecord
   const isDelayed = task.replicas - task.leases.length >= MAX_ATTEMPTS_PER_NODE
   const takeover = isDelayed && state.referee.running === undefined && planTimeLimitedRun(state, task.index)
   if (takeover) return awaitRefereeRun(ctx, takeover)
+  // A random audit is not worth waiting behind a late replica. The bound counts only the audits that were done.
+  const isOptional = isEnding && !task.review.isRecomputed && !mustRecomputeResult(state, votes)
+  const isBlocked: NodeFilter = ({ id, inFlight, window }) =>
+    isOptional && inFlight > window && isLagging(ctx, id)
   const hasCandidate = someNodeMatches(
     ctx,
-    (node) => isEligibleForCampaign(state, node, ctx.now) && isEligibleForTask(state, task, node.id),
+    (node) =>
+      isEligibleForCampaign(state, node, ctx.now) &&
+      isEligibleForTask(state, task, node.id) &&
+      !isBlocked(node),
   )
   const wanted = votes.length + 1
   // The only candidate may refuse every lease. Leases that were lost before the audit do not count, or it would queue for the referee.
