@@ -11,6 +11,8 @@ const REACTION_TICKS = 30
 /** A requester waits this long at most for a node without a buffer. After a few more results, a slot must have been free. */
 const MAX_ABSENCE_WAIT: Milliseconds = 10 * MINUTE
 const MAX_OVERTAKING_RESULTS = 3
+/** After its own sleep, a requester waits this long for the nodes that lose their connection. */
+const RECONNECT_TICKS = 62
 
 /** Whether a task can have a result, on a machine of at least half the median speed. */
 export function isComputable({ crashes, cpuTime }: SimulatedTask, { timeLimit }: Job): boolean {
@@ -29,6 +31,7 @@ export class ProjectChecks {
   readonly #idleSince = new Map<SimulatedVolunteer, Milliseconds>()
   readonly #checkedJobs = new Set<Job>()
   #checkedAgent: unknown
+  #faultedAt: Milliseconds = Number.NEGATIVE_INFINITY
 
   constructor(requester: SimulatedRequester, volunteers: readonly SimulatedVolunteer[]) {
     this.#requester = requester
@@ -39,6 +42,7 @@ export class ProjectChecks {
   /** Called before a machine leaves that has said that it would not return. */
   onAbandoned({ agent }: SimulatedVolunteer): void {
     const { elapsed, tick } = this.#requester.world
+    if (elapsed - this.#faultedAt < RECONNECT_TICKS * tick) return
     for (const { task } of agent?.sandbox.runs ?? []) {
       if (this.#requester.jobs.every(({ f }) => f === 0) && this.#holders(task.id) === 1)
         this.#abandoned.set(task.id, {
@@ -56,8 +60,10 @@ export class ProjectChecks {
       this.#checkEnd(job, job.end)
     }
     for (const volunteer of this.#volunteers) volunteer.checks?.poll(requester.isHealthyFor(0))
-    if (!requester.isHealthyFor(0)) this.#abandoned.clear()
-    else if (requester.agent !== this.#checkedAgent) this.#checkRestart()
+    if (!requester.isHealthyFor(0)) {
+      this.#abandoned.clear()
+      this.#faultedAt = requester.world.elapsed
+    } else if (requester.agent !== this.#checkedAgent) this.#checkRestart()
     this.#checkIdleVolunteers()
   }
 
@@ -126,7 +132,12 @@ export class ProjectChecks {
     const submitted = requester.jobs.filter(
       ({ campaign, end }) => campaign !== undefined && end === undefined,
     )
-    const isWaiting = submitted.some(({ tasks }) => !this.#assigned.has((tasks.at(-1) as SimulatedTask).id))
+    const honest = this.#volunteers.filter((one) => one.cheater === undefined && one.isHealthyFor(0)).length
+    // If a task needs every volunteer that is left, one gains nothing by running ahead of the others.
+    const isWaiting = submitted.some(
+      ({ tasks, f }) =>
+        (f === 0 || honest > f + 1) && !this.#assigned.has((tasks.at(-1) as SimulatedTask).id),
+    )
     for (const volunteer of this.#volunteers) {
       const isReady = volunteer.checks !== undefined && volunteer.isHealthyFor(0) && requester.isHealthyFor(0)
       if (
