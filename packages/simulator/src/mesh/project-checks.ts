@@ -31,7 +31,7 @@ export class ProjectChecks {
   readonly #idleSince = new Map<SimulatedVolunteer, Milliseconds>()
   readonly #checkedJobs = new Set<Job>()
   #checkedAgent: unknown
-  #faultedAt: Milliseconds = Number.NEGATIVE_INFINITY
+  #stalledAt: Milliseconds = Number.NEGATIVE_INFINITY
 
   constructor(requester: SimulatedRequester, volunteers: readonly SimulatedVolunteer[]) {
     this.#requester = requester
@@ -42,7 +42,7 @@ export class ProjectChecks {
   /** Called before a machine leaves that has said that it would not return. */
   onAbandoned({ agent }: SimulatedVolunteer): void {
     const { elapsed, tick } = this.#requester.world
-    if (elapsed - this.#faultedAt < RECONNECT_TICKS * tick) return
+    if (elapsed - this.#stalledAt < RECONNECT_TICKS * tick) return
     for (const { task } of agent?.sandbox.runs ?? []) {
       if (this.#requester.jobs.every(({ f }) => f === 0) && this.#holders(task.id) === 1)
         this.#abandoned.set(task.id, {
@@ -60,10 +60,9 @@ export class ProjectChecks {
       this.#checkEnd(job, job.end)
     }
     for (const volunteer of this.#volunteers) volunteer.checks?.poll(requester.isHealthyFor(0))
-    if (!requester.isHealthyFor(0)) {
-      this.#abandoned.clear()
-      this.#faultedAt = requester.world.elapsed
-    } else if (requester.agent !== this.#checkedAgent) this.#checkRestart()
+    if (requester.agent?.process.isResponsive === false) this.#stalledAt = requester.world.elapsed
+    if (!requester.isHealthyFor(0)) this.#abandoned.clear()
+    else if (requester.agent !== this.#checkedAgent) this.#checkRestart()
     this.#checkIdleVolunteers()
   }
 
