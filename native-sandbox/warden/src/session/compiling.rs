@@ -34,7 +34,7 @@ impl CompilerStream {
         while let Some(piece) = self.splitter.next(&mut bytes, cap)? {
             match piece {
                 // Growing by doubling would need two copies at once and waste up to half of the buffer.
-                Piece::Header { length, .. } => self.bytes.reserve_exact(length),
+                Piece::Header { length, .. } => drop(self.bytes.try_reserve_exact(length)),
                 Piece::Payload(part) => self.bytes.extend_from_slice(part),
                 Piece::End(kind) => {
                     let bytes = std::mem::take(&mut self.bytes);

@@ -132,7 +132,8 @@ impl TaskStream {
     fn begin(&mut self, kind: u8, length: usize) {
         match kind {
             inner::LOAD => {
-                self.load.reserve_exact(length);
+                // A damaged header may claim more memory than there is.
+                drop(self.load.try_reserve_exact(length));
                 self.credit += header(kind, length).len();
             }
             inner::SUSPEND if !self.passes_suspend => self.credit += header(kind, length).len(),
