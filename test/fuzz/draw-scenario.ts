@@ -123,6 +123,11 @@ function drawProject(random: SeededRandom, profile: Profile): Omit<Scenario, 'se
   const hasFailures = jobs.some(({ tasks, timeLimit }) =>
     tasks.some((task) => task.crashes || task.cpuTime > timeLimit),
   )
+  // If liars have used up the referee's budget, a failure stays unproven, and its task waits for the volunteers that have left.
+  const awaitsAbsent =
+    hasFailures &&
+    others.some(({ isTab }) => isTab) &&
+    cheaters.some(({ cheats }) => cheats?.some((one) => LIES.includes(one)))
   return {
     tick: scale.tick,
     jobs,
@@ -131,6 +136,7 @@ function drawProject(random: SeededRandom, profile: Profile): Omit<Scenario, 'se
     deadline:
       calmAt +
       stalledTime +
+      (awaitsAbsent ? 12 * HOUR : 0) +
       (needsSlowVotes ? 2 * 100 * scale.cpuTime : 0) +
       (hasFailures ? 8 : 4) * duration +
       (hasFailures ? 45 : 15) * MINUTE +

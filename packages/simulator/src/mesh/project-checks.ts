@@ -1,6 +1,6 @@
 import type { CampaignEvent } from '@askee/compute'
 import type { Milliseconds, NodeId } from '@askee/core'
-import { MINUTE } from '@askee/core/units'
+import { HOUR, MINUTE } from '@askee/core/units'
 import type { SimulatedTask } from './program.ts'
 import type { Job, JobEnd, SimulatedRequester } from './requester.ts'
 import type { SimulatedVolunteer } from './volunteer.ts'
@@ -13,6 +13,7 @@ const MAX_ABSENCE_WAIT: Milliseconds = 10 * MINUTE
 const MAX_OVERTAKING_RESULTS = 3
 /** After its own sleep, a requester waits this long for the nodes that lose their connection. */
 const RECONNECT_TICKS = 62
+const BUFFER_TIME: Milliseconds = 16 * HOUR
 
 /** Whether a task can have a result, on a machine of at least half the median speed. */
 export function isComputable({ crashes, cpuTime }: SimulatedTask, { timeLimit }: Job): boolean {
@@ -43,6 +44,11 @@ export class ProjectChecks {
   onAbandoned({ agent }: SimulatedVolunteer): void {
     const { elapsed, tick } = this.#requester.world
     if (elapsed - this.#stalledAt < RECONNECT_TICKS * tick) return
+    // Behind full buffers, a task also waits if the requester has given up on its machine.
+    const work = this.#requester.jobs
+      .flatMap(({ tasks }) => tasks)
+      .reduce((sum, { cpuTime }) => sum + cpuTime, 0)
+    if (work > BUFFER_TIME) return
     for (const { task } of agent?.sandbox.runs ?? []) {
       if (this.#requester.jobs.every(({ f }) => f === 0) && this.#holders(task.id) === 1)
         this.#abandoned.set(task.id, {
