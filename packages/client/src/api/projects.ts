@@ -1,0 +1,121 @@
+import {
+  aboutSchema,
+  jobProgressSchema,
+  newsItemSchema,
+  newsTextSchema,
+  PROJECT_LIMITS,
+  profileSchema,
+  websiteSchema,
+} from '@askee/projects/content'
+import { z } from 'zod'
+import { get, post } from '../route.ts'
+
+/** A PNG or JPEG file in base64, within `PROJECT_LIMITS.uploadBytes` and `uploadPixels`. */
+const uploadSchema = z.base64().max(Math.ceil(PROJECT_LIMITS.uploadBytes / 3) * 4)
+const MAX_BODY_BYTES = 2 * PROJECT_LIMITS.uploadBytes
+
+/** What this node publishes about its own project. */
+const ownProjectSchema = z.object({
+  profile: profileSchema.nullable(),
+  /** The profile as a compact JWS, for the invitation page. */
+  signedProfile: z.string().nullable(),
+  /** Newest first. */
+  news: z.array(newsItemSchema),
+})
+export type OwnProjectView = z.output<typeof ownProjectSchema>
+
+/** A job that this computer helped. */
+const helpedJobSchema = z.object({
+  id: z.string(),
+  purpose: z.string(),
+  /** The tasks of the job that this computer finished. */
+  contributed: z.int(),
+  /** As the project last reported it. Null if it never did, as with older versions. */
+  progress: jobProgressSchema.nullable(),
+  /** When this computer learned that the job had ended: the moment for thanks. */
+  ended: z.number().nullable(),
+})
+
+/** A project that this computer has a consent for, or has worked for. All of its texts are untrusted. */
+const projectSchema = z.object({
+  node: z.string(),
+  name: z.string().nullable(),
+  /** The ID of its live consent, or else of its latest one. */
+  consent: z.string().nullable(),
+  live: z.boolean(),
+  profile: profileSchema.nullable(),
+  /** Newest first. */
+  news: z.array(newsItemSchema),
+  /** Newest first. */
+  jobs: z.array(helpedJobSchema),
+  /** These survive restarts and the end of a consent. `since` is the time of the first task that was counted. */
+  totals: z.object({ tasks: z.int(), cpuTimeMs: z.number(), since: z.number().nullable() }),
+})
+export type ProjectView = z.output<typeof projectSchema>
+
+/** Routes for the profile and news of this node's project, and for the projects that this computer helps. */
+export const projectRoutes = {
+  ownProject: get('/v1/project', {
+    summary: "The profile and news of this node's project",
+    response: ownProjectSchema,
+  }),
+  /** An omitted field stays as it is, and null removes it. @throws AskeeError `project/picture` */
+  setProfile: post('/v1/project/profile', {
+    summary: "Changes the picture, description or website of this node's project",
+    body: z.strictObject({
+      about: aboutSchema.optional(),
+      website: websiteSchema.nullable().optional(),
+      picture: uploadSchema.nullable().optional(),
+    }),
+    maxBodyBytes: MAX_BODY_BYTES,
+    response: ownProjectSchema,
+  }),
+  /** @throws AskeeError `project/picture` */
+  publishNews: post('/v1/project/news', {
+    summary: 'Publishes news to the volunteers',
+    body: z.strictObject({ text: newsTextSchema, picture: uploadSchema.optional() }),
+    maxBodyBytes: MAX_BODY_BYTES,
+    response: newsItemSchema,
+  }),
+  /** @throws AskeeError `project/unknown` */
+  removeNews: post('/v1/project/news/:id/remove', {
+    summary: 'Removes a news item',
+    response: ownProjectSchema,
+  }),
+  /** @throws AskeeError `invitation/unknown`, `project/no-page` if there is neither `url` nor a page of this node */
+  invitationPoster: post('/v1/invitations/:id/poster', {
+    summary: "The https code and the poster of an invitation's page",
+    /** `url` is the address at which the page is published. Default: the invitation's `page`. */
+    body: z.strictObject({ url: z.string().max(200).optional() }),
+    /** `url` is the text of the code. `posterHtml` is a complete file that loads nothing. */
+    response: z.object({ url: z.string(), codeSvg: z.string(), posterHtml: z.string() }),
+  }),
+  projects: get('/v1/projects', {
+    summary: 'The projects that this computer helps or helped, with totals, progress and news',
+    response: z.array(projectSchema),
+  }),
+  /** Answers within a few seconds, also if a project does not. */
+  refreshProjects: post('/v1/projects/refresh', {
+    summary: 'Asks the projects with a live consent for their progress and news now',
+    response: z.array(projectSchema),
+  }),
+  /** @throws AskeeError `project/unknown` */
+  projectPicture: get('/v1/projects/pictures/:id', {
+    summary: 'A picture of a profile or of news, as a JPEG that this agent encoded',
+    response: z.object({ dataUrl: z.string().startsWith('data:image/jpeg;base64,') }),
+  }),
+  /**
+   * A request reveals this computer's address to the project. Before a consent it is therefore sent only over an existing
+   * connection, as after scanning a code, or with `mayConnect`, which needs the user's click.
+   * @throws AskeeError `consent/unknown`
+   */
+  invitationProfile: post('/v1/consents/:id/profile', {
+    summary: 'The profile of the project that an invitation or consent is for',
+    body: z.strictObject({ mayConnect: z.boolean().default(false) }),
+    response: z.object({
+      profile: profileSchema.nullable(),
+      /** Why `profile` is null: the project has `none`, or it was `not-asked` or `unreachable`. */
+      missing: z.enum(['none', 'not-asked', 'unreachable']).nullable(),
+    }),
+  }),
+}
