@@ -3,6 +3,7 @@ import { AskeeError, type Digest } from '@askee/core'
 import { z } from 'zod'
 import { get, post } from '../route.ts'
 import { decodeLines } from '../transport.ts'
+import { admissionModeSchema } from './admission.ts'
 import { decimalStringSchema, hexDigestSchema, reasonSchema } from './common.ts'
 import {
   campaignScheduleSchema,
@@ -92,6 +93,8 @@ export const campaignSubmissionSchema = z.strictObject({
    */
   baseline: taskResourcesSchema.pick({ memoryBytes: true, wallTimeMs: true }).optional(),
   minReputation: z.number().min(0).max(1),
+  /** Who may take part. Default: as in the job's earlier campaigns, or else the project's mode. */
+  admission: admissionModeSchema.optional(),
   job: jobLabelsSchema.optional(),
   ...campaignScheduleSchema.shape,
   taskNames: taskNamesSchema.exactOptional(),

@@ -18,6 +18,15 @@ export const invitationRequestSchema = manifestRequestSchema.extend({
   maxRenewals: manifestRequestSchema.shape.maxRenewals.unwrap().default(3),
   ...mapLimits((name) => CONSENT_LIMIT_DEFINITIONS[name].schema.default(INVITATION_LIMITS[name])),
   validForMs: manifestRequestSchema.shape.validForMs.default(30 * 24 * HOUR),
+  /** Adds a secret that admits its holders. A project whose admission was never set becomes `invited`. */
+  private: z
+    .strictObject({
+      /** How many machines may join with it. Default: no limit. */
+      maxMachines: z.int().min(1).max(100_000).optional(),
+      /** Whether all machines that join with it are the researcher's own. */
+      own: z.boolean().optional(),
+    })
+    .optional(),
 })
 export type InvitationRequest = z.input<typeof invitationRequestSchema>
 
@@ -43,6 +52,17 @@ export const ownInvitationSchema = z.object({
   name: z.string().nullable(),
   domain: z.string().nullable(),
   created: z.number(),
+  /** Set for a private invitation. Its `link` and `code` contain its secret, and must not be published. */
+  private: z
+    .object({
+      /** `link` without the secret, for a web page. The page gets the secret from its URL fragment. */
+      publicLink: z.string(),
+      maxMachines: z.number().nullable(),
+      /** How many machines have joined with it. */
+      machines: z.number(),
+      own: z.boolean(),
+    })
+    .optional(),
 })
 export type OwnInvitationView = z.output<typeof ownInvitationSchema>
 

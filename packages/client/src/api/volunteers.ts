@@ -1,6 +1,9 @@
 import { z } from 'zod'
 import { get } from '../route.ts'
+import { ADMISSION_STATUSES } from './admission.ts'
 import { queryInteger } from './common.ts'
+
+export * from './admission.ts'
 
 /** What a volunteer does, or why it is idle. docs/researchers/volunteers.md explains each state. */
 export const VOLUNTEER_STATES = [
@@ -42,6 +45,18 @@ const volunteerSchema = z.object({
   lastSeen: z.number(),
   /** When the consent in its last accepted offer ends or ended. Null without such an offer. */
   consentEnds: z.number().nullable(),
+  /** The name that the volunteer gave its machine. It is untrusted text, and need not be unique. */
+  name: z.string().optional(),
+  /** The researcher's label for it. */
+  label: z.string().optional(),
+  /** Whether the project admits it, or why not. Older agents omit it. */
+  admission: z.enum(ADMISSION_STATUSES).optional(),
+  /** Set if the researcher approved it. */
+  approved: z.literal(true).optional(),
+  /** The ID of the private invitation with which it joined. */
+  invitation: z.string().optional(),
+  /** Set if it is the researcher's own: marked so, joined with such an invitation, or a member of the fleet. */
+  own: z.literal(true).optional(),
 })
 export type VolunteerView = z.output<typeof volunteerSchema>
 
@@ -66,7 +81,7 @@ const pageSchema = z.object({
 export type VolunteerPageView = z.output<typeof pageSchema>
 
 const querySchema = z.strictObject({
-  /** A part of the node's id, in upper or lower case. */
+  /** A part of the node's id, name or label, in upper or lower case. */
   search: z.string().max(255).optional(),
   state: state.optional(),
   sort: z.enum(VOLUNTEER_SORTS).default('hours'),

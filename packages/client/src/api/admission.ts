@@ -1,0 +1,104 @@
+import { z } from 'zod'
+import { get, post } from '../route.ts'
+
+/** Who may take part in a project or a job, and so read its program and data. */
+export const ADMISSION_MODES = ['anyone', 'invited', 'approved', 'fleet'] as const
+export type AdmissionModeView = (typeof ADMISSION_MODES)[number]
+export const admissionModeSchema = z.enum(ADMISSION_MODES)
+
+/** A project's answer to a volunteer. docs/researchers/volunteers.md explains each. */
+export const ADMISSION_STATUSES = [
+  'admitted',
+  'waiting',
+  'invitation-needed',
+  'invitation-ended',
+  'invitation-full',
+  'fleet-only',
+  'removed',
+  'blocked',
+] as const
+export type AdmissionStatusView = (typeof ADMISSION_STATUSES)[number]
+
+/** The maximum length of a machine's name or label. */
+export const MAX_MACHINE_NAME_LENGTH = 64
+const nameSchema = z.string().trim().min(1).max(MAX_MACHINE_NAME_LENGTH)
+
+const READERS: Readonly<Record<AdmissionModeView, string>> = {
+  anyone: 'Anyone who finds this project can volunteer, and so read its programs and data',
+  invited: 'Only machines with a private invitation or your approval can read your programs and data',
+  approved: 'Only machines that you approve can read your programs and data',
+  fleet: 'Only machines of your fleet or with your approval can read your programs and data',
+}
+
+/** One sentence that states who can read the data, and which command changes that. */
+export function describeAdmission(mode: AdmissionModeView): string {
+  const change =
+    mode === 'anyone'
+      ? 'to keep them private: askee invite create --private'
+      : 'to change that: askee volunteers admit'
+  return `${READERS[mode]}; ${change}`
+}
+
+const admissionSchema = z.object({
+  /** Applies to every job without a mode of its own, also while it runs. */
+  mode: admissionModeSchema,
+  /** The SHA-256 of the root certificate of the fleet whose machines are admitted and count as this node's own. */
+  fleet: z.string().nullable(),
+})
+export type AdmissionView = z.output<typeof admissionSchema>
+
+const volunteerChangeSchema = z.strictObject({
+  /**
+   * `approved` admits the machine in every mode. `removed` stops it until it is approved or joins with a newer private
+   * invitation. `blocked` stops it until this is changed. Null leaves the decision to the mode.
+   */
+  decision: z.enum(['approved', 'removed', 'blocked']).nullable().exactOptional(),
+  label: nameSchema.nullable().exactOptional(),
+  /** Whether the machine is the researcher's own, so that its results need no second replica. */
+  own: z.boolean().exactOptional(),
+})
+export type VolunteerChange = z.input<typeof volunteerChangeSchema>
+
+const participationSchema = z.object({
+  /** The name that this machine gives to the projects that it has a consent for. */
+  name: z.string().nullable(),
+  /** The last answer of each project that has a live consent. A project that has not answered is omitted. */
+  projects: z.array(z.object({ requester: z.string(), status: z.enum(ADMISSION_STATUSES) })),
+})
+export type ParticipationView = z.output<typeof participationSchema>
+
+/** Routes that decide who may work for this node, and that show where this node may work. */
+export const admissionRoutes = {
+  admission: get('/v1/admission', {
+    summary: 'Who may take part in this node’s project',
+    response: admissionSchema,
+  }),
+  /** @throws AskeeError `admission/no-fleet`, `certificate/*` */
+  setAdmission: post('/v1/admission', {
+    summary: 'Sets who may take part; machines that are no longer admitted stop at once',
+    body: z.strictObject({
+      mode: admissionModeSchema.optional(),
+      /** A fleet's root certificate in PEM, or null for no fleet. Mode `fleet` defaults to this machine's own fleet. */
+      fleetRoot: z.string().max(16_384).nullable().optional(),
+    }),
+    response: admissionSchema,
+  }),
+  /**
+   * `:node` is a node ID, a unique part of one, or a unique label.
+   * @throws AskeeError `admission/unknown-volunteer`, `admission/ambiguous-volunteer`
+   */
+  changeVolunteer: post('/v1/volunteers/:node', {
+    summary: 'Approves, removes, blocks or labels a volunteer, or marks it as this node’s own',
+    body: volunteerChangeSchema,
+    response: z.object({ node: z.string() }),
+  }),
+  participation: get('/v1/participation', {
+    summary: 'This machine’s name, and whether each project admits it',
+    response: participationSchema,
+  }),
+  setMachineName: post('/v1/participation', {
+    summary: 'Sets the name that this machine gives to its projects',
+    body: z.strictObject({ name: nameSchema.nullable() }),
+    response: participationSchema,
+  }),
+}

@@ -1,0 +1,87 @@
+import { type Digest, domainHash, type NodeId, type Random, type Timestamp, utf8 } from '@askee/core'
+import { MINUTE } from '@askee/core/units'
+import type { Identity } from '@askee/keys'
+import { z } from 'zod'
+import { digestField, nodeIdField } from './fields.ts'
+import { type Manifest, type SignedManifest, signManifest } from './manifest.ts'
+import { campaignListSchema } from './messages.ts'
+import { MAX_BATCH_ENTRIES } from './names.ts'
+
+/** Who may take part in a campaign. A volunteer that the researcher approved may do so in every mode. */
+export type AdmissionMode = 'anyone' | 'invited' | 'approved' | 'fleet'
+
+const statusSchema = z.enum([
+  'admitted',
+  'waiting',
+  'invitation-needed',
+  'invitation-ended',
+  'invitation-full',
+  'fleet-only',
+  'removed',
+  'blocked',
+])
+/** Whether a requester admits a volunteer, or why not. */
+export type AdmissionStatus = z.output<typeof statusSchema>
+
+export const MAX_PRESENTED_INVITATIONS = 8
+const MAX_NAME_LENGTH = 64
+const MAX_CERTIFICATE_LENGTH = 8192
+
+/** A volunteer's request for the campaigns that it may work for, with its credentials. */
+export const applicationSchema = z.strictObject({
+  v: z.literal(2),
+  name: z.string().min(1).max(MAX_NAME_LENGTH).nullable(),
+  invitations: z.array(z.strictObject({ key: digestField, proof: digestField })).max(MAX_PRESENTED_INVITATIONS),
+  /** The volunteer's certificate chain from its fleet, in PEM. */
+  certificate: z.string().max(MAX_CERTIFICATE_LENGTH).nullable(),
+})
+export type Application = z.output<typeof applicationSchema>
+export const applicationResponseSchema = campaignListSchema.extend({ status: statusSchema })
+
+/** A requester's notice of a change in admission. */
+export const admissionNoticeSchema = z.strictObject({
+  v: z.literal(1),
+  /** Volunteers whose tickets for shared data are void. If empty, the change concerns the receiver, which applies again. */
+  removed: z.array(nodeIdField).max(MAX_BATCH_ENTRIES),
+})
+
+/** The name under which a requester looks up a private invitation. It does not reveal the secret. */
+export function invitationKeyOf(secret: string): Digest {
+  return domainHash('askee/invitation-key/1', utf8(secret))
+}
+
+/** Proves that `node` knows an invitation's secret. The proof is useless to any other node, and with any other requester. */
+export function proveInvitation(secret: string, requester: NodeId, node: NodeId): Digest {
+  return domainHash('askee/invitation-proof/1', utf8(secret), utf8(requester), utf8(node))
+}
+
+const NO_BLOCK = '0'.repeat(64) as Digest
+const BEACON_LIFETIME = 10 * MINUTE
+
+/**
+ * Signs the announcement that replaces a private campaign's manifest in gossip. It tells volunteers to ask for their campaigns,
+ * and reveals nothing about the work. It is a manifest of version 1, so that every release forwards it, and older volunteers
+ * report that the project has work that they cannot take.
+ */
+export function signBeacon(identity: Identity, random: Random, now: Timestamp): SignedManifest {
+  const created = Math.floor(now)
+  return signManifest(identity, {
+    v: 1,
+    requester: identity.id,
+    purpose: 'Private work for admitted volunteers with a current version of Askee',
+    kind: 'scientific-compute',
+    module: NO_BLOCK,
+    inputs: NO_BLOCK,
+    count: 1,
+    resources: { fuel: 1n as Manifest['resources']['fuel'], memoryBytes: 65_536, outputBytes: 0, wallTime: 1 },
+    f: 0,
+    created,
+    deadline: created + BEACON_LIFETIME,
+    minReputation: 0,
+    nonce: random.bytes(16),
+  })
+}
+
+export function isBeacon({ module }: Manifest): boolean {
+  return module === NO_BLOCK
+}

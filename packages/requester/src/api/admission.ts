@@ -1,0 +1,70 @@
+import type { AdmissionMode, AdmissionStatus } from '@askee/compute-protocol/admission'
+import type { Digest, NodeId, Timestamp } from '@askee/core'
+
+export type { AdmissionMode, AdmissionStatus }
+
+export interface AdmissionPolicy {
+  /** The mode of every campaign without its own. Null, which means `anyone`, until the researcher chooses one. */
+  readonly mode: AdmissionMode | null
+  /** The digest of the root certificate of the fleet whose machines are admitted, and count as the researcher's own. */
+  readonly fleet: Digest | null
+}
+
+export interface PrivateInvitation {
+  readonly id: string
+  readonly secret: string
+  readonly until: Timestamp
+  /** How many machines may join with it, or null for any number. */
+  readonly maxMachines: number | null
+  /** Whether the machines that join with it are the researcher's own. */
+  readonly isOwn: boolean
+}
+
+/**
+ * - `approved`: admitted in every mode.
+ * - `removed`: admitted in no mode, until it joins with a private invitation that was created after its removal.
+ * - `blocked`: admitted in no mode.
+ */
+export type MemberDecision = 'approved' | 'removed' | 'blocked'
+
+/** A change to a volunteer's record. Omitted fields stay as they are. */
+export interface MemberChange {
+  readonly decision?: MemberDecision | null
+  readonly label?: string | null
+  readonly isOwn?: boolean
+}
+
+/** A volunteer that has applied, or that the researcher has decided about. */
+export interface Member {
+  readonly node: NodeId
+  /** Whether the project's mode admits it. */
+  readonly status: AdmissionStatus
+  /** The volunteer's own name for its machine: untrusted text. */
+  readonly name: string | undefined
+  readonly label: string | undefined
+  readonly decision: MemberDecision | undefined
+  /** The id of the private invitation with which it joined. */
+  readonly invitation: string | undefined
+  readonly isOwn: boolean
+  /** When it last applied, or else when its record was created. */
+  readonly seen: Timestamp
+}
+
+/** Decides who may work for a requester. Each change is on disk, and in effect, when its method returns. */
+export interface Admission {
+  policy(): AdmissionPolicy
+  setPolicy(change: Partial<AdmissionPolicy>): void
+  addInvitation(invitation: PrivateInvitation): void
+  /** Lets no further machine join with the invitation. Those that have joined stay. Ignores an unknown id. */
+  withdrawInvitation(id: string): void
+  /** The private invitations that are neither withdrawn nor expired, with the number of machines that joined with each. */
+  invitations(): (Omit<PrivateInvitation, 'secret'> & { readonly machines: number })[]
+  change(node: NodeId, change: MemberChange): void
+  members(): Member[]
+  /** Whether the node may work for a campaign of this mode, by default the project's. O(1). */
+  statusOf(node: NodeId, mode?: AdmissionMode): AdmissionStatus
+  /** Whether the node is the researcher's own, and is neither removed nor blocked. O(1). */
+  isOwn(node: NodeId): boolean
+  /** Calls the listener after each stored change, with the node that it concerns, or undefined if it concerns all or none. */
+  onChange(listener: (node: NodeId | undefined) => void): () => void
+}
