@@ -20,7 +20,7 @@ interface Endpoint {
 /** Creates a transport over the agent's Unix socket. Requests throw `client/foreign-socket` if another user owns it. */
 export function createSocketTransport(socket: string): Transport {
   return createTransport({
-    connect: () => assertTrusted(socket).then(() => ({ socketPath: socket })),
+    connect: () => assertOwnSocket(socket).then(() => ({ socketPath: socket })),
     unreachable: (cause) => unreachable(socket, cause),
     cut: (cause) => new AskeeError('client/cut', 'the agent stopped before it answered', {}, { cause }),
   })
@@ -69,7 +69,7 @@ async function exchange(endpoint: Endpoint, call: HttpCall): Promise<IncomingMes
  * Refuses a socket of another user, because requests can contain passphrases. Symbolic links are refused too: their
  * target could change between this check and the connection.
  */
-async function assertTrusted(path: string): Promise<void> {
+export async function assertOwnSocket(path: string): Promise<void> {
   const self = process.geteuid?.() ?? 0
   if (self === 0) return
   const entry = await lstat(path).catch((cause: unknown) => {

@@ -2,6 +2,7 @@
  * The libp2p implementation of `Mesh`: requests, gossip, signed records, peer lookups and block transfer, with a
  * persistent peer store and per-peer limits. libp2p is loaded on `start`, so importing this package is cheap.
  */
+export { subscriberOf } from './connections/inbound-gate.ts'
 export { type ConnectionStats, resolveConnectionLimit } from './connections/limit.ts'
 export * from './deprecated.ts'
 export { explainDialFailure } from './dial-failures.ts'

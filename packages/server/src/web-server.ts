@@ -10,13 +10,22 @@ import type { TLSSocket } from 'node:tls'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
 import { AskeeError, errorText, type Logger } from '@askee/core'
-import type { TlsCertificate } from '@askee/network'
+import { subscriberOf, type TlsCertificate } from '@askee/network'
+import { ConnectionLimiter, type ConnectionLimits } from './connection-limiter.ts'
 import { planFileResponse } from './file-range.ts'
 
 const ACME_PROTOCOL = 'acme-tls/1'
 const HANDSHAKE_TIMEOUT_MS = 15_000
 /** Agents ping far more often. */
 const IDLE_TIMEOUT_MS = 120_000
+/**
+ * Limits the connections of visitors. One address may be a classroom, where each browser opens up to six. WebSockets count only
+ * until the agent accepts them, because it has limits of its own.
+ */
+const DEFAULT_CONNECTION_LIMITS: ConnectionLimits = { perAddress: 600, total: 2000 }
+/** A connection with more unanswered requests is closed. Browsers send one at a time. */
+const MAX_UNANSWERED_REQUESTS = 4
+const CHUNK_BYTES = 64 * 1024
 const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',
   '.css': 'text/css; charset=utf-8',
@@ -48,13 +57,17 @@ interface WebServerInit {
   readonly agentPort: number
   readonly site: (path: string) => Promise<SiteFile>
   readonly logger: Logger
+  readonly limits?: ConnectionLimits
 }
 
 /** The public port of a project's server. It serves the site, and forwards WebSockets to the agent. */
 export class WebServer {
   readonly #init: WebServerInit
   readonly #server: Server
-  readonly #sockets = new Set<Socket>()
+  readonly #limiter: ConnectionLimiter
+  /** Open connections by `endpointsOf`, which is all that a TLS socket shares with its TCP socket. */
+  readonly #connections = new Map<string, { socket: Socket; release(): void }>()
+  readonly #unanswered = new WeakMap<Socket, number>()
   readonly #compressed = new Map<string, Promise<Uint8Array>>()
   /** The answer to a pending ACME challenge. */
   challenge: TlsCertificate | undefined
@@ -65,11 +78,13 @@ export class WebServer {
     this.#server = server
     server.headersTimeout = HANDSHAKE_TIMEOUT_MS
     server.timeout = IDLE_TIMEOUT_MS
-    server.on('connection', (socket) =>
-      this.#sockets.add(socket.once('close', () => this.#sockets.delete(socket))),
-    )
+    const { perAddress, total } = init.limits ?? DEFAULT_CONNECTION_LIMITS
+    // Behind a proxy, all connections have its address.
+    this.#limiter = new ConnectionLimiter({ perAddress: init.isBehindProxy ? Infinity : perAddress, total })
+    server.on('connection', (socket) => this.#accept(socket))
     server.on('upgrade', (request, socket, head) => this.#forward(request, socket as Socket, head))
     server.on('request', (request, response) => {
+      if (!this.#admitRequest(request.socket, response)) return
       this.#respond(request, response).catch((error: unknown) => {
         if (response.headersSent) return void response.destroy()
         init.logger.warn({ error: errorText(error) }, 'a web request failed')
@@ -95,7 +110,27 @@ export class WebServer {
 
   close(): void {
     this.#server.close()
-    for (const socket of this.#sockets) socket.destroy()
+    for (const { socket } of this.#connections.values()) socket.destroy()
+  }
+
+  #accept(socket: Socket): void {
+    const key = endpointsOf(socket)
+    const release = this.#limiter.admit(subscriberOf(addressOf(socket)), socket)
+    this.#connections.set(key, { socket, release })
+    socket.once('close', () => {
+      release()
+      if (this.#connections.get(key)?.socket === socket) this.#connections.delete(key)
+    })
+  }
+
+  #admitRequest(socket: Socket, response: ServerResponse): boolean {
+    const unanswered = this.#unanswered.get(socket) ?? 0
+    if (unanswered >= MAX_UNANSWERED_REQUESTS) socket.destroy()
+    // Node still parses the requests that it has already read.
+    if (socket.destroyed) return false
+    this.#unanswered.set(socket, unanswered + 1)
+    response.once('finish', () => this.#unanswered.set(socket, (this.#unanswered.get(socket) ?? 1) - 1))
+    return true
   }
 
   async #respond({ method, url = '/', headers }: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -122,12 +157,11 @@ export class WebServer {
       ...(location === undefined ? {} : { location }),
     })
     if (!hasBody) return void response.end()
-    if (content !== undefined) return void response.end(content)
-    // Pipelined requests wait without an open file. Their buffered headers make Node stop reading further ones.
-    response.flushHeaders()
+    // Pipelined requests wait without an open file.
     if (response.socket === null) await once(response, 'socket')
     // For a closed response, `pipeline` would throw and leave the file open.
-    if (!response.destroyed) await pipeline(createReadStream(name, plan?.range), response)
+    if (response.destroyed) return
+    await pipeline(content === undefined ? createReadStream(name, plan?.range) : chunksOf(content), response)
   }
 
   #compress(path: string): Promise<Uint8Array> {
@@ -141,8 +175,8 @@ export class WebServer {
   /** The agent limits new connections per client, and takes the client's address from X-Forwarded-For. */
   #forward({ headers }: IncomingMessage, socket: Socket, head: Buffer): void {
     const { isBehindProxy, agentPort } = this.#init
-    const client =
-      (isBehindProxy && headers['x-forwarded-for']) || socket.remoteAddress?.replace(/^::ffff:/, '')
+    const client = (isBehindProxy && headers['x-forwarded-for']) || addressOf(socket)
+    const connection = this.#connections.get(endpointsOf(socket))
     const lines = Object.entries({ ...headers, 'x-forwarded-for': client }).map(
       ([name, value]) => `${name}: ${value}\r\n`,
     )
@@ -154,8 +188,23 @@ export class WebServer {
     }
     socket.on('timeout', destroy).on('error', destroy).once('close', destroy)
     agent.on('error', destroy).once('close', () => socket.destroySoon())
+    agent.once('data', (reply) => reply.toString('latin1', 0, 12) === 'HTTP/1.1 101' && connection?.release())
     socket.pipe(agent).pipe(socket)
   }
+}
+
+function addressOf({ remoteAddress = '' }: Socket): string {
+  return remoteAddress.replace(/^::ffff:/, '')
+}
+
+function endpointsOf({ localAddress, remoteAddress, remotePort }: Socket): string {
+  return `${localAddress} ${remoteAddress} ${remotePort}`
+}
+
+/** TLS encrypts a whole write at once, so a visitor who reads nothing would otherwise hold a copy of the content. */
+function* chunksOf(content: string | Uint8Array): Generator<Uint8Array> {
+  const bytes = typeof content === 'string' ? Buffer.from(content) : content
+  for (let at = 0; at < bytes.length; at += CHUNK_BYTES) yield bytes.subarray(at, at + CHUNK_BYTES)
 }
 
 function createTlsServer(getChallenge: () => TlsCertificate | undefined): HttpsServer {

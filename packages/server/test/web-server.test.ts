@@ -6,6 +6,7 @@ import { connect } from 'node:tls'
 import { silentLogger } from '@askee/core'
 import fc from 'fast-check'
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { ConnectionLimiter, type ConnectionLimits } from '../src/connection-limiter.ts'
 import { WebServer } from '../src/index.ts'
 import { createCertificate, DOMAIN } from './support.ts'
 
@@ -17,20 +18,27 @@ vi.mock('node:fs', async (load) => {
 const host = '127.0.0.1'
 const [first, second] = [createCertificate(), createCertificate()]
 const installer = Promise.withResolvers<{ name: string }>()
+const HEAD = 'HEAD / HTTP/1.1\r\nhost: a\r\n\r\n'
 const UPGRADE =
   'GET / HTTP/1.1\r\nhost: a\r\nconnection: upgrade\r\nupgrade: websocket\r\nX-Forwarded-For: 192.0.2.7\r\n\r\n'
 
 /** The agent behind this server responds with the client's address, and then echoes. */
-async function start(isBehindProxy = false) {
+async function start(isBehindProxy = false, limits?: ConnectionLimits) {
   const agent = createServer().on('upgrade', ({ headers }, socket) => {
-    socket.write(headers['x-forwarded-for'])
+    socket.write(`HTTP/1.1 101 ${headers['x-forwarded-for']}`)
     socket.on('error', () => {}).pipe(socket)
   })
   await once(agent.listen(0, host), 'listening')
   const agentPort = (agent.address() as AddressInfo).port
   const site = async (path: string) =>
     path === '/installer' ? installer.promise : { name: import.meta.filename, isStatic: true }
-  const server = new WebServer({ isBehindProxy, agentPort, site, logger: silentLogger })
+  const server = new WebServer({
+    isBehindProxy,
+    agentPort,
+    site,
+    logger: silentLogger,
+    ...(limits && { limits }),
+  })
   server.setCertificate(first)
   const port = await server.listen(0, host)
   onTestFinished(() => {
@@ -48,8 +56,8 @@ async function exchange(socket: Socket, text: string): Promise<string> {
 }
 
 it('OPS-3 trusts X-Forwarded-For only behind a proxy', async () => {
-  expect(await exchange((await start()).dial(first.cert), UPGRADE)).toBe(host)
-  expect(await exchange(connectTcp((await start(true)).port, host), UPGRADE)).toBe('192.0.2.7')
+  expect(await exchange((await start()).dial(first.cert), UPGRADE)).toBe(`HTTP/1.1 101 ${host}`)
+  expect(await exchange(connectTcp((await start(true)).port, host), UPGRADE)).toBe('HTTP/1.1 101 192.0.2.7')
 })
 
 it('OPS-3 replaces its certificate without closing WebSockets', async () => {
@@ -75,9 +83,37 @@ it('OPS-3 opens one file per connection, and none for a visitor who has left', a
   await once(connectTcp(port, host).end(request).resume(), 'close')
   installer.resolve({ name: process.execPath })
   const socket = connectTcp(port, host).on('error', () => {})
-  socket.write(request.repeat(20))
+  socket.write(request.repeat(4))
   while (socket.bytesRead < 1_000_000) await once(socket, 'data')
   expect(createReadStream).toHaveBeenCalledOnce()
+})
+
+it('OPS-3 closes a connection with too many unanswered requests, but not one that awaits each answer', async () => {
+  const { dial } = await start()
+  const [patient, flooding] = [dial(first.cert), dial(first.cert)]
+  flooding.write(HEAD.repeat(100))
+  await once(flooding.resume(), 'close')
+  expect(flooding.bytesRead).toBe(0)
+  for (let i = 0; i < 10; i++) expect(await exchange(patient, HEAD)).toContain('200 OK')
+})
+
+it('OPS-3 limits the connections of an address, without counting accepted WebSockets', async () => {
+  const { dial } = await start(false, { perAddress: 2, total: 10 })
+  for (let i = 0; i < 3; i++) await exchange(dial(first.cert), UPGRADE)
+  for (let i = 0; i < 2; i++) expect(await exchange(dial(first.cert), HEAD)).toContain('200 OK')
+  await expect(exchange(dial(first.cert), HEAD)).rejects.toMatchObject({ code: 'ECONNRESET' })
+})
+
+it('OPS-3 at the total limit, closes the oldest connection of the address that has the most', () => {
+  const limiter = new ConnectionLimiter({ perAddress: 3, total: 4 })
+  const closed: string[] = []
+  const open = (name: string) => limiter.admit(name.charAt(0), { destroy: () => closed.push(name) })
+  const [release] = ['a1', 'b1', 'b2', 'b3', 'b4', 'c1', 'd1'].map(open)
+  expect(closed).toEqual(['b4', 'b1', 'b2'])
+  release?.()
+  release?.()
+  for (const name of ['d2', 'e1']) open(name)
+  expect(closed.slice(3)).toEqual(['d1'])
 })
 
 it.each(['gzip', 'identity'])('OPS-3 does not send a cached file again (%s)', async (encoding) => {

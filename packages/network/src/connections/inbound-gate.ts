@@ -58,11 +58,15 @@ export function createOverloadDetector(): () => boolean {
   }
 }
 
-/** Returns the host of an address or of its relay. For IPv6 it returns the /64 prefix, because one subscriber owns all of it. */
+/** Returns the host of an address or of its relay, as `subscriberOf` groups it. */
 export function sourceOf(address: Multiaddr): string {
-  const { name, value = '' } = address.getComponents()[0] ?? {}
-  if (name !== 'ip6' || value.startsWith('::')) return value
-  const [head = [], tail = []] = value.split('::').map((part) => part.split(':'))
+  return subscriberOf(address.getComponents()[0]?.value ?? '')
+}
+
+/** Returns the /64 prefix of an IPv6 address, because one subscriber owns all of it, and any other host unchanged. */
+export function subscriberOf(host: string): string {
+  if (!host.includes(':') || host.startsWith('::')) return host
+  const [head = [], tail = []] = host.split('::').map((part) => part.split(':'))
   const zeros = Array.from({ length: 8 - head.length - tail.length }, () => '0')
   return [...head, ...zeros, ...tail].slice(0, 4).join(':')
 }
