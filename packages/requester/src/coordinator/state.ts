@@ -1,3 +1,4 @@
+import type { AdmissionMode } from '@askee/compute-protocol/admission'
 import type { EnginePolicy } from '@askee/compute-protocol/engine-policy'
 import type { ProtocolFeature } from '@askee/compute-protocol/features'
 import type { CampaignId, Digest, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
@@ -113,6 +114,8 @@ export interface CoordinatorConfig {
   /** Set if differing results can be disputed by comparing execution traces. Absent if the module does not support traces. */
   readonly disputes?: true
   readonly policy: CoordinatorPolicy
+  /** Who may take part, if the job has a setting of its own. The coordinator only stores it. */
+  readonly admission?: AdmissionMode
   /** The initial priority. */
   readonly priority?: number
   /** Labels for the queue view, which the coordinator only stores. */
@@ -272,6 +275,10 @@ export interface NodeRecord {
   /** Set if the node may have lied, but there is no proof. Its results need an auditor. */
   readonly isDoubted?: true
   readonly hasPassedProbe?: true
+  /** Set while the node is the researcher's own, if the campaign lets such nodes work alone. */
+  readonly isOwn?: true
+  /** How many results of an own node have matched another computation. */
+  readonly comparisons?: number
   /** The last task that the node answered while on probation. */
   readonly lastProbe?: number
   /** Set while a zone notice names the node. */
