@@ -58,7 +58,8 @@ const CONDITIONS: readonly Condition[] = [
     violation({ battery }, { battery: limit }, isActive) {
       if (limit === null || battery === 'mains') return 'fine'
       if (battery === null) return null
-      return battery < limit + (isActive ? HYSTERESIS_MARGIN : 0) ? battery : 'fine'
+      // A limit of 100 % means mains power only, even while the battery is still full.
+      return limit === 100 || battery < limit + (isActive ? HYSTERESIS_MARGIN : 0) ? battery : 'fine'
     },
     limit: ({ battery }) => battery,
   },

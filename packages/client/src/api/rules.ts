@@ -2,11 +2,16 @@ import { MAX_RULES_LENGTH, RULE_WARNING_CODES, rulesSchema } from '@askee/govern
 import { z } from 'zod'
 import { get, post } from '../route.ts'
 
-/** Rules as structured data, or as the text of a rules file. `stayAwake` alone changes only that rule. */
+/**
+ * Rules as structured data, or as the text of a rules file. `stayAwake` alone changes only that rule. `quiet` and
+ * `pluggedInOnly` are switches that tighten the rules; turning one off restores them.
+ */
 export const rulesRequestSchema = z.union([
   z.strictObject({ rules: rulesSchema }),
   z.strictObject({ text: z.string().max(MAX_RULES_LENGTH) }),
   z.strictObject({ stayAwake: z.boolean() }),
+  z.strictObject({ quiet: z.boolean() }),
+  z.strictObject({ pluggedInOnly: z.boolean() }),
 ])
 export type RulesRequest = z.input<typeof rulesRequestSchema>
 
@@ -14,6 +19,9 @@ export const rulesViewSchema = z.object({
   rules: rulesSchema,
   /** The same rules as the text of a rules file. */
   text: z.string(),
+  /** Whether tasks use at most a quarter of the CPUs, and whether they wait on battery. Older agents omit both. */
+  quiet: z.boolean().optional(),
+  pluggedInOnly: z.boolean().optional(),
   /** Who set the rules: `person` for the user, or `default` if the user has set none. */
   origin: z.enum(['default', 'person']),
   /** Codes for rules that conflict or leave no time to work. Clients display unknown codes unchanged. */

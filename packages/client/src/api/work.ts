@@ -113,9 +113,9 @@ export const workRoutes = {
     summary: 'Finishes running tasks and accepts no new ones',
     response: workStateSchema,
   }),
-  /** Overrides only the rules: consents and safety limits still apply. */
+  /** Overrides only when the rules allow work. Their CPU share, consents and safety limits still apply. */
   runAnyway: post('/v1/run-anyway', {
-    summary: 'Works for a time whatever the rules say',
+    summary: 'Works for a time without waiting for the rules',
     body: runAnywayRequestSchema,
     response: workStateSchema,
   }),

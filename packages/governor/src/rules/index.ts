@@ -13,3 +13,4 @@ export {
   totalMinutes,
 } from './hours.ts'
 export * from './rules.ts'
+export * from './switches.ts'

@@ -50,6 +50,15 @@ export function profileForPercent(percent: number): CpuUsageProfile | null {
   return profiles.find((name) => CPU_PERCENT_BY_PROFILE[name] === percent) ?? null
 }
 
+/**
+ * The percentage of all CPUs that tasks may use while the user overrides the rules. An override never raises a share: if the
+ * rules allow none now, it takes their other share, or the smallest named one if they never allow work.
+ * @param current the share that the rules allow now
+ */
+export function percentDuringOverride({ away, here }: Rules, current: number): number {
+  return current || Math.max(away, here) || CPU_PERCENT_BY_PROFILE.quiet
+}
+
 /** Defaults for a machine with an interactive user. */
 export const DEFAULT_RULES: Rules = {
   hours: [{ from: 0, to: MINUTES_PER_WEEK }],

@@ -13,6 +13,13 @@ export function createGovernorHandlers({
   clock,
 }: Components): RouteHandlers<typeof workRoutes & typeof rulesRoutes> {
   const { governor, rulesService, state } = governorService
+  const rulesOf = (request: RulesRequest): Rules => {
+    if ('rules' in request) return request.rules
+    if ('text' in request) return parseRulesFile(request.text)
+    return 'stayAwake' in request
+      ? { ...rulesService.rules(), ...request }
+      : rulesService.withSwitches(request)
+  }
   return {
     state,
     activity: () => activity.view(),
@@ -35,21 +42,17 @@ export function createGovernorHandlers({
     rules: () => rulesService.view(),
     setRules: ({ body }) => {
       if ('stayAwake' in body) rulesService.setStayAwake(body.stayAwake)
-      else rulesService.set(rulesOf(body))
+      else if ('rules' in body || 'text' in body) rulesService.set(rulesOf(body))
+      else rulesService.setSwitches(body)
       return rulesService.view()
     },
-    testRules: ({ body }) =>
-      rulesService.test('stayAwake' in body ? { ...rulesService.rules(), ...body } : rulesOf(body)),
+    testRules: ({ body }) => rulesService.test(rulesOf(body)),
     forecast: () => rulesService.forecast(),
     signals: () => {
       const { programs: _, ...signals } = rulesService.signals()
       return { ...signals, sources: [...rulesService.adapters()] }
     },
   }
-}
-
-function rulesOf(request: Exclude<RulesRequest, { stayAwake: boolean }>): Rules {
-  return 'rules' in request ? request.rules : parseRulesFile(request.text)
 }
 
 function endOf(request: PauseRequest, now: Timestamp): Timestamp | null {

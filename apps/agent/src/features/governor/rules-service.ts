@@ -9,10 +9,13 @@ import {
   type RuleEvaluation,
 } from '@askee/governor'
 import {
+  applyRuleSwitches,
   DEFAULT_RULES,
   isWithinHours,
   nextWorkingHoursBoundary,
+  type RuleSwitches,
   type Rules,
+  relaxForSwitches,
   rulesSchema,
   UNATTENDED_RULES,
 } from '@askee/governor/rules'
@@ -25,6 +28,7 @@ import {
 } from '@askee/profile'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
+import { openDisposableStateFile } from '../../runtime/state-files.ts'
 import { lastUserInputTime } from './last-input.ts'
 import { forecastWork, toRulesView } from './rules-view.ts'
 import { createSignalHistory } from './signal-history.ts'
@@ -35,6 +39,7 @@ const FIRST_POLL_TIMEOUT: Milliseconds = 5000
 
 /** The user's rules, or only `stayAwake` if the defaults apply otherwise. */
 const storedRulesSchema = z.union([rulesSchema, z.strictObject({ stayAwake: z.boolean() })])
+const switchesSchema = z.object({ quiet: z.boolean().optional(), pluggedInOnly: z.boolean().optional() })
 
 export interface RulesServiceComponents {
   /** Receives the result of each evaluation of the rules. */
@@ -58,6 +63,10 @@ export interface RulesService extends Startable {
   set(rules: Rules): void
   /** Like `set`, for this rule alone. Rules that were defaults still follow whether the machine is attended. */
   setStayAwake(stayAwake: boolean): void
+  /** Returns the rules that would apply after `setSwitches`. */
+  withSwitches(change: RuleSwitches): Rules
+  /** Like `set`, for switches that tighten the rules until they are turned off or the rules are set again. */
+  setSwitches(change: RuleSwitches): void
   forecast(): ForecastView
   /** The first time from `at` on that the schedule allows work, or null if it never does. */
   nextAllowedTime(at: Timestamp): Timestamp | null
@@ -75,6 +84,7 @@ export function createRulesService(
 ): RulesService {
   const { clock, timers, init, logger } = base
   const file = openStateFile(base, 'rules', storedRulesSchema)
+  const switchesFile = openDisposableStateFile(base, 'rule-switches', switchesSchema)
   const history = createSignalHistory(base)
   const watch =
     init.signals === 'watch'
@@ -82,6 +92,7 @@ export function createRulesService(
       : null
   const isMeasured = (signal: string): boolean => watch !== null && !watch.unmeasured?.().includes(signal)
   let userRules: z.output<typeof storedRulesSchema> | undefined
+  let switches: RuleSwitches = {}
   let signals = signalsWithoutUser(clock.now())
   let observed: ObservedSignals | undefined
   let isPolling = false
@@ -89,10 +100,11 @@ export function createRulesService(
   let lastDetectedInput: Timestamp | undefined
   let cached: { key: string; past: readonly MachineActivitySignals[]; view: RulesView } | undefined
 
-  const rules = (): Rules => ({
+  const baseRules = (): Rules => ({
     ...(signals.input === 'nobody' ? UNATTENDED_RULES : DEFAULT_RULES),
     ...userRules,
   })
+  const rules = (): Rules => applyRuleSwitches(baseRules(), switches)
   const evaluate = (next: MachineActivitySignals): void => {
     signals = next
     observed = observeSignals(observed, signals, rules())
@@ -133,10 +145,28 @@ export function createRulesService(
     },
     test: (others) => toRulesView(others, 'person', history.past(), watch !== null, isMeasured),
     set(next) {
+      const hadSwitches = Object.keys(switches).length > 0
       userRules = next
+      switches = {}
       observed = undefined
       evaluate(signals)
       file.write(next)
+      if (hadSwitches) switchesFile.write({})
+    },
+    withSwitches: (change) =>
+      applyRuleSwitches(
+        { ...baseRules(), ...relaxForSwitches(baseRules(), change) },
+        { ...switches, ...change },
+      ),
+    setSwitches(change) {
+      const relaxed = relaxForSwitches(baseRules(), change)
+      const isRelaxed = Object.keys(relaxed).length > 0
+      if (isRelaxed) userRules = { ...baseRules(), ...relaxed }
+      switches = { ...switches, ...change }
+      observed = undefined
+      evaluate(signals)
+      if (isRelaxed) file.write(baseRules())
+      switchesFile.write(switches)
     },
     setStayAwake(stayAwake) {
       userRules = { ...userRules, stayAwake }
@@ -161,6 +191,7 @@ export function createRulesService(
           'the rules cannot be read: set them again with askee rules set',
         )
       } else userRules = stored
+      switches = switchesFile.read() ?? {}
       history.start()
       if (watch !== null) onEvaluation(pendingEvaluation(clock.now()))
       void poll()

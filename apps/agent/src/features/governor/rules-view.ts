@@ -14,6 +14,7 @@ import {
   type MinuteSpan,
   nextWorkingHoursBoundary,
   type Rules,
+  readRuleSwitches,
 } from '@askee/governor/rules'
 import type { MachineActivitySignals } from '@askee/profile'
 
@@ -50,6 +51,7 @@ export function toRulesView(
   return {
     rules,
     text: formatRulesFile(rules),
+    ...readRuleSwitches(rules),
     origin,
     contradictions: [...contradictions],
     unmeasured: MEASURED_RULES.filter(

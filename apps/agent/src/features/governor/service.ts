@@ -14,6 +14,7 @@ import {
   type SystemPressure,
   type UserOverride,
 } from '@askee/governor'
+import { percentDuringOverride } from '@askee/governor/rules'
 import type { Libp2pMesh } from '@askee/network'
 import { createOwnTrafficCounter, createSleepInhibitor, readMemoryPressure } from '@askee/profile'
 import { z } from 'zod'
@@ -102,7 +103,7 @@ export function createGovernorService(
   let backOffPercent = 100
   const isAnyway = (): boolean => governor.verdict().reasons.some(({ code }) => code === 'person/run-anyway')
   const applyLimits = (): void => {
-    const percent = isAnyway() ? 100 : allowed
+    const percent = isAnyway() ? percentDuringOverride(rulesService.rules(), allowed) : allowed
     worker.limit((percent * backOffPercent) / 100)
     if (init.slots === 'by-rules' && percent > 0) {
       const { slots, memoryBytes } = calculateSlotLimits(percent, availableParallelism(), usableMemoryBytes())
