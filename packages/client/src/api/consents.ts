@@ -56,6 +56,9 @@ export const volunteerChoicesSchema = z.strictObject({
 })
 export type VolunteerChoices = z.output<typeof volunteerChoicesSchema>
 
+/** The choices that turn an invitation into a trial. */
+export const TRIAL_CHOICES = { lifetimeMs: 10 * 60_000, maxRenewals: 0 } as const
+
 export const invitationSchema = z.strictObject({ manifest: z.string().max(6144) })
 export const agreementSchema = z.strictObject({ textDigest: hexDigestSchema })
 export const requestWithReasonSchema = z.strictObject({ reason: reasonSchema })
@@ -120,6 +123,14 @@ export const consentSchema = z.object({
   changed: z.number(),
 })
 export type ConsentView = z.output<typeof consentSchema>
+
+/** A trial, or a consent that expires soon or has expired recently, and that no later consent replaces. */
+export const expiringConsentSchema = consentSchema.extend({
+  isTrial: z.boolean(),
+  /** How long `continueConsent` would let the project go on. Null if this node knows no way to continue. */
+  continuesForMs: z.number().nullable(),
+})
+export type ExpiringConsentView = z.output<typeof expiringConsentSchema>
 
 /** A consent with the current disk usage of its tasks. `storage` is null if no usage is tracked. */
 export const consentWithUsageSchema = consentSchema.extend({
@@ -232,6 +243,29 @@ export const consentRoutes = {
     body: agreementSchema,
     response: consentSchema,
     client: (send) => (id: string, textDigest: string) => send({ params: { id }, body: { textDigest } }),
+  }),
+  /** Review the invitation with `TRIAL_CHOICES` first. @throws AskeeError `consent/limits` if the terms last longer */
+  startTrial: post('/v1/consents/:id/trial', {
+    summary: 'Grants the reviewed terms of a trial, and works at once until it ends',
+    body: agreementSchema,
+    response: consentSchema,
+    client: (send) => (id: string, textDigest: string) => send({ params: { id }, body: { textDigest } }),
+  }),
+  expiringConsents: get('/v1/consents/expiring', {
+    summary: 'Trials, and consents that expire soon or have expired recently',
+    response: z.array(expiringConsentSchema),
+  }),
+  /**
+   * Returns the live consent that continues this one. If the project now asks for other terms, nothing is granted, and the
+   * result is an invitation to review.
+   * @throws AskeeError `invitation/expired` or `invitation/unknown` if the project no longer invites
+   */
+  continueConsent: post('/v1/consents/:id/continue', {
+    summary: "Renews an expiring consent, or grants the same terms again by the project's invitation",
+    response: consentSchema,
+  }),
+  dismissExpiry: post('/v1/consents/:id/dismiss', {
+    summary: 'Lets a consent expire without further reminders',
   }),
   refuseConsent: post('/v1/consents/:id/refuse', {
     summary: 'Refuses an invitation for good',

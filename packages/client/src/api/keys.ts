@@ -162,6 +162,9 @@ export const keyRoutes = {
     client: (send) => (link: { certificate: Uint8Array; adoption: Uint8Array }) =>
       send({ body: { certificate: toBase64(link.certificate), adoption: toBase64(link.adoption) } }),
   }),
+  acknowledgeKeyAlarms: post('/v1/keys/alarms/acknowledge', {
+    summary: 'Clears the alarms about unusual key use, because the user made those uses',
+  }),
   /** Publishes an identity revocation that an owner root signed. */
   publishVoid: post('/v1/keys/void', {
     summary: 'Tells the mesh that a node is void',

@@ -1,18 +1,22 @@
 import { availableParallelism } from 'node:os'
 import { dirname } from 'node:path'
-import type {
-  consentRoutes,
-  TokenVerdictView,
-  TokenVerificationRequest,
-  VolunteerChoices,
+import {
+  type consentRoutes,
+  type TokenVerdictView,
+  type TokenVerificationRequest,
+  TRIAL_CHOICES,
+  type VolunteerChoices,
 } from '@askee/client'
-import { type ConsentChoices, inspectToken } from '@askee/consent'
+import { type ConsentChoices, type ConsentEntry, inspectToken } from '@askee/consent'
 import { AskeeError, errorCode, errorText, type NodeId } from '@askee/core'
 import { enforcesCpuLimit } from '@askee/sandbox'
+import { z } from 'zod'
 import type { Components } from '../../http/components.ts'
-import type { RouteHandlers } from '../../http/register-routes.ts'
+import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
 import { toConsentView } from '../../http/views.ts'
+import { openDisposableStateFile } from '../../runtime/state-files.ts'
 import { countAllowedProcessors } from '../compute/slots.ts'
+import { createExpiryService } from './expiry.ts'
 import { assertLimitsFitMachine, readMachineCapacity } from './machine-limits.ts'
 import { assertMinimumReputationMet, signOwnManifest, toConsentChoices, toConsentTerms } from './terms.ts'
 
@@ -28,11 +32,11 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
     return choices
   }
   // This machine's containment is part of the text that the owner agrees to.
-  const review = (id: string, choices: ConsentChoices) => {
+  const review = (id: string, choices: ConsentChoices, wasConfirmed?: boolean) => {
     const description = executor.describe()
     const processor = enforcesCpuLimit(description) ? 'held' : 'not-held'
     const { domain, requester } = consents.show(id).manifest
-    const domainConfirmed = domain !== null && domains.isConfirmed(domain, requester)
+    const domainConfirmed = domain !== null && (wasConfirmed ?? domains.isConfirmed(domain, requester))
     const domainStatus = domainConfirmed ? 'confirmed' : 'unconfirmed'
     const preview = consents.review(id, choices, description.tier, processor, domainStatus)
     // Rules can change, and one hash must serve machines of any size, so these numbers are not part of the text.
@@ -46,6 +50,20 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
     const processors = { total: machine.processors, away: allowed('away'), here }
     return { ...preview, domainConfirmed, processors }
   }
+  const agree = async (prefix: string, textDigest: string): Promise<ConsentEntry> => {
+    const { id, phase, signed, manifest } = consents.show(prefix)
+    if (phase === 'reviewed') await invitations.assertNotWithdrawn(id, signed, manifest.requester)
+    assertMayGrant()
+    const entry = consents.grant(id, textDigest)
+    void invitations.meet()
+    return entry
+  }
+  const expiry = createExpiryService({
+    ...components,
+    dismissed: openDisposableStateFile(components, 'dismissed-expiries', z.array(z.string())),
+    review,
+    agree,
+  })
 
   return {
     consentText: ({ body: { requester, ...terms } }) => {
@@ -63,14 +81,20 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
     signManifest: ({ body }) => ({ manifest: signOwnManifest(components, body) }),
     invite: ({ body }) => toConsentView(consents.invite(body.manifest)),
     review: ({ params, body }) => review(params.id, checkedChoices(params.id, body)),
-    agree: async (request) => {
-      const { id, phase, signed, manifest } = consents.show(request.params.id)
-      if (phase === 'reviewed') await invitations.assertNotWithdrawn(id, signed, manifest.requester)
-      assertMayGrant()
-      const entry = consents.grant(request.params.id, request.body.textDigest)
-      void invitations.meet()
-      return toConsentView(entry)
+    agree: async ({ params, body }) => toConsentView(await agree(params.id, body.textDigest)),
+    startTrial: async ({ params, body }) => {
+      if (consents.show(params.id).terms.lifetime > TRIAL_CHOICES.lifetimeMs)
+        throw new AskeeError('consent/limits', 'the reviewed terms last longer than a trial')
+      const trial = toConsentView(await agree(params.id, body.textDigest))
+      components.governorService.governor.runAnyway(trial.expires)
+      return trial
     },
+    expiringConsents: expiry.list,
+    continueConsent: async ({ params }, reply) => {
+      assertMayGrant()
+      return toConsentView(await expiry.continue(params.id, createDisconnectSignal(reply)))
+    },
+    dismissExpiry: ({ params }) => void expiry.dismiss(params.id),
     refuseConsent: ({ params, body }) => toConsentView(consents.refuse(params.id, body.reason)),
     renew: (request) => {
       assertMayGrant()

@@ -39,6 +39,7 @@ export function createKeyHandlers(components: Components): RouteHandlers<typeof 
 
   return {
     keys: view,
+    acknowledgeKeyAlarms: async () => void (await components.keyUsage.acknowledge()),
     rotateKeys: ({ body }) => nodeKeys.rotate(body.uses).then(view),
     keyEmergency: ({ body }) => nodeKeys.emergency(body.reason, body.uses).then(view),
     backUpKeys: async ({ body }) => ({

@@ -24,6 +24,8 @@ const BURST_FACTOR = 3
 export const KEY_USING_ROUTES: Readonly<Record<string, string>> = {
   [ROUTES.grant.path]: 'a consent was given',
   [ROUTES.agree.path]: 'a consent was given',
+  [ROUTES.startTrial.path]: 'a consent was given',
+  [ROUTES.continueConsent.path]: 'a consent was renewed',
   [ROUTES.renew.path]: 'a consent was renewed',
   [ROUTES.resume.path]: 'a consent was resumed',
   [ROUTES.backUpKeys.path]: 'all keys were copied into a backup',
@@ -93,6 +95,8 @@ export interface KeyUsageMonitor {
   used(use: string): void
   /** The alarm messages of the last week. */
   alarms(): string[]
+  /** Clears the alarms. The audit log keeps them, and records that they were cleared. */
+  acknowledge(): Promise<void>
 }
 
 export function openKeyUsageMonitor(
@@ -118,6 +122,14 @@ export function openKeyUsageMonitor(
           .append({ action: 'key.unusual-use', subject: 'system', outcome: 'done', content: { text } })
           .catch((error: unknown) => logger.warn({ error: errorText(error) }, 'the log did not take it'))
       }
+    },
+    async acknowledge() {
+      const { alarms } = known
+      if (alarms.length === 0) return
+      const content = { alarms: alarms.length }
+      await audit.append({ action: 'key.use-acknowledged', subject: 'system', outcome: 'done', content })
+      known = { ...known, alarms: known.alarms.filter((one) => !alarms.includes(one)) }
+      file.write(known)
     },
     alarms: () =>
       known.alarms

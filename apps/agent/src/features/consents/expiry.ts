@@ -1,0 +1,180 @@
+import { type ExpiringConsentView, isDueForRenewal, isWaitingInvitation, TRIAL_CHOICES } from '@askee/client'
+import {
+  type ConsentChoices,
+  type ConsentEntry,
+  type ConsentRegistry,
+  verifyConsentManifest,
+} from '@askee/consent'
+import { flattenLimits } from '@askee/consent/terms'
+import { AskeeError, type Clock, errorCode, type Milliseconds } from '@askee/core'
+import { DAY } from '@askee/core/units'
+import { type DomainDiscovery, type InvitationService, refuseInvitation } from '@askee/discovery'
+import { toConsentView } from '../../http/views.ts'
+
+/** How long an expired consent is listed. It covers a holiday with the computer switched off. */
+const LISTED_AFTER_EXPIRY: Milliseconds = 30 * DAY
+
+export interface ExpiryComponents {
+  readonly clock: Clock
+  readonly consents: Pick<ConsentRegistry, 'list' | 'show' | 'invite' | 'renew'>
+  readonly invitations: Pick<InvitationService, 'open' | 'remember' | 'peersOf'>
+  readonly domains: Pick<DomainDiscovery, 'invitation'>
+  /** The newest token of each consent that the user has chosen to let expire. */
+  readonly dismissed: { read(): string[] | undefined; write(tokens: string[]): void }
+  /** @param wasConfirmed whether the text calls the project's domain confirmed; default: as of the last lookup */
+  review(id: string, choices: ConsentChoices, wasConfirmed?: boolean): { readonly textDigest: string }
+  agree(id: string, textDigest: string): Promise<ConsentEntry>
+}
+
+/** Lists the consents that are about to lapse or have lapsed, and continues them. */
+export interface ExpiryService {
+  list(): ExpiringConsentView[]
+  /** Returns the consent that continues this one, or an invitation to review if the project's terms have changed. */
+  continue(id: string, signal?: AbortSignal): Promise<ConsentEntry>
+  dismiss(id: string): void
+}
+
+export function createExpiryService(components: ExpiryComponents): ExpiryService {
+  const { clock, consents, invitations, domains, review, agree } = components
+  let dismissed = components.dismissed.read() ?? []
+
+  const isWaiting = (entry: ConsentEntry): boolean => isWaitingInvitation(toConsentView(entry), clock.now())
+  const isStillOffered = ({ manifest }: ConsentEntry): boolean =>
+    manifest.author === manifest.requester && clock.now() < manifest.until
+
+  const list = (): ExpiringConsentView[] => {
+    const now = clock.now()
+    const entries = consents.list()
+    const invited = new Set(entries.filter(isWaiting).map(projectOf))
+    return [...Map.groupBy(entries.filter(isGranted), projectOf).values()].flatMap((project) => {
+      const entry = findCurrent(project)
+      const view = toConsentView(entry)
+      const isTrial = isTrialConsent(entry)
+      const isListed = entry.live
+        ? isTrial || isDueForRenewal({ ...view, renewalsLeft: 1 }, now)
+        : entry.phase !== 'revoked' && view.expires <= now && now < view.expires + LISTED_AFTER_EXPIRY
+      if (!isListed || dismissed.includes(entry.tokens[0] as string)) return []
+      const mayContinue =
+        isRenewable(entry) || isStillOffered(entry) || invited.has(projectOf(entry)) || view.domain !== null
+      const { lifetime } = isTrial ? entry.manifest.terms : entry.terms
+      return [{ ...view, isTrial, continuesForMs: mayContinue ? lifetime : null }]
+    })
+  }
+
+  const reopen = (entry: ConsentEntry, manifest: string, peers: readonly string[]): ConsentEntry => {
+    const opened = consents.invite(manifest)
+    invitations.remember(opened.id, [...peers, ...invitations.peersOf(entry.id)], opened.manifest.until)
+    return opened
+  }
+
+  /** Finds the project's invitation: a waiting one, the one that the user accepted before, or the one on its domain. */
+  const findInvitation = async (entry: ConsentEntry, signal?: AbortSignal): Promise<ConsentEntry> => {
+    const waiting = consents.list().findLast((one) => isWaiting(one) && projectOf(one) === projectOf(entry))
+    if (waiting !== undefined) return waiting
+    if (isStillOffered(entry)) return reopen(entry, entry.signed, [])
+    const { domain, requester } = entry.manifest
+    if (domain !== null) {
+      const published = await domains.invitation(domain, signal)
+      const { manifest, peers } = await invitations.open(published.link, signal)
+      if (verifyConsentManifest(manifest).manifest.requester === requester)
+        return reopen(entry, manifest, [...peers, ...published.peers])
+    }
+    throw refuseInvitation(
+      'invitation/expired',
+      'This invitation has expired. Ask the project for a new one.',
+    )
+  }
+
+  /** Returns the digest to grant if the invitation yields, word for word, the text that the user agreed to before. */
+  const matchAgreedText = (entry: ConsentEntry, invitation: string): string | undefined => {
+    const { lifetime, maxRenewals, ...limits } = toChoices(entry)
+    for (const wasConfirmed of [true, false]) {
+      const { textDigest } = review(invitation, { ...limits, lifetime, maxRenewals }, wasConfirmed)
+      if (textDigest !== entry.claims?.textDigest) continue
+      if (!isTrialConsent(entry)) return textDigest
+      // The user saw the full duration and the renewals on the screen that started the trial.
+      const shown = entry.manifest.terms
+      const full = { ...limits, lifetime: shown.lifetime, maxRenewals: shown.maxRenewals }
+      return review(invitation, full, wasConfirmed).textDigest
+    }
+    return undefined
+  }
+
+  return {
+    list,
+    async continue(id, signal) {
+      const given = consents.show(id)
+      if (!isGranted(given) || given.phase === 'revoked' || given.phase === 'suspended')
+        throw new AskeeError('consent/phase', `continue is not possible: the consent is ${given.phase}`)
+      const entry = findCurrent(consents.list().filter((one) => isGranted(one) && isSameProject(one, given)))
+      if (entry.id !== given.id) {
+        // A second click, or a click on an old notification.
+        if (entry.live) return entry
+        throw new AskeeError('consent/phase', `continue is not possible: consent ${entry.id} has replaced it`)
+      }
+      if (isRenewable(entry)) return consents.renew(entry.id)
+      const invitation = await findInvitation(entry, signal)
+      try {
+        const textDigest = matchAgreedText(entry, invitation.id)
+        if (textDigest !== undefined) return await agree(invitation.id, textDigest)
+      } catch (error) {
+        // The new invitation shares no purpose or kind of work with the consent.
+        if (errorCode(error) !== 'consent/limits') throw error
+      }
+      return consents.show(invitation.id)
+    },
+    dismiss(id) {
+      const newest = new Set(consents.list().map(({ tokens }) => tokens[0]))
+      const tokens = [...dismissed, ...consents.show(id).tokens.slice(0, 1)]
+      dismissed = [...new Set(tokens)].filter((token) => newest.has(token))
+      components.dismissed.write(dismissed)
+    },
+  }
+}
+
+function isGranted({ claims }: ConsentEntry): boolean {
+  return claims !== null
+}
+
+function isRenewable({ live, terms }: ConsentEntry): boolean {
+  return live && terms.maxRenewals > 0
+}
+
+function isTrialConsent({ terms, manifest }: ConsentEntry): boolean {
+  const { lifetimeMs, maxRenewals } = TRIAL_CHOICES
+  return (
+    terms.lifetime === lifetimeMs && terms.maxRenewals === maxRenewals && manifest.terms.lifetime > lifetimeMs
+  )
+}
+
+/** Identifies a project. One requester can run several, each with its own purpose. */
+function projectOf({ manifest }: ConsentEntry): string {
+  return JSON.stringify([manifest.requester, manifest.terms.purposes])
+}
+
+function isSameProject(a: ConsentEntry, b: ConsentEntry): boolean {
+  return projectOf(a) === projectOf(b)
+}
+
+/** Among a project's granted consents, the live one that lasts longest, or else the one that changed last. */
+function findCurrent(entries: readonly ConsentEntry[]): ConsentEntry {
+  const rank = ({ live, claims, changed }: ConsentEntry): number => (live ? (claims?.expires ?? 0) : changed)
+  return entries.reduce((a, b) => ((a.live === b.live ? rank(b) >= rank(a) : b.live) ? b : a))
+}
+
+/** The choices with which the user granted a consent. Each renewal has used up one of `maxRenewals`. */
+function toChoices({
+  terms,
+  tokens,
+}: ConsentEntry): ConsentChoices & { lifetime: number; maxRenewals: number } {
+  const { permissions, purposes, data, lifetime, maxRenewals } = terms
+  return {
+    ...flattenLimits(permissions),
+    kinds: permissions.tasks.kinds,
+    resourceMonitoring: permissions.monitoring.resourceMonitoring,
+    purposes,
+    data,
+    lifetime,
+    maxRenewals: maxRenewals + tokens.length - 1,
+  }
+}
