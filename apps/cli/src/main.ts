@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { AskeeError, errorText, toFileError } from '@askee/core'
 import { CommanderError } from 'commander'
-import { expandHelpCommand, isJsonOutputRequested } from './arguments.ts'
+import { isJsonOutputRequested } from './arguments.ts'
 import { runCompiler } from './commands/cc.ts'
 import { EXIT_CODES, exitCodeForError } from './exit.ts'
 import { makeCommandsPasteable } from './terminal/hints.ts'
@@ -26,7 +26,7 @@ async function main(argv: string[]): Promise<void> {
     if (await runCompiler(argv.slice(2))) return
     // Imported lazily, because a build starts the compiler once for each file.
     const { createProgram } = await import('./program.ts')
-    await createProgram().parseAsync(expandHelpCommand(argv))
+    await createProgram().parseAsync(argv)
   } catch (thrown) {
     if (thrown instanceof CommanderError) reportUsage(thrown, argv)
     else if (!stdoutFailureSignal.aborted || thrown !== stdoutFailureSignal.reason)

@@ -43,6 +43,7 @@ import {
   createResumeCommand,
   createWhyCommand,
 } from './commands/work-state.ts'
+import { createHelpCommand } from './help.ts'
 import { normalizePathArguments } from './paths.ts'
 import { addHostOptions } from './remote/host.ts'
 import { withNpxPrefix } from './terminal/hints.ts'
@@ -60,6 +61,7 @@ export function createProgram(): Command {
       createDoctorCommand(),
       createUpdateCommand(),
       completionCommand(program),
+      createHelpCommand(program),
     ],
     'For volunteers, who lend a computer:': [
       createJoinCommand(),
@@ -104,7 +106,6 @@ export function createProgram(): Command {
   for (const [heading, commands] of Object.entries(groups)) {
     for (const command of commands) program.addCommand(command.helpGroup(heading))
   }
-  program.commandsGroup('For everybody:').helpCommand('help [command]', 'show how a command is used')
   for (const command of [createDialStdioCommand(), createTunnelCommand()])
     program.addCommand(command, { hidden: true })
   addHostOptions(program)

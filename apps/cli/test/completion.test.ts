@@ -68,18 +68,3 @@ describe('completion', () => {
     })
   }
 })
-
-it('CLI-1 askee --help lists every command exactly once, grouped by audience', () => {
-  const program = createProgram()
-  const groups = program.helpInformation().split('\n\n').slice(3)
-  const commandsIn = (group = ''): string[] =>
-    [...group.matchAll(/^ {2}([\w+]+)/gm)].map(([, name = '']) => name)
-  const under = (heading: string): string[] => commandsIn(groups.find((group) => group.startsWith(heading)))
-  const internal = ['dial-stdio', 'tunnel']
-  expect([...groups.flatMap((group) => commandsIn(group)), ...internal].sort()).toEqual(
-    [...program.commands.map((one) => one.name()), 'help'].sort(),
-  )
-  expect(under('For volunteers')).toContain('join')
-  expect(under('For researchers')).toContain('submit')
-  expect(under('For operators')).toContain('fleet')
-})

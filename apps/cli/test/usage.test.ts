@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { createInterruptedError } from '../../../packages/scenarios/src/revoke/report.ts'
-import { expandHelpCommand, isJsonOutputRequested } from '../src/arguments.ts'
+import { isJsonOutputRequested } from '../src/arguments.ts'
 import { withInheritedOptions } from '../src/terminal/hints.ts'
 
 const MAIN = fileURLToPath(new URL('../bin/askee.js', import.meta.url))
@@ -41,17 +41,6 @@ describe('an invalid command line', () => {
   it('CLI-1 is not reported as JSON if --json comes after the -- separator', () => {
     expect(isJsonOutputRequested(['node', 'askee', 'status', '--json'])).toBe(true)
     expect(isJsonOutputRequested(['node', 'askee', 'status', '--', '--json'])).toBe(false)
-  })
-
-  it('CLI-1 askee help accepts nested subcommands', () => {
-    expect(expandHelpCommand(['node', 'askee', 'help', 'keys', 'root', 'create']).slice(2)).toEqual([
-      'keys',
-      'root',
-      'create',
-      '--help',
-    ])
-    for (const plain of [['help'], ['help', 'keys'], ['keys', 'help', 'root']])
-      expect(expandHelpCommand(['node', 'askee', ...plain]).slice(2)).toEqual(plain)
   })
 })
 

@@ -27,6 +27,20 @@ function parseName(text: string): string {
   throw new InvalidArgumentError(`expected 1 to ${MAX_CAMPAIGN_NAME_LENGTH} characters`)
 }
 
+/** The headings in the help of `run` and `submit`, with the options under each. */
+export const JOB_OPTION_GROUPS = {
+  'Common options:':
+    '--each --input --params --sweep --files --wait --output-dir --time --memory-mb --name --local --dry-run',
+  'Inputs and the program:':
+    '--input-dir --no-header --decimal-comma --no-decimal-comma --literal --placeholder --follow-links --env --runtime',
+  'Failures and repeated runs:':
+    '--retry-failed --max-failures --ok-exit --task --all --resend --idempotency-key',
+  'Limits and the queue:': '--priority --deadline-minutes --output-kb --fuel --wall-seconds --deep-stack',
+  'Who computes:': '--invitation --purpose --kind --min-reputation --attested --engines',
+  'Verification:': '--assurance --f --provisional --referee-budget --no-referee --check --prove',
+  'Comparison with a native run:': '--compare-with --compare --no-compare --compare-time',
+}
+
 /** Adds the options of every command that sends a campaign. For `defaults`, see {@link createLimitOptions}. */
 export function addCampaignOptions(command: Command, defaults: 'fixed' | 'invitation'): Command {
   const deadline = new Option(

@@ -16,8 +16,9 @@ import {
 } from '@askee/jobs'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { EXIT_CODES, usageError } from '../exit.ts'
+import { structureHelp } from '../help.ts'
 import { printNote, printToStdout } from '../terminal/output.ts'
-import { addCampaignOptions } from './campaign-options.ts'
+import { addCampaignOptions, JOB_OPTION_GROUPS } from './campaign-options.ts'
 import { type ClientOptions, createClient } from './client.ts'
 import { InterruptNotice } from './interrupt-notice.ts'
 import { createTerminalContext } from './job-events.ts'
@@ -113,7 +114,12 @@ export function runProgramCommand(): Command {
     .option('--dry-run', 'list the commands of the tasks and the files that would be sent, and run none')
     .addOption(createExecutorOption())
     .action(run)
-  return addCampaignOptions(running, 'invitation')
+  return structureHelp(addCampaignOptions(running, 'invitation'), JOB_OPTION_GROUPS, {
+    'Try the first input on this computer': "askee run count.wasm --each 'data/*.txt' --local",
+    'One task for each file; repeat the command to resume':
+      "askee run count.wasm --each 'data/*.txt' --output-dir results -- {}",
+    'A Python script with 1000 seeds': 'askee run model.py --sweep seed=1..1000 --output-dir out -- {seed}',
+  })
 }
 
 function exitCodes(list: string, earlier: readonly number[] = []): number[] {

@@ -19,10 +19,11 @@ import {
 } from '@askee/jobs'
 import { Command } from 'commander'
 import { usageError } from '../exit.ts'
+import { structureHelp } from '../help.ts'
 import { formatCount } from '../terminal/count.ts'
 import { extractAgentOptions, printNpxHint } from '../terminal/hints.ts'
 import { printNote, printResult } from '../terminal/output.ts'
-import { addCampaignOptions } from './campaign-options.ts'
+import { addCampaignOptions, JOB_OPTION_GROUPS } from './campaign-options.ts'
 import { type ClientOptions, createClient } from './client.ts'
 import { InterruptNotice } from './interrupt-notice.ts'
 import { createTerminalContext } from './job-events.ts'
@@ -59,7 +60,12 @@ export function createSubmitCommand(): Command {
     )
     .option('--json', 'print one object')
     .action(submit)
-  return addCampaignOptions(submitting, 'fixed')
+  return structureHelp(addCampaignOptions(submitting, 'fixed'), JOB_OPTION_GROUPS, {
+    'Send a task for each file, and fetch the results later with askee results':
+      "askee submit task.wasm --input 'inputs/*' --name first",
+    'Wait, and save the outputs': "askee submit task.wasm --input 'inputs/*' --wait --output-dir results",
+    'In a script that may run twice': 'askee submit task.wasm --input a.bin --idempotency-key a --json',
+  })
 }
 
 async function submit(file: string, options: SubmitOptions): Promise<void> {

@@ -1,0 +1,71 @@
+import { Command, Option } from 'commander'
+import { withNpxPrefix } from './terminal/hints.ts'
+
+/** The commands that most people need, in the order of use. */
+const OVERVIEW = `Usage: askee <command> [options]
+
+Volunteer computing that asks first.
+
+To begin:
+  agent             start this computer's node; keep it running
+  ui                open the window in your browser
+  doctor            check this computer, and show how to fix what is missing
+
+To lend this computer:
+  join LINK         read an invitation, then agree or decline
+  why               show whether it works now, and why or why not
+  pause             stop all work until askee resume
+  leave             end all consents, and stop the agent
+
+To run your program on volunteers' computers:
+  new c FOLDER      start from an example in C, Python or another language
+  invite create     make a link and a QR code for your volunteers
+  run PROGRAM       run it once for each input, and save the results
+  campaigns         show your jobs; hold, cancel or delete them
+  results JOB       fetch a job's results later
+
+askee help COMMAND shows a command's options, and askee help --all every command.
+`
+
+/** Makes the overview the program's help, and returns the command `help`. */
+export function createHelpCommand(program: Command): Command {
+  program.helpCommand(false).configureHelp({ formatHelp: () => withNpxPrefix(OVERVIEW) })
+  return new Command('help')
+    .description('show how a command is used')
+    .argument('[name...]', 'a command, such as run, or keys root create')
+    .option('--all', 'list every command')
+    .allowUnknownOption()
+    .action((words: string[], { all }: { all?: boolean }) => {
+      if (all) program.configureHelp({})
+      const command = words.reduce((outer, word) => findCommand(outer, word) ?? outer, program)
+      command.help({ error: command === program && words.some((word) => !word.startsWith('-')) })
+    })
+}
+
+function findCommand(outer: Command, word: string): Command | undefined {
+  return outer.commands.find((command) => [command.name(), ...command.aliases()].includes(word))
+}
+
+/**
+ * Lists a command's options under headings, and ends its help with examples.
+ * @param groups the long flags under each heading, in order. Flags that the command lacks are skipped, and options without a group come last
+ */
+export function structureHelp(
+  command: Command,
+  groups: Readonly<Record<string, string>>,
+  examples: Readonly<Record<string, string>>,
+): Command {
+  const listed = Object.entries(groups).flatMap(([heading, flags]) =>
+    flags.split(' ').map((flag) => ({ heading, flag })),
+  )
+  const groupItems = <T extends Command | Option>(_declared: T[], visible: T[]): Map<string, T[]> => {
+    const rankOf = (item: T): number => {
+      const rank = listed.findIndex(({ flag }) => item instanceof Option && item.long === flag)
+      return rank === -1 ? listed.length : rank
+    }
+    const sorted = visible.toSorted((a, b) => rankOf(a) - rankOf(b))
+    return Map.groupBy(sorted, (item) => listed[rankOf(item)]?.heading ?? 'Other options:')
+  }
+  const lines = Object.entries(examples).map(([purpose, line]) => `  # ${purpose}\n  ${withNpxPrefix(line)}`)
+  return command.configureHelp({ groupItems }).addHelpText('after', `\nExamples:\n${lines.join('\n')}`)
+}
