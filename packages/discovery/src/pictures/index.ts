@@ -1,5 +1,5 @@
-/** Draws and reads QR codes. This is a separate entry point because the agent does not need it. */
+/** Draws and reads QR codes. This is a separate entry point because the agent loads it only on demand. */
 
 export * from './deprecated.ts'
 export { renderQrPng, renderQrSvg, renderQrText } from './draw.ts'
-export { MAX_PICTURE_BYTES, readLinkFromFile } from './read.ts'
+export { decodePicture, MAX_PICTURE_BYTES, type Pixels, readLinkFromFile } from './read.ts'

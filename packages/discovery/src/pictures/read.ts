@@ -9,17 +9,20 @@ import { findInvitationLink } from '../find-link.ts'
 /** Maximum file size. Phone photographs reach about 20 MB. */
 export const MAX_PICTURE_BYTES = 32 * 1024 * 1024
 /** Maximum image size, as a defense against decompression bombs. */
-const MAX_MEGAPIXELS = 64
+const MAX_PIXELS = 64e6
 /** Maximum number of scans (passes over the image) in a JPEG file. Photographs have about ten, and each is costly to decode. */
 const MAX_SCANS = 100
 const PNG_SIGNATURE = '\u0089PNG\r\n\u001a\n'
 /** Matches a volunteer's readiness code, which may be wrapped and quoted, up to the end of its paragraph. */
 const READINESS_CODE = /askee:\/\/ready\/[\w/]+(?:\r?\n[> ]*\w+){0,100}/i
 
-interface Pixels {
+/** An image in RGBA. */
+export interface Pixels {
   readonly width: number
   readonly height: number
   readonly data: Uint8Array
+  /** A JPEG's EXIF segment, from the last byte of its identifier. */
+  readonly exifBuffer?: Uint8Array
 }
 
 /** Common unsupported formats, by their magic bytes. */
@@ -38,11 +41,9 @@ const UNSUPPORTED_FORMATS: readonly [beginning: RegExp, name: string][] = [
  * @throws AskeeError `invitation/too-large`, `invitation/not-a-picture`, `invitation/no-code`
  */
 export function readLinkFromFile(bytes: Uint8Array): string {
-  if (bytes.byteLength > MAX_PICTURE_BYTES) throw tooLarge(`${Math.ceil(bytes.byteLength / 1e6)} MB`)
-  const start = Buffer.from(bytes.subarray(0, 16)).toString('latin1')
-  if (start.startsWith(PNG_SIGNATURE)) return codeIn(pngPixels(bytes))
-  if (start.startsWith('\u00ff\u00d8\u00ff')) return codeIn(jpegPixels(bytes))
-  const other = UNSUPPORTED_FORMATS.find(([beginning]) => beginning.test(start))
+  const pixels = decodePicture(bytes)
+  if (pixels !== undefined) return codeIn(pixels)
+  const other = UNSUPPORTED_FORMATS.find(([beginning]) => beginning.test(magicOf(bytes)))
   if (other !== undefined) {
     throw invitationError(
       'invitation/not-a-picture',
@@ -50,6 +51,20 @@ export function readLinkFromFile(bytes: Uint8Array): string {
     )
   }
   return linkIn(bytes)
+}
+
+/**
+ * Decodes an untrusted PNG or JPEG file within limits. Returns undefined for any other format.
+ * @throws AskeeError `invitation/too-large`, `invitation/not-a-picture`
+ */
+export function decodePicture(bytes: Uint8Array, maxPixels = MAX_PIXELS): Pixels | undefined {
+  if (bytes.byteLength > MAX_PICTURE_BYTES) throw tooLarge(`${Math.ceil(bytes.byteLength / 1e6)} MB`)
+  if (magicOf(bytes).startsWith(PNG_SIGNATURE)) return pngPixels(bytes, maxPixels)
+  return magicOf(bytes).startsWith('\u00ff\u00d8\u00ff') ? jpegPixels(bytes, maxPixels) : undefined
+}
+
+function magicOf(bytes: Uint8Array): string {
+  return Buffer.from(bytes.subarray(0, 16)).toString('latin1')
 }
 
 function codeIn(pixels: Pixels): string {
@@ -64,12 +79,12 @@ function codeIn(pixels: Pixels): string {
   }
 }
 
-function pngPixels(bytes: Uint8Array): Pixels {
+function pngPixels(bytes: Uint8Array, maxPixels: number): Pixels {
   // Check the dimensions in the header before the decoder allocates memory for them.
   if (bytes.byteLength < 33) throw broken()
   const view = new DataView(bytes.buffer, bytes.byteOffset)
   const [width, height] = [view.getUint32(16), view.getUint32(20)]
-  if (width * height > MAX_MEGAPIXELS * 1e6) throw tooLarge(`${width} × ${height} pixels`)
+  if (width * height > maxPixels) throw tooLarge(`${width} × ${height} pixels`)
   try {
     assertBoundedPng(bytes)
     return PNG.sync.read(Buffer.from(bytes))
@@ -93,13 +108,13 @@ function assertBoundedPng(bytes: Uint8Array): void {
   if (isInterlaced) inflateSync(Buffer.concat(pixels), { maxOutputLength: (8 * width + 4) * height + 16 })
 }
 
-function jpegPixels(bytes: Uint8Array): Pixels {
+function jpegPixels(bytes: Uint8Array, maxPixels: number): Pixels {
   if (scansOf(bytes) > MAX_SCANS) throw broken()
   try {
     return jpeg.decode(bytes, {
       useTArray: true,
-      maxResolutionInMP: MAX_MEGAPIXELS,
-      maxMemoryUsageInMB: 1024,
+      maxResolutionInMP: maxPixels / 1e6,
+      maxMemoryUsageInMB: Math.min(1024, Math.ceil(maxPixels / 20_000)),
     })
   } catch (cause) {
     if (/maxResolutionInMP|maxMemoryUsageInMB/.test(String(cause))) throw tooLarge('too many pixels', cause)
@@ -134,7 +149,7 @@ function linkIn(bytes: Uint8Array): string {
 function tooLarge(what: string, cause?: unknown): Error {
   return invitationError(
     'invitation/too-large',
-    `This picture is too large to read (${what}; at most ${MAX_PICTURE_BYTES / 1024 / 1024} MB and ${MAX_MEGAPIXELS} megapixels). Crop it to the code.`,
+    `This picture is too large to read (${what}; at most ${MAX_PICTURE_BYTES / 1024 / 1024} MB and ${MAX_PIXELS / 1e6} megapixels). Crop it to the code.`,
     cause,
   )
 }
