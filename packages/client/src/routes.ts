@@ -11,6 +11,7 @@ import { keyRoutes } from './api/keys.ts'
 import { nodeRoutes } from './api/node.ts'
 import { personalityRoutes } from './api/personality.ts'
 import { progressRoutes } from './api/progress.ts'
+import { projectRoutes } from './api/projects.ts'
 import { recoveryRoutes } from './api/recovery.ts'
 import { rulesRoutes } from './api/rules.ts'
 import { runRoutes } from './api/runs.ts'
@@ -27,6 +28,7 @@ export const ROUTES_BY_FEATURE = {
   Rules: rulesRoutes,
   Consents: consentRoutes,
   Invitations: invitationRoutes,
+  Projects: projectRoutes,
   Domains: domainRoutes,
   Campaigns: campaignRoutes,
   Runs: runRoutes,

@@ -18,6 +18,8 @@ const STATUS: readonly [prefix: string, status: number][] = [
   ['audit/unknown-profile', 404],
   ['job/unknown', 404],
   ['job/', 422],
+  ['project/unknown', 404],
+  ['project/', 422],
   ['mesh/', 502],
   ['blocks/full', 507],
   ['file/disk-full', 507],
