@@ -1,2 +1,3 @@
-/** The C and C++ compiler for tasks. The cache and pinned downloads have entry points of their own. */
-export { runCompilerCommand } from './compile.ts'
+/** The compilers for tasks, and the environment of `askee build`. The cache and pinned downloads have entry points of their own. */
+export type { CompilerName } from './compilation.ts'
+export { runCompiler, runCompilerCommand } from './compile.ts'

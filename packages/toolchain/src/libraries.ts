@@ -1,15 +1,14 @@
 /** Builds the libraries that programs link with. Each is built once, into the cache. */
 import { createHash } from 'node:crypto'
 import { globSync, readFileSync } from 'node:fs'
-import { copyFile, mkdir, rm, writeFile } from 'node:fs/promises'
+import { copyFile, rm, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { ensureCachedFolder } from './cache.ts'
 import { libcIncludeFolders, writeHeaders } from './headers.ts'
 import { LIBC_EDITS, writeEditedLibc } from './libc-edits.ts'
-import type { ToolchainOutput } from './output.ts'
+import { reportProgress, type ToolchainOutput } from './output.ts'
 import { buildLibrary, runSetupCommand, ZIG_WHEEL, type ZigInstallation } from './zig.ts'
-import { downloadZlib } from './zlib.ts'
 
 /** The sources of the functions that wasi-libc lacks. */
 export const RUNTIME: string = fileURLToPath(new URL('../runtime/', import.meta.url))
@@ -54,7 +53,7 @@ export async function resolveCompilerFlags(zig: ZigInstallation, isCxx: boolean)
 /** Returns the folder with {@link LIBC_FILES}. They are obtained by having Zig link an empty program. */
 export function buildLibc(zig: ZigInstallation, report: ToolchainOutput): Promise<string> {
   return ensureCachedFolder(`libc-${REVISION}`, async (folder) => {
-    report.note('Building the C library. This happens only once, and takes up to a minute.')
+    reportProgress(report, 'Building the C library. This happens only once, and takes up to a minute.')
     const zigCache = join(folder, 'zig-cache')
     await writeFile(join(folder, 'empty.c'), 'int main(void) {}\n')
     const target = ['-target', 'wasm32-wasi', '-mcpu=lime1+simd128+bulk_memory']
@@ -86,7 +85,7 @@ export function buildRuntimeLibrary(zig: ZigInstallation): Promise<string> {
 /** Builds libc++ with C++ exceptions, which Zig's own build lacks, and returns the folder with `libc++.a`. */
 export function buildLibcxx(zig: ZigInstallation, report: ToolchainOutput): Promise<string> {
   return ensureCachedFolder(`libc++-${REVISION}`, async (folder) => {
-    report.note('Building the C++ library. This happens only once, and takes up to a few minutes.')
+    reportProgress(report, 'Building the C++ library. This happens only once, and takes up to a few minutes.')
     const [c, cxx] = [await resolveCompilerFlags(zig, false), await resolveCompilerFlags(zig, true)]
     // libc++abi defines operator new, and the other two files are for builds without exceptions or 128-bit integers.
     const unused = ['new.cpp', 'cxa_noexception.cpp', 'int128_builtins.cpp']
@@ -106,20 +105,6 @@ export function buildLibcxx(zig: ZigInstallation, report: ToolchainOutput): Prom
       const role = isAbi ? '-D_LIBCXXABI_BUILDING_LIBRARY' : '-DLIBCXX_BUILDING_LIBCXXABI'
       return [...cxx, ...common, '-std=c++23', '-DLIBC_NAMESPACE=__llvm_libc', role]
     })
-  })
-}
-
-/** Returns the folder with `libz.a` and `include/zlib.h`. */
-export function buildZlib(zig: ZigInstallation): Promise<string> {
-  return ensureCachedFolder(`zlib-${REVISION}`, async (folder) => {
-    await downloadZlib(folder)
-    const flags = [...(await resolveCompilerFlags(zig, false)), '-O2', '-DHAVE_UNISTD_H']
-    await buildLibrary(zig, folder, 'z', filesIn(folder, '*.c'), () => flags)
-    await mkdir(join(folder, 'include'))
-    await copyFile(join(folder, 'zlib.h'), join(folder, 'include/zlib.h'))
-    // As zlib's configure script does, so that programs and the library agree on the size of file offsets.
-    const config = `#define Z_HAVE_UNISTD_H\n${readFileSync(join(folder, 'zconf.h'))}`
-    await writeFile(join(folder, 'include/zconf.h'), config)
   })
 }
 

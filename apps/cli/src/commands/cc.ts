@@ -19,9 +19,8 @@ export function createCompilerCommands(): Command[] {
 export async function runCompiler([name = '', ...args]: readonly string[]): Promise<boolean> {
   const wantsHelp = args.length === 0 || (args.length === 1 && ['--help', '-h'].includes(args[0] as string))
   if (!Object.hasOwn(COMPILERS, name) || wantsHelp) return false
-  const { runCompilerCommand } = await import('@askee/toolchain')
+  const toolchain = await import('@askee/toolchain')
   const output = { note: printNote, stdout: writeStdout, stderr: writeStderr }
-  const libraries = name === 'f77' ? ['-lf2c'] : []
-  process.exitCode = await runCompilerCommand([...libraries, ...args], name === 'c++', output)
+  process.exitCode = await toolchain.runCompiler(name as keyof typeof COMPILERS, args, output)
   return true
 }
