@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { connect as connectSocket } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -106,6 +106,16 @@ describe.skipIf(process.platform === 'win32')('the connection to a remote agent'
 
   it('OPS-3 reports that no agent runs on the server', async () => {
     await expect(connect(LOGIN, folder)({ method: 'GET', path: '/' })).rejects.toThrow('no agent runs in')
+    process.kill(Number(logins().at(-1)))
+  })
+
+  it('OPS-3 sends nothing to a control socket that a local command would refuse', async () => {
+    const linked = mkdtempSync(join(folder, 'linked-'))
+    symlinkSync(join(data, 'control.sock'), join(linked, 'control.sock'))
+    // Root trusts every socket.
+    const asUser = `export NODE_OPTIONS="--import=data:text/javascript,process.geteuid=()=>1"; ${LOGIN}`
+    const sent = connect(asUser, linked)({ method: 'GET', path: '/' })
+    await expect(sent).rejects.toMatchObject({ code: 'client/foreign-socket' })
     process.kill(Number(logins().at(-1)))
   })
 

@@ -5,6 +5,8 @@
 import { type ClientHttp2Session, connect as connectHttp2, performServerHandshake } from 'node:http2'
 import { connect } from 'node:net'
 import { Duplex, finished, type Readable, type Writable } from 'node:stream'
+import { assertOwnSocket } from '@askee/client/http'
+import { errorCode } from '@askee/core'
 import { MIB } from '@askee/core/units'
 
 /** Precedes the first frame. Whatever the login shell prints before it is skipped. */
@@ -38,19 +40,25 @@ export function openSession(input: Readable, output: Writable): ClientHttp2Sessi
   return session.once('connect', () => session.setLocalWindowSize(SESSION_WINDOW_BYTES))
 }
 
-/** The server's end. It responds with status 502 if nothing listens at a stream's target. */
+/** The server's end. It responds with status 502 if nothing listens at a stream's target, and 403 for another user's socket. */
 export function serveSession(input: Readable, output: Writable, controlSocket: string): void {
   output.write(GREETING)
   const channel = createChannel(input, output)
   const session = performServerHandshake(channel, OPTIONS)
   session.setLocalWindowSize(SESSION_WINDOW_BYTES)
   session.on('error', () => channel.destroy())
-  session.on('stream', (stream, headers) => {
+  session.on('stream', async (stream, headers) => {
     const port = Number(headers[':path']?.slice(1))
-    const socket = Number.isNaN(port) ? connect(controlSocket) : connect(port, '127.0.0.1')
     const respond = (status: number): void => {
       if (!stream.headersSent && !stream.destroyed && !stream.closed) stream.respond({ ':status': status })
     }
+    stream.on('error', () => stream.destroy())
+    try {
+      if (Number.isNaN(port)) await assertOwnSocket(controlSocket)
+    } catch (error) {
+      return respond(errorCode(error) === 'client/foreign-socket' ? 403 : 502)
+    }
+    const socket = Number.isNaN(port) ? connect(controlSocket) : connect(port, '127.0.0.1')
     socket.once('connect', () => respond(200)).once('error', () => respond(502))
     splice(stream, socket)
   })

@@ -29,7 +29,7 @@ interface DialerOptions {
   readonly survivesInterrupt?: boolean
 }
 
-/** Connects to the remote agent's control socket, or to a loopback port. @throws AskeeError `client/unreachable` */
+/** Connects to the remote agent's control socket, or to a loopback port. @throws AskeeError `client/unreachable`, `client/foreign-socket` */
 export type RemoteDialer = (target: 'control' | number) => Promise<Duplex>
 
 /** Logs in with the user's own ssh on first use, and again after the connection is lost. */
@@ -122,15 +122,22 @@ async function logIn(host: RemoteHost, options: DialerOptions, onClose: () => vo
       })
       stream.once('response', (headers) => {
         if (headers[':status'] === 200) return resolve(stream)
-        const where = host.data ?? "that user's default data directory"
-        reject(
-          unreachable(
-            `ssh reached ${destination}, but no agent runs in ${where}. Start it there: askee serve`,
-          ),
-        )
+        reject(explainRefusal(host, headers[':status']))
         stream.destroy()
       })
     })
+}
+
+function explainRefusal({ destination, data }: RemoteHost, status: number | undefined): AskeeError {
+  const where = data ?? "that user's default data directory"
+  const [code, text] =
+    status === 403
+      ? [
+          'client/foreign-socket',
+          `the control socket in ${where} is a link or belongs to another user: nothing was sent. Log in as the user who runs the agent.`,
+        ]
+      : ['client/unreachable', `no agent runs in ${where}. Start it there: askee serve`]
+  return new AskeeError(code, `ssh reached ${destination}, but ${text}`, { host: destination })
 }
 
 function explainExit(destination: string, code: number | null, messages: string): string {
