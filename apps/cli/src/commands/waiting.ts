@@ -217,7 +217,7 @@ export function describeMissingVolunteers(
   const replicas = { strict: 2 * f + 1, audited: f + 1, adaptive: f + 1, checked: 1 }[assurance]
   const full = Math.max(replicas, engines === 'diverse' ? 2 : 1)
   const lacksEngine = engines === 'diverse' && Object.keys(byEngine).length < 2
-  if (ready >= full && !lacksEngine) return null
+  if (volunteers.own || (ready >= full && !lacksEngine)) return null
   const known = Object.keys(byEngine)[0]
   const proofs = isProven
     ? ' To prove answers, a node also needs o1js and a consent of 1,024 MiB a task (docs/researchers/checkers.md#proofs); its log says what it lacks.'

@@ -87,5 +87,7 @@ export const volunteerCountsSchema = z.object({
   frozen: z.number().int().optional(),
   /** How many of the `ready` volunteers allow less memory or time than an undecided task needs. Omitted if 0. */
   limited: z.number().int().optional(),
+  /** How many of the `ready` volunteers are the researcher's own, and decide tasks alone. Omitted if 0. */
+  own: z.number().int().optional(),
 })
 export type VolunteerCountsView = z.output<typeof volunteerCountsSchema>

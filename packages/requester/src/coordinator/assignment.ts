@@ -7,6 +7,7 @@ import type { EventOf } from './events.ts'
 import { isFailingByDraws, isReportedFailing, recordEmptyDraw } from './failures.ts'
 import { isLagging } from './lateness.ts'
 import { issueLease } from './leases.ts'
+import { isCredibleOwnNode } from './own-nodes.ts'
 import { canTakeTaskNow, isNodeAvailable, type NodeFilter, someNodeCanTake } from './pool.ts'
 import { limitClaimedSlots, maxUnprovenReplicas, planCapacities } from './slots.ts'
 import type { CoordinatorState, LeaseRecord, NodeRecord } from './state.ts'
@@ -34,6 +35,8 @@ export interface Pool {
   readonly available: readonly NodeRecord[]
   /** Available nodes that have a record (`NodeRecord.verified`). */
   readonly withRecord: readonly NodeRecord[]
+  /** Whether some of the researcher's own nodes have spare capacity. */
+  readonly hasOwnNodes: boolean
   /** How many leases the node may hold. */
   readonly capacityOf: (node: NodeRecord) => number
   /** How many of the node's slots are believed. */
@@ -88,6 +91,7 @@ export function createPool(ctx: StepContext, event: Assign): Pool | null {
     withCapacity: withCapacity.map((entry) => entry.node),
     available,
     withRecord: available.filter(({ verified }) => verified),
+    hasOwnNodes: withCapacity.some(({ node }) => isCredibleOwnNode(node)),
     capacityOf,
     slotsOf,
     leasesLeft: buffers ? MAX_BUFFERED_PER_ROUND : Number.POSITIVE_INFINITY,
@@ -145,6 +149,28 @@ export function assignNewTasks(ctx: StepContext, pool: Pool, starter: TaskStarte
     }
     updateCampaign(ctx, { nextFresh: task.index + 1 })
   }
+}
+
+/** Fills the researcher's own nodes with new tasks, each with a single replica. */
+export function assignToOwnNodes(ctx: StepContext, pool: Pool): void {
+  const own: Pool = { ...pool, withCapacity: pool.withCapacity.filter(isCredibleOwnNode), rules: NO_RULES }
+  if (own.withCapacity.length === 0) return
+  assignNewTasks(ctx, own, {
+    requiredNodes: () => 1,
+    start(task) {
+      updateTask(ctx, task, { wanted: 1 })
+      assignReplicas(ctx, own, task, 1)
+    },
+  })
+  pool.withCapacity = pool.withCapacity.filter((node) => !isCredibleOwnNode(node))
+  pool.leasesLeft = own.leasesLeft
+}
+
+/** Whether own nodes are better spent on new tasks, which they decide alone, than on a further replica of this one. */
+function sparesOwnNodes(ctx: StepContext, pool: Pool, task: OpenTask): boolean {
+  const { config, nextFresh } = ctx.state
+  if (!pool.hasOwnNodes || task.wanted <= config.f || nextFresh === config.count) return false
+  return someNodeCanTake(ctx, task, (node) => !isCredibleOwnNode(node) && !pool.isLagging(node))
 }
 
 /** Assigns leases to the started tasks that need more replicas. */
@@ -209,7 +235,10 @@ export function assignReplicas(ctx: StepContext, pool: Pool, task: OpenTask, cou
   const isUnproven: NodeFilter = (node) =>
     pool.slotsOf(node) < node.slots && node.inFlight >= pool.slotsOf(node)
   const needsProven = holders.filter(isUnproven).length >= maxUnprovenReplicas(ctx.state)
-  const fits: NodeFilter = (node) => mayBackUp(node) && !(needsProven && isUnproven(node))
+  const prefersOwn = pool.hasOwnNodes && task.wanted <= ctx.state.config.f
+  const sparesOwn = sparesOwnNodes(ctx, pool, task)
+  const fits: NodeFilter = (node) =>
+    mayBackUp(node) && !(needsProven && isUnproven(node)) && !(sparesOwn && isCredibleOwnNode(node))
   const candidates = sample(ctx, pool, task, Math.max(SAMPLE_SIZE, 2 * count), fits)
   for (let given = 0; given < count; given++) {
     // An earlier replica may exist on an unreachable node.
@@ -228,6 +257,7 @@ export function assignReplicas(ctx: StepContext, pool: Pool, task: OpenTask, cou
         sameOperator +
         bothUnknown +
         unproven +
+        (prefersOwn && !isCredibleOwnNode(node) ? 2 : 0) +
         schedulingCost(node, pool.capacityOf(node), route) +
         (isFirst ? 0 : pool.rules.voterCost(node.id))
       )

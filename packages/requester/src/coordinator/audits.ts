@@ -2,6 +2,8 @@ import { hash } from 'node:crypto'
 import type { Milliseconds } from '@askee/core'
 import type { StepContext } from './context.ts'
 import { areAllReadmitted, drawExtraAudit } from './notices.ts'
+import { hasOwnVote, isDrawnForOwnAudit } from './own-nodes.ts'
+import { isEligibleForCampaign, isEligibleForTask, someNodeMatches } from './pool.ts'
 import { AUDIT_BUDGET_FRACTION, canAffordAudit, refereeBudget, startRefereeRun } from './referee.ts'
 import { maxReplicas, requestReplicas } from './replicas.ts'
 import type { CoordinatorState } from './state.ts'
@@ -23,7 +25,7 @@ const EARLY_ANSWER: Milliseconds = 600_000
  * is accepted. Always false after the referee's first run in the campaign, which shows how long a task really takes.
  */
 export function isSuspiciouslyFast(state: CoordinatorState, task: TaskRecord, votes: Leases): boolean {
-  if (state.referee.cpuTime > 0 || refereeBudget(state) === 0) return false
+  if (state.referee.cpuTime > 0 || refereeBudget(state) === 0 || hasOwnVote(state, votes)) return false
   const hasStraggler = state.plan.awaitsStragglers && leasesByStage(state, task).live.length > 0
   return longestTimeToCommit(votes) < (hasStraggler ? EARLY_ANSWER : QUICK_ANSWER)
 }
@@ -67,6 +69,10 @@ export function drawAuditEarly(ctx: StepContext, task: OpenTask): void {
 function drawAudit(ctx: StepContext, task: OpenTask, votes: Leases, isSuspicious: boolean): void {
   const { state } = ctx
   const { config, referee, plan } = state
+  if (votes.length <= config.f && hasOwnVote(state, votes)) {
+    drawOwnAudit(ctx, task, votes)
+    return
+  }
   const { secret, share } = config.referee as RefereeSettings
   const commitments = votes.map(({ id, commitment }) => `${id}/${commitment?.hash}`).sort()
   const digest = hash('sha256', `${secret}/audit/${commitments.join()}`, 'buffer')
@@ -74,16 +80,34 @@ function drawAudit(ctx: StepContext, task: OpenTask, votes: Leases, isSuspicious
   const isIdle = referee.running === undefined
   const isDrawn =
     canAffordAudit(state) && forReferee < AUDIT_BUDGET_FRACTION * share * Math.max(2, plan.expectedReplicas)
-  if (isIdle && (isDrawn || isSuspicious)) {
-    updateTaskPart(ctx, task, 'review', { audit: 'referee' })
-    updateReferee(ctx, { audits: (referee.audits ?? 0) + 1 })
-    startRefereeRun(ctx, { task: task.index })
-  } else if (isDrawn || forVolunteer < volunteerRate(state)) {
+  if (isIdle && (isDrawn || isSuspicious)) auditByReferee(ctx, task)
+  else if (isDrawn || forVolunteer < volunteerRate(state)) {
     if (isDrawn) updateReferee(ctx, { hasDelegatedAudit: true })
     updateTaskPart(ctx, task, 'review', { audit: 'volunteer' })
     updateTask(ctx, task, { needsAuditor: true })
     updateReferee(ctx, { volunteerAudits: referee.volunteerAudits + 1 })
   } else updateTaskPart(ctx, task, 'review', { audit: 'none' })
+}
+
+/** Another volunteer audits an own node if there is one, because that comparison tests both machines. */
+function drawOwnAudit(ctx: StepContext, task: OpenTask, votes: Leases): void {
+  const { state, now } = ctx
+  updateTaskPart(ctx, task, 'review', { audit: 'none', isOwnDraw: true })
+  if (task.needsAuditor || !isDrawnForOwnAudit(state, task.index, votes)) return
+  const hasAuditor = someNodeMatches(
+    ctx,
+    (node) => isEligibleForCampaign(state, node, now) && isEligibleForTask(state, task, node.id),
+  )
+  if (hasAuditor) {
+    updateTaskPart(ctx, task, 'review', { audit: 'volunteer' })
+    updateTask(ctx, task, { needsAuditor: true })
+  } else if (state.referee.running === undefined && canAffordAudit(state)) auditByReferee(ctx, task)
+}
+
+function auditByReferee(ctx: StepContext, task: OpenTask): void {
+  updateTaskPart(ctx, task, 'review', { audit: 'referee' })
+  updateReferee(ctx, { audits: (ctx.state.referee.audits ?? 0) + 1 })
+  startRefereeRun(ctx, { task: task.index })
 }
 
 function volunteerRate({ config, plan, referee }: CoordinatorState): number {
@@ -94,7 +118,7 @@ function volunteerRate({ config, plan, referee }: CoordinatorState): number {
 
 /**
  * Whether an accepted result must be recomputed. A result is always recomputed if a proven liar voted for it. Otherwise, it
- * stands if a cleared node voted for it, or a credible auditor and f other nodes that are not under suspicion. Without such
+ * stands if an own or cleared node voted for it, or a credible auditor and f other nodes that are not under suspicion. Without such
  * votes, the result is recomputed if one of its voters is under suspicion or if collusion was detected.
  */
 export function mustRecomputeResult(
@@ -103,6 +127,7 @@ export function mustRecomputeResult(
 ): boolean {
   if (witnesses.some(({ node }) => nodes[node]?.accused)) return true
   if (areAllReadmitted(nodes, witnesses)) return true
+  if (hasOwnVote({ nodes }, witnesses)) return false
   // A node that resumed from a checkpoint vouches only for the part after it, and f+1 liars can forge a checkpoint.
   const mayBeForged = referee.hasConspiracy || accusations.length > config.f
   const undoubted = witnesses.filter(({ node }) => !nodes[node]?.isDoubted)

@@ -1,7 +1,8 @@
+import { hasRelaxedAudits, RELAXED_AUDIT_INTERVAL } from './own-nodes.ts'
 import { SPOT_CHECK_RATE_DENOMINATOR } from './provisional.ts'
 import { refereeBudget } from './referee.ts'
 import type { CoordinatorState } from './state.ts'
-import type { TaskRecord } from './task.ts'
+import type { AcceptedTask, TaskRecord } from './task.ts'
 
 /** How thoroughly a campaign's results were verified. */
 export interface VerificationStats {
@@ -20,6 +21,8 @@ export interface VerificationStats {
   /** Number of tasks that the requester computed itself. */
   readonly refereed: number
   readonly refereeBudget: number
+  /** Number of results that rest on one of the researcher's own nodes alone. Absent when 0. */
+  readonly own?: number
 }
 
 /** One minus the confidence level. */
@@ -27,56 +30,99 @@ const ALPHA = 0.05
 /** The probability that an audit by a volunteer exposes a wrong result, assuming that half of the volunteers collude. */
 const HONEST_SHARE = 0.5
 
+/** What the audits of some of a campaign's tasks covered and found. */
+interface AuditSample {
+  results: number
+  byReferee: number
+  byVolunteer: number
+  spotChecked: number
+  failed: number
+  missedAudits: number
+  missedSpotChecks: number
+}
+
 /**
  * Computes a campaign's verification statistics. Returns undefined if the campaign has no referee.
  *
  * `wrongAtMost` is the number of wrong results that can have escaped the completed audits, plus the number of disputed results
- * that only a majority decided.
+ * that only a majority decided. The researcher's own nodes are audited at other rates, so their results are bounded separately.
  */
 export function computeVerificationStats(state: CoordinatorState): VerificationStats | undefined {
   if (state.config.referee === undefined) return undefined
-  const count = { results: 0, verified: 0, contested: 0, recomputed: 0 }
-  const audits = { byReferee: 0, byVolunteer: 0, spotChecked: 0, failed: 0 }
-  const missed = { audits: 0, spotChecks: 0 }
+  const count = { results: 0, verified: 0, contested: 0, recomputed: 0, own: 0 }
+  const [others, own] = [createSample(), createSample()]
   const corrected: number[] = []
   for (const task of state.tasks) {
     if (task.review.isCorrected || (task.status === 'undecidable' && task.isWithdrawn))
       corrected.push(task.index)
-    if (task.review.hasFailedAudit) audits.failed++
+    addToSample(task.review.isOwnDraw ? own : others, task)
     if (task.status !== 'accepted') continue
-    const { outcome, reference, witnesses } = task
-    const isRepeated = reference !== null || witnesses.some(({ isAuditor }) => isAuditor)
     count.results++
-    if (reference !== null) count.verified++
-    if (outcome.contested) count.contested++
-    if (task.review.audit === 'referee' && reference !== null) audits.byReferee++
-    else if (task.review.audit === 'volunteer' && isRepeated) audits.byVolunteer++
-    else if (task.review.isSpotChecked) audits.spotChecked++
-    if (reference === null && task.review.audit === 'volunteer') missed.audits += countMissedDraws(task)
-    else if (reference === null && task.review.isSpotChecked) missed.spotChecks += countMissedDraws(task)
-    if (task.review.isRecomputed && isRepeated) count.recomputed++
+    if (task.reference !== null) count.verified++
+    if (task.outcome.contested) count.contested++
+    if (task.outcome.own) count.own++
+    if (task.review.isRecomputed && isRepeated(task)) count.recomputed++
   }
   const { results, verified, contested, recomputed } = count
-  const { byReferee, byVolunteer, spotChecked, failed } = audits
-  // A liar can avoid all spot checks but those at the lowest rate.
-  const lowest = Math.min(1, results / SPOT_CHECK_RATE_DENOMINATOR / Math.max(1, spotChecked))
-  const unforeseen = Math.max(0, byVolunteer - missed.audits + lowest * (spotChecked - missed.spotChecks))
-  // Colluders may have lied only while the referee was busy, when a volunteer audited in its place.
-  const refereeWeight = state.referee.hasDelegatedAudit ? HONEST_SHARE : 1
-  // The referee's first audit may not have been drawn at random.
-  const exposure =
-    (refereeWeight * Math.max(0, byReferee - 1) + HONEST_SHARE * unforeseen) / Math.max(1, results)
-  const escaping = boundEscapingResults(exposure, failed, results)
+  // Two bounds hold together only if each leaves half of the risk to the other.
+  const alpha = own.results > 0 && others.results > 0 ? ALPHA / 2 : ALPHA
+  const escaping =
+    boundEscapingResults(others, exposureToAudits(state, others), alpha) +
+    boundEscapingResults(own, exposureToOwnAudits(state, own), alpha)
   return {
     results,
-    audited: byReferee + byVolunteer + spotChecked,
+    audited: countAudits(others) + countAudits(own),
     lies: state.accusations.length,
     recomputed,
     corrected,
     wrongAtMost: Math.min(results - verified, escaping + contested),
     refereed: state.referee.computed + (state.referee.failures ?? 0),
     refereeBudget: refereeBudget(state),
+    ...(count.own > 0 && { own: count.own }),
   }
+}
+
+function createSample(): AuditSample {
+  const audits = { byReferee: 0, byVolunteer: 0, spotChecked: 0, failed: 0 }
+  return { results: 0, ...audits, missedAudits: 0, missedSpotChecks: 0 }
+}
+
+function addToSample(sample: AuditSample, task: TaskRecord): void {
+  const { review, reference } = task
+  if (review.hasFailedAudit) sample.failed++
+  if (task.status !== 'accepted') return
+  sample.results++
+  if (review.audit === 'referee' && reference !== null) sample.byReferee++
+  else if (review.audit === 'volunteer' && isRepeated(task) && !task.outcome.own) sample.byVolunteer++
+  else if (review.isSpotChecked) sample.spotChecked++
+  if (reference === null && review.audit === 'volunteer') sample.missedAudits += countMissedDraws(task)
+  else if (reference === null && review.isSpotChecked) sample.missedSpotChecks += countMissedDraws(task)
+}
+
+function isRepeated({ reference, witnesses }: AcceptedTask): boolean {
+  return reference !== null || witnesses.some(({ isAuditor }) => isAuditor)
+}
+
+function countAudits({ byReferee, byVolunteer, spotChecked }: AuditSample): number {
+  return byReferee + byVolunteer + spotChecked
+}
+
+/** The probability that audits detect a wrong result of volunteers who may collude. */
+function exposureToAudits({ referee }: CoordinatorState, sample: AuditSample): number {
+  const { results, byReferee, byVolunteer, spotChecked, missedAudits, missedSpotChecks } = sample
+  // A liar can avoid all spot checks but those at the lowest rate.
+  const lowest = Math.min(1, results / SPOT_CHECK_RATE_DENOMINATOR / Math.max(1, spotChecked))
+  const unforeseen = Math.max(0, byVolunteer - missedAudits + lowest * (spotChecked - missedSpotChecks))
+  // Colluders may have lied only while the referee was busy, when a volunteer audited in its place.
+  const refereeWeight = referee.hasDelegatedAudit ? HONEST_SHARE : 1
+  // The referee's first audit may not have been drawn at random.
+  return (refereeWeight * Math.max(0, byReferee - 1) + HONEST_SHARE * unforeseen) / Math.max(1, results)
+}
+
+/** The same for own nodes. No auditor knows what a faulty machine answered, so every audit counts in full. */
+function exposureToOwnAudits({ nodes }: CoordinatorState, sample: AuditSample): number {
+  const limit = Object.values(nodes).some(hasRelaxedAudits) ? 1 / RELAXED_AUDIT_INTERVAL : 1
+  return Math.min(limit, countAudits(sample) / Math.max(1, sample.results))
 }
 
 /**
@@ -88,15 +134,15 @@ function countMissedDraws({ attempts: { missedDraws = 0, failedDraws = 0 } }: Ta
 }
 
 /**
- * The largest number n of undetected wrong results for which audits would detect at most `detected` others with a probability
- * of at least `ALPHA`. With nothing detected, that probability is (1 - exposure)^n.
+ * The largest number n of undetected wrong results for which audits would detect at most `failed` others with a probability
+ * of at least `alpha`. With nothing detected, that probability is (1 - exposure)^n.
  * @param exposure the probability that audits detect a wrong result
  */
-function boundEscapingResults(exposure: number, detected: number, results: number): number {
+function boundEscapingResults({ failed, results }: AuditSample, exposure: number, alpha: number): number {
   let [low, high] = [0, results]
   while (low < high) {
     const middle = Math.ceil((low + high) / 2)
-    if (binomialCdf(detected, middle + detected, exposure) >= ALPHA) low = middle
+    if (binomialCdf(failed, middle + failed, exposure) >= alpha) low = middle
     else high = middle - 1
   }
   return low

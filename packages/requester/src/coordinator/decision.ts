@@ -4,12 +4,21 @@ import { recordTaskTime } from './buffers.ts'
 import type { StepContext } from './context.ts'
 import { recordTurnarounds } from './lateness.ts'
 import { handleLostLease, settleLease } from './leases.ts'
+import { hasOwnVote } from './own-nodes.ts'
 import { clearRecord } from './pool.ts'
 import { requestReveal } from './reveals.ts'
 import { recordCorrection } from './review.ts'
 import type { LeaseRecord } from './state.ts'
 import { type AcceptedTask, type OpenTask, type TaskRecord, toAccepted, toUndecidable } from './task.ts'
-import { putAccusation, putEntry, putTask, updateNode, updateReferee, updateTask } from './updates.ts'
+import {
+  putAccusation,
+  putEntry,
+  putTask,
+  updateNode,
+  updateReferee,
+  updateTask,
+  updateTaskPart,
+} from './updates.ts'
 import { isSameVote, type Leases, leasesByStage, leasesOf } from './votes.ts'
 
 /** Digests of signed documents. */
@@ -49,7 +58,17 @@ export function acceptResult(
   for (const [node, { code }] of Object.entries(task.attempts.failures ?? {}))
     if (!isVolunteerLimitCode(code)) clearRecord(ctx, node as NodeId)
   for (const { node, isReplaced } of leasesOf(ctx.state, task)) if (isReplaced) clearRecord(ctx, node)
-  const accepted = toAccepted(task, { kind: 'accepted', vote, receipts: documentsOf(winners), ...basis })
+  const isOwn = task.reference === null && hasOwnVote(ctx.state, winners)
+  if (task.review.isOwnDraw && task.reference === null && !isOwn)
+    updateTaskPart(ctx, task, 'review', { isOwnDraw: false })
+  const own = isOwn && winners.length === 1 && { own: true as const }
+  const accepted = toAccepted(task, {
+    kind: 'accepted',
+    vote,
+    receipts: documentsOf(winners),
+    ...basis,
+    ...own,
+  })
   close(ctx, accepted)
   ctx.effects.push({ type: 'accepted', task: task.index, output: vote.output })
   ctx.verification.arbiter.settle(ctx, accepted)
@@ -94,10 +113,11 @@ export function settleAcceptedTask(ctx: StepContext, task: AcceptedTask, rules: 
 export function creditAnswer(ctx: StepContext, task: AcceptedTask, lease: LeaseRecord): void {
   const { node, engine } = lease
   // An unreplicated result is no evidence for the node's reputation.
-  const isEvidence = task.soleLease === null && !lease.isSettled
+  const isEvidence = task.soleLease === null && !task.outcome.own && !lease.isSettled
   if (isEvidence) ctx.effects.push({ type: 'judged', node, verdict: 'agreed' })
   const record = ctx.state.nodes[node]
   if (record && !lease.isSettled) updateNode(ctx, record, { verified: (record.verified ?? 0) + 1 })
+  if (record?.isOwn && isEvidence) updateNode(ctx, record, { comparisons: (record.comparisons ?? 0) + 1 })
   if (engine !== null)
     updateTask(ctx, task, { agreed: { ...task.agreed, [engine]: (task.agreed[engine] ?? 0) + 1 } })
   settleLease(ctx, lease, 'accepted')

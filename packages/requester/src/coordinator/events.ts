@@ -103,6 +103,8 @@ export type CoordinatorEvent = { readonly now: Timestamp } & Readonly<
       entropy: string
       /** Nodes whose results may be accepted provisionally without a second replica, if the campaign allows it. */
       trusted?: ReadonlySet<NodeId>
+      /** The researcher's own nodes (see `own-nodes.ts`). */
+      own?: NodeFilter
       /** Nodes that have computed for this requester before. If absent, all nodes count as known. */
       familiar?: ReadonlySet<NodeId>
       /** Scores idle nodes for assignment. If absent, the choice is random. */

@@ -7,6 +7,7 @@ import { describeConflictingQuorums, describeMissingEngine, meetsEnginePolicy } 
 import { MAX_ATTEMPTS_PER_NODE } from './failures.ts'
 import { isLagging, isLate } from './lateness.ts'
 import { areAllReadmitted } from './notices.ts'
+import { hasOwnVote } from './own-nodes.ts'
 import { isEligibleForCampaign, isEligibleForTask, type NodeFilter, someNodeMatches } from './pool.ts'
 import { probeVoters } from './probes.ts'
 import { planDisputeRun, planTimeLimitedRun, refereeBudget, startRefereeRun } from './referee.ts'
@@ -71,14 +72,17 @@ export function nextRefereedTaskAction(
     !plan.awaitsStragglers ||
     task.replication.kind !== 'quorum' ||
     stages.revealed.length > 0 ||
-    task.review.isDrawnEarly
+    task.review.isDrawnEarly ||
+    task.wanted <= config.f ||
+    hasOwnVote(ctx.state, stages.committed)
   if (isEager) for (const lease of stages.committed) requestReveal(ctx, lease)
   recordFailedAudit(ctx, open, leading)
   if (task.reference !== null) return followReference(ctx, open, task.reference)
   if (referee.running?.task === task.index || task.dispute.kind === 'running') return WAITING
   releaseLastReplica(ctx, open)
   if (second.length > 0) return settleDispute(ctx, open, leading, second)
-  if (leading.length > config.f && meetsEnginePolicy(config, leading)) return confirm(ctx, open, leading)
+  const hasQuorum = leading.length > config.f || isDecidedByOwnVote(ctx, open)
+  if (hasQuorum && meetsEnginePolicy(config, leading)) return confirm(ctx, open, leading)
   // Excluding the liars may have left too few volunteers.
   const isShorthanded = task.stuckSince !== null && leading.length > 0 && ctx.state.accusations.length > 0
   const run = isShorthanded ? planTimeLimitedRun(ctx.state, task.index) : undefined
@@ -86,12 +90,24 @@ export function nextRefereedTaskAction(
   return { kind: 'no-quorum' }
 }
 
+/** Whether an own node's vote replaces the quorum. Replicas that were planned beside it may finish, so that they earn credit. */
+function isDecidedByOwnVote(ctx: StepContext, { task, stages }: Evaluation): boolean {
+  if (!hasOwnVote(ctx.state, stages.revealed)) return false
+  if (task.wanted <= ctx.state.config.f || task.needsAuditor) return true
+  return outstandingLeases(stages).every((lease) => lease.stage === 'live' && isLate(ctx, lease))
+}
+
+/** The number of equal votes that decide a task. */
+function quorumFor(state: CoordinatorState, votes: Leases): number {
+  return hasOwnVote(state, votes) ? 1 : state.config.f + 1
+}
+
 /** Returns the task's votes if all are equal and there are enough to accept the result. Used when a campaign ends early. */
 export function findUnanimousQuorum(state: CoordinatorState, task: OpenTask): LeaseRecord[] | undefined {
   const [votes, other] = groupVotes(leasesByStage(state, task).revealed)
   if (votes === undefined || other !== undefined || task.reference !== null) return undefined
   if (areAllReadmitted(state.nodes, votes)) return undefined
-  const needed = Math.min(state.config.f + 1, task.delivered?.witnesses ?? Number.POSITIVE_INFINITY)
+  const needed = Math.min(quorumFor(state, votes), task.delivered?.witnesses ?? Number.POSITIVE_INFINITY)
   return votes.length >= needed && meetsEnginePolicy(state.config, votes) ? votes : undefined
 }
 
@@ -207,7 +223,7 @@ function confirm(ctx: StepContext, open: Evaluation, votes: readonly LeaseRecord
   if (short) return awaitRefereeRun(ctx, short)
   const accepted = { kind: 'accepted', winners: votes } as const
   // An auditor that ran beside the replicas does not replace one of them.
-  const hasAllVotes = !task.review.isDrawnEarly || votes.length > state.config.f + 1
+  const hasAllVotes = !task.review.isDrawnEarly || votes.length > quorumFor(state, votes)
   const isAudited =
     hasAllVotes && votes.some(({ isAuditor }) => isAuditor) && !mustRecomputeResult(state, votes)
   if (!task.needsAuditor || isAudited) return accepted

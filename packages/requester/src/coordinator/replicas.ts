@@ -15,6 +15,8 @@ export function requestReplicas(ctx: StepContext, task: OpenTask, wanted: number
 export function replicaCountForQuorum(ctx: StepContext, task: OpenTask, stages: LeasesByStage): number {
   const { config } = ctx.state
   const best = groupVotes(stages.revealed)[0]?.length ?? 0
+  // The next replica may go to an own node again, whose vote suffices.
+  if (best === 0 && task.wanted <= config.f) return 0
   const awaited = outstandingLeases(stages)
   const alone = findSoleQuorumEngine(config, stages.revealed)
   // Only a replica on another engine can help.

@@ -157,7 +157,7 @@ export function reopenTask(ctx: StepContext, accepted: AcceptedTask): OpenTask {
       isSettled: true,
     })
   }
-  const wanted = Math.max(ctx.state.config.f + 1, witnesses.length)
+  const wanted = Math.max(accepted.outcome.own ? 1 : ctx.state.config.f + 1, witnesses.length)
   const task = toOpen(accepted, wanted, { vote, witnesses: witnesses.length })
   putTask(ctx, task)
   updateTask(ctx, task, { leases: [...task.leases, ...witnesses.map(({ id }) => id)] })

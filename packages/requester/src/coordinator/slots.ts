@@ -8,7 +8,7 @@ const MEDIAN_FACTOR = 2
 
 /**
  * Returns a function that limits a node's claim of slots to what is usual among these nodes, plus one slot for each of its
- * verified results. A trusted node's claim is not limited.
+ * verified results. The claim of a trusted or own node is not limited.
  */
 export function limitClaimedSlots(
   nodes: readonly NodeRecord[],
@@ -16,8 +16,8 @@ export function limitClaimedSlots(
 ): (node: NodeRecord) => number {
   const median = Uint8Array.from(nodes, ({ slots }) => slots).sort()[nodes.length >> 1] ?? 0
   const usual = Math.max(MIN_BELIEVED_SLOTS, MEDIAN_FACTOR * median)
-  return ({ id, slots, verified = 0 }) =>
-    slots <= usual + verified || trusted?.has(id) ? slots : usual + verified
+  return ({ id, slots, isOwn, verified = 0 }) =>
+    slots <= usual + verified || isOwn || trusted?.has(id) ? slots : usual + verified
 }
 
 /** How many replicas of a task may use slots that are not believed. So such slots are used, but form no quorum of their own. */

@@ -33,6 +33,8 @@ export interface AcceptedTask extends TaskHistory {
     readonly checked?: true
     /** Set if the results differed and a majority decided, because the referee could not run the task. */
     readonly contested?: true
+    /** Set if the result rests on the single vote of one of the researcher's own nodes. */
+    readonly own?: true
   }
   /** If one trusted node computed the task alone, that node's lease. */
   readonly soleLease: LeaseId | null
@@ -115,6 +117,8 @@ interface TaskReview {
   readonly isDrawnEarly?: true
   /** Whether such a draw chose no audit. `audit` stays `undrawn`, so that the checks before a draw still apply. */
   readonly isSpared?: boolean
+  /** Set if the audit was drawn at the rate for the researcher's own nodes. */
+  readonly isOwnDraw?: boolean
   /** Whether the task had a single replica and was drawn for a spot check. */
   readonly isSpotChecked: boolean
   /** Whether an audit or a spot check contradicted the earlier answers. */

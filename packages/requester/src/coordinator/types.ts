@@ -32,6 +32,8 @@ export interface VerificationPlan {
   readonly awaitsStragglers: boolean
   /** With a referee: whether even short tasks are disputed by comparing traces, rather than by running them again. */
   readonly prefersBisection: boolean
+  /** With a referee: whether the researcher's own nodes compute tasks alone (see `own-nodes.ts`). */
+  readonly trustsOwnNodes: boolean
 }
 
 /** Settings for accepting unreplicated results from trusted nodes. */

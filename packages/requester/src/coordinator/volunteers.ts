@@ -1,6 +1,7 @@
 import { isVolunteerLimitCode } from '@askee/compute-protocol/failure-codes'
 import type { NodeId, Timestamp } from '@askee/core'
 import { findSharedEngine } from './engines.ts'
+import { isCredibleOwnNode } from './own-nodes.ts'
 import { isEligibleForCampaign } from './pool.ts'
 import type { CoordinatorState, NodeRecord } from './state.ts'
 import type { EngineName } from './types.ts'
@@ -31,6 +32,8 @@ export interface VolunteerCounts {
   readonly frozen?: number
   /** How many of the nodes counted in `ready` allow less memory or time than an undecided task needs. Absent when 0. */
   readonly limited?: number
+  /** How many of the nodes counted in `ready` are the researcher's own, and decide tasks alone. Absent when 0. */
+  readonly own?: number
 }
 
 /** Why a node's offer was refused: its reputation is too low, it lacks the required software claims, or it is paused. */
@@ -38,7 +41,7 @@ export type OfferRefusal = 'disreputable' | 'unattested' | 'paused'
 
 type Availability = Exclude<
   keyof VolunteerCounts,
-  'engines' | 'paused' | 'unconsented' | 'frozen' | 'limited'
+  'engines' | 'paused' | 'unconsented' | 'frozen' | 'limited' | 'own'
 >
 
 /**
@@ -51,7 +54,7 @@ export function countVolunteers(
   turnedAway: ReadonlyMap<NodeId, OfferRefusal> = new Map(),
 ): VolunteerCounts {
   const count = { ready: 0, gone: 0, accused: 0, ending: 0, cramped: 0, disreputable: 0, unattested: 0 }
-  const detail = { paused: 0, unconsented: 0, frozen: 0, limited: 0 }
+  const detail = { paused: 0, unconsented: 0, frozen: 0, limited: 0, own: 0 }
   for (const [node, why] of turnedAway) {
     if (Object.hasOwn(state.nodes, node)) continue
     count[why === 'paused' ? 'gone' : why]++
@@ -67,6 +70,7 @@ export function countVolunteers(
     else if (availability === 'gone' && (node.paused || turnedAway.get(node.id) === 'paused')) detail.paused++
     if (availability === 'ready' && frozen.has(node.id)) detail.frozen++
     if (availability === 'ready' && limited.has(node.id)) detail.limited++
+    if (availability === 'ready' && isCredibleOwnNode(node)) detail.own++
     if (node.engine === null || availability !== 'ready') continue
     engines[node.engine] = (engines[node.engine] ?? 0) + 1
   }

@@ -11,6 +11,7 @@ import { discardCheaterVotes } from '../disputes.ts'
 import type { EventOf } from '../events.ts'
 import { settleLease } from '../leases.ts'
 import { applyNotices } from '../notices.ts'
+import { markOwnNodes } from '../own-nodes.ts'
 import { findUnanimousQuorum, nextRefereedTaskAction } from '../refereed-decision.ts'
 import {
   markNodeExcluded,
@@ -112,6 +113,7 @@ function reviewAcceptedResults(ctx: StepContext, event: EventOf<'assign'>): void
   // Another campaign may have caught a node that also worked for this one.
   for (const node of event.stopped ?? []) markNodeExcluded(ctx, node)
   applyNotices(ctx, event)
+  markOwnNodes(ctx, event)
   const limit = Math.max(MAX_WAITING_TASKS, present.size) - retry.size
   for (const index of reopenSuspectResults(ctx, limit)) evaluateTask(ctx, index)
 }

@@ -3,6 +3,7 @@ import {
   assignNewTasks,
   assignReplicas,
   assignRetries,
+  assignToOwnNodes,
   createPool,
   type Pool,
   startTogether,
@@ -33,7 +34,12 @@ import { createVotingPolicy, planReplicas } from './voting.ts'
 /** A trusted node computes a task alone, and is spot-checked (`provisional.ts`). Other tasks get f+1 replicas. */
 export function createAdaptivePolicy(config: CoordinatorConfig): VerificationPolicy {
   const { secret, provisional } = config.adaptive as AdaptiveSettings
-  const plan = { ...planReplicas(config, config.f + 1), expectedReplicas: 1, prefersBisection: true }
+  const plan = {
+    ...planReplicas(config, config.f + 1),
+    expectedReplicas: 1,
+    prefersBisection: true,
+    trustsOwnNodes: true,
+  }
   const { arbiter } = createVotingPolicy(config, plan)
   return {
     plan,
@@ -66,6 +72,7 @@ function assign(ctx: StepContext, event: EventOf<'assign'>, limit: number): void
     ? allowUnreplicatedTasks(ctx, pool, { trusted, reputable: event.reputable }, limit)
     : undefined
   assignRetries(ctx, pool)
+  assignToOwnNodes(ctx, pool)
   // Buffered tasks must not use up the limit, beyond which every task is replicated.
   if (event.buffers && mayWorkAlone && limit > 0)
     pool.leasesLeft = Math.min(pool.leasesLeft, limit / 2 - singles.length)

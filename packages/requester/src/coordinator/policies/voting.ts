@@ -4,6 +4,7 @@ import {
   assignNewTasks,
   assignReplicas,
   assignRetries,
+  assignToOwnNodes,
   createPool,
   type Pool,
   startTogether,
@@ -25,6 +26,7 @@ export function planReplicas({ f }: CoordinatorConfig, replicas: number): Verifi
     auditRate: 0,
     awaitsStragglers: true,
     prefersBisection: false,
+    trustsOwnNodes: false,
   }
 }
 
@@ -39,6 +41,7 @@ export function createVotingPolicy(config: CoordinatorConfig, plan: Verification
       const pool = createPool(ctx, event)
       if (pool === null) return
       assignRetries(ctx, pool)
+      assignToOwnNodes(ctx, pool)
       assignNewTasks(ctx, pool, createStarter(ctx, pool))
     },
   }
