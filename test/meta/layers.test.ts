@@ -19,7 +19,7 @@ const LAYERS: Readonly<Record<string, number>> = {
   updates: 3,
   toolchain: 3,
   proofs: 4,
-  projects: 4,
+  projects: 5,
   server: 4,
   consent: 4,
   fragments: 4,

@@ -1,52 +1,21 @@
-import { activitySchema } from '@askee/client'
-import { createTrustBasedRouter, type Requester, type Worker } from '@askee/compute'
-import type { Mesh, NodeId, Startable } from '@askee/core'
-import { errorCode, startAll, toFileError } from '@askee/core'
+import type { Requester, Worker } from '@askee/compute'
+import { createFeatures, errorCode, type Mesh, type NodeId, startAll, toFileError } from '@askee/core'
+import { type AgentPaths, agentPaths, type Closable, setAsideClonedData } from '@askee/data-directory'
+import { type LeaderLease, openLeaderLease } from '@askee/recovery/node'
+import { FEATURES } from './features.ts'
+import { createControlServer } from './http/server.ts'
 import {
-  type AgentPaths,
-  agentPaths,
-  type Closable,
-  openStateFile,
-  setAsideClonedData,
-} from '@askee/data-directory'
-import { createDomainDiscovery } from '@askee/discovery'
-import { createFleetMembership } from '@askee/fleet/membership'
-import { openPersonalityService } from '@askee/personality/node'
-import { type LeaderLease, openBackupHosting, openBackupService, openLeaderLease } from '@askee/recovery/node'
-import { createProofExchange, createReportExchange } from '@askee/trust'
-import { openAuditService } from './features/audit/service.ts'
-import { openBehavioralMarkers } from './features/behavior/markers.ts'
-import { openSentinel } from './features/behavior/sentinel.ts'
-import { applyIsolationTiers } from './features/behavior/tiers.ts'
-import {
-  createComputeService,
-  createExecutors,
+  closeAll,
   type FaultInjectionWrappers,
-} from './features/compute/service.ts'
-import { openDomainPoller } from './features/domains/service.ts'
-import { createActivityRecorder } from './features/governor/activity.ts'
-import { createGovernorService } from './features/governor/service.ts'
-import { openInbox } from './features/invitations/inbox.ts'
-import { openInvitationStore } from './features/invitations/service.ts'
-import { JobService } from './features/jobs/service.ts'
-import { openKeyServices } from './features/keys/open.ts'
-import { openKeyUsageMonitor } from './features/keys/usage-monitor.ts'
-import { createKnownPeers } from './features/network/known-peers.ts'
-import { createAgentMesh, createBlockServingPolicy } from './features/network/mesh.ts'
-import { openThroughputLog } from './features/progress/throughput.ts'
-import { openTrustStore, PROOF_VERIFIERS } from './features/trust/service.ts'
-import { createZoneService } from './features/trust/zones.ts'
-import { openUpdateService } from './features/updates/service.ts'
-import { createVolunteerRoster, listActiveVolunteers } from './features/volunteers/roster.ts'
-import { createControlServer, type StopRequest } from './http/server.ts'
-import { openAgentContext } from './runtime/context.ts'
+  type FeatureContext,
+  openAgentContext,
+  type StopRequest,
+} from './runtime/context.ts'
 import { lockDataDirectory, prepareDataDirectory } from './runtime/data-directory.ts'
 import { type AgentEnvironment, systemEnvironment } from './runtime/environment.ts'
 import type { AgentInit } from './runtime/init.ts'
-import { openStores } from './runtime/stores.ts'
-import { AGENT_VERSION } from './version.ts'
 
-export type { FaultInjectionWrappers } from './features/compute/service.ts'
+export type { FaultInjectionWrappers } from './runtime/context.ts'
 
 export interface Agent {
   readonly node: NodeId
@@ -134,21 +103,8 @@ export async function checkDataCompatibility(init: AgentInit, copy: string): Pro
   }
 }
 
-/** Closes everything in reverse order, even if some parts fail, and then throws the first error. */
-async function closeAll(opened: Closable[]): Promise<void> {
-  const errors: unknown[] = []
-  for (const part of opened.splice(0).reverse()) {
-    try {
-      await part.close()
-    } catch (error) {
-      errors.push(error)
-    }
-  }
-  if (errors.length > 0) throw errors[0]
-}
-
 /**
- * Creates each component of the agent after its dependencies, without starting any.
+ * Unlocks the keys and creates all features, without starting any.
  * @param opened collects the resources that the caller must close, even if this function throws
  * @param acquireLease resolves when this machine is the primary; nothing is signed or sent before that
  */
@@ -164,155 +120,33 @@ async function compose(
   signal?.throwIfAborted()
   const { promise: stopRequested, resolve: requestStop } = Promise.withResolvers<StopRequest>()
 
-  // Keys, leader lease and storage.
   const unlocked = await openAgentContext(environment, init, paths, opened)
   const leaderLease = openLeaderLease(unlocked, () => requestStop('restart'))
   opened.push(leaderLease)
   await acquireLease(leaderLease)
-  const context = { ...unlocked, secrets: { ...unlocked.secrets, node: leaderLease.identity } }
   signal?.throwIfAborted()
-  const { secrets, logger } = context
-  const stores = await openStores(context)
-  const { consents, vault } = stores
+  const { identity } = leaderLease
+  const secrets = { ...unlocked.secrets, node: identity }
+  const context: FeatureContext = { ...unlocked, secrets, identity, leaderLease, decorators, requestStop }
 
-  // The mesh, and what it needs to rank and serve peers.
-  const trust = openTrustStore(context)
-  const routes = createTrustBasedRouter(trust)
-  const proofChecks = { book: trust, kinds: PROOF_VERIFIERS }
-  const blockAccess = createBlockServingPolicy()
-  const knownPeers = createKnownPeers(consents, context.clock)
-  for (const node of listActiveVolunteers(trust.volunteers, context.clock.now()))
-    knownPeers.addVolunteer(node)
-  const mesh = createAgentMesh(context, stores, { proofs: proofChecks, routes, blockAccess, knownPeers })
-  leaderLease.reachBy(mesh)
-  trust.onStopped(() => mesh.reroute())
-
-  // Protocols on the mesh.
-  const audit = await openAuditService(context, stores, mesh)
-  const { watch } = audit
-  const proofs = createProofExchange({ ...context, ...proofChecks, mesh })
-  const reports = createReportExchange({ ...context, identity: secrets.node, book: trust, mesh, proofs })
-  const personality = await openPersonalityService(context, stores, mesh)
-  const markers = openBehavioralMarkers(context, {
-    isKnown: knownPeers.isKnown,
-    manner: personality.traits,
-    quirks: personality.quirks,
-  })
-  markers?.onAlarm((peer) => trust.suspect(peer))
-  markers?.onDemotion((peer, score) => trust.reportBehavior(peer, score, 'behavior'))
-  const sentinel = openSentinel(context, trust)
-  const { nodeKeys, ownerRoot } = await openKeyServices(context, stores, { mesh, knownPeers, markers })
-
-  // The requester and the worker.
-  const executors = createExecutors(context, decorators)
-  const { executor, freezer } = executors
-  const gate = applyIsolationTiers(watch.gate(consents), [markers, sentinel], () => executor.describe().tier)
-  const computeParts = {
-    ...executors,
-    nodeKeys,
-    gate: { ...gate, isAwaitingWitness: () => !watch.inquiry.isAnswered() },
-    trust,
-    routes,
-    proofs,
-    reports,
-    personality,
-    knownPeers,
-  }
-  const compute = createComputeService(context, stores, computeParts, decorators)
-  const { requester, worker, revocationExchange, consentService } = compute
-  blockAccess.delegateTo(compute)
-  knownPeers.observe(requester, stores.revocations)
-  personality.observeCredit(() => worker.status().credit)
-
-  // Features for the user and the operator.
-  const invitations = openInvitationStore(context, mesh, consents)
-  const inbox = openInbox(context, mesh, consents, invitations)
-  const domains = createDomainDiscovery(context)
-  const domainWatch = openDomainPoller(context, domains, consents, invitations)
-  const mode = () => nodeKeys.conversations.mode()
-  const governorService = createGovernorService(context, stores, compute, { mesh, freezer, watch, mode })
-  const memory = openStateFile(context, 'activity', activitySchema)
-  const activity = createActivityRecorder({ ...context, memory, state: governorService.state, worker })
-  const backupHosting = openBackupHosting(context, stores, mesh)
-  const membership = createFleetMembership(context, {
-    ...stores,
-    version: AGENT_VERSION,
-    codeFile: init.fleetCodeFile,
-    messaging: nodeKeys.conversations,
-    mesh,
-    invitations,
-    executor,
-    governorService,
-    revoke: (consent, reason) => consentService.revoke(consent, reason),
-    hasOwnData: () =>
-      [requester.list(), invitations.own(), backupHosting.list()].some((all) => all.length > 0),
-    restart: () => requestStop('restart'),
-    assertMayGrant: () => watch.health.assertGood(),
-  })
-  const zones = createZoneService(context, { mesh, trust, requester, membership })
-  const releases = openUpdateService(context)
-  const backups = openBackupService(context, stores, requester, mesh, leaderLease, () => requestStop('stop'))
-
-  // The control API.
-  const jobs = new JobService(context, requester)
-  const throughput = openThroughputLog(context, requester)
-  const roster = createVolunteerRoster({ ...context, ...stores, table: trust.volunteers, requester, mesh })
-  const lastInput = () => governorService.rulesService.signals().input
-  const keyUsage = openKeyUsageMonitor(context, stores.audit, lastInput)
-  const security = { identity: secrets.node, audit, nodeKeys, ownerRoot, keyUsage, markers, sentinel, trust }
-  const peers = { mesh, routes, zones, personality, invitations, inbox, domains, domainWatch, membership }
-  const work = { ...compute, executor, governorService, activity, jobs, throughput, roster }
-  const maintenance = { backups, backupHosting, releases }
-  const components = { ...context, ...stores, ...security, ...peers, ...work, ...maintenance }
-  const control = createControlServer(components, paths.socket, requestStop)
-  // Flushes the consent history on stop, so that the last signed checkpoint covers all of it.
-  const historySettled: Startable = { start: async () => {}, stop: () => consents.history.settled() }
-  const databases: Startable = {
-    start: async () => {},
-    stop: async () => {
-      await consents.history.settled()
-      await closeAll(opened)
-      // Close the vault after its database, which needs the vault's key until then.
-      vault.close()
-    },
-  }
-  // Started in this order, and stopped in reverse.
+  const { components, services } = await createFeatures(FEATURES, context)
+  const all = { ...context, ...components }
+  const control = createControlServer(all, paths.socket, FEATURES)
   const parts = [
-    databases,
+    ...services,
+    control,
+    ...FEATURES.flatMap((feature) => feature.clients?.(all as never) ?? []),
+  ]
+  const { mesh, requester, worker, executor, logger } = all
+  return {
+    node: identity.id,
     mesh,
-    ...watch.parts,
-    historySettled,
-    ...(markers === null ? [] : [markers]),
-    nodeKeys,
-    nodeKeys.identityRevocations,
-    ...(freezer === null ? [] : [freezer]),
-    executor,
-    trust,
-    proofs,
-    reports,
-    zones,
-    personality,
-    sentinel,
-    throughput,
-    roster,
     requester,
     worker,
-    // Started after the listeners for the revocations that it receives.
-    revocationExchange,
-    consentService,
-    invitations,
-    inbox,
-    domainWatch,
-    governorService,
-    activity,
-    backupHosting,
-    releases,
-    backups,
-    membership,
-    control,
-    // Its commands connect to the control server.
-    jobs,
-  ]
-  const agent = { node: secrets.node.id, mesh, requester, worker, socket: paths.socket, stopRequested }
-  return { ...agent, parts, executor, logger }
+    socket: paths.socket,
+    stopRequested,
+    parts,
+    executor,
+    logger,
+  }
 }

@@ -16,7 +16,7 @@ export {
 export { /** @deprecated */ checkDataCompatibility as tryData } from './agent.ts'
 export type {
   /** @deprecated */ FaultInjectionWrappers as AgentDecorators,
-} from './features/compute/service.ts'
+} from './runtime/context.ts'
 export { /** @deprecated */ DEFAULT_AGENT_INIT as DEFAULT_INIT } from './runtime/init.ts'
 export {
   /** @deprecated */ type PreflightProblem as Hindrance,

@@ -8,7 +8,6 @@ import { silentLogger, systemRandom } from '@askee/core'
 import { agentPaths, openSecrets } from '@askee/data-directory'
 import { openDatabase } from '@askee/store'
 import { afterAll, describe, expect, it, vi } from 'vitest'
-import type { Components } from '../src/http/components.ts'
 import { createControlServer } from '../src/http/server.ts'
 import { DEFAULT_AGENT_INIT, startAgent } from '../src/index.ts'
 
@@ -63,11 +62,8 @@ describe('an agent that stops', () => {
         random: systemRandom,
         init: {},
         paths: {},
-        governorService: {},
-        nodeKeys: {},
-        audit: { watch: {} },
       }
-      const server = createControlServer(parts as unknown as Components, socket, () => {})
+      const server = createControlServer(parts as never, socket, [])
       await server.start()
       expect(existsSync(socket)).toBe(true)
       const isThere: boolean[] = []

@@ -2,7 +2,6 @@ import type { MarkerService } from '@askee/behavior'
 import type { Sentinel } from '@askee/behavior/monitor'
 import type { DomainDiscovery, DomainWatcher, Inbox, InvitationService } from '@askee/discovery'
 import type { FleetMembership } from '@askee/fleet/membership'
-import type { Identity } from '@askee/keys'
 import type { Libp2pMesh } from '@askee/network'
 import type { PersonalityService } from '@askee/personality/node'
 import type { BackupHostingService, BackupService } from '@askee/recovery/node'
@@ -20,13 +19,17 @@ import type { ThroughputLog } from '../features/progress/throughput.ts'
 import type { ZoneService } from '../features/trust/zones.ts'
 import type { UpdateService } from '../features/updates/service.ts'
 import type { VolunteerRoster } from '../features/volunteers/roster.ts'
-import type { AgentContext } from '../runtime/context.ts'
+import type { FeatureContext } from '../runtime/context.ts'
 import type { AgentStores } from '../runtime/stores.ts'
 
-/** The parts of the agent that route handlers use. */
-export interface Components extends AgentContext, Omit<AgentStores, 'audit'>, ComputeService, KeyServices {
-  /** This node's identity. */
-  readonly identity: Identity
+/** The context and the named components. The type checker verifies that a handler's feature needs those that it uses. */
+export type Uses<Names extends keyof SharedComponents> = FeatureContext & Pick<SharedComponents, Names>
+
+/** The components that handlers share. */
+export interface SharedComponents
+  extends Pick<AgentStores, 'consents' | 'revocations' | 'blocks'>,
+    ComputeService,
+    KeyServices {
   readonly mesh: Libp2pMesh
   readonly audit: AuditService
   readonly keyUsage: KeyUsageMonitor

@@ -1,7 +1,7 @@
 import type { nodeRoutes } from '@askee/client'
 import type { CampaignEvent } from '@askee/compute'
 import { type Milliseconds, type Timers, toHex } from '@askee/core'
-import type { Components } from './components.ts'
+import type { Uses } from './components.ts'
 import { EventLog, type LoggedEvent } from './event-log.ts'
 import type { RouteHandlers } from './register-routes.ts'
 
@@ -23,7 +23,9 @@ const SAMPLED_TYPES: ReadonlySet<unknown> = new Set<CampaignEvent['type']>([
  * event in `Last-Event-ID` or `after`, and receives the events that it missed. If some of those are no longer buffered, the
  * stream starts with a `gap` event instead.
  */
-export function createEventsHandler(components: Components): RouteHandlers<typeof nodeRoutes>['events'] {
+export function createEventsHandler(
+  components: Uses<'audit' | 'governorService' | 'requester'>,
+): RouteHandlers<typeof nodeRoutes>['events'] {
   let eventLog: EventLog | undefined
   /** Creates the event log when the first client subscribes. No client can resume from earlier events. */
   const startLog = (): EventLog => {

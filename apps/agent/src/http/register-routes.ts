@@ -47,12 +47,17 @@ type Awaitable<T> = T | Promise<T>
 type UntypedHandler = (request: unknown, reply: FastifyReply) => unknown
 
 /** Serves each handler at the method and path that the route table gives for its name. */
-export function registerRoutes(server: FastifyInstance, handlers: Partial<RouteHandlers<Routes>>): void {
-  server.addContentTypeParser(BINARY, { parseAs: 'buffer', bodyLimit: MAX_BINARY_BYTES }, (_, body, done) =>
-    done(null, body),
-  )
-  for (const [name, handler] of Object.entries(handlers) as [keyof Routes, UntypedHandler][]) {
-    const route: Route = ROUTES[name]
+export function registerRoutes(
+  server: FastifyInstance,
+  handlers: Partial<RouteHandlers<Routes>>,
+  table: Readonly<Record<string, Route>> = ROUTES,
+): void {
+  if (!server.hasContentTypeParser(BINARY)) {
+    const options = { parseAs: 'buffer', bodyLimit: MAX_BINARY_BYTES } as const
+    server.addContentTypeParser(BINARY, options, (_, body, done) => done(null, body))
+  }
+  for (const [name, handler] of Object.entries(handlers) as [string, UntypedHandler][]) {
+    const route = table[name] as Route
     if (route.body !== 'stream') {
       registerRoute(server, route, handler)
       continue

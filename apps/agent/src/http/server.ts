@@ -2,52 +2,28 @@ import { constants } from 'node:fs'
 import { access, chmod, lstat, rm, unlink } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { dirname } from 'node:path'
-import type { Routes } from '@askee/client'
 import { AskeeError, errorText, type Startable } from '@askee/core'
 import fastify from 'fastify'
-import { createComplianceHandlers } from '../features/audit/compliance-routes.ts'
-import { createAuditHandlers } from '../features/audit/routes.ts'
-import { createBehaviorHandlers } from '../features/behavior/routes.ts'
-import { createCampaignHandlers } from '../features/campaigns/routes.ts'
-import { createConsentHandlers } from '../features/consents/routes.ts'
-import { createDomainHandlers } from '../features/domains/routes.ts'
-import { createFleetHandlers } from '../features/fleet/routes.ts'
-import { createGovernorHandlers } from '../features/governor/routes.ts'
-import { createInvitationHandlers } from '../features/invitations/routes.ts'
-import { createJobHandlers } from '../features/jobs/routes.ts'
-import { createKeyHandlers } from '../features/keys/routes.ts'
 import { KEY_USING_ROUTES } from '../features/keys/usage-monitor.ts'
-import { createMetricsHandler } from '../features/metrics/routes.ts'
-import { createNodeHandlers } from '../features/node/routes.ts'
-import { createPersonalityHandlers } from '../features/personality/routes.ts'
-import { createProgressHandlers } from '../features/progress/routes.ts'
-import { createRecoveryHandlers } from '../features/recovery/routes.ts'
-import { createSimulationHandlers } from '../features/simulation/routes.ts'
-import { createTrustHandlers } from '../features/trust/routes.ts'
-import { createUpdateHandlers } from '../features/updates/routes.ts'
-import { createVolunteerHandlers } from '../features/volunteers/routes.ts'
+import type { AgentFeature } from '../runtime/feature.ts'
 import { AGENT_VERSION } from '../version.ts'
 import { createBrowserServer } from './browser-server.ts'
-import type { Components } from './components.ts'
+import type { Uses } from './components.ts'
 import { sendProblemResponse, toHttpErrorCode } from './errors.ts'
-import { createEventsHandler } from './events.ts'
 import { createOpenApiDocument } from './openapi.ts'
-import { type RouteHandlers, registerRoutes } from './register-routes.ts'
+import { registerRoutes } from './register-routes.ts'
 
 /** The default size limit of a JSON request body. */
 const MAX_JSON_BYTES = 8 * 1024 * 1024
 
-/** What a client asked the agent to do: stop, or restart. */
-export type StopRequest = 'stop' | 'restart'
-
 /**
  * Serves the control API on a unix socket of mode 0600. Only this user can open it, so there is no login.
- * @param stop called when a client asks the agent to stop or restart
+ * @param features the features whose routes are served. Their handlers receive `components`
  */
 export function createControlServer(
-  components: Components,
+  components: Uses<'keyUsage'>,
   socket: string,
-  stop: (request: StopRequest) => void,
+  features: readonly AgentFeature[],
 ): Startable {
   const server = fastify({ logger: false, bodyLimit: MAX_JSON_BYTES, forceCloseConnections: true })
   server.setErrorHandler((error, request, reply) => {
@@ -66,37 +42,16 @@ export function createControlServer(
     { runtime: components.paths.runtime },
   )
   let openApi: Record<string, unknown> | undefined
-  // The type makes a route without a handler a compile error.
-  const handlers: RouteHandlers<Routes> = {
-    ...createAuditHandlers(components),
-    ...createComplianceHandlers(components),
-    ...createBehaviorHandlers(components),
-    ...createCampaignHandlers(components),
-    ...createConsentHandlers(components),
-    ...createDomainHandlers(components),
-    ...createFleetHandlers(components),
-    ...createInvitationHandlers(components),
-    ...createJobHandlers(components),
-    ...createKeyHandlers(components),
-    ...createPersonalityHandlers(components),
-    ...createProgressHandlers(components),
-    ...createRecoveryHandlers(components),
-    ...createSimulationHandlers(components.init),
-    ...createTrustHandlers(components),
-    ...createUpdateHandlers(components),
-    ...createVolunteerHandlers(components),
-    ...createGovernorHandlers(components),
-    ...createNodeHandlers(components, stop),
-    events: createEventsHandler(components),
-    metrics: createMetricsHandler(components),
-    openApi: () => (openApi ??= createOpenApiDocument(AGENT_VERSION)),
-    openWindow: async ({ body }) => ({ url: await browserServer.invite(body.isSeen) }),
-  }
   server.addHook('onResponse', async ({ method, routeOptions }, { statusCode }) => {
     const use = method === 'POST' && statusCode < 300 ? KEY_USING_ROUTES[routeOptions.url ?? ''] : undefined
     if (use !== undefined) components.keyUsage.used(use)
   })
-  registerRoutes(server, handlers)
+  registerRoutes(server, {
+    openApi: () => (openApi ??= createOpenApiDocument(AGENT_VERSION)),
+    openWindow: async ({ body }) => ({ url: await browserServer.invite(body.isSeen) }),
+  })
+  for (const { routes, handlers } of features)
+    registerRoutes(server, handlers?.(components as never) ?? {}, routes)
 
   return {
     async start(signal) {

@@ -1,11 +1,32 @@
-import { createLogger } from '@askee/core'
+import { createLogger, type Mesh } from '@askee/core'
 import { type AgentPaths, type Closable, type NodeContext, openSecrets } from '@askee/data-directory'
+import type { Identity } from '@askee/keys'
+import type { LeaderLease } from '@askee/recovery/node'
+import type { Executor } from '@askee/sandbox'
 import type { AgentEnvironment } from './environment.ts'
 import type { AgentInit } from './init.ts'
 
-/** What every feature receives: the configuration, the keys, and the clock, timers, randomness and network. */
+/** The configuration, the keys, and the clock, timers, randomness and network. */
 export interface AgentContext extends AgentEnvironment, NodeContext {
   readonly init: AgentInit
+}
+
+/** What every feature receives. */
+export interface FeatureContext extends AgentContext {
+  /** This node's identity. It signs only while this machine holds `leaderLease`. */
+  readonly identity: Identity
+  readonly leaderLease: LeaderLease
+  readonly decorators: FaultInjectionWrappers
+  requestStop(request: StopRequest): void
+}
+
+/** What the agent is asked to do: stop, or restart. */
+export type StopRequest = 'stop' | 'restart'
+
+/** Wrappers through which a simulation injects faults into an agent. Normal agents use none. */
+export interface FaultInjectionWrappers {
+  executor?(executor: Executor): Executor
+  workerMesh?(mesh: Mesh): Mesh
 }
 
 /** The part of the context that holds no secrets and no configuration. */
@@ -25,4 +46,17 @@ export async function openAgentContext(
   opened.push(secrets.deviceKey)
   const logger = createLogger(init.logLevel, { node: secrets.node.id.slice(-8) })
   return { ...environment, init, paths, secrets, logger, opened }
+}
+
+/** Closes everything in reverse order, even if some parts fail, and then throws the first error. */
+export async function closeAll(opened: Closable[]): Promise<void> {
+  const errors: unknown[] = []
+  for (const part of opened.splice(0).reverse()) {
+    try {
+      await part.close()
+    } catch (error) {
+      errors.push(error)
+    }
+  }
+  if (errors.length > 0) throw errors[0]
 }

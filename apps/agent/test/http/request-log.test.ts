@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Logger, silentLogger, systemRandom } from '@askee/core'
 import { afterAll, describe, expect, it } from 'vitest'
-import type { Components } from '../../src/http/components.ts'
+import { keysFeature } from '../../src/features/keys/feature.ts'
 import { createControlServer } from '../../src/http/server.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-control-'))
@@ -34,11 +34,9 @@ describe('the log of the control API', () => {
       random: systemRandom,
       init: {},
       paths: {},
-      governorService: {},
       nodeKeys: {},
-      audit: { watch: {} },
-    } as unknown as Components
-    const server = createControlServer(parts, socket, () => {})
+    } as never
+    const server = createControlServer(parts, socket, [keysFeature])
     await server.start()
     const answer = await post(socket, '/v1/keys/rotate', '{"correct horse":1}')
     const malformed = await post(socket, '/v1/keys/rotate', '{"uses": battery staple')

@@ -7,13 +7,13 @@ import {
 } from '@askee/audit'
 import type { complianceRoutes } from '@askee/client'
 import { AskeeError } from '@askee/core'
-import type { Components } from '../../http/components.ts'
+import type { Uses } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 
 export function createComplianceHandlers({
   audit,
   clock,
-}: Pick<Components, 'audit' | 'clock'>): RouteHandlers<typeof complianceRoutes> {
+}: Pick<Uses<'audit'>, 'audit' | 'clock'>): RouteHandlers<typeof complianceRoutes> {
   const { retention, database, watch } = audit
 
   return {

@@ -8,9 +8,11 @@ import {
 import type { AuditEntryView, AuditVerificationView, auditRoutes } from '@askee/client'
 import { errorCode, parse, toHex } from '@askee/core'
 import { z } from 'zod'
-import type { Components } from '../../http/components.ts'
+import type { Uses } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 import { describeVerificationVerdict, toAuditHealthView, toWitnessView } from './views.ts'
+
+type Components = Uses<'audit' | 'consents' | 'nodeKeys'>
 
 /** How many entries are decrypted before yielding to the event loop, so that revoking a consent still kills tasks promptly. */
 const ENTRIES_PER_YIELD = 32

@@ -2,7 +2,7 @@ import { isAbsolute } from 'node:path'
 import type { BehaviorView, behaviorRoutes } from '@askee/client'
 import { AskeeError } from '@askee/core'
 import { publicKeyFromNodeId } from '@askee/keys'
-import type { Components } from '../../http/components.ts'
+import type { SharedComponents } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 import { highestTier } from './tiers.ts'
 
@@ -10,7 +10,7 @@ export function createBehaviorHandlers({
   markers,
   sentinel,
   trust,
-}: Pick<Components, 'markers' | 'sentinel' | 'trust'>): RouteHandlers<typeof behaviorRoutes> {
+}: Pick<SharedComponents, 'markers' | 'sentinel' | 'trust'>): RouteHandlers<typeof behaviorRoutes> {
   const behavior = (): BehaviorView[] =>
     (markers?.partners() ?? []).map(({ odd, ...partner }) => ({
       ...partner,

@@ -9,7 +9,7 @@ import {
 import { type CampaignSummary, storeImage } from '@askee/compute'
 import { AskeeError, type Digest, type Fuel, isDigest } from '@askee/core'
 import { prepareTask } from '@askee/wasi'
-import type { Components } from '../../http/components.ts'
+import type { Uses } from '../../http/components.ts'
 import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
 import { archiveJobResults } from './archive.ts'
 import { createLargeOutputProbe } from './peer-features.ts'
@@ -28,7 +28,7 @@ function throwUnknownBlock(digest: string): never {
 }
 
 export function createCampaignHandlers(
-  components: Components,
+  components: Uses<'blocks' | 'jobs' | 'mesh' | 'requester' | 'throughput'>,
 ): RouteHandlers<typeof campaignRoutes & typeof runRoutes> {
   const { requester, blocks, init, mesh, paths, throughput, clock, jobs } = components
   const client = createControlClient(paths.socket)

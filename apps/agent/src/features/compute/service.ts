@@ -14,7 +14,7 @@ import {
   type RevocationExchange,
   type RevocationLookup,
 } from '@askee/consent'
-import type { Mesh, NodeId } from '@askee/core'
+import type { NodeId } from '@askee/core'
 import { createFreezer, type Freezer } from '@askee/freezer'
 import type { PersonalityService } from '@askee/personality/node'
 import { createSleepInhibitor } from '@askee/profile'
@@ -22,7 +22,7 @@ import { createProver } from '@askee/proofs'
 import type { Router } from '@askee/routing'
 import { chooseExecutor, type Executor } from '@askee/sandbox'
 import type { ProofExchange, ReportExchange, TrustStore } from '@askee/trust'
-import type { AgentContext } from '../../runtime/context.ts'
+import type { AgentContext, FaultInjectionWrappers } from '../../runtime/context.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
 import { AGENT_VERSION } from '../../version.ts'
 import { type ConsentService, createConsentService } from '../consents/service.ts'
@@ -31,12 +31,6 @@ import type { KnownPeers } from '../network/known-peers.ts'
 import { publishTrustReports, requesterReputation } from '../trust/service.ts'
 import { freeDiskBytes } from './disk.ts'
 import { usableMemoryBytes } from './slots.ts'
-
-/** Wrappers through which a simulation injects faults into an agent. Normal agents use none. */
-export interface FaultInjectionWrappers {
-  executor?(executor: Executor): Executor
-  workerMesh?(mesh: Mesh): Mesh
-}
 
 /** This node's requester and worker, and the services that revoke consents. */
 export interface ComputeService {

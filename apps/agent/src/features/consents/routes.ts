@@ -11,7 +11,7 @@ import { type ConsentChoices, type ConsentEntry, inspectToken } from '@askee/con
 import { AskeeError, errorCode, errorText, type NodeId } from '@askee/core'
 import { enforcesCpuLimit } from '@askee/sandbox'
 import { z } from 'zod'
-import type { Components } from '../../http/components.ts'
+import type { Uses } from '../../http/components.ts'
 import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
 import { toConsentView } from '../../http/views.ts'
 import { openDisposableStateFile } from '../../runtime/state-files.ts'
@@ -19,6 +19,20 @@ import { countAllowedProcessors } from '../compute/slots.ts'
 import { createExpiryService } from './expiry.ts'
 import { assertLimitsFitMachine, readMachineCapacity } from './machine-limits.ts'
 import { assertMinimumReputationMet, signOwnManifest, toConsentChoices, toConsentTerms } from './terms.ts'
+
+type Components = Uses<
+  | 'audit'
+  | 'consentService'
+  | 'consents'
+  | 'domains'
+  | 'executor'
+  | 'governorService'
+  | 'invitations'
+  | 'lookup'
+  | 'requesterReputation'
+  | 'revocations'
+  | 'worker'
+>
 
 /** Handlers of the consent routes. They sign a consent only if the user accepted a consent text that this agent generated. */
 export function createConsentHandlers(components: Components): RouteHandlers<typeof consentRoutes> {

@@ -10,13 +10,15 @@ import {
   toUnicodeDomain,
   WELL_KNOWN_PATH,
 } from '@askee/discovery'
-import type { Components } from '../../http/components.ts'
+import type { Uses } from '../../http/components.ts'
 import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
 import { toInvitationError } from '../invitations/routes.ts'
 
 type Participant = DomainLookupResultView['participants'][number]
 
-export function createDomainHandlers(components: Components): RouteHandlers<typeof domainRoutes> {
+export function createDomainHandlers(
+  components: Uses<'domainWatch' | 'domains' | 'inbox' | 'invitations'>,
+): RouteHandlers<typeof domainRoutes> {
   const { identity, domains, domainWatch, invitations, inbox, clock } = components
 
   return {

@@ -1,8 +1,8 @@
 import type { fleetRoutes } from '@askee/client'
-import type { Components } from '../../http/components.ts'
+import type { Uses } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 
-export function createFleetHandlers({ membership }: Components): RouteHandlers<typeof fleetRoutes> {
+export function createFleetHandlers({ membership }: Uses<'membership'>): RouteHandlers<typeof fleetRoutes> {
   const view = () => membership.view()
   return {
     fleet: view,

@@ -1,7 +1,7 @@
 import type { PauseRequest, RulesRequest, rulesRoutes, workRoutes } from '@askee/client'
 import type { Timestamp } from '@askee/core'
 import { parseRulesFile, type Rules } from '@askee/governor/rules'
-import type { Components } from '../../http/components.ts'
+import type { Uses } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 
 /** The local hour at which a pause until "tomorrow" ends. */
@@ -11,7 +11,7 @@ export function createGovernorHandlers({
   governorService,
   activity,
   clock,
-}: Components): RouteHandlers<typeof workRoutes & typeof rulesRoutes> {
+}: Uses<'activity' | 'governorService'>): RouteHandlers<typeof workRoutes & typeof rulesRoutes> {
   const { governor, rulesService, state } = governorService
   const rulesOf = (request: RulesRequest): Rules => {
     if ('rules' in request) return request.rules

@@ -8,11 +8,13 @@ import {
   signReadinessCode,
   verifyReadinessCode,
 } from '@askee/discovery'
-import type { Components } from '../../http/components.ts'
+import type { Uses } from '../../http/components.ts'
 import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
 import { toConsentView } from '../../http/views.ts'
 
-export function createInboxHandlers(components: Components): RouteHandlers<typeof inboxRoutes> {
+export function createInboxHandlers(
+  components: Uses<'consents' | 'domains' | 'inbox' | 'invitations' | 'mesh'>,
+): RouteHandlers<typeof inboxRoutes> {
   const { inbox, invitations, consents, domains, identity, mesh, clock } = components
   const view = (): InboxView => ({
     isOpen: inbox.ticket() !== null,

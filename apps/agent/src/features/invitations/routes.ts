@@ -9,14 +9,16 @@ import {
   type OwnInvitation,
   refuseInvitation,
 } from '@askee/discovery'
-import type { Components } from '../../http/components.ts'
+import type { Uses } from '../../http/components.ts'
 import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
 import { toConsentView } from '../../http/views.ts'
 import { signOwnManifest } from '../consents/terms.ts'
 import { createInboxHandlers } from './inbox-routes.ts'
 
 /** Handlers that create and open invitations. None of them grants consent. */
-export function createInvitationHandlers(components: Components): RouteHandlers<typeof invitationRoutes> {
+export function createInvitationHandlers(
+  components: Uses<'consents' | 'domains' | 'inbox' | 'invitations' | 'mesh'>,
+): RouteHandlers<typeof invitationRoutes> {
   const { invitations, domains, consents, init } = components
   const view = (invitation: OwnInvitation): OwnInvitationView => {
     const shown = invitationView(invitation)

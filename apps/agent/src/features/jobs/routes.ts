@@ -1,9 +1,9 @@
 import { Readable } from 'node:stream'
 import type { jobRoutes } from '@askee/client'
-import type { Components } from '../../http/components.ts'
+import type { Uses } from '../../http/components.ts'
 import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
 
-export function createJobHandlers({ jobs }: Components): RouteHandlers<typeof jobRoutes> {
+export function createJobHandlers({ jobs }: Uses<'jobs'>): RouteHandlers<typeof jobRoutes> {
   return {
     createJob: async () => ({ id: await jobs.create() }),
     jobs: () => jobs.list(),

@@ -2,7 +2,7 @@ import type { KeysView, keyRoutes, PeerKeysView } from '@askee/client'
 import { errorCode, type NodeId, toBase64 } from '@askee/core'
 import { computeKeyId, type DeviceKey, publicKeyFromNodeId, ROTATING_KEY_USES, signAlert } from '@askee/keys'
 import { backUpSecrets } from '@askee/recovery/node'
-import type { Components } from '../../http/components.ts'
+import type { Uses } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 import type { NodeKeyService } from './service.ts'
 
@@ -18,7 +18,9 @@ export function toDeviceKeyView({ provider }: Pick<DeviceKey, 'provider'>): Keys
   return { provider, protects: PROTECTS[provider] }
 }
 
-export function createKeyHandlers(components: Components): RouteHandlers<typeof keyRoutes> {
+export function createKeyHandlers(
+  components: Uses<'keyUsage' | 'nodeKeys' | 'ownerRoot'>,
+): RouteHandlers<typeof keyRoutes> {
   const { identity, secrets, clock, nodeKeys, ownerRoot } = components
   const { conversations } = nodeKeys
   const view = (): KeysView => {

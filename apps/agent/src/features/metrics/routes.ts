@@ -8,10 +8,25 @@ import {
   workStateSchema,
 } from '@askee/client'
 import type { PersonalityService } from '@askee/personality/node'
-import type { Components } from '../../http/components.ts'
+import type { Uses } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 import { AGENT_VERSION } from '../../version.ts'
 import { summarizeBackups } from '../node/routes.ts'
+
+type Components = Uses<
+  | 'backups'
+  | 'blocks'
+  | 'consents'
+  | 'executor'
+  | 'governorService'
+  | 'keyUsage'
+  | 'markers'
+  | 'mesh'
+  | 'personality'
+  | 'requester'
+  | 'trust'
+  | 'worker'
+>
 
 type Sample = readonly [labels: Readonly<Record<string, string>>, value: number | bigint]
 

@@ -1,7 +1,7 @@
 import { AGENT_FEATURES, type NodeStatusView, type nodeRoutes } from '@askee/client'
 import { assertSecretFileReadable } from '@askee/data-directory'
 import type { BackupService } from '@askee/recovery/node'
-import type { Components } from '../../http/components.ts'
+import type { Uses } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 import { summarizeCampaigns, summarizeConsents, toDecimalStrings, toExecutorView } from '../../http/views.ts'
 import { AGENT_VERSION } from '../../version.ts'
@@ -17,7 +17,18 @@ export function summarizeBackups(backups: BackupService): NonNullable<NodeStatus
 }
 
 export function createNodeHandlers(
-  components: Components,
+  components: Uses<
+    | 'audit'
+    | 'backups'
+    | 'blocks'
+    | 'consents'
+    | 'executor'
+    | 'governorService'
+    | 'keyUsage'
+    | 'mesh'
+    | 'requester'
+    | 'worker'
+  >,
   stop: (request: 'stop' | 'restart') => void,
 ): Omit<RouteHandlers<typeof nodeRoutes>, 'events' | 'metrics' | 'openApi' | 'openWindow'> {
   const { init, secrets, mesh, governorService } = components

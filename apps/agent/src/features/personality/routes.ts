@@ -1,12 +1,12 @@
 import type { personalityRoutes } from '@askee/client'
 import type { NodeId } from '@askee/core'
 import { publicKeyFromNodeId } from '@askee/keys'
-import type { Components } from '../../http/components.ts'
+import type { Uses } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 
 export function createPersonalityHandlers({
   personality,
-}: Components): RouteHandlers<typeof personalityRoutes> {
+}: Uses<'personality'>): RouteHandlers<typeof personalityRoutes> {
   const view = () => personality.view()
   return {
     personality: view,

@@ -1,10 +1,12 @@
 import { packTasks, type progressRoutes } from '@askee/client'
-import type { Components } from '../../http/components.ts'
+import type { Uses } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 import { toCampaignOverviewView } from '../../http/views.ts'
 import { createProgramErrorFinder } from './program-errors.ts'
 
-export function createProgressHandlers(components: Components): RouteHandlers<typeof progressRoutes> {
+export function createProgressHandlers(
+  components: Uses<'requester' | 'throughput' | 'worker'>,
+): RouteHandlers<typeof progressRoutes> {
   const { requester, worker, throughput } = components
   const findErrors = createProgramErrorFinder(requester)
   return {

@@ -1,9 +1,11 @@
 import type { RecoveryStatusView, recoveryRoutes } from '@askee/client'
-import type { Components } from '../../http/components.ts'
+import type { Uses } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 
 /** Handlers of the backup and failover routes. Restoring has no route, because it runs without an agent. */
-export function createRecoveryHandlers(components: Components): RouteHandlers<typeof recoveryRoutes> {
+export function createRecoveryHandlers(
+  components: Uses<'backupHosting' | 'backups'>,
+): RouteHandlers<typeof recoveryRoutes> {
   const { backups, backupHosting } = components
   const view = (): RecoveryStatusView => ({ ...backups.view(), keeps: backupHosting.list() })
 

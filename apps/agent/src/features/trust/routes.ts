@@ -9,7 +9,7 @@ import {
   type TrustStore,
   type ZoneChange,
 } from '@askee/trust'
-import type { Components } from '../../http/components.ts'
+import type { Uses } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 
 export function createTrustHandlers({
@@ -18,7 +18,7 @@ export function createTrustHandlers({
   routes,
   zones: zoneService,
   identity,
-}: Components): RouteHandlers<typeof trustRoutes> {
+}: Uses<'requester' | 'routes' | 'trust' | 'zones'>): RouteHandlers<typeof trustRoutes> {
   // Nodes known only from a fraud proof are not listed, because anybody can invent nodes and convict them.
   const isListed = ({ counts, standing }: KnownNode): boolean =>
     Object.keys(counts).length > 0 || standing.zone === 'quarantined'

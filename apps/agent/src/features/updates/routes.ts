@@ -1,8 +1,8 @@
 import type { updateRoutes } from '@askee/client'
-import type { Components } from '../../http/components.ts'
+import type { Uses } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 
-export function createUpdateHandlers({ releases }: Components): RouteHandlers<typeof updateRoutes> {
+export function createUpdateHandlers({ releases }: Uses<'releases'>): RouteHandlers<typeof updateRoutes> {
   return {
     updates: () => releases.view(),
     lookForUpdates: ({ body }) => {

@@ -4,7 +4,6 @@ import { createIdentity, type ParanoidAlert, verifyAlert } from '@askee/keys'
 import fastify from 'fastify'
 import { expect, it } from 'vitest'
 import { createKeyHandlers } from '../../../src/features/keys/routes.ts'
-import type { Components } from '../../../src/http/components.ts'
 import { registerRoutes } from '../../../src/http/register-routes.ts'
 
 it('MSG-2 numbers the alerts that switch paranoid mode in increasing order, even after the clock is set back', async () => {
@@ -21,7 +20,7 @@ it('MSG-2 numbers the alerts that switch paranoid mode in increasing order, even
     nodeKeys: { conversations },
     clock: new VirtualTime(5_000),
   }
-  registerRoutes(server, createKeyHandlers(parts as unknown as Components))
+  registerRoutes(server, createKeyHandlers(parts as never))
   for (const action of ['enter', 'leave']) {
     const payload = { action, reason: 'drill' }
     expect((await server.inject({ method: 'POST', url: '/v1/keys/paranoid', payload })).statusCode).toBe(200)

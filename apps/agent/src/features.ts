@@ -1,0 +1,46 @@
+import { auditFeature } from './features/audit/feature.ts'
+import { behaviorFeature } from './features/behavior/feature.ts'
+import { campaignsFeature } from './features/campaigns/feature.ts'
+import { computeFeature } from './features/compute/feature.ts'
+import { consentsFeature } from './features/consents/feature.ts'
+import { domainsFeature } from './features/domains/feature.ts'
+import { fleetFeature } from './features/fleet/feature.ts'
+import { governorFeature } from './features/governor/feature.ts'
+import { invitationsFeature } from './features/invitations/feature.ts'
+import { jobsFeature } from './features/jobs/feature.ts'
+import { keysFeature } from './features/keys/feature.ts'
+import { networkFeature } from './features/network/feature.ts'
+import { nodeFeature } from './features/node/feature.ts'
+import { personalityFeature } from './features/personality/feature.ts'
+import { progressFeature } from './features/progress/feature.ts'
+import { recoveryFeature } from './features/recovery/feature.ts'
+import { simulationFeature } from './features/simulation/feature.ts'
+import { storageFeature } from './features/storage/feature.ts'
+import { trustFeature } from './features/trust/feature.ts'
+import { updatesFeature } from './features/updates/feature.ts'
+import { volunteersFeature } from './features/volunteers/feature.ts'
+
+/** The features of an agent. Each declares what it needs, and so when it is created, started and stopped. */
+export const FEATURES = [
+  storageFeature,
+  networkFeature,
+  auditFeature,
+  personalityFeature,
+  behaviorFeature,
+  computeFeature,
+  trustFeature,
+  invitationsFeature,
+  domainsFeature,
+  governorFeature,
+  keysFeature,
+  consentsFeature,
+  campaignsFeature,
+  jobsFeature,
+  progressFeature,
+  volunteersFeature,
+  updatesFeature,
+  recoveryFeature,
+  fleetFeature,
+  simulationFeature,
+  nodeFeature,
+] as const

@@ -1,0 +1,32 @@
+import { defineFeature } from '../../runtime/feature.ts'
+import { applyIsolationTiers } from '../behavior/tiers.ts'
+import { invitationStoreFeature } from '../invitations/store-feature.ts'
+import { keyStoreFeature } from '../keys/store-feature.ts'
+import { trustGossipFeature } from '../trust/gossip-feature.ts'
+import { executorsFeature } from './executors-feature.ts'
+import { createComputeService } from './service.ts'
+
+/** The requester, the worker, and the services that revoke consents. */
+export const computeFeature = defineFeature({
+  needs: [keyStoreFeature, executorsFeature, trustGossipFeature, invitationStoreFeature],
+  create(context, components) {
+    const { stores, consents, audit, markers, sentinel, executor } = components
+    const { watch } = audit
+    const gate = {
+      ...applyIsolationTiers(watch.gate(consents), [markers, sentinel], () => executor.describe().tier),
+      isAwaitingWitness: () => !watch.inquiry.isAnswered(),
+    }
+    const compute = createComputeService(context, stores, { ...components, gate }, context.decorators)
+    components.blockAccess.delegateTo(compute)
+    components.knownPeers.observe(compute.requester, stores.revocations)
+    components.personality.observeCredit(() => compute.worker.status().credit)
+    return compute
+  },
+  // The exchange starts after the listeners for the revocations that it receives.
+  services: ({ requester, worker, revocationExchange, consentService }) => [
+    requester,
+    worker,
+    revocationExchange,
+    consentService,
+  ],
+})

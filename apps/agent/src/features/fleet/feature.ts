@@ -1,0 +1,36 @@
+import { fleetRoutes } from '@askee/client'
+import { createFleetMembership } from '@askee/fleet/membership'
+import { defineFeature } from '../../runtime/feature.ts'
+import { AGENT_VERSION } from '../../version.ts'
+import { governorFeature } from '../governor/feature.ts'
+import { invitationsFeature } from '../invitations/feature.ts'
+import { recoveryFeature } from '../recovery/feature.ts'
+import { createFleetHandlers } from './routes.ts'
+
+/** This machine's membership of a fleet, and the policy that it follows. */
+export const fleetFeature = defineFeature({
+  needs: [invitationsFeature, governorFeature, recoveryFeature],
+  create(context, components) {
+    const { stores, mesh, nodeKeys, invitations, executor, governorService } = components
+    const { consentService, requester, backupHosting, audit } = components
+    const membership = createFleetMembership(context, {
+      ...stores,
+      version: AGENT_VERSION,
+      codeFile: context.init.fleetCodeFile,
+      messaging: nodeKeys.conversations,
+      mesh,
+      invitations,
+      executor,
+      governorService,
+      revoke: (consent, reason) => consentService.revoke(consent, reason),
+      hasOwnData: () =>
+        [requester.list(), invitations.own(), backupHosting.list()].some((all) => all.length > 0),
+      restart: () => context.requestStop('restart'),
+      assertMayGrant: () => audit.watch.health.assertGood(),
+    })
+    return { membership }
+  },
+  services: ({ membership }) => [membership],
+  routes: fleetRoutes,
+  handlers: createFleetHandlers,
+})

@@ -1,0 +1,19 @@
+import { invitationRoutes } from '@askee/client'
+import { createDomainDiscovery } from '@askee/discovery'
+import { defineFeature } from '../../runtime/feature.ts'
+import { computeFeature } from '../compute/feature.ts'
+import { openInbox } from './inbox.ts'
+import { createInvitationHandlers } from './routes.ts'
+
+/** Creating and reading invitations, and the inbox. */
+export const invitationsFeature = defineFeature({
+  needs: [computeFeature],
+  create: (context, { mesh, consents, invitations }) => ({
+    inbox: openInbox(context, mesh, consents, invitations),
+    domains: createDomainDiscovery(context),
+  }),
+  // Bootstrap peers are dialed only once the worker listens for their announcements.
+  services: ({ invitations, inbox }) => [invitations, inbox],
+  routes: invitationRoutes,
+  handlers: createInvitationHandlers,
+})

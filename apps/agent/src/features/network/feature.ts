@@ -1,0 +1,23 @@
+import { defineFeature } from '../../runtime/feature.ts'
+import { PROOF_VERIFIERS } from '../trust/service.ts'
+import { trustStoreFeature } from '../trust/store-feature.ts'
+import { listActiveVolunteers } from '../volunteers/roster.ts'
+import { createKnownPeers } from './known-peers.ts'
+import { createAgentMesh, createBlockServingPolicy } from './mesh.ts'
+
+/** The mesh, its known peers, and who may fetch which block. */
+export const networkFeature = defineFeature({
+  needs: [trustStoreFeature],
+  create(context, { stores, consents, trust, routes }) {
+    const blockAccess = createBlockServingPolicy()
+    const knownPeers = createKnownPeers(consents, context.clock)
+    for (const node of listActiveVolunteers(trust.volunteers, context.clock.now()))
+      knownPeers.addVolunteer(node)
+    const proofs = { book: trust, kinds: PROOF_VERIFIERS }
+    const mesh = createAgentMesh(context, stores, { proofs, routes, blockAccess, knownPeers })
+    context.leaderLease.reachBy(mesh)
+    trust.onStopped(() => mesh.reroute())
+    return { mesh, knownPeers, blockAccess }
+  },
+  services: ({ mesh }) => [mesh],
+})

@@ -1,0 +1,21 @@
+import { nodeRoutes } from '@askee/client'
+import { createEventsHandler } from '../../http/events.ts'
+import { defineFeature } from '../../runtime/feature.ts'
+import { keysFeature } from '../keys/feature.ts'
+import { createMetricsHandler } from '../metrics/routes.ts'
+import { recoveryFeature } from '../recovery/feature.ts'
+import { createNodeHandlers } from './routes.ts'
+
+// The control server answers these two itself.
+const { openApi: _openApi, openWindow: _openWindow, ...routes } = nodeRoutes
+
+/** The node's status, events and metrics, and stopping it. */
+export const nodeFeature = defineFeature({
+  needs: [keysFeature, recoveryFeature],
+  routes,
+  handlers: (components) => ({
+    ...createNodeHandlers(components, components.requestStop),
+    events: createEventsHandler(components),
+    metrics: createMetricsHandler(components),
+  }),
+})

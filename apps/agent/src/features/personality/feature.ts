@@ -1,0 +1,16 @@
+import { personalityRoutes } from '@askee/client'
+import { openPersonalityService } from '@askee/personality/node'
+import { defineFeature } from '../../runtime/feature.ts'
+import { auditLogFeature } from '../audit/log-feature.ts'
+import { createPersonalityHandlers } from './routes.ts'
+
+/** This node's traits and relationships, and their fragments in the DHT. */
+export const personalityFeature = defineFeature({
+  needs: [auditLogFeature],
+  create: async (context, { stores, mesh }) => ({
+    personality: await openPersonalityService(context, stores, mesh),
+  }),
+  services: ({ personality }) => [personality],
+  routes: personalityRoutes,
+  handlers: createPersonalityHandlers,
+})

@@ -1,0 +1,18 @@
+import { volunteerRoutes } from '@askee/client'
+import { defineFeature } from '../../runtime/feature.ts'
+import { computeFeature } from '../compute/feature.ts'
+import { networkFeature } from '../network/feature.ts'
+import { createVolunteerRoster } from './roster.ts'
+import { createVolunteerHandlers } from './routes.ts'
+
+/** The roster of this node's volunteers. */
+export const volunteersFeature = defineFeature({
+  needs: [networkFeature],
+  observes: [computeFeature],
+  create: (context, { revocations, trust, requester, mesh }) => ({
+    roster: createVolunteerRoster({ ...context, revocations, table: trust.volunteers, requester, mesh }),
+  }),
+  services: ({ roster }) => [roster],
+  routes: volunteerRoutes,
+  handlers: createVolunteerHandlers,
+})
