@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { COMPUTE_PROTOCOL_IDS } from '@askee/compute'
 import { describe, expect, it } from 'vitest'
+import { admissionNoticeSchema, applicationSchema } from '../../packages/compute-protocol/src/admission.ts'
 import { campaignStatusRequestSchema } from '../../packages/compute-protocol/src/campaign-status.ts'
 import * as imageSources from '../../packages/compute-protocol/src/image-sources.ts'
 import * as messages from '../../packages/compute-protocol/src/messages.ts'
@@ -31,6 +32,8 @@ describe('the protocol test vectors', () => {
       handover: messages.progressReportSchema,
       lostWork: messages.lostWorkReportSchema,
       campaigns: messages.campaignListRequestSchema,
+      apply: applicationSchema,
+      admissionNotice: admissionNoticeSchema,
       commit: messages.commitmentMessageSchema,
       reveal: messages.revealRequestSchema,
       settle: messages.settlementMessageSchema,

@@ -2,7 +2,7 @@ import { type Digest, domainHash, type NodeId, type Random, type Timestamp, utf8
 import { MINUTE } from '@askee/core/units'
 import type { Identity } from '@askee/keys'
 import { z } from 'zod'
-import { digestField, nodeIdField } from './fields.ts'
+import { campaignIdField, digestField, nodeIdField } from './fields.ts'
 import { type Manifest, type SignedManifest, signManifest } from './manifest.ts'
 import { campaignListSchema } from './messages.ts'
 import { MAX_BATCH_ENTRIES } from './names.ts'
@@ -31,7 +31,9 @@ const MAX_CERTIFICATE_LENGTH = 8192
 export const applicationSchema = z.strictObject({
   v: z.literal(2),
   name: z.string().min(1).max(MAX_NAME_LENGTH).nullable(),
-  invitations: z.array(z.strictObject({ key: digestField, proof: digestField })).max(MAX_PRESENTED_INVITATIONS),
+  invitations: z
+    .array(z.strictObject({ key: digestField, proof: digestField }))
+    .max(MAX_PRESENTED_INVITATIONS),
   /** The volunteer's certificate chain from its fleet, in PEM. */
   certificate: z.string().max(MAX_CERTIFICATE_LENGTH).nullable(),
 })
@@ -41,9 +43,16 @@ export const applicationResponseSchema = campaignListSchema.extend({ status: sta
 /** A requester's notice of a change in admission. */
 export const admissionNoticeSchema = z.strictObject({
   v: z.literal(1),
-  /** Volunteers whose tickets for shared data are void. If empty, the change concerns the receiver, which applies again. */
-  removed: z.array(nodeIdField).max(MAX_BATCH_ENTRIES),
+  /** Voids these nodes' tickets for shared data that expire by `until`. Null asks the receiver to apply again. */
+  tickets: z
+    .strictObject({
+      campaign: campaignIdField,
+      nodes: z.array(nodeIdField).max(MAX_BATCH_ENTRIES),
+      until: z.number().int().nonnegative(),
+    })
+    .nullable(),
 })
+export type VoidTickets = NonNullable<z.output<typeof admissionNoticeSchema>['tickets']>
 
 /** The name under which a requester looks up a private invitation. It does not reveal the secret. */
 export function invitationKeyOf(secret: string): Digest {
@@ -73,7 +82,12 @@ export function signBeacon(identity: Identity, random: Random, now: Timestamp): 
     module: NO_BLOCK,
     inputs: NO_BLOCK,
     count: 1,
-    resources: { fuel: 1n as Manifest['resources']['fuel'], memoryBytes: 65_536, outputBytes: 0, wallTime: 1 },
+    resources: {
+      fuel: 1n as Manifest['resources']['fuel'],
+      memoryBytes: 65_536,
+      outputBytes: 0,
+      wallTime: 1,
+    },
     f: 0,
     created,
     deadline: created + BEACON_LIFETIME,

@@ -38,6 +38,8 @@ export const PROTOCOL_FEATURES = [
   'paced-heartbeats',
   /** The worker holds waiting leases until they are recalled, hands over checkpoints when it stops, and reports lost work. */
   'work-buffer',
+  /** The worker stops serving shared data to a volunteer that the requester has removed. */
+  'admission',
 ] as const satisfies readonly string[]
 
 export type ProtocolFeature = (typeof PROTOCOL_FEATURES)[number]

@@ -3,11 +3,13 @@ import { type Identity, signDocument, verifyDocument } from '@askee/keys'
 import { MAX_SHARED_BYTES } from '@askee/sandbox'
 import { z } from 'zod'
 import { boundedBytesField, campaignIdField, nodeIdField } from './fields.ts'
+import { MAX_CLOCK_SKEW } from './manifest.ts'
 import { IMAGE_CHUNK_BYTES } from './shared-image.ts'
 
 /** Signature domain of the tickets with which volunteers fetch a campaign's shared data from each other. */
 const DOMAIN = 'askee/image-ticket/1'
 const MAX_TICKET_BYTES = 512
+export const IMAGE_TICKET_LIFETIME = MAX_CLOCK_SKEW + 60_000
 const MAX_CHUNKS = MAX_SHARED_BYTES / IMAGE_CHUNK_BYTES
 /** Maximum number of other volunteers that the requester lists in one response. */
 export const MAX_SOURCES_PER_RESPONSE = 4

@@ -36,6 +36,10 @@ export const COMPUTE_PROTOCOL_IDS = {
   lostWork: '/askee/compute/lost-work/1',
   /** worker → requester: a request for the manifests of the running campaigns, sent before any offer. */
   campaigns: '/askee/compute/campaigns/1',
+  /** Like `campaigns`, with the worker's credentials. The response includes private campaigns that admit the worker. */
+  apply: '/askee/compute/campaigns/2',
+  /** requester → worker: a change of admission. Sent to workers that have applied or have the feature `admission`. */
+  admissionNotice: '/askee/compute/admission/1',
   /** worker → requester: commitments, and leases that failed. */
   commit: '/askee/compute/commit/1',
   /** requester → worker: a request to reveal committed results. */
@@ -120,6 +124,8 @@ export const PROTOCOL_LIMITS: Readonly<Record<keyof typeof COMPUTE_PROTOCOL_IDS,
     ratePerSecond: 2,
     burst: 20,
   },
+  apply: { ...OCCASIONAL, maxRequestBytes: 12 * 1024, maxResponseBytes: 144 * 1024, burst: 20 },
+  admissionNotice: { ...BATCHES, maxRequestBytes: 32 * 1024, maxResponseBytes: 256 },
   commit: BATCHES,
   reveal: BATCHES,
   settle: BATCHES,

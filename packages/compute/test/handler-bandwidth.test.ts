@@ -21,6 +21,9 @@ async function exhaustedHandlers(holds: boolean) {
   const handlers: WorkerHandlers = {
     holdsLeaseOf: () => holds,
     recall: () => {},
+    hasLiveConsent: () => holds,
+    voidTickets: () => {},
+    reapply: () => {},
     offeredTo: () => holds,
     assign: (_from, _signed, { leases }) => ({ accepted: leases.map(({ lease }) => lease), refused: [] }),
     reveal: async (_from, _campaign, leases) =>

@@ -12,7 +12,7 @@ beforeEach(() => {
 afterEach(() => cluster.stop())
 
 describe('block access control', () => {
-  it('CMP-9 CON-1 serves the module and inputs only to nodes that work for the running campaign', async () => {
+  it('CMP-9 CMP-16 CON-1 serves the module to nodes that work for the running campaign, and inputs only for their leases', async () => {
     const requester = await cluster.requester()
     const known = await cluster.volunteer(neverEndingTask)
     const unknownPeer = createIdentity(cluster.random).id
@@ -22,7 +22,7 @@ describe('block access control', () => {
     const artefacts = [digestOf(EMPTY_MODULE), digestOf(encodeInputList(inputs)), ...inputs]
     const open = (peer: NodeId): boolean[] => artefacts.map((digest) => requester.mayFetch(peer, digest))
     expect(open(known.id)).toEqual([false, false, false, false, false])
-    await cluster.eventually(() => open(known.id)).toEqual([true, true, true, true, true])
+    await cluster.eventually(() => open(known.id)).toEqual([true, false, true, true, false])
     expect(open(unknownPeer)).toEqual([false, false, false, false, false])
     expect(open('constructor' as NodeId)).toEqual([false, false, false, false, false])
     expect(requester.mayFetch(known.id, digestOf(Uint8Array.of(9)))).toBe(false)

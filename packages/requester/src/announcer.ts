@@ -1,3 +1,4 @@
+import { signBeacon } from '@askee/compute-protocol/admission'
 import { baseManifestOf, isPastDeadline, type SignedManifest } from '@askee/compute-protocol/manifest'
 import { sharedImageOf } from '@askee/compute-protocol/shared-image'
 import { CAMPAIGN_TOPIC_V2, topicForManifest } from '@askee/compute-protocol/topic'
@@ -21,13 +22,14 @@ export interface Announcer {
 /**
  * Announces a campaign repeatedly, at growing intervals. Each interval is a third of the time that has passed since the
  * announcements began or were last reset. The interval is clamped between `announceFirst`, or more in a large pool, and
- * `announceLongest`.
+ * `announceLongest`. While the campaign is private, a beacon takes the place of its manifest.
  */
 export function startAnnouncingCampaign(
-  { mesh, clock, timers, logger }: RequesterComponents,
+  { mesh, identity, clock, timers, random, logger }: RequesterComponents,
   { announceFirst, announceLongest: longest }: ResolvedRequesterInit,
-  signed: SignedManifest,
+  manifest: SignedManifest,
   poolSize: () => number,
+  isPrivate: () => boolean = () => false,
 ): Announcer {
   let origin = clock.monotonic()
   let cancel = (): void => {}
@@ -40,6 +42,7 @@ export function startAnnouncingCampaign(
   }
   const publish = (): void => {
     const failed = (error: unknown): void => logger.debug({ error: errorText(error) }, 'not announced')
+    const signed = isPrivate() ? signBeacon(identity, random, clock.now()) : manifest
     const base = baseManifestOf(signed)
     if (base !== signed) mesh.publish(CAMPAIGN_TOPIC_V2, signed.bytes).catch(failed)
     // Every node that supports shared data also reads extensions, and announcements are rate-limited.

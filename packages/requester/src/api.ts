@@ -1,2 +1,3 @@
+export type * from './api/admission.ts'
 export type * from './api/campaign.ts'
 export type * from './api/requester.ts'

@@ -1,49 +1,73 @@
 import { sharedImageOf } from '@askee/compute-protocol/shared-image'
-import type { Digest, NodeId, Timestamp } from '@askee/core'
+import type { Digest, NodeId } from '@askee/core'
+import { isAdmitted } from './admission/campaign-access.ts'
 import type { Campaign } from './campaign.ts'
+import type { RequesterContext } from './context.ts'
+
+type AccessContext = Pick<RequesterContext, 'admission' | 'clock'>
+
+interface BlockUse {
+  readonly campaign: Campaign
+  /** Whether every task needs the block: it is the module or shared data. */
+  readonly isCommon: boolean
+}
 
 /** Maps each block (module, shared data, input list or input) to the running campaigns that use it. */
 export class CampaignBlockIndex {
-  readonly #owners = new Map<Digest, readonly Campaign[]>()
+  readonly #uses = new Map<Digest, readonly BlockUse[]>()
 
   add(campaign: Campaign): void {
-    for (const digest of blocksOf(campaign)) {
-      this.#owners.set(digest, [...(this.#owners.get(digest) ?? []), campaign])
+    for (const [digest, isCommon] of blocksOf(campaign)) {
+      this.#uses.set(digest, [...(this.#uses.get(digest) ?? []), { campaign, isCommon }])
     }
   }
 
   remove(campaign: Campaign): void {
-    for (const digest of blocksOf(campaign)) {
-      const left = (this.#owners.get(digest) ?? []).filter((owner) => owner !== campaign)
-      if (left.length === 0) this.#owners.delete(digest)
-      else this.#owners.set(digest, left)
+    for (const digest of blocksOf(campaign).keys()) {
+      const left = (this.#uses.get(digest) ?? []).filter((use) => use.campaign !== campaign)
+      if (left.length === 0) this.#uses.delete(digest)
+      else this.#uses.set(digest, left)
     }
   }
 
   digests(): readonly Digest[] {
-    return [...this.#owners.keys()]
+    return [...this.#uses.keys()]
   }
 
   clear(): void {
-    this.#owners.clear()
+    this.#uses.clear()
   }
 
-  /** Whether `peer` works, under a live consent, for a running campaign that the block belongs to. */
-  isFor(peer: NodeId, digest: Digest, now: Timestamp): boolean {
-    return (this.#owners.get(digest) ?? []).some((campaign) => isActiveWorker(campaign, peer, now))
+  /** Whether `peer` works for a campaign in which every task needs the block, or holds a lease with the block as its input. */
+  isFor(ctx: AccessContext, peer: NodeId, digest: Digest): boolean {
+    return (this.#uses.get(digest) ?? []).some(
+      ({ campaign, isCommon }) =>
+        isActiveWorker(ctx, campaign, peer) &&
+        (isCommon || campaign.state.leases.ofNode(peer).some(({ task }) => campaign.inputs[task] === digest)),
+    )
   }
 }
 
-/** Whether the campaign is running, and `peer` works for it under a live consent. */
-export function isActiveWorker({ state }: Campaign, peer: NodeId, now: Timestamp): boolean {
+/** Whether the campaign is running and admits `peer`, and `peer` works for it under a live consent. */
+export function isActiveWorker(
+  { admission, clock }: AccessContext,
+  campaign: Campaign,
+  peer: NodeId,
+): boolean {
+  const { state } = campaign
   const node = Object.hasOwn(state.nodes, peer) ? state.nodes[peer] : undefined
-  if (node === undefined || state.phase !== 'running') return false
+  if (node === undefined || state.phase !== 'running' || !isAdmitted(admission, campaign, peer)) return false
   // A node that takes no new work still needs the inputs of the tasks that it holds.
   const isAtWork = node.present || node.inFlight > 0
-  return isAtWork && !node.accused && now < node.consentExpires
+  return isAtWork && !node.accused && clock.now() < node.consentExpires
 }
 
-function blocksOf({ signed: { manifest }, inputs, chunks }: Campaign): ReadonlySet<Digest> {
+/** The campaign's blocks, each with whether every task needs it. */
+function blocksOf({ signed: { manifest }, inputs, chunks }: Campaign): ReadonlyMap<Digest, boolean> {
   const image = sharedImageOf(manifest)
-  return new Set([manifest.module, manifest.inputs, ...inputs, ...(image ? [image.digest, ...chunks] : [])])
+  const common = [manifest.module, ...(image ? [image.digest, ...chunks] : [])]
+  return new Map([
+    ...[manifest.inputs, ...inputs].map((digest) => [digest, false] as const),
+    ...common.map((digest) => [digest, true] as const),
+  ])
 }

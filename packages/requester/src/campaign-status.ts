@@ -15,7 +15,7 @@ export function registerCampaignStatusHandler(ctx: RequesterContext): () => void
   const cache = new WeakMap<Campaign, { readonly at: Milliseconds; readonly status: CampaignStatus }>()
   return handleForRegistered(ctx, 'campaignStatus', campaignStatusRequestSchema, (from, request) => {
     const campaign = find(request.campaign)
-    if (campaign === undefined || !isActiveWorker(campaign, from, clock.now()))
+    if (campaign === undefined || !isActiveWorker(ctx, campaign, from))
       throw new AskeeError('compute/not-registered', 'the node does not work for this campaign')
     const maxAge = Math.max(MAX_AGE, campaign.state.tasks.length * MAX_AGE_PER_TASK)
     let cached = cache.get(campaign)

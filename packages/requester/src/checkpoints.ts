@@ -1,7 +1,7 @@
 import { allowsSingleNodeCheckpoints } from '@askee/compute-protocol/manifest'
 import { checkpointSchema, type LegacyCheckpointRef } from '@askee/compute-protocol/messages'
 import { MAX_LEGACY_CHECKPOINT_BYTES } from '@askee/compute-protocol/names'
-import { type Digest, errorText, type NodeId } from '@askee/core'
+import { type CampaignId, type Digest, errorText, type NodeId } from '@askee/core'
 import type { Campaign } from './campaign.ts'
 import { handleForRegistered, type RequesterContext, requireLease } from './context.ts'
 import type { LeaseRecord } from './coordinator/state.ts'
@@ -15,8 +15,8 @@ export class LegacyCheckpointService {
   readonly #ctx: RequesterContext
   /** Unpin functions for each task's checkpoint. */
   readonly #pins = new Map<string, () => void>()
-  /** Which node may download which checkpoint, as strings of the form `node/digest`. */
-  readonly #given = new Set<string>()
+  /** The task for which a node may download a checkpoint, by keys of the form `node/digest`. */
+  readonly #given = new Map<string, { readonly campaign: CampaignId; readonly task: number }>()
 
   constructor(ctx: RequesterContext) {
     this.#ctx = ctx
@@ -38,9 +38,11 @@ export class LegacyCheckpointService {
     }
   }
 
-  /** Whether the peer was assigned a task that resumes from the checkpoint with this digest. O(1). */
+  /** Whether the peer holds a lease of a task that resumes from the checkpoint with this digest. */
   isFor(peer: NodeId, digest: Digest): boolean {
-    return this.#given.has(`${peer}/${digest}`)
+    const given = this.#given.get(`${peer}/${digest}`)
+    const leases = given && this.#ctx.find(given.campaign)?.state.leases.ofNode(peer)
+    return leases?.some(({ task }) => task === given?.task) ?? false
   }
 
   /** Returns the checkpoints from which the node can resume these tasks, and allows the node to download them. */
@@ -50,7 +52,7 @@ export class LegacyCheckpointService {
     for (const task of tasks) {
       const saved = state.tasks[task]?.checkpoints.unconfirmed
       if (!saved || !(await this.#ctx.blocks.has(saved.checkpoint))) continue
-      this.#given.add(`${node}/${saved.checkpoint}`)
+      this.#given.set(`${node}/${saved.checkpoint}`, { campaign: state.config.campaign, task })
       given.set(task, saved)
     }
     return given

@@ -35,6 +35,11 @@ export interface RequesterComponents {
   readonly routes?: Router
   /** Whether to accept a node's offers, for any campaign. Default: all are accepted. */
   readonly mayWork?: (node: NodeId) => boolean
+  /** Returns when a node's certificate chain expires, or undefined unless `root` issued it to that node. Default: none is valid. */
+  readonly verifyFleetCertificate?: (
+    chain: string,
+    expected: { readonly root: string; readonly node: NodeId; readonly now: Timestamp },
+  ) => Timestamp | undefined
   /** Nodes that get no new work even in campaigns for which they are already registered. */
   readonly stopped?: ReadonlySet<NodeId>
   /** The effects of other requesters' zone notices. They apply only to campaigns with a referee. */

@@ -1,6 +1,7 @@
 import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '@askee/compute-protocol/names'
 import { AskeeError, type CampaignId, decode, encode, type LeaseId, type NodeId } from '@askee/core'
 import type { z } from 'zod'
+import type { AdmissionRegistry } from './admission/registry.ts'
 import type { Campaign } from './campaign.ts'
 import type { RequesterComponents } from './components.ts'
 import type { LeaseRecord } from './coordinator/state.ts'
@@ -12,6 +13,7 @@ import type { OutputStore } from './outputs.ts'
 /** What the services of a started requester share. */
 export interface RequesterContext extends RequesterComponents {
   readonly init: ResolvedRequesterInit
+  readonly admission: AdmissionRegistry
   readonly journal: Journal
   readonly outputs: OutputStore
   readonly loop: CoordinatorLoop

@@ -11,6 +11,8 @@ import {
 import { refusalCodeOf } from '@askee/compute-protocol/refusal'
 import { Semaphore } from '@askee/compute-protocol/semaphore'
 import { decode, encode, type Fuel, getOrInsert, type LeaseId, type NodeId } from '@askee/core'
+import { isAdmitted } from './admission/campaign-access.ts'
+import type { AdmissionService } from './admission/service.ts'
 import type { AgreedCheckpointService } from './agreed-checkpoints.ts'
 import { BatchQueue } from './batch-queue.ts'
 import type { Campaign } from './campaign.ts'
@@ -58,11 +60,18 @@ export class EffectSender {
   readonly #ctx: RequesterContext
   readonly #legacy: LegacyCheckpointService
   readonly #agreed: AgreedCheckpointService
+  readonly #admissions: AdmissionService
   readonly #reveals: RevealCollector
   readonly #queues = new Map<Campaign, Map<NodeId, NodeQueues>>()
   readonly #firstAssignments = new Semaphore(CONCURRENT_FIRST_ASSIGNMENTS)
 
-  constructor(ctx: RequesterContext, legacy: LegacyCheckpointService, agreed: AgreedCheckpointService) {
+  constructor(
+    ctx: RequesterContext,
+    legacy: LegacyCheckpointService,
+    agreed: AgreedCheckpointService,
+    admissions: AdmissionService,
+  ) {
+    this.#admissions = admissions
     this.#ctx = ctx
     this.#legacy = legacy
     this.#agreed = agreed
@@ -162,6 +171,8 @@ export class EffectSender {
     const batch = queued.filter(isUnconfirmed)
     const first = batch[0]
     if (first === undefined) return
+    // The node may have been removed since the assignment round, or its certificate may have expired.
+    if (!isAdmitted(this.#ctx.admission, campaign, node)) return this.#admissions.expel(campaign, [node])
     const canResume = supportsLongTasks(state.nodes[node])
     const signed = manifestForPeer(campaign.signed, state.nodes[node])
     const isOffered = ({ task }: Assign): boolean =>

@@ -11,9 +11,7 @@ import {
 import { baseManifestOf, isFromFuture, requiredFeatures } from '@askee/compute-protocol/manifest'
 import {
   type CommitmentMessage,
-  campaignListRequestSchema,
   commitmentMessageSchema,
-  MAX_LISTED_CAMPAIGNS,
   type OfferWithFeatures,
   offerSchema,
   offerWithFeaturesSchema,
@@ -32,25 +30,19 @@ import {
   type LeaseId,
   type NodeId,
 } from '@askee/core'
+import { assertAdmitted } from './admission/campaign-access.ts'
 import type { Campaign } from './campaign.ts'
-import type { CampaignRegistry } from './campaigns.ts'
 import type { RequesterContext } from './context.ts'
-import { allowAtLeast, heartbeatInterval, recordContact } from './coordinator/liveness.ts'
+import { allowAtLeast, recordContact } from './coordinator/liveness.ts'
 import { manifestForPeer } from './coordinator/older-peers.ts'
 import { canEvictNode, countNodes } from './coordinator/pool.ts'
 import type { NodeRecord } from './coordinator/state.ts'
 import type { OfferRefusal } from './coordinator/volunteers.ts'
 import { heartbeatIntervalOf, leasesNotHeld, registerHeartbeatHandlers } from './heartbeats.ts'
 
-type HandlerContext = RequesterContext &
-  Required<Pick<RequesterContext, 'reputation' | 'routes'>> & {
-    readonly campaigns: CampaignRegistry
-    readonly peerCount: () => number
-  }
-/** Offers are spread over the heartbeat interval of a pool of this fraction of the connected peers. */
-const SPREAD_FRACTION = 1 / 2
+type HandlerContext = RequesterContext & Required<Pick<RequesterContext, 'reputation' | 'routes'>>
 
-type Protocol = 'offer' | 'featuredOffer' | 'paused' | 'commit' | 'campaigns'
+type Protocol = 'offer' | 'featuredOffer' | 'paused' | 'commit'
 type Offer = Omit<OfferWithFeatures, 'v'>
 
 /** Registers the handlers for workers' messages, and returns the functions that unregister them. */
@@ -71,21 +63,12 @@ export function registerRequesterHandlers(ctx: HandlerContext): (() => void)[] {
     }),
     handle('paused', async (from, body) => {
       const notice = decode(body, pausedNoticeSchema, PROTOCOL_LIMITS.paused.maxRequestBytes)
-      const campaign = running(ctx, notice.campaign)
+      const campaign = running(ctx, notice.campaign, from)
       await ctx.verifyToken(notice.token, { subject: from, audience: mesh.self })
       turnAway(ctx, campaign, from, 'paused')
       return encode({})
     }),
     handle('commit', (from, body) => handleCommit(ctx, from, body)),
-    // Any peer may ask, because the manifests are also published by gossip.
-    handle('campaigns', async (_from, body) => {
-      decode(body, campaignListRequestSchema, PROTOCOL_LIMITS.campaigns.maxRequestBytes)
-      const listed = ctx.campaigns.byUrgency().slice(0, MAX_LISTED_CAMPAIGNS)
-      return encode({
-        manifests: listed.map(({ signed }) => signed.bytes),
-        spread: heartbeatInterval(ctx.peerCount() * SPREAD_FRACTION, 0),
-      })
-    }),
     ...registerHeartbeatHandlers(ctx),
   ]
 }
@@ -94,10 +77,12 @@ function turnAway({ init }: HandlerContext, { turnedAway }: Campaign, node: Node
   if (turnedAway.size < init.maxNodes) turnedAway.set(node, why)
 }
 
-function running(ctx: HandlerContext, id: CampaignId): Campaign {
+/** Returns the campaign if it is running and admits the node. */
+function running(ctx: HandlerContext, id: CampaignId, node: NodeId): Campaign {
   const campaign = ctx.find(id)
   if (campaign === undefined)
     throw new AskeeError('compute/unknown-campaign', `no campaign ${id} is run here`)
+  assertAdmitted(ctx.admission, campaign, node)
   if (campaign.state.phase === 'running') return campaign
   throw new AskeeError('compute/finished', `the campaign ${id} is ${campaign.state.phase}`)
 }
@@ -106,7 +91,7 @@ function running(ctx: HandlerContext, id: CampaignId): Campaign {
 async function handleOffer(ctx: HandlerContext, from: NodeId, offer: Offer): Promise<void> {
   const { mesh, clock } = ctx
   const { features, capabilities } = offer
-  const campaign = running(ctx, offer.campaign)
+  const campaign = running(ctx, offer.campaign, from)
   const { manifest } = manifestForPeer(campaign.signed, offer)
   const required = getRequiredConsentLimits(manifest)
   if (isFromFuture(manifest, clock.now()))
@@ -153,7 +138,8 @@ async function handleOffer(ctx: HandlerContext, from: NodeId, offer: Offer): Pro
   campaign.turnedAway.delete(from)
   const { id: consent, expires, grantor } = claims
   const conduct = features.includes(ALLOWS_TRUST_REPORTS_FLAG) ? 'told' : 'kept'
-  // Check again: another offer may have reached the node limit meanwhile.
+  // Check again: meanwhile the node may have been removed, or another offer may have reached the node limit.
+  assertAdmitted(ctx.admission, campaign, from)
   const replaces = checkCapacity()
   ctx.onConsent?.(from, {
     consent,

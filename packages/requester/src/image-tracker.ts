@@ -1,17 +1,15 @@
 import {
+  IMAGE_TICKET_LIFETIME,
   imageSourcesRequestSchema,
   MAX_SOURCES_PER_RESPONSE,
   signImageAccessTicket,
 } from '@askee/compute-protocol/image-sources'
-import { MAX_CLOCK_SKEW } from '@askee/compute-protocol/manifest'
 import { sharedImageOf } from '@askee/compute-protocol/shared-image'
-import { AskeeError, getOrInsert, type Milliseconds, type NodeId, type Random } from '@askee/core'
+import { AskeeError, getOrInsert, type NodeId, type Random } from '@askee/core'
 import type { z } from 'zod'
 import type { Campaign } from './campaign.ts'
 import { isActiveWorker } from './campaign-blocks.ts'
 import { handleForRegistered, type RequesterContext } from './context.ts'
-
-const TICKET_LIFETIME: Milliseconds = MAX_CLOCK_SKEW + 60_000
 
 /** How many volunteers download from the requester. It sends the shared data at most this often, unless sources fail. */
 const SEEDS = 16
@@ -79,25 +77,34 @@ class Swarm {
 
 /**
  * Introduces the volunteers of a campaign to each other, so that they can exchange its shared data.
+ * @param onSource called when a volunteer first asks for a campaign's sources, and so becomes one
  * @returns a function that unregisters the handlers
  */
-export function registerImageTracker(ctx: RequesterContext): () => void {
+export function registerImageTracker(
+  ctx: RequesterContext,
+  onSource: (campaign: Campaign, node: NodeId) => void,
+): () => void {
   const { identity, clock, random, loop, find } = ctx
   const swarms = new WeakMap<Campaign, Swarm>()
   const respond = (from: NodeId, question: z.output<typeof imageSourcesRequestSchema>) => {
     const campaign = find(question.campaign)
     const now = clock.now()
-    if (!campaign || !sharedImageOf(campaign.signed.manifest) || !isActiveWorker(campaign, from, now))
+    if (!campaign || !sharedImageOf(campaign.signed.manifest) || !isActiveWorker(ctx, campaign, from))
       throw new AskeeError('compute/not-registered', 'the node does not work for a campaign with shared data')
-    const create = () => new Swarm((node) => isActiveWorker(campaign, node, clock.now()))
+    const create = () => new Swarm((node) => isActiveWorker(ctx, campaign, node))
     const swarm = getOrInsert(swarms, campaign, create)
     const before = swarm.report(from, question.missing)
+    if (before === undefined) onSource(campaign, from)
     // A download can take hours, during which the campaign has not stalled.
     if (before !== undefined && question.missing < before) loop.post(campaign, { type: 'downloaded', now })
     const seed = swarm.isSeed(from)
     const candidates = before === undefined && !seed ? swarm.parentsOfNewest() : swarm.sample(random)
     const sources = candidates.filter((node) => node !== from).slice(0, MAX_SOURCES_PER_RESPONSE)
-    const ticket = { campaign: question.campaign, node: from, expires: Math.floor(now + TICKET_LIFETIME) }
+    const ticket = {
+      campaign: question.campaign,
+      node: from,
+      expires: Math.floor(now + IMAGE_TICKET_LIFETIME),
+    }
     return { ticket: signImageAccessTicket(identity, ticket), sources, seed, forward: swarm.hasDependents }
   }
   const closers = [

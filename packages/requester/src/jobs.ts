@@ -46,10 +46,12 @@ export class JobQueue {
     const summary = buildCampaignSummary(campaign, clock.now())
     const entry = journal.catalog.get(summary.id)
     const { exitCodes: _, replaced: __, ...recorded } = entry
+    const { admission } = campaign.state.config
     const stalled = summary.state === 'running' && this.#stallCause(summary, campaign.state)
     return {
       ...summary,
       ...recorded,
+      ...(admission && { admission }),
       outcomes: countOutcomes(entry, campaign.state),
       ...(stalled && { stalled }),
     }
@@ -128,8 +130,8 @@ export class JobQueue {
     if (problem !== undefined) return problem
     if (held) return 'held'
     if (open === 0 || progress?.running) return undefined
-    const { ready, frozen = 0, paused = 0 } = volunteers
-    const needed = config.assurance === 'checked' ? 1 : config.f + 1
+    const { ready, frozen = 0, paused = 0, own = 0 } = volunteers
+    const needed = config.assurance === 'checked' || own > 0 ? 1 : config.f + 1
     if (ready - frozen >= needed) return undefined
     if (ready + paused >= needed) return 'volunteers-paused'
     return ready + paused === 0 ? 'no-volunteers' : 'few-volunteers'
@@ -137,19 +139,20 @@ export class JobQueue {
 }
 
 /**
- * Completes a request's labels, priority and hold with those of its job.
+ * Completes a request's labels, priority, hold and admission with those of its job.
  * @param earlier the job's campaigns, newest first
  */
 export function inheritFromJob(
   request: CampaignRequest,
   earlier: readonly CampaignSummary[],
-): Pick<QueueEntry, 'job' | 'priority' | 'held'> {
+): Pick<QueueEntry, 'job' | 'priority' | 'held' | 'admission'> {
   const model = earlier.find(({ state }) => state === 'running') ?? earlier[0]
   const { name, owner } = earlier[0]?.job ?? {}
   // A job that has stopped continues without its limit, unless the user repeats it.
   const maxFailures = model?.state === 'running' && model.job?.maxFailures
-  const { job, priority = model?.priority, held = model?.held } = request
+  const { job, priority = model?.priority, held = model?.held, admission = earlier[0]?.admission } = request
   return {
+    ...(admission && { admission }),
     ...(job && {
       job: { ...(name && { name }), ...(maxFailures && { maxFailures }), ...job, ...(owner && { owner }) },
     }),

@@ -23,6 +23,8 @@ type LoopComponent =
   | 'mayWorkAlone'
 
 export interface CoordinatorLoopComponents extends Pick<RequesterComponents, LoopComponent> {
+  /** The researcher's own machines. */
+  readonly own?: { has(node: NodeId): boolean }
   readonly journal: Journal
   /** The write-ahead log of the journal's database, which is synced asynchronously. */
   readonly log: DeferredSync
@@ -246,6 +248,7 @@ export class CoordinatorLoop {
       stopped,
       notices,
       mayWorkAlone,
+      own,
     } = this.#components
     const isFilled = (node: NodeId): boolean => this.#slots.isFilled(campaign, node)
     const route = campaign.routes.next()
@@ -258,6 +261,7 @@ export class CoordinatorLoop {
       ...(familiar && { familiar }),
       ...(stopped && { stopped }),
       ...(notices && { notices }),
+      ...(own && { own }),
       ...(mayWorkAlone && {
         reputable: { has: (node) => mayWorkAlone(node, campaign.signed.manifest.kind) },
       }),

@@ -109,4 +109,16 @@ export const JOURNAL_MIGRATIONS: readonly Migration[] = [
         WHERE substr(bytes, -9, 5) = x'0004000000' AND substr(bytes, -4) != x'00000000';
     `,
   },
+  {
+    // Who may take part: the policy, private invitations and members, as JSON.
+    version: 9,
+    sql: `
+      CREATE TABLE admission (
+        kind TEXT NOT NULL,
+        key TEXT NOT NULL,
+        value TEXT NOT NULL,
+        PRIMARY KEY (kind, key)
+      ) STRICT, WITHOUT ROWID;
+    `,
+  },
 ]

@@ -2,6 +2,9 @@ import { Semaphore } from '@askee/compute-protocol/semaphore'
 import { AskeeError, type CampaignId, type Digest, errorText, ListenerSet, type NodeId } from '@askee/core'
 import { createRouter, type Router } from '@askee/routing'
 import { createDeferredSync, type Database, type DeferredSync, openDatabase } from '@askee/store'
+import { isPrivate, modeOf } from './admission/campaign-access.ts'
+import { AdmissionRegistry } from './admission/registry.ts'
+import { AdmissionService } from './admission/service.ts'
 import { AgreedCheckpointService } from './agreed-checkpoints.ts'
 import { startAnnouncingCampaign } from './announcer.ts'
 import type {
@@ -67,6 +70,7 @@ export function createRequester(components: Components, init: RequesterInit): Re
 }
 
 class JournalingRequester implements Requester {
+  readonly admission: AdmissionRegistry
   readonly #components: Components
   readonly #init: ResolvedRequesterInit
   readonly #listeners = new ListenerSet<[CampaignEvent]>((error) =>
@@ -76,7 +80,7 @@ class JournalingRequester implements Requester {
     this.#components.logger.warn({ error: errorText(error) }, 'a listener of volunteer loads failed'),
   )
   /** Lets only one module be validated at a time, because validation may take a thread and much memory. */
-  readonly #admissions = new Semaphore(1)
+  readonly #validations = new Semaphore(1)
   readonly #campaigns = new CampaignRegistry()
   readonly #campaignBlocks = new CampaignBlockIndex()
   readonly #routes: Router
@@ -89,6 +93,9 @@ class JournalingRequester implements Requester {
     this.#components = components
     this.#init = resolveRequesterInit(init)
     this.#routes = components.routes ?? createRouter()
+    this.admission = new AdmissionRegistry(components, () =>
+      this.#campaigns.running().map((campaign) => modeOf(this.admission, campaign)),
+    )
   }
 
   async start(signal?: AbortSignal): Promise<void> {
@@ -102,8 +109,10 @@ class JournalingRequester implements Requester {
     const log = createDeferredSync(database)
     const journal = createJournal(database)
     this.#campaigns.restoreKeys(journal.idempotencyKeys())
+    const { admission } = this
+    admission.open(database)
     const loop = new CoordinatorLoop(
-      { ...components, journal, log },
+      { ...components, journal, log, own: { has: (node) => admission.isOwn(node) } },
       init.commitPeriod,
       this.#carryOut.bind(this),
     )
@@ -114,6 +123,7 @@ class JournalingRequester implements Requester {
     const ctx = {
       ...components,
       init,
+      admission,
       journal,
       outputs,
       loop,
@@ -126,7 +136,8 @@ class JournalingRequester implements Requester {
     const checkpoints = new LegacyCheckpointService(ctx)
     const agreedCheckpoints = new AgreedCheckpointService(ctx)
     const monitor = new WorkerMonitor(ctx, this.#campaigns)
-    const delivery = new EffectSender(ctx, checkpoints, agreedCheckpoints)
+    const admissions = new AdmissionService(ctx, this.#campaigns)
+    const delivery = new EffectSender(ctx, checkpoints, agreedCheckpoints, admissions)
     const checking = new ResultChecker(ctx)
     const disputing = new DisputeResolver(ctx, () => checking.executor())
     const referee = new Referee(ctx, () => checking.executor())
@@ -146,14 +157,10 @@ class JournalingRequester implements Requester {
       )
     const reputation = createJournalReputationSource(database, components.reputation)
     this.#cleanup.push(
-      ...registerRequesterHandlers({
-        ...ctx,
-        reputation,
-        routes: this.#routes,
-        peerCount: () => monitor.peerCount,
-      }),
+      ...registerRequesterHandlers({ ...ctx, reputation, routes: this.#routes }),
+      admissions.open(() => monitor.peerCount),
       registerCampaignStatusHandler(ctx),
-      registerImageTracker(ctx),
+      registerImageTracker(ctx, (campaign, node) => admissions.addSource(campaign, node)),
       registerLostWorkHandler(ctx),
       checkpoints.open(),
       agreedCheckpoints.open(),
@@ -176,6 +183,7 @@ class JournalingRequester implements Requester {
       campaign.finished.reject(stopped)
     }
     this.#campaignBlocks.clear()
+    this.admission.close()
     this.#registered.clear()
     this.#campaigns.clear()
     services.referee.stop()
@@ -192,9 +200,10 @@ class JournalingRequester implements Requester {
   async #create({ idempotencyKey, taskNames, ...request }: CampaignRequest): Promise<CampaignId> {
     const { journal, queue } = this.#started()
     assertOneNamePerTask(taskNames, request.inputs.length)
+    this.admission.assertUsable(request.admission)
     // An empty journal is cheap to convert to the format that can shrink.
     if (this.#components.quota && journal.usedBytes() === 0) await this.#runCooperatively(journal.purge([]))
-    const draft = await prepareCampaign(this.#components, request, this.#init, this.#admissions)
+    const draft = await prepareCampaign(this.#components, request, this.#init, this.#validations)
     const { signed, submitted, inputs, blobs, chunks, unpin } = draft
     const { id } = signed
     let replaced: CampaignId[] = []
@@ -342,10 +351,12 @@ class JournalingRequester implements Requester {
   }
 
   mayFetch(peer: NodeId, digest: Digest): boolean {
+    if (this.#services === null || this.admission.statusOf(peer, 'anyone') !== 'admitted') return false
+    const { ctx, checkpoints, agreedCheckpoints } = this.#services
     return (
-      this.#campaignBlocks.isFor(peer, digest, this.#components.clock.now()) ||
-      (this.#services?.checkpoints.isFor(peer, digest) ?? false) ||
-      (this.#services?.agreedCheckpoints.isFor(peer, digest) ?? false)
+      this.#campaignBlocks.isFor(ctx, peer, digest) ||
+      checkpoints.isFor(peer, digest) ||
+      agreedCheckpoints.isFor(peer, digest)
     )
   }
 
@@ -394,6 +405,7 @@ class JournalingRequester implements Requester {
       campaign.signed,
       // Before the first offers, only the connections show how large the crowd is.
       () => Math.max(campaign.state.present.size, monitor.peerCount),
+      () => isPrivate(this.admission, campaign),
     )
     monitor.begin()
     this.#updateSleepInhibitor()

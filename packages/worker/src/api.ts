@@ -1,3 +1,4 @@
+import type { AdmissionStatus } from '@askee/compute-protocol/admission'
 import type { TaskKind } from '@askee/consent'
 import type {
   CampaignId,
@@ -14,6 +15,8 @@ import type {
 /** The volunteer's side: offers to work for campaigns that a consent covers, and runs their tasks. */
 export interface Worker extends Startable {
   status(): WorkerStatus
+  /** Calls the listener once for each task that this node finishes. The returned function unsubscribes. */
+  onCompleted(listener: (task: CompletedTask) => void): () => void
   /** Whether `peer` may download this block. A requester may get its tasks' outputs; another volunteer may get shared data. */
   mayFetch(peer: NodeId, digest: Digest): boolean
   /**
@@ -25,6 +28,8 @@ export interface Worker extends Startable {
   progress(): Promise<RunningTaskProgress[]>
   /** Whether the requester recently announced a campaign that no local consent covers. */
   hasUncovered(requester: NodeId): boolean
+  /** Whether a connected requester admits this node. Undefined until it answers, and for requesters of earlier versions. */
+  admissionOf(requester: NodeId): AdmissionStatus | undefined
   /** Current and allowed CPU use of all tasks together, as a percentage of all CPUs. */
   processorUse(): { readonly used: number; readonly allowed: number }
   /**
@@ -53,6 +58,8 @@ export interface Worker extends Startable {
   /** @deprecated Use `untilStopped`. */
   quiet(consents: readonly string[]): Promise<void>
 }
+
+export type CompletedTask = Pick<WorkerStatus['leases'][number], 'requester' | 'campaign' | 'purpose'>
 
 export interface ConsentResourceUsage {
   /** The highest CPU use (in percent of one CPU) and memory use of any single task. */

@@ -1,35 +1,57 @@
 import { AdaptiveTimeout } from '@askee/compute-protocol/adaptive-timeout'
+import {
+  type AdmissionStatus,
+  type Application,
+  applicationResponseSchema,
+  invitationKeyOf,
+  MAX_PRESENTED_INVITATIONS,
+  proveInvitation,
+} from '@askee/compute-protocol/admission'
 import { campaignListSchema } from '@askee/compute-protocol/messages'
 import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '@askee/compute-protocol/names'
 import { refusalCodeOf } from '@askee/compute-protocol/refusal'
-import { decode, encode, errorText, type Milliseconds, type NodeId } from '@askee/core'
+import { decode, encode, errorCode, errorText, type Milliseconds, type NodeId } from '@askee/core'
+import type { z } from 'zod'
 import type { WorkerContext } from './context.ts'
 import { retryWhileBusy } from './retry.ts'
-import { MAX_LISTING_REFRESH, MIN_LISTING_REFRESH } from './timing.ts'
+import { CREDENTIALS_CHECK_PERIOD, MAX_LISTING_REFRESH, MIN_LISTING_REFRESH } from './timing.ts'
 
 interface Listing {
   /** The time over which the requester wants offers to be spread. */
   readonly spread: Milliseconds
+  /** Undefined for a requester of an earlier version. */
+  readonly status: AdmissionStatus | undefined
+  /** The application that the requester answered, as JSON. */
+  readonly presented: string
   readonly refreshAfter: Milliseconds
   /** On the monotonic clock. */
   refreshAt: Milliseconds
 }
 
+type Response = z.output<typeof campaignListSchema> & { readonly status?: AdmissionStatus }
+
 /**
- * Asks each connected requester that holds a consent for its running campaigns when it connects. A volunteer thus gets work
- * without an announcement to all the others.
+ * Presents this node's credentials to each connected requester that holds a consent, and asks for the campaigns that admit it.
+ * A volunteer thus gets work without an announcement to all the others, and private work, which is never announced.
  */
 export class CampaignFinder {
   readonly #context: WorkerContext
   readonly #onManifest: (manifest: Uint8Array) => void
-  /** Connected peers that were not asked yet. Any of them may be granted a consent later. */
+  /** Peers that are to be asked. Any connected peer may be granted a consent later. */
   readonly #unasked = new Set<NodeId>()
+  /** Peers with a request in flight. */
+  readonly #asking = new Set<NodeId>()
+  /** Peers that were asked since the last poll. Asking them waits for the next, to stay within their rate limit. */
+  readonly #recent = new Set<NodeId>()
   /** Connected peers that have responded. */
   readonly #listed = new Map<NodeId, Listing>()
   /** Requesters that have ever responded. If one of them lacks the protocol, it is still starting. */
   readonly #capable = new Set<NodeId>()
+  /** Connected requesters that know no applications. They penalize requests for unsupported protocols. */
+  readonly #legacy = new Set<NodeId>()
   /** When to ask each starting requester again, on the monotonic clock, and the delay that led to that time. */
   readonly #retries = new Map<NodeId, { at: Milliseconds; readonly delay: Milliseconds }>()
+  #credentialsCheckedAt = Number.NEGATIVE_INFINITY
 
   constructor(context: WorkerContext, onManifest: (manifest: Uint8Array) => void) {
     this.#context = context
@@ -41,9 +63,7 @@ export class CampaignFinder {
   }
 
   disconnected(peer: NodeId): void {
-    this.#unasked.delete(peer)
-    this.#listed.delete(peer)
-    this.#retries.delete(peer)
+    for (const peers of [this.#unasked, this.#listed, this.#legacy, this.#retries]) peers.delete(peer)
   }
 
   /** Makes the next `poll` ask the requesters again. Those of earlier versions are left out, because they penalize the request. */
@@ -51,48 +71,78 @@ export class CampaignFinder {
     for (const peer of [...this.#listed.keys(), ...this.#retries.keys()]) this.#unasked.add(peer)
   }
 
+  /** Asks a requester soon, because it has private work or has changed whom it admits. It is dialed if necessary. */
+  refresh(requester: NodeId): void {
+    const { hasLiveConsent, clock, random } = this.#context
+    if (!hasLiveConsent?.(requester)) return
+    this.#legacy.delete(requester)
+    const listing = this.#listed.get(requester)
+    if (listing !== undefined && listing.spread > 0)
+      listing.refreshAt = Math.min(listing.refreshAt, clock.monotonic() + random.below(listing.spread))
+    else if (this.#recent.has(requester) || this.#asking.has(requester)) this.#unasked.add(requester)
+    else void this.#ask(requester)
+  }
+
   spreadOf(requester: NodeId): Milliseconds {
     return this.#listed.get(requester)?.spread ?? 0
   }
 
+  /** The requester's answer to this node's current credentials, if it has given one. */
+  statusOf(requester: NodeId): AdmissionStatus | undefined {
+    const listing = this.#listed.get(requester)
+    return listing === undefined || this.#isOutdated(requester, listing) ? undefined : listing.status
+  }
+
   poll(): void {
     const { hasLiveConsent, clock } = this.#context
+    const now = clock.monotonic()
+    const checksCredentials = now - this.#credentialsCheckedAt >= CREDENTIALS_CHECK_PERIOD
+    if (checksCredentials) this.#credentialsCheckedAt = now
+    this.#recent.clear()
     for (const [peer, listing] of this.#listed) {
-      if (listing.spread === 0 || clock.monotonic() < listing.refreshAt) continue
-      listing.refreshAt = clock.monotonic() + MAX_LISTING_REFRESH
+      if (now < listing.refreshAt && !(checksCredentials && this.#isOutdated(peer, listing))) continue
+      listing.refreshAt = now + MAX_LISTING_REFRESH
       this.#unasked.add(peer)
     }
     for (const [peer, retry] of this.#retries) {
-      if (clock.monotonic() < retry.at) continue
+      if (now < retry.at) continue
       retry.at = Number.POSITIVE_INFINITY
       this.#unasked.add(peer)
     }
-    for (const peer of this.#unasked) {
-      if (!hasLiveConsent?.(peer)) continue
-      this.#unasked.delete(peer)
-      void this.#ask(peer)
-    }
+    for (const peer of this.#unasked)
+      if (!this.#asking.has(peer) && hasLiveConsent?.(peer)) void this.#ask(peer)
+  }
+
+  #isOutdated(requester: NodeId, { status, presented }: Listing): boolean {
+    return status !== undefined && presented !== JSON.stringify(this.#applicationTo(requester))
+  }
+
+  #applicationTo(requester: NodeId): Application {
+    const { credentials, identity } = this.#context
+    const { name = null, secrets = [], certificate = null } = credentials?.(requester) ?? {}
+    const invitations = secrets.slice(-MAX_PRESENTED_INVITATIONS).map((secret) => ({
+      key: invitationKeyOf(secret),
+      proof: proveInvitation(secret, requester, identity.id),
+    }))
+    return { v: 2, name, invitations, certificate }
   }
 
   /** Never rejects. */
   async #ask(peer: NodeId): Promise<void> {
-    const { mesh, clock, logger, init, stopping, hasLiveConsent } = this.#context
-    const { maxResponseBytes } = PROTOCOL_LIMITS.campaigns
-    const options = { signal: stopping(), maxResponseBytes }
+    const { mesh, clock, logger, init, hasLiveConsent } = this.#context
     const adaptive = new AdaptiveTimeout(clock, init.requestTimeout)
+    this.#unasked.delete(peer)
+    this.#asking.add(peer)
+    this.#recent.add(peer)
+    let isRetry = false
     try {
       await retryWhileBusy(this.#context, async () => {
-        if (!hasLiveConsent?.(peer) || !mesh.isConnected(peer)) return
-        const body = await adaptive.run((timeout) =>
-          mesh.request(peer, COMPUTE_PROTOCOL_IDS.campaigns, encode({ v: 1 }), { ...options, timeout }),
-        )
-        const { manifests, spread } = decode(body, campaignListSchema, maxResponseBytes)
-        this.#capable.add(peer)
-        this.#retries.delete(peer)
-        const last = this.#listed.get(peer)
-        const refreshAfter = last ? Math.min(MAX_LISTING_REFRESH, 2 * last.refreshAfter) : MIN_LISTING_REFRESH
-        this.#listed.set(peer, { spread, refreshAfter, refreshAt: clock.monotonic() + refreshAfter })
-        for (const manifest of manifests) this.#onManifest(manifest)
+        if (!hasLiveConsent?.(peer) || (isRetry && !mesh.isConnected(peer))) return
+        isRetry = true
+        const application = this.#applicationTo(peer)
+        const response = await adaptive.run((timeout) => this.#request(peer, application, timeout))
+        this.#record(peer, application, response)
+        for (const manifest of response.manifests) this.#onManifest(manifest)
       })
     } catch (error) {
       if (this.#capable.has(peer) && refusalCodeOf(error) === 'mesh/unsupported-protocol') {
@@ -101,6 +151,43 @@ export class CampaignFinder {
       }
       // Otherwise the next announcement makes up for it.
       logger.debug({ peer, error: errorText(error) }, 'the campaigns of a requester were not listed')
+    } finally {
+      this.#asking.delete(peer)
     }
+  }
+
+  async #request(peer: NodeId, application: Application, timeout: Milliseconds): Promise<Response> {
+    const { mesh, stopping } = this.#context
+    const { maxResponseBytes } = PROTOCOL_LIMITS.campaigns
+    const options = { signal: stopping(), maxResponseBytes, timeout }
+    if (!this.#legacy.has(peer)) {
+      try {
+        const body = await mesh.request(peer, COMPUTE_PROTOCOL_IDS.apply, encode(application), options)
+        return decode(body, applicationResponseSchema, maxResponseBytes)
+      } catch (error) {
+        if (errorCode(error) !== 'mesh/unsupported-protocol') throw error
+      }
+    }
+    const body = await mesh.request(peer, COMPUTE_PROTOCOL_IDS.campaigns, encode({ v: 1 }), options)
+    // Set only now, because a requester that is starting supports neither version.
+    this.#legacy.add(peer)
+    return decode(body, campaignListSchema, maxResponseBytes)
+  }
+
+  #record(peer: NodeId, application: Application, { spread, status }: Response): void {
+    this.#capable.add(peer)
+    this.#retries.delete(peer)
+    const last = this.#listed.get(peer)
+    const refreshAfter = last ? Math.min(MAX_LISTING_REFRESH, 2 * last.refreshAfter) : MIN_LISTING_REFRESH
+    // A large pool's announcements are rare, and a refused node may miss the notice of its admission.
+    const isRefreshed = spread > 0 || (status ?? 'admitted') !== 'admitted'
+    const refreshAt = isRefreshed ? this.#context.clock.monotonic() + refreshAfter : Number.POSITIVE_INFINITY
+    this.#listed.set(peer, {
+      spread,
+      status,
+      presented: JSON.stringify(application),
+      refreshAfter,
+      refreshAt,
+    })
   }
 }

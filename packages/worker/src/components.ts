@@ -11,6 +11,16 @@ import type { Prover } from '@askee/proofs'
 import type { Executor } from '@askee/sandbox'
 import type { DatabaseEncryptionOptions, openDatabase } from '@askee/store'
 
+/** What a volunteer presents to a requester to be admitted. */
+export interface WorkerCredentials {
+  /** The name that the volunteer gave this machine. */
+  readonly name: string | null
+  /** The secrets of the requester's private invitations that the volunteer accepted, oldest first. Only proofs are sent. */
+  readonly secrets: readonly string[]
+  /** This machine's certificate chain from its fleet, in PEM. */
+  readonly certificate: string | null
+}
+
 export interface WorkerComponents {
   readonly mesh: Mesh
   readonly identity: Identity
@@ -27,6 +37,8 @@ export interface WorkerComponents {
   readonly isAwaitingWitness?: () => boolean
   /** Whether a peer holds a live consent. The worker asks such peers for their campaigns. Default: it awaits announcements. */
   readonly hasLiveConsent?: (requester: NodeId) => boolean
+  /** Called every few seconds for each connected requester with a live consent. Default: none. */
+  readonly credentials?: (requester: NodeId) => WorkerCredentials
   /** Whether a task may reuse the process of an earlier task under the same consent. Default: always. */
   readonly mayFollow?: (question: WorkRequest) => boolean
   /** Called when the size of a block is known, before it is stored or downloaded further. It throws to refuse the block. */

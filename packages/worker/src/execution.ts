@@ -3,9 +3,10 @@ import { requiresZkProof } from '@askee/compute-protocol/manifest'
 import { MAX_EMBEDDED_OUTPUT_BYTES, MAX_INPUT_BYTES } from '@askee/compute-protocol/names'
 import { computeResultCommitment, digestOfResultClaim } from '@askee/compute-protocol/result'
 import { programDigestOf } from '@askee/compute-protocol/shared-image'
-import { AskeeError, digestOf, type Milliseconds } from '@askee/core'
+import { AskeeError, digestOf, type ListenerSet, type Milliseconds } from '@askee/core'
 import type { ExecutionOutcome, RunningTaskHandle, TaskResult } from '@askee/sandbox'
 import { referenceDigestOf, surveyModule } from '@askee/wasm'
+import type { CompletedTask } from './api.ts'
 import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
 import { type CommittedResult, type LeaseData, permitOf } from './lease-data.ts'
 import type { LeaseJournal } from './lease-journal.ts'
@@ -23,6 +24,7 @@ export interface ExecutionContext extends TaskRunContext {
   readonly nonces: NonceSource
   readonly modules: ModuleCache
   readonly images: SharedImageCache
+  readonly completions: ListenerSet<[CompletedTask]>
 }
 
 /**

@@ -1,3 +1,4 @@
+import { admissionNoticeSchema, type VoidTickets } from '@askee/compute-protocol/admission'
 import { type Settlement, verifySettlement } from '@askee/compute-protocol/documents'
 import { type SignedManifest, verifyManifest } from '@askee/compute-protocol/manifest'
 import {
@@ -40,6 +41,10 @@ export interface WorkerHandlers {
   holdsLeaseOf(requester: NodeId): boolean
   /** Whether this worker has offered to work for the requester. Must be O(1), because it screens assignments before decoding. */
   offeredTo(requester: NodeId): boolean
+  hasLiveConsent(requester: NodeId): boolean
+  voidTickets(from: NodeId, tickets: VoidTickets): void
+  /** Presents this node's credentials again, because the requester has changed whom it admits. */
+  reapply(from: NodeId): void
   assign(from: NodeId, signed: SignedManifest, message: AssignmentMessage): AssignmentResponse
   reveal(from: NodeId, campaign: CampaignId, leases: readonly LeaseId[]): Promise<RevealResponseMessage>
   recall(from: NodeId, leases: readonly LeaseId[]): void
@@ -100,6 +105,16 @@ export function registerWorkerHandlers(mesh: Mesh, handlers: WorkerHandlers): ()
       // CON-1: the consent may have ended during the wait.
       handlers.assertRevealable(request.from, revealed)
       return bytes
+    }),
+    // Not paced, because a removal must take effect even while the bandwidth is used up.
+    register('admissionNotice', async ({ from, body }) => {
+      if (!handlers.hasLiveConsent(from))
+        throw new AskeeError('compute/not-offered', 'nothing was offered to this requester')
+      const { tickets } = decode(body, admissionNoticeSchema, PROTOCOL_LIMITS.admissionNotice.maxRequestBytes)
+      handlers.received(from, undefined, body.byteLength)
+      if (tickets === null) handlers.reapply(from)
+      else handlers.voidTickets(from, tickets)
+      return encode({})
     }),
     registerPaced('recall', async (request, charge) => {
       const { leases } = parse(request, recallRequestSchema)

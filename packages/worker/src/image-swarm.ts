@@ -1,3 +1,4 @@
+import type { VoidTickets } from '@askee/compute-protocol/admission'
 import {
   directedSourcesResponseSchema,
   imageChunksRequestSchema,
@@ -18,6 +19,7 @@ import {
   type MeshRequest,
   type Milliseconds,
   type NodeId,
+  type Timestamp,
 } from '@askee/core'
 import type { z } from 'zod'
 import type { WorkerContext } from './context.ts'
@@ -43,6 +45,7 @@ interface SeededImage {
 /** Maximum number of campaigns whose shared data is served. The most recent ones are kept. */
 const MAX_CAMPAIGNS = 8
 const MAX_PEERS = 16
+const MAX_VOID_TICKETS = 16_384
 /** Approximate size in bytes of a request and its response, excluding the bitmap of available chunks. */
 const MESSAGE_BYTES = 1024
 
@@ -50,6 +53,8 @@ const MESSAGE_BYTES = 1024
 export class ImageSwarm {
   readonly #context: WorkerContext
   readonly #seeded = new BoundedMap<CampaignId, SeededImage>(MAX_CAMPAIGNS)
+  /** The latest expiry of the void tickets, by keys of the form `requester/campaign/node`. */
+  readonly #voided = new BoundedMap<string, Timestamp>(MAX_VOID_TICKETS)
 
   constructor(context: WorkerContext) {
     this.#context = context
@@ -71,6 +76,15 @@ export class ImageSwarm {
   seed(permit: Permit, chunks: readonly Digest[], digests: ReadonlySet<Digest>): void {
     const peers = this.#seeded.get(permit.campaign)?.peers ?? new Map()
     this.#seeded.set(permit.campaign, { permit, chunks, digests, peers })
+  }
+
+  /** Stops serving a campaign's shared data to nodes that its requester has removed, also in transfers under way. */
+  voidTickets(requester: NodeId, { campaign, nodes, until }: VoidTickets): void {
+    const image = this.#seeded.get(campaign)
+    for (const node of nodes) {
+      this.#voided.set(`${requester}/${campaign}/${node}`, until)
+      if (image?.permit.manifest.requester === requester) image.peers.delete(node)
+    }
   }
 
   /** The consent under which the peer may fetch this block now, if any. */
@@ -148,7 +162,8 @@ export class ImageSwarm {
     const { campaign, node, expires, signer } = verifyImageAccessTicket(request.ticket)
     const image = this.#seeded.get(campaign)
     const isValid = signer === image?.permit.manifest.requester && node === from && clock.now() < expires
-    if (image === undefined || !isValid || !this.#isServed(image)) {
+    const isVoid = expires <= (this.#voided.get(`${signer}/${campaign}/${node}`) ?? 0)
+    if (image === undefined || !isValid || isVoid || !this.#isServed(image)) {
       throw new AskeeError('compute/not-offered', 'no shared data is offered for this ticket')
     }
     const { permit, chunks, digests, peers } = image

@@ -72,5 +72,8 @@ async function commit(
   saved.forget(lease)
   const report = { lease: lease.id, fuel, cpuTime, checkpoint: null }
   data.isReported = await exchange.reportEnd(permitOf(data), report, run.killSignal)
-  if (run.isLeased) leases.step({ type: 'computed', now: clock.now(), lease: lease.id, outputBytes, fuel })
+  if (!run.isLeased) return
+  leases.step({ type: 'computed', now: clock.now(), lease: lease.id, outputBytes, fuel })
+  const { requester, campaign } = lease
+  context.completions.emit({ requester, campaign, purpose: data.signed.manifest.purpose })
 }

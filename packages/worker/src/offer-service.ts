@@ -1,4 +1,5 @@
 import { AdaptiveTimeout } from '@askee/compute-protocol/adaptive-timeout'
+import { isBeacon } from '@askee/compute-protocol/admission'
 import { signSoftwareClaims } from '@askee/compute-protocol/claims'
 import {
   ALLOWS_TRUST_REPORTS_FLAG,
@@ -85,9 +86,12 @@ export class OfferService {
   readonly #legacyRequesters = new Set<NodeId>()
   /** The last campaign skipped because this node cannot make zero-knowledge proofs. Kept to avoid repeating the warning. */
   #unproven: CampaignId | null = null
+  readonly #onBeacon: (requester: NodeId) => void
 
-  constructor(context: WorkerContext) {
+  /** @param onBeacon called when a requester announces that it has private work */
+  constructor(context: WorkerContext, onBeacon: (requester: NodeId) => void) {
     this.#context = context
+    this.#onBeacon = onBeacon
   }
 
   /** Serves signed software claims, only to requesters with an unanswered offer (CON-1). Returns a function that unregisters. */
@@ -147,6 +151,11 @@ export class OfferService {
     const { requester, deadline, created } = manifest
     const now = clock.now()
     if (requester === mesh.self || isPastDeadline(manifest, now) || isFromFuture(manifest, now)) return
+    if (isBeacon(manifest)) {
+      // Only a beacon from gossip counts, or a listing with one would be requested again without end.
+      if (spreadOf !== undefined) this.#onBeacon(requester)
+      return
+    }
     const consent = findCoveringConsent(this.#context, manifest)?.claims.id ?? null
     if (consent !== null && signed.base !== undefined) {
       // The manifest alone may have arrived first.

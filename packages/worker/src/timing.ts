@@ -88,6 +88,8 @@ export const MAX_OFFER_REFRESH: Milliseconds = 300_000
 /** A crowd grows, so its spread is requested again after this time, and then at doubling intervals up to the maximum. */
 export const MIN_LISTING_REFRESH: Milliseconds = 120_000
 export const MAX_LISTING_REFRESH: Milliseconds = HOUR
+/** How often the worker checks whether its name, invitations or certificate have changed. */
+export const CREDENTIALS_CHECK_PERIOD: Milliseconds = 3000
 /**
  * Interval between batches while more tasks are in progress. Larger batches save messages, signatures and transactions,
  * and the delay is harmless while the worker has other leases to run.

@@ -1,9 +1,11 @@
+import type { AdmissionStatus } from '@askee/compute-protocol/admission'
 import type { Settlement } from '@askee/compute-protocol/documents'
 import { CAMPAIGN_TOPIC, CAMPAIGN_TOPIC_V2 } from '@askee/compute-protocol/topic'
 import type { EndedTokensNotice } from '@askee/consent'
-import { AskeeError, type Digest, type NodeId } from '@askee/core'
+import { AskeeError, type Digest, ListenerSet, type NodeId } from '@askee/core'
 import type {
   AllowedWorkLevel,
+  CompletedTask,
   ConsentResourceUsage,
   ConsentStorageUsage,
   RunningTaskProgress,
@@ -109,12 +111,13 @@ class VolunteerWorker implements Worker {
       throttle: new CpuThrottle(context),
       cpuTimeTracker: new CpuTimeTracker(context),
       nonces: createNonceSource(components.identity),
+      completions: new ListenerSet(),
     }
     this.#traces = new TraceService(this.#context)
     this.#outboxes = new OutboxRegistry(this.#context)
     this.#heartbeats = new HeartbeatSender(context)
     this.#maintenance = new Maintenance(this.#context, this.#heartbeats, this.#outboxes)
-    this.#offers = new OfferService(context)
+    this.#offers = new OfferService(context, (requester) => this.#finder.refresh(requester))
     this.#finder = new CampaignFinder(context, (manifest) => this.#offers.onAnnouncement(manifest))
   }
 
@@ -151,6 +154,13 @@ class VolunteerWorker implements Worker {
         reveal: (from, campaign, ids) => revealResults(context, from, campaign, ids),
         recall: (from, ids) => void leases.step({ type: 'recalled', now: clock.now(), from, leases: ids }),
         trace: async (from, request) => this.#traces.answer(leases.of(from, [request.lease])[0], request),
+        hasLiveConsent: (requester) =>
+          context.hasLiveConsent?.(requester) ?? this.#offers.offeredTo.has(requester),
+        voidTickets: (from, tickets) => this.#swarm.voidTickets(from, tickets),
+        reapply: (from) => {
+          this.#offers.invalidate(from)
+          this.#finder.refresh(from)
+        },
         settle: (from, settlement, document) => this.#settle(from, settlement, document),
         consentOf: (from, ids) => leases.of(from, ids)[0]?.consent,
         received: (from, consent, bytes) => bandwidth.received(from, consent, bytes),
@@ -236,6 +246,10 @@ class VolunteerWorker implements Worker {
     return this.#offers.hasUncovered(requester)
   }
 
+  admissionOf(requester: NodeId): AdmissionStatus | undefined {
+    return this.#finder.statusOf(requester)
+  }
+
   processorUse(): { used: number; allowed: number } {
     const { init, throttle } = this.#context
     const onePercent = init.processors / 100
@@ -291,6 +305,10 @@ class VolunteerWorker implements Worker {
     const { clock, leases } = this.#context
     leases.step({ type: 'limited', now: clock.now(), limits: { slots, memoryBytes } })
     this.#offerNewSlotCount()
+  }
+
+  onCompleted(listener: (task: CompletedTask) => void): () => void {
+    return this.#context.completions.add(listener)
   }
 
   transferredBytes(): number {

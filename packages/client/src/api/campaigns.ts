@@ -186,6 +186,8 @@ const confidenceSchema = z.object({
   /** The number of tasks that this node computed itself as referee. */
   refereed: z.number().int(),
   refereeBudget: z.number().int(),
+  /** The number of results that rest on one of the researcher's own machines alone. Omitted if 0. */
+  own: z.number().int().optional(),
   /** A one-sentence summary of these figures. */
   summary: z.string(),
 })

@@ -47,6 +47,7 @@ import type { TaskModuleInfo } from '../../../requester/src/task-module.ts'
 import { CORRECT_RESULTS_UNTIL_TRUSTED } from '../../../requester/test/support/crowd.ts'
 import { SimulatedDisk } from '../../../simulator/src/mesh/disk.ts'
 import type { Worker } from '../../../worker/src/api.ts'
+import type { WorkerCredentials } from '../../../worker/src/components.ts'
 import type { WorkerInit } from '../../../worker/src/init.ts'
 import { type Ledger, openLedger } from '../../../worker/src/ledger.ts'
 import { createWorker } from '../../../worker/src/worker.ts'
@@ -127,9 +128,13 @@ export class Cluster {
   readonly eventually: RunningTime['eventually'] = (probe, timeout) => this.time.eventually(probe, timeout)
 
   /** Starts a mesh node without a requester or worker. */
-  async node(identity: Identity, blocks?: BlockStore): Promise<Mesh> {
+  async node(identity: Identity, blocks?: BlockStore, mayFetch?: Worker['mayFetch']): Promise<Mesh> {
     if (this.#stops.length === 0) this.time.after(this.#timeout, () => void this.#timeOut())
-    const mesh = this.network.node(identity.id, { topics: this.topics, ...(blocks && { blocks }) })
+    const mesh = this.network.node(identity.id, {
+      topics: this.topics,
+      ...(blocks && { blocks }),
+      ...(mayFetch && { mayFetch }),
+    })
     await mesh.start()
     this.#stops.push(() => mesh.stop())
     return mesh
@@ -153,14 +158,16 @@ export class Cluster {
     } = {},
     wrapMesh: (mesh: Mesh) => Mesh = (mesh) => mesh,
   ): Promise<Requester & { mesh: Mesh }> {
-    const mesh = await this.node(this.requesterIdentity, this.blocks)
+    const mesh = await this.node(this.requesterIdentity, this.blocks, (peer, digest) =>
+      requester.mayFetch(peer, digest),
+    )
     const { registry, database } = testRegistry(this.requesterIdentity.id, {
       clock: this.time,
       random: this.random,
     })
     const revocations = createRevocationStore({ database, clock: this.time })
     await this.#exchange(mesh, registry, revocations)
-    const requester = createRequester(
+    const requester: Requester = createRequester(
       {
         mesh: wrapMesh(mesh),
         identity: this.requesterIdentity,
@@ -205,11 +212,19 @@ export class Cluster {
       /** Whether the volunteer asks its requester for campaigns, like an agent. By default it awaits announcements. */
       asksForCampaigns?: boolean
       isAwaitingWitness?: () => boolean
+      /** What the volunteer presents when it asks for campaigns. */
+      credentials?: () => Partial<WorkerCredentials>
+      /** Whether its node serves only the blocks that the worker allows, like an agent. */
+      guardsBlocks?: boolean
     } = {},
   ): Promise<Volunteer> {
     const identity = createIdentity(this.random)
     const blocks = options.blocks ?? createMemoryBlockStore()
-    const mesh = await this.node(identity, blocks)
+    const mesh = await this.node(
+      identity,
+      blocks,
+      options.guardsBlocks ? (peer, digest) => worker.mayFetch(peer, digest) : undefined,
+    )
     const { registry, database } = testRegistry(identity.id, { clock: this.time, random: this.random })
     const holdings = createConsentInventory(database)
     await this.#exchange(mesh, registry, createRevocationStore({ database, clock: this.time }))
@@ -217,7 +232,7 @@ export class Cluster {
       permissions: options.permissions ?? TEST_PERMISSIONS,
       lifetime: 2 * HOUR,
     })
-    const worker = createWorker(
+    const worker: Worker = createWorker(
       {
         mesh: options.wrapMesh?.(mesh) ?? mesh,
         identity,
@@ -230,6 +245,7 @@ export class Cluster {
         consents: options.gate?.(registry) ?? registry,
         ...(options.asksForCampaigns && { hasLiveConsent: (peer: NodeId) => registry.hasLiveConsent(peer) }),
         isAwaitingWitness: options.isAwaitingWitness ?? (() => false),
+        credentials: () => ({ name: null, secrets: [], certificate: null, ...options.credentials?.() }),
         endings: registry,
         uses: registry,
         holdings,

@@ -1,13 +1,13 @@
 import type { AdmissionMode, AdmissionStatus } from '@askee/compute-protocol/admission'
-import type { Digest, NodeId, Timestamp } from '@askee/core'
+import type { NodeId, Timestamp } from '@askee/core'
 
 export type { AdmissionMode, AdmissionStatus }
 
 export interface AdmissionPolicy {
   /** The mode of every campaign without its own. Null, which means `anyone`, until the researcher chooses one. */
   readonly mode: AdmissionMode | null
-  /** The digest of the root certificate of the fleet whose machines are admitted, and count as the researcher's own. */
-  readonly fleet: Digest | null
+  /** The root certificate, in PEM, of the project's fleet. Its machines count as the researcher's own. */
+  readonly fleet: string | null
 }
 
 export interface PrivateInvitation {
@@ -37,7 +37,7 @@ export interface MemberChange {
 /** A volunteer that has applied, or that the researcher has decided about. */
 export interface Member {
   readonly node: NodeId
-  /** Whether the project's mode admits it. */
+  /** Whether a running campaign admits it or, if none runs, the project. */
   readonly status: AdmissionStatus
   /** The volunteer's own name for its machine: untrusted text. */
   readonly name: string | undefined
@@ -53,6 +53,7 @@ export interface Member {
 /** Decides who may work for a requester. Each change is on disk, and in effect, when its method returns. */
 export interface Admission {
   policy(): AdmissionPolicy
+  /** @throws AskeeError `admission/no-fleet` */
   setPolicy(change: Partial<AdmissionPolicy>): void
   addInvitation(invitation: PrivateInvitation): void
   /** Lets no further machine join with the invitation. Those that have joined stay. Ignores an unknown id. */
@@ -60,7 +61,8 @@ export interface Admission {
   /** The private invitations that are neither withdrawn nor expired, with the number of machines that joined with each. */
   invitations(): (Omit<PrivateInvitation, 'secret'> & { readonly machines: number })[]
   change(node: NodeId, change: MemberChange): void
-  members(): Member[]
+  /** The nodes with a stored record, those that applied with a name or in vain, and `others`. */
+  members(others?: Iterable<NodeId>): Member[]
   /** Whether the node may work for a campaign of this mode, by default the project's. O(1). */
   statusOf(node: NodeId, mode?: AdmissionMode): AdmissionStatus
   /** Whether the node is the researcher's own, and is neither removed nor blocked. O(1). */

@@ -1,3 +1,4 @@
+import type { AdmissionMode } from '@askee/compute-protocol/admission'
 import type { EnginePolicy } from '@askee/compute-protocol/engine-policy'
 import type { FailureCause } from '@askee/compute-protocol/failure-codes'
 import type { ImageRef } from '@askee/compute-protocol/shared-image'
@@ -97,13 +98,15 @@ export interface LostWork {
 /** The fields that reports and summaries share for a view of the queue. A field with its default value is absent. */
 export interface QueueEntry extends CampaignSchedule {
   readonly job?: JobLabels
+  /** Who may take part. Default: as in the job's earlier campaigns, or else the project's mode at any moment. */
+  readonly admission?: AdmissionMode
   readonly lost?: LostWork
   /** Why a running campaign cannot advance. */
   readonly stalled?: StallCause
 }
 
 /** The parameters of a campaign. The requester's node turns them into a signed manifest. */
-export interface CampaignSpec extends Pick<QueueEntry, 'job' | 'priority' | 'held'> {
+export interface CampaignSpec extends Pick<QueueEntry, 'job' | 'priority' | 'held' | 'admission'> {
   /** A plain-language description that is shown to volunteers. */
   readonly purpose: string
   readonly kind: TaskKind

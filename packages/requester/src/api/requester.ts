@@ -1,4 +1,5 @@
 import type { CampaignId, Digest, NodeId, Startable, Timestamp } from '@askee/core'
+import type { Admission } from './admission.ts'
 import type {
   CampaignAnnotation,
   CampaignEvent,
@@ -40,6 +41,7 @@ export type VolunteerActivity =
 
 /** The requester's side: publishes campaigns and decides their results. */
 export interface Requester extends Startable {
+  readonly admission: Admission
   /**
    * Validates the module, then signs, journals and announces the campaign.
    * @throws AskeeError `wasm/*` if the module is rejected, `compute/spec` if the request is out of range, `blocks/full`
@@ -111,8 +113,8 @@ export interface Requester extends Startable {
   /** The data that a backup must include besides the journal: blocks of running campaigns, and result files. */
   needs(): { readonly blocks: readonly Digest[]; readonly results: readonly Digest[] }
   /**
-   * Whether `peer` may download this block. The peer must work, under a live consent, for a running campaign that uses the
-   * block as its module, shared data, input list or input. The check is cheap enough for every block request.
+   * Whether `peer` may download this block. The peer must be admitted and work, under a live consent, for a running campaign.
+   * The block must be its module or shared data, or the input or checkpoint of one of the peer's leases. The check is cheap enough for every block request.
    */
   mayFetch(peer: NodeId, digest: Digest): boolean
 }

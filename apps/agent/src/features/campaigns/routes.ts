@@ -101,6 +101,7 @@ export function createCampaignHandlers(
         minReputation: body.minReputation,
         ...(body.held !== undefined && { held: body.held }),
         ...(body.taskNames && { taskNames: body.taskNames }),
+        ...(body.admission && { admission: body.admission }),
         ...(body.job && { job: body.job }),
         ...(body.priority !== undefined && { priority: body.priority }),
         ...(body.idempotencyKey !== undefined && { idempotencyKey: body.idempotencyKey }),

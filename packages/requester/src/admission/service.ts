@@ -1,0 +1,138 @@
+import { applicationSchema, signBeacon } from '@askee/compute-protocol/admission'
+import type { ProtocolFeature } from '@askee/compute-protocol/features'
+import { IMAGE_TICKET_LIFETIME } from '@askee/compute-protocol/image-sources'
+import { campaignListRequestSchema, MAX_LISTED_CAMPAIGNS } from '@askee/compute-protocol/messages'
+import { COMPUTE_PROTOCOL_IDS, MAX_BATCH_ENTRIES, PROTOCOL_LIMITS } from '@askee/compute-protocol/names'
+import { sharedImageOf } from '@askee/compute-protocol/shared-image'
+import { decode, encode, errorText, type NodeId, type Timestamp } from '@askee/core'
+import type { Campaign } from '../campaign.ts'
+import type { CampaignRegistry } from '../campaigns.ts'
+import type { RequesterContext } from '../context.ts'
+import { heartbeatInterval } from '../coordinator/liveness.ts'
+import { retryDelayOf } from '../init.ts'
+import { isAdmitted, isPrivate, NOT_ADMITTED } from './campaign-access.ts'
+
+/** Offers are spread over the heartbeat interval of a pool of this fraction of the connected peers. */
+const SPREAD_FRACTION = 1 / 2
+const NOTICE_ATTEMPTS = 4
+
+/** Lists campaigns to the volunteers that they admit, and ends the work of volunteers that are no longer admitted. */
+export class AdmissionService {
+  readonly #ctx: RequesterContext
+  readonly #campaigns: CampaignRegistry
+  /** The connected nodes that have applied, and so accept notices. */
+  readonly #applied = new Set<NodeId>()
+  /** Expelled nodes, each with the time until which it may hold a valid ticket for shared data. */
+  readonly #voided = new Map<NodeId, Timestamp>()
+  readonly #abort = new AbortController()
+
+  constructor(ctx: RequesterContext, campaigns: CampaignRegistry) {
+    this.#ctx = ctx
+    this.#campaigns = campaigns
+  }
+
+  /** Handles requests and changes until the returned function is called. */
+  open(peerCount: () => number): () => void {
+    const { mesh, admission, identity, random, clock } = this.#ctx
+    const listing = (manifests: Uint8Array[]) => ({
+      manifests: manifests.slice(0, MAX_LISTED_CAMPAIGNS),
+      spread: heartbeatInterval(peerCount() * SPREAD_FRACTION, 0),
+    })
+    const bytesOf = ({ signed }: Campaign): Uint8Array => signed.bytes
+    const closers = [
+      // Any peer may ask, because these manifests are also published by gossip.
+      mesh.handle(COMPUTE_PROTOCOL_IDS.campaigns, PROTOCOL_LIMITS.campaigns, async ({ body }) => {
+        decode(body, campaignListRequestSchema, PROTOCOL_LIMITS.campaigns.maxRequestBytes)
+        const running = this.#campaigns.byUrgency()
+        const manifests = running.filter((campaign) => !isPrivate(admission, campaign)).map(bytesOf)
+        if (manifests.length < running.length) manifests.push(signBeacon(identity, random, clock.now()).bytes)
+        return encode(listing(manifests))
+      }),
+      mesh.handle(COMPUTE_PROTOCOL_IDS.apply, PROTOCOL_LIMITS.apply, async ({ from, body }) => {
+        const status = admission.apply(
+          from,
+          decode(body, applicationSchema, PROTOCOL_LIMITS.apply.maxRequestBytes),
+        )
+        if (mesh.isConnected(from)) this.#applied.add(from)
+        const open = this.#campaigns.byUrgency().filter((campaign) => isAdmitted(admission, campaign, from))
+        return encode({ ...listing(open.map(bytesOf)), status })
+      }),
+      mesh.onPeer((peer, state) => state === 'disconnected' && this.#applied.delete(peer)),
+      admission.onChange((node) => this.#enforce(node)),
+    ]
+    // The last change may have been stored without its effects.
+    for (const campaign of this.#campaigns.running()) this.expel(campaign, nodesOf(campaign))
+    return () => {
+      for (const close of closers) close()
+      this.#abort.abort()
+    }
+  }
+
+  /** Ends the registration and the leases of those of the nodes that the campaign does not admit. */
+  expel(campaign: Campaign, nodes: readonly NodeId[]): void {
+    const { admission, clock, loop } = this.#ctx
+    const { state, signed } = campaign
+    const now = clock.now()
+    const expelled = nodes.filter((node) => !isAdmitted(admission, campaign, node))
+    for (const node of expelled) {
+      campaign.turnedAway.delete(node)
+      loop.post(campaign, { type: 'departed', now, node, reason: NOT_ADMITTED })
+      const losses = state.leases.ofNode(node).map(({ id }) => ({ lease: id, node, reason: NOT_ADMITTED }))
+      if (losses.length > 0) loop.post(campaign, { type: 'lost', now, losses })
+    }
+    const holders = expelled.filter((node) => Object.hasOwn(state.nodes, node))
+    if (holders.length === 0 || sharedImageOf(signed.manifest) === undefined) return
+    const until = Math.floor(now + IMAGE_TICKET_LIFETIME)
+    for (const node of holders) this.#voided.set(node, until)
+    for (const source of nodesOf(campaign)) this.#voidTickets(campaign, source, holders, until)
+  }
+
+  /** Notifies a volunteer that begins to serve shared data of the tickets that are void. */
+  addSource(campaign: Campaign, source: NodeId): void {
+    const { admission, clock } = this.#ctx
+    for (const [node, until] of this.#voided) if (until <= clock.now()) this.#voided.delete(node)
+    const nodes = [...this.#voided.keys()].filter((node) => !isAdmitted(admission, campaign, node))
+    this.#voidTickets(campaign, source, nodes, Math.floor(clock.now() + IMAGE_TICKET_LIFETIME))
+  }
+
+  /** @param changed the node that a change concerns, or undefined if it may concern all */
+  #enforce(changed: NodeId | undefined): void {
+    for (const campaign of this.#campaigns.running())
+      this.expel(campaign, changed === undefined ? nodesOf(campaign) : [changed])
+    for (const node of changed === undefined ? this.#applied : [changed])
+      if (this.#applied.has(node)) void this.#notify(node, { v: 1, tickets: null })
+  }
+
+  #voidTickets(campaign: Campaign, source: NodeId, nodes: readonly NodeId[], until: Timestamp): void {
+    const isCapable = campaign.state.nodes[source]?.features?.includes('admission' satisfies ProtocolFeature)
+    if (!isCapable || !isAdmitted(this.#ctx.admission, campaign, source)) return
+    for (let at = 0; at < nodes.length; at += MAX_BATCH_ENTRIES) {
+      const tickets = { campaign: campaign.signed.id, nodes: nodes.slice(at, at + MAX_BATCH_ENTRIES), until }
+      void this.#notify(source, { v: 1, tickets })
+    }
+  }
+
+  /** Never rejects. A volunteer that misses a notice applies again later, and a ticket expires by itself. */
+  async #notify(node: NodeId, notice: object): Promise<void> {
+    const { mesh, timers, init, logger } = this.#ctx
+    const { signal } = this.#abort
+    const options = { signal, timeout: init.requestTimeout, repeatable: true }
+    for (
+      let failures = 0;
+      failures < NOTICE_ATTEMPTS && !signal.aborted && mesh.isConnected(node);
+      failures++
+    ) {
+      try {
+        await mesh.request(node, COMPUTE_PROTOCOL_IDS.admissionNotice, encode(notice), options)
+        return
+      } catch (error) {
+        logger.debug({ node, error: errorText(error) }, 'a change of admission was not delivered')
+        await timers.sleep(retryDelayOf(init, failures), signal).catch(() => undefined)
+      }
+    }
+  }
+}
+
+function nodesOf({ state }: Campaign): NodeId[] {
+  return Object.keys(state.nodes) as NodeId[]
+}
