@@ -1,4 +1,4 @@
-import { MAX_LINK_LENGTH, MAX_SHORT_LINK_LENGTH, parseInvitationLink } from './link.ts'
+import { LINK_HEAD, MAX_LINK_LENGTH, MAX_SHORT_LINK_LENGTH, parseInvitationLink } from './link.ts'
 
 const PREFIX = 'askee://join/'
 /** Characters that mail and chat programs insert into a long link: white space, reply markers and invisible breaks. */
@@ -7,7 +7,8 @@ const GAPS = new RegExp(`${GAP}+`)
 const START = new RegExp([...PREFIX].join(`${GAP}*`), 'gi')
 const LINK_CHARACTERS = new RegExp(String.raw`^(?:[\w.~%/?=&+:-]|${GAP})*`)
 /** Matches a full link's version and manifest, a compact JWS that ends with an 86-character Ed25519 signature. */
-const MANIFEST = /^1\/[\w-]+\.[\w-]+\.[\w-]{86}/
+const MANIFEST = new RegExp(String.raw`${LINK_HEAD.source}[\w-]+\.[\w-]+\.[\w-]{86}`, 'i')
+const CODE = new RegExp(`${LINK_HEAD.source}[a-z2-7]+`, 'i')
 const PEER_ID = '/p2p/(?:12D3KooW|Qm)[1-9A-HJ-NP-Za-km-z]{44}'
 const PEER = new RegExp(`^peer=.{0,512}?${PEER_ID}(?:/p2p-circuit.{0,64}?${PEER_ID})?`)
 const MAX_CANDIDATES = 16
@@ -55,8 +56,13 @@ function wholeBody(text: string): string | undefined {
  */
 function shortBody(fragments: readonly string[]): string | undefined {
   for (let count = Math.min(fragments.length, MAX_SHORT_LINK_LENGTH); count > 0; count--) {
-    const body = /^1\/[a-z2-7]+/i.exec(fragments.slice(0, count).join(''))?.[0]
-    if (body !== undefined && body.length <= MAX_SHORT_LINK_LENGTH && isLink(PREFIX + body)) return body
+    const body = CODE.exec(fragments.slice(0, count).join(''))?.[0]
+    if (
+      body !== undefined &&
+      body.replace(LINK_HEAD, '').length <= MAX_SHORT_LINK_LENGTH &&
+      isLink(PREFIX + body)
+    )
+      return body
   }
   return undefined
 }

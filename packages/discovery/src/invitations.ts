@@ -46,17 +46,21 @@ const LIMITS: ProtocolLimits = {
 const MAX_OWN = 256
 /** Maximum number of bootstrap addresses from other nodes' invitations that are still to be dialed. */
 const MAX_PENDING_PEERS = 64
+/** Maximum number of secrets of other nodes' invitations. */
+const MAX_SECRETS = 256
 const REDIAL_PERIOD_MS = 60_000
 const PAGE_TIMEOUT_MS = 10_000
 /** How long an agreement waits for the requester to report a withdrawal. It covers one blocked address before the relay's. */
 const WITHDRAWN_TIMEOUT_MS = 5000
 
+const secretSchema = z.string().max(64)
 const ownSchema = z.strictObject({
   id: z.string().max(64),
   manifest: z.string().max(MAX_MANIFEST_BYTES),
   created: z.number(),
   until: z.number(),
   isWithdrawn: z.literal(true).optional(),
+  secret: secretSchema.optional(),
 })
 const pendingPeerSchema = z.strictObject({
   address: z.string().max(512),
@@ -71,6 +75,10 @@ const hasDigest = (bytes: Uint8Array, prefix: Uint8Array): boolean =>
 export const invitationsStateSchema = z.strictObject({
   own: z.array(ownSchema).max(MAX_OWN),
   awaited: z.array(pendingPeerSchema).max(MAX_PENDING_PEERS),
+  secrets: z
+    .array(z.strictObject({ invitation: z.string().max(64), secret: secretSchema }))
+    .max(MAX_SECRETS)
+    .optional(),
 })
 export type InvitationsState = z.output<typeof invitationsStateSchema>
 
@@ -92,6 +100,8 @@ export interface InvitationServiceComponents {
 interface Opened {
   readonly manifest: string
   readonly peers: readonly string[]
+  /** The secret of a private invitation. */
+  readonly secret?: string | undefined
 }
 
 /** An invitation issued by this node, with links for its current addresses. */
@@ -102,10 +112,19 @@ export interface OwnInvitation {
   readonly until: Timestamp
   readonly link: string
   readonly code: string
+  /** The link without a secret. */
+  readonly publicLink: string
   /** How widely the address in the short link is reachable. */
   readonly reach: AddressScope
   /** Whether that address is a relay's, one that the operator declared reachable, or one that a firewall may block. */
   readonly route: 'relay' | 'declared' | 'direct'
+}
+
+interface LinkOptions {
+  /** Includes private invitations, whose links must never be published. */
+  readonly includesPrivate?: boolean
+  /** Whether the project is not open to anyone, so that its links get version 2. */
+  readonly isRestricted?: boolean
 }
 
 /** Issues this node's invitations and opens those of other nodes. */
@@ -114,14 +133,17 @@ export interface InvitationService extends Startable {
    * Stores a signed manifest and serves it to peers that present its digest.
    * @throws AskeeError `invitation/no-address`
    */
-  add(invitation: Pick<OwnInvitation, 'id' | 'manifest' | 'until'>): OwnInvitation
+  add(
+    invitation: Pick<OwnInvitation, 'id' | 'manifest' | 'until'> & { readonly secret?: string },
+  ): OwnInvitation
   /** This node's unexpired invitations, newest first. */
-  own(): readonly OwnInvitation[]
+  own(which?: LinkOptions): readonly OwnInvitation[]
   /**
    * Withdraws the invitation whose ID begins with `prefix`, and returns its ID. Consents that were granted remain.
+   * @param before called first with the ID, so that a crash cannot leave an invitation unlisted but usable
    * @throws AskeeError `invitation/unknown` unless exactly one matches
    */
-  withdraw(prefix: string): string
+  withdraw(prefix: string, before?: (id: string) => void): string
   /**
    * Asks the requester whether it has withdrawn a remembered invitation. This dials the invitation's peers, so call it only after
    * the user has agreed. The check passes if the requester does not respond.
@@ -134,8 +156,10 @@ export interface InvitationService extends Startable {
    * @throws AskeeError with an InvitationErrorCode
    */
   open(link: string, signal?: AbortSignal): Promise<Opened>
-  /** Stores the bootstrap peers of an invitation, to be dialed once the user has accepted it. */
-  remember(invitation: string, peers: readonly string[], until: Timestamp): void
+  /** Stores the bootstrap peers of an invitation, to be dialed once the user has accepted it, and its secret. */
+  remember(invitation: string, peers: readonly string[], until: Timestamp, secret?: string): void
+  /** The remembered secrets of private invitations, oldest first. */
+  secrets(): readonly { readonly invitation: string; readonly secret: string }[]
   /** The remembered bootstrap peers of an invitation that were not reached yet. */
   peersOf(invitation: string): string[]
   /** Dials the bootstrap peers of accepted invitations. Unreachable peers are retried every minute. */
@@ -146,7 +170,7 @@ export function createInvitationService(components: InvitationServiceComponents)
   const { mesh, clock, timers, logger, memory, answerTo, download = downloadPage } = components
   const cleanup: (() => void)[] = []
   let abort = new AbortController()
-  let state = memory.read() ?? { own: [], awaited: [] }
+  let state: InvitationsState = memory.read() ?? { own: [], awaited: [] }
 
   const persist = (change: Partial<InvitationsState>): void => {
     state = { ...state, ...change }
@@ -156,15 +180,20 @@ export function createInvitationService(components: InvitationServiceComponents)
   const offered = () => unexpired().filter(({ isWithdrawn }) => isWithdrawn !== true)
   const directRoute = components.isDeclaredReachable === true ? 'declared' : 'direct'
 
-  const withLinks = (one: InvitationsState['own'][number]): OwnInvitation => {
+  const withLinks = (
+    { secret, ...one }: InvitationsState['own'][number],
+    which?: LinkOptions,
+  ): OwnInvitation => {
+    const access = secret !== undefined || which?.isRestricted ? { secret } : undefined
     const addresses = mesh.addresses()
     const digest = sha256(utf8(one.manifest))
     for (const address of sortForCode(addresses)) {
-      const code = buildShortLink(digest, address)
+      const code = buildShortLink(digest, address, access)
       if (code === undefined) continue
-      const link = buildFullLink(one.manifest, sortForLink(addresses))
+      const link = buildFullLink(one.manifest, sortForLink(addresses), access)
+      const publicLink = buildFullLink(one.manifest, sortForLink(addresses), access && {})
       const route = getRelayId(address) === undefined ? directRoute : 'relay'
-      return { ...one, link, code, reach: getAddressScope(address), route }
+      return { ...one, link, code, publicLink, reach: getAddressScope(address), route }
     }
     const text =
       'This computer has no address at which volunteers could reach it. Connect it to a network, and try again.'
@@ -285,20 +314,25 @@ export function createInvitationService(components: InvitationServiceComponents)
       for (const clean of cleanup.splice(0)) clean()
       abort.abort(new AskeeError('mesh/stopped', 'the node has stopped'))
     },
-    add({ id, manifest, until }) {
-      const one = { id, manifest, until, created: clock.now() }
+    add({ id, manifest, until, secret }) {
+      const one = { id, manifest, until, created: clock.now(), ...(secret && { secret }) }
       // Build the links first, so that an invitation without a usable address is not stored.
       const shown = withLinks(one)
       persist({ own: [...unexpired(), one].slice(-MAX_OWN) })
       return shown
     },
-    own: () => offered().toReversed().map(withLinks),
-    withdraw(prefix) {
+    own: (which) =>
+      offered()
+        .filter(({ secret }) => secret === undefined || which?.includesPrivate)
+        .map((one) => withLinks(one, which))
+        .reverse(),
+    withdraw(prefix, before) {
       const [found, ...others] = offered().filter(({ id }) => prefix !== '' && id.startsWith(prefix))
       if (found === undefined || others.length > 0) {
         const text = `${found === undefined ? 'No' : 'More than one'} valid invitation has the id ${prefix}. To list them: askee invite list`
         throw invitationError('invitation/unknown', text)
       }
+      before?.(found.id)
       persist({ own: state.own.map((one) => (one === found ? { ...one, isWithdrawn: true } : one)) })
       return found.id
     },
@@ -321,17 +355,26 @@ export function createInvitationService(components: InvitationServiceComponents)
       if (page !== undefined && found === undefined) return readPage(page, signal)
       const link = parseInvitationLink(found ?? text)
       if (link.form === 'whole') return link
-      return fetchManifest(link, signal).catch(async (error: unknown) => {
+      const opened = await fetchManifest(link, signal).catch(async (error: unknown) => {
         if (page === undefined || errorCode(error) !== 'invitation/unreachable') throw error
         // The page has the whole invitation, so it can be read while the requester's computer is off.
-        const opened = await readPage(page, signal).catch(() => Promise.reject(error))
-        if (hasDigest(utf8(opened.manifest), link.digest)) return opened
+        const shown = await readPage(page, signal).catch(() => Promise.reject(error))
+        if (hasDigest(utf8(shown.manifest), link.digest)) return shown
         const problem =
           'The page shows another invitation than this code was made for. It was replaced or forged. Ask whoever gave you the code for the current one.'
         throw invitationError('invitation/forged', problem)
       })
+      return { ...opened, ...(link.secret && { secret: link.secret }) }
     },
-    remember(invitation, peers, until) {
+    secrets: () => state.secrets ?? [],
+    remember(invitation, peers, until, secret) {
+      if (secret !== undefined) {
+        const others = (state.secrets ?? []).filter(
+          (one) =>
+            answerTo(one.invitation) !== 'no' && (one.invitation !== invitation || one.secret !== secret),
+        )
+        persist({ secrets: [...others, { invitation, secret }].slice(-MAX_SECRETS) })
+      }
       const known = peersOf(invitation)
       const fresh = peers
         .slice(0, MAX_LINK_BOOTSTRAP_PEERS)

@@ -1,4 +1,4 @@
-import { bytesEqual, concat } from '@askee/core'
+import { bytesEqual, concat, type Random } from '@askee/core'
 import { isPublicWssAddress } from '@askee/network'
 import { multiaddr } from '@multiformats/multiaddr'
 import { base32upper } from 'multiformats/bases/base32'
@@ -13,10 +13,15 @@ import { invitationError } from './errors.ts'
  *   SHA-256, followed by the address of a node that serves the manifest. Capital letters allow QR's alphanumeric mode, which
  *   makes the QR code a quarter smaller, so that it scans from farther away.
  *
+ * Links to a project that is not open to anyone have version 2, so that older releases, which cannot be admitted, ask for an
+ * update. In a private invitation, the secret and a slash follow the version.
+ *
  * The QR code of an invitation page holds the page's https address, with the short link as the URL fragment.
  */
 
-const VERSION = '1'
+const SECRET_BYTES = 16
+/** Matches the start of a link after `askee://join/`: the version, and a secret if there is one. */
+export const LINK_HEAD = /^(?:1\/|2\/(?:[a-z2-7]{26}\/)?)/i
 const LINK = /^askee:\/\/join\/([^/?#]*)\/?([^?#]*)(?:\?(.*))?$/i
 export const SHORT_LINK_DIGEST_BYTES = 16
 /** Maximum length of a short link with a plain direct address. A larger QR code is hard to scan from a photograph. */
@@ -28,19 +33,36 @@ export const MAX_LINK_LENGTH = 16_384
 /** Maximum number of bootstrap peers that are written to or read from a link. */
 export const MAX_LINK_BOOTSTRAP_PEERS = 4
 
-export type InvitationLink =
-  | { readonly form: 'whole'; readonly manifest: string; readonly peers: readonly string[] }
-  | { readonly form: 'short'; readonly digest: Uint8Array; readonly peer: string }
+/** Present for a link of version 2. */
+export interface LinkAccess {
+  /** The secret of a private invitation. */
+  readonly secret?: string | undefined
+}
+
+export type InvitationLink = LinkAccess &
+  (
+    | { readonly form: 'whole'; readonly manifest: string; readonly peers: readonly string[] }
+    | { readonly form: 'short'; readonly digest: Uint8Array; readonly peer: string }
+  )
+
+export function createInvitationSecret(random: Random): string {
+  return base32upper.baseEncode(random.bytes(SECRET_BYTES))
+}
+
+function headOf(access: LinkAccess | undefined): string {
+  if (access === undefined) return '1/'
+  return access.secret === undefined ? '2/' : `2/${access.secret}/`
+}
 
 /**
  * Builds a link that contains the manifest.
  * @param peers multiaddrs that end with a peer ID
  */
-export function buildFullLink(manifest: string, peers: readonly string[]): string {
+export function buildFullLink(manifest: string, peers: readonly string[], access?: LinkAccess): string {
   const query = peers
     .slice(0, MAX_LINK_BOOTSTRAP_PEERS)
     .map((peer) => `peer=${encodeURIComponent(peer).replaceAll('%2F', '/')}`)
-  return `askee://join/${VERSION}/${manifest}${query.length === 0 ? '' : `?${query.join('&')}`}`
+  return `askee://join/${headOf(access)}${manifest}${query.length === 0 ? '' : `?${query.join('&')}`}`
 }
 
 /**
@@ -48,12 +70,12 @@ export function buildFullLink(manifest: string, peers: readonly string[]): strin
  * @param digest SHA-256 of the manifest
  * @returns undefined if the address is too long
  */
-export function buildShortLink(digest: Uint8Array, peer: string): string | undefined {
+export function buildShortLink(digest: Uint8Array, peer: string, access?: LinkAccess): string | undefined {
   const bytes = concat(digest.subarray(0, SHORT_LINK_DIGEST_BYTES), multiaddr(peer).bytes)
-  const link = `ASKEE://JOIN/${VERSION}/${base32upper.baseEncode(bytes)}`
+  const link = (head: string): string => `ASKEE://JOIN/${head}${base32upper.baseEncode(bytes)}`
   const maxLength =
     isPublicWssAddress(peer) || getRelayId(peer) !== undefined ? MAX_SHORT_LINK_LENGTH : USUAL_CODE_LENGTH
-  return link.length > maxLength ? undefined : link
+  return link('1/').length > maxLength ? undefined : link(headOf(access))
 }
 
 /**
@@ -74,17 +96,21 @@ export function parseInvitationLink(text: string): InvitationLink {
       'This code or link is not an invitation to Askee. An invitation begins with askee://join/, or is the https address of an invitation page. Ask whoever invited you for it.',
     )
   }
-  const [, version = '', body = '', query = ''] = found
-  if (version !== VERSION) {
+  const [, version = '', path = '', query = ''] = found
+  const head = LINK_HEAD.exec(`${version}/${path}`)?.[0]
+  if (head === undefined) {
     if (!/^\d{1,9}$/.test(version)) throw damaged()
     const problem =
       'This invitation was made by another version of Askee. Install the newest version, and open it again.'
     throw invitationError('invitation/version', problem)
   }
-  if (!body.includes('.')) return readShort(body)
+  const body = path.slice(head.length - '1/'.length)
+  const secret = head.split('/')[1]?.toUpperCase()
+  const access = secret ? { secret } : {}
+  if (!body.includes('.')) return { ...readShort(body), ...access }
   // Invalid addresses are skipped, because the manifest is usable without them.
   const peers = new URLSearchParams(query).getAll('peer').filter(isPeerAddress)
-  return { form: 'whole', manifest: body, peers: peers.slice(0, MAX_LINK_BOOTSTRAP_PEERS) }
+  return { form: 'whole', manifest: body, peers: peers.slice(0, MAX_LINK_BOOTSTRAP_PEERS), ...access }
 }
 
 function readShort(body: string): InvitationLink {

@@ -13,7 +13,9 @@ const NO_BLOCKS: Pick<BlockStore, 'sizeOf'> = { sizeOf: async () => undefined }
  * resolves short links. The caller must verify the manifest.
  * @throws AskeeError `invitation/*`, `domain/*`
  */
-export async function fetchInvitation(text: string): Promise<{ manifest: string; peers: readonly string[] }> {
+export async function fetchInvitation(
+  text: string,
+): Promise<{ manifest: string; peers: readonly string[]; secret?: string | undefined }> {
   const mesh = createLibp2pMesh(
     { ...ports, identity: createIdentity(systemRandom), blocks: NO_BLOCKS as BlockStore },
     {
@@ -37,6 +39,6 @@ export async function fetchInvitation(text: string): Promise<{ manifest: string;
   const found = isDomainLike(text)
     ? await createDomainDiscovery(ports).invitation(text)
     : { link: text, peers: [] }
-  const { manifest, peers } = await invitations.open(found.link).finally(() => mesh.stop())
-  return { manifest, peers: [...new Set([...found.peers.slice(0, 2), ...peers])] }
+  const { manifest, peers, secret } = await invitations.open(found.link).finally(() => mesh.stop())
+  return { manifest, peers: [...new Set([...found.peers.slice(0, 2), ...peers])], ...(secret && { secret }) }
 }

@@ -77,7 +77,7 @@ export function openPolicyConsents(
    * expired, or that a fleet revoked, is granted again.
    */
   const accept = async (link: string, signal: AbortSignal): Promise<ConsentEntry> => {
-    const { manifest, peers } = await invitations.open(link, signal)
+    const { manifest, peers, secret } = await invitations.open(link, signal)
     const { id: invitation } = verifyConsentManifest(manifest).manifest
     const all = consents.list().filter((one) => one.manifest.id === invitation)
     const known =
@@ -85,7 +85,7 @@ export function openPolicyConsents(
       all.find(({ id, phase }) => phase !== 'expired' && !history.ended.includes(id))
     const entry = known ?? consents.invite(manifest)
     if (entry.phase !== 'invited' && entry.phase !== 'reviewed') return entry
-    invitations.remember(entry.id, peers, entry.manifest.until)
+    invitations.remember(entry.id, peers, entry.manifest.until, secret)
     await invitations.assertNotWithdrawn(entry.id, manifest, entry.manifest.requester)
     parts.assertMayGrant()
     const sandbox = executor.describe()

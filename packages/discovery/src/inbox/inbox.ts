@@ -46,7 +46,7 @@ export interface InboxComponents {
     has(manifest: string): boolean
     isWaiting(id: string): boolean
     /** Stores an invitation and returns its ID. Throws unless it is valid and the sender's own. */
-    add(sender: NodeId, manifest: string, peers: readonly string[]): string
+    add(sender: NodeId, manifest: string, peers: readonly string[], secret?: string): string
   }
 }
 
@@ -89,7 +89,10 @@ export function createInbox({ mesh, clock, random, memory, store }: InboxCompone
     )
       throw invitationError('invitation/inbox-full', 'the inbox has reached a limit')
     persist({
-      deliveries: [...counted, { id: store.add(sender, link.manifest, link.peers), sender, at: now }],
+      deliveries: [
+        ...counted,
+        { id: store.add(sender, link.manifest, link.peers, link.secret), sender, at: now },
+      ],
     })
   }
 
