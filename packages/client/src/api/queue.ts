@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { admissionModeSchema } from './admission.ts'
 import { hexDigestSchema } from './common.ts'
 
 export const MAX_CAMPAIGN_PRIORITY = 100
@@ -51,6 +52,8 @@ export type CampaignScheduleView = z.output<typeof campaignScheduleSchema>
 export const queueEntrySchema = z.object({
   ...campaignScheduleSchema.shape,
   job: jobLabelsSchema.optional(),
+  /** Who may take part, if the campaign does not follow the project's mode. */
+  admission: admissionModeSchema.optional(),
   /** Why a running campaign cannot advance. */
   stalled: z.enum(STALL_CAUSES).optional(),
   /** Work that has to be repeated although no task failed. */
