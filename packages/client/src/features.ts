@@ -18,6 +18,8 @@ export const AGENT_FEATURES = [
   'idempotency',
   /** Campaigns form jobs, count their `outcomes`, and can be annotated and deleted. */
   'jobs',
+  /** `/v1/admission`, private invitations, and `admission` in a campaign. */
+  'admission',
 ] as const
 export type AgentFeature = (typeof AGENT_FEATURES)[number]
 
