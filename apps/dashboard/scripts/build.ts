@@ -1,8 +1,11 @@
 /** Builds the window into `build/`, and the assets of the static invitation page into `build/invitation/`. */
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { basename } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Plugin } from 'rolldown'
 import { buildIfChanged, listRecursively } from '../../../scripts/when-changed.ts'
+import { LANGUAGES } from '../src/i18n/languages.ts'
+import { type Area, PAGE_AREAS, readCatalog, WINDOW_AREAS } from './catalogs.ts'
 
 const root = fileURLToPath(new URL('../', import.meta.url))
 /** The style sheets in cascade order: among rules of equal specificity, the later one wins. */
@@ -30,17 +33,22 @@ const dropRouteSummaries: Plugin = {
   },
 }
 
+/** The areas that the invitation page shares with the window. */
+const SHARED_AREAS = WINDOW_AREAS.filter(({ name }) => name === 'common' || name === 'join')
+
 /** Removes the messages of screens that the invitation page does not have. */
 const dropWindowMessages: Plugin = {
   name: 'drop-window-messages',
-  transform: {
-    filter: { id: /i18n[\\/]\w\w[\\/](machine|mesh|researcher|rules|tray|trust|volunteers)\.ts$/ },
-    handler: (code) =>
-      code
-        .match(/^export const \w+Messages/gm)
-        ?.map((start) => `${start} = {}`)
-        .join('\n'),
+  load: {
+    filter: { id: /src[\\/]i18n[\\/]en[\\/]/ },
+    handler: (id) => (SHARED_AREAS.some(({ name }) => basename(id) === `${name}.json`) ? null : '{}'),
   },
+}
+
+/** Writes one file for each language but English, which is in the script. */
+function writeTranslations(folder: string, areas: readonly Area[]): void {
+  for (const language of Object.keys(LANGUAGES).filter((code) => code !== 'en'))
+    writeFileSync(`${folder}/messages-${language}.json`, JSON.stringify(readCatalog(areas, language)))
 }
 
 /** The style sheets of the static invitation page and its poster. */
@@ -84,6 +92,10 @@ await buildIfChanged(`${root}build`, async () => {
   writeFileSync(`${root}build/invitation/invitation.js`, invitation.code)
   writeFileSync(`${root}build/invitation/invitation.css`, styles(PAGE_STYLES))
   writeFileSync(`${root}build/invitation/poster.css`, styles(['poster']))
-  const folders = ['page', 'scripts', 'style'].flatMap((folder) => listRecursively(`${root}${folder}`))
+  writeTranslations(`${root}build`, WINDOW_AREAS)
+  writeTranslations(`${root}build/invitation`, [...SHARED_AREAS, ...PAGE_AREAS])
+  const folders = ['page', 'scripts', 'style', 'src/i18n', 'src/invitation-page'].flatMap((folder) =>
+    listRecursively(`${root}${folder}`),
+  )
   return [...app.sources, ...invitation.sources, ...folders]
 })

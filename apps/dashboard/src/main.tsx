@@ -3,11 +3,11 @@ import './platform.ts'
 import { render } from 'preact'
 import { connectToAgent } from './agent/connection.ts'
 import { App } from './app.tsx'
-import { language } from './i18n/index.ts'
+import { language, loadTranslation } from './i18n/index.ts'
 import { getPreference } from './preferences.ts'
 
 document.documentElement.lang = language
 const theme = getPreference('look')
 if (theme !== null) document.documentElement.dataset.theme = theme
-render(<App />, document.getElementById('app') as HTMLElement)
+void loadTranslation().then(() => render(<App />, document.getElementById('app') as HTMLElement))
 void connectToAgent()

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -11,13 +12,14 @@ import { isOpenedByAnotherUser } from './foreign-connection.ts'
 
 /** Where `npm run build` puts the page. */
 const DASHBOARD_BUILD_DIRECTORY = fileURLToPath(new URL('../../../dashboard/build/', import.meta.url))
-/** The only files that are served. A request's path is never used as a file path. */
+/** The only files that are served, with the translations. */
 const FILES = new Map([
   ['/', { name: 'index.html', type: 'text/html; charset=utf-8' }],
   ['/app.js', { name: 'app.js', type: 'text/javascript; charset=utf-8' }],
   ['/style.css', { name: 'style.css', type: 'text/css; charset=utf-8' }],
   ['/icon.svg', { name: 'icon.svg', type: 'image/svg+xml' }],
 ])
+const TRANSLATION_PATH = /^\/messages-[a-z]{2}\.json$/
 /** Maximum size of the body of a login or resume request. */
 const MAX_LOGIN_BYTES = 1024
 const resumeSchema = z.tuple([z.string().min(1), z.string().min(16), z.string().min(1)])
@@ -75,7 +77,9 @@ export function createBrowserServer(
       if (given !== undefined) return send(response, 200, 'text/plain', given)
       return refuse(response, createRefusal(401, 'browser/login', 'this login is unknown, used or too old'))
     }
-    const file = method === 'GET' ? FILES.get(path) : undefined
+    const isTranslation = TRANSLATION_PATH.test(path) && existsSync(`${page}${path}`)
+    const known = isTranslation ? { name: path.slice(1), type: 'application/json' } : FILES.get(path)
+    const file = method === 'GET' ? known : undefined
     if (file === undefined)
       return refuse(response, createRefusal(404, 'browser/not-found', 'there is no such page'))
     send(response, 200, file.type, await readFile(`${page}/${file.name}`))

@@ -52,7 +52,7 @@ function FailureGroup({ failure, isFinal, tasks }: Group): JSX.Element {
       <Advice failure={failure} isJob={tasks[0]?.name !== undefined} />
       <span class="quiet">
         {[
-          text.tasks(listed, tasks.length),
+          text.tasks({ names: listed.join(', '), all: tasks.length, more: tasks.length - listed.length }),
           ...(failure.cpuTimeMs === undefined ? [] : [text.used(duration(failure.cpuTimeMs))]),
           ...(isFinal ? [] : [text.retried]),
         ].join(' ')}{' '}

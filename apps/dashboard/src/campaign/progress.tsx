@@ -1,10 +1,10 @@
-import { mergeConfidenceReports } from '@askee/client'
+import { type ConfidenceView, mergeConfidenceReports } from '@askee/client'
 import type { JSX } from 'preact'
 import { usePolledQuery } from '../agent/polling.ts'
 import { BarChart } from '../components/bar-chart.tsx'
 import { Headline, ListRow, Section } from '../components/basics.tsx'
 import { InvitationCard } from '../components/invitation.tsx'
-import { count, messages, moment, span } from '../i18n/index.ts'
+import { count, language, messages, moment, span } from '../i18n/index.ts'
 import { FailedTasks } from './failed-tasks.tsx'
 import { TaskList } from './task-list.tsx'
 import { VolunteerSummary } from './volunteers.tsx'
@@ -23,7 +23,12 @@ import {
 export function ProgressHeadline({ name, work }: { name: string; work: CampaignsWithTasks }): JSX.Element {
   const done = countTasksInStates(work, 'accepted', 'failed')
   const percent = Math.floor((100 * done) / Math.max(1, work.tasks.length))
-  return <Headline say={messages.campaigns.done(messages.quoted(name), percent)} because={outlook(work)} />
+  return (
+    <Headline
+      say={messages.campaigns.done({ name: messages.quoted(name), percent })}
+      because={outlook(work)}
+    />
+  )
 }
 
 function outlook(work: CampaignsWithTasks): string {
@@ -90,7 +95,7 @@ export function ProgressDetails({ work }: { work: CampaignsWithTasks }): JSX.Ele
         <Throughput work={work} />
         {confidence !== undefined && confidence.results > 0 && (
           <Section title={text.verification}>
-            <p>{text.confidence(confidence)}</p>
+            <p>{describeConfidence(confidence)}</p>
             {confidence.corrected.length > 0 && (
               <p role="alert">{text.saveAgain(confidence.corrected.length)}</p>
             )}
@@ -126,8 +131,10 @@ function LostWork({ work }: { work: CampaignsWithTasks }): JSX.Element | null {
   const code = losses.flatMap(({ checkpointCode }) => checkpointCode ?? []).pop()
   return (
     <Section title={text.title}>
-      {sum('replicas') > 0 && <p>{text.progress(sum('replicas'), span(sum('cpuTimeMs')))}</p>}
-      {code !== undefined && <p>{text.checkpoints(sum('checkpoints'), code)}</p>}
+      {sum('replicas') > 0 && (
+        <p>{text.progress({ times: sum('replicas'), time: span(sum('cpuTimeMs')) })}</p>
+      )}
+      {code !== undefined && <p>{text.checkpoints({ failed: sum('checkpoints'), code })}</p>}
     </Section>
   )
 }
@@ -140,8 +147,18 @@ function Throughput({ work }: { work: CampaignsWithTasks }): JSX.Element | null 
   const nameOf = (at: number): string =>
     bucketMs < 60_000 ? `${moment(at)}:${String(new Date(at).getSeconds()).padStart(2, '0')}` : moment(at)
   return (
-    <Section title={text.throughput} note={text.peak(peak, span(bucketMs))}>
+    <Section title={text.throughput} note={text.peak({ results: peak, interval: span(bucketMs) })}>
       <BarChart bars={bars.map(({ at, results }) => ({ name: nameOf(at), value: results }))} />
     </Section>
   )
+}
+
+/** The agent's own summary is the most detailed, but it is English. */
+function describeConfidence(confidence: ConfidenceView): string {
+  if (language === 'en') return confidence.summary
+  const { audited, results, lies, recomputed, wrongAtMost, refereed } = confidence
+  const text = messages.campaigns.confidence
+  const audits = text.audits({ audited, results, lies, recomputed })
+  if (wrongAtMost === 0 && refereed >= results) return `${audits} ${text.certain}`
+  return `${audits} ${wrongAtMost >= results - refereed ? text.tooFew : text.bound(wrongAtMost)}`
 }

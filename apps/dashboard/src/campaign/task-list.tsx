@@ -10,7 +10,7 @@ const MORE_ROWS = 200
 type Filter = TaskState | 'corrected' | null
 
 export function taskName({ name, index }: Task): string {
-  return name ?? messages.campaigns.task(index)
+  return name ?? messages.campaigns.task(index + 1)
 }
 
 /** Each task's state, with a filter. */
@@ -49,7 +49,11 @@ export function TaskList({ tasks }: { tasks: readonly Task[] }): JSX.Element {
       </ul>
       {shown.length > rows && (
         <Button
-          text={text.list.more(Math.min(MORE_ROWS, shown.length - rows), shown.length - rows)}
+          text={
+            shown.length - rows > MORE_ROWS
+              ? text.list.more({ next: MORE_ROWS, all: shown.length - rows })
+              : text.list.rest(shown.length - rows)
+          }
           class="link"
           onClick={() => setRows(rows + MORE_ROWS)}
         />

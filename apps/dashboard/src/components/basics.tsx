@@ -95,9 +95,9 @@ export function ListRow(props: {
 /** Returns the explanation and remedy for a known error, or undefined for an unexpected one. */
 export function explainError(error: unknown): readonly [what: string, next: string] | undefined {
   const code = errorCode(error) ?? ''
-  const [what, next] = messages.jobs.faults[code] ?? []
-  if (what !== undefined) return [what, next ?? (error as Error).message]
-  return messages.join.faults[code] ?? messages.join.faults[code.replace('picture/', '')]
+  const { faults } = messages.join
+  const known = faults[code] ?? faults[code.replace('picture/', '')]
+  return known && [known[0], known[1] || messageOf(error)]
 }
 
 export function messageOf(error: unknown): string {

@@ -1,6 +1,6 @@
 import type { NodeStatusView } from '@askee/client'
 import type { JSX } from 'preact'
-import { messages } from '../i18n/index.ts'
+import { lookUp, messages } from '../i18n/index.ts'
 import { Icon } from './basics.tsx'
 
 /** Warns that this node has turned peers away because it was full, and gives the remedy. */
@@ -15,7 +15,7 @@ export function ConnectionLimitAlert(props: {
     <div class="clash">
       <Icon name="problem" size={22} />
       <p>
-        {text.say(limit, refused, lastRefusedAt)} {text.remedies[limitedBy] ?? remedy}
+        {text.say({ limit, refused, at: lastRefusedAt })} {lookUp(text.remedies, limitedBy) ?? remedy}
       </p>
     </div>
   )

@@ -1,7 +1,7 @@
 import type { ConsentPreviewView } from '@askee/client'
 import { CONSENT_LIMIT_DEFINITIONS, LIMIT_NAMES, type LimitName } from '@askee/consent/terms'
 import type { JSX } from 'preact'
-import { count, messages, span } from '../i18n/index.ts'
+import { count, lookUp, messages, span } from '../i18n/index.ts'
 import { formatLimit } from '../invitation/choices.ts'
 import { Section } from './basics.tsx'
 
@@ -48,7 +48,7 @@ function limitOf(field: string): LimitName | undefined {
 
 function nameOf(field: string): string {
   const limit = limitOf(field)
-  return limit === undefined ? (messages.terms.names[field] ?? field) : messages.limits[limit].name
+  return limit === undefined ? (lookUp(messages.terms.names, field) ?? field) : messages.limits[limit].name
 }
 
 function shown(field: string, value: string): string {
@@ -58,5 +58,5 @@ function shown(field: string, value: string): string {
   if (field === 'max_renewals') return count(Number(value))
   // Purposes are the requester's text. A dash means that there is none.
   if (field === 'purpose' && value !== '—') return messages.quoted(value)
-  return messages.terms.values[value] ?? value
+  return lookUp(messages.terms.values, value) ?? value
 }

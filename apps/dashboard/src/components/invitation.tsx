@@ -2,7 +2,7 @@ import type { OwnInvitationView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import encodeQR from 'qr'
-import { messages } from '../i18n/index.ts'
+import { lookUp, messages } from '../i18n/index.ts'
 import { saveFile } from './basics.tsx'
 import { Button } from './controls.tsx'
 
@@ -38,7 +38,7 @@ export function InvitationCard({ invitation }: { invitation: OwnInvitationView }
       </p>
       <p class="quiet small">
         {text.until(invitation.expires)}{' '}
-        {text.reach[invitation.reach] ?? (invitation.route === 'direct' && text.noRelay)}
+        {lookUp(text.reach, invitation.reach) ?? (invitation.route === 'direct' && text.noRelay)}
       </p>
     </div>
   )

@@ -2,7 +2,7 @@ import type { NodeStatusView } from '@askee/client'
 import type { JSX } from 'preact'
 import { getControlClient } from '../agent/connection.ts'
 import { usePolledQuery } from '../agent/polling.ts'
-import { count, messages, moment } from '../i18n/index.ts'
+import { count, lookUp, messages, moment } from '../i18n/index.ts'
 import { useActionRunner } from './actions.tsx'
 import { ErrorAlert, ListRow, ListSection } from './basics.tsx'
 import { Button } from './controls.tsx'
@@ -11,7 +11,7 @@ import { Button } from './controls.tsx'
 const MAX_ROWS = 20
 
 const shorten = (node: string): string => `…${node.slice(-8)}`
-const translate = (name: string): string => messages.node.names[name] ?? name
+const translate = (name: string): string => lookUp(messages.node.names, name) ?? name
 
 /** This agent's personality, and the nodes that store its fragments. */
 export function Personality(): JSX.Element {
@@ -37,7 +37,7 @@ export function Personality(): JSX.Element {
               key={kind}
               name={translate(kind)}
               note={holders.map(shorten).join(', ')}
-              value={text.copies(holders.length, wanted)}
+              value={text.copies({ holders: holders.length, wanted })}
             />
           ))
         ) : (
@@ -60,7 +60,7 @@ export function Notices(): JSX.Element {
         <ListRow
           key={issuer + node}
           name={<code>{shorten(node)}</code>}
-          note={text.notice(`${text.issuers[source]} (${shorten(issuer)})`, until)}
+          note={text.notice({ issuer: `${text.issuers[source]} (${shorten(issuer)})`, until })}
           value={text.effects[effect]}
         />
       ))}

@@ -16,7 +16,7 @@ export function RenewalPrompts({ actions }: { actions: ActionRunner }): JSX.Elem
         <li key={id}>
           <Caption
             href={`#consent/${id}`}
-            text={messages.renewal.say(messages.quoted(name ?? purpose), expires)}
+            text={messages.renewal.say({ name: messages.quoted(name ?? purpose), expires })}
             note={messages.renewal.because}
           />
           <ActionButton

@@ -29,7 +29,9 @@ export function RunningTasks({ tasks }: { tasks: readonly RunningTaskView[] }): 
               {status && (
                 <>
                   <progress max={status.tasks} value={status.decided} aria-label={text.campaignProgress} />
-                  <span class="number quiet">{text.campaignDone(status.decided, status.tasks)}</span>
+                  <span class="number quiet">
+                    {text.campaignDone({ done: status.decided, all: status.tasks })}
+                  </span>
                 </>
               )}
             </li>
@@ -50,7 +52,11 @@ function RunningTask(props: {
   const { cpuTimeMs = 0, estimate = null, limitMs = props.task.limitMs ?? 0 } = props.progress ?? {}
   const text = messages.now
   const percent = Math.min(MAX_PERCENT, Math.floor(100 * (estimate ?? 0)))
-  const used = text.used(duration(cpuTimeMs), duration(limitMs), Math.floor((100 * cpuTimeMs) / limitMs))
+  const used = text.used({
+    time: duration(cpuTimeMs),
+    limit: duration(limitMs),
+    percent: Math.floor((100 * cpuTimeMs) / limitMs),
+  })
   return (
     <li class="running-task">
       <Caption text={text.task(props.task.since)} note={limitMs > 0 ? used : undefined} />

@@ -89,7 +89,7 @@ export function WeekScheduleGrid(props: {
                   key={hour}
                   type="checkbox"
                   id={idOf(cell)}
-                  aria-label={messages.rules.hour(name, hour, share === 'some')}
+                  aria-label={messages.rules.hour({ day: name, hour, isCut: share === 'some' })}
                   checked={share === 'all'}
                   indeterminate={share === 'some'}
                   tabIndex={active.day === day && active.hour === hour ? 0 : -1}

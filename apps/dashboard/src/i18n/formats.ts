@@ -25,11 +25,6 @@ export function createFormatters(language: Language) {
     return number.format(value)
   }
 
-  /** Formats a count with its singular or plural noun: "1 task", "2 tasks". */
-  function several(value: number, one: string, many: string): string {
-    return `${count(value)} ${value === 1 ? one : many}`
-  }
-
   /** Formats a time such as "21:14", with the date if it is not today. */
   function moment(at: number, now = Date.now()): string {
     return isSameDay(at, now) ? clockTime(at) : `${day(at, now)}, ${clockTime(at)}`
@@ -111,7 +106,6 @@ export function createFormatters(language: Language) {
   }
   return {
     count,
-    several,
     moment,
     clockTime,
     day,

@@ -1,5 +1,8 @@
 import type { StateReasonView, WorkStateView } from '@askee/client'
-import type { Messages } from './en.ts'
+import type { CommonMessages } from './types/common.ts'
+import type { StatusMessages } from './types/status.ts'
+
+type Messages = CommonMessages & StatusMessages
 
 export interface StatusText {
   /** The headline, which names the current state. */
@@ -19,10 +22,11 @@ export function describeWorkState(
 ): StatusText {
   const text = messages.now
   if (state === 'paused') {
-    const isLonger = until !== null && next !== null && next > until
+    if (until === null) return { say: text.pausedOpen, because: text.pausedOpenWhy }
+    const isLonger = next !== null && next > until
     return {
       say: text.paused(until),
-      because: isLonger ? text.pausedUntilHours(next) : text.pausedWhy(until),
+      because: isLonger ? text.pausedUntilHours(next) : text.pausedWhy,
     }
   }
   if (state === 'finishing') return { say: text.finishing, because: text.finishingWhy }
@@ -35,7 +39,7 @@ export function describeWorkState(
     const projects = new Map(running.map(({ name, requester }) => [name ?? requester, name]))
     const [name = null] = projects.values()
     if (projects.size > 1) return { say: text.helpingMany(projects.size), because: text.working }
-    return { say: text.helping(name === null ? text.somebody : shown(name)), because: text.working }
+    return { say: text.helping(name === null ? messages.somebody : shown(name)), because: text.working }
   }
   const [reason] = reasons
   if (reason === undefined || reason.code === 'work/none') return { say: text.idle, because: text.idleWhy }

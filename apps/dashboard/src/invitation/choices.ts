@@ -21,7 +21,7 @@ const CHOICES: Readonly<Record<LimitName, { steps: readonly number[]; show: (val
   minReputation: {
     // Nothing to choose: a requester has no reputation until it has computed for this node.
     steps: [],
-    show: (value) => (value === 0 ? messages.review.anybody : messages.review.atLeast(value)),
+    show: (value) => (value === 0 ? messages.review.anybody : messages.review.atLeast(value * 100)),
   },
   maxDurationHours: { steps: [8, 4, 2, 1, 0.25], show: (value) => span(value * HOUR) },
 }

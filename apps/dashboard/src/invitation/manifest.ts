@@ -77,6 +77,17 @@ export function verifyAndParseManifest(text: string): Manifest {
 }
 
 /**
+ * Returns the payload of another compact JWS that `signer` signed, such as a project's profile.
+ * @throws AskeeError `invitation/damaged`, `invitation/forged`
+ */
+export function verifySignedPayload(text: string, type: string, signer: string): unknown {
+  const [head = '', body = '', signature = ''] = text.split('.')
+  const isSigned = isValidSignature(keyOf(signer), utf8(`${head}.${body}`), bytesOf(signature))
+  if (isSigned && (jsonOf(head) as { typ?: unknown } | null)?.typ === type) return jsonOf(body)
+  throw new AskeeError('invitation/forged', `not a ${type} of ${signer}`)
+}
+
+/**
  * Verifies an Ed25519 signature as strictly as the agent does. The library's default mode accepts non-canonical keys
  * and signatures, and its strict mode still accepts points with a small-order component.
  */

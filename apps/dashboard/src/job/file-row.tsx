@@ -28,7 +28,7 @@ export function FilePickerRow(props: {
       <span class="chosen" aria-live="polite">
         {selection.size > 0 && <span>{names}</span>}
         <span class="quiet">
-          {selection.size === 0 ? hint : isProgram ? size : text.files(selection.size, size)}
+          {selection.size === 0 ? hint : isProgram ? size : text.files({ files: selection.size, size })}
         </span>
       </span>
       <span class="choose">

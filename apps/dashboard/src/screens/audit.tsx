@@ -5,14 +5,14 @@ import { useAgentQuery, useStatus } from '../agent/connection.ts'
 import { ActionButton, ProofButton, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Headline, Loading, RawError, Section } from '../components/basics.tsx'
 import { Button } from '../components/controls.tsx'
-import { messages, moment } from '../i18n/index.ts'
+import { lookUp, messages, moment } from '../i18n/index.ts'
 
 const PAGE = 50
 
 /** Returns the translated name of an audit action. Rare actions have none, and are shown as they appear in the log. */
 function nameOf(action: string): string | undefined {
   return action.startsWith('consent.')
-    ? messages.consents.acts[action.slice('consent.'.length)]
+    ? lookUp(messages.consents.acts, action.slice('consent.'.length))
     : messages.audit.actions[action]
 }
 

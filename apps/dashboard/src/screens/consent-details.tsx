@@ -1,10 +1,10 @@
-import type { ConsentHistoryEntryView, ConsentWithUsageView } from '@askee/client'
+import type { ConsentHistoryEntryView, ConsentWithUsageView, RevocationResultView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useAgentQuery } from '../agent/connection.ts'
 import { getRevocationResult, revokeConsent } from '../agent/revocations.ts'
 import { ActionButton, ProofButton, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Headline, ListRow, ListSection, Section } from '../components/basics.tsx'
-import { count, messages, moment, requesterName } from '../i18n/index.ts'
+import { count, delay, lookUp, messages, moment, requesterName } from '../i18n/index.ts'
 import { formatLimit, visibleLimitNames } from '../invitation/choices.ts'
 
 /** Shows a granted or refused consent, with its limits, its history and a button to revoke it. */
@@ -23,7 +23,7 @@ export function ConsentDetails(props: { consent: ConsentWithUsageView; reload: (
   const isGiven = consent.live || consent.phase === 'suspended'
   const say = revoked === undefined ? `${name}: ${text.phases[consent.phase]}.` : text.ended(name)
   const purpose = consent.purpose && messages.quoted(consent.purpose)
-  const because = revoked === undefined ? purpose : text.endedWhy(revoked.stoppedTasks, revoked.killMs)
+  const because = revoked === undefined ? purpose : describeRevocation(revoked)
   return (
     <>
       <Headline say={say} because={because} />
@@ -49,6 +49,12 @@ export function ConsentDetails(props: { consent: ConsentWithUsageView; reload: (
       )}
     </>
   )
+}
+
+function describeRevocation({ stoppedTasks, killMs }: RevocationResultView): string {
+  const { endedWhy, stoppedAfter } = messages.consents
+  const stopped = endedWhy(stoppedTasks)
+  return stoppedTasks === 0 || killMs === null ? stopped : `${stopped} ${stoppedAfter(delay(killMs))}`
 }
 
 function Limits({ consent }: { consent: ConsentWithUsageView }): JSX.Element {
@@ -83,7 +89,7 @@ function History({ entries }: { entries: readonly ConsentHistoryEntryView[] }): 
           <ListRow
             key={sequence}
             name={moment(at)}
-            note={messages.consents.acts[what] ?? what}
+            note={lookUp(messages.consents.acts, what) ?? what}
             value={receipt !== null && <ProofButton index={receipt.index} actions={act} />}
           />
         ))}

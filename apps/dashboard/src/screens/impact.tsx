@@ -53,8 +53,8 @@ export function ImpactScreen(): JSX.Element {
       {hasWorked && (
         <Section title={text.energy}>
           <p>
-            {range === undefined ? text.little : text.range(...range)}{' '}
-            <span class="quiet">{text.assumed(...WATTS)}</span>
+            {range === undefined ? text.little : text.range({ least: range[0], most: range[1] })}{' '}
+            <span class="quiet">{text.assumed({ least: WATTS[0], most: WATTS[1] })}</span>
           </p>
         </Section>
       )}
@@ -65,7 +65,7 @@ export function ImpactScreen(): JSX.Element {
             value={
               traffic.capBytes === null
                 ? bytes(traffic.monthBytes)
-                : text.ofCap(bytes(traffic.monthBytes), bytes(traffic.capBytes))
+                : text.ofCap({ used: bytes(traffic.monthBytes), cap: bytes(traffic.capBytes) })
             }
           />
           <ListRow name={text.lastMonth} value={bytes(traffic.previousMonthBytes)} />

@@ -75,7 +75,9 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
             }}
           />
         )}
-        <p role="status">{fault === undefined ? STATUS_TEXTS[doing] : <Fault fault={fault} />}</p>
+        <p role="status">
+          {fault === undefined ? messages.join[STATUS_MESSAGES[doing]] : <Fault fault={fault} />}
+        </p>
         <div class="acts">
           <Button
             text={doing === 'camera' ? messages.join.stopCamera : messages.join.camera}
@@ -139,12 +141,7 @@ async function openTyped(text: string): Promise<string> {
   )
 }
 
-const STATUS_TEXTS: Readonly<Record<ScanState, string>> = {
-  nothing: messages.join.drop,
-  over: messages.join.over,
-  camera: messages.join.hold,
-  reading: messages.join.reading,
-}
+const STATUS_MESSAGES = { nothing: 'drop', over: 'over', camera: 'hold', reading: 'reading' } as const
 
 function Fault({ fault: [what, next] }: { fault: readonly [string, string] }): JSX.Element {
   return (

@@ -5,7 +5,7 @@ import { useAgentQuery } from '../agent/connection.ts'
 import { Headline, ListRow, ListSection, Loading } from '../components/basics.tsx'
 import { ConnectionLimitAlert } from '../components/connection-limit.tsx'
 import { Alarms, Notices, Personality } from '../components/node-security.tsx'
-import { messages } from '../i18n/index.ts'
+import { lookUp, messages } from '../i18n/index.ts'
 
 /** The interval for polling the peer list, because the agent emits no event when a peer connects or a dial fails. */
 const POLL_MS = 3000
@@ -37,7 +37,7 @@ export function NetworkScreen(): JSX.Element {
       {peers.length > 0 && (
         <Texts
           title={text.peers}
-          note={connections && text.limit(open, connections.limit)}
+          note={connections && text.limit({ open, limit: connections.limit })}
           texts={peers}
           total={open}
         />
@@ -55,7 +55,7 @@ function FirstPeers({ peers }: { peers: NonNullable<NodeStatusView['firstPeers']
         <li key={address}>
           <div class="lines">
             <p>
-              <b>{text.states[state]}</b> {text.remedies[cause] ?? remedy}
+              <b>{text.states[state]}</b> {lookUp(text.remedies, cause) ?? remedy}
             </p>
             {error !== undefined && (
               <p>
@@ -86,7 +86,7 @@ function Volunteers({ summary: { zones, nodes } }: { summary: TrustSummaryView }
               <code>…{node.slice(-8)}</code>
             </a>
           }
-          note={text.results(seen.right, seen.wrong)}
+          note={text.results({ right: seen.right, wrong: seen.wrong })}
           value={text.zones[zone]}
         />
       ))}

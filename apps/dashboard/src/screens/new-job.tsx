@@ -73,7 +73,7 @@ export function NewJobScreen(): JSX.Element {
     setOutcome(undefined)
     try {
       const id = await draft.upload(getControlClient(), selections, signal, (done, all) =>
-        setStatus(text.copying(done, all)),
+        setStatus(text.copying({ position: done + 1, all })),
       )
       await step(id, args, signal)
     } catch (error) {

@@ -72,7 +72,9 @@ export function InvitationConsentForm({ id, manifest }: { id: string; manifest: 
       <Section title={text.here} note={text.hereNote}>
         <ul class="rows">
           <li id="processors" aria-live="polite">
-            {cpus ? text.processors(cpus.total, cpus.away, cpus.here) : messages.loading}
+            {cpus
+              ? text.processors({ total: cpus.total, away: cpus.away, here: cpus.here })
+              : messages.loading}
           </li>
           <StayAwakeRow checked={stayAwake ?? rules?.stayAwake ?? false} onChange={setStayAwake} />
         </ul>

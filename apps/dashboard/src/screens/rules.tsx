@@ -14,7 +14,7 @@ import { ErrorAlert, Headline, Icon, ListRow, ListSection, Loading, Section } fr
 import { Button, Choice, optionsOf } from '../components/controls.tsx'
 import { StayAwakeRow } from '../components/stay-awake.tsx'
 import { WeekScheduleGrid } from '../components/week.tsx'
-import { bytes, count, megabytes, messages, requesterName } from '../i18n/index.ts'
+import { bytes, count, hours, megabytes, messages, requesterName } from '../i18n/index.ts'
 
 /** Debounce time before changed rules are previewed. */
 const DEBOUNCE_MS = 150
@@ -84,11 +84,13 @@ function RulesForm(props: { saved: RulesView; reload: () => void; first: string 
   }
   const because = [
     ...(origin === 'default' && !isChanged ? [text.byDefault] : []),
-    lastWeek.recorded === 0 ? text.notRecorded : text.lastWeek(lastWeek.recorded, lastWeek.allowed),
+    lastWeek.recorded === 0
+      ? text.notRecorded
+      : text.lastWeek({ ran: hours(lastWeek.recorded), allowed: hours(lastWeek.allowed) }),
   ].join(' ')
   return (
     <>
-      <Headline say={text.say(totalMinutes(rules.hours))} because={because} />
+      <Headline say={text.say(Math.ceil(totalMinutes(rules.hours) / 6) / 10)} because={because} />
       <section class="part">
         <div class="head">
           <h2 id="hours-name">{text.hours}</h2>

@@ -5,7 +5,7 @@ import { ActionButton, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Headline, ListRow } from '../components/basics.tsx'
 import { Choice, optionsOf } from '../components/controls.tsx'
 import { count, language, messages, setLanguage } from '../i18n/index.ts'
-import { LANGUAGES } from '../i18n/languages.ts'
+import { LANGUAGES, MACHINE_TRANSLATED } from '../i18n/languages.ts'
 import { getPreference, setPreference } from '../preferences.ts'
 
 type Look = keyof typeof messages.settings.looks
@@ -37,7 +37,10 @@ export function SettingsScreen(): JSX.Element {
           id="language"
           label={text.language}
           value={language}
-          options={optionsOf(LANGUAGES)}
+          options={optionsOf(LANGUAGES).map(([code, name]) => [
+            code,
+            MACHINE_TRANSLATED.includes(code) ? text.machineTranslated(name) : name,
+          ])}
           onChange={setLanguage}
         />
         <Choice
@@ -79,10 +82,10 @@ export function SettingsScreen(): JSX.Element {
             <ListRow name={text.slots} value={count(value.worker.slots)} />
             <ListRow
               name={text.storage}
-              value={text.of(
-                `${count(value.storage.bytes / 1e9)} GB`,
-                `${count(value.storage.maxBytes / 1e9)} GB`,
-              )}
+              value={text.of({
+                used: `${count(value.storage.bytes / 1e9)} GB`,
+                all: `${count(value.storage.maxBytes / 1e9)} GB`,
+              })}
             />
           </>
         )}

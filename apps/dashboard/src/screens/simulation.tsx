@@ -142,7 +142,7 @@ function headlineOf(
   if (isDesign) return { say: describeDesignProgress(simulation), because: messages.design.because }
   if (report === undefined) {
     const accepted = [...tasks.values()].filter(({ state }) => state === 'accepted').length
-    return { say: text.running(accepted, planned), because: text.because }
+    return { say: text.running({ accepted, planned }), because: text.because }
   }
   const wrong = report.workloads.some(({ wrongAccepted }) => wrongAccepted > 0)
   return { say: text.found(report.accused.length), because: wrong ? text.wrong : text.right }
@@ -152,11 +152,11 @@ function describeDesignProgress({ steps, mesh }: SimulationState): string {
   const text = messages.design
   const failed = steps.find(({ passed }) => !passed)
   if (failed !== undefined) return text.failed(text.steps[failed.name])
-  if (mesh.length === 0) return messages.simulation.running(0, 0)
+  if (mesh.length === 0) return messages.simulation.running({ accepted: 0, planned: 0 })
   const next = DESIGN_STEPS[steps.length]
   return next === undefined
     ? text.passed(steps.length)
-    : text.running(steps.length + 1, DESIGN_STEPS.length, text.steps[next])
+    : text.running({ step: steps.length + 1, steps: DESIGN_STEPS.length, title: text.steps[next] })
 }
 
 function Steps({ simulation }: { simulation: SimulationState }): JSX.Element {

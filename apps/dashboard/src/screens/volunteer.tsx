@@ -3,7 +3,7 @@ import { errorCode } from '@askee/core'
 import type { JSX } from 'preact'
 import { useAgentQuery } from '../agent/connection.ts'
 import { Headline, ListRow, ListSection, Loading, Section } from '../components/basics.tsx'
-import { count, messages, moment } from '../i18n/index.ts'
+import { count, lookUp, messages, moment } from '../i18n/index.ts'
 
 /** One volunteer's trust zone and the evidence for it. */
 export function VolunteerScreen({ id }: { id: string }): JSX.Element {
@@ -16,20 +16,27 @@ export function VolunteerScreen({ id }: { id: string }): JSX.Element {
   const last = changes.at(-1)
   // A quarantine need not come from a wrong result.
   const otherCause =
-    zone === 'quarantined' && last?.cause !== 'wrong-result' ? text.causes[last?.cause ?? ''] : undefined
+    zone === 'quarantined' && last?.cause !== 'wrong-result'
+      ? lookUp(text.causes, last?.cause ?? '')
+      : undefined
   const outlook = until === null ? last && causeOf(last) : `${last ? details(last) : ''} ${text.until(until)}`
   return (
     <>
       <Headline
         say={otherCause ?? text.say[zone]}
-        because={audits === undefined ? outlook : text.audits(audits.passed, audits.required)}
+        because={
+          audits === undefined ? outlook : text.audits({ passed: audits.passed, required: audits.required })
+        }
       />
       <ListSection title={text.noted} note={text.note}>
         {(['right', 'wrong', 'finished', 'late', 'absent', 'declined'] as const).map((what) => (
           <ListRow key={what} name={text.seen[what]} value={count(seen[what])} />
         ))}
         {heard !== undefined && (
-          <ListRow name={text.heard} value={text.results(Math.round(heard.right), Math.round(heard.wrong))} />
+          <ListRow
+            name={text.heard}
+            value={text.results({ right: Math.round(heard.right), wrong: Math.round(heard.wrong) })}
+          />
         )}
         {proven === true && <ListRow name={text.proof} value={text.signed} />}
       </ListSection>
@@ -50,7 +57,7 @@ export function VolunteerScreen({ id }: { id: string }): JSX.Element {
 }
 
 function causeOf(change: TrustChangeView): string {
-  return `${messages.trust.causes[change.cause] ?? change.cause} ${details(change)}`.trim()
+  return `${lookUp(messages.trust.causes, change.cause) ?? change.cause} ${details(change)}`.trim()
 }
 
 /** Describes a volunteer's wrong result by naming the task and the nodes that returned a different result. */
@@ -58,7 +65,9 @@ function details({ task, purpose, against }: TrustChangeView): string {
   const text = messages.trust
   const index = Number(task?.split('/')[1])
   return [
-    ...(task === null || purpose === null ? [] : [text.input(index + 1, messages.quoted(purpose))]),
+    ...(task === null || purpose === null
+      ? []
+      : [text.input({ index: index + 1, purpose: messages.quoted(purpose) })]),
     ...(against === null ? [] : [text.against(against)]),
   ].join(' ')
 }

@@ -73,7 +73,7 @@ function Totals({ totals }: { totals: VolunteerTotalsView }): JSX.Element {
   return (
     <>
       <ListSection title={text.together} class="tasks totals">
-        {row(text.cpus, text.busy(totals.busyCpus, totals.cpus))}
+        {row(text.cpus, text.busy({ busy: totals.busyCpus, all: totals.cpus }))}
         {row(text.time, duration(totals.taskTimeMs))}
       </ListSection>
       <ListSection title={text.now} class="tasks totals">
@@ -176,7 +176,7 @@ function Pager(props: { offset: number; total: number; onChange: (offset: number
   const end = Math.min(total, offset + PAGE_SIZE)
   return (
     <div class="acts pager">
-      <span class="quiet">{offset < end && text.position(offset + 1, end, total)}</span>
+      <span class="quiet">{offset < end && text.position({ first: offset + 1, last: end, all: total })}</span>
       {offset > 0 && <Button text={text.previous} onClick={() => onChange(offset - PAGE_SIZE)} />}
       {end < total && <Button text={text.next} onClick={() => onChange(offset + PAGE_SIZE)} />}
     </div>

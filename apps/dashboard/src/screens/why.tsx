@@ -49,9 +49,14 @@ export function IdleReasonsScreen(): JSX.Element {
 function factsOf({ code, measured, threshold, since, until }: StateReasonView): string {
   const shown = (value: number | string | null): string =>
     typeof value === 'number' ? count(value) : (value ?? '')
-  const compare = messages.why.measured[code] ?? messages.why.compared
+  const compare = (values: { now: string; needed: string }): string =>
+    code === 'rules/program'
+      ? messages.why.program(values.now)
+      : (messages.why.measured[code] ?? messages.why.compared)(values)
   return [
-    measured === null ? '' : compare(shown(measured), shown(threshold)),
+    measured === null || code === 'rules/metered'
+      ? ''
+      : compare({ now: shown(measured), needed: shown(threshold) }),
     messages.why.since(since),
     until === null ? '' : messages.why.until(until),
   ]

@@ -1,0 +1,67 @@
+/** Reads the language files, and derives the types of their messages. */
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
+import { type MessageFormatElement, parse, TYPE } from '@formatjs/icu-messageformat-parser'
+
+export type CatalogNode = string | readonly CatalogNode[] | { readonly [key: string]: CatalogNode }
+
+/** The messages of one part of the product: `<folder>/<language>/<name>.json`. */
+export interface Area {
+  readonly folder: string
+  readonly name: string
+}
+
+const source = fileURLToPath(new URL('../src/', import.meta.url))
+export const WINDOW_AREAS = listAreas(`${source}i18n`)
+/** The areas that only the invitation page has. */
+export const PAGE_AREAS = listAreas(`${source}invitation-page/i18n`)
+
+function listAreas(folder: string): Area[] {
+  if (!existsSync(folder)) return []
+  return readdirSync(`${folder}/en`).map((file) => ({ folder, name: file.replace('.json', '') }))
+}
+
+/** Merges the files of `areas` in one language. A missing file counts as empty. */
+export function readCatalog(areas: readonly Area[], language: string): Record<string, CatalogNode> {
+  const files = areas.map(({ folder, name }) => `${folder}/${language}/${name}.json`).filter(existsSync)
+  return Object.assign({}, ...files.map((file) => JSON.parse(readFileSync(file, 'utf8'))))
+}
+
+/** Returns the TypeScript type of each argument of a message. */
+export function argumentsOf(message: string): Map<string, string> {
+  const types = new Map<string, string>()
+  const visit = (element: MessageFormatElement): void => {
+    if (element.type === TYPE.literal || element.type === TYPE.pound) return
+    if (element.type === TYPE.argument)
+      types.set(element.value, types.get(element.value) ?? 'string | number')
+    else types.set(element.value, element.type === TYPE.select ? 'string | boolean' : 'number')
+    if ('options' in element) for (const { value } of Object.values(element.options)) value.forEach(visit)
+  }
+  parse(message, { ignoreTag: true }).forEach(visit)
+  return types
+}
+
+function typeOf(node: CatalogNode, indent: string): string {
+  if (typeof node === 'string') {
+    const parameters = [...argumentsOf(node)].sort().map(([name, type]) => `${name}: ${type}`)
+    if (parameters.length === 0) return 'string'
+    return `(${parameters.length === 1 ? parameters[0] : `values: { ${parameters.join('; ')} }`}) => string`
+  }
+  if (Array.isArray(node)) return `[${node.map((child) => typeOf(child, indent)).join(', ')}]`
+  const inner = `${indent}  `
+  const entries = Object.entries(node).map(([key, child]) => [key, typeOf(child, inner)] as const)
+  // Keys such as `rules/hours` are codes from the agent, which has more codes than the catalog.
+  if (entries.some(([key]) => /[./]/.test(key)))
+    return `Record<string, ${[...new Set(entries.map(([, type]) => (type.includes('=>') ? `(${type})` : type)))].join(' | ')}>`
+  const lines = entries.map(([key, type]) => `${inner}${key.includes('-') ? `'${key}'` : key}: ${type}\n`)
+  return `{\n${lines.join('')}${indent}}`
+}
+
+/** Returns the path and the content of the file that declares the type of an area's messages. */
+export function declareTypes(area: Area): [path: string, content: string] {
+  const name = area.name.replace(/(?:^|-)(.)/g, (_, letter: string) => letter.toUpperCase())
+  const header = `// Generated from en/${area.name}.json by \`npm run messages\` in apps/dashboard.`
+  const type = typeOf(readCatalog([area], 'en'), '')
+  const content = `${header}\n// biome-ignore-all format: generated\nexport interface ${name}Messages ${type}\n`
+  return [`${area.folder}/types/${area.name}.ts`, content]
+}
