@@ -67,3 +67,8 @@ export const jobProgressSchema = z.object({
   done: z.int().min(0),
 })
 export type JobProgress = z.output<typeof jobProgressSchema>
+
+/** The JWS type and the maximum length of a signed profile. */
+export const PROFILE_DOCUMENT = { type: 'project-profile+jwt', maxBytes: 10 * 1024 } as const
+
+export const toPictureDataUrl = (base64: string): string => `data:image/jpeg;base64,${base64}`

@@ -1,1 +1,8 @@
-export * from './content.ts'
+/**
+ * What a project shows to its volunteers, and what a volunteer remembers of its help. `@askee/projects/picture` and
+ * `@askee/projects/poster` are separate entry points, because they load image codecs.
+ */
+export { Contributions, contributionsSchema } from './contributions.ts'
+export { ProjectFollower } from './follower.ts'
+export { ProjectPublisher, publisherStateSchema } from './publisher.ts'
+export { ProjectReader, readerCacheSchema } from './reader.ts'

@@ -1,0 +1,156 @@
+import type { ConsentEntry, ConsentRegistry } from '@askee/consent'
+import {
+  type Clock,
+  errorCode,
+  errorText,
+  type Logger,
+  type Mesh,
+  type Milliseconds,
+  type NodeId,
+  type Startable,
+  type Timers,
+} from '@askee/core'
+import { HOUR, MINUTE, SECOND } from '@askee/core/units'
+import type { Profile } from './content.ts'
+import type { Contributions } from './contributions.ts'
+import type { ProjectReader } from './reader.ts'
+
+/** How often the state is saved, and the initial delay between polls while a job's end is awaited. The delay doubles. */
+const TICK = MINUTE
+const MAX_POLL_DELAY = HOUR
+/** How long a user waits for a project. */
+const INTERACTIVE_TIMEOUT = 8 * SECOND
+
+export interface ProjectFollowerComponents {
+  readonly mesh: Pick<Mesh, 'isConnected' | 'dial'>
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly logger: Logger
+  readonly consents: Pick<ConsentRegistry, 'list'>
+  readonly reader: ProjectReader
+  readonly contributions: Contributions
+  /** The projects for which this computer has unfinished tasks. */
+  readonly busyProjects: () => ReadonlySet<NodeId>
+}
+
+export interface ProfileLookup {
+  readonly profile: Profile | null
+  readonly missing: 'none' | 'not-asked' | 'unreachable' | null
+}
+
+/** The volunteer's side: decides when a project is asked for its profile, news and progress. */
+export class ProjectFollower implements Startable {
+  readonly #components: ProjectFollowerComponents
+  readonly #polls = new Map<NodeId, { last: Milliseconds; delay: Milliseconds }>()
+  readonly #pending = new Map<NodeId, Promise<void>>()
+  #abort = new AbortController()
+  #stopTicking = (): void => {}
+
+  constructor(components: ProjectFollowerComponents) {
+    this.#components = components
+  }
+
+  async start(): Promise<void> {
+    this.#abort = new AbortController()
+    this.#stopTicking = this.#components.timers.every(TICK, () => this.#tick())
+  }
+
+  async stop(): Promise<void> {
+    this.#stopTicking()
+    this.#abort.abort()
+    await Promise.all(this.#pending.values())
+    this.#save()
+  }
+
+  addTask({ requester, campaign, purpose }: { requester: NodeId; campaign: string; purpose: string }): void {
+    this.#components.contributions.addTask(requester, campaign, purpose)
+    const poll = this.#polls.get(requester)
+    if (poll !== undefined) poll.delay = TICK / 2
+  }
+
+  /** Asks all projects with a live consent now. */
+  refresh(): Promise<void> {
+    return this.#withinTimeout(Promise.all(this.#liveConsents().map((consent) => this.#poll(consent))))
+  }
+
+  /**
+   * Returns the profile for an invitation or a consent. Without a live consent, no new connection is made unless the user allows
+   * it, because that would reveal this computer's address.
+   * @param peers the addresses in the invitation
+   */
+  async profile(
+    consent: ConsentEntry,
+    peers: readonly string[],
+    mayConnect: boolean,
+  ): Promise<ProfileLookup> {
+    const { mesh, reader } = this.#components
+    const { requester, id } = consent.manifest
+    const { signal } = this.#abort
+    let missing: ProfileLookup['missing'] = 'not-asked'
+    const ask = async (): Promise<void> => {
+      missing = 'unreachable'
+      for (const address of peers)
+        if (!mesh.isConnected(requester)) await mesh.dial(address, signal).catch(() => undefined)
+      await reader.fetch(requester, { invitation: id, campaigns: [] }, signal).then(
+        () => (missing = 'none'),
+        (error: unknown) => {
+          if (['mesh/unsupported-protocol', 'mesh/refused'].includes(errorCode(error) ?? '')) missing = 'none'
+        },
+      )
+    }
+    if (mayConnect || consent.live || mesh.isConnected(requester)) await this.#withinTimeout(ask())
+    const { profile } = reader.get(requester)
+    return { profile, missing: profile === null ? missing : null }
+  }
+
+  #liveConsents(): ConsentEntry[] {
+    return this.#components.consents.list().filter(({ live }) => live)
+  }
+
+  #tick(): void {
+    const { clock, busyProjects } = this.#components
+    this.#save()
+    const busy = busyProjects()
+    for (const consent of this.#liveConsents()) {
+      const { requester } = consent.manifest
+      const { last = Number.NEGATIVE_INFINITY, delay = 0 } = this.#polls.get(requester) ?? {}
+      // A job cannot end while this computer works on it, and a large project should not be polled by all volunteers.
+      if (clock.monotonic() - last >= (busy.has(requester) ? MAX_POLL_DELAY : delay)) void this.#poll(consent)
+    }
+  }
+
+  #poll({ manifest: { requester, id } }: ConsentEntry): Promise<void> {
+    const { clock, logger, reader, contributions } = this.#components
+    const pending = this.#pending.get(requester)
+    if (pending !== undefined) return pending
+    const delay = Math.min(MAX_POLL_DELAY, 2 * (this.#polls.get(requester)?.delay ?? TICK / 2))
+    this.#polls.set(requester, { last: clock.monotonic(), delay })
+    const campaigns = contributions.openCampaigns(requester)
+    const polling = reader
+      .fetch(requester, { invitation: id, campaigns }, this.#abort.signal)
+      .then((jobs) => contributions.recordProgress(requester, campaigns, jobs))
+      .catch((error: unknown) =>
+        logger.debug({ requester, error: errorText(error) }, 'no news from a project'),
+      )
+      .finally(() => this.#pending.delete(requester))
+    this.#pending.set(requester, polling)
+    return polling
+  }
+
+  /** Waits for `work`, which continues after the timeout. */
+  async #withinTimeout(work: Promise<unknown>): Promise<void> {
+    const timeout = Promise.withResolvers<void>()
+    const cancel = this.#components.timers.after(INTERACTIVE_TIMEOUT, timeout.resolve)
+    await Promise.race([work, timeout.promise]).finally(cancel)
+  }
+
+  #save(): void {
+    const { logger, reader, contributions } = this.#components
+    try {
+      contributions.save()
+      reader.save()
+    } catch (error) {
+      logger.warn({ error: errorText(error) }, 'the totals and news of projects could not be saved')
+    }
+  }
+}

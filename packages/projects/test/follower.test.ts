@@ -1,0 +1,211 @@
+import type { ConsentEntry } from '@askee/consent'
+import { digestOf, encode, type Mesh, type NodeId, silentLogger, toHex } from '@askee/core'
+import { createMemoryMeshNetwork, seededRandom, VirtualTime } from '@askee/core/testing'
+import { HOUR, MINUTE } from '@askee/core/units'
+import { createIdentity } from '@askee/keys'
+import { expect, it, onTestFinished } from 'vitest'
+import { PROJECT_LIMITS } from '../src/content.ts'
+import { Contributions, ProjectFollower, ProjectPublisher, ProjectReader } from '../src/index.ts'
+import {
+  PICTURE_LIMITS,
+  PICTURE_PROTOCOL,
+  signProfile,
+  UPDATE_LIMITS,
+  UPDATE_PROTOCOL,
+  type UpdateResponse,
+} from '../src/protocol.ts'
+import type { Stored } from '../src/storage.ts'
+import { createNoisyPng, inspectJpeg } from './pictures.ts'
+
+function inMemory<T>(): Stored<T> {
+  const versions: T[] = []
+  return {
+    read: () => structuredClone(versions.at(-1)),
+    write: (value) => versions.push(structuredClone(value)),
+  }
+}
+
+/** A project and one volunteer with a live consent. */
+async function setUp() {
+  const time = new VirtualTime()
+  const random = seededRandom(1)
+  const ports = { clock: time, timers: time, logger: silentLogger, random }
+  const network = createMemoryMeshNetwork(ports)
+  const identity = createIdentity(random)
+  const project = identity.id
+  const [server, client] = [project, 'volunteer' as NodeId].map((id) =>
+    network.node(id, { topics: new Map() }),
+  ) as [Mesh, Mesh]
+  await Promise.all([server.start(), client.start()])
+  const world = { isAdmitted: true, isConnected: true, isBusy: false, requests: 0, live: true }
+  const jobs = new Map<string, UpdateResponse['jobs'][number]>()
+  const publisher = new ProjectPublisher({
+    ...ports,
+    identity,
+    mesh: server,
+    stored: inMemory(),
+    isAdmitted: () => world.isAdmitted,
+    isOpenInvitation: (id) => id === 'open',
+    findJob: (campaign) => jobs.get(campaign) ?? null,
+  })
+  await publisher.start()
+  const consent = (id = 'open') =>
+    ({ live: world.live, manifest: { requester: project, id } }) as ConsentEntry
+  const mesh: Pick<Mesh, 'request' | 'dial' | 'isConnected'> = {
+    isConnected: () => world.isConnected,
+    dial: async () => project,
+    request: (...request) => {
+      world.requests++
+      return client.request(...request)
+    },
+  }
+  const files = { totals: inMemory<never>(), cache: inMemory<never>() }
+  const startVolunteer = async () => {
+    const contributions = new Contributions(time, files.totals)
+    const reader = new ProjectReader({ ...ports, mesh, stored: files.cache })
+    const busyProjects = () => new Set(world.isBusy ? [project] : [])
+    const consents = { list: () => [consent()] }
+    const follower = new ProjectFollower({ ...ports, mesh, consents, reader, contributions, busyProjects })
+    await follower.start()
+    onTestFinished(() => follower.stop())
+    const addTask = (campaign: string) =>
+      follower.addTask({ requester: project, campaign, purpose: 'Map reefs' })
+    return { follower, reader, contributions, addTask }
+  }
+  return {
+    time,
+    world,
+    jobs,
+    identity,
+    project,
+    server,
+    publisher,
+    consent,
+    startVolunteer,
+    ...(await startVolunteer()),
+  }
+}
+
+it('DSK-5 a volunteer receives the profile and the latest news, and loses news that was removed', async () => {
+  const { time, project, publisher, follower, reader } = await setUp()
+  await publisher.setProfile({ about: 'We map reefs.', picture: createNoisyPng(24, 16) })
+  await publisher.setProfile({ website: 'https://reef.example' })
+  for (let n = 0; n <= PROJECT_LIMITS.newsItems; n++) await publisher.publishNews(`News ${n}`)
+  await follower.refresh()
+  const { profile, news } = reader.get(project)
+  expect(profile).toMatchObject({ about: 'We map reefs.', website: 'https://reef.example' })
+  expect(inspectJpeg(reader.picture(String(profile?.picture)) as Uint8Array).width).toBe(24)
+  expect([news.length, news[0]?.text]).toEqual([10, 'News 10'])
+  publisher.removeNews(String(news[0]?.id))
+  await time.advance(HOUR)
+  expect(reader.get(project).news[0]?.text).toBe('News 9')
+})
+
+it('DSK-5 thanks for a job once all of its campaigns have ended, and keeps the totals after a crash', async () => {
+  const { time, jobs, project, contributions, addTask, startVolunteer } = await setUp()
+  const report = (state: 'running' | 'finished', done: number): void => {
+    for (const campaign of ['a', 'b']) jobs.set(campaign, { id: 'a', state, tasks: 9, done })
+  }
+  report('running', 4)
+  for (const campaign of ['a', 'b', 'b']) addTask(campaign)
+  await time.advance(MINUTE)
+  expect(contributions.get(project)?.jobs).toMatchObject([
+    { contributed: 3, progress: { done: 4 }, ended: null },
+  ])
+  report('finished', 9)
+  await time.advance(3 * MINUTE)
+  const restarted = await startVolunteer()
+  expect(restarted.contributions.get(project)).toMatchObject({
+    tasks: 3,
+    jobs: [{ id: 'a', contributed: 3, progress: { state: 'finished' }, ended: expect.any(Number) }],
+  })
+})
+
+it('DSK-5 a working volunteer polls once an hour, and one without a live consent never', async () => {
+  const { time, world, addTask } = await setUp()
+  world.isBusy = true
+  time.every(MINUTE, () => addTask('a'))
+  await time.advance(3 * HOUR)
+  expect(world.requests).toBe(3)
+  world.live = false
+  await time.advance(3 * HOUR)
+  expect(world.requests).toBe(3)
+})
+
+it('DSK-5 before a consent, connects to a project only if the user allows it', async () => {
+  const { world, publisher, follower, consent } = await setUp()
+  await publisher.setProfile({ about: 'We map reefs.' })
+  Object.assign(world, { live: false, isConnected: false })
+  expect(await follower.profile(consent(), [], false)).toEqual({ profile: null, missing: 'not-asked' })
+  expect(world.requests).toBe(0)
+  expect((await follower.profile(consent(), [], true)).profile?.about).toBe('We map reefs.')
+})
+
+it('CMP-16 a peer that is not admitted gets no news or progress, and the profile only for an open invitation', async () => {
+  const { world, jobs, project, server, publisher, follower, reader, contributions, consent, addTask } =
+    await setUp()
+  await publisher.setProfile({ about: 'We map reefs.' })
+  const { picture } = await publisher.publishNews('Unpublished', createNoisyPng(8, 8))
+  jobs.set('a', { id: 'a', state: 'running', tasks: 9, done: 1 })
+  world.isAdmitted = false
+  expect((await follower.profile(consent('withdrawn'), [], true)).profile).toBeNull()
+  addTask('a')
+  await follower.refresh()
+  expect(reader.get(project)).toMatchObject({ profile: { about: 'We map reefs.' }, news: [] })
+  expect(contributions.get(project)?.jobs[0]?.progress).toBeNull()
+  const request = server.request(project, PICTURE_PROTOCOL, Buffer.from(String(picture), 'hex'))
+  await expect(request).rejects.toMatchObject({ details: { code: 'project/unknown' } })
+})
+
+/** Replaces the publisher with handlers that serve these bytes. */
+async function serveHostile(
+  setup: Awaited<ReturnType<typeof setUp>>,
+  profile: () => string,
+  files: Uint8Array[],
+) {
+  await setup.publisher.stop()
+  setup.server.handle(UPDATE_PROTOCOL, { ...UPDATE_LIMITS, burst: 99 }, async () =>
+    encode({ revision: '1', documents: { profile: profile(), news: null }, jobs: [] }),
+  )
+  setup.server.handle(PICTURE_PROTOCOL, { ...PICTURE_LIMITS, burst: 99 }, async ({ body }) =>
+    Uint8Array.from(files.find((file) => digestOf(file) === toHex(body)) ?? createNoisyPng(8, 8, 99)),
+  )
+}
+
+it('DSK-5 ignores a profile that another key signed, or that exceeds the limits', async () => {
+  const setup = await setUp()
+  const profile = { about: 'Ours', website: null, picture: null }
+  const documents = [
+    signProfile(createIdentity(seededRandom(2)), profile),
+    signProfile(setup.identity, { ...profile, website: 'javascript:alert(1)' }),
+    signProfile(setup.identity, { ...profile, about: 'a'.repeat(2001) }),
+    signProfile(setup.identity, profile),
+  ]
+  await serveHostile(setup, () => String(documents.shift()), [])
+  for (const expected of [null, null, null, profile]) {
+    await setup.follower.refresh()
+    expect(setup.reader.get(setup.project).profile).toEqual(expected)
+  }
+})
+
+it('DSK-5 shows only pictures that it re-encoded, and limits how many one project can send', async () => {
+  const setup = await setUp()
+  const huge = Buffer.from(createNoisyPng(8, 8))
+  huge.writeUInt32BE(100_000, 16)
+  const valid = Array.from({ length: 6 }, (_, seed) => createNoisyPng(8, 8, seed))
+  const files = [Buffer.from('<svg onload="alert(1)"/>'), huge, ...valid]
+  const ids = ['0'.repeat(64), ...files.map(digestOf)]
+  let next = 0
+  await serveHostile(
+    setup,
+    () => signProfile(setup.identity, { about: 'Ours', website: null, picture: String(ids[next++]) }),
+    files,
+  )
+  const starts = []
+  for (const id of ids) {
+    await setup.follower.refresh()
+    starts.push(toHex(setup.reader.picture(id)?.subarray(0, 2) ?? new Uint8Array()))
+  }
+  expect(starts).toEqual(['', '', '', 'ffd8', 'ffd8', 'ffd8', 'ffd8', 'ffd8', ''])
+  expect(setup.reader.get(setup.project).profile).toMatchObject({ about: 'Ours', picture: null })
+})
