@@ -16,7 +16,7 @@ const LISTED_AFTER_EXPIRY: Milliseconds = 30 * DAY
 
 export interface ExpiryComponents {
   readonly clock: Clock
-  readonly consents: Pick<ConsentRegistry, 'list' | 'show' | 'invite' | 'renew'>
+  readonly consents: Pick<ConsentRegistry, 'list' | 'show' | 'invite' | 'refuse' | 'renew'>
   readonly invitations: Pick<InvitationService, 'open' | 'remember' | 'peersOf'>
   readonly domains: Pick<DomainDiscovery, 'invitation'>
   /** The newest token of each consent that the user has chosen to let expire. */
@@ -39,12 +39,15 @@ export function createExpiryService(components: ExpiryComponents): ExpiryService
   let dismissed = components.dismissed.read() ?? []
 
   const isWaiting = (entry: ConsentEntry): boolean => isWaitingInvitation(toConsentView(entry), clock.now())
-  const isStillOffered = ({ manifest }: ConsentEntry): boolean =>
-    manifest.author === manifest.requester && clock.now() < manifest.until
+  const refusedManifests = (): Set<string> =>
+    new Set(consents.list().flatMap(({ phase, signed }) => (phase === 'refused' ? [signed] : [])))
+  const isStillOffered = ({ manifest, signed }: ConsentEntry, refused: ReadonlySet<string>): boolean =>
+    manifest.author === manifest.requester && clock.now() < manifest.until && !refused.has(signed)
 
   const list = (): ExpiringConsentView[] => {
     const now = clock.now()
     const entries = consents.list()
+    const refused = refusedManifests()
     const invited = new Set(entries.filter(isWaiting).map(projectOf))
     return [...Map.groupBy(entries.filter(isGranted), projectOf).values()].flatMap((project) => {
       const entry = findCurrent(project)
@@ -55,7 +58,10 @@ export function createExpiryService(components: ExpiryComponents): ExpiryService
         : entry.phase !== 'revoked' && view.expires <= now && now < view.expires + LISTED_AFTER_EXPIRY
       if (!isListed || dismissed.includes(entry.tokens[0] as string)) return []
       const mayContinue =
-        isRenewable(entry) || isStillOffered(entry) || invited.has(projectOf(entry)) || view.domain !== null
+        isRenewable(entry) ||
+        isStillOffered(entry, refused) ||
+        invited.has(projectOf(entry)) ||
+        view.domain !== null
       const { lifetime } = isTrial ? entry.manifest.terms : entry.terms
       return [{ ...view, isTrial, continuesForMs: mayContinue ? lifetime : null }]
     })
@@ -71,7 +77,7 @@ export function createExpiryService(components: ExpiryComponents): ExpiryService
   const findInvitation = async (entry: ConsentEntry, signal?: AbortSignal): Promise<ConsentEntry> => {
     const waiting = consents.list().findLast((one) => isWaiting(one) && projectOf(one) === projectOf(entry))
     if (waiting !== undefined) return waiting
-    if (isStillOffered(entry)) return reopen(entry, entry.signed, [])
+    if (isStillOffered(entry, refusedManifests())) return reopen(entry, entry.signed, [])
     const { domain, requester } = entry.manifest
     if (domain !== null) {
       const published = await domains.invitation(domain, signal)
@@ -118,6 +124,8 @@ export function createExpiryService(components: ExpiryComponents): ExpiryService
         const textDigest = matchAgreedText(entry, invitation.id)
         if (textDigest !== undefined) return await agree(invitation.id, textDigest)
       } catch (error) {
+        // A withdrawn invitation must not wait for the user's answer.
+        if (errorCode(error) === 'invitation/unknown') consents.refuse(invitation.id, 'it was withdrawn')
         // The new invitation shares no purpose or kind of work with the consent.
         if (errorCode(error) !== 'consent/limits') throw error
       }

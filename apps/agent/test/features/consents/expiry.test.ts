@@ -1,0 +1,162 @@
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import {
+  type ControlClient,
+  createControlClient,
+  type InvitationRequest,
+  TRIAL_CHOICES,
+  type VolunteerChoices,
+} from '@askee/client'
+import { DAY, MINUTE } from '@askee/core/units'
+import { signalsWithoutUser } from '@askee/profile'
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { type Agent, DEFAULT_AGENT_INIT, startAgent } from '../../../src/index.ts'
+import { type AgentEnvironment, systemEnvironment } from '../../../src/runtime/environment.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'askee-expiry-'))
+let skipped = 0
+const lastInput = Date.now()
+const now = (): number => Date.now() + skipped
+/** A machine whose user has just left the keyboard, and whose clock the tests advance. */
+const environment: AgentEnvironment = {
+  ...systemEnvironment,
+  clock: { now, monotonic: () => performance.now() },
+  scriptedActivity: {
+    read: async () => ({ ...signalsWithoutUser(now()), input: lastInput }),
+    adapters: () => [],
+    close() {},
+    onInput() {},
+  },
+}
+const agents = new Map<string, Agent>()
+let project: ControlClient
+let volunteer: ControlClient
+
+async function start(name: string): Promise<ControlClient> {
+  await agents.get(name)?.stop()
+  const init = {
+    ...DEFAULT_AGENT_INIT,
+    dataDirectory: join(folder, name),
+    listen: ['/ip4/127.0.0.1/tcp/0'],
+    network: 'local',
+    localDiscovery: 'off',
+    executor: 'portable',
+    logLevel: 'silent',
+    signals: 'watch',
+  } as const
+  const agent = await startAgent(init, {}, undefined, environment)
+  agents.set(name, agent)
+  return createControlClient(agent.socket)
+}
+
+beforeAll(async () => {
+  project = await start('project')
+  volunteer = await start('volunteer')
+})
+afterAll(async () => {
+  for (const agent of agents.values()) await agent.stop()
+  rmSync(folder, { recursive: true, force: true })
+})
+
+async function invite(purpose: string, terms: Partial<InvitationRequest> = {}) {
+  const own = await project.createInvitation({ purpose, kinds: ['scientific-compute'], ...terms })
+  return { own: own.id, id: (await volunteer.join(own.link)).id }
+}
+
+async function agree(purpose: string, terms: Partial<InvitationRequest>, choices: VolunteerChoices = {}) {
+  const { own, id } = await invite(purpose, terms)
+  await volunteer.agree(id, (await volunteer.review(id, choices)).textDigest)
+  return { own, id }
+}
+
+const listed = async (purpose: string) =>
+  (await volunteer.expiringConsents()).filter((one) => one.purpose === purpose)
+const reasons = async () => (await volunteer.state()).reasons.map(({ code }) => code)
+
+describe('a trial', () => {
+  it('DSK-4 works at once within the CPU share of the rules, and continues with the full duration', async () => {
+    const { id } = await invite('trial')
+    const full = await volunteer.review(id, {})
+    await expect(volunteer.startTrial(id, full.textDigest)).rejects.toMatchObject({ code: 'consent/limits' })
+    expect(await reasons()).toContain('rules/user-active')
+
+    const limit = vi.spyOn((agents.get('volunteer') as Agent).worker, 'limit')
+    const { textDigest } = await volunteer.review(id, { ramMbMax: 256, ...TRIAL_CHOICES })
+    await volunteer.startTrial(id, textDigest)
+    expect(await reasons()).not.toContain('rules/user-active')
+    expect(limit).toHaveBeenLastCalledWith(50)
+    await volunteer.setRules({ quiet: true })
+    expect(limit).toHaveBeenLastCalledWith(25)
+    expect(await listed('trial')).toMatchObject([{ isTrial: true, live: true, continuesForMs: 90 * DAY }])
+
+    skipped += 11 * MINUTE
+    expect(await reasons()).not.toContain('person/run-anyway')
+    expect(await listed('trial')).toMatchObject([{ isTrial: true, live: false }])
+    const continued = await volunteer.continueConsent(id)
+    expect(continued).toMatchObject({ live: true, renewalsLeft: 3, limits: { ramMbMax: 256 } })
+    expect(continued.expires).toBeGreaterThan(now() + 89 * DAY)
+    expect((await volunteer.continueConsent(id)).id).toBe(continued.id)
+    expect(await listed('trial')).toEqual([])
+
+    // The user was away when the consent was continued.
+    expect((await volunteer.status()).keyAlarms).toHaveLength(1)
+    await volunteer.acknowledgeKeyAlarms()
+    expect((await volunteer.status()).keyAlarms).toEqual([])
+  })
+})
+
+describe('an expiring consent', () => {
+  it('DSK-4 is renewed while it has renewals, and then granted again', async () => {
+    const { id } = await agree('renewals', { lifetimeMs: 4 * DAY, maxRenewals: 1 })
+    expect(await listed('renewals')).toEqual([])
+    skipped += 3.5 * DAY
+    expect(await volunteer.continueConsent(id)).toMatchObject({ id, phase: 'renewed', renewalsLeft: 0 })
+    skipped += 3.5 * DAY
+    expect(await listed('renewals')).toMatchObject([{ id, live: true, continuesForMs: 4 * DAY }])
+    expect(await volunteer.continueConsent(id)).toMatchObject({ phase: 'granted', renewalsLeft: 1 })
+  })
+
+  it('DSK-4 needs a current invitation, and a review if its text has changed', async () => {
+    const terms = { lifetimeMs: 2 * DAY, validForMs: DAY, name: 'Reef Atlas' }
+    const { id } = await agree('lapsed', terms)
+    skipped += 3 * DAY
+    expect(await listed('lapsed')).toMatchObject([{ live: false, continuesForMs: null }])
+    await expect(volunteer.continueConsent(id)).rejects.toMatchObject({ code: 'invitation/expired' })
+    const renamed = await invite('lapsed', { ...terms, name: 'Coin Mine' })
+    expect(await volunteer.continueConsent(id)).toMatchObject({ id: renamed.id, live: false })
+    await invite('lapsed', { ...terms, ramMbMax: 8192 })
+    expect(await volunteer.continueConsent(id)).toMatchObject({ live: true, limits: { ramMbMax: 2048 } })
+  })
+
+  it('DSK-4 is not continued after a withdrawal or a revocation', async () => {
+    const withdrawn = await agree('withdrawn', { lifetimeMs: DAY })
+    const revoked = await agree('revoked', { lifetimeMs: DAY })
+    await volunteer.revoke(revoked.id, 'enough')
+    await project.withdrawInvitation(withdrawn.own)
+    skipped += 2 * DAY
+    expect(await listed('revoked')).toEqual([])
+    await expect(volunteer.continueConsent(revoked.id)).rejects.toMatchObject({ code: 'consent/phase' })
+    await expect(volunteer.continueConsent(withdrawn.id)).rejects.toMatchObject({
+      code: 'invitation/unknown',
+    })
+    // The failed attempt leaves no invitation that the tray would announce.
+    expect((await volunteer.inbox()).waiting.filter(({ purpose }) => purpose === 'withdrawn')).toEqual([])
+  })
+})
+
+it('DSK-4 remembers dismissed reminders and rule switches after a restart', async () => {
+  const { id } = await agree('dismissed', { lifetimeMs: DAY })
+  skipped += 2 * DAY
+  await volunteer.dismissExpiry(id)
+  await volunteer.setRules({ text: 'away: full' })
+  await volunteer.setRules({ quiet: true })
+  await volunteer.setRules({ pluggedInOnly: true })
+  volunteer = await start('volunteer')
+  expect(await listed('dismissed')).toEqual([])
+  expect(await volunteer.rules()).toMatchObject({ quiet: true, rules: { away: 25, battery: 100 } })
+  expect(await volunteer.setRules({ quiet: false })).toMatchObject({
+    pluggedInOnly: true,
+    rules: { away: 100 },
+  })
+})
