@@ -117,7 +117,7 @@ export function listRenewalReminders(status: AgentStatus, messages: Messages): R
     .filter((consent) => isDueForRenewal(consent, systemClock.now()))
     .map(({ id, name, purpose, expires }) => ({
       consent: id,
-      text: messages.renewal.say(quoteRequesterName(name ?? purpose, messages), expires),
+      text: messages.renewal.say({ name: quoteRequesterName(name ?? purpose, messages), expires }),
       key: `${id} ${expires}`,
     }))
 }
