@@ -13,6 +13,7 @@ import { networkFeature } from './features/network/feature.ts'
 import { nodeFeature } from './features/node/feature.ts'
 import { personalityFeature } from './features/personality/feature.ts'
 import { progressFeature } from './features/progress/feature.ts'
+import { projectsFeature } from './features/projects/feature.ts'
 import { recoveryFeature } from './features/recovery/feature.ts'
 import { simulationFeature } from './features/simulation/feature.ts'
 import { storageFeature } from './features/storage/feature.ts'
@@ -38,6 +39,7 @@ export const FEATURES = [
   jobsFeature,
   progressFeature,
   volunteersFeature,
+  projectsFeature,
   updatesFeature,
   recoveryFeature,
   fleetFeature,

@@ -15,7 +15,7 @@ const INHERITED_OPTIONS: readonly (readonly [commands: string, options: readonly
   ['agent|discover|doctor|finish|join|leave|pause|profile|resume|serve|update|why', AGENT_OPTIONS],
   ['announce|results|runtime|status(?! --id)|submit|ui|volunteers', REMOTE_OPTIONS],
   [
-    'invite (?:create|list|send|withdraw)|trust (?:follow|history|list|notices|proof|publish|show|unfollow)',
+    'invite (?:create|list|page|send|withdraw)|project (?:list|news|remove-news|set|show)|trust (?:follow|history|list|notices|proof|publish|show|unfollow)',
     REMOTE_OPTIONS,
   ],
   ['audit (?:accept|compliance|erase|export|hold|log|prove|purge|release|removals|verify)', AGENT_OPTIONS],
@@ -46,7 +46,7 @@ const SUGGESTION = new RegExp(
 )
 
 const ANY_COMMAND = new RegExp(
-  `(?<!npx )${PROGRAM}(?=(?:agent|announce|audit|authority|campaigns|completion|consent|data|discover|doctor|finish|fleet|help|inbox|interference|invite|join|keys|leave|monitor|new|pause|personality|profile|recovery|results|resume|rules|run|runtime|serve|simulate|status|submit|trust|ui|update|volunteers|wasm|why)\\b)`,
+  `(?<!npx )${PROGRAM}(?=(?:agent|announce|audit|authority|campaigns|completion|consent|data|discover|doctor|finish|fleet|help|inbox|interference|invite|join|keys|leave|monitor|new|pause|personality|profile|project|recovery|results|resume|rules|run|runtime|serve|simulate|status|submit|trust|ui|update|volunteers|wasm|why)\\b)`,
   'g',
 )
 

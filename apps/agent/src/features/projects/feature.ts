@@ -1,0 +1,53 @@
+import { projectRoutes } from '@askee/client'
+import {
+  Contributions,
+  contributionsSchema,
+  ProjectFollower,
+  ProjectPublisher,
+  ProjectReader,
+  publisherStateSchema,
+  readerCacheSchema,
+} from '@askee/projects'
+import { defineFeature } from '../../runtime/feature.ts'
+import { openDisposableStateFile } from '../../runtime/state-files.ts'
+import { computeFeature } from '../compute/feature.ts'
+import { createJobFinder } from './jobs.ts'
+import { createProjectHandlers } from './routes.ts'
+
+const UNFINISHED = new Set(['queued', 'fetching', 'running'])
+
+/** The profile and news of this node's project, and this computer's totals, progress and news of the projects that it helps. */
+export const projectsFeature = defineFeature({
+  needs: [computeFeature],
+  create(context, { mesh, consents, invitations, requester, worker }) {
+    const projectPublisher = new ProjectPublisher({
+      ...context,
+      mesh,
+      identity: context.secrets.node,
+      stored: openDisposableStateFile(context, 'project', publisherStateSchema),
+      isAdmitted: (peer) => requester.admission.statusOf(peer) === 'admitted',
+      isOpenInvitation: (id) => invitations.own().some((one) => one.id === id),
+      findJob: createJobFinder(context.clock, requester),
+    })
+    const cache = openDisposableStateFile(context, 'project-cache', readerCacheSchema)
+    const projectReader = new ProjectReader({ ...context, mesh, stored: cache })
+    const totals = openDisposableStateFile(context, 'contributions', contributionsSchema)
+    const contributions = new Contributions(context.clock, totals)
+    const projectFollower = new ProjectFollower({
+      ...context,
+      mesh,
+      consents,
+      contributions,
+      reader: projectReader,
+      busyProjects: () =>
+        new Set(
+          worker.status().leases.flatMap((lease) => (UNFINISHED.has(lease.state) ? lease.requester : [])),
+        ),
+    })
+    worker.onCompleted((task) => projectFollower.addTask(task))
+    return { projectPublisher, projectReader, projectFollower, contributions }
+  },
+  services: ({ projectPublisher, projectFollower }) => [projectPublisher, projectFollower],
+  routes: projectRoutes,
+  handlers: createProjectHandlers,
+})

@@ -1,0 +1,105 @@
+import type { ProjectView, projectRoutes } from '@askee/client'
+import { verifyConsentManifest } from '@askee/consent'
+import { AskeeError, fromBase64, type NodeId, toBase64 } from '@askee/core'
+import type { Contributions, ProjectFollower, ProjectPublisher, ProjectReader } from '@askee/projects'
+import { toPictureDataUrl } from '@askee/projects/content'
+import { normalizePageUrl } from '@askee/projects/page-address'
+import type { Uses } from '../../http/components.ts'
+import type { RouteHandlers } from '../../http/register-routes.ts'
+
+interface ProjectComponents extends Uses<'consents' | 'invitations' | 'worker'> {
+  readonly projectPublisher: ProjectPublisher
+  readonly projectReader: ProjectReader
+  readonly projectFollower: ProjectFollower
+  readonly contributions: Contributions
+}
+
+export function createProjectHandlers(components: ProjectComponents): RouteHandlers<typeof projectRoutes> {
+  const {
+    init,
+    consents,
+    invitations,
+    projectPublisher: publisher,
+    projectReader,
+    projectFollower,
+  } = components
+  const findPicture = (id: string): string | undefined => {
+    const picture = publisher.picture(id) ?? projectReader.picture(id)
+    return picture && toPictureDataUrl(toBase64(picture))
+  }
+
+  return {
+    ownProject: () => publisher.show(),
+    async setProfile({ body: { picture, ...texts } }) {
+      await publisher.setProfile({
+        ...texts,
+        picture: typeof picture === 'string' ? fromBase64(picture) : picture,
+      })
+      return publisher.show()
+    },
+    publishNews: ({ body: { text, picture } }) =>
+      publisher.publishNews(text, picture === undefined ? undefined : fromBase64(picture)),
+    removeNews({ params }) {
+      publisher.removeNews(params.id)
+      return publisher.show()
+    },
+    async invitationPoster({ params, body }) {
+      const own = invitations.own().find(({ id }) => id === params.id)
+      if (own === undefined)
+        throw new AskeeError('invitation/unknown', `No valid invitation has the id ${params.id}.`)
+      const { name, domain, terms } = verifyConsentManifest(own.manifest).manifest
+      const page =
+        body.url ?? (domain === init.domain ? `https://${domain}/${own.id.slice(0, 8)}/` : undefined)
+      if (page === undefined)
+        throw new AskeeError(
+          'project/no-page',
+          "This agent serves no page. Name the address of the invitation's page.",
+        )
+      const { renderPoster } = await import('@askee/projects/poster')
+      const { profile } = publisher.show()
+      const invitation = { ...own, name, purpose: terms.purposes.join('; '), expires: own.until }
+      return renderPoster(invitation, normalizePageUrl(page), {
+        about: profile?.about,
+        picture: findPicture(profile?.picture ?? ''),
+      })
+    },
+    projects: () => listProjects(components),
+    async refreshProjects() {
+      await projectFollower.refresh()
+      return listProjects(components)
+    },
+    projectPicture({ params }) {
+      const dataUrl = findPicture(params.id)
+      if (dataUrl === undefined) throw new AskeeError('project/unknown', 'There is no such picture.')
+      return { dataUrl }
+    },
+    invitationProfile({ params, body }) {
+      const consent = consents.show(params.id)
+      return projectFollower.profile(consent, invitations.peersOf(consent.id), body.mayConnect)
+    },
+  }
+}
+
+/** Projects with a live consent come first, then those that got the most CPU time. */
+function listProjects({ consents, worker, contributions, projectReader }: ProjectComponents): ProjectView[] {
+  const { worked } = worker.status()
+  // A later entry replaces an earlier one, so a live consent wins, and then the latest.
+  const granted = consents.list().filter(({ tokens }) => tokens.length > 0)
+  const sorted = granted.toSorted((a, b) => Number(a.live) - Number(b.live) || a.changed - b.changed)
+  const consentOf = new Map(sorted.map((entry) => [entry.manifest.requester, entry]))
+  const nodes = new Set([...consentOf.keys(), ...worked.keys(), ...(contributions.projects() as NodeId[])])
+  const projects = [...nodes].map((node): ProjectView => {
+    const consent = consentOf.get(node)
+    const { tasks = 0, since = null, jobs = [] } = contributions.get(node) ?? {}
+    return {
+      node,
+      name: consent?.manifest.name ?? null,
+      consent: consent?.id ?? null,
+      live: consent?.live ?? false,
+      ...projectReader.get(node),
+      jobs: jobs.map(({ campaign: _, ...job }) => job),
+      totals: { tasks, since, cpuTimeMs: worked.get(node) ?? 0 },
+    }
+  })
+  return projects.sort((a, b) => Number(b.live) - Number(a.live) || b.totals.cpuTimeMs - a.totals.cpuTimeMs)
+}
