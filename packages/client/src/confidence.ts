@@ -2,19 +2,27 @@ import type { ConfidenceView } from './api/campaigns.ts'
 
 type Figures = Omit<ConfidenceView, 'summary'>
 
-/** Adds a one-sentence summary to a campaign's confidence figures. */
+/** Adds a summary to a campaign's confidence figures. */
 export function addConfidenceSummary(figures: Figures): ConfidenceView {
-  const { results, audited, lies, recomputed, corrected, wrongAtMost } = figures
+  const { results, audited, lies, recomputed, corrected, own = 0 } = figures
   const done = `${audited} of ${count(results, 'result')} audited, ${count(lies, 'lie')} found, ${count(recomputed, 'result')} recomputed`
   const changed = corrected.length === 0 ? '' : `, ${corrected.length} corrected`
-  return { ...figures, summary: `${done}${changed}; ${boundOf(results, wrongAtMost, figures.refereed)}.` }
+  const basis =
+    own === 0
+      ? ''
+      : ` ${count(own, 'result')} ${own === 1 ? 'rests' : 'rest'} on one of your own machines alone, which is trusted not to cheat.`
+  return { ...figures, summary: `${done}${changed}; ${boundOf(figures)}.${basis}` }
 }
 
-function boundOf(results: number, wrongAtMost: number, refereed: number): string {
+function boundOf({ results, audited, wrongAtMost, refereed, own = 0 }: Figures): string {
   if (wrongAtMost === 0 && refereed >= results) return 'no wrong result can remain'
   // A bound that covers every result that the referee did not compute promises nothing.
   if (wrongAtMost >= results - refereed) return 'too few were audited to give a bound on wrong results'
-  return `with 95 % confidence at most ${count(wrongAtMost, 'wrong result')} can remain, even if half of the volunteers collude`
+  const bound = `with 95 % confidence at most ${count(wrongAtMost, 'wrong result')} can remain`
+  if (own === 0) return `${bound}, even if half of the volunteers collude`
+  return own + audited + refereed >= results
+    ? bound
+    : `${bound}, even if half of the other volunteers collude`
 }
 
 /**
@@ -27,7 +35,7 @@ export function mergeConfidenceReports(
   const known = reports.filter((report) => report !== undefined)
   if (known.length === 0) return undefined
   const sum = (field: Exclude<keyof Figures, 'corrected'>): number =>
-    known.reduce((total, report) => total + report[field], 0)
+    known.reduce((total, report) => total + (report[field] ?? 0), 0)
   return addConfidenceSummary({
     results: sum('results'),
     audited: sum('audited'),
@@ -37,6 +45,7 @@ export function mergeConfidenceReports(
     wrongAtMost: sum('wrongAtMost'),
     refereed: sum('refereed'),
     refereeBudget: sum('refereeBudget'),
+    ...(sum('own') > 0 && { own: sum('own') }),
   })
 }
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { addConfidenceSummary } from '../src/confidence.ts'
+import { addConfidenceSummary, mergeConfidenceReports } from '../src/confidence.ts'
 
 it.each([
   [
@@ -27,5 +27,17 @@ it.each([
     expect(addConfidenceSummary(figures).summary).toBe(
       `${refereed} of ${results} results audited, 0 lies found, 0 results recomputed; ${bound}.`,
     )
+  },
+)
+
+it.each([
+  [459, 'remain. 918 results rest on one of your own machines alone'],
+  [200, 'remain, even if half of the other volunteers collude. 400 results rest on'],
+])(
+  'CMP-17 the summary of a job counts the results that rest on own machines (%i a campaign)',
+  (own, text) => {
+    const done = { results: 500, audited: 41, lies: 0, recomputed: 0, corrected: [] }
+    const report = addConfidenceSummary({ ...done, wrongAtMost: 35, refereed: 0, refereeBudget: 30, own })
+    expect(mergeConfidenceReports([report, report])?.summary).toContain(text)
   },
 )
