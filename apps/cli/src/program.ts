@@ -22,6 +22,7 @@ import { monitorCommand } from './commands/monitor/index.ts'
 import { createNewTaskCommand } from './commands/new.ts'
 import { personalityCommand } from './commands/personality.ts'
 import { createProfileCommand } from './commands/profile.ts'
+import { createProjectCommand } from './commands/project.ts'
 import { recoveryCommand } from './commands/recovery/index.ts'
 import { createResultsCommand } from './commands/results.ts'
 import { createRulesCommand } from './commands/rules.ts'
@@ -79,6 +80,7 @@ export function createProgram(): Command {
     'For researchers, who send work:': [
       createServeCommand(),
       createInviteCommand(),
+      createProjectCommand(),
       createAnnounceCommand(),
       createNewTaskCommand(),
       ...createCompilerCommands(),
