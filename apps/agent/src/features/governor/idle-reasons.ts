@@ -27,6 +27,8 @@ export interface RequesterStatusSource {
   /** Whether the requester recently announced work that no consent covers. */
   hasUncovered(requester: NodeId): boolean
   reputation(requester: NodeId): number
+  /** The requester's answer to this machine's credentials, if it has given one. */
+  admission?(requester: NodeId): string | undefined
 }
 
 /** Reports why the machine is idle although it has live consents. */
@@ -50,6 +52,9 @@ export function explainWhyNoTasks(
   }
   const connected = usable.filter(({ requester }) => requesters.isConnected(requester))
   if (connected.length === 0) return createIdleReason('work/requester-away')
+  const answers = connected.map(({ requester }) => requesters.admission?.(requester) ?? 'admitted')
+  const refusal = answers.find((answer) => answer !== 'admitted')
+  if (refusal !== undefined) return createIdleReason(`admission/${refusal}`)
   const isUncovered = connected.some(({ requester }) => requesters.hasUncovered(requester))
   return createIdleReason(isUncovered ? 'work/uncovered' : 'work/none')
 }

@@ -172,6 +172,7 @@ export function createGovernorService(
       isConnected: (requester) => mesh.isConnected(requester),
       hasUncovered: (requester) => worker.hasUncovered(requester),
       reputation: requesterReputation,
+      admission: (requester) => worker.admissionOf(requester),
     })
     governor.report('work', [idleReason])
     governor.run(leases.length)

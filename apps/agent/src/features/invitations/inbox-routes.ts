@@ -25,7 +25,9 @@ export function createInboxHandlers(
     blocked: [...inbox.blocked()],
   })
   const findOwn = (prefix = '') => {
-    const [found, ...others] = invitations.own().filter(({ id }) => id.startsWith(prefix))
+    const [found, ...others] = invitations
+      .own({ includesPrivate: prefix !== '' })
+      .filter(({ id }) => id.startsWith(prefix))
     if (found !== undefined && others.length === 0) return found
     throw refuseInvitation(
       'invitation/unknown',

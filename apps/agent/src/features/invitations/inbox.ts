@@ -29,7 +29,7 @@ export function openInbox(
       has: (manifest) => consents.list().some(({ signed }) => signed === manifest),
       isWaiting: (id) =>
         consents.list().some((one) => one.id === id && isWaitingInvitation(toConsentView(one), clock.now())),
-      add(sender, text, peers) {
+      add(sender, text, peers, secret) {
         const { author, requester, until } = verifyConsentManifest(text).manifest
         // Otherwise a blocked requester could have others deliver its invitations.
         if (author !== sender || requester !== sender)
@@ -39,7 +39,7 @@ export function openInbox(
         const { id } = consents.invite(text)
         logger.info({ invitation: id, sender }, 'an invitation has arrived: askee inbox')
         try {
-          invitations.remember(id, peers, until)
+          invitations.remember(id, peers, until, secret)
         } catch (error) {
           logger.warn({ error: errorText(error) }, 'the peers of an invitation could not be saved')
         }
