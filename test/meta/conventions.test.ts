@@ -9,7 +9,7 @@ const MAX_LINES = 500
  * for processes or for TLS.
  */
 const REAL_TIME = [
-  'packages/network/src/fast-noise.ts',
+  'packages/network/src/patches/noise.ts',
   'packages/core/src/adapters/',
   'packages/scenarios/src/foreground/',
   'packages/scenarios/src/interference/',

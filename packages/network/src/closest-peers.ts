@@ -3,8 +3,8 @@ import type { PeerId } from '@libp2p/interface'
 import type { KadDHT } from '@libp2p/kad-dht'
 import { withDeadline } from './deadline.ts'
 import { DHT_REPLICATION_FACTOR, DHT_TIMEOUT_MS } from './defaults.ts'
-import { getRoutingTable, sendFindNode } from './dht-discovery.ts'
 import type { MeshParts } from './parts.ts'
+import { getRoutingTable, sendFindNode } from './patches/dht-discovery.ts'
 
 interface Candidate {
   readonly peer: PeerId

@@ -12,7 +12,6 @@ import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Datastore } from 'interface-datastore'
 import { createLibp2p, type Libp2pOptions } from 'libp2p'
 import { createInboundGate, createOverloadDetector } from './connections/inbound-gate.ts'
-import { overrideConnectionManager } from './connections/libp2p-overrides.ts'
 import { resolveConnectionLimit } from './connections/limit.ts'
 import {
   DEFAULT_LISTEN_ADDRESSES,
@@ -26,21 +25,22 @@ import {
   MUXER_PING_INTERVAL_MS,
   PEER_RETENTION_MS,
 } from './defaults.ts'
-import { fastNoiseEncrypter } from './fast-noise.ts'
 import { createGossipService } from './gossip-service.ts'
 import type { Libp2pMeshInit, OnOffSetting } from './init.ts'
-import { multicastDiscovery } from './multicast.ts'
+import { withNewConnectionPerProbe, withoutDhtPings } from './patches/components.ts'
+import { overrideConnectionManager } from './patches/connection-manager.ts'
+import { multicastDiscovery } from './patches/mdns.ts'
+import { fastNoiseEncrypter } from './patches/noise.ts'
+import { createRelayServer } from './patches/relay-server.ts'
+import { createRelayTransport } from './patches/relay-transport.ts'
+import { tcpTransport } from './patches/tcp.ts'
+import { webSocketTransport } from './patches/websocket.ts'
 import { quietLogger } from './quiet-logger.ts'
 import { createDialComparator, isRelayed, lacksRelayHost } from './reach/addresses.ts'
-import { withNewConnectionPerProbe, withoutDhtPings } from './reach/libp2p-workarounds.ts'
 import { createPrivateRelayFilter } from './reach/private-relays.ts'
-import { createRelayServer } from './reach/relay-server.ts'
-import { createRelayTransport } from './reach/relay-transport.ts'
 import { createRecordValidators } from './records/validator.ts'
 import { isPublicWssAddress, mayBePrivate } from './special-addresses.ts'
 import type { DialOptionsResolver } from './transports/dial-options.ts'
-import { tcpTransport } from './transports/tcp.ts'
-import { webSocketTransport } from './transports/websocket.ts'
 
 export type AskeeLibp2pServices = {
   dht: KadDHT

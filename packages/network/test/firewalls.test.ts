@@ -17,9 +17,9 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { WebSocket } from 'ws'
 import { INBOUND_RATE_PER_ADDRESS } from '../src/defaults.ts'
+import { WEBSOCKET_HANDSHAKE_TIMEOUT_MS } from '../src/patches/websocket.ts'
 import { connectTcp } from '../src/transports/connect.ts'
 import { usesProxy } from '../src/transports/proxy-settings.ts'
-import { WEBSOCKET_HANDSHAKE_TIMEOUT_MS } from '../src/transports/websocket.ts'
 import { createLoopbackNode, randomNodeId } from './nodes.ts'
 
 // No test here may reach a resolver: names under inside.example lead to this machine, and others do not exist.

@@ -1,6 +1,6 @@
 import type { GossipSub } from '@libp2p/gossipsub'
 import { expect, it, vi } from 'vitest'
-import { limitGossipControl } from '../src/gossip-control.ts'
+import { limitGossipControl } from '../src/patches/gossip-control.ts'
 
 it('passes gossipsub one GRAFT and PRUNE per topic, with a backoff of at most an hour', () => {
   const handleControlMessage = vi.fn()

@@ -1,7 +1,7 @@
 import { systemClock } from '@askee/core'
 import type { GossipSub } from '@libp2p/gossipsub'
 import { expect, it } from 'vitest'
-import { patchGossipForCrowds } from '../src/gossip-crowds.ts'
+import { patchGossipForCrowds } from '../src/patches/gossip-crowds.ts'
 
 it('NET-7 gossip heartbeats examine all subscribers in turn, and hide none from other code', async () => {
   const subscribers = new Set(Array.from({ length: 250 }, (_, i) => `peer-${i}`))

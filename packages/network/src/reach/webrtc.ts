@@ -1,10 +1,10 @@
 import { errorText, type Logger } from '@askee/core'
 import type { WebRTCTransportInit } from '@libp2p/webrtc'
 import type { DescriptionType } from 'node-datachannel'
+import { withoutFailedWebRTCConnections } from '../patches/components.ts'
 import { removePrivateCandidates, sanitizeIceCandidate } from './candidates.ts'
 import { MAX_WEBRTC_CONNECTIONS } from './defaults.ts'
 import type { WebRTCTrafficCounter } from './direct-traffic.ts'
-import { withoutFailedWebRTCConnections } from './libp2p-workarounds.ts'
 
 /**
  * Creates the WebRTC transport for direct connections between nodes behind NAT, signaled over a relay. JavaScript

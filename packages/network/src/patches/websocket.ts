@@ -7,9 +7,9 @@ import { type WebSocketsComponents, webSockets } from '@libp2p/websockets'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { WebSocket, type WebSocketServer } from 'ws'
 import type { TlsCertificate } from '../init.ts'
-import { type ConnectOptions, connectTcp, connectTls } from './connect.ts'
-import { ConnectError } from './connect-error.ts'
-import { type DialOptionsResolver, toConnectOptions } from './dial-options.ts'
+import { type ConnectOptions, connectTcp, connectTls } from '../transports/connect.ts'
+import { ConnectError } from '../transports/connect-error.ts'
+import { type DialOptionsResolver, toConnectOptions } from '../transports/dial-options.ts'
 
 /** Maximum size of a WebSocket message. Noise frames have at most 64 KiB; the library's default is 100 MiB. */
 const MAX_MESSAGE_BYTES = 1024 * 1024

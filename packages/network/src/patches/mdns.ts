@@ -1,7 +1,7 @@
 import { type Clock, createTokenBucket } from '@askee/core'
 import type { PeerInfo } from '@libp2p/interface'
 import { mdns } from '@libp2p/mdns'
-import { MDNS_RESPONSE_RATE, MDNS_SERVICE } from './defaults.ts'
+import { MDNS_RESPONSE_RATE, MDNS_SERVICE } from '../defaults.ts'
 
 interface MulticastComponents {
   readonly clock: Clock

@@ -1,6 +1,6 @@
 import type { Connection, PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
-import { isDirect, lacksRelayHost } from './addresses.ts'
+import { isDirect, lacksRelayHost } from '../reach/addresses.ts'
 
 /** Returns a proxy of `original` with some members overridden. */
 function withOverrides<T extends object>(original: T, members: Partial<Record<keyof T, unknown>>): T {

@@ -1,9 +1,9 @@
 import { once } from 'node:events'
 import { systemTimers } from '@askee/core'
 import type { Connection, MultiaddrConnection, PeerId } from '@libp2p/interface'
+import type { InboundGate } from '../connections/inbound-gate.ts'
 import { withDeadline } from '../deadline.ts'
 import { BUSY_REPLY_TIMEOUT_MS, MAX_INBOUND_HANDSHAKES } from '../defaults.ts'
-import type { InboundGate } from './inbound-gate.ts'
 
 /** The multistream-select header, and the answer that the proposed encryption is not available. */
 const BUSY_REPLY = Buffer.from('\x13/multistream/1.0.0\n\x03na\n')

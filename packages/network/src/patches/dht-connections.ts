@@ -1,10 +1,10 @@
 import { AskeeError, type NodeId } from '@askee/core'
 import type { PeerId } from '@libp2p/interface'
 import type { KadDHT, QueryEvent } from '@libp2p/kad-dht'
-import type { ConnectedPeers } from './connections/connected-peers.ts'
-import { CROWDED_SPARE_PEERS, DHT_CONNECTION_HOLD_MS, DHT_PROTOCOL, MAX_DHT_DIALS } from './defaults.ts'
-import type { MeshParts } from './parts.ts'
-import { needsRelay } from './reach/relayed-peers.ts'
+import type { ConnectedPeers } from '../connections/connected-peers.ts'
+import { CROWDED_SPARE_PEERS, DHT_CONNECTION_HOLD_MS, DHT_PROTOCOL, MAX_DHT_DIALS } from '../defaults.ts'
+import type { MeshParts } from '../parts.ts'
+import { needsRelay } from '../reach/relayed-peers.ts'
 
 /** kad-dht internals that are not part of its public interface. */
 interface DhtInternals {

@@ -3,16 +3,16 @@ import type { Clock } from '@askee/core'
 import { type CircuitRelayService, circuitRelayServer } from '@libp2p/circuit-relay-v2'
 import type { Connection, PeerId, Stream } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
-import { batchWindowUpdates } from '../window-updates.ts'
 import {
   CIRCUITS_PER_CONNECTION,
   GUARANTEED_CIRCUITS_PER_PEER,
   RELAY_DATA_LIMIT_BYTES,
   RELAY_DURATION_LIMIT_MS,
   RESERVATION_RENEWAL_MS,
-} from './defaults.ts'
-import { withDirectConnectionsFirst } from './libp2p-workarounds.ts'
-import type { RelayStats } from './relay-stats.ts'
+} from '../reach/defaults.ts'
+import type { RelayStats } from '../reach/relay-stats.ts'
+import { withDirectConnectionsFirst } from './components.ts'
+import { batchWindowUpdates } from './window-updates.ts'
 
 interface ConnectRequest {
   readonly connection: Connection

@@ -1,9 +1,9 @@
 import { AskeeError, type Mesh, type Random, shuffled, type Timers } from '@askee/core'
 import type { PeerId, PeerInfo } from '@libp2p/interface'
 import { type KadDHT, MessageType, type QueryEvent } from '@libp2p/kad-dht'
-import { withDeadline } from './deadline.ts'
-import { DHT_MESSAGE_TIMEOUT_MS, DHT_NEIGHBORS, DHT_REPLICATION_FACTOR } from './defaults.ts'
-import type { MeshParts } from './parts.ts'
+import { withDeadline } from '../deadline.ts'
+import { DHT_MESSAGE_TIMEOUT_MS, DHT_NEIGHBORS, DHT_REPLICATION_FACTOR } from '../defaults.ts'
+import type { MeshParts } from '../parts.ts'
 
 const KEY_BYTES = 32
 /** Maximum addresses accepted for each peer in a DHT response. An honest node has only a few: IPv4 and IPv6 for each network. */

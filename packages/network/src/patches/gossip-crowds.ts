@@ -1,7 +1,7 @@
 import { AskeeError, type Clock } from '@askee/core'
 import type { GossipSub } from '@libp2p/gossipsub'
 import type { Connection, PeerId } from '@libp2p/interface'
-import { PUBLISH_SCORE } from './scoring.ts'
+import { PUBLISH_SCORE } from '../scoring.ts'
 
 /** How long a pruned peer must wait before it grafts again. With gossipsub's minute, half of a hub's messages were grafts and prunes. */
 export const PRUNE_BACKOFF_MS = 300_000

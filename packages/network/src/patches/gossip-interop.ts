@@ -1,6 +1,6 @@
 import { AskeeError } from '@askee/core'
 import type { GossipSub } from '@libp2p/gossipsub'
-import { MAX_GOSSIP_BYTES } from './defaults.ts'
+import { MAX_GOSSIP_BYTES } from '../defaults.ts'
 
 /** Bytes allowed for the author, sequence number, signature and topic around a message body. */
 const ENVELOPE_BYTES = 1024

@@ -2,8 +2,8 @@ import { circuitRelayTransport } from '@libp2p/circuit-relay-v2'
 import type { StreamHandler, TopologyFilter } from '@libp2p/interface'
 import type { Libp2pOptions } from 'libp2p'
 import { MAX_PEERS_ON_PROBATION } from '../defaults.ts'
-import { batchWindowUpdates } from '../window-updates.ts'
-import { withDirectConnectionsFirst, withoutHostlessAddresses } from './libp2p-workarounds.ts'
+import { withDirectConnectionsFirst, withoutHostlessAddresses } from './components.ts'
+import { batchWindowUpdates } from './window-updates.ts'
 
 /**
  * A filter that disables libp2p's relay discovery, because `createRelayRefresher` selects relays. If both tried to reserve, they

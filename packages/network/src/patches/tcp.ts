@@ -2,9 +2,9 @@ import type { Socket } from 'node:net'
 import type { Transport } from '@libp2p/interface'
 import { type TCPComponents, tcp } from '@libp2p/tcp'
 import type { Multiaddr } from '@multiformats/multiaddr'
-import { connectEither, connectTcp } from './connect.ts'
-import { type DialOptionsResolver, toConnectOptions } from './dial-options.ts'
-import { usesProxy } from './proxy-settings.ts'
+import { connectEither, connectTcp } from '../transports/connect.ts'
+import { type DialOptionsResolver, toConnectOptions } from '../transports/dial-options.ts'
+import { usesProxy } from '../transports/proxy-settings.ts'
 
 /** The transport's method that opens the socket. It is not part of libp2p's types. */
 interface Connecting {
