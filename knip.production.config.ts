@@ -12,7 +12,7 @@ export default {
     '**/{index,browser,machines,all,deprecated,testing}.ts': ['exports'],
     '**/{deprecated,testing}/**': ['exports'],
     // The bundler imports these in place of other modules.
-    'apps/tab/src/{compat,replacements}/**': ['exports'],
+    '{apps/tab/src/compat,packages/*/src/browser}/**': ['exports'],
     // Only the maintainers' scripts use these.
     '{scripts,packages/updates/src/maintain}/**': ['exports'],
   },

@@ -1,4 +1,4 @@
-/** Bundles code of the agent's packages for a Web Worker. The tables below are all that differs from an agent. */
+/** Bundles code of the agent's packages for a Web Worker. Each package names its own browser variants in its `package.json`. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -9,26 +9,6 @@ import { findOwningPackages } from '../../../scripts/third-party.ts'
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 const inTab = (path: string): string => join(ROOT, 'apps/tab/src', path)
 
-/** Files of other packages, and the files that replace them. */
-const REPLACEMENTS = new Map(
-  Object.entries({
-    '../node_modules/@libp2p/kad-dht/dist/src/routing-table/refresh.js': 'replacements/dht-refresh.ts',
-    'keys/src/aead.ts': 'replacements/aead.ts',
-    'network/src/fast-noise.ts': 'replacements/transports.ts',
-    'network/src/reach/relay-server.ts': 'replacements/transports.ts',
-    'network/src/listening-ports.ts': 'replacements/transports.ts',
-    'network/src/peer-store-file.ts': 'replacements/transports.ts',
-    'network/src/reach/stun.ts': 'replacements/transports.ts',
-    'network/src/transports/http.ts': 'replacements/transports.ts',
-    'network/src/reach/webrtc.ts': 'replacements/transports.ts',
-    'network/src/transports/tcp.ts': 'replacements/transports.ts',
-    'network/src/transports/websocket.ts': 'replacements/transports.ts',
-    'sandbox/child/pipes.cjs': 'replacements/runner-pipes.ts',
-    'sandbox/child/platform.cjs': 'replacements/runner-platform.ts',
-    'store/src/database.ts': 'storage/database.ts',
-    'wasm/src/thread/instrument-in-thread.ts': 'replacements/instrument-in-thread.ts',
-  }).map(([original, replacement]) => [join(ROOT, 'packages', original), inTab(replacement)]),
-)
 /** The browser versions of Node's modules. Single functions of all other modules are in `RUNTIME`. */
 const NODE_MODULES: Readonly<Record<string, string>> = {
   'node:crypto': inTab('compat/crypto.ts'),
@@ -56,12 +36,8 @@ async function generateNodeModule(name: string): Promise<string> {
 const browserPlatform: Plugin = {
   name: 'browser-platform',
   resolveId: {
-    filter: { id: [/^node:/, /^@askee\/core$/, /^\..*(\.ts|\.cjs|refresh\.js)$/, OMITTED] },
-    handler(source, importer = '') {
-      // The package's own browser entry point leaves out the adapters.
-      if (source === '@askee/core') return join(ROOT, 'packages/core/src/index.ts')
-      return source.startsWith('.') ? REPLACEMENTS.get(join(importer, '..', source)) : `\0tab:${source}`
-    },
+    filter: { id: [/^node:/, OMITTED] },
+    handler: (source) => `\0tab:${source}`,
   },
   load: {
     filter: { id: /^.tab:/ },
@@ -97,6 +73,12 @@ const trimSqlite: Plugin = {
   },
 }
 
+/** Removes 50 kB of keys with which kad-dht refreshes its routing table. The mesh turns that off. */
+const trimDht: Plugin = {
+  name: 'trim-dht',
+  load: { filter: { id: /kad-dht.*generated-prefix-list/ }, handler: () => 'export default []' },
+}
+
 /**
  * Returns a script, and the files that it was made from.
  * @param input the entry point, relative to the checkout
@@ -112,9 +94,15 @@ export async function bundleForWorker(
     platform: 'browser',
     logLevel: 'warn',
     onLog: (level, log, print) => (log.code === 'SHIMMED_EXPORT' ? undefined : print(level, log)),
-    plugins: [browserPlatform, deduplicate(/^protons-runtime$/), deduplicate(/^uint8arraylist$/), trimSqlite],
-    resolve: { alias },
-    // A package's entry point also exports what only agents use, including from replaced files.
+    plugins: [
+      browserPlatform,
+      deduplicate(/^protons-runtime$/),
+      deduplicate(/^uint8arraylist$/),
+      trimSqlite,
+      trimDht,
+    ],
+    resolve: { alias, conditionNames: ['worker', 'browser', 'import', 'default'] },
+    // The omitted libraries export nothing.
     shimMissingExports: true,
     treeshake: { moduleSideEffects: (id) => id.startsWith(inTab('')) },
     transform: {

@@ -2,6 +2,8 @@
  * The libp2p implementation of `Mesh`: requests, gossip, signed records, peer lookups and block transfer, with a
  * persistent peer store and per-peer limits. libp2p is loaded on `start`, so importing this package is cheap.
  */
+
+export { httpGet } from '#platform'
 export { subscriberOf } from './connections/inbound-gate.ts'
 export { type ConnectionStats, resolveConnectionLimit } from './connections/limit.ts'
 export * from './deprecated.ts'
@@ -19,5 +21,4 @@ export type { RelayStats } from './reach/relay-stats.ts'
 export type { MeshStorage, MeshStorageCipher } from './sealed-file.ts'
 export { hasPublicAddress, isPrivateHost, isPublicWssAddress, mayBePrivate } from './special-addresses.ts'
 export { connectTcpWithFallback, connectTls } from './transports/connect.ts'
-export { httpGet } from './transports/http.ts'
 export { applyProxyToFetch, proxyFromEnvironment } from './transports/proxy-settings.ts'

@@ -11,6 +11,7 @@ import { yamux } from '@libp2p/yamux'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Datastore } from 'interface-datastore'
 import { createLibp2p, type Libp2pOptions } from 'libp2p'
+import { createRelayServer, createTransports, fastNoiseEncrypter } from '#platform'
 import { createInboundGate, createOverloadDetector } from './connections/inbound-gate.ts'
 import { resolveConnectionLimit } from './connections/limit.ts'
 import {
@@ -30,11 +31,7 @@ import type { Libp2pMeshInit, OnOffSetting } from './init.ts'
 import { withNewConnectionPerProbe, withoutDhtPings } from './patches/components.ts'
 import { overrideConnectionManager } from './patches/connection-manager.ts'
 import { multicastDiscovery } from './patches/mdns.ts'
-import { fastNoiseEncrypter } from './patches/noise.ts'
-import { createRelayServer } from './patches/relay-server.ts'
 import { createRelayTransport } from './patches/relay-transport.ts'
-import { tcpTransport } from './patches/tcp.ts'
-import { webSocketTransport } from './patches/websocket.ts'
 import { quietLogger } from './quiet-logger.ts'
 import { createDialComparator, isRelayed, lacksRelayHost } from './reach/addresses.ts'
 import { createPrivateRelayFilter } from './reach/private-relays.ts'
@@ -121,8 +118,7 @@ export async function buildLibp2pOptions(
       appendAnnounce: [...announce],
     },
     transports: [
-      reportingBindErrors(tcpTransport(dialPolicy), onListenError),
-      reportingBindErrors(webSocketTransport(dialPolicy, init.tls), onListenError),
+      ...createTransports(dialPolicy, init.tls).map((create) => reportingBindErrors(create, onListenError)),
       ...(usesRelays(init) || isRelay ? [createRelayTransport(maxConnections)] : []),
       ...(direct === undefined ? [] : [direct]),
     ],

@@ -5,11 +5,20 @@
  * - `createVault`: encrypted fields that are erased by destroying their key
  * - `appendOnlyTriggersSql`: SQL triggers that make a table append-only
  */
+
+export { openDatabase } from '#database'
 export { appendOnlyTriggersSql, listPurges, type PurgeLogEntry, purgeRows } from './append-only.ts'
 export { BlockIndex } from './blocks/block-index.ts'
 export { type BlockStoreInit, createBlockStore, type ReservableBlockStore } from './blocks/block-store.ts'
 export { splitStream } from './blocks/pieces.ts'
-export * from './database.ts'
+export {
+  advanceGeneration,
+  assertNotRolledBack,
+  checkDatabase,
+  type Database,
+  getDatabaseFingerprint,
+  type Migration,
+} from './database.ts'
 export { createDeferredSync, type DeferredSync } from './deferred-sync.ts'
 export * from './deprecated.ts'
 export { deriveKey, KEY_BYTES } from './derive-key.ts'

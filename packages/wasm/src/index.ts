@@ -2,6 +2,8 @@
  * Deterministic WebAssembly: admission checks, and the instrumentation pass that makes every engine give the same
  * output, trap and fuel. Nothing here runs a module. The specification is docs/reference/determinism.md.
  */
+
+export { instrumentInThread } from '#thread'
 export * from './constants.ts'
 export * from './deprecated.ts'
 export { type ResultDigestFields, resultDigest } from './digest.ts'
@@ -22,5 +24,5 @@ export { FUEL_COSTS_V1 } from './opcodes/costs.ts'
 export { referenceDigestOf } from './optimize/module.ts'
 export * from './pass.ts'
 export { type FiberPlan, withFibers } from './resumable/fibers.ts'
-export { type InstrumentationThreadOptions, instrumentInThread } from './thread/instrument-in-thread.ts'
+export type { InstrumentationThreadOptions } from './thread/instrument-in-thread.ts'
 export { isTrapCode, TRAP_CODES, type TrapCode } from './trap.ts'

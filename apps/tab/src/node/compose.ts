@@ -16,8 +16,10 @@ import { GIB, SECOND } from '@askee/core/units'
 import { createInvitationService, type InvitationService } from '@askee/discovery'
 import { createKeyTopicRules } from '@askee/keys'
 import { createLibp2pMesh } from '@askee/network'
+import { mountDatabases, openDatabase } from '@askee/store/browser'
+import { useInstrumentationWorker } from '@askee/wasm/browser'
+import { getAsset, startWorker } from '../assets.ts'
 import { openBrowserBlockStore } from '../storage/block-store.ts'
-import { mountDatabases, openDatabase } from '../storage/database.ts'
 import { openBrowserKeyStore } from '../storage/key-store.ts'
 import { PORTS } from './ports.ts'
 
@@ -48,7 +50,8 @@ export interface TabNode {
 export async function composeNode(init: TabNodeInit): Promise<TabNode> {
   const { folder, peers, slots, memoryBytes, executor, admitDownload } = init
   const { clock, random } = PORTS
-  await mountDatabases(folder)
+  useInstrumentationWorker((...listeners) => startWorker('tab-pass.js', ...listeners))
+  await mountDatabases(folder, getAsset('tab-sqlite.wasm'))
   const { quota = GIB } = await navigator.storage.estimate()
   // The databases need the rest of the quota.
   const blocks = await openBrowserBlockStore(

@@ -1,4 +1,5 @@
 import { type Clock, concat, errorText, type Milliseconds } from '@askee/core'
+import { CELL, createSharedChannel, type FrameMessage, type SharedChannel } from '@askee/sandbox/browser'
 import {
   type ExecutionRequest,
   type FrameName,
@@ -10,7 +11,6 @@ import {
   readModuleMetadata,
 } from '@askee/sandbox/runner'
 import { type HostedWorker, startWorker } from '../assets.ts'
-import { CELL, createSharedChannel, type FrameMessage, type SharedChannel } from './channel.ts'
 
 /** Usage is polled more often than this, so a longer gap means that the device slept or the browser froze the tab. */
 const MAX_SAMPLE: Milliseconds = 15_000

@@ -1,7 +1,8 @@
 import { digestOf, systemRandom } from '@askee/core'
+import { mountDatabases, openDatabase } from '@askee/store/browser'
 import { expect, it } from 'vitest'
+import { getAsset } from '../../src/assets.ts'
 import { openBrowserBlockStore } from '../../src/storage/block-store.ts'
-import { mountDatabases, openDatabase } from '../../src/storage/database.ts'
 import { openBrowserKeyStore } from '../../src/storage/key-store.ts'
 
 export async function createFolder(): Promise<FileSystemDirectoryHandle> {
@@ -11,7 +12,7 @@ export async function createFolder(): Promise<FileSystemDirectoryHandle> {
 const block = (byte: number): Uint8Array => new Uint8Array(100).fill(byte)
 
 export async function registerStorageTests(): Promise<void> {
-  await mountDatabases(await createFolder())
+  await mountDatabases(await createFolder(), getAsset('tab-sqlite.wasm'))
 
   it('CON-2 the block store evicts only unpinned blocks, and refuses what does not fit', async () => {
     const blocks = await openBrowserBlockStore(await createFolder(), 250)

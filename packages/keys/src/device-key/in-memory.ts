@@ -1,6 +1,6 @@
 import { createSecretKey, type KeyObject } from 'node:crypto'
 import { AskeeError, concat, type Random, sha256 } from '@askee/core'
-import { openAead, sealAead } from '../aead.ts'
+import { openAead, sealAead } from '#aead'
 import type { DeviceKey } from './device-key.ts'
 import { deviceKeyFromCipher, KEY_ID_BYTES, type WrappingCipher } from './wrapping.ts'
 

@@ -1,5 +1,5 @@
 import { AskeeError, bytesEqual, concat, type Random, sha256, utf8 } from '@askee/core'
-import { TAG_BYTES } from '../aead.ts'
+import { TAG_BYTES } from '#aead'
 import { type DeviceKey, MAX_WRAPPABLE_SECRET_BYTES } from './device-key.ts'
 
 /** AES-256-GCM with a key that may be inside a hardware token. `sealed` is the ciphertext followed by a 16-byte tag. */

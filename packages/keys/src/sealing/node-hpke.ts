@@ -1,8 +1,8 @@
 import { createPublicKey, diffieHellman, hash, type KeyObject } from 'node:crypto'
 import { AskeeError, concat, utf8 } from '@askee/core'
 import * as hpke from 'hpke'
-import type { AeadCipher } from '../aead.ts'
-import { openAead, sealAead, TAG_BYTES } from '../aead.ts'
+import type { AeadCipher } from '#aead'
+import { openAead, sealAead, TAG_BYTES } from '#aead'
 import { type Curve, p256, x25519 } from '../curves.ts'
 
 /**

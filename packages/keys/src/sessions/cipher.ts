@@ -1,5 +1,5 @@
 import { AskeeError } from '@askee/core'
-import { openAead, sealAead } from '../aead.ts'
+import { openAead, sealAead } from '#aead'
 import type { LayerKey, OneWaySessionKeys } from './schedule.ts'
 
 /** Encrypts a message with each layer's key, innermost first. `seq` forms the nonce, so it must never be reused. */

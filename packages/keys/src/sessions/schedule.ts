@@ -1,6 +1,6 @@
 import { createSecretKey, diffieHellman, hkdfSync, type KeyObject } from 'node:crypto'
 import { AskeeError, concat, encode, type NodeId, sha256 } from '@askee/core'
-import type { AeadCipher } from '../aead.ts'
+import type { AeadCipher } from '#aead'
 import { type Curve, p256, x25519 } from '../curves.ts'
 import { orFail } from '../errors.ts'
 import type { EncryptionLayers } from '../sealing/sealer.ts'

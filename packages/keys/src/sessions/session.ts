@@ -7,7 +7,7 @@ import {
   type NodeId,
   type Timestamp,
 } from '@askee/core'
-import { TAG_BYTES } from '../aead.ts'
+import { TAG_BYTES } from '#aead'
 import type { Identity } from '../identity.ts'
 import { assertRecent, MAX_CLOCK_SKEW } from '../sealing/envelope.ts'
 import type { EncryptionLayers } from '../sealing/sealer.ts'

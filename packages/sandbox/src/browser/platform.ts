@@ -1,5 +1,5 @@
-/** Replaces `platform.cjs` of @askee/sandbox. */
-import { isNextPossible } from './runner-pipes.ts'
+/** The variant of `child/platform.cjs` for browsers. */
+import { isNextPossible } from './pipes.ts'
 
 const MEMORY_SECTION = 5
 /** Globals that lead to the network, to storage or to other workers. */

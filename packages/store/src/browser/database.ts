@@ -1,13 +1,14 @@
-/** SQLite in the origin private file system. It also replaces `database.ts` of @askee/store. */
+/** The variant of `../database.ts` for browsers: SQLite in the origin private file system. */
 import { systemTimers } from '@askee/core'
-import { type Database, type Migration, migrateDatabase } from '@askee/store'
 import initSqlite, {
   type BindingSpec,
   type Database as Connection,
   type PreparedStatement,
   type SAHPoolUtil,
 } from '@sqlite.org/sqlite-wasm'
-import { getAsset } from '../assets.ts'
+import type { Database } from '../database.ts'
+import type { DatabaseEncryptionOptions } from '../encryption/sealed-database.ts'
+import { type Migration, migrateDatabase } from '../migrations.ts'
 
 type Statement = ReturnType<Database['prepare']>
 
@@ -18,8 +19,8 @@ const LOCK_POLL_MS = 100
 let pool: SAHPoolUtil
 
 /** Loads SQLite, and keeps all databases in `folder`, which must be at the root. Call it before `openDatabase`. */
-export async function mountDatabases(folder: FileSystemDirectoryHandle): Promise<void> {
-  const module = await WebAssembly.compile(await getAsset('tab-sqlite.wasm').arrayBuffer())
+export async function mountDatabases(folder: FileSystemDirectoryHandle, sqliteWasm: Blob): Promise<void> {
+  const module = await WebAssembly.compile(await sqliteWasm.arrayBuffer())
   const instantiateWasm = (
     imports: WebAssembly.Imports,
     done: (instance: WebAssembly.Instance) => void,
@@ -51,7 +52,12 @@ async function isLocked(file: FileSystemFileHandle): Promise<boolean> {
   }
 }
 
-export function openDatabase(name: string, migrations: readonly Migration[]): Database {
+export function openDatabase(
+  name: string,
+  migrations: readonly Migration[],
+  sealing?: DatabaseEncryptionOptions,
+): Database {
+  if (sealing !== undefined) throw new TypeError('a browser has no encrypted databases')
   const database = new BrowserDatabase(new pool.OpfsSAHPoolDb(`/${name}`)) as unknown as Database
   // Without shared memory, a write-ahead log needs the exclusive mode.
   database.exec(`PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;

@@ -1,5 +1,5 @@
-/** Replaces `pipes.cjs` of @askee/sandbox, which documents these functions. */
-import { CELL, type FrameMessage, MAX_DATA_BYTES, type SharedChannel } from '../sandbox/channel.ts'
+/** The variant of `child/pipes.cjs` for browsers. That file documents these functions. */
+import { CELL, type FrameMessage, MAX_DATA_BYTES, type SharedChannel } from './channel.ts'
 
 /** Browsers do not reliably allocate arrays of 2 GiB. */
 export const CAPS = { checkpoint: 2000 * 1024 * 1024, data: MAX_DATA_BYTES }

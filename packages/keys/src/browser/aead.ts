@@ -1,10 +1,10 @@
-/** Replaces `aead.ts` of @askee/keys. */
+/** The variant of `../aead.ts` for browsers, whose own ciphers are asynchronous. */
 import type { KeyObject } from 'node:crypto'
 import { gcm } from '@noble/ciphers/aes.js'
 import { chacha20poly1305 } from '@noble/ciphers/chacha.js'
 
 const CIPHERS = { 'aes-256-gcm': gcm, 'chacha20-poly1305': chacha20poly1305 }
-type Cipher = keyof typeof CIPHERS
+export type AeadCipher = keyof typeof CIPHERS
 type Key = KeyObject | Uint8Array
 
 export const TAG_BYTES = 16
@@ -12,7 +12,7 @@ export const TAG_BYTES = 16
 const toBytes = (key: Key): Uint8Array => (key instanceof Uint8Array ? key : key.export())
 
 export function sealAead(
-  name: Cipher,
+  name: AeadCipher,
   key: Key,
   nonce: Uint8Array,
   aad: Uint8Array,
@@ -22,7 +22,7 @@ export function sealAead(
 }
 
 export function openAead(
-  name: Cipher,
+  name: AeadCipher,
   key: Key,
   nonce: Uint8Array,
   aad: Uint8Array,

@@ -1,0 +1,21 @@
+/** The parts of a mesh that need sockets or a disk. Import them from `#platform`, which has a variant for browsers. */
+import type { Libp2pMeshInit } from './init.ts'
+import { tcpTransport } from './patches/tcp.ts'
+import { webSocketTransport } from './patches/websocket.ts'
+import type { DialOptionsResolver } from './transports/dial-options.ts'
+
+export { ListeningPorts } from './listening-ports.ts'
+export { fastNoiseEncrypter } from './patches/noise.ts'
+export { createRelayServer, relayStatsOf } from './patches/relay-server.ts'
+export { PeerStoreFile } from './peer-store-file.ts'
+export { startStunServer } from './reach/stun.ts'
+export { webRTCTransport } from './reach/webrtc.ts'
+export { httpGet } from './transports/http.ts'
+
+/** The transports that reach a peer without a relay. */
+export function createTransports(
+  policy: DialOptionsResolver,
+  certificate: Libp2pMeshInit['tls'],
+): ReturnType<typeof webSocketTransport>[] {
+  return [tcpTransport(policy), webSocketTransport(policy, certificate)]
+}
