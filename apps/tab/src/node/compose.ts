@@ -3,7 +3,6 @@ import { AGENT_VERSION } from '@askee/agent/version'
 import { createCampaignTopicRules, createWorker, type Worker, type WorkerComponents } from '@askee/compute'
 import {
   CONSENT_MIGRATIONS,
-  type ConsentRegistry,
   createConsentInventory,
   createConsentRegistry,
   createConsentTopicRules,
@@ -11,9 +10,17 @@ import {
   createRevocationStore,
   createTableAuditSink,
 } from '@askee/consent'
-import { type Mesh, type NodeId, startAll } from '@askee/core'
+import {
+  type ComponentsOf,
+  createFeatures,
+  type Feature,
+  type FeatureDefinition,
+  type Features,
+  type NodeId,
+  startAll,
+} from '@askee/core'
 import { GIB, SECOND } from '@askee/core/units'
-import { createInvitationService, type InvitationService } from '@askee/discovery'
+import { createInvitationService } from '@askee/discovery'
 import { createKeyTopicRules } from '@askee/keys'
 import { createLibp2pMesh } from '@askee/network'
 import { mountDatabases, openDatabase } from '@askee/store/browser'
@@ -31,102 +38,142 @@ const CHECKPOINT_PERIOD = 20 * SECOND
  */
 const LEASES_PER_SLOT = 2
 
-export interface TabNodeInit extends Required<Pick<WorkerComponents, 'executor' | 'admitDownload'>> {
+export interface TabNodeInit
+  extends Required<Pick<WorkerComponents, 'executor' | 'admitDownload'>>,
+    Pick<WorkerComponents, 'credentials'> {
   readonly folder: FileSystemDirectoryHandle
   readonly peers: readonly string[]
   readonly slots: number
   readonly memoryBytes: number
 }
 
-export interface TabNode {
-  readonly mesh: Mesh
-  readonly consents: ConsentRegistry
-  readonly invitations: InvitationService
-  readonly worker: Worker
-  start(): Promise<unknown>
+function defineFeature<const Needs extends Features = [], Provides = unknown>(
+  definition: FeatureDefinition<TabNodeInit, Needs, [], Provides>,
+): Feature<ComponentsOf<Needs> & Provides> {
+  return definition
 }
 
-/** The composition root: the parts of an agent that work for a requester. */
-export async function composeNode(init: TabNodeInit): Promise<TabNode> {
-  const { folder, peers, slots, memoryBytes, executor, admitDownload } = init
-  const { clock, random } = PORTS
-  useInstrumentationWorker((...listeners) => startWorker('tab-pass.js', ...listeners))
-  await mountDatabases(folder, getAsset('tab-sqlite.wasm'))
-  const { quota = GIB } = await navigator.storage.estimate()
-  // The databases need the rest of the quota.
-  const blocks = await openBrowserBlockStore(
-    await folder.getDirectoryHandle('blocks', { create: true }),
-    0.8 * quota,
-  )
-  const store = openBrowserKeyStore(random)
-  const [identity, owner] = [await store.identity('node'), await store.identity('owner')]
-  const database = openDatabase('consents', CONSENT_MIGRATIONS)
-  const audit = createTableAuditSink(database)
-  const consents = createConsentRegistry(
-    { ...PORTS, database, volunteer: owner, audit },
-    { subject: identity.id },
-  )
-  const hasLiveConsent = (peer: NodeId): boolean => consents.hasLiveConsent(peer)
+const storageFeature = defineFeature({
+  async create({ folder }) {
+    await mountDatabases(folder, getAsset('tab-sqlite.wasm'))
+    const { quota = GIB } = await navigator.storage.estimate()
+    const blockFolder = await folder.getDirectoryHandle('blocks', { create: true })
+    // The databases need the rest of the quota.
+    const blocks = await openBrowserBlockStore(blockFolder, 0.8 * quota)
+    const store = openBrowserKeyStore(PORTS.random)
+    const [identity, owner] = [await store.identity('node'), await store.identity('owner')]
+    const database = openDatabase('consents', CONSENT_MIGRATIONS)
+    const audit = createTableAuditSink(database)
+    const consents = createConsentRegistry(
+      { ...PORTS, database, volunteer: owner, audit },
+      { subject: identity.id },
+    )
+    const hasLiveConsent = (peer: NodeId): boolean => consents.hasLiveConsent(peer)
+    return { blocks, store, identity, owner, database, audit, consents, hasLiveConsent }
+  },
+})
 
-  const mesh: Mesh = createLibp2pMesh(
-    { ...PORTS, identity, blocks },
-    {
-      network: 'public',
-      listen: [],
-      bootstrap: peers,
-      minimumPeers: 1,
-      dht: 'client',
-      mdns: 'off',
-      upnp: 'off',
-      autonat: 'off',
-      topics: new Map([
-        ...createCampaignTopicRules(clock),
-        ...createConsentTopicRules(clock),
-        ...createKeyTopicRules(clock),
-      ]),
+const networkFeature = defineFeature({
+  needs: [storageFeature],
+  create({ peers }, { identity, blocks, hasLiveConsent }) {
+    const { clock } = PORTS
+    /** The worker decides who may fetch a block, but needs the mesh first. */
+    const blockAccess: { worker?: Worker } = {}
+    const mesh = createLibp2pMesh(
+      { ...PORTS, identity, blocks },
+      {
+        network: 'public',
+        listen: [],
+        bootstrap: peers,
+        minimumPeers: 1,
+        dht: 'client',
+        mdns: 'off',
+        upnp: 'off',
+        autonat: 'off',
+        topics: new Map([
+          ...createCampaignTopicRules(clock),
+          ...createConsentTopicRules(clock),
+          ...createKeyTopicRules(clock),
+        ]),
+        isKnown: hasLiveConsent,
+        mayFetch: (peer, digest) => blockAccess.worker?.mayFetch(peer, digest) ?? false,
+        paceServing: async (...request) => blockAccess.worker?.paceServing(...request),
+      },
+    )
+    return { mesh, blockAccess }
+  },
+  services: ({ mesh }) => [mesh],
+})
+
+const keysFeature = defineFeature({
+  needs: [networkFeature],
+  create(_init, { identity, owner, store, mesh, audit, hasLiveConsent }) {
+    const keys = createNodeKeyService({
+      ...PORTS,
+      identity,
+      owner: owner.id,
+      store,
+      // The page has no Zstandard decoder.
+      mesh: {
+        ...mesh,
+        getBlock: (digest, options) => mesh.getBlock(digest, { ...options, compressed: false }),
+      },
+      audit,
+      sealLog: () => {},
       isKnown: hasLiveConsent,
-      mayFetch: (peer, digest) => worker.mayFetch(peer, digest),
-      paceServing: (...request) => worker.paceServing(...request),
-    },
-  )
-  const keys = createNodeKeyService({
-    ...PORTS,
-    identity,
-    owner: owner.id,
-    store,
-    // The page has no Zstandard decoder.
-    mesh: {
-      ...mesh,
-      getBlock: (digest, options) => mesh.getBlock(digest, { ...options, compressed: false }),
-    },
-    audit,
-    sealLog: () => {},
-    isKnown: hasLiveConsent,
-    isAdmitted: hasLiveConsent,
-  })
-  const sessions = { ...PORTS, mesh: keys.conversations.mesh }
-  const revocations = createRevocationExchange({
-    ...sessions,
-    registry: consents,
-    statusKey: () => keys.signer('status'),
-    book: createRevocationStore({ database, clock }),
-  })
-  const holdings = createConsentInventory(database)
-  const gate = { consents, endings: consents, uses: consents, holdings, hasLiveConsent, admitDownload }
-  const worker: Worker = createWorker(
-    { ...sessions, ...gate, identity, executor, blocks },
-    {
-      version: AGENT_VERSION,
-      journal: 'ledger',
-      slots,
-      memoryBytes,
-      queue: LEASES_PER_SLOT * slots,
-      share: 1,
-      checkpointPeriod: CHECKPOINT_PERIOD,
-    },
-  )
-  // The page passes the invitation's peers at every start, so they need no storage.
-  const memory = { read: () => undefined, write: () => {} }
-  const invitations = createInvitationService({ ...PORTS, mesh, memory, answerTo: () => 'yes' })
-  return { mesh, consents, invitations, worker, start: () => startAll([mesh, keys, worker, revocations]) }
+      isAdmitted: hasLiveConsent,
+    })
+    return { keys, sessions: { ...PORTS, mesh: keys.conversations.mesh } }
+  },
+  services: ({ keys }) => [keys],
+})
+
+const computeFeature = defineFeature({
+  needs: [keysFeature],
+  create(init, { sessions, keys, database, consents, hasLiveConsent, identity, blocks, blockAccess }) {
+    const { slots, memoryBytes, executor, admitDownload, credentials } = init
+    useInstrumentationWorker((...listeners) => startWorker('tab-pass.js', ...listeners))
+    const revocations = createRevocationExchange({
+      ...sessions,
+      registry: consents,
+      statusKey: () => keys.signer('status'),
+      book: createRevocationStore({ database, clock: PORTS.clock }),
+    })
+    const holdings = createConsentInventory(database)
+    const gate = { consents, endings: consents, uses: consents, holdings, hasLiveConsent, admitDownload }
+    const worker = createWorker(
+      { ...sessions, ...gate, identity, executor, blocks, credentials },
+      {
+        version: AGENT_VERSION,
+        journal: 'ledger',
+        slots,
+        memoryBytes,
+        queue: LEASES_PER_SLOT * slots,
+        share: 1,
+        checkpointPeriod: CHECKPOINT_PERIOD,
+      },
+    )
+    blockAccess.worker = worker
+    return { worker, revocations }
+  },
+  services: ({ worker, revocations }) => [worker, revocations],
+})
+
+const invitationsFeature = defineFeature({
+  needs: [networkFeature],
+  create(_init, { mesh }) {
+    // The page passes the invitation's peers at every start, so they need no storage.
+    const memory = { read: () => undefined, write: () => {} }
+    return { invitations: createInvitationService({ ...PORTS, mesh, memory, answerTo: () => 'yes' }) }
+  },
+})
+
+/** The features of a tab: those of an agent that work for a requester. */
+const FEATURES = [storageFeature, networkFeature, keysFeature, computeFeature, invitationsFeature] as const
+
+export type TabNode = ComponentsOf<typeof FEATURES> & { start(): Promise<unknown> }
+
+export async function composeNode(init: TabNodeInit): Promise<TabNode> {
+  const { components, services } = await createFeatures(FEATURES, init)
+  return { ...components, start: () => startAll(services) }
 }
