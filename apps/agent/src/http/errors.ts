@@ -7,6 +7,8 @@ const STATUS: readonly [prefix: string, status: number][] = [
   ['control/not-found', 404],
   ['behavior/no-alarm', 404],
   ['behavior/', 422],
+  ['admission/unknown-volunteer', 404],
+  ['admission/', 422],
   ['consent/unknown', 404],
   ['fleet/unreachable', 502],
   ['fleet/', 422],

@@ -1,5 +1,10 @@
 import { writeFile } from 'node:fs/promises'
-import type { NodeStatusView, OwnInvitationView } from '@askee/client'
+import {
+  type ControlClient,
+  describeAdmission,
+  type NodeStatusView,
+  type OwnInvitationView,
+} from '@askee/client'
 import { INVITATION_LIFETIME_MS, INVITATION_LIMITS } from '@askee/consent/terms'
 import { fileErrorReason } from '@askee/core'
 import { Command } from 'commander'
@@ -31,13 +36,17 @@ import {
   writeInvitationPage,
 } from './invitation-page/index.ts'
 import { createInviteSendCommand } from './invite-send.ts'
-import { collectOptionValues, createDecimalParser } from './options.ts'
+import { collectOptionValues, createDecimalParser, createIntegerParser } from './options.ts'
+import { readAdmissionMode } from './volunteers-admit.ts'
 
 interface CreateOptions extends ClientOptions, ConsentTermOptions, PageOptions {
   purpose: string
   name?: string
   domain?: string
   validHours: number
+  private?: true
+  own?: true
+  maxMachines?: number
   png?: string
   svg?: string
 }
@@ -68,6 +77,16 @@ function createCommand(): Command {
       createDecimalParser(0.01, 8784),
       720,
     )
+    .option(
+      '--private',
+      'add a secret that admits its holders; a project without a setting then admits only them',
+    )
+    .option(
+      '--max-machines <count>',
+      'like --private, for at most this many machines',
+      createIntegerParser(1, 100_000),
+    )
+    .option('--own', 'like --private, for your own machines: they compute each task once')
     .option('--png <file>', 'write the code as a picture for screens and messages')
     .option('--svg <file>', 'write the code as a picture for print')
     .option('--page <directory>', 'write a web page, a poster and a code that open without Askee')
@@ -87,7 +106,7 @@ function createCommand(): Command {
 }
 
 async function create(options: CreateOptions): Promise<void> {
-  const { purpose, domain, png, svg, page, url } = options
+  const { purpose, domain, png, svg, page, url, own, maxMachines } = options
   const { resourceMonitoring: _, purposes: __, kinds, ...limits } = consentChoicesFromOptions(options)
   const client = createClient(options)
   // Fail before asking for a name if no agent runs.
@@ -101,6 +120,7 @@ async function create(options: CreateOptions): Promise<void> {
     name,
     domain,
     validForMs: Math.round(options.validHours * 3_600_000),
+    ...((options.private || own || maxMachines) && { private: { own, maxMachines } }),
   })
   for (const note of restrictiveTermsWarnings(limits)) printNote(note)
   const { renderQrPng, renderQrSvg, renderQrText } = await import('@askee/discovery/pictures')
@@ -113,7 +133,11 @@ async function create(options: CreateOptions): Promise<void> {
   if (png !== undefined) await write(png, renderQrPng(code))
   if (svg !== undefined) await write(svg, renderQrSvg(code))
   const files = { ...(png === undefined ? {} : { png }), ...(svg === undefined ? {} : { svg }) }
-  const warnings = [...reachWarning(invitation, status), ...(name === undefined ? [NO_NAME] : [])]
+  const warnings = [
+    ...(await admissionNotes(client, invitation)),
+    ...reachWarning(invitation, status),
+    ...(name === undefined ? [NO_NAME] : []),
+  ]
   if (options.json === true) {
     for (const warning of warnings) printNote(warning)
     return printJson({ link: invitation.link, expires: invitation.expires, ...files, ...site, url: pageUrl })
@@ -126,11 +150,25 @@ async function create(options: CreateOptions): Promise<void> {
   if (site !== undefined) printNote(`Publish the folder ${page} at ${url}, and print ${site.poster}.`)
   for (const warning of warnings) printNote(warning)
   const next =
-    site === undefined && invitation.page !== undefined
+    site === undefined && invitation.page !== undefined && invitation.private === undefined
       ? `It is published at https://${invitation.domain}/. Print its poster from ${invitation.page}poster.html`
       : 'Keep this agent running: the code leads to it. Send work for it with: askee run'
   printNote(`${makeCommandsPasteable(next)}\n`)
   printToStdout(pageUrl ?? invitation.link)
+}
+
+/** States who can read the project's data, and what this invitation allows. */
+async function admissionNotes(client: ControlClient, invitation: OwnInvitationView): Promise<string[]> {
+  const mode = await readAdmissionMode(client)
+  const isPrivate = invitation.private !== undefined
+  const isEnough = mode === 'anyone' || (mode === 'invited' && isPrivate)
+  return [
+    isPrivate && mode === 'anyone'
+      ? 'warning: This project is open, so anyone can read its programs and data; to change that: askee volunteers admit invited'
+      : describeAdmission(mode),
+    ...(isPrivate ? ['This link is a secret: send it only to those who may read your data.'] : []),
+    ...(isEnough ? [] : ['This invitation alone admits no machine. See who has asked: askee volunteers']),
+  ].map((note) => makeCommandsPasteable(note))
 }
 
 const NO_NAME = 'Without --name, volunteers read "Somebody who gives no name asks for your idle computer".'
@@ -193,22 +231,40 @@ function withdrawCommand(): Command {
     .description('withdraw an invitation; volunteers who have agreed keep working')
     .argument('<id>', 'its id from askee invite list, or a prefix of it')
     .action(async (prefix: string, options: ClientOptions) => {
-      const { id } = await createClient(options).withdrawInvitation(prefix)
+      const client = createClient(options)
+      const { id } = await client.withdrawInvitation(prefix)
       printResult(options, { id }, `invitation ${id.slice(0, 8)} is withdrawn`)
-      printNote(
-        'Its link can still be accepted while this agent is unreachable, so remove it wherever you published it.',
-      )
+      const mode = await readAdmissionMode(client)
+      if (mode === 'anyone')
+        printNote(
+          'Its link can still be accepted while this agent is unreachable, so remove it wherever you published it.',
+        )
+      else
+        printNote(
+          makeCommandsPasteable(
+            'Machines that joined with it stay. To stop one: askee volunteers remove NODE',
+          ),
+        )
+      printNote(makeCommandsPasteable(describeAdmission(mode)))
     })
 }
 
 function invitationTable(invitations: readonly OwnInvitationView[]): string {
-  const rows = invitations.map(({ id, expires, kinds, purpose }) => [
+  const hasPrivate = invitations.some((one) => one.private !== undefined)
+  const rows = invitations.map(({ id, expires, kinds, purpose, private: limits }) => [
     id.slice(0, 8),
+    ...(hasPrivate ? [describeAccess(limits)] : []),
     formatUtcMinute(expires),
     kinds.join(', '),
     escapeTerminalText(purpose),
   ])
-  return formatTable(['invitation', 'until', 'kinds', 'purpose'], rows)
+  return formatTable(['invitation', ...(hasPrivate ? ['access'] : []), 'until', 'kinds', 'purpose'], rows)
+}
+
+function describeAccess(limits: OwnInvitationView['private']): string {
+  if (limits === undefined) return 'public'
+  const { own, machines, maxMachines } = limits
+  return `${own ? 'own' : 'private'}, ${machines}${maxMachines === null ? '' : ` of ${maxMachines}`} joined`
 }
 
 async function write(path: string, content: string | Uint8Array): Promise<void> {

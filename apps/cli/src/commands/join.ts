@@ -2,9 +2,9 @@ import { existsSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { AskeeError } from '@askee/core'
 import type { Command } from 'commander'
-import { usageError } from '../exit.ts'
+import { EXIT_CODES, usageError } from '../exit.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
-import { printResult } from '../terminal/output.ts'
+import { printNote, printResult } from '../terminal/output.ts'
 import { formatLocalTime } from '../terminal/time.ts'
 import { type ClientOptions, createClient, createClientCommand } from './client.ts'
 import { askForAgreement, buildConsentPrompt } from './consent/agreement.ts'
@@ -15,8 +15,16 @@ import {
 } from './consent/limits.ts'
 import { type AgreementOptions, createStayAwakeOption, offerToStayAwake } from './consent/stay-awake.ts'
 import { readFileArgument } from './files.ts'
+import { ADMISSION_REASONS, waitForAdmission } from './join-admission.ts'
 
-interface JoinOptions extends ClientOptions, ConsentTermOptions, AgreementOptions {}
+interface JoinOptions extends ClientOptions, ConsentTermOptions, AgreementOptions {
+  name?: string
+}
+
+/** Matches the link of a project that is not open to anyone. */
+const RESTRICTED_LINK = /askee:\/\/join\/2\//i
+const NO_ANSWER =
+  'The project has not yet answered whether it admits this computer. It is asked again when it can be reached.'
 
 export function createJoinCommand(): Command {
   return addConsentTermOptions(createClientCommand('join'))
@@ -28,21 +36,27 @@ export function createJoinCommand(): Command {
       'its link (askee://join/… or https://…), a picture of its code (PNG or JPEG), a domain that publishes it, or the id of an open one',
     )
     .option('--accept-terms <hash>', 'agree without being asked: SHA-256 of the terms as printed')
+    .option('--name <text>', 'a name for this computer, which the projects that you help see')
     .addOption(createStayAwakeOption())
     .action(join)
 }
 
 async function join(invitation: string, options: JoinOptions): Promise<void> {
   const client = createClient(options)
-  const { id } = await (isConsentId(invitation)
-    ? client.consent(invitation)
-    : client.join(await resolveInvitation(invitation)))
+  const link = isConsentId(invitation) ? undefined : await resolveInvitation(invitation)
+  const { id, requester } = await (link === undefined ? client.consent(invitation) : client.join(link))
   const prompt = await buildConsentPrompt(client, id, consentChoicesFromOptions(options))
   const textDigest = await askForAgreement(prompt, options.acceptTerms)
+  if (options.name !== undefined) await client.setMachineName({ name: options.name || null })
   const { expires } = await client.agree(id, textDigest)
   await offerToStayAwake(client, options)
   const agreed = `You agreed, until ${formatLocalTime(expires)} (consent ${id}).\nWhether it works now, and why or why not: askee why\nEnd it at any time: askee consent revoke ${id.slice(0, 8)}`
-  printResult(options, { consent: id, until: expires }, makeCommandsPasteable(agreed))
+  const isRestricted = RESTRICTED_LINK.test(link ?? '')
+  const admission = isRestricted ? await waitForAdmission(client, requester) : undefined
+  printResult(options, { consent: id, until: expires, admission }, makeCommandsPasteable(agreed))
+  if (!isRestricted || admission === 'admitted') return
+  printNote(admission === undefined ? NO_ANSWER : ADMISSION_REASONS[`admission/${admission}`])
+  if (admission !== undefined && admission !== 'waiting') process.exitCode = EXIT_CODES.failure
 }
 
 /** Whether the argument is a consent ID or a prefix of one, as `askee consent list --all` shows them. */

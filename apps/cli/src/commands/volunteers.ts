@@ -6,16 +6,18 @@ import {
   type VolunteerQuery,
   type VolunteerState,
   type VolunteerTotalsView,
+  type VolunteerView,
 } from '@askee/client'
 import { HOUR } from '@askee/core/units'
-import { type Command, Option } from 'commander'
+import { Command, Option } from 'commander'
 import { formatCount } from '../terminal/count.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
-import { printResult } from '../terminal/output.ts'
+import { escapeTerminalText, printResult } from '../terminal/output.ts'
 import { alignRight, formatTable } from '../terminal/table.ts'
 import { formatUtcMinute } from '../terminal/time.ts'
 import { type ClientOptions, createClient, createClientCommand } from './client.ts'
 import { createIntegerParser } from './options.ts'
+import { createAdmissionCommands } from './volunteers-admit.ts'
 
 type Options = ClientOptions &
   Pick<VolunteerQuery, 'state' | 'sort'> & { readonly offset: number; readonly limit: number }
@@ -31,6 +33,10 @@ const MEANINGS: Readonly<Record<VolunteerState, string>> = {
   'low-reputation': 'below the reputation that the campaign asks for',
   'no-claims': 'lacks the software claims that the campaign asks for',
   excluded: 'gets no work: askee trust list',
+  waiting: 'waits for you: askee volunteers approve NODE',
+  'not-admitted': 'has no valid private invitation or fleet certificate',
+  removed: 'gets nothing until you approve it or invite it again',
+  blocked: 'gets nothing until: askee volunteers unblock NODE',
   'no-offer': 'connected, but has not offered to work on a running campaign',
   'consent-ended': 'its consent expired or was revoked',
   offline: 'not connected',
@@ -38,9 +44,9 @@ const MEANINGS: Readonly<Record<VolunteerState, string>> = {
 
 export function createVolunteersCommand(): Command {
   const count = createIntegerParser(0, MAX_VOLUNTEER_PAGE)
-  return createClientCommand('volunteers')
-    .description('list the volunteers of this node: who works, who is idle and why, CPUs and hours given')
-    .argument('[search]', "a part of a volunteer's id")
+  const list = createClientCommand('list')
+    .description('list the volunteers: who works, who is idle and why, CPUs and hours given')
+    .argument('[search]', "a part of a volunteer's id, name or label")
     .addOption(new Option('--state <state>', 'list only volunteers in this state').choices(VOLUNTEER_STATES))
     .addOption(new Option('--sort <order>', 'order of the list').choices(VOLUNTEER_SORTS).default('hours'))
     .option('--limit <count>', 'list at most this many', count, 20)
@@ -48,28 +54,52 @@ export function createVolunteersCommand(): Command {
     .action(async (search: string | undefined, options: Options) => {
       const { state, sort, offset, limit } = options
       const page = await createClient(options).volunteers({ search, state, sort, offset, limit })
-      printResult(options, page, () => makeCommandsPasteable(formatVolunteers(page, offset)))
+      printResult(options, page, () => formatVolunteers(page, offset))
     })
+  const command = new Command('volunteers')
+    .description('list the volunteers of this node, and decide who may take part')
+    .addCommand(list, { isDefault: true })
+  for (const subcommand of createAdmissionCommands()) command.addCommand(subcommand)
+  return command
 }
 
 /** Formats the totals and the page that begins at `offset`. */
 function formatVolunteers({ totals, matches, volunteers }: VolunteerPageView, offset: number): string {
   if (totals.volunteers === 0)
-    return 'nobody has offered to work yet. Volunteers appear here once a campaign runs; to find some: askee invite create'
-  const summary = formatTotals(totals)
+    return makeCommandsPasteable(
+      'nobody has offered to work yet. Volunteers appear here once a campaign runs; to find some: askee invite create',
+    )
+  const summary = makeCommandsPasteable(formatTotals(totals))
   if (matches === 0) return `${summary}\n\nno volunteer matches`
   if (volunteers.length === 0) return offset === 0 ? summary : `${summary}\n\nthe list ends at ${matches}`
+  const notes = volunteers.map(describeMachine)
+  const hasNotes = notes.some((note) => note !== '')
   const table = formatTable(
-    ['node', 'state', alignRight('busy'), alignRight('CPUs'), alignRight('hours'), 'last seen'],
-    volunteers.map(({ node, state, busyCpus, cpus, taskTimeMs, lastSeen }) => [
+    [
+      'node',
+      'state',
+      alignRight('busy'),
+      alignRight('CPUs'),
+      alignRight('hours'),
+      'last seen',
+      ...(hasNotes ? ['machine'] : []),
+    ],
+    volunteers.map(({ node, state, busyCpus, cpus, taskTimeMs, lastSeen }, i) => [
       ...[node, state, String(busyCpus), String(cpus)],
       ...[formatHours(taskTimeMs), formatUtcMinute(lastSeen)],
+      ...(hasNotes ? notes.slice(i, i + 1) : []),
     ]),
   )
   const end = offset + volunteers.length
   const next = end < matches ? `; for the next page, add --offset ${end}` : ''
   const position = volunteers.length < matches ? `\n${offset + 1} to ${end} of ${matches}${next}` : ''
   return `${summary}\n\n${table}${position}`
+}
+
+/** The volunteer's own name comes last and in quotation marks, so that it cannot pass for the researcher's marks. */
+function describeMachine({ label, own, approved, name }: VolunteerView): string {
+  const marks = [label, own && 'own', approved && 'approved', name && `calls itself ${JSON.stringify(name)}`]
+  return escapeTerminalText(marks.filter(Boolean).join(', '))
 }
 
 function formatTotals({ volunteers, states, cpus, busyCpus, taskTimeMs }: VolunteerTotalsView): string {

@@ -7,6 +7,7 @@ import { makeCommandsPasteable } from '../terminal/hints.ts'
 import { escapeTerminalText, type JsonOption, printResult } from '../terminal/output.ts'
 import { formatLocalTime } from '../terminal/time.ts'
 import { type ClientOptions, createClient, createClientCommand } from './client.ts'
+import { ADMISSION_REASONS } from './join-admission.ts'
 
 export function createWhyCommand(): Command {
   return createClientCommand('why')
@@ -64,6 +65,7 @@ const REASONS: Readonly<Record<string, string>> = {
   'work/requester-isolated':
     'Somebody you help was proven to have signed false statements, and gets no work.',
   'work/requester-away': 'Nobody you help can be reached now.',
+  ...ADMISSION_REASONS,
 }
 
 /** The remedy that is suggested for each reason code. */

@@ -32,17 +32,13 @@ const READERS: Readonly<Record<AdmissionModeView, string>> = {
 
 /** One sentence that states who can read the data, and which command changes that. */
 export function describeAdmission(mode: AdmissionModeView): string {
-  const change =
-    mode === 'anyone'
-      ? 'to keep them private: askee invite create --private'
-      : 'to change that: askee volunteers admit'
-  return `${READERS[mode]}; ${change}`
+  return `${READERS[mode]}; to change that: askee volunteers admit ${mode === 'anyone' ? 'invited' : 'MODE'}`
 }
 
 const admissionSchema = z.object({
   /** Applies to every job without a mode of its own, also while it runs. */
   mode: admissionModeSchema,
-  /** The SHA-256 of the root certificate of the fleet whose machines are admitted and count as this node's own. */
+  /** The SHA-256 of the root certificate of the fleet of the project. Its machines count as this node's own. */
   fleet: z.string().nullable(),
 })
 export type AdmissionView = z.output<typeof admissionSchema>
@@ -78,7 +74,7 @@ export const admissionRoutes = {
     summary: 'Sets who may take part; machines that are no longer admitted stop at once',
     body: z.strictObject({
       mode: admissionModeSchema.optional(),
-      /** A fleet's root certificate in PEM, or null for no fleet. Mode `fleet` defaults to this machine's own fleet. */
+      /** A fleet's root certificate in PEM, or null for no fleet. Mode `fleet` needs one. */
       fleetRoot: z.string().max(16_384).nullable().optional(),
     }),
     response: admissionSchema,

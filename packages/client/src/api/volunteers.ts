@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { get } from '../route.ts'
-import { ADMISSION_STATUSES } from './admission.ts'
+import { ADMISSION_STATUSES, admissionRoutes } from './admission.ts'
 import { queryInteger } from './common.ts'
 
 export * from './admission.ts'
@@ -17,6 +17,10 @@ export const VOLUNTEER_STATES = [
   'low-reputation',
   'no-claims',
   'excluded',
+  'waiting',
+  'not-admitted',
+  'removed',
+  'blocked',
   'no-offer',
   'consent-ended',
   'offline',
@@ -103,4 +107,5 @@ export const volunteerRoutes = {
       (query: VolunteerQuery = {}) =>
         send({ query }),
   }),
+  ...admissionRoutes,
 }

@@ -69,6 +69,8 @@ type AuditDetails = Record<string, string | number | null>
 
 /** The interval for checking whether a backup or drill is due, and whether the node was restored on another machine. */
 const POLL_INTERVAL: Milliseconds = 300_000
+/** How long changes of admission are collected before they are backed up. */
+const ADMISSION_BACKUP_DELAY: Milliseconds = 5000
 
 /**
  * Opens the backup service, which backs up nothing until it is started.
@@ -78,7 +80,9 @@ const POLL_INTERVAL: Milliseconds = 300_000
 export function openBackupService(
   base: NodeContext,
   { audit, blocks, results }: Pick<SnapshotComponents, 'blocks' | 'results'> & { readonly audit: AuditLog },
-  requester: Pick<Requester, 'needs' | 'list'>,
+  requester: Pick<Requester, 'needs' | 'list'> & {
+    readonly admission?: Pick<Requester['admission'], 'onChange'>
+  },
   mesh: Mesh,
   leaderLease: Pick<LeaderLease, 'appoint' | 'clear' | 'dismiss' | 'view'>,
   end: () => void,
@@ -214,6 +218,18 @@ export function openBackupService(
     }
   }
 
+  let admissionChangedAt = Number.NEGATIVE_INFINITY
+  let cancelSoon: (() => void) | undefined
+  /** A restored node or a standby must not readmit a removed volunteer, so each change of admission is backed up soon. */
+  const backUpSoon = (): void => {
+    admissionChangedAt = clock.now()
+    if (state.places.length === 0) return
+    cancelSoon ??= timers.after(ADMISSION_BACKUP_DELAY, () => {
+      cancelSoon = undefined
+      poll()
+    })
+  }
+
   const hasElapsed = (at: Timestamp | undefined, period: Milliseconds): boolean =>
     at === undefined || Math.abs(clock.now() - at) >= period
   const runDueWork = async (): Promise<void> => {
@@ -222,7 +238,8 @@ export function openBackupService(
     // Back up more often while campaigns run: there is more to lose, and a standby resumes from the last backup.
     const busy = leaderLease.view() === null ? HOUR : POLL_INTERVAL
     const period = requester.list().some((campaign) => campaign.state === 'running') ? busy : DAY
-    const isDue = ({ last }: BackupTargetState): boolean => hasElapsed(last?.at, period)
+    const isDue = ({ last }: BackupTargetState): boolean =>
+      hasElapsed(last?.at, period) || (last?.at ?? 0) <= admissionChangedAt
     const accepting = reachable.filter(({ place }) => hasElapsed(refused.get(place), HOUR))
     const unreachable = checked.filter((one) => one.problem !== null && isDue(one))
     // Back up to all targets together, so that each can replace another.
@@ -313,7 +330,11 @@ export function openBackupService(
     drill: () => queue.run(() => drillAll(() => true)),
     async start() {
       stopping = new AbortController()
-      stopPolling = timers.every(POLL_INTERVAL, poll)
+      const closers = [timers.every(POLL_INTERVAL, poll), requester.admission?.onChange(backUpSoon)]
+      stopPolling = () => {
+        for (const close of [...closers, cancelSoon]) close?.()
+        cancelSoon = undefined
+      }
       // After a restore, the first backup marks this machine as the node's current one.
       poll()
     },

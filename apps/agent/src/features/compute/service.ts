@@ -15,6 +15,8 @@ import {
   type RevocationLookup,
 } from '@askee/consent'
 import type { NodeId } from '@askee/core'
+import type { InvitationService } from '@askee/discovery'
+import { verifyFleetCertificate } from '@askee/fleet/member-certificate'
 import { createFreezer, type Freezer } from '@askee/freezer'
 import type { PersonalityService } from '@askee/personality/node'
 import { createSleepInhibitor } from '@askee/profile'
@@ -29,6 +31,7 @@ import { type ConsentService, createConsentService } from '../consents/service.t
 import type { NodeKeyService } from '../keys/service.ts'
 import type { KnownPeers } from '../network/known-peers.ts'
 import { publishTrustReports, requesterReputation } from '../trust/service.ts'
+import { type MachineCredentials, openMachineCredentials } from './credentials.ts'
 import { freeDiskBytes } from './disk.ts'
 import { usableMemoryBytes } from './slots.ts'
 
@@ -36,6 +39,7 @@ import { usableMemoryBytes } from './slots.ts'
 export interface ComputeService {
   readonly requester: Requester
   readonly worker: Worker
+  readonly credentials: MachineCredentials
   /** The reputation that this node gives a requester. A consent allows work only if this value reaches the consent's minimum. */
   requesterReputation(requester: NodeId): number
   readonly revocationExchange: RevocationExchange
@@ -60,6 +64,8 @@ export interface ComputeComponents extends NodeExecutors {
   readonly personality: Pick<PersonalityService, 'observe'>
   /** Records each node that makes a verified offer. */
   readonly knownPeers: Pick<KnownPeers, 'addVolunteer'>
+  /** Holds the secrets of the private invitations that the user opened. */
+  readonly invitations: Pick<InvitationService, 'secrets'>
 }
 
 export function createComputeService(
@@ -96,6 +102,7 @@ export function createComputeService(
       mesh: sessionMesh,
       identity,
       verifyToken,
+      verifyFleetCertificate,
       revocations,
       blocks,
       results,
@@ -121,6 +128,7 @@ export function createComputeService(
   const observe: PersonalityService['observe'] = (node, interaction) => personality.observe(node, interaction)
   requester.onEvent(createTrustObserver({ observe, accuse: (node) => observe(node, 'wrong') }, clock))
   const reputation = (node: NodeId): number => requesterReputation(trust, node)
+  const credentials = openMachineCredentials(base, consents, components.invitations)
   const worker = createWorker(
     {
       ...ports,
@@ -131,6 +139,7 @@ export function createComputeService(
       ...gate,
       thaw: () => freezer?.thaw(),
       hasLiveConsent: (requester) => consents.hasLiveConsent(requester),
+      credentials: credentials.presentTo,
       endings: consents,
       uses: {
         used(consent, use) {
@@ -152,7 +161,15 @@ export function createComputeService(
     },
   )
   const consentService = createConsentService({ ...ports, consents, holdings, worker, blocks, executor })
-  return { requester, worker, requesterReputation: reputation, revocationExchange, lookup, consentService }
+  return {
+    requester,
+    worker,
+    credentials,
+    requesterReputation: reputation,
+    revocationExchange,
+    lookup,
+    consentService,
+  }
 }
 
 /** The sandboxes in which this node runs tasks. */

@@ -24,7 +24,9 @@ export const fleetFeature = defineFeature({
       governorService,
       revoke: (consent, reason) => consentService.revoke(consent, reason),
       hasOwnData: () =>
-        [requester.list(), invitations.own(), backupHosting.list()].some((all) => all.length > 0),
+        [requester.list(), invitations.own({ includesPrivate: true }), backupHosting.list()].some(
+          (all) => all.length > 0,
+        ),
       restart: () => context.requestStop('restart'),
       assertMayGrant: () => audit.watch.health.assertGood(),
     })

@@ -4,6 +4,7 @@ import { flattenLimits } from '@askee/consent/terms'
 import { AskeeError } from '@askee/core'
 import {
   buildFullLink,
+  createInvitationSecret,
   type InvitationErrorCode,
   isDomainLike,
   type OwnInvitation,
@@ -17,35 +18,63 @@ import { createInboxHandlers } from './inbox-routes.ts'
 
 /** Handlers that create and open invitations. None of them grants consent. */
 export function createInvitationHandlers(
-  components: Uses<'consents' | 'domains' | 'inbox' | 'invitations' | 'mesh'>,
+  components: Uses<'consents' | 'domains' | 'inbox' | 'invitations' | 'mesh' | 'requester'>,
 ): RouteHandlers<typeof invitationRoutes> {
   const { invitations, domains, consents, init } = components
-  const view = (invitation: OwnInvitation): OwnInvitationView => {
-    const shown = invitationView(invitation)
-    return shown.domain === init.domain
-      ? { ...shown, page: `https://${shown.domain}/${shown.id.slice(0, 8)}/` }
-      : shown
+  const { admission } = components.requester
+  const linkOptions = () => ({
+    includesPrivate: true,
+    isRestricted: (admission.policy().mode ?? 'anyone') !== 'anyone',
+  })
+  const list = (): OwnInvitationView[] => {
+    const limits = new Map(admission.invitations().map((one) => [one.id, one]))
+    return invitations.own(linkOptions()).flatMap((invitation) => {
+      const { id, link, publicLink } = invitation
+      const shown = invitationView(invitation)
+      if (shown.domain === init.domain) shown.page = `https://${shown.domain}/${id.slice(0, 8)}/`
+      if (link === publicLink) return shown
+      const found = limits.get(id)
+      if (found === undefined) return []
+      return {
+        ...shown,
+        private: { publicLink, maxMachines: found.maxMachines, machines: found.machines, own: found.isOwn },
+      }
+    })
   }
 
   return {
     ...createInboxHandlers(components),
-    createInvitation: ({ body }) => {
-      const manifest = signOwnManifest(components, { ...body, domain: body.domain ?? init.domain })
+    createInvitation: ({ body: { private: limits, ...terms } }) => {
+      const manifest = signOwnManifest(components, { ...terms, domain: terms.domain ?? init.domain })
       const { id, until } = verifyConsentManifest(manifest).manifest
-      return view(invitations.add({ id, manifest, until }))
+      const secret = limits && createInvitationSecret(components.random)
+      invitations.add({ id, manifest, until, ...(secret && { secret }) })
+      if (limits && secret) {
+        const { maxMachines = null, own: isOwn = false } = limits
+        if (admission.policy().mode === null) admission.setPolicy({ mode: 'invited' })
+        admission.addInvitation({ id, secret, until, maxMachines, isOwn })
+      }
+      const all = new Map(list().map((one) => [one.id, one]))
+      // An invitation that was evicted from the list could never be withdrawn.
+      for (const one of admission.invitations()) if (!all.has(one.id)) admission.withdrawInvitation(one.id)
+      return all.get(id) as OwnInvitationView
     },
-    invitations: () => invitations.own().map(view),
-    withdrawInvitation: ({ params }) => ({ id: invitations.withdraw(params.id) }),
+    invitations: list,
+    withdrawInvitation: ({ params }) => ({
+      id: invitations.withdraw(params.id, (id) => admission.withdrawInvitation(id)),
+    }),
     invitationLink: ({ params }) => {
       const { id, signed } = consents.show(params.id)
-      return { link: buildFullLink(signed, invitations.peersOf(id)) }
+      const access = invitations.secrets().findLast(({ invitation }) => invitation === id)
+      return { link: buildFullLink(signed, invitations.peersOf(id), access) }
     },
     join: async ({ body: { link } }, reply) => {
       const signal = createDisconnectSignal(reply)
       const found = isDomainLike(link) ? await domains.invitation(link, signal) : { link, peers: [] }
-      const { manifest, peers } = await invitations.open(found.link, signal)
+      const { manifest, peers, secret } = await invitations.open(found.link, signal)
       const entry = invited(consents, manifest)
-      for (const all of [peers, found.peers]) invitations.remember(entry.id, all, entry.manifest.until)
+      invitations.remember(entry.id, peers, entry.manifest.until, secret)
+      invitations.remember(entry.id, found.peers, entry.manifest.until)
       return { ...toConsentView(entry), manifest }
     },
   }

@@ -2,6 +2,7 @@ import { volunteerRoutes } from '@askee/client'
 import { defineFeature } from '../../runtime/feature.ts'
 import { computeFeature } from '../compute/feature.ts'
 import { networkFeature } from '../network/feature.ts'
+import { createAdmissionHandlers } from './admission-routes.ts'
 import { createVolunteerRoster } from './roster.ts'
 import { createVolunteerHandlers } from './routes.ts'
 
@@ -14,5 +15,8 @@ export const volunteersFeature = defineFeature({
   }),
   services: ({ roster }) => [roster],
   routes: volunteerRoutes,
-  handlers: createVolunteerHandlers,
+  handlers: (components) => ({
+    ...createVolunteerHandlers(components),
+    ...createAdmissionHandlers(components),
+  }),
 })

@@ -6,7 +6,7 @@ import {
   type VolunteerView,
   type volunteerRoutes,
 } from '@askee/client'
-import type { Requester, VolunteerActivity } from '@askee/compute'
+import type { AdmissionStatus, Member, Requester, VolunteerActivity } from '@askee/compute'
 import type { Clock, Mesh, NodeId } from '@askee/core'
 import type { TrustStore } from '@askee/trust'
 import type { RouteHandlers } from '../../http/register-routes.ts'
@@ -14,7 +14,9 @@ import type { VolunteerRoster } from './roster.ts'
 
 interface VolunteerComponents {
   readonly roster: Pick<VolunteerRoster, 'list'>
-  readonly requester: Pick<Requester, 'list' | 'volunteerActivities'>
+  readonly requester: Pick<Requester, 'list' | 'volunteerActivities'> & {
+    readonly admission: Pick<Requester['admission'], 'members'>
+  }
   readonly trust: Pick<TrustStore, 'stopped' | 'mayWork'>
   readonly mesh: Pick<Mesh, 'isConnected'>
   readonly clock: Clock
@@ -34,6 +36,12 @@ const STATE_OF_ACTIVITY: Readonly<Record<VolunteerActivity, VolunteerState>> = {
   gone: 'no-offer',
 }
 
+const STATE_OF_REFUSAL: Readonly<Partial<Record<AdmissionStatus, VolunteerState>>> = {
+  waiting: 'waiting',
+  removed: 'removed',
+  blocked: 'blocked',
+}
+
 const RANKS = new Map(VOLUNTEER_STATES.map((state, rank) => [state, rank]))
 const rankOf = (state: VolunteerState): number => RANKS.get(state) ?? 0
 
@@ -45,18 +53,27 @@ const ORDERS: Readonly<Record<VolunteerSort, (a: VolunteerView, b: VolunteerView
 }
 
 /** The CPUs of volunteers in these states are not on offer. */
-const UNAVAILABLE: ReadonlySet<VolunteerState> = new Set(['excluded', 'consent-ended', 'offline'])
+const UNAVAILABLE: ReadonlySet<VolunteerState> = new Set([
+  'excluded',
+  'waiting',
+  'not-admitted',
+  'removed',
+  'blocked',
+  'consent-ended',
+  'offline',
+])
 
 export function createVolunteerHandlers(
   components: VolunteerComponents,
-): RouteHandlers<typeof volunteerRoutes> {
+): RouteHandlers<Pick<typeof volunteerRoutes, 'volunteers'>> {
   return {
     volunteers: ({ query: { search, state, sort, offset, limit } }) => {
       const all = listVolunteers(components)
       const text = search?.trim().toLowerCase()
       const matches = all.filter(
         (one) =>
-          (state === undefined || one.state === state) && (!text || one.node.toLowerCase().includes(text)),
+          (state === undefined || one.state === state) &&
+          (!text || [one.node, one.name, one.label].some((field) => field?.toLowerCase().includes(text))),
       )
       matches.sort((a, b) => ORDERS[sort](a, b) || (a.node < b.node ? -1 : 1))
       return {
@@ -72,7 +89,12 @@ function listVolunteers({ roster, requester, trust, mesh, clock }: VolunteerComp
   const now = clock.now()
   const states = statesInCampaigns(requester)
   const hasWork = states.size > 0 || requester.list().some(({ state }) => state === 'running')
-  const stateOf = (node: NodeId, isConnected: boolean, consentEnds: number | null): VolunteerState => {
+  const records = new Map(roster.list().map((record) => [record.node, record]))
+  // Nodes that were paused or refused from their first contact have no record.
+  const unrecorded = states.keys().filter((node) => mesh.isConnected(node))
+  const stateOf = ({ node, status }: Member, consentEnds: number | null): VolunteerState => {
+    const isConnected = mesh.isConnected(node)
+    if (status !== 'admitted') return STATE_OF_REFUSAL[status] ?? 'not-admitted'
     const state = states.get(node) ?? (hasWork ? 'no-offer' : 'no-task')
     if (isConnected && state === 'working') return state
     // `mayWork` detects an exclusion that has expired.
@@ -80,20 +102,31 @@ function listVolunteers({ roster, requester, trust, mesh, clock }: VolunteerComp
     if (consentEnds !== null && consentEnds <= now) return 'consent-ended'
     return isConnected ? state : 'offline'
   }
-  const views: VolunteerView[] = []
-  for (const { node, isConnected, slots, busySlots, taskTime, lastSeen, consentEnds } of roster.list()) {
-    const state = stateOf(node, isConnected, consentEnds)
-    const taskTimeMs = Math.round(taskTime)
-    views.push({ node, state, cpus: slots, busyCpus: busySlots, taskTimeMs, lastSeen, consentEnds })
-    states.delete(node)
-  }
-  // The remaining nodes were paused or refused from their first contact, so nothing is stored about them.
-  for (const node of states.keys()) {
-    if (!mesh.isConnected(node)) continue
-    const state = stateOf(node, true, null)
-    views.push({ node, state, cpus: 0, busyCpus: 0, taskTimeMs: 0, lastSeen: now, consentEnds: null })
-  }
-  return views
+  return requester.admission.members([...records.keys(), ...unrecorded]).map((member) => {
+    const { node, status, name, label, decision, invitation, isOwn, seen } = member
+    const {
+      slots = 0,
+      busySlots = 0,
+      taskTime = 0,
+      consentEnds = null,
+      lastSeen = seen,
+    } = records.get(node) ?? {}
+    return {
+      node,
+      state: stateOf(member, consentEnds),
+      cpus: slots,
+      busyCpus: busySlots,
+      taskTimeMs: Math.round(taskTime),
+      lastSeen: mesh.isConnected(node) ? now : lastSeen,
+      consentEnds,
+      admission: status,
+      ...(name && { name }),
+      ...(label && { label }),
+      ...(invitation && { invitation }),
+      ...(decision === 'approved' && { approved: true }),
+      ...(isOwn && { own: true }),
+    }
+  })
 }
 
 /** The state of each volunteer of a running campaign. If its states in several campaigns differ, the first in rank counts. */

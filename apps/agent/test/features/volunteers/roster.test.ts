@@ -1,5 +1,5 @@
 import { type VolunteerQuery, volunteerRoutes } from '@askee/client'
-import type { VolunteerActivity, VolunteerLoad } from '@askee/compute'
+import type { Member, VolunteerActivity, VolunteerLoad } from '@askee/compute'
 import type { RevokedToken } from '@askee/consent'
 import { type CampaignId, ListenerSet, type NodeId, silentLogger } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
@@ -42,6 +42,10 @@ async function createFixture(capacity?: number) {
     onVolunteerLoad: loads.add.bind(loads),
     volunteerActivities: () => activities as [NodeId, VolunteerActivity][],
     list: () => [],
+    admission: {
+      members: (nodes: Iterable<NodeId> = []) =>
+        Array.from(new Set(nodes), (node) => ({ node, status: 'admitted', seen: time.now() }) as Member),
+    },
   }
   const revocations = { onRevoked: revoked.add.bind(revoked) }
   const roster = createVolunteerRoster({ ...ports, table, requester, mesh, revocations }, capacity)

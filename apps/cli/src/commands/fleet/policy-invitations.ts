@@ -28,11 +28,12 @@ export async function toPolicyLink(
   const found = findInvitationLink(text)
   if (found !== undefined && current.includes(found)) return found
   try {
-    const { manifest, peers } = await fetchInvitation(text)
+    const { manifest, peers, secret } = await fetchInvitation(text)
     const { id, until, author, requester } = verifyConsentManifest(manifest).manifest
     if (author !== requester)
       throw refuseInvitation('invitation/forged', 'This invitation was not signed by its requester.')
-    if (until > systemClock.now()) return buildFullLink(manifest, peers)
+    if (until > systemClock.now())
+      return buildFullLink(manifest, peers, secret === undefined ? undefined : { secret })
     const problem = `The invitation ${id.slice(0, 8)} expired on ${formatLocalTime(until)}. Ask for a new one. The policy is unchanged.`
     throw refuseInvitation('invitation/expired', problem)
   } catch (error) {

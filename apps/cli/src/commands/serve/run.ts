@@ -2,6 +2,7 @@ import { mkdirSync, rmSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
 import { resolve } from 'node:path'
 import { hasPublicAddress, isDataDirectoryLocked } from '@askee/agent'
+import { describeAdmission } from '@askee/client'
 import { AskeeError, shellQuote, systemClock, systemTimers } from '@askee/core'
 import { MINUTE, SECOND } from '@askee/core/units'
 import { parseDomainName } from '@askee/discovery'
@@ -15,6 +16,7 @@ import { createClient } from '../client.ts'
 import { findPageAssets } from '../invitation-page/index.ts'
 import { assertValidInstallerSource, collectInstallers } from '../invitation-page/installers.ts'
 import { defaultDataDirectory } from '../options.ts'
+import { readAdmissionMode } from '../volunteers-admit.ts'
 import {
   assertCanInstallService,
   installService,
@@ -58,7 +60,7 @@ export async function runServe(command: Command): Promise<void> {
       const stop = await startWebsite(agent, options, (problem) => {
         certificateProblem = problem
       })
-      printNextStep(options)
+      await printNextStep(options)
       return stop
     },
   })
@@ -138,7 +140,7 @@ async function runAsService(options: ServeOptions): Promise<void> {
         `the service did not start. Its log has the cause: sudo journalctl -u ${SERVICE_NAME}`,
       )
   }
-  if (await printChecks(options)) printNextStep(options)
+  if (await printChecks(options)) await printNextStep(options)
   else printNote('The service keeps running. Fix the cause, then repeat this command.')
 }
 
@@ -162,7 +164,9 @@ async function printChecks(options: ServeOptions): Promise<boolean> {
   return !hasFailed
 }
 
-function printNextStep({ domain, data }: ServeOptions): void {
+async function printNextStep(options: ServeOptions): Promise<void> {
+  const { domain, data } = options
+  printNote(describeAdmission(await readAdmissionMode(createClient(options))))
   const directory = resolve(data) === resolve(defaultDataDirectory()) ? '' : resolve(data)
   const host = shellQuote(`${process.env.USER ?? 'USER'}@${domain}${directory}`)
   printNote(

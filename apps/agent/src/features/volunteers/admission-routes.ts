@@ -1,0 +1,88 @@
+import type { AdmissionView, admissionRoutes, ParticipationView } from '@askee/client'
+import type { Requester, Worker } from '@askee/compute'
+import type { ConsentRegistry } from '@askee/consent'
+import { AskeeError, type NodeId } from '@askee/core'
+import { parseFleetRoot } from '@askee/fleet/member-certificate'
+import { publicKeyFromNodeId } from '@askee/keys'
+import type { RouteHandlers } from '../../http/register-routes.ts'
+import type { MachineCredentials } from '../compute/credentials.ts'
+import type { VolunteerRoster } from './roster.ts'
+
+export interface AdmissionComponents {
+  readonly roster: Pick<VolunteerRoster, 'list'>
+  readonly requester: Pick<Requester, 'admission'>
+  readonly worker: Pick<Worker, 'admissionOf'>
+  readonly consents: Pick<ConsentRegistry, 'list'>
+  readonly credentials: Pick<MachineCredentials, 'name' | 'setName'>
+}
+
+/** A shorter part of a node ID is probably a typo. */
+const MIN_ID_PART = 6
+
+export function createAdmissionHandlers(
+  components: AdmissionComponents,
+): RouteHandlers<typeof admissionRoutes> {
+  const { requester, worker, consents, credentials } = components
+  const view = (): AdmissionView => {
+    const { mode, fleet } = requester.admission.policy()
+    return { mode: mode ?? 'anyone', fleet: fleet && parseFleetRoot(fleet).fingerprint }
+  }
+  const participation = (): ParticipationView => {
+    const requesters = new Set(
+      consents.list().flatMap(({ live, manifest }) => (live ? manifest.requester : [])),
+    )
+    const projects = [...requesters].flatMap((node) => {
+      const status = worker.admissionOf(node)
+      return status === undefined ? [] : { requester: node, status }
+    })
+    return { name: credentials.name(), projects }
+  }
+  return {
+    admission: view,
+    setAdmission: ({ body: { mode, fleetRoot } }) => {
+      const fleet = fleetRoot !== undefined && {
+        fleet: fleetRoot === null ? null : parseFleetRoot(fleetRoot).pem,
+      }
+      requester.admission.setPolicy({ ...(mode && { mode }), ...fleet })
+      return view()
+    },
+    changeVolunteer: ({ params, body: { own, ...change } }) => {
+      const node = findVolunteer(components, params.node)
+      requester.admission.change(node, { ...change, ...(own !== undefined && { isOwn: own }) })
+      return { node }
+    },
+    participation,
+    setMachineName: ({ body }) => {
+      credentials.setName(body.name)
+      return participation()
+    },
+  }
+}
+
+/** Finds a volunteer by its ID, a label or a part of its ID. Its name does not count, because any volunteer can copy a name. */
+function findVolunteer({ requester, roster }: AdmissionComponents, text: string): NodeId {
+  if (isNodeId(text)) return text
+  const members = requester.admission.members()
+  const labeled = members.filter(({ label }) => label === text)
+  const byId = () =>
+    [...members, ...roster.list()].filter(({ node }) => text.length >= MIN_ID_PART && node.includes(text))
+  const [found, ...others] = new Set((labeled.length > 0 ? labeled : byId()).map(({ node }) => node))
+  if (found === undefined) {
+    const problem = `no volunteer has the label or id ${text}. Give at least ${MIN_ID_PART} characters of an id from: askee volunteers`
+    throw new AskeeError('admission/unknown-volunteer', problem)
+  }
+  if (others.length === 0) return found
+  throw new AskeeError(
+    'admission/ambiguous-volunteer',
+    `${others.length + 1} volunteers match ${text}: give the whole id`,
+  )
+}
+
+function isNodeId(text: string): text is NodeId {
+  try {
+    publicKeyFromNodeId(text)
+    return true
+  } catch {
+    return false
+  }
+}

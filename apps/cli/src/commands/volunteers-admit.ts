@@ -1,0 +1,148 @@
+import {
+  ADMISSION_MODES,
+  type AdmissionModeView,
+  type ControlClient,
+  describeAdmission,
+  type VolunteerChange,
+} from '@askee/client'
+import { errorCode } from '@askee/core'
+import { Argument, type Command } from 'commander'
+import { makeCommandsPasteable } from '../terminal/hints.ts'
+import { printNote, printResult } from '../terminal/output.ts'
+import { type ClientOptions, createClient, createClientCommand } from './client.ts'
+import { readFileArgument } from './files.ts'
+
+const NODE_HELP = 'its id, at least 6 characters of it, or your label for it'
+
+interface Decision {
+  readonly description: string
+  readonly change: VolunteerChange
+  readonly done: string
+  readonly note?: string
+}
+
+const DECISIONS: Readonly<Record<string, Decision>> = {
+  approve: {
+    description: 'admit volunteers, in any mode',
+    change: { decision: 'approved' },
+    done: 'is approved',
+  },
+  remove: {
+    description: 'stop volunteers at once, until you approve them or give them a new private invitation',
+    change: { decision: 'removed' },
+    done: 'is removed',
+    note: 'It still has what it downloaded.',
+  },
+  block: {
+    description: 'stop volunteers at once, whatever invitation they have',
+    change: { decision: 'blocked' },
+    done: 'is blocked',
+    note: 'It still has what it downloaded.',
+  },
+  unblock: {
+    description: 'undo block, remove or approve',
+    change: { decision: null },
+    done: 'is treated like any other',
+  },
+  own: {
+    description: 'mark machines as your own: their results need one computation, and random audits',
+    change: { own: true },
+    done: 'is marked as your own',
+  },
+  disown: { description: 'undo own', change: { own: false }, done: 'is not your own' },
+}
+
+/** How a machine that was stopped can come back under a new id, in each mode in which it can. */
+const LOOPHOLES: Readonly<Partial<Record<AdmissionModeView, string>>> = {
+  anyone:
+    'This project is open to anyone, so it can return under a new id. To prevent that: askee volunteers admit approved',
+  invited:
+    'With a private invitation that is still valid, it can return under a new id. To prevent that: askee invite withdraw ID',
+}
+
+/** The project's mode. An agent of an earlier version has no such route, and admits anyone. */
+export async function readAdmissionMode(
+  client: Pick<ControlClient, 'admission'>,
+): Promise<AdmissionModeView> {
+  try {
+    return (await client.admission()).mode
+  } catch (error) {
+    if (errorCode(error) === 'control/not-found') return 'anyone'
+    throw error
+  }
+}
+
+/** The subcommands of `askee volunteers`. */
+export function createAdmissionCommands(): Command[] {
+  const decisions = Object.entries(DECISIONS).map(([name, decision]) => createDecisionCommand(name, decision))
+  return [createAdmitCommand(), ...decisions, createLabelCommand()]
+}
+
+function createAdmitCommand(): Command {
+  return createClientCommand('admit')
+    .description('show or set who may take part, and so read your programs and data')
+    .addArgument(
+      new Argument('[mode]', 'applies at once to all jobs without a mode of their own').choices(
+        ADMISSION_MODES,
+      ),
+    )
+    .option(
+      '--fleet-root <file>',
+      'root.pem from the folder of a fleet, whose machines then count as your own',
+    )
+    .option('--no-fleet-root', 'forget the fleet')
+    .action(
+      async (
+        mode: AdmissionModeView | undefined,
+        options: ClientOptions & { fleetRoot?: string | false },
+      ) => {
+        const client = createClient(options)
+        const file = options.fleetRoot
+        const fleetRoot = file === false ? null : file && Buffer.from(await readFileArgument(file)).toString()
+        const isQuery = mode === undefined && fleetRoot === undefined
+        const admission = await (isQuery ? client.admission() : client.setAdmission({ mode, fleetRoot }))
+        const fleet =
+          admission.fleet === null
+            ? ''
+            : `\nThe machines of the fleet with root ${admission.fleet.slice(0, 16)} count as your own.`
+        printResult(
+          options,
+          admission,
+          makeCommandsPasteable(`${admission.mode}: ${describeAdmission(admission.mode)}${fleet}`),
+        )
+      },
+    )
+}
+
+function createDecisionCommand(name: string, { description, change, done, note }: Decision): Command {
+  return createClientCommand(name)
+    .description(description)
+    .argument('<volunteer...>', NODE_HELP)
+    .action(async (volunteers: string[], options: ClientOptions) => {
+      const client = createClient(options)
+      const nodes: string[] = []
+      try {
+        for (const volunteer of volunteers) nodes.push((await client.changeVolunteer(volunteer, change)).node)
+      } finally {
+        if (nodes.length > 0)
+          printResult(options, { nodes }, nodes.map((node) => `${node} ${done}`).join('\n'))
+      }
+      if (note === undefined) return
+      printNote(makeCommandsPasteable(`${note} ${LOOPHOLES[(await client.admission()).mode] ?? ''}`.trim()))
+    })
+}
+
+function createLabelCommand(): Command {
+  return createClientCommand('label')
+    .description('give a volunteer a label that only you see')
+    .argument('<volunteer>', NODE_HELP)
+    .argument('[label]', 'omit it to delete the label')
+    .action(async (volunteer: string, label: string | undefined, options: ClientOptions) => {
+      const { node } = await createClient(options).changeVolunteer(volunteer, { label: label ?? null })
+      printResult(
+        options,
+        { nodes: [node] },
+        `${node} ${label === undefined ? 'has no label' : 'is labeled'}`,
+      )
+    })
+}
