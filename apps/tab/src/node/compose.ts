@@ -142,7 +142,7 @@ const computeFeature = defineFeature({
     const holdings = createConsentInventory(database)
     const gate = { consents, endings: consents, uses: consents, holdings, hasLiveConsent, admitDownload }
     const worker = createWorker(
-      { ...sessions, ...gate, identity, executor, blocks, credentials },
+      { ...sessions, ...gate, identity, executor, blocks, ...(credentials && { credentials }) },
       {
         version: AGENT_VERSION,
         journal: 'ledger',
