@@ -4,12 +4,14 @@ import { measureTaskRoundTrip, SimulatedInternetAgents } from '../internet/agent
 import { SimulatedInternet } from '../internet/internet.ts'
 import { grantTestConsent, TEST_CONSENT_PURPOSE } from './mesh.ts'
 import { compileModules } from './modules.ts'
-import { buildReleasedVersion, releasedVersionSkipReason, THIRD_RELEASE_COMMIT } from './released.ts'
+import { buildReleasedVersion, RECENT_RELEASES, releasedVersionSkipReason } from './released.ts'
 
-it.skipIf((releasedVersionSkipReason() ?? SimulatedInternet.skipReason()) !== undefined)(
-  'NET-1 CMP-2 the third release and this version compute for each other, over a relay of either version',
-  async () => {
-    const released = buildReleasedVersion(THIRD_RELEASE_COMMIT)
+it
+  .skipIf((releasedVersionSkipReason() ?? SimulatedInternet.skipReason()) !== undefined)
+  .for(Object.entries(RECENT_RELEASES))(
+  'NET-1 CMP-2 %s and this version compute for each other, over a relay of either version',
+  async ([, commit]) => {
+    const released = buildReleasedVersion(commit)
     const modules = await compileModules(['echo'])
     // Symmetric NAT allows no direct connection.
     const internet = new SimulatedInternetAgents({ routers: 'symmetric' })

@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { ASKEE_BIN_PATH, startAskee, waitForCommandExit } from './askee.ts'
 import { AgentMeshFixture, grantTestConsent, TEST_CONSENT_PURPOSE, waitForCondition } from './mesh.ts'
 import { compileModules } from './modules.ts'
-import { buildReleasedVersion, releasedVersionSkipReason, THIRD_RELEASE_COMMIT } from './released.ts'
+import { buildReleasedVersion, RECENT_RELEASES, releasedVersionSkipReason } from './released.ts'
 
 const WORK = { purpose: TEST_CONSENT_PURPOSE, kind: 'scientific-compute', f: 1 } as const
 const INPUTS = Array.from({ length: 20 }, (_, i) => btoa(`input ${i}`))
@@ -36,10 +36,10 @@ async function startWindowJob(client: ControlClient, program: string): Promise<s
   return id
 }
 
-it.skipIf(releasedVersionSkipReason() !== undefined)(
-  'STO-2 CMP-2 campaigns, a job and an output folder that the third release began finish after an upgrade',
-  async () => {
-    const released = buildReleasedVersion(THIRD_RELEASE_COMMIT, ['packages/wasi/scripts/build.ts'])
+it.skipIf(releasedVersionSkipReason() !== undefined).for(Object.entries(RECENT_RELEASES))(
+  'STO-2 CMP-2 campaigns, a job and an output folder that %s began finish after an upgrade',
+  async ([release, commit]) => {
+    const released = buildReleasedVersion(commit, ['packages/wasi/scripts/build.ts'])
     const modules = await compileModules(['echo', 'prefix'])
     const mesh = new AgentMeshFixture()
     onTestFinished(async () => {
@@ -109,6 +109,9 @@ it.skipIf(releasedVersionSkipReason() !== undefined)(
     const status = await client.status()
     expect(status.audit.alarms).toEqual([])
     expect([oldStatus, status].map((one) => hasAgentFeature(one, 'shared-data'))).toEqual([true, true])
-    expect([oldStatus, status].map((one) => hasAgentFeature(one, 'volunteers'))).toEqual([false, true])
+    expect([oldStatus, status].map((one) => hasAgentFeature(one, 'volunteers'))).toEqual([
+      release === '0.2.0',
+      true,
+    ])
   },
 )
