@@ -4,14 +4,15 @@ import { cp, mkdir, readFile, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { AskeeError } from '@askee/core'
 import { ensureCachedFolder } from './cache.ts'
+import { type PinnedSource, unpackSource } from './download.ts'
+import { F2C_REMEDY } from './fortran/tools.ts'
 import { filesIn, REVISION, RUNTIME, resolveCompilerFlags } from './libraries.ts'
-import type { ToolchainOutput } from './output.ts'
-import { buildLibrary, runSetupCommand, type ZigInstallation } from './zig.ts'
+import { reportProgress, type ToolchainOutput } from './output.ts'
+import { buildLibrary, type ZigInstallation } from './zig.ts'
 
 /** The authors' sources of libf2c, as Debian and Ubuntu distribute them. */
-const LIBF2C = {
-  debianPackage: 'libf2c2',
-  archive: 'libf2c2_20140711.orig.tar.xz',
+const LIBF2C: PinnedSource = {
+  debian: 'libf/libf2c2/libf2c2_20140711.orig.tar.xz',
   sha256: '348c21e93752fd93d80ac5cc75f2e34e09bd7de3ae1aa3539eb8005c5a7e61d6',
 }
 
@@ -36,7 +37,7 @@ const UNSUPPORTED_OPTIONS =
   /^-f(?:free-form|default-integer-8|integer-4-.*|convert=(?:big-endian|swap)|backslash|d-lines-as-code|no-underscoring)$/
 
 /** Marks the record of a COMMON block's name and size that each object file contains. */
-const COMMON_TAG = 'askee-common:'
+export const COMMON_TAG = 'askee-common:'
 
 /**
  * Translates Fortran to C, which needs `-fcommon` and the headers of {@link buildLibf2c}.
@@ -57,10 +58,7 @@ export function translateFortran(
   })
   const args = [...F2C_FLAGS, `-I${dirname(path)}/`, ...options]
   const { status, stdout, stderr } = spawnSync('f2c', args, { input: text, maxBuffer: 1 << 28 })
-  if (!stderr) {
-    const remedy = 'Debian, Ubuntu: sudo apt-get install f2c'
-    throw new AskeeError('cli/toolchain', `cannot compile ${path}: Fortran needs the program f2c (${remedy})`)
-  }
+  if (!stderr) throw new AskeeError('cli/toolchain', `to compile ${path}, ${F2C_REMEDY}`)
   // f2c also lists the name of each routine.
   report.stderr(
     String(stderr)
@@ -70,7 +68,7 @@ export function translateFortran(
   if (status !== 0)
     throw new AskeeError(
       'cli/toolchain',
-      `f2c cannot translate ${path}. It knows Fortran 77, but not modules, array expressions and other parts of Fortran 90`,
+      `f2c cannot translate ${path}. It knows only Fortran 77; use askee fc for Fortran 90 and later`,
     )
   const code = stdout.toString('latin1')
   const records = Array.from(code.matchAll(/^\} (\w+_);/gm), ([, name]) => {
@@ -99,10 +97,10 @@ export function defineLargestCommonBlocks(program: Buffer): string {
 
 /** Returns the folder with `libf2c.a` and `include/f2c.h`. */
 export function buildLibf2c(zig: ZigInstallation, report: ToolchainOutput): Promise<string> {
-  return ensureCachedFolder(`libf2c-${REVISION}`, async (folder) => {
-    report.note('Building the Fortran library. This happens only once, and takes up to a minute.')
+  return ensureCachedFolder(`libf2c-2-${REVISION}`, async (folder) => {
+    reportProgress(report, 'Building the Fortran library. This happens only once, and takes up to a minute.')
     if (process.env.ASKEE_LIBF2C) await cp(process.env.ASKEE_LIBF2C, folder, { recursive: true })
-    else await downloadLibf2c(folder)
+    else await unpackSource(LIBF2C, folder)
     await cp(join(RUNTIME, 'fortran'), folder, { recursive: true })
     await mkdir(join(folder, 'include'))
     for (const name of ['f2c.h', 'signal1.h', 'sysdep1.h']) {
@@ -120,21 +118,4 @@ export function buildLibf2c(zig: ZigInstallation, report: ToolchainOutput): Prom
     const sources = filesIn(folder, '*.c').filter((path) => !/(?:arithchk|uninit)\.c$/.test(path))
     await buildLibrary(zig, folder, 'f2c', sources, () => flags)
   })
-}
-
-/** Downloads and unpacks libf2c's sources, with the user's apt mirror and proxy. Needs no root. */
-async function downloadLibf2c(folder: string): Promise<void> {
-  const run = (command: string, ...args: string[]) =>
-    spawnSync(command, args, { cwd: folder, encoding: 'utf8' })
-  const listed = run('apt-get', 'download', '--print-uris', LIBF2C.debianPackage)
-  const pool = /^'(\S+\/)/.exec(listed.stdout ?? '')?.[1]
-  const file = [`${pool}${LIBF2C.archive}`, join(folder, LIBF2C.archive), `SHA256:${LIBF2C.sha256}`]
-  const { status, stderr } =
-    pool === undefined ? listed : run('/usr/lib/apt/apt-helper', 'download-file', ...file)
-  if (pool === undefined || status !== 0)
-    throw new AskeeError(
-      'cli/download',
-      `cannot download the Fortran library with apt (${stderr?.trim() || 'apt is missing'}). Unpack libf2c.zip from netlib.org/f2c, and set ASKEE_LIBF2C to its folder`,
-    )
-  await runSetupCommand('tar', ['-xf', LIBF2C.archive, '--strip-components=1'], folder)
 }
