@@ -1,0 +1,66 @@
+// List-directed and G0 output of reals with gfortran's digits and columns, which researchers' scripts and reference files expect.
+#pragma once
+#include "edit-output.h"
+#include "emit-encoded.h"
+#include <cstdio>
+
+namespace Fortran::runtime::io {
+
+template <int KIND> struct GfortranReal {
+  using Real = typename RealOutputEditing<KIND>::BinaryFloatingPoint;
+  static constexpr int digits = KIND == 16 ? 36 : KIND == 8 ? 17 : 9;
+  static constexpr int exponentDigits = KIND == 16 ? 4 : KIND == 8 ? 3 : 2;
+  static constexpr int width = digits + exponentDigits + 5;
+
+  char text[128];
+  int length = 0;
+  // The blanks that take the place of the exponent.
+  int padding = 0;
+
+  void Append(Real x, const MutableModes &modes, bool isG0) {
+    char buffer[Real::maxDecimalConversionDigits + EXTRA_DECIMAL_CONVERSION_SPACE];
+    auto converted = decimal::ConvertToDecimal(buffer, sizeof buffer, {}, digits, modes.round, x);
+    const char *next = converted.str + (*converted.str == '-' || *converted.str == '+');
+    if (!x.IsNaN() && x.IsNegative()) text[length++] = '-';
+    else if (!x.IsNaN() && (modes.editingFlags & signPlus)) text[length++] = '+';
+    if (x.IsNaN() || x.IsInfinite()) {
+      length += sprintf(text + length, x.IsNaN() ? "NaN" : isG0 ? "Inf" : "Infinity");
+      return;
+    }
+    int exponent = x.IsZero() ? 1 : converted.decimalExponent;
+    bool isFixed = exponent >= 0 && exponent <= digits;
+    int whole = isFixed ? exponent : isG0 ? 0 : 1;
+    if (whole == 0) text[length++] = '0';
+    for (int i = 0; i <= digits; i++) {
+      if (i == whole) text[length++] = modes.editingFlags & decimalComma ? ',' : '.';
+      if (i < digits) text[length++] = next < converted.str + converted.length ? *next++ : '0';
+    }
+    if (isFixed) padding = exponentDigits + 2;
+    else length += sprintf(text + length, "E%+0*d", isG0 ? 0 : exponentDigits + 1, exponent - whole);
+  }
+
+  bool EmitField(IoStatementState &io, int columns) {
+    io.get_if<ListDirectedStatementState<Direction::Output>>()->set_lastWasUndelimitedCharacter(false);
+    return (!io.GetConnectionState().NeedAdvance(1 + columns) || io.AdvanceRecord()) &&
+        EmitRepeated(io, ' ', 1 + columns - length - padding) && EmitAscii(io, text, length) && EmitRepeated(io, ' ', padding);
+  }
+
+  bool Write(IoStatementState &io, Real x, const DataEdit &edit) {
+    bool isG0 = edit.descriptor == 'G' && edit.width == 0 && !edit.digits;
+    if (!isG0 && !edit.IsListDirected()) return RealOutputEditing<KIND>{io, x}.Edit(edit);
+    Append(x, edit.modes, isG0);
+    return isG0 ? EmitAscii(io, text, length) : EmitField(io, width);
+  }
+
+  bool WriteComplex(IoStatementState &io, const Real *x, const MutableModes &modes) {
+    text[length++] = '(';
+    Append(x[0], modes, false);
+    text[length++] = modes.editingFlags & decimalComma ? ';' : ',';
+    Append(x[1], modes, false);
+    text[length++] = ')';
+    padding = 0;
+    return EmitField(io, 2 * width + 3);
+  }
+};
+
+}

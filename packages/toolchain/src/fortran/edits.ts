@@ -1,0 +1,58 @@
+/** Changes to flang's runtime library and intrinsic modules, as file, text and replacement. */
+export const FLANG_EDITS: readonly (readonly [file: string, from: string, to: string])[] = [
+  // The generated code has 64-bit fields in descriptors and tables on any target.
+  ['include/flang/ISO_Fortran_binding.h', 'typedef ptrdiff_t CFI_index_t', 'typedef long long CFI_index_t'],
+  ['include/flang/ISO_Fortran_binding.h', '  size_t elem_len;', '  unsigned long long elem_len;'],
+  ['runtime/namelist.h', 'std::size_t items', 'std::uint64_t items'],
+  ['runtime/non-tbp-dio.h', 'std::size_t items', 'std::uint64_t items'],
+  ['runtime/type-info.h', 'ProcedurePointer proc_', 'alignas(8) ProcedurePointer proc_'],
+  ['runtime/extensions.cpp', 'std::int64_t length', 'std::size_t length'],
+  ['runtime/descriptor.cpp', '<std::int64_t>(elementBytes)', '<std::int32_t>(elementBytes)'],
+  ['runtime/pointer.cpp', '<std::int64_t>(elementBytes)', '<std::int32_t>(elementBytes)'],
+
+  // C's pointers, `size_t` and `long` have 32 bits.
+  ['module/__fortran_builtins.f90', '(kind=int64), private :: __address', '(kind=4), private :: __address'],
+  ['module/iso_c_binding.f90', 'c_long = c_int64_t', 'c_long = c_int32_t'],
+  ['module/iso_c_binding.f90', 'c_size_t = kind(c_sizeof(1))', 'c_size_t = c_int32_t'],
+  ['module/iso_c_binding.f90', 'c_intmax_t = c_int128_t', 'c_intmax_t = c_int64_t'],
+
+  // An allocation of 4 GiB or more must fail, and not wrap around.
+  ['runtime/descriptor.cpp', '{Elements() * elementBytes}', '{AllocationSize(*this)}'],
+  ['runtime/pointer.cpp', '{pointer.Elements() * elementBytes}', '{AllocationSize(pointer)}'],
+
+  // There are no floating-point exception flags.
+  [
+    'runtime/stop.cpp',
+    '#include <cfenv>',
+    '#include <cfenv>\nenum { FE_DIVBYZERO, FE_INEXACT, FE_INVALID, FE_OVERFLOW, FE_UNDERFLOW };',
+  ],
+
+  // As with gfortran: STOP is silent, an error exits with 2, and list-directed output has fixed columns and long lines.
+  ['runtime/environment.h', 'noStopMessage{false}', 'noStopMessage{true}'],
+  ['runtime/terminator.cpp', 'std::abort()', 'std::_Exit(2)'],
+  ['runtime/environment.h', 'LengthLimit{79}', 'LengthLimit{1 << 30}'],
+  ['runtime/environment.cpp', 'LengthLimit = 79', 'LengthLimit = 1 << 30'],
+  [
+    'runtime/edit-output.cpp',
+    'int total{std::max(leadingSpaces, 1) + subTotal}',
+    'int total{KIND == 1 ? 5 : KIND == 2 ? 7 : KIND == 4 ? 12 : KIND == 8 ? 21 : 41}',
+  ],
+  ['runtime/edit-output.cpp', '    leadingSpaces = 1;', '    leadingSpaces = total - subTotal;'],
+  ['runtime/descriptor-io.h', '#include "edit-output.h"', '#include "list-output.h"'],
+  [
+    'runtime/descriptor-io.h',
+    'RealOutputEditing<KIND>{io, x}.Edit(*edit)',
+    'GfortranReal<KIND>().Write(io, x, *edit)',
+  ],
+  [
+    'runtime/descriptor-io.h',
+    'RealOutputEditing<KIND>{io, *x}.Edit(*edit)',
+    'GfortranReal<KIND>().Write(io, *x, *edit)',
+  ],
+  [
+    'runtime/descriptor-io.h',
+    'RealOutputEditing<KIND>{io, x[0]}.Edit(rEdit)',
+    'GfortranReal<KIND>().WriteComplex(io, x, rEdit.modes)',
+  ],
+  ['runtime/descriptor-io.h', '!RealOutputEditing<KIND>{io, x[1]}.Edit(iEdit)', 'false'],
+]

@@ -1,0 +1,131 @@
+/** Compiles the parts of flang's runtime library and of LAPACK that a link needs, and caches each object file. */
+import { randomUUID } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { mkdir, rm } from 'node:fs/promises'
+import { availableParallelism } from 'node:os'
+import { basename, dirname, join, parse, resolve } from 'node:path'
+import { renameWithRetry } from '@askee/core'
+import { filesIn, resolveCompilerFlags } from '../libraries.ts'
+import { reportProgress, type ToolchainOutput } from '../output.ts'
+import { libraryPrefix } from '../recipe.ts'
+import { runSetupCommand, type ZigInstallation } from '../zig.ts'
+import { compileFortranFile, type FrontEnd, runFlang, setUpFrontEnd } from './front-end.ts'
+import { LAPACK, lapackFileOf } from './lapack.ts'
+
+/** The runtime's files that take long to compile, and that many programs do not need, with the functions that they define. */
+const OPTIONAL_FILES: Readonly<Record<string, RegExp>> = {
+  'complex-reduction.c': /^_FortranA(?:Sum|Product|DotProduct|Reduce)Complex/,
+  'dot-product.cpp': /^_FortranA(?:Cpp)?DotProduct/,
+  'execute.cpp': /^_FortranAExecute/,
+  'extrema.cpp': /^_FortranA(?:M(?:ax|in)(?:loc|val)|Norm2)/,
+  'findloc.cpp': /^_FortranAFindloc/,
+  'matmul-transpose.cpp': /^_FortranAMatmulTranspose/,
+  'matmul.cpp': /^_FortranAMatmul(?!Transpose)/,
+  'product.cpp': /^_FortranA(?:Cpp)?Product/,
+  'reduce.cpp': /^_FortranA(?:Cpp)?Reduce/,
+  'reduction.cpp': /^_FortranA(?:I?All|I?Any|Count|I?Parity)(?![a-z])/,
+  'sum.cpp': /^_FortranA(?:Cpp)?Sum/,
+}
+
+/** Files for other targets, and one that support.c replaces. */
+const UNUSED_FILES = ['exceptions.cpp', 'pseudo-unit.cpp']
+
+/** The start of a symbol of the runtime library or of an intrinsic module. */
+const RUNTIME_SYMBOL = /^(?:_FortranA|_QM(?=__fortran|iso_|ieee_|omp_lib))/
+
+/**
+ * Compiles what defines the missing symbols of a link.
+ * @returns the linker's arguments with all cached objects, or undefined if that defines no more symbols
+ */
+export async function addFortranLibraries(
+  args: readonly string[],
+  missing: readonly string[],
+  zig: ZigInstallation,
+  report: ToolchainOutput,
+): Promise<string[] | undefined> {
+  const prefix = libraryPrefix(LAPACK)
+  const wantsLapack = args.some((arg) => resolve(dirname(arg), '..') === prefix)
+  const names = new Set(missing.map(lapackFileOf))
+  const routines = wantsLapack
+    ? filesIn(prefix, 'routines/*').filter((path) => names.has(parse(path).name))
+    : []
+  if (routines.length === 0 && !missing.some((symbol) => RUNTIME_SYMBOL.test(symbol))) return undefined
+
+  const frontEnd = await setUpFrontEnd(zig, report)
+  const [runtime, lapack] = [join(frontEnd.folder, 'objects'), join(frontEnd.folder, basename(prefix))]
+  await compileMissing(frontEnd, 'the Fortran library', runtime, runtimeFilesFor(frontEnd, missing))
+  await compileMissing(frontEnd, 'LAPACK', lapack, routines)
+  const objects = [runtime, ...(wantsLapack ? [lapack] : [])].flatMap((folder) => filesIn(folder, '*.o'))
+  const present = new Set(args)
+  const added = objects.filter((path) => !present.has(path))
+  if (added.length === 0) return undefined
+  // f2c's library has routines of the same names, such as GETARG, that work only with its own main program.
+  const kept = args.filter(
+    (arg) => !(missing.includes('_FortranAProgramStart') && basename(arg) === 'libf2c.a'),
+  )
+  return [...kept, '--start-lib', ...added, '--end-lib']
+}
+
+function runtimeFilesFor({ folder }: FrontEnd, missing: readonly string[]): string[] {
+  if (!missing.some((symbol) => RUNTIME_SYMBOL.test(symbol))) return []
+  const files = '{runtime/*.{c,cpp},lib/Decimal/*.cpp,module/*.f90}'
+  return filesIn(join(folder, 'source'), files).filter((path) => {
+    const { base, name, ext } = parse(path)
+    const symbols = ext === '.f90' ? new RegExp(`^_QM${name}[A-Z]`) : (OPTIONAL_FILES[base] ?? RUNTIME_SYMBOL)
+    return !UNUSED_FILES.includes(base) && missing.some((symbol) => symbols.test(symbol))
+  })
+}
+
+/** Compiles on all CPUs. Concurrent links may compile the same file, so each object is renamed into place. */
+async function compileMissing(
+  frontEnd: FrontEnd,
+  library: string,
+  folder: string,
+  sources: readonly string[],
+): Promise<void> {
+  const objectOf = (source: string): string => join(folder, `${basename(source)}.o`)
+  const needed = sources.filter((source) => !existsSync(objectOf(source)))
+  const scratch = join(folder, randomUUID())
+  const pending = needed.entries()
+  const worker = async (): Promise<void> => {
+    for (const [index, source] of pending) {
+      if (existsSync(objectOf(source))) continue
+      if (index % 10 === 0)
+        reportProgress(
+          frontEnd.report,
+          `Compiling ${library}, once: ${basename(source)} (${index + 1} of ${needed.length})`,
+        )
+      const object = join(scratch, `${index}.o`)
+      await mkdir(scratch, { recursive: true })
+      await compileFile(frontEnd, source, object)
+      await renameWithRetry(object, objectOf(source))
+    }
+  }
+  const results = await Promise.allSettled(Array.from({ length: availableParallelism() }, worker))
+  await rm(scratch, { recursive: true, force: true })
+  for (const result of results) if (result.status === 'rejected') throw result.reason
+}
+
+async function compileFile(frontEnd: FrontEnd, source: string, object: string): Promise<void> {
+  const { zig, folder } = frontEnd
+  const isCxx = source.endsWith('.cpp')
+  if (isCxx || source.endsWith('.c')) {
+    const isRuntime = source.startsWith(folder)
+    const flags = isRuntime
+      ? ['-Isource/include', '-include', 'source/runtime/config.h']
+      : ['-DADD_', `-I${join(source, '../../include')}`]
+    if (isCxx) flags.push('-std=c++17', '-fno-exceptions', '-fno-rtti', '-Wno-c++11-narrowing')
+    const target = (await resolveCompilerFlags(zig, isCxx)).filter((flag) => flag !== '-fwasm-exceptions')
+    return runSetupCommand(
+      zig.command,
+      ['clang', ...target, ...flags, '-O2', '-w', '-c', source, '-o', object],
+      folder,
+    )
+  }
+  const flags = ['-w', '-cpp', '-module-dir', `${object}.modules`]
+  // LAPACK's routines in Fortran 90 use its two modules.
+  if (/[\\/]routines[\\/].*90$/.test(source))
+    for (const module of ['la_constants.f90', 'la_xisnan.F90'])
+      await runFlang(frontEnd, [...flags, '-fsyntax-only', join(dirname(source), module)])
+  await compileFortranFile(frontEnd, source, object, flags)
+}
