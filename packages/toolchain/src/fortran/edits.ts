@@ -6,7 +6,6 @@ export const FLANG_EDITS: readonly (readonly [file: string, from: string, to: st
   ['runtime/namelist.h', 'std::size_t items', 'std::uint64_t items'],
   ['runtime/non-tbp-dio.h', 'std::size_t items', 'std::uint64_t items'],
   ['runtime/type-info.h', 'ProcedurePointer proc_', 'alignas(8) ProcedurePointer proc_'],
-  ['runtime/extensions.cpp', 'std::int64_t length', 'std::size_t length'],
   ['runtime/descriptor.cpp', '<std::int64_t>(elementBytes)', '<std::int32_t>(elementBytes)'],
   ['runtime/pointer.cpp', '<std::int64_t>(elementBytes)', '<std::int32_t>(elementBytes)'],
 

@@ -5,7 +5,7 @@ import { COMMON_TAG } from '../fortran.ts'
 const CLOSURES_PER_PROCEDURE = 64
 
 /** A function's definition, from its header to its closing brace. */
-const DEFINITION = /^define .*\n[^]*?^\}$/gm
+const DEFINITION = /^define .*\n[\s\S]*?^\}$/gm
 
 /** The attributes that LLVM infers for `malloc`, but not for its replacement. */
 const MALLOC_ATTRIBUTES =
@@ -27,7 +27,7 @@ export function retargetIr(ir: string): string {
     .replace(/^target (?:triple|datalayout) = .*\n/gm, '')
     .replace(/^(attributes #\d+ = \{.*?) "target-cpu"="[^"]*"/gm, '$1 nounwind')
     // The C library calls `main` by this name, without the environment.
-    .replace(/^define i32 @main\((.*), ptr %2\)([^]*?)%2/m, 'define i32 @__main_argc_argv($1)$2null')
+    .replace(/^define i32 @main\((.*), ptr %2\)([\s\S]*?)%2/m, 'define i32 @__main_argc_argv($1)$2null')
     .replace(/^declare ptr @malloc\(i64\)/m, `declare noalias ptr @malloc(i64) ${MALLOC_ATTRIBUTES}`)
   for (const [pattern, replacement] of RENAMED_FUNCTIONS) text = text.replace(pattern, replacement)
   if (text.includes('@ieee_get_flag(')) text += 'declare i32 @ieee_get_flag(i32)\n'
