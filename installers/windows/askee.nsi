@@ -131,6 +131,17 @@ Function .onInit
 FunctionEnd
 
 Section
+  ; Windows does not let a running program be opened for writing.
+  StrCpy $R0 ""
+  ${If} ${FileExists} "$INSTDIR\Askee.exe"
+    ClearErrors
+    FileOpen $0 "$INSTDIR\Askee.exe" a
+    ${If} ${Errors}
+      StrCpy $R0 "running"
+    ${Else}
+      FileClose $0
+    ${EndIf}
+  ${EndIf}
   !insertmacro RemoveApp
   !insertmacro RemoveProgram
   SetOutPath "$INSTDIR"
@@ -167,6 +178,9 @@ Section
 
   ${IfNot} ${Silent}
     Exec '"${PROGRAM}" ${ARGUMENTS}'
+  ${ElseIf} $R0 == "running"
+    ; A silent update must not leave Askee off.
+    Exec '"${PROGRAM}" ${ARGUMENTS} --hidden'
   ${EndIf}
 SectionEnd
 

@@ -1,5 +1,5 @@
 /**
- * Builds the app's main script (for Electron 9 and later), its launcher and its tray icons into `build/`. Electron
+ * Builds the app's main and preload scripts (for Electron 9 and later), its launcher and its tray icons into `build/`. Electron
  * itself is not bundled.
  */
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -24,7 +24,7 @@ await buildIfChanged(`${root}build`, async () => {
     main: 'main.js',
   }
   writeFileSync(`${root}build/package.json`, `${JSON.stringify(manifest, null, 2)}\n`)
-  const sources = await Promise.all(['main', 'launcher'].map(bundle))
+  const sources = await Promise.all(['main', 'launcher', 'preload'].map(bundle))
   return [
     ...sources.flat(),
     `${root}package.json`,

@@ -3,5 +3,13 @@ import type * as Main from 'electron/main'
 /** The part of Electron's API that the app uses. It is passed in, so that unit tests can run without Electron. */
 export type ElectronApi = Pick<
   typeof Main,
-  'app' | 'BrowserWindow' | 'Menu' | 'Notification' | 'session' | 'Tray'
+  | 'app'
+  | 'BrowserWindow'
+  | 'desktopCapturer'
+  | 'ipcMain'
+  | 'Menu'
+  | 'Notification'
+  | 'screen'
+  | 'session'
+  | 'Tray'
 > & { readonly nativeImage: typeof import('electron/common').nativeImage }

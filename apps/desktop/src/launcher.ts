@@ -40,7 +40,7 @@ async function startAgent(): Promise<void> {
     await systemTimers.sleep(POLL_INTERVAL_MS)
   }
   process.stderr.write(
-    'Askee is running, and keeps running when this window is closed. To stop it: Settings, Stop the agent.\n',
+    'Askee is running, and keeps running when this window is closed. To stop it: Settings, Quit Askee.\n',
   )
 }
 

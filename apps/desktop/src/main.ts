@@ -19,7 +19,7 @@ if (process.platform === 'darwin')
 void runDesktopApp(electron, {
   program,
   socket: join(program.dataDirectory, 'control.sock'),
-  pictures: join(__dirname, 'pictures'),
+  folder: __dirname,
   self: isPackaged ? [process.execPath] : process.argv.slice(0, 2),
   args,
 })

@@ -1,29 +1,30 @@
 import { join } from 'node:path'
 import { createControlClient } from '@askee/client'
-import { errorText, systemTimers } from '@askee/core'
-import type { MenuItemConstructorOptions } from 'electron'
+import { errorText, systemClock, systemTimers } from '@askee/core'
+import type { DesktopBridge, DesktopSettings } from '@askee/dashboard/desktop'
+import { linkScreen, performAction } from './actions.ts'
 import { monitorAgent } from './agent/monitor.ts'
 import type { AgentLaunchSettings } from './agent/process.ts'
-import type { AgentStatus } from './agent/status.ts'
+import { serveBridge } from './bridge.ts'
 import { findLinkArgument, isInvitationLink } from './deep-link.ts'
 import type { ElectronApi } from './electron.ts'
 import { APP_ID } from './identity.ts'
 import { createLoginItem, START_HIDDEN_OPTION } from './login-item.ts'
+import { createNotifier, type Notice } from './notifications.ts'
+import { placePrompt } from './prompt-frame.ts'
+import { scanScreens } from './scan-screen.ts'
+import { openSettings } from './settings.ts'
+import { spawnDetached } from './spawn-detached.ts'
+import { createTrayView } from './tray/icon.ts'
 import { loadMessages } from './tray/language.ts'
-import {
-  buildTrayModel,
-  listConsentRequests,
-  listRenewalReminders,
-  type TrayAction,
-  type TrayItem,
-} from './tray/model.ts'
+import { buildTrayModel, type TrayAction } from './tray/model.ts'
+import { listQuestions } from './tray/questions.ts'
 import { describeStatus } from './tray/status-text.ts'
+import { createUpgradeDetector } from './upgrade.ts'
 import { createAgentWindow, STORAGE_PARTITION } from './window.ts'
 
-/** How long the menu item "run anyway" overrides the user's rules. It must match the item's label. */
-const ANYWAY_MS = 30 * 60_000
-/** How often the tray is redrawn, so that it shows consents that have become due for renewal. */
-const RENEWAL_PERIOD_MS = 60_000
+/** How often the app checks for thanks, news and an upgrade of its files. */
+const CHECK_PERIOD_MS = 60_000
 /** The option that ends a running app, which the Windows installer uses. The agent keeps running. */
 const QUIT = '--quit'
 
@@ -31,40 +32,39 @@ export interface DesktopAppInit {
   readonly program: AgentLaunchSettings
   /** Control socket of the agent. */
   readonly socket: string
-  /** Folder of the tray icons. */
-  readonly pictures: string
+  /** Folder of the built app, with its preload script and tray icons. */
+  readonly folder: string
   /** The command line that starts this app, used to start it at login and to register it for invitation links. */
   readonly self: readonly string[]
   /** Command line arguments, which may include an invitation link. */
   readonly args: readonly string[]
 }
 
-/** Runs the app: the tray icon, its menu and the window. A second instance passes its link to the first. */
+/** Runs the app: the tray icon, its menu and the windows. A second instance passes its link to the first. */
 export async function runDesktopApp(electron: ElectronApi, init: DesktopAppInit): Promise<void> {
-  const { app, Tray, Menu, Notification, nativeImage } = electron
+  const { app, Notification } = electron
   if (!app.requestSingleInstanceLock() || init.args.includes(QUIT)) return app.quit()
   // Windows shows notifications only for an id that a shortcut in the Start menu has.
   if (process.platform === 'win32') app.setAppUserModelId(APP_ID)
   const client = createControlClient(init.socket)
   // The agent starts more slowly than Electron, so start both in parallel.
   const agent = monitorAgent(client, init.program)
-  const window = createAgentWindow(electron, client, () => messages)
   let link = findLinkArgument(init.args)
-  /** Whether to show the window once the agent is ready, as when the user starts the app by hand or opens a link. */
+  /** Whether to show a window once the agent is ready, as when the user starts the app by hand or opens a link. */
   let shouldShow = link !== null || !init.args.includes(START_HIDDEN_OPTION)
+  /** Undefined until the tray and the windows exist. */
+  let showIfWanted: (() => void) | undefined
 
-  const show = (): void => {
-    const screen = link === null ? 'now' : `join/${encodeURIComponent(link)}`
-    link = null
-    shouldShow = false
-    void perform({ type: 'open', screen })
-  }
   const openApp = (given: string | null): void => {
     link = given ?? link
     shouldShow = true
     const current = agent.status().agent
     if (current === 'gone' || current === 'stopped') agent.start()
-    if (current === 'answers' && app.isReady()) show()
+    showIfWanted?.()
+  }
+  const exit = (): void => {
+    agent.close()
+    app.quit()
   }
   // macOS delivers links through this event, even before the app is ready.
   app.on('open-url', (event, url) => {
@@ -72,11 +72,11 @@ export async function runDesktopApp(electron: ElectronApi, init: DesktopAppInit)
     if (isInvitationLink(url)) openApp(url)
   })
   app.on('second-instance', (_event, argv) => {
-    if (argv.includes(QUIT)) void perform({ type: 'quit' })
+    if (argv.includes(QUIT)) exit()
     else if (!argv.includes(START_HIDDEN_OPTION)) openApp(findLinkArgument(argv))
   })
   app.on('activate', () => openApp(null))
-  // The icon stays when the window is closed.
+  // The icon stays when the windows are closed.
   app.on('window-all-closed', () => undefined)
   await app.whenReady()
   if (process.platform === 'darwin' && app.getLoginItemSettings().wasOpenedAtLogin) shouldShow = link !== null
@@ -86,114 +86,117 @@ export async function runDesktopApp(electron: ElectronApi, init: DesktopAppInit)
 
   const { cookies } = electron.session.fromPartition(STORAGE_PARTITION)
   let messages = await loadMessages(cookies, app.getLocale())
+  const tray = createTrayView(electron, join(init.folder, 'pictures'), {
+    onClick: () => openApp(null),
+    onAction: perform,
+  })
+  const page = { messages: () => messages, preload: join(init.folder, 'preload.js') }
+  const window = createAgentWindow(electron, client, { ...page, frame: () => ({ width: 1080, height: 760 }) })
+  const prompt = createAgentWindow(electron, client, {
+    ...page,
+    frame() {
+      const [{ screen }, anchor] = [electron, tray.position()]
+      const display =
+        anchor === undefined ? screen.getPrimaryDisplay() : screen.getDisplayNearestPoint(anchor)
+      return { ...placePrompt(display.workArea, anchor), maximizable: false, fullscreenable: false }
+    },
+  })
+
+  const settings = openSettings(join(app.getPath('userData'), 'settings.json'))
   // A checkout is started through npm, which a login item cannot do.
   const atLogin = app.isPackaged ? createLoginItem(app, init.self) : null
-  let notification: InstanceType<typeof Notification> | undefined
-  const notify = (title: string, body: string, onClick?: () => void): void => {
+  const readSettings = (): DesktopSettings => {
+    const { isLoginAnswered, notifications } = settings.get()
+    return { startAtLogin: atLogin?.isSet() ?? null, isLoginAnswered, notifications }
+  }
+  const bridge: DesktopBridge = {
+    settings: async () => readSettings(),
+    async setSettings({ startAtLogin, ...others }) {
+      if (startAtLogin !== undefined) atLogin?.set(startAtLogin)
+      settings.set({ ...others, ...(startAtLogin !== undefined && { isLoginAnswered: true }) })
+      draw()
+      return readSettings()
+    },
+    scanScreen: () => scanScreens(electron),
+    openWindow: (screen) => window.open(screen),
+  }
+  serveBridge(electron.ipcMain, (url) => window.showsPage(url) || prompt.showsPage(url), bridge)
+
+  /** The latest notifications. The references keep their click handlers alive. */
+  let shown: readonly object[] = []
+  const notify = ({ title, body, act }: Notice): void => {
     process.stderr.write(`${title} ${body}\n`)
     if (!Notification.isSupported()) return
-    // The reference keeps the click handler alive.
-    notification = new Notification({ title, body })
-    if (onClick !== undefined) notification.on('click', onClick)
+    // Notification servers on Linux read the body as markup.
+    const notification = new Notification({ title, body: body.replace(/</g, '‹').replace(/>/g, '›') })
+    if (act !== undefined) notification.on('click', () => perform(act))
     notification.show()
+    shown = [...shown.slice(-15), notification]
   }
-  const picture = (name: string) => {
-    const image = nativeImage.createFromPath(join(init.pictures, `${name}.png`))
-    image.setTemplateImage(true)
-    return image
-  }
-  const icon = new Tray(picture('stopped'))
-  icon.on('click', () => openApp(null))
-  let drawn = ''
-  const announced = new Set<string>()
-  /** Notifies the user once for each key. A click opens the consent. */
-  const announce = (key: string, consent: string, title: string, body: string): void => {
-    if (announced.has(key)) return
-    announced.add(key)
-    notify(title, body, () => void perform({ type: 'open', screen: `consent/${consent}` }))
-  }
-  const draw = (status: AgentStatus): void => {
+  const notifier = createNotifier(settings, notify)
+
+  function draw(): void {
     // Any change to TZ, even a deletion, makes Node detect the system's time zone again.
     if (process.env.TZ === undefined) delete process.env.TZ
-    for (const { consent, text, key } of listRenewalReminders(status, messages))
-      announce(key, consent, text, messages.renewal.because)
-    for (const { consent, text, isUnread } of listConsentRequests(status, messages))
-      if (isUnread) announce(consent, consent, text, messages.tray.asksWhy)
-    const model = buildTrayModel(status, { messages, startsAtLogin: atLogin?.isSet() ?? null })
-    // Replacing the menu would close it if it is open.
-    if (JSON.stringify(model) === drawn) return
-    drawn = JSON.stringify(model)
-    icon.setImage(picture(model.icon))
-    icon.setToolTip(model.tip)
-    icon.setContextMenu(Menu.buildFromTemplate(model.items.map((item) => menuItem(item, perform))))
+    const [status, now] = [agent.status(), systemClock.now()]
+    const questions = listQuestions(status, messages, now)
+    tray.draw(buildTrayModel(status, { messages, settings: readSettings(), questions, now }))
+    // An invitation may be on screen in the prompt. It is announced if it is still unanswered when the prompt has closed.
+    const unseen = questions.filter(({ type }) => type !== 'invitation' || !prompt.isOpen())
+    notifier.announceQuestions(unseen, messages)
+  }
+
+  function perform(act: TrayAction): void {
+    performAction({ client, agent, window, prompt, bridge, exit }, act).then(
+      // The monitor reports an agent that does not answer.
+      () => agent.poll().catch(() => undefined),
+      (error: unknown) => notify({ title: messages.failed, body: errorText(error) }),
+    )
+  }
+
+  showIfWanted = () => {
+    if (!shouldShow) return
+    const status = agent.status()
+    if (status.agent !== 'answers')
+      return (link === null ? window : prompt).say(describeStatus(status, messages))
+    if (link === null || window.showsNotice()) perform({ type: 'open', screen: 'now' })
+    if (link !== null) perform({ type: 'prompt', screen: linkScreen(link) })
+    link = null
+    shouldShow = false
   }
   cookies.on('changed', async () => {
     messages = await loadMessages(cookies, app.getLocale())
-    draw(agent.status())
+    draw()
   })
-  const stopRedrawing = systemTimers.every(RENEWAL_PERIOD_MS, () => draw(agent.status()))
-  agent.onReconnect(() => void window.follow().catch(() => undefined))
+  agent.onReconnect(() => {
+    for (const one of [window, prompt]) void one.follow().catch(() => undefined)
+  })
   agent.onChange((status) => {
-    draw(status)
-    const { say, because } = describeStatus(status, messages)
-    if (status.agent === 'gone') notify(say, because)
-    if (status.agent !== 'answers') {
-      if (shouldShow) window.say({ say, because })
-    } else if (shouldShow) show()
+    draw()
+    if (status.agent === 'gone' && !status.willRestart) {
+      const { say, because } = describeStatus(status, messages)
+      notify({ title: say, body: because })
+    }
+    showIfWanted?.()
   })
 
-  async function perform(act: TrayAction): Promise<void> {
-    try {
-      switch (act.type) {
-        case 'pause':
-          await client.pause(act.request)
-          break
-        case 'resume':
-          await client.resumeWork()
-          break
-        case 'run-anyway':
-          await client.runAnyway({ forMs: ANYWAY_MS })
-          break
-        case 'finish':
-          await client.finish()
-          break
-        case 'revoke':
-          await client.revoke(act.consent, 'ended from the tray')
-          break
-        case 'decline':
-          await client.refuseConsent(act.consent, 'declined from the tray')
-          break
-        case 'renew':
-          await client.renew(act.consent, {})
-          break
-        case 'start':
-          return agent.start()
-        case 'stop':
-          return await agent.stop()
-        case 'open':
-          return await window.open(act.screen)
-        case 'at-login':
-          atLogin?.set(act.isWanted)
-          return draw(agent.status())
-        case 'quit':
-          stopRedrawing()
-          agent.close()
-          return app.quit()
-      }
-      await agent.poll()
-    } catch (error) {
-      notify(messages.failed, errorText(error))
-    }
+  const isUpgraded = createUpgradeDetector(init.folder)
+  const check = async (): Promise<void> => {
+    draw()
+    if (agent.status().agent !== 'answers') return
+    if (isUpgraded() && !window.isOpen() && !prompt.isOpen()) return restart()
+    notifier.announceStory(await client.projects(), messages, systemClock.now())
   }
-}
-
-function menuItem(item: TrayItem, perform: (act: TrayAction) => unknown): MenuItemConstructorOptions {
-  if (item.type === 'line') return { type: 'separator' }
-  // Electron treats a single & as a mnemonic marker.
-  const label = item.label.replace(/&/g, '&&')
-  if (item.type === 'text') return { label, enabled: false }
-  if (item.type === 'more') return { label, submenu: item.items.map((inner) => menuItem(inner, perform)) }
-  const { act, isChecked } = item
-  const click = (): void => void perform(act)
-  return isChecked === undefined ? { label, click } : { label, click, type: 'checkbox', checked: isChecked }
+  /** Restarts the agent and the app in the installed version. The agent first lets its tasks finish. */
+  const restart = async (): Promise<void> => {
+    if ((await client.status(undefined, 0)).upgradedTo !== undefined) await client.restart()
+    app.releaseSingleInstanceLock()
+    const kept = init.args.filter(
+      (argument) => !isInvitationLink(argument) && argument !== START_HIDDEN_OPTION,
+    )
+    spawnDetached(file, [...first, ...kept, START_HIDDEN_OPTION])
+    exit()
+  }
+  // A failed check is repeated in the next period.
+  systemTimers.every(CHECK_PERIOD_MS, () => void check().catch(() => undefined))
 }

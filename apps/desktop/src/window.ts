@@ -1,6 +1,6 @@
 import type { ControlClient } from '@askee/client'
 import type { Messages, StatusText } from '@askee/dashboard/i18n'
-import type { BrowserWindow as Window } from 'electron'
+import type { BrowserWindowConstructorOptions, BrowserWindow as Window } from 'electron'
 import { buildEditMenu } from './edit-menu.ts'
 import type { ElectronApi } from './electron.ts'
 import { buildNoticeUrl } from './notice-page.ts'
@@ -9,7 +9,7 @@ import { isPermissionAllowed, mayNavigate } from './window-policy.ts'
 /** The window's storage partition. It is persistent because it holds the language and theme. */
 export const STORAGE_PARTITION = 'persist:askee'
 
-/** The app's only window. It is destroyed when closed, to free its memory. */
+/** A window that shows the agent's page. It is destroyed when closed, to free its memory. */
 export interface AgentWindow {
   /** Shows a static notice while the agent is unavailable. Does nothing if the dashboard is already open. */
   say(sentence: StatusText): void
@@ -17,20 +17,32 @@ export interface AgentWindow {
   open(screen: string): Promise<void>
   /** Call this after the agent restarts. Reloads an open window if the agent's port has changed. */
   follow(): Promise<void>
+  isOpen(): boolean
+  showsNotice(): boolean
+  /** Whether this window is open and `url` belongs to the agent's page in it. */
+  showsPage(url: string): boolean
 }
 
-/** Creates the controller of the app's window. `messages` returns the messages in the current language. */
+export interface AgentWindowInit {
+  /** Returns the messages in the current language. */
+  messages(): Messages
+  /** Returns the size and position for a new window. */
+  frame(): BrowserWindowConstructorOptions
+  /** Path of the script that gives the page its bridge to the app. */
+  readonly preload: string
+}
+
 export function createAgentWindow(
   { BrowserWindow, Menu }: ElectronApi,
   client: ControlClient,
-  messages: () => Messages,
+  { messages, frame, preload }: AgentWindowInit,
 ): AgentWindow {
   let window: Window | undefined
   /** The URL of the agent's page. Empty until the window has opened that page. */
   let page = ''
   const ensureWindow = (): Window => {
     if (window !== undefined) return window
-    const created = createGuardedWindow(BrowserWindow, () => page)
+    const created = createGuardedWindow(BrowserWindow, frame(), preload, () => page)
     created.webContents.on('context-menu', (_event, place) => {
       const items = buildEditMenu(messages(), place)
       if (items.length > 0) Menu.buildFromTemplate(items).popup()
@@ -43,6 +55,9 @@ export function createAgentWindow(
     return created
   }
   return {
+    isOpen: () => window !== undefined,
+    showsNotice: () => window !== undefined && page === '',
+    showsPage: (url) => mayNavigate(url, page),
     say(sentence) {
       // Another page may replace the notice before it has loaded.
       if (page === '')
@@ -97,10 +112,14 @@ async function load(window: Window, url: string): Promise<void> {
 }
 
 /** Creates a sandboxed window that can show only the agent's page. The function `page` returns that page's current URL. */
-function createGuardedWindow(BrowserWindow: ElectronApi['BrowserWindow'], page: () => string): Window {
+function createGuardedWindow(
+  BrowserWindow: ElectronApi['BrowserWindow'],
+  frame: BrowserWindowConstructorOptions,
+  preload: string,
+  page: () => string,
+): Window {
   const window = new BrowserWindow({
-    width: 1080,
-    height: 760,
+    ...frame,
     minWidth: 360,
     title: 'Askee',
     autoHideMenuBar: true,
@@ -111,6 +130,7 @@ function createGuardedWindow(BrowserWindow: ElectronApi['BrowserWindow'], page: 
       webSecurity: true,
       ...OLD_PREFERENCES,
       partition: STORAGE_PARTITION,
+      preload,
     },
   })
   const { webContents } = window

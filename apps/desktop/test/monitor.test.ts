@@ -11,6 +11,7 @@ import type { AgentStatus } from '../src/agent/status.ts'
 
 const ASKEE = fileURLToPath(new URL('../../cli/bin/askee.js', import.meta.url))
 const OPTIONS = ['--network', 'local', '--no-mdns', '--listen', '/ip4/127.0.0.1/tcp/0']
+const OTHER_ROUTES = { expiringConsents: async () => [], rules: async () => ({}) }
 
 it('DSK-1 shows the agent as idle without the usual delay when a consent ends', async () => {
   const working = { state: 'working', reasons: [], running: [] }
@@ -21,6 +22,7 @@ it('DSK-1 shows the agent as idle without the usual delay when a consent ends', 
     { id: 'b', live: true },
   ]
   const client = {
+    ...OTHER_ROUTES,
     state: async () => state,
     consents: async () => consents,
     events: () => ({ [Symbol.asyncIterator]: () => ({ next: () => new Promise(() => undefined) }) }),
@@ -41,6 +43,7 @@ it('DSK-1 keeps the newest state when an older response arrives late', async () 
   let state = 'working'
   let consents = async (): Promise<never[]> => []
   const client = {
+    ...OTHER_ROUTES,
     state: async () => ({ state, reasons: [], running: [] }),
     consents: () => consents(),
     events: () => ({ [Symbol.asyncIterator]: () => ({ next: () => new Promise(() => undefined) }) }),
@@ -63,6 +66,7 @@ it('DSK-1 ignores a late response from an agent that has exited', async () => {
   const late = Promise.withResolvers<object>()
   const answers = [Promise.reject(new Error('nobody is there')), late.promise]
   const client = {
+    ...OTHER_ROUTES,
     state: () => answers.shift() ?? Promise.reject(new Error('nobody is there')),
     consents: async () => [],
   } as unknown as ControlClient
@@ -78,6 +82,7 @@ it('DSK-1 ignores a late response from an agent that has exited', async () => {
 
 it('DSK-1 notifies its listener when it reconnects to a restarted agent', async () => {
   const client = {
+    ...OTHER_ROUTES,
     state: async () => ({ state: 'unused', reasons: [], running: [] }),
     consents: async () => [],
     // The stream ends, as it does when the agent restarts.
@@ -87,6 +92,23 @@ it('DSK-1 notifies its listener when it reconnects to a restarted agent', async 
   await new Promise<void>((resolve) => agent.onReconnect(resolve))
   expect(agent.status().agent).toBe('answers')
   agent.close()
+})
+
+it('DSK-4 restarts a crashing agent after each delay, and then gives up', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'askee-crashing-'))
+  const client = createControlClient(join(folder, 'control.sock'))
+  const agent = monitorAgent(client, { command: ['false'], dataDirectory: folder, options: [] }, [1, 1])
+  const restarts: boolean[] = []
+  await new Promise<void>((resolve) =>
+    agent.onChange((status) => {
+      if (status.agent !== 'gone') return
+      restarts.push(status.willRestart)
+      if (!status.willRestart) resolve()
+    }),
+  )
+  agent.close()
+  rmSync(folder, { recursive: true })
+  expect(restarts).toEqual([true, true, false])
 })
 
 describe('the agent process', () => {

@@ -1,12 +1,14 @@
-import type { ConsentView, WorkStateView } from '@askee/client'
+import type { ConsentView, ExpiringConsentView, WorkStateView } from '@askee/client'
 import { getMessages } from '@askee/dashboard/i18n'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { AgentStatus } from '../src/agent/status.ts'
 import { loadMessages } from '../src/tray/language.ts'
-import { buildTrayModel, listConsentRequests, type TrayItem } from '../src/tray/model.ts'
+import { buildTrayModel, type TrayItem, type TrayModel } from '../src/tray/model.ts'
+import { listQuestions } from '../src/tray/questions.ts'
 
-const context = { messages: getMessages('en'), startsAtLogin: false }
+const messages = getMessages('en')
+const settings = { startAtLogin: false, isLoginAnswered: false, notifications: true }
 const tonight = new Date().setHours(21, 9)
 const idle: WorkStateView = { state: 'waiting', since: 0, until: null, next: null, reasons: [], running: [] }
 const consent = { id: 'c1', live: true, name: 'Reef Atlas', purpose: 'counting corals' } as ConsentView
@@ -31,8 +33,23 @@ const inUse = {
   action: 'freeze',
 } as const
 
-function answers(state: Partial<WorkStateView>, consents: readonly ConsentView[] = []): AgentStatus {
-  return { agent: 'answers', state: { ...idle, ...state }, consents }
+function answers(
+  state: Partial<WorkStateView>,
+  consents: readonly ConsentView[] = [],
+  expiring: readonly ExpiringConsentView[] = [],
+): AgentStatus {
+  return {
+    agent: 'answers',
+    state: { ...idle, ...state },
+    consents,
+    expiring,
+    switches: { quiet: true, pluggedInOnly: false },
+  }
+}
+
+function modelOf(status: AgentStatus): TrayModel {
+  const now = Date.now()
+  return buildTrayModel(status, { messages, settings, questions: listQuestions(status, messages, now), now })
 }
 
 function labels(items: readonly TrayItem[]): string[] {
@@ -57,10 +74,11 @@ describe('the tray', () => {
       { ...invitation, expires: 1 },
       { ...invitation, author: 'me' },
     ])
-    expect(listConsentRequests(status, context.messages)).toMatchObject([{ isUnread: true }])
-    expect(buildTrayModel(status, context).items.slice(3, 6)).toMatchObject([
+    expect(listQuestions(status, messages, Date.now())).toHaveLength(1)
+    expect(modelOf(status).icon).toBe('asking')
+    expect(modelOf(status).items.slice(3, 6)).toMatchObject([
       { label: '“Reef Atlas” asks for your idle computer.' },
-      { label: 'Review…', act: { type: 'open', screen: 'consent/c1' } },
+      { label: 'Review…', act: { type: 'prompt', screen: 'c1' } },
       { label: 'Decline', act: { type: 'decline', consent: 'c1' } },
     ])
   })
@@ -69,18 +87,18 @@ describe('the tray', () => {
     const speaks = async (value: string | undefined, locale: string): Promise<string> => {
       const get = async ({ name }: { name?: string }) =>
         value !== undefined && name === 'askee.language' ? [{ name, value, sameSite: 'strict' as const }] : []
-      return (await loadMessages({ get }, locale)).now.open
+      return (await loadMessages({ get }, locale)).tray.open
     }
-    expect(await speaks('de', 'en-GB')).toBe(getMessages('de').now.open)
-    expect(await speaks('en', 'de-AT')).toBe(getMessages('en').now.open)
-    expect(await speaks(undefined, 'de-AT')).toBe(getMessages('de').now.open)
+    expect(await speaks('de', 'en-GB')).toBe(getMessages('de').tray.open)
+    expect(await speaks('en', 'de-AT')).toBe(getMessages('en').tray.open)
+    expect(await speaks(undefined, 'de-AT')).toBe(getMessages('de').tray.open)
   })
 
   it.each([
     [
       answers({ state: 'working', running: [running] }),
       'working',
-      'Your computer is helping “Reef Atlas”.\nYou can stop it at any time.',
+      `Your computer is helping “Reef Atlas”.\n${messages.now.working}`,
     ],
     [
       answers({ state: 'paused', until: tonight }),
@@ -92,7 +110,7 @@ describe('the tray', () => {
       'paused',
       'You paused Askee until 21:09.\nNothing runs. Your hours allow work again at 22:09.',
     ],
-    [answers({ state: 'paused' }), 'paused', 'You stopped all work.\nNothing runs until you resume it.'],
+    [answers({ state: 'paused' }), 'paused', `${messages.now.pausedOpen}\n${messages.now.pausedOpenWhy}`],
     [answers({}), 'waiting', 'Your computer waits for work.\nNo project that you allowed has work now.'],
     [
       answers({ reasons: [inUse] }),
@@ -110,28 +128,37 @@ describe('the tray', () => {
       'Nobody may use this computer.\nNo consent is in force, so nothing runs.',
     ],
     [
-      { agent: 'gone', since: tonight, why: 'disk full' },
+      { agent: 'gone', since: tonight, why: 'disk full', willRestart: true },
       'problem',
-      'Askee ended at 21:09.\nNothing runs. disk full',
+      'Askee failed at 21:09.\nIt restarts by itself. disk full',
     ],
-    [{ agent: 'stopped' }, 'stopped', 'You stopped Askee.\nNothing runs until you start it again.'],
+    [{ agent: 'stopped' }, 'stopped', 'You quit Askee.\nNothing runs until you start it again.'],
   ] as const)('DSK-1 shows each agent state as an icon and a sentence: %#', (status, icon, tip) => {
-    expect(buildTrayModel(status, context)).toMatchObject({ icon, tip })
+    expect(modelOf(status)).toMatchObject({ icon, tip })
   })
 
   it('DSK-1 offers only the actions that are possible in the current state', () => {
-    const acts = (status: AgentStatus) => labels(buildTrayModel(status, context).items)
+    const acts = (status: AgentStatus) => labels(modelOf(status).items)
     const working = acts(answers({ state: 'working', running: [running] }, [consent]))
-    expect(working).toEqual(expect.arrayContaining(['15 minutes', 'Finish, then stop', 'End this consent']))
+    expect(working).toEqual(
+      expect.arrayContaining(['15 minutes', 'after the running tasks', 'End this consent']),
+    )
     expect(working).not.toContain('Resume')
     expect(acts(answers({ state: 'paused' }, [consent]))).toContain('Resume')
-    expect(acts({ agent: 'gone', since: 0, why: null })).toEqual(
-      expect.arrayContaining(['Start it again', 'Quit this icon']),
+    expect(acts({ agent: 'gone', since: 0, why: null, willRestart: false })).toEqual(
+      expect.arrayContaining(['Start it again', 'Quit Askee']),
     )
     expect(acts(answers({ state: 'unused' }))).not.toContain('Pause')
     expect(acts(answers({ reasons: [inUse] }))).toContain('Run anyway for 30 minutes')
     const anyway = { ...inUse, code: 'person/run-anyway', source: 'person', action: 'work' } as const
     expect(acts(answers({ state: 'working', reasons: [anyway] }))).toContain('Keep to the rules')
+  })
+
+  it('DSK-4 shows the two rule switches, and a click reverses one', () => {
+    expect(modelOf(answers({}, [consent])).items.filter((item) => 'isChecked' in item)).toMatchObject([
+      { label: 'Only when plugged in', isChecked: false, act: { change: { pluggedInOnly: true } } },
+      { label: 'Quiet', isChecked: true, act: { change: { quiet: false } } },
+    ])
   })
 
   it("DSK-1 keeps a requester's name short and on one line", () => {
@@ -146,7 +173,7 @@ describe('the tray', () => {
     fc.assert(
       fc.property(fc.string({ unit, maxLength: 100, size: 'max' }), (name) => {
         const status = answers({ state: 'working', running: [{ ...running, name }] }, [{ ...consent, name }])
-        for (const label of labels(buildTrayModel(status, context).items)) {
+        for (const label of labels(modelOf(status).items)) {
           expect(label).not.toMatch(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u)
           expect([...label].length).toBeLessThan(80)
         }
@@ -155,22 +182,24 @@ describe('the tray', () => {
   })
 })
 
-describe('a consent that is about to expire', () => {
-  const HOUR = 3_600_000
-  const renewals = (hoursLeft: number, hoursInAll: number, renewalsLeft = 1): TrayItem[] => {
-    const expires = Date.now() + hoursLeft * HOUR
-    const expiring = { ...consent, expires, changed: expires - hoursInAll * HOUR, renewalsLeft }
-    const { items } = buildTrayModel(answers({}, [expiring]), context)
-    return items.filter((item) => item.type === 'act' && item.act.type === 'renew')
+describe('a consent that expires', () => {
+  const shown = (change: Partial<ExpiringConsentView>): string[] => {
+    const expiring = { ...consent, expires: tonight, isTrial: false, continuesForMs: 1000, ...change }
+    const { icon, items } = modelOf(answers({}, [], [expiring]))
+    const actions = items.flatMap((item) =>
+      item.type === 'act' && 'consent' in item.act ? [item.act.type] : [],
+    )
+    return [icon, ...actions]
   }
 
-  it('DSH-1 triggers a renewal prompt when three days or a quarter of its lifetime remain, whichever is less', () => {
-    expect(renewals(71, 720)).toMatchObject([{ act: { consent: 'c1' } }])
-    expect(renewals(1, 8)).toHaveLength(1)
-    expect([...renewals(73, 720), ...renewals(3, 8)]).toEqual([])
+  it('DSK-4 DSH-1 can be continued with one click, before and after its end, while the project still invites', () => {
+    expect(shown({})).toEqual(['asking', 'continue', 'dismiss'])
+    expect(shown({ live: false })).toEqual(['asking', 'continue', 'dismiss'])
+    expect(shown({ continuesForMs: null })).toEqual(['asking', 'dismiss'])
   })
 
-  it('DSH-1 triggers no renewal prompt if it has used up its renewals', () => {
-    expect(renewals(1, 720, 0)).toEqual([])
+  it('DSK-4 asks for an answer to a trial only when it has ended', () => {
+    expect(shown({ isTrial: true })).toEqual(['waiting', 'continue'])
+    expect(shown({ isTrial: true, live: false })).toEqual(['asking', 'continue', 'dismiss'])
   })
 })

@@ -6,6 +6,7 @@ import { buildEditMenu } from '../src/edit-menu.ts'
 import type { ElectronApi } from '../src/electron.ts'
 import { createAgentWindow } from '../src/window.ts'
 
+const init = { messages: () => getMessages('en'), frame: () => ({}), preload: 'preload.js' }
 const failure = (code: string, url: string) => Object.assign(new Error(`${code} loading '${url}'`), { code })
 
 it('DSK-1 reuses the open window for an invitation link, and reports crashes and load errors without the login code', async () => {
@@ -40,9 +41,7 @@ it('DSK-1 reuses the open window for an invitation link, and reports crashes and
   }
   const openWindow = async () => ({ url: 'http://127.0.0.1:4711/#login=secret' })
   const make = () =>
-    createAgentWindow({ BrowserWindow } as unknown as ElectronApi, { openWindow } as ControlClient, () =>
-      getMessages('en'),
-    )
+    createAgentWindow({ BrowserWindow } as unknown as ElectronApi, { openWindow } as ControlClient, init)
   const window = make()
   await window.open('now')
   await window.open('join/askee')
@@ -77,7 +76,7 @@ it('DSK-1 reloads the current screen when the agent moves to another port', asyn
   const window = createAgentWindow(
     { BrowserWindow } as unknown as ElectronApi,
     { openWindow } as ControlClient,
-    () => getMessages('en'),
+    init,
   )
   await window.open('now')
   await window.follow()

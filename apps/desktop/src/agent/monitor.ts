@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ControlClient, WorkStateView } from '@askee/client'
-import { systemClock, systemTimers } from '@askee/core'
+import { errorCode, systemClock, systemTimers } from '@askee/core'
 import { type AgentLaunchSettings, startAgentProcess } from './process.ts'
 import type { AgentStatus } from './status.ts'
 
@@ -15,6 +15,10 @@ const REFRESH_PERIOD_MS = 10_000
 const PAUSE_BETWEEN_TASKS_MS = 5_000
 /** An agent that has not answered for this long is reported as gone. */
 const TIMEOUT_MS = 60_000
+/** The delays before each restart of a crashed agent. The first gives a service manager time to restart its own agent. */
+const RESTART_DELAYS_MS: readonly number[] = [15_000, 60_000, 600_000]
+/** A crash this long after the previous one gets the first delay again. */
+const STABLE_MS = 3_600_000
 
 export interface AgentMonitor {
   status(): AgentStatus
@@ -24,6 +28,7 @@ export interface AgentMonitor {
   onReconnect(listener: () => void): void
   /** Starts the agent if it is not running. */
   start(): void
+  /** Stops the agent if it is running. */
   stop(): Promise<void>
   /** Polls at once, to show the outcome of an action. */
   poll(): Promise<void>
@@ -31,8 +36,12 @@ export interface AgentMonitor {
   close(): void
 }
 
-/** Monitors the agent, and starts it if it is not running. */
-export function monitorAgent(client: ControlClient, program: AgentLaunchSettings): AgentMonitor {
+/** Monitors the agent, starts it if it is not running, and restarts it after a crash. */
+export function monitorAgent(
+  client: ControlClient,
+  program: AgentLaunchSettings,
+  restartDelays = RESTART_DELAYS_MS,
+): AgentMonitor {
   let status: AgentStatus = { agent: 'starting' }
   let notify: (status: AgentStatus) => void = () => undefined
   let reconnected = (): void => undefined
@@ -51,25 +60,53 @@ export function monitorAgent(client: ControlClient, program: AgentLaunchSettings
   let pollCount = 0
   /** Polls are numbered. A response to a poll below this number is stale: a later poll has answered, or the agent has exited. */
   let minSequence = 0
-  const handleExit = (why: string | null): void => {
+  let crashes = { count: 0, last: 0 }
+  let cancelRestart = (): void => undefined
+  /** Schedules a restart, unless the agent has crashed too often. */
+  const scheduleRestart = (): boolean => {
+    const now = systemClock.monotonic()
+    const count = now - crashes.last > STABLE_MS ? 0 : crashes.count
+    crashes = { count: count + 1, last: now }
+    const delay = restartDelays[count]
+    if (delay === undefined || isClosed) return false
+    cancelRestart = systemTimers.after(delay, () => {
+      if (status.agent === 'gone') start()
+    })
+    return true
+  }
+  /** @param isCrash false if the agent may only hang, or may have been stopped by the user */
+  const handleExit = (why: string | null, isCrash: boolean): void => {
     minSequence = ++pollCount
-    setStatus(isStopRequested ? { agent: 'stopped' } : { agent: 'gone', since: systemClock.now(), why })
+    cancelRestart()
+    if (isStopRequested) setStatus({ agent: 'stopped' })
+    else
+      setStatus({ agent: 'gone', since: systemClock.now(), why, willRestart: isCrash && scheduleRestart() })
     isStopRequested = false
   }
   let workedAt = Number.NEGATIVE_INFINITY
   const poll = async (): Promise<void> => {
     const sequence = ++pollCount
-    const [state, consents] = await Promise.all([client.state(), client.consents('all')])
+    const [state, consents, expiring, { quiet, pluggedInOnly }] = await Promise.all([
+      client.state(),
+      client.consents('all'),
+      // An older agent, which may outlive an upgrade of the app, lacks this route.
+      client.expiringConsents().catch((error: unknown) => {
+        if (errorCode(error) === 'consent/unknown') return []
+        throw error
+      }),
+      client.rules(),
+    ])
     // This response is stale: the agent may have exited or been replaced since.
     if (sequence < minSequence) return poll()
     minSequence = sequence
     const now = systemClock.monotonic()
     lastSeenAt = now
     if (state.state === 'working') workedAt = now
-    // Keep showing "working" between two short tasks, unless the consents changed.
-    const isSame = status.agent === 'answers' && JSON.stringify(status.consents) === JSON.stringify(consents)
+    const next = { agent: 'answers', state, consents, expiring, switches: { quiet, pluggedInOnly } } as const
+    // Keep showing "working" between two short tasks, unless something else has changed.
+    const isSame = JSON.stringify({ ...status, state }) === JSON.stringify(next)
     if (isSame && isIdle(state) && now - workedAt < PAUSE_BETWEEN_TASKS_MS) return
-    setStatus({ agent: 'answers', state, consents })
+    setStatus(next)
   }
   const start = (): void => {
     lastSeenAt = systemClock.monotonic()
@@ -79,7 +116,7 @@ export function monitorAgent(client: ControlClient, program: AgentLaunchSettings
       isChild = false
       // A clean exit means that the user stopped it, from the tray, the window or the command line.
       if (why === null) isStopRequested = true
-      handleExit(why)
+      handleExit(why, true)
     })
   }
   const follow = async (): Promise<void> => {
@@ -101,9 +138,9 @@ export function monitorAgent(client: ControlClient, program: AgentLaunchSettings
       const mayStillAnswer = isChild && systemClock.monotonic() - lastSeenAt < TIMEOUT_MS
       if (!mayStillAnswer && (status.agent === 'answers' || status.agent === 'starting')) {
         // For an agent that is not our child, a removed socket indicates a clean exit.
-        isStopRequested ||=
-          process.platform !== 'win32' && !existsSync(join(program.dataDirectory, 'control.sock'))
-        handleExit(null)
+        const hasSocketFile = process.platform !== 'win32'
+        isStopRequested ||= hasSocketFile && !existsSync(join(program.dataDirectory, 'control.sock'))
+        handleExit(null, hasSocketFile && !isChild)
       }
       await systemTimers.sleep(status.agent === 'starting' ? START_PERIOD_MS : RETRY_PERIOD_MS)
     }
@@ -126,12 +163,17 @@ export function monitorAgent(client: ControlClient, program: AgentLaunchSettings
     start,
     poll,
     async stop() {
+      cancelRestart()
+      // An agent that is starting cannot be asked yet.
+      while (status.agent === 'starting') await systemTimers.sleep(START_PERIOD_MS)
+      if (status.agent !== 'answers') return
       isStopRequested = true
       await client.stop()
     },
     close() {
       isClosed = true
       stopPolling()
+      cancelRestart()
     },
   }
 }

@@ -1,6 +1,6 @@
-import { spawn } from 'node:child_process'
 import { closeSync, fstatSync, mkdirSync, openSync, readSync } from 'node:fs'
 import { join } from 'node:path'
+import { spawnDetached } from '../spawn-detached.ts'
 
 export interface AgentLaunchSettings {
   /** The executable and leading arguments that run `askee`, such as the paths of Node and of the script. */
@@ -33,13 +33,12 @@ export function startAgentProcess(program: AgentLaunchSettings, onEnd: (why: str
   }
   try {
     const args = [...first, 'agent', '--data', dataDirectory, '--log-level', 'warn', ...options]
-    const child = spawn(file, args, { detached: true, stdio: ['ignore', 'ignore', log], env })
+    const child = spawnDetached(file, args, { stderr: log, env })
     child.once('error', (error) => end(error.message))
     child.once('exit', (code, signal) => {
       if (code === 0) end(null)
       else end(signal === null ? (readLastLine(path) ?? `exit code ${code}`) : signal)
     })
-    child.unref()
   } finally {
     closeSync(log)
   }

@@ -1,20 +1,24 @@
-import { type ConsentView, isDueForRenewal, isWaitingInvitation, type PauseRequest } from '@askee/client'
-import { systemClock } from '@askee/core'
+import type { ConsentView, PauseRequest } from '@askee/client'
 import { MINUTE } from '@askee/core/units'
+import type { DesktopSettings, DesktopSettingsChange } from '@askee/dashboard/desktop'
 import type { Messages } from '@askee/dashboard/i18n'
 import type { AgentStatus } from '../agent/status.ts'
+import type { Question } from './questions.ts'
 import { describeStatus, quoteRequesterName } from './status-text.ts'
 
 /** The tray icons. Each has its own shape, so that users can tell them apart without color. */
-export type TrayIcon = 'working' | 'paused' | 'waiting' | 'unasked' | 'problem' | 'stopped'
+export type TrayIcon = 'working' | 'paused' | 'waiting' | 'unasked' | 'asking' | 'problem' | 'stopped'
 
 /** An action that a menu item triggers. */
 export type TrayAction =
   | { readonly type: 'pause'; readonly request: PauseRequest }
-  | { readonly type: 'resume' | 'run-anyway' | 'finish' | 'start' | 'stop' | 'quit' }
-  | { readonly type: 'open'; readonly screen: string }
-  | { readonly type: 'revoke' | 'renew' | 'decline'; readonly consent: string }
-  | { readonly type: 'at-login'; readonly isWanted: boolean }
+  /** `quit` closes the agent and the app, and `hide` only the app. */
+  | { readonly type: 'resume' | 'run-anyway' | 'finish' | 'start' | 'scan' | 'quit' | 'hide' }
+  /** Shows a screen in the main window, or in the small window at the tray. */
+  | { readonly type: 'open' | 'prompt'; readonly screen: string }
+  | { readonly type: 'revoke' | 'continue' | 'dismiss' | 'decline'; readonly consent: string }
+  | { readonly type: 'rules'; readonly change: { quiet: boolean } | { pluggedInOnly: boolean } }
+  | { readonly type: 'settings'; readonly change: DesktopSettingsChange }
 
 export type TrayItem =
   | { readonly type: 'line' }
@@ -31,103 +35,47 @@ export interface TrayModel {
 
 export interface TrayContext {
   readonly messages: Messages
-  /** Whether the app starts at login; null if that is not supported. */
-  readonly startsAtLogin: boolean | null
+  readonly settings: DesktopSettings
+  readonly questions: readonly Question[]
+  readonly now: number
 }
 
-/** How many waiting invitations the menu shows. The others follow as these are answered. */
-const MAX_REQUESTS = 3
+/** How many questions the menu shows. The others follow as these are answered. */
+const MAX_QUESTIONS = 3
+const LINE: TrayItem = { type: 'line' }
 
 function item(label: string, act: TrayAction): TrayItem {
   return { type: 'act', label, act }
 }
 
+function checkbox(label: string, isChecked: boolean, act: TrayAction): TrayItem {
+  return { type: 'act', label, act, isChecked }
+}
+
 /** Computes the icon and menu for the agent's status. */
-export function buildTrayModel(status: AgentStatus, { messages, startsAtLogin }: TrayContext): TrayModel {
+export function buildTrayModel(status: AgentStatus, context: TrayContext): TrayModel {
+  const { messages, settings, questions, now } = context
   const { say, because } = describeStatus(status, messages)
-  const items: TrayItem[] = [
-    { type: 'text', label: say },
-    { type: 'text', label: because },
-    { type: 'line' },
-    ...listConsentRequests(status, messages)
-      .slice(0, MAX_REQUESTS)
-      .flatMap((request) => requestItems(request, messages)),
-    ...listRenewalReminders(status, messages).flatMap((request) => renewalItems(request, messages)),
-    ...actionItems(status, messages),
-    { type: 'line' },
+  const { tray } = messages
+  const isRunning = status.agent === 'answers' || status.agent === 'starting'
+  const groups: TrayItem[][] = [
+    [
+      { type: 'text', label: say },
+      { type: 'text', label: because },
+    ],
+    ...questions.slice(0, MAX_QUESTIONS).map((question) => questionItems(question, messages, now)),
+    workItems(status, messages),
+    status.agent === 'answers' ? openItems(messages) : [],
+    [
+      { type: 'more', label: tray.settings, items: settingItems(settings, isRunning, messages) },
+      item(tray.quit, { type: 'quit' }),
+    ],
   ]
-  if (status.agent === 'answers') {
-    items.push(
-      item(messages.now.open, { type: 'open', screen: 'join' }),
-      item(messages.tray.open, { type: 'open', screen: 'now' }),
-      { type: 'line' },
-    )
-  }
-  if (startsAtLogin !== null) {
-    const act = { type: 'at-login', isWanted: !startsAtLogin } as const
-    items.push({ type: 'act', label: messages.tray.atLogin, act, isChecked: startsAtLogin })
-  }
-  const runs = status.agent === 'answers' || status.agent === 'starting'
-  items.push(item(runs ? messages.tray.quit : messages.tray.quitAlone, { type: 'quit' }))
-  if (status.agent === 'answers') items.push(item(messages.tray.stop, { type: 'stop' }))
-  return { icon: iconOf(status), tip: `${say}\n${because}`, items }
-}
-
-/** An invitation that waits for the user's answer. */
-export interface ConsentRequest {
-  readonly consent: string
-  readonly text: string
-  /** Whether the user has not seen its terms yet. */
-  readonly isUnread: boolean
-}
-
-/** Lists the waiting invitations, newest first. */
-export function listConsentRequests(status: AgentStatus, messages: Messages): ConsentRequest[] {
-  if (status.agent !== 'answers') return []
-  return status.consents
-    .filter((consent) => isWaitingInvitation(consent, systemClock.now()))
-    .sort((a, b) => b.changed - a.changed)
-    .map(({ id, name, purpose, phase }) => ({
-      consent: id,
-      text: messages.tray.asks(quoteRequesterName(name ?? purpose, messages)),
-      isUnread: phase === 'invited',
-    }))
-}
-
-function requestItems({ consent, text }: ConsentRequest, messages: Messages): TrayItem[] {
-  return [
-    { type: 'text', label: text },
-    item(messages.tray.review, { type: 'open', screen: `consent/${consent}` }),
-    item(messages.tray.decline, { type: 'decline', consent }),
-    { type: 'line' },
-  ]
-}
-
-/** A request to renew a consent that is about to expire. */
-export interface RenewalReminder {
-  readonly consent: string
-  readonly text: string
-  /** Identifies the consent and its current validity period, so that the user is notified once per period. */
-  readonly key: string
-}
-
-export function listRenewalReminders(status: AgentStatus, messages: Messages): RenewalReminder[] {
-  if (status.agent !== 'answers') return []
-  return status.consents
-    .filter((consent) => isDueForRenewal(consent, systemClock.now()))
-    .map(({ id, name, purpose, expires }) => ({
-      consent: id,
-      text: messages.renewal.say({ name: quoteRequesterName(name ?? purpose, messages), expires }),
-      key: `${id} ${expires}`,
-    }))
-}
-
-function renewalItems({ consent, text }: RenewalReminder, messages: Messages): TrayItem[] {
-  return [
-    item(text, { type: 'open', screen: `consent/${consent}` }),
-    item(messages.renewal.renew, { type: 'renew', consent }),
-    { type: 'line' },
-  ]
+  const items = groups.flatMap((group) => (group.length === 0 ? [] : [LINE, ...group])).slice(1)
+  const asked = questions.find(({ type }) => type !== 'trial')
+  const icon = iconOf(status)
+  if (asked === undefined || icon === 'problem') return { icon, tip: `${say}\n${because}`, items }
+  return { icon: 'asking', tip: `${asked.text}\n${say}`, items }
 }
 
 function iconOf(status: AgentStatus): TrayIcon {
@@ -139,34 +87,52 @@ function iconOf(status: AgentStatus): TrayIcon {
   return state === 'waiting' && reasons[0]?.source === 'safety' ? 'problem' : state
 }
 
-function actionItems(status: AgentStatus, messages: Messages): TrayItem[] {
-  if (status.agent === 'starting') return []
-  if (status.agent !== 'answers') {
-    const label = status.agent === 'gone' ? messages.tray.startAgain : messages.tray.start
-    return [item(label, { type: 'start' })]
+function questionItems(question: Question, { tray, expiry }: Messages, now: number): TrayItem[] {
+  const { consent } = question
+  const heading: TrayItem = { type: 'text', label: question.text }
+  if (question.type === 'invitation') {
+    const review = item(tray.review, { type: 'prompt', screen: consent })
+    return [heading, review, item(tray.decline, { type: 'decline', consent })]
   }
-  const { state, consents } = status
-  const live = consents.filter((consent) => consent.live)
-  if (state.state === 'unused') return []
-  const acts: TrayItem[] =
-    state.state === 'paused' || state.state === 'finishing'
-      ? [item(messages.now.resume, { type: 'resume' })]
-      : [item(messages.now.finish, { type: 'finish' })]
-  if (state.reasons.some(({ code }) => code === 'person/run-anyway')) {
-    acts.unshift(item(messages.why.helps.obey, { type: 'resume' }))
-  } else if (state.state === 'waiting' && state.reasons[0]?.source === 'rules') {
-    acts.unshift(item(messages.why.anyway, { type: 'run-anyway' }))
-  }
-  if (state.state !== 'paused')
-    acts.unshift({ type: 'more', label: messages.now.pause, items: pauses(messages) })
-  if (live.length > 0) {
-    const items = live.map((consent) => allowed(consent, messages))
-    acts.push({ type: 'more', label: messages.tray.allowed, items })
-  }
-  return acts
+  const { continuesForMs } = question
+  return [
+    heading,
+    ...(continuesForMs === null
+      ? []
+      : [item(expiry.continue(now + continuesForMs), { type: 'continue', consent })]),
+    ...(question.type === 'trial' ? [] : [item(expiry.dismiss, { type: 'dismiss', consent })]),
+  ]
 }
 
-function pauses({ now: { pauses }, tray }: Messages): TrayItem[] {
+function workItems(status: AgentStatus, messages: Messages): TrayItem[] {
+  const { tray, now, why } = messages
+  if (status.agent === 'starting') return []
+  if (status.agent !== 'answers')
+    return [item(status.agent === 'gone' ? tray.startAgain : tray.start, { type: 'start' })]
+  const { state, reasons } = status.state
+  if (state === 'unused') return []
+  const items: TrayItem[] = []
+  if (state !== 'paused') items.push({ type: 'more', label: now.pause, items: pauseItems(state, messages) })
+  if (state === 'paused' || state === 'finishing') items.push(item(now.resume, { type: 'resume' }))
+  else if (reasons.some(({ code }) => code === 'person/run-anyway'))
+    items.push(item(why.helps.obey, { type: 'resume' }))
+  else if (state === 'waiting' && reasons[0]?.source === 'rules')
+    items.push(item(why.anyway, { type: 'run-anyway' }))
+  const { quiet, pluggedInOnly } = status.switches
+  if (quiet !== undefined && pluggedInOnly !== undefined) {
+    items.push(
+      checkbox(tray.pluggedInOnly, pluggedInOnly, {
+        type: 'rules',
+        change: { pluggedInOnly: !pluggedInOnly },
+      }),
+      checkbox(tray.quiet, quiet, { type: 'rules', change: { quiet: !quiet } }),
+    )
+  }
+  const live = status.consents.filter((consent) => consent.live).map((one) => consentItem(one, messages))
+  return live.length === 0 ? items : [...items, { type: 'more', label: tray.allowed, items: live }]
+}
+
+function pauseItems(state: string, { now: { pauses }, tray }: Messages): TrayItem[] {
   const requests: readonly (readonly [string, PauseRequest])[] = [
     [pauses.quarter, { forMs: 15 * MINUTE }],
     [pauses.hour, { forMs: 60 * MINUTE }],
@@ -174,10 +140,11 @@ function pauses({ now: { pauses }, tray }: Messages): TrayItem[] {
     [pauses.tomorrow, { until: 'tomorrow' }],
     [tray.untilResumed, { until: 'resumed' }],
   ]
-  return requests.map(([label, request]) => item(label, { type: 'pause', request }))
+  const items = requests.map(([label, request]) => item(label, { type: 'pause', request }))
+  return state === 'finishing' ? items : [...items, item(tray.afterTasks, { type: 'finish' })]
 }
 
-function allowed({ id, name, purpose }: ConsentView, messages: Messages): TrayItem {
+function consentItem({ id, name, purpose }: ConsentView, messages: Messages): TrayItem {
   return {
     type: 'more',
     label: quoteRequesterName(name ?? purpose, messages),
@@ -186,4 +153,29 @@ function allowed({ id, name, purpose }: ConsentView, messages: Messages): TrayIt
       item(messages.tray.end, { type: 'revoke', consent: id }),
     ],
   }
+}
+
+function openItems({ tray }: Messages): TrayItem[] {
+  return [
+    item(tray.scanScreen, { type: 'scan' }),
+    item(tray.scanCamera, { type: 'prompt', screen: 'camera' }),
+    item(tray.paste, { type: 'open', screen: 'join' }),
+    item(tray.open, { type: 'open', screen: 'now' }),
+  ]
+}
+
+function settingItems(settings: DesktopSettings, isRunning: boolean, { tray }: Messages): TrayItem[] {
+  const { startAtLogin, notifications } = settings
+  return [
+    ...(startAtLogin === null
+      ? []
+      : [
+          checkbox(tray.atLogin, startAtLogin, { type: 'settings', change: { startAtLogin: !startAtLogin } }),
+        ]),
+    checkbox(tray.notifications, notifications, {
+      type: 'settings',
+      change: { notifications: !notifications },
+    }),
+    ...(isRunning ? [item(tray.hide, { type: 'hide' })] : []),
+  ]
 }

@@ -10,8 +10,8 @@ export function describeStatus(status: AgentStatus, messages: Messages): StatusT
   if (status.agent === 'starting') return { say: text.starting, because: text.startingWhy }
   if (status.agent === 'stopped') return { say: text.stopped, because: text.stoppedWhy }
   if (status.agent === 'gone') {
-    const because =
-      status.why === null ? text.goneWhy : `${text.goneWhy} ${sanitize(status.why, 3 * MAX_NAME)}`
+    const next = status.willRestart ? text.restarting : text.goneWhy
+    const because = status.why === null ? next : `${next} ${sanitize(status.why, 3 * MAX_NAME)}`
     return { say: text.gone(status.since), because }
   }
   return describeWorkState(status.state, messages, (name) => quoteRequesterName(name, messages))
@@ -23,7 +23,7 @@ export function quoteRequesterName(name: string, messages: Messages): string {
 }
 
 /** Removes control and bidirectional characters, and truncates the text. */
-function sanitize(text: string, maxLength: number): string {
+export function sanitize(text: string, maxLength: number): string {
   const line = text.replace(/[\p{C}\p{Zl}\p{Zp}]+/gu, ' ').trim()
   const characters = [...line]
   return characters.length <= maxLength ? line : `${characters.slice(0, maxLength - 1).join('')}…`

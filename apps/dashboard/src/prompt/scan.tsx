@@ -1,0 +1,64 @@
+import { AskeeError } from '@askee/core'
+import type { JSX } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
+import { ActionButton, useActionRunner } from '../components/actions.tsx'
+import { ErrorAlert, Headline } from '../components/basics.tsx'
+import { Button } from '../components/controls.tsx'
+import { QrScanner } from '../components/qr-scanner.tsx'
+import { messages } from '../i18n/index.ts'
+import { truncateAroundLink } from '../invitation/pasted-text.ts'
+import { desktop } from './desktop.ts'
+import { WindowLink } from './window-link.tsx'
+
+/** Gets an invitation from a link, the camera or the screen, and then shows its terms. Opening it grants nothing. */
+export function PromptScan({ link, hasCamera }: { link?: string; hasCamera?: boolean }): JSX.Element {
+  const text = messages.prompt
+  const actions = useActionRunner()
+  const [isFilming, setFilming] = useState(hasCamera === true)
+  const open = (scanned: string): Promise<void> =>
+    actions.run(async (agent) => {
+      setFilming(false)
+      location.replace(`#prompt/${(await agent.join(truncateAroundLink(scanned))).id}`)
+    })
+  const fail = (code: string): void => {
+    setFilming(false)
+    void actions.run(() => Promise.reject(new AskeeError(`picture/${code}`, code)))
+  }
+  const scanScreen = async (): Promise<void> => {
+    const found = await desktop?.scanScreen()
+    if (found) await open(found)
+    else location.replace('#prompt/no-code')
+  }
+  useEffect(() => {
+    if (link !== undefined) void open(link)
+  }, [])
+
+  if (isFilming) {
+    return (
+      <>
+        <Headline say={text.holdCode} />
+        <QrScanner onText={open} onFault={fail} />
+      </>
+    )
+  }
+  const hasFailed = actions.error !== undefined
+  if (!hasFailed && (link !== undefined || hasCamera)) return <Headline say={text.opening} />
+  return (
+    <>
+      {hasFailed ? (
+        <Headline say={text.notOpened} />
+      ) : (
+        <Headline say={text.noCode} because={text.noCodeWhy} />
+      )}
+      <ErrorAlert error={actions.error} />
+      <div class="offer">
+        <ActionButton class="button" text={messages.tray.scanScreen} actions={actions} act={scanScreen} />
+        <Button text={messages.tray.scanCamera} onClick={() => setFilming(true)} />
+      </div>
+      <footer class="last">
+        <WindowLink text={messages.tray.paste} screen="join" />
+        <Button text={text.close} onClick={() => window.close()} />
+      </footer>
+    </>
+  )
+}

@@ -1,0 +1,73 @@
+import type { ControlClient } from '@askee/client'
+import { systemTimers } from '@askee/core'
+import type { DesktopBridge } from '@askee/dashboard/desktop'
+import type { AgentMonitor } from './agent/monitor.ts'
+import type { TrayAction } from './tray/model.ts'
+import type { AgentWindow } from './window.ts'
+
+/** How long the menu item "run anyway" overrides the user's rules. It must match the item's label. */
+const ANYWAY_MS = 30 * 60_000
+/** How long the menu takes to fade out. Until then it may cover the code on the screen. */
+const MENU_FADE_MS = 300
+
+export interface ActionComponents {
+  readonly client: ControlClient
+  readonly agent: AgentMonitor
+  readonly window: AgentWindow
+  readonly prompt: AgentWindow
+  readonly bridge: DesktopBridge
+  /** Closes the app, but not the agent. */
+  exit(): void
+}
+
+/** The prompt's screen that opens an invitation link. */
+export function linkScreen(link: string): string {
+  return `link/${encodeURIComponent(link)}`
+}
+
+/** Performs an action of the tray's menu or of a notification. */
+export async function performAction(components: ActionComponents, act: TrayAction): Promise<unknown> {
+  const { client, agent, window, prompt, bridge, exit } = components
+  const ask = (screen: string): Promise<void> => prompt.open(`prompt/${screen}`)
+  switch (act.type) {
+    case 'pause':
+      return client.pause(act.request)
+    case 'resume':
+      return client.resumeWork()
+    case 'run-anyway':
+      return client.runAnyway({ forMs: ANYWAY_MS })
+    case 'finish':
+      return client.finish()
+    case 'rules':
+      return client.setRules(act.change)
+    case 'revoke':
+      return client.revoke(act.consent, 'ended from the tray')
+    case 'decline':
+      return client.refuseConsent(act.consent, 'declined from the tray')
+    case 'dismiss':
+      return client.dismissExpiry(act.consent)
+    case 'continue': {
+      const { live, id } = await client.continueConsent(act.consent)
+      // Otherwise the terms have changed, and the user must read them.
+      return live || ask(id)
+    }
+    case 'scan': {
+      await systemTimers.sleep(MENU_FADE_MS)
+      const link = await bridge.scanScreen()
+      return ask(link === null ? 'no-code' : linkScreen(link))
+    }
+    case 'open':
+      return window.open(act.screen)
+    case 'prompt':
+      return ask(act.screen)
+    case 'settings':
+      return bridge.setSettings(act.change)
+    case 'start':
+      return agent.start()
+    case 'quit':
+      await agent.stop()
+      return exit()
+    case 'hide':
+      return exit()
+  }
+}

@@ -1,0 +1,105 @@
+import { createHash } from 'node:crypto'
+import type { ProjectView } from '@askee/client'
+import { DAY } from '@askee/core/units'
+import type { Messages } from '@askee/dashboard/i18n'
+import type { SettingsStore } from './settings.ts'
+import type { TrayAction } from './tray/model.ts'
+import type { Question } from './tray/questions.ts'
+import { quoteRequesterName, sanitize } from './tray/status-text.ts'
+
+/** The minimum time between two notifications with thanks or news, for all projects together. */
+const STORY_INTERVAL_MS = 3 * DAY
+/** Older thanks and news are shown only in the window. */
+const MAX_STORY_AGE_MS = 7 * DAY
+const MAX_STORY_LENGTH = 160
+const MAX_ANNOUNCED = 500
+
+export interface Notice {
+  readonly title: string
+  readonly body: string
+  /** What a click does. It never grants anything. */
+  readonly act?: TrayAction
+}
+
+/** Decides which notifications are shown. Each is shown once, also across restarts. */
+export interface Notifier {
+  /** Announces new questions. Invitations that arrive together get one notification. */
+  announceQuestions(questions: readonly Question[], messages: Messages): void
+  /** Announces at most one story: thanks for a job that has ended, or else news. */
+  announceStory(projects: readonly ProjectView[], messages: Messages, now: number): void
+}
+
+export function createNotifier(settings: SettingsStore, show: (notice: Notice) => void): Notifier {
+  const isNew = ({ key }: { key: string }): boolean => !settings.get().announced.includes(hash(key))
+  const remember = (shown: readonly { key: string }[], more: { lastStoryAt?: number } = {}): void => {
+    const announced = [...settings.get().announced, ...shown.map(({ key }) => hash(key))].slice(
+      -MAX_ANNOUNCED,
+    )
+    try {
+      settings.set({ announced, ...more })
+    } catch {
+      // At worst, the notification is repeated after a restart.
+    }
+  }
+  return {
+    announceQuestions(questions, messages) {
+      const fresh = questions.filter((question) => question.type !== 'trial' && isNew(question))
+      if (fresh.length === 0 || !settings.get().notifications) return
+      remember(fresh)
+      const invitation = fresh.find(({ type }) => type === 'invitation')
+      for (const question of fresh) {
+        if (question.type === 'invitation' && question !== invitation) continue
+        const act = { type: 'prompt', screen: question.consent } as const
+        show({ title: question.text, body: explain(question, messages), act })
+      }
+    },
+    announceStory(projects, messages, now) {
+      const { notifications, lastStoryAt } = settings.get()
+      // The absolute value keeps a clock that was once set far ahead from silencing all stories.
+      if (!notifications || Math.abs(now - lastStoryAt) < STORY_INTERVAL_MS) return
+      const recent = listStories(projects, messages).filter(
+        (story) => Math.abs(now - story.at) < MAX_STORY_AGE_MS && isNew(story),
+      )
+      const [story] = recent
+      if (story === undefined) return
+      // The window shows the others, so they get no notification of their own.
+      remember(recent, { lastStoryAt: now })
+      show({ title: story.title, body: story.body, act: { type: 'open', screen: 'impact' } })
+    },
+  }
+}
+
+function explain(question: Question, { tray, expiry }: Messages): string {
+  if (question.type === 'invitation') return tray.asksWhy
+  return question.continuesForMs === null ? expiry.noInvitation : expiry.mayContinue
+}
+
+/** Lists thanks, and then the news that appeared after this computer's first task. A project without a live consent has none. */
+function listStories(projects: readonly ProjectView[], messages: Messages) {
+  const helped = projects.filter(({ live }) => live)
+  const nameOf = ({ name }: ProjectView): string =>
+    name === null ? messages.now.somebody : quoteRequesterName(name, messages)
+  const thanks = helped.flatMap((project) =>
+    project.jobs.flatMap(({ id, ended, contributed }) => {
+      if (ended === null || contributed === 0) return []
+      const [title, body] = [messages.tray.thanks(nameOf(project)), messages.tray.thanksWhy(contributed)]
+      return [{ key: `${project.node} ${id}`, at: ended, title, body }]
+    }),
+  )
+  const news = helped.flatMap((project) =>
+    project.news
+      .filter(({ published }) => published > (project.totals.since ?? Number.POSITIVE_INFINITY))
+      .map(({ id, published, text }) => ({
+        key: `${project.node} ${id}`,
+        at: published,
+        title: messages.tray.news(nameOf(project)),
+        body: messages.quoted(sanitize(text, MAX_STORY_LENGTH)),
+      })),
+  )
+  return [...thanks, ...news]
+}
+
+/** The settings file is not encrypted, so it must not name projects or consents. */
+function hash(key: string): string {
+  return createHash('sha256').update(key).digest('hex').slice(0, 16)
+}

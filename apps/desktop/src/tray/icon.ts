@@ -1,0 +1,58 @@
+import { join } from 'node:path'
+import type { MenuItemConstructorOptions, Point } from 'electron'
+import type { ElectronApi } from '../electron.ts'
+import type { TrayAction, TrayItem, TrayModel } from './model.ts'
+
+/** The icon in the system's tray. */
+export interface TrayView {
+  draw(model: TrayModel): void
+  /** The icon's position, or else where the menu was last used: Linux does not report the position. */
+  position(): Point | undefined
+}
+
+/** @param pictures the folder of the icons */
+export function createTrayView(
+  { Tray, Menu, nativeImage, screen }: ElectronApi,
+  pictures: string,
+  handlers: { onClick(): void; onAction(act: TrayAction): void },
+): TrayView {
+  const picture = (name: string) => {
+    const image = nativeImage.createFromPath(join(pictures, `${name}.png`))
+    image.setTemplateImage(true)
+    return image
+  }
+  const tray = new Tray(picture('stopped'))
+  tray.on('click', handlers.onClick)
+  let drawn = ''
+  let lastUsedAt: Point | undefined
+
+  const menuItem = (item: TrayItem): MenuItemConstructorOptions => {
+    if (item.type === 'line') return { type: 'separator' }
+    // Electron treats a single & as a mnemonic marker.
+    const label = item.label.replace(/&/g, '&&')
+    if (item.type === 'text') return { label, enabled: false }
+    if (item.type === 'more') return { label, submenu: item.items.map(menuItem) }
+    const { act, isChecked } = item
+    const click = (): void => {
+      lastUsedAt = screen.getCursorScreenPoint()
+      // Electron has toggled the checkbox, and the next drawing must correct it if the action fails.
+      if (isChecked !== undefined) drawn = ''
+      handlers.onAction(act)
+    }
+    return isChecked === undefined ? { label, click } : { label, click, type: 'checkbox', checked: isChecked }
+  }
+  return {
+    draw(model) {
+      // Replacing the menu would close it if it is open.
+      if (JSON.stringify(model) === drawn) return
+      drawn = JSON.stringify(model)
+      tray.setImage(picture(model.icon))
+      tray.setToolTip(model.tip)
+      tray.setContextMenu(Menu.buildFromTemplate(model.items.map(menuItem)))
+    },
+    position() {
+      const { x, y, width } = tray.getBounds()
+      return width > 0 ? { x, y } : lastUsedAt
+    },
+  }
+}
