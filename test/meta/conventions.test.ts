@@ -11,6 +11,7 @@ const MAX_LINES = 500
 const REAL_TIME = [
   'packages/network/src/patches/noise.ts',
   'packages/core/src/adapters/',
+  'packages/sandbox/src/browser/',
   'packages/scenarios/src/foreground/',
   'packages/scenarios/src/interference/',
   'packages/scenarios/src/revoke/',
@@ -57,11 +58,11 @@ describe('the codebase', () => {
     expect(listRequirementTests().filter((test) => !(test.requirement in titles))).toEqual([])
   })
 
-  it('gives every package a README and a row in the architecture page', () => {
+  it('gives every package a README and a row in the list of packages', () => {
     const folders = new Set(packageSources.map((file) => file.split('/').slice(0, 2).join('/')))
     expect([...folders].filter((folder) => !existsSync(`${folder}/README.md`))).toEqual([])
-    const architecture = readFileSync('docs/internals/architecture.md', 'utf8')
-    expect([...folders].filter((folder) => !architecture.includes(`\`${folder.split('/')[1]}\``))).toEqual([])
+    const list = readFileSync('packages/README.md', 'utf8')
+    expect([...folders].filter((folder) => !list.includes(`\`${folder.split('/')[1]}\``))).toEqual([])
   })
 
   it('has a test script in every package with tests, for npm run test:changed', () => {

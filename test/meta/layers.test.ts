@@ -3,50 +3,11 @@ import { join, posix } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { listProjectFiles } from '../../scripts/test-names.ts'
 
-/** Each package's layer in docs/internals/architecture.md. A package may depend only on lower layers. */
-const LAYERS: Readonly<Record<string, number>> = {
-  core: 0,
-  keys: 1,
-  wasm: 1,
-  freezer: 2,
-  profile: 1,
-  store: 2,
-  network: 2,
-  sandbox: 3,
-  wasi: 2,
-  audit: 3,
-  discovery: 3,
-  updates: 3,
-  toolchain: 3,
-  proofs: 4,
-  projects: 5,
-  server: 4,
-  consent: 4,
-  fragments: 4,
-  governor: 5,
-  behavior: 5,
-  trust: 6,
-  routing: 6,
-  'compute-protocol': 7,
-  requester: 8,
-  worker: 8,
-  compute: 9,
-  client: 10,
-  simulator: 10,
-  workloads: 1,
-  'data-directory': 11,
-  scenarios: 11,
-  jobs: 11,
-  personality: 12,
-  recovery: 12,
-  authority: 12,
-  fleet: 13,
-  dashboard: 14,
-  agent: 15,
-  tab: 16,
-  cli: 17,
-  desktop: 18,
-}
+const LAYER_ROWS = readFileSync('packages/README.md', 'utf8').matchAll(/^\| `([\w-]+)` \| (\d+) \|/gm)
+/** Each package's layer. A package may depend only on lower layers. */
+const LAYERS: Readonly<Record<string, number>> = Object.fromEntries(
+  [...LAYER_ROWS].map(([, name, layer]) => [name, Number(layer)]),
+)
 
 // Only single quotes, because WebAssembly text contains import "askee" too.
 const IMPORT = /(?:from|import)\s*\(?\s*'(@askee\/[\w-]+|askee)(\/[\w/.-]+)?'/g

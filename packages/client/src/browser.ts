@@ -31,5 +31,5 @@ export { AGENT_FEATURES, type AgentFeature, hasAgentFeature } from './features.t
 export { createBrowserClient } from './fetch.ts'
 export * from './job-groups.ts'
 export { isDueForRenewal } from './renewal.ts'
-export { type PathParams, paramNames, type Route } from './route.ts'
+export { get, type PathParams, paramNames, post, type Route } from './route.ts'
 export { ROUTES, ROUTES_BY_FEATURE, type Routes } from './routes.ts'

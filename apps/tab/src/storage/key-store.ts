@@ -1,6 +1,6 @@
 import type { Random } from '@askee/core'
 import { identityFromSeed, type KeyStore } from '@askee/keys'
-import { openDatabase } from '../../../../packages/store/src/browser/database.ts'
+import { openDatabase } from '@askee/store/browser'
 
 const SEED_BYTES = 32
 const MIGRATIONS = [
