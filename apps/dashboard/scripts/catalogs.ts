@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { type MessageFormatElement, parse, TYPE } from '@formatjs/icu-messageformat-parser'
+import { LANGUAGES } from '../src/i18n/languages.ts'
 
 export type CatalogNode = string | readonly CatalogNode[] | { readonly [key: string]: CatalogNode }
 
@@ -15,6 +16,8 @@ const source = fileURLToPath(new URL('../src/', import.meta.url))
 export const WINDOW_AREAS = listAreas(`${source}i18n`)
 /** The areas that only the invitation page has. */
 export const PAGE_AREAS = listAreas(`${source}invitation-page/i18n`)
+/** The areas that the desktop app's own menus and notifications use. */
+const DESKTOP_AREAS = ['common', 'status', 'tray']
 
 function listAreas(folder: string): Area[] {
   if (!existsSync(folder)) return []
@@ -58,10 +61,39 @@ function typeOf(node: CatalogNode, indent: string): string {
 }
 
 /** Returns the path and the content of the file that declares the type of an area's messages. */
-export function declareTypes(area: Area): [path: string, content: string] {
+function declareTypes(area: Area): [path: string, content: string] {
   const name = area.name.replace(/(?:^|-)(.)/g, (_, letter: string) => letter.toUpperCase())
   const header = `// Generated from en/${area.name}.json by \`npm run messages\` in apps/dashboard.`
   const type = typeOf(readCatalog([area], 'en'), '')
   const content = `${header}\n// biome-ignore-all format: generated\nexport interface ${name}Messages ${type}\n`
   return [`${area.folder}/types/${area.name}.ts`, content]
+}
+
+/** Returns the module that imports the desktop app's messages in all languages, because that app downloads none. */
+function importDesktopCatalogs(): [path: string, content: string] {
+  const folder = `${source}i18n`
+  const languages = Object.keys(LANGUAGES).map((code) => ({
+    code,
+    areas: DESKTOP_AREAS.filter((area) => existsSync(`${folder}/${code}/${area}.json`)),
+  }))
+  const lines = [
+    '// Generated from languages.json by `npm run messages` in apps/dashboard.',
+    '// biome-ignore-all format: generated',
+    '// biome-ignore-all assist/source/organizeImports: generated',
+    ...languages.flatMap(({ code, areas }) =>
+      areas.map((area) => `import ${code}_${area} from '../${code}/${area}.json' with { type: 'json' }`),
+    ),
+    '',
+    'export const DESKTOP_CATALOGS = {',
+    ...languages.map(
+      ({ code, areas }) => `  ${code}: { ${areas.map((area) => `...${code}_${area}`).join(', ')} },`,
+    ),
+    '}\n',
+  ]
+  return [`${folder}/types/desktop-catalogs.ts`, lines.join('\n')]
+}
+
+/** Returns the path and the content of each file that is generated from the language files. */
+export function generateSources(): [path: string, content: string][] {
+  return [...[...WINDOW_AREAS, ...PAGE_AREAS].map(declareTypes), importDesktopCatalogs()]
 }

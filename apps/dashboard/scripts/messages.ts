@@ -1,10 +1,9 @@
-/** Writes the types of the messages. Run it after adding a message to an English file, or changing its arguments. */
+/** Writes the sources that are generated from the language files. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { declareTypes, PAGE_AREAS, WINDOW_AREAS } from './catalogs.ts'
+import { generateSources } from './catalogs.ts'
 
-for (const area of [...WINDOW_AREAS, ...PAGE_AREAS]) {
-  const [path, content] = declareTypes(area)
+for (const [path, content] of generateSources()) {
   mkdirSync(dirname(path), { recursive: true })
   writeFileSync(path, content)
 }

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import {
   argumentsOf,
   type CatalogNode,
-  declareTypes,
+  generateSources,
   PAGE_AREAS,
   readCatalog,
   WINDOW_AREAS,
@@ -22,7 +22,7 @@ describe('the language files', () => {
   const english = new Map(flatten(readCatalog(AREAS, 'en')))
 
   it('DSK-5 have current types (npm run messages)', () => {
-    for (const [path, content] of AREAS.map(declareTypes)) expect(readFileSync(path, 'utf8')).toBe(content)
+    for (const [path, content] of generateSources()) expect(readFileSync(path, 'utf8')).toBe(content)
   })
 
   it('DSK-5 use each top-level key in one area only', () => {

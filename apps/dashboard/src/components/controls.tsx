@@ -38,8 +38,8 @@ interface DropdownProps<T> {
 type Value = string | number | null
 
 /** Turns a table of texts into the options of a drop-down list. */
-export function optionsOf<K extends string>(texts: Readonly<Record<K, string>>): [K, string][] {
-  return Object.entries(texts) as [K, string][]
+export function optionsOf<K extends string, T>(texts: Readonly<Record<K, T>>): [K, T][] {
+  return Object.entries(texts) as [K, T][]
 }
 
 /** A drop-down list styled like a plain value. */

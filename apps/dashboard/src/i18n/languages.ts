@@ -1,16 +1,8 @@
-/** The name of each language, in that language. Its messages are in the folder with its code. */
-export const LANGUAGES = {
-  en: 'English',
-  de: 'Deutsch',
-  es: 'Español',
-  fr: 'Français',
-  pt: 'Português',
-  zh: '中文',
-} as const
-export type Language = keyof typeof LANGUAGES
+import languages from './languages.json' with { type: 'json' }
 
-/** The languages that are offered with a note that a machine translated them. */
-export const MACHINE_TRANSLATED: readonly Language[] = ['es', 'fr', 'pt', 'zh']
+/** The code of a language. Its messages are in the folder of that name. */
+export type Language = keyof typeof languages
+export const LANGUAGES: Readonly<Record<Language, { name: string; machineTranslated: boolean }>> = languages
 
 /**
  * The user's first supported language, or English.

@@ -5,7 +5,7 @@ import { ActionButton, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Headline, ListRow } from '../components/basics.tsx'
 import { Choice, optionsOf } from '../components/controls.tsx'
 import { count, language, messages, setLanguage } from '../i18n/index.ts'
-import { LANGUAGES, MACHINE_TRANSLATED } from '../i18n/languages.ts'
+import { LANGUAGES } from '../i18n/languages.ts'
 import { getPreference, setPreference } from '../preferences.ts'
 
 type Look = keyof typeof messages.settings.looks
@@ -37,9 +37,9 @@ export function SettingsScreen(): JSX.Element {
           id="language"
           label={text.language}
           value={language}
-          options={optionsOf(LANGUAGES).map(([code, name]) => [
+          options={optionsOf(LANGUAGES).map(([code, { name, machineTranslated }]) => [
             code,
-            MACHINE_TRANSLATED.includes(code) ? text.machineTranslated(name) : name,
+            machineTranslated ? text.machineTranslated(name) : name,
           ])}
           onChange={setLanguage}
         />

@@ -11,4 +11,6 @@ export interface CommonMessages {
     'scientific-compute': string
   }
   somebody: string
+  binding: string
+  machineTranslated: string
 }

@@ -243,6 +243,10 @@ export interface ResearcherMessages {
       'no-offer': [string, string]
       'consent-ended': [string, string]
       offline: [string, string]
+      waiting: [string, string]
+      'not-admitted': [string, string]
+      removed: [string, string]
+      blocked: [string, string]
     }
     list: string
     search: string
