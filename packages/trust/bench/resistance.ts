@@ -1,4 +1,4 @@
-/** Prints the table of attacks in docs/researchers/trust.md (TRU-5). Run `node packages/trust/bench/resistance.ts`. */
+/** Prints the share of wrong results under eight attacks on campaigns without a referee (TRU-5). */
 import { seededRandom } from '@askee/core/testing'
 import {
   ATTACKS,
