@@ -127,7 +127,7 @@ function falsified(outcome: ExecutionOutcome, salt: string, input: Digest): Exec
 }
 
 /** Wraps an honest execution to alter its outcome. */
-function withOutcome(
+export function withOutcome(
   execution: RunningTaskHandle,
   change: (outcome: ExecutionOutcome) => ExecutionOutcome | Promise<ExecutionOutcome>,
 ): RunningTaskHandle {
