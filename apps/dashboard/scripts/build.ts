@@ -22,6 +22,7 @@ const STYLES = [
   'jobs',
   'volunteers',
   'mesh',
+  '../src/prompt/prompt',
 ]
 
 /** Removes the route summaries from the bundle, because only the API documentation uses them. */
@@ -94,8 +95,6 @@ await buildIfChanged(`${root}build`, async () => {
   writeFileSync(`${root}build/invitation/poster.css`, styles(['poster']))
   writeTranslations(`${root}build`, WINDOW_AREAS)
   writeTranslations(`${root}build/invitation`, [...SHARED_AREAS, ...PAGE_AREAS])
-  const folders = ['page', 'scripts', 'style', 'src/i18n', 'src/invitation-page'].flatMap((folder) =>
-    listRecursively(`${root}${folder}`),
-  )
+  const folders = ['page', 'scripts', 'style', 'src'].flatMap((folder) => listRecursively(`${root}${folder}`))
   return [...app.sources, ...invitation.sources, ...folders]
 })

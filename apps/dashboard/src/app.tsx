@@ -7,6 +7,7 @@ import { Button } from './components/controls.tsx'
 import { useWindowEvent } from './hooks.ts'
 import { messages } from './i18n/index.ts'
 import { getPreference, PREFERENCE_CHANGED_EVENT } from './preferences.ts'
+import { Prompt } from './prompt/prompt.tsx'
 import { type Route, useRoute } from './routes.ts'
 import { AuditScreen } from './screens/audit.tsx'
 import { CampaignScreen } from './screens/campaign.tsx'
@@ -66,6 +67,10 @@ const PARENT_SCREENS: Readonly<Record<string, string>> = {
 
 export function App(): JSX.Element {
   const route = useRoute()
+  return route.screen === 'prompt' ? <Prompt id={route.id} /> : <Frame route={route} />
+}
+
+function Frame({ route }: { route: Route }): JSX.Element {
   const shape = useShape()
   return (
     <div class={shape === 'working' ? 'frame is-working' : 'frame'}>
