@@ -124,11 +124,6 @@ describe.runIf(run('getconf', 'GNU_LIBC_VERSION').status === 0)('the C library o
     compile('strict', text, '-D_POSIX_C_SOURCE=200809L')
     expect(askee('run', 'strict.wasm', '--local', '--', 'operand', '-k').status).toBe(0)
   })
-
-  it('WSM-9 warns a program that expects math functions to set errno, without failing under -Werror', () => {
-    const { status, stderr } = compile('domain', '#include <errno.h>\nint error = EDOM;', '-c', '-Werror')
-    expect([status, stderr]).toEqual([0, expect.stringContaining('math functions do not set errno')])
-  })
 })
 
 describe('programs that were written for gcc', () => {

@@ -6,6 +6,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { AskeeError } from '@askee/core'
 import { libcIncludeFolders } from './headers.ts'
+import { MATH_ERRNO_EDITS } from './libc-math.ts'
 import { type Edit, FAST_NUMBER_PARSING, FAST_NUMBER_PRINTING, MALLOC_FREE_LISTS } from './libc-speed.ts'
 import type { ZigInstallation } from './zig.ts'
 
@@ -119,6 +120,7 @@ const FILE_STATUS: Edit = [
 
 /** The edits for each file, by its path in Zig's folder `libc`. */
 export const LIBC_EDITS: Readonly<Record<string, readonly Edit[]>> = {
+  ...MATH_ERRNO_EDITS,
   [`${TOP}/stdio/vfprintf.c`]: [...PRINTF, ...FAST_NUMBER_PRINTING],
   [`${TOP}/stdio/vfscanf.c`]: SCANF,
   [`${TOP}/time/strftime.c`]: STRFTIME,

@@ -4,7 +4,11 @@
 
 /** NaN has no sign in a task. */
 static double unsigned_nan(double x) { return isnan(x) ? NAN : x; }
-#define CALL(call) printf("%s of %g, %g = %.12g\n", #call, x, y, unsigned_nan(call))
+static void show(const char *call, double x, double y, double result) {
+  const char *error = errno ? strerror(errno) : "";
+  printf("%s of %g, %g = %.12g %s\n", call, x, y, unsigned_nan(result), error);
+}
+#define CALL(call) (errno = 0, show(#call, x, y, call))
 
 int main(void) {
   volatile double values[] = {0, -0.0, 0.5, 1, -1, 2.5, -3.5, 1000, -1000, INFINITY, NAN};
@@ -17,6 +21,8 @@ int main(void) {
     CALL(erf(x)), CALL(erfc(x)), CALL(lgamma(x)), CALL(tgamma(x)), CALL(j0(x)), CALL(y1(x));
     CALL(round(x)), CALL(rint(x)), CALL(trunc(x)), CALL(logb(x)), CALL(cimag(csqrt(x)));
     CALL(expf(x)), CALL(logf(x)), CALL(sinf(x)), CALL(powl(fabs(x), 0.3L)), CALL(isinf(-x));
+    CALL(exp10(x)), CALL(y0(x)), CALL(yn(2, x)), CALL(ldexp(x, 2000)), CALL(ldexp(x, -2000)), CALL(sqrtf(x)), CALL(powf(x, 64));
+    CALL(sqrtl(x)), CALL(logl(fabs(x) - 1) > 0), CALL(acosl(x)), CALL(sinl(x)), CALL(fmod(1, x)), CALL(pow(x, 400));
     for (int j = 2; j < COUNT(values); j++) {
       y = values[j];
       CALL(pow(x, y)), CALL(fmod(y, x)), CALL(atan2(x, y)), CALL(hypot(x, y)), CALL(fmax(x, y)), CALL(remainder(y, x));
