@@ -34,6 +34,8 @@ const IGNORED_FLAGS = new RegExp(
     '-?shared|dynamiclib|pthreads?|(?:no-)?pie|rdynamic|s|static(?:-.*)?|pg|arch|isysroot|stdlib=.*',
   ].join('|')})$`,
 )
+/** This machine's C headers, and OpenMP as Apple's clang enables it. */
+const IGNORED_WITH_ARGUMENT = /^-(?:I|isystem)\/usr\/include\/?$|^-X(?:clang|preprocessor)-fopenmp$/
 /** Library flags to drop: these libraries are always linked, or are not needed on a single thread. */
 const BUILT_IN_LIBRARIES =
   /^-l(?:c|m|pthread|dl|rt|util|atomic|gomp|omp|gcc|gcc_s|stdc\+\+fs|wasi-emulated-.*)$/
@@ -61,10 +63,7 @@ export function parseCommandLine(args: readonly string[]): CompilerCommandLine {
     const joined = word + (value ?? '')
     if (word === '-' || !word.startsWith('-')) {
       if (NEWER_FORTRAN.test(word))
-        throw new AskeeError(
-          'cli/usage',
-          `cannot compile ${word}: Fortran 90 and later are not supported, only Fortran 77 in fixed form (.f)`,
-        )
+        throw new AskeeError('cli/usage', `cannot compile ${word}: use askee fc for Fortran 90 and later`)
       hasFiles = true
       const isSource = language !== undefined || SOURCE.test(word) || FORTRAN_77.test(word)
       inputs.push(isSource ? { path: word, language } : word)
@@ -74,10 +73,16 @@ export function parseCommandLine(args: readonly string[]): CompilerCommandLine {
     else if (word === '-Xlinker') inputs.push(...filterLinkerFlags([value as string]))
     else if (word === '-z' || word === '-u') inputs.push(...filterLinkerFlags([word, value as string]))
     else if (/^-[lL]/.test(word)) inputs.push(...(BUILT_IN_LIBRARIES.test(joined) ? [] : [joined]))
-    else if (!IGNORED_FLAGS.test(word)) compilerFlags.push(word, ...(value === undefined ? [] : [value]))
+    else if (!IGNORED_FLAGS.test(word) && !IGNORED_WITH_ARGUMENT.test(joined))
+      compilerFlags.push(word, ...(value === undefined ? [] : [value]))
   }
-  const links = hasFiles && !args.some((word) => STOPS_BEFORE_LINKING.test(word))
-  return { links, compilerFlags: [...sseMacros(args), ...compilerFlags], inputs, output }
+  // Meson identifies the linker with -Wl,--version.
+  const links =
+    (hasFiles || inputs.includes('--version')) && !args.some((word) => STOPS_BEFORE_LINKING.test(word))
+  // OpenMP 4.5 with one thread: the pragmas are ignored, and the runtime has an omp.h.
+  const hasOpenMp = /^-fopenmp/.test(args.findLast((word) => /^-f(?:no-)?openmp(?:=|$)/.test(word)) ?? '')
+  const macros = [...sseMacros(args), ...(hasOpenMp ? ['-D_OPENMP=201511'] : [])]
+  return { links, compilerFlags: [...macros, ...compilerFlags], inputs, output }
 }
 
 /** Drops the flags of Linux and macOS linkers. The filter has state, because a flag and its value may come in separate calls. */

@@ -1,10 +1,11 @@
 /** One call of a compiler command, and how it runs clang. */
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
-import { readFile, writeFile } from 'node:fs/promises'
+import { readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { AskeeError } from '@askee/core'
 import { isCxxSource, type SourceFile } from './command-line.ts'
+import { assertNoHostSizes } from './host-configuration.ts'
 import { resolveCompilerFlags } from './libraries.ts'
 import type { ToolchainOutput } from './output.ts'
 import { ensureLibrary, libraryPrefix } from './recipe.ts'
@@ -29,6 +30,8 @@ export interface Compilation {
 const DEFAULT_FLAGS = [
   // A makefile without -O would otherwise waste volunteers' time.
   '-O2',
+  // As with gcc. The optimizer would otherwise assume that math functions leave errno alone.
+  '-fmath-errno',
   // Each iteration of a loop is metered, so unrolling short loops gains more than in native code.
   ...['-mllvm', '-unroll-threshold=600'],
   ...['-Qunused-arguments', '-Wno-unknown-warning-option', '-Wno-ignored-optimization-argument'],
@@ -76,11 +79,10 @@ export async function runClang(
   const args = [
     ...['clang', ...(await resolveCompilerFlags(zig, isCxx)), ...DEFAULT_FLAGS, ...(isCxx ? CXX_FLAGS : [])],
     ...RECIPES.flatMap((recipe) => ['-idirafter', join(libraryPrefix(recipe), 'include')]),
-    ...(report.hasColor ? ['-fcolor-diagnostics'] : []),
     ...options,
     ...(source === undefined ? [] : ['-x', language, source.path]),
   ]
-  const input = source?.path === '-' ? readFileSync(0) : ''
+  const input = source?.path === '-' ? (report.stdin ?? readFileSync(0)) : ''
   for (;;) {
     const missing = RECIPES.filter((recipe) => !existsSync(libraryPrefix(recipe)))
     const { status, error, stdout, stderr } = spawnSync(zig.command, args, { input, maxBuffer: 1 << 30 })
@@ -96,6 +98,35 @@ export async function runClang(
     }
     await ensureLibrary(recipe, zig, report)
   }
+}
+
+/**
+ * Like {@link runClang}, for the first pass over a C or C++ source.
+ * @throws AskeeError `cli/usage` if the source was configured for this machine
+ */
+export async function runClangChecked(
+  compilation: Compilation,
+  source: SourceFile,
+  options: readonly string[],
+): Promise<void> {
+  const { flags, scratch } = compilation
+  const [list, preprocessed] = [join(scratch, 'headers'), join(scratch, 'preprocessed')]
+  await writeFile(list, '')
+  await runClang(compilation, source, [...options, '-Xclang', '-header-include-file', '-Xclang', list])
+  if (source.path === '-') return
+  const headers = (await readFile(list, 'utf8')).split('\n').map((line) => line.replace(/\\(.)/g, '$1'))
+  const silent = { ...compilation, report: { ...compilation.report, stderr: () => undefined } }
+  const preprocess = (given: readonly string[]) =>
+    runClang(silent, source, [...given, ...quietFlags(compilation), '-E', '-P', '-o', preprocessed]).then(
+      () => readFile(preprocessed, 'latin1'),
+      () => undefined,
+    )
+  await assertNoHostSizes([source.path, ...headers], flags, scratch, preprocess).catch(async (error) => {
+    // make would take the object for up to date.
+    const output = options[options.lastIndexOf('-o') + 1] as string
+    if ((await stat(output)).isFile()) await rm(output)
+    throw error
+  })
 }
 
 /** Flags for a second pass over a source, which must not repeat the warnings or replace the dependency file. */

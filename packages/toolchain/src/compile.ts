@@ -15,13 +15,18 @@ import {
   compileWithCommon,
   quietFlags,
   runClang,
+  runClangChecked,
   ToolFailure,
   WITHOUT_OPTIMIZER,
 } from './compilation.ts'
 import { buildLibf2c, translateFortran } from './fortran.ts'
+import { describeHostConfiguration } from './host-configuration.ts'
 import { resolveLibraries, writeSharedLibrary } from './linker-inputs.ts'
 import type { ToolchainOutput } from './output.ts'
 import { findZig } from './zig.ts'
+
+/** The sources with which autoconf, CMake and Meson test the compiler. Link-time optimization would only delay them. */
+const CONFIGURE_TEST = /^conftest\.|\/CMake(?:Scratch|Tmp)\/|\/meson-private\//
 
 /** Runs a compiler command line, and returns its exit code. */
 export async function runCompiler(
@@ -30,6 +35,10 @@ export async function runCompiler(
   report: ToolchainOutput,
 ): Promise<number> {
   const args = await withResponseFiles(given)
+  if (name === 'fc') {
+    const { runFortranCompiler } = await import('./fortran/driver.ts')
+    return runFortranCompiler(args, report, (rest) => runCompiler('cc', rest, report))
+  }
   const commandLine = parseCommandLine(args)
   const zig = await findZig(report)
   const scratch = await mkdtemp(join(tmpdir(), 'askee-cc-'))
@@ -60,7 +69,7 @@ async function compileOnly(compilation: Compilation, { inputs, output }: Compile
   const makesObjects =
     args.includes('-c') && !args.some((arg) => /^-(?:[SEM]|MM|fsyntax-only|emit-llvm|###)$/.test(arg))
   for (const source of sources.length > 0 ? sources : [undefined]) {
-    if (makesObjects && source !== undefined && (source.path.endsWith('.c') || isFortranSource(source)))
+    if (makesObjects && source !== undefined && !/\.h(?:h|pp)?$/.test(source.path))
       await compileObject(compilation, source, output ?? `${parse(source.path).name}.o`, wantsLto(args))
     else await runClang(compilation, source, [...flags, ...(output === undefined ? [] : ['-o', output])])
   }
@@ -96,6 +105,10 @@ async function compileAndLink(
   const { linkProgram } = await import('./link.ts')
   const options = { isCxx, wantsLto: wantsLto(args), output, scratch }
   if (!(await linkProgram(zig, libraries, options, report))) throw new ToolFailure()
+  const configuration = sources.some(({ path }) => CONFIGURE_TEST.test(path))
+    ? undefined
+    : describeHostConfiguration('.')
+  if (configuration !== undefined) report.note(`askee: warning: ${configuration}`)
 }
 
 async function compileObject(
@@ -106,14 +119,15 @@ async function compileObject(
 ): Promise<void> {
   if (isFortranSource(source)) return compileFortran(compilation, source, object)
   const { name, args, flags, scratch } = compilation
-  const clang = (...more: string[]) => runClang(compilation, source, [...flags, ...more, '-c', '-o', object])
+  const clang = (...more: string[]) =>
+    runClangChecked(compilation, source, [...flags, ...more, '-c', '-o', object])
   const wantsCommon = args.findLast((arg) => /^-f(?:no-)?common$/.test(arg)) === '-fcommon'
   const isC = source.path.endsWith('.c') && !isCxxSource(source, name === 'c++')
   if (wantsCommon && source.path.endsWith('.c')) {
     // The first compilation gives the warnings and the dependency file.
     await clang()
     await compileWithCommon(compilation, source, object, flags)
-  } else if (withBitcode && isC && /\.(?:o|obj)$/.test(object)) {
+  } else if (withBitcode && isC && /\.(?:o|obj)$/.test(object) && !CONFIGURE_TEST.test(source.path)) {
     // The bitcode goes to the object's path, because clang derives the dependency file and its target from that.
     await clang('-flto')
     const [path, bitcode] = [join(scratch, 'object.bc'), await readFile(object)]
@@ -126,7 +140,13 @@ async function compileObject(
 }
 
 /** The flags for f2c's output. EQUIVALENCE aliases types, and old programs rely on overflow and on indexing past a declared bound. */
-const TRANSLATED_FORTRAN_FLAGS = ['-w', '-fno-strict-aliasing', '-fwrapv', '-fwrapv-pointer']
+const TRANSLATED_FORTRAN_FLAGS = [
+  '-w',
+  '-fno-math-errno',
+  '-fno-strict-aliasing',
+  '-fwrapv',
+  '-fwrapv-pointer',
+]
 
 async function compileFortran(compilation: Compilation, { path }: SourceFile, object: string): Promise<void> {
   const { args, flags, zig, scratch, report } = compilation

@@ -69,7 +69,7 @@ export function buildLibc(zig: ZigInstallation, report: ToolchainOutput): Promis
 /** Returns the folder with `libaskee.a`, and with `exceptions.cpp.o` for C++. */
 export function buildRuntimeLibrary(zig: ZigInstallation): Promise<string> {
   const hash = createHash('sha256').update(Object.entries(LIBC_EDITS).join())
-  for (const path of filesIn(RUNTIME, '**/*.{c,cpp,h}')) hash.update(readFileSync(path))
+  for (const path of filesIn(RUNTIME, '{*.{c,cpp,h},include/**/*.h}')) hash.update(readFileSync(path))
   return ensureCachedFolder(`runtime-${REVISION}-${hash.digest('hex').slice(0, 12)}`, async (folder) => {
     const [c, cxx] = [await resolveCompilerFlags(zig, false), await resolveCompilerFlags(zig, true)]
     const cFlags = [...c, '-O2', '-std=gnu23', '-D_GNU_SOURCE']

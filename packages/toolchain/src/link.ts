@@ -2,8 +2,9 @@
 import { spawnSync } from 'node:child_process'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type FiberPlan, repairCallSignatures, withFibers } from '@askee/wasm'
+import { type FiberPlan, repairCallSignatures, withFibers, withLauncher } from '@askee/wasm'
 import { extractBitcode, replaceObjectsWithBitcode } from './bitcode.ts'
+import { addFortranLibraries } from './fortran/on-demand.ts'
 import { defineLargestCommonBlocks } from './fortran.ts'
 import { buildLibc, buildLibcxx, buildRuntimeLibrary, LIBC_FILES, resolveCompilerFlags } from './libraries.ts'
 import type { ToolchainOutput } from './output.ts'
@@ -11,8 +12,10 @@ import { runSetupCommand, type ZigInstallation } from './zig.ts'
 
 const LINKER_FLAGS = [
   // 8 MiB of stack as on Linux, below the data so that an overflow traps.
-  ...['--stack-first', '-z', 'stack-size=8388608', '--strip-debug'],
-  ...['fcntl', 'chmod', 'fchmod'].map((name) => `--wrap=${name}`),
+  ...['--stack-first', '-z', 'stack-size=8388608', '--strip-debug', '--error-limit=0'],
+  ...['fcntl', 'chmod', 'fchmod', 'sin', 'cos', 'tan', 'sinf', 'cosf', 'tanf'].map(
+    (name) => `--wrap=${name}`,
+  ),
 ]
 
 /** The C functions that implement cooperative threads. A thread switch saves the call stack up to one of the `boundaries`. */
@@ -32,11 +35,11 @@ const FIBERS: FiberPlan = {
 const LINK_HINTS: readonly (readonly [RegExp, string])[] = [
   [
     /unknown file type|neither Wasm object|not a WebAssembly/,
-    'a file was compiled for this machine. Run make clean, and build everything with askee cc or askee c++.',
+    'a file was compiled for this machine. Run make clean, and build everything with askee build.',
   ],
   [
     /unable to find library/,
-    'libraries of this machine cannot be used. Build the library from source with askee cc, and pass its folder with -L.',
+    'libraries of this machine cannot be used. Build the library from source with askee build, and pass its folder with -L.',
   ],
   [
     /duplicate symbol/,
@@ -48,7 +51,15 @@ const LINK_HINTS: readonly (readonly [RegExp, string])[] = [
   ],
   [
     /undefined symbol: [a-z]\w*_$/m,
-    'a name that ends in _ is a Fortran routine. The intrinsics of Fortran 90 and of gfortran are not available.',
+    'a name that ends in _ is a Fortran routine. Some intrinsics of gfortran are not available, and askee f77 lacks those of Fortran 90.',
+  ],
+  [
+    /undefined symbol: ieee_get_flag$/m,
+    'IEEE_GET_FLAG cannot work: a task has no floating-point exception flags.',
+  ],
+  [
+    /undefined symbol: _FortranA\w+F128$/m,
+    'this intrinsic function is not available for REAL(16) or COMPLEX(16).',
   ],
   [
     /undefined symbol/,
@@ -87,7 +98,7 @@ export async function linkProgram(
     : []
   const [linked, mapFile] = [join(scratch, 'linked'), join(scratch, 'map')]
   const libcFiles = LIBC_FILES.map((name) => join(libc, name))
-  const args = [...LINKER_FLAGS, ...inputs, ...cxx, join(runtime, 'libaskee.a'), ...libcFiles]
+  let args = [...LINKER_FLAGS, ...inputs, ...cxx, join(runtime, 'libaskee.a'), ...libcFiles]
   const runLinker = (all: readonly string[]) => {
     const options = { encoding: 'utf8', maxBuffer: 1 << 28 } as const
     const result = spawnSync(zig.command, ['wasm-ld', ...all, '-o', linked], options)
@@ -99,6 +110,16 @@ export async function linkProgram(
     return runLinker([...args, `-Map=${mapFile}`])
   }
   let result = linkWith()
+  while (result.status !== 0) {
+    const missing = Array.from(
+      result.stderr.matchAll(/undefined symbol: (.*)/g),
+      ([, name]) => name as string,
+    )
+    const completed = await addFortranLibraries(args, missing, zig, report)
+    if (completed === undefined) break
+    args = completed
+    result = linkWith()
+  }
   if (/signature mismatch: main$/m.test(result.stderr))
     result = linkWith(join(runtime, 'main-with-environment.c.o'))
   const linkExporting = (names: readonly string[]) =>
@@ -156,6 +177,6 @@ export async function linkProgram(
     else report.note(`askee: note: ${output} was linked without link-time optimization, and may run slower.`)
   }
   if (hasThreads) module = withFibers(module, FIBERS)
-  await writeFile(output, module, { mode: 0o777 })
+  await writeFile(output, process.env.ASKEE_BUILD_RUN ? withLauncher(module) : module, { mode: 0o777 })
   return true
 }

@@ -6,8 +6,8 @@ export interface ToolchainOutput {
   readonly stderr: (text: string | Uint8Array) => void
   /** Receives the progress of first-use builds, which a person must see even if a configure script hides the rest. Default: `note`. */
   readonly progress?: (text: string) => void
-  /** Whether `stderr` displays colors. */
-  readonly hasColor?: boolean
+  /** The source that `-` names. Default: this process's standard input. */
+  readonly stdin?: Uint8Array
 }
 
 export function reportProgress({ progress, note }: ToolchainOutput, text: string): void {

@@ -1,13 +1,16 @@
 /** The libraries that are built on first use. */
 import { copyFile, readFile, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { filesIn, resolveCompilerFlags } from './libraries.ts'
-import type { LibraryRecipe } from './recipe.ts'
+import { shellQuote } from '@askee/core'
+import { LAPACK } from './fortran/lapack.ts'
+import { filesIn, RUNTIME, resolveCompilerFlags } from './libraries.ts'
+import { type LibraryRecipe, libraryPrefix } from './recipe.ts'
 import { buildLibrary } from './zig.ts'
 
 const ZLIB: LibraryRecipe = {
   name: 'zlib',
   version: '1.3.1',
+  revision: 2,
   license: 'Zlib',
   duration: 'a few seconds',
   // zlib's authors publish to no registry. This package's folder `deps/zlib` is identical to their release.
@@ -30,4 +33,103 @@ const ZLIB: LibraryRecipe = {
   },
 }
 
-export const RECIPES: readonly LibraryRecipe[] = [ZLIB]
+const CONFIGURE = './configure --disable-shared --disable-dependency-tracking'
+/** Debian's archives lack the manuals, so their folder gets a makefile that does nothing. */
+const SKIP_MANUAL = 'mkdir -p doc; echo all: > doc/Makefile.in'
+const MAKE = `make LIBTOOL=${shellQuote(`sh ${shellQuote(join(RUNTIME, 'libtool.sh'))}`)}`
+
+export const GSL: LibraryRecipe = {
+  name: 'GSL',
+  version: '2.7.1',
+  license: 'GPL-3.0-or-later',
+  duration: 'a few minutes',
+  source: {
+    debian: 'g/gsl/gsl_2.7.1+dfsg.orig.tar.gz',
+    sha256: 'e560d6b9c6e254e46769bbb03583c00ecafbdd51b062c55db23b3b9612868567',
+  },
+  headers: /^gsl\/gsl_\w+\.h$/,
+  libraries: { gsl: ['-lgslcblas'], gslcblas: [] },
+  build: ({ shell }) =>
+    shell(`${SKIP_MANUAL}
+      ${CONFIGURE} --prefix=${shellQuote(libraryPrefix(GSL))} CFLAGS=-O2
+      ${MAKE} bin_PROGRAMS=
+      mkdir "$PREFIX/include/gsl"; cp gsl/*.h "$PREFIX/include/gsl"; cp gsl-config "$PREFIX"
+      cp libgsl.la "$PREFIX/lib/libgsl.a"; cp cblas/libgslcblas.la "$PREFIX/lib/libgslcblas.a"`),
+}
+
+/** FFTW is built once for each precision. */
+function defineFftw(suffix: '' | 'f'): LibraryRecipe {
+  return {
+    name: `FFTW3${suffix}`,
+    version: '3.3.10',
+    license: 'GPL-2.0-or-later',
+    duration: 'a minute or two',
+    source: {
+      debian: 'f/fftw3/fftw3_3.3.10.orig.tar.gz',
+      sha256: '56c932549852cddcfafdab3820b0200c7742675be92179e59e6215b340e26467',
+    },
+    ...(suffix === '' && { headers: /^fftw3\.h$/ }),
+    libraries: { [`fftw3${suffix}`]: [] },
+    // The Fortran wrappers need only the names of the routines, and no Fortran compiler.
+    build: ({ shell }) =>
+      shell(`${CONFIGURE} --disable-doc --disable-fortran ${suffix && '--enable-float'} CFLAGS=-O2
+        printf '%s\\n' '#undef DISABLE_FORTRAN' '#define F77_FUNC(name, NAME) name##_' >> config.h
+        for folder in kernel simd-support dft rdft reodft api; do ${MAKE} -C $folder; done
+        ${MAKE} libfftw3${suffix}.la
+        cp api/fftw3.h api/fftw3.f api/fftw3.f03 "$PREFIX/include"; cp libfftw3${suffix}.la "$PREFIX/lib/libfftw3${suffix}.a"`),
+  }
+}
+
+/** GMP's portable C multiplies two limbs in four parts. WebAssembly has an instruction for the whole product. */
+const GMP_MULTIPLICATION =
+  '#define umul_ppmm(high, low, a, b) do { unsigned long long p_ = 1ULL * (unsigned long)(a) * (unsigned long)(b); (high) = p_ >> 32; (low) = p_; } while (0)'
+
+const GMP: LibraryRecipe = {
+  name: 'GMP',
+  version: '6.2.1',
+  license: 'LGPL-3.0-or-later OR GPL-2.0-or-later',
+  duration: 'a minute or two',
+  source: {
+    debian: 'g/gmp/gmp_6.2.1+dfsg1.orig.tar.xz',
+    sha256: '471b9e463e04362a0124f215afc5f0a4b99caedeeb62634c61bbc12988efa64c',
+  },
+  headers: /^gmp(?:xx)?\.h$/,
+  libraries: { gmp: [], gmpxx: ['-lgmp'] },
+  // --enable-cxx would build the C++ library, which C programs do not need.
+  build: ({ shell }) =>
+    shell(`${SKIP_MANUAL}
+      ${CONFIGURE} --disable-assembly M4=m4-not-needed CFLAGS=-O2
+      echo '${GMP_MULTIPLICATION}' >> config.h
+      ${MAKE}
+      cd cxx; c++ -c -I.. -D__GMP_WITHIN_GMPXX *.cc; ar rcs "$PREFIX/lib/libgmpxx.a" *.o; cd ..
+      cp gmp.h gmpxx.h "$PREFIX/include"; cp libgmp.la "$PREFIX/lib/libgmp.a"`),
+}
+
+const BOOST: LibraryRecipe = {
+  name: 'Boost',
+  version: '1.81.0',
+  license: 'BSL-1.0',
+  duration: 'under a minute',
+  source: {
+    debian: 'b/boost1.81/boost1.81_1.81.0.orig.tar.xz',
+    sha256: '449afecf5ef98edc0a46826cde6af98d1fb95c2e92962fa8c9e3eb1e8a2928ec',
+    // Only GNU tar needs an option for patterns.
+    select: [...(process.platform === 'linux' ? ['--wildcards'] : []), 'boost/libs/*/include/boost/*'],
+  },
+  headers: /^boost\//,
+  libraries: {},
+  build: ({ shell }) =>
+    shell(
+      'for folder in boost/libs/*/include boost/libs/numeric/*/include; do cp -R $folder "$PREFIX"; done',
+    ),
+}
+
+export const RECIPES: readonly LibraryRecipe[] = [
+  ZLIB,
+  GSL,
+  defineFftw(''),
+  defineFftw('f'),
+  GMP,
+  BOOST,
+  LAPACK,
+]

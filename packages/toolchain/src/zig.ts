@@ -32,14 +32,14 @@ export interface ZigInstallation {
 }
 
 /** Returns the pinned version of Zig: from the cache, else from PATH, else by downloading it. */
-export async function findZig({ note }: ToolchainOutput): Promise<ZigInstallation> {
+export async function findZig({ note, progress = note }: ToolchainOutput): Promise<ZigInstallation> {
   if (!existsSync(join(toolchainCachePath(), `${ZIG_WHEEL.name}-${ZIG_WHEEL.version}`))) {
     const { stdout } = spawnSync('zig', ['env'], { encoding: 'utf8' })
     const lib = /lib_dir = "(.*)"/.exec(stdout ?? '')?.[1]
     if (lib !== undefined && stdout.includes(`.version = "${ZIG_WHEEL.version}"`))
       return { command: 'zig', lib: resolve(lib.replaceAll('\\\\', '\\')) }
   }
-  const folder = join(await fetchWheel(ZIG_WHEEL, { note }), ZIG_WHEEL.name)
+  const folder = join(await fetchWheel(ZIG_WHEEL, { note: progress }), ZIG_WHEEL.name)
   return { command: join(folder, 'zig'), lib: join(folder, 'lib') }
 }
 

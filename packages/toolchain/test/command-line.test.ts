@@ -19,12 +19,18 @@ describe('the command line of askee cc', () => {
 
   it('WSM-6 drops flags that do not apply to WebAssembly', () => {
     const flags =
-      '-march=native -m64 -mavx2 -fPIC -flto -fopenmp -pthread -static -arch arm64 -lm -lpthread -ldl'
+      '-march=native -m64 -mavx2 -fPIC -flto -I/usr/include -pthread -static -arch arm64 -lm -lpthread -ldl'
     const linker = '-Wl,-z,relro,-E -Wl,--as-needed -Wl,-rpath -Wl,/lib -Xlinker --version-script=x -z now'
     expect(parse(`a.o ${flags} ${linker} -Wl,-z,stack-size=9,--gc-sections`)).toMatchObject({
       compilerFlags: [],
       inputs: ['a.o', '-z', 'stack-size=9', '--gc-sections'],
     })
+  })
+
+  it('WSM-10 announces OpenMP, but does not let clang generate threads', () => {
+    for (const flags of ['-fopenmp', '-fopenmp=libomp', '-Xclang -fopenmp'])
+      expect(parse(flags).compilerFlags).toEqual(['-D_OPENMP=201511'])
+    expect(parse('-fopenmp -fno-openmp').compilerFlags).toEqual([])
   })
 
   it('WSM-6 defines the macros of the requested SSE level', () => {
@@ -33,7 +39,7 @@ describe('the command line of askee cc', () => {
   })
 
   it('WSM-6 is refused if it names newer Fortran or omits an option’s value', () => {
-    expect(() => parse('-c a.F90')).toThrow('Fortran 90 and later are not supported')
+    expect(() => parse('-c a.F90')).toThrow('use askee fc')
     expect(() => parse('a.c -o')).toThrow('-o needs a value')
   })
 

@@ -7,6 +7,7 @@ import {
   WASM_ERROR_CODES,
   withDeepStack,
   withMemoryMaximum,
+  withoutLauncher,
 } from '@askee/wasm'
 import { type InputFormat, linkAdapter, WASI_IMPORT_MODULE_NAME } from './adapter.ts'
 import { reasonsToRefuse } from './reasons.ts'
@@ -45,9 +46,10 @@ export interface PreparedTask {
  * @throws AskeeError `wasm/*`, whose message lists all problems and how to build the module instead
  */
 export async function prepareTask(
-  bytes: Uint8Array,
+  compiled: Uint8Array,
   { memoryBytes, input = 'plain', shared = false, stack = 'usual' }: PrepareOptions,
 ): Promise<PreparedTask> {
+  const bytes = withoutLauncher(compiled)
   const survey = surveyModule(bytes)
   const reasons = reasonsToRefuse(survey)
   const isProgram = survey.imports.some(({ module }) => module === WASI_IMPORT_MODULE_NAME)
