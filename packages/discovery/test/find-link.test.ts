@@ -16,11 +16,10 @@ const bytes = (minLength: number, maxLength = minLength) => fc.uint8Array({ minL
 const manifests = fc
   .tuple(bytes(15), bytes(50, 400), bytes(64))
   .map((parts) => parts.map((part) => Buffer.from(part).toString('base64url')).join('.'))
+const accesses = fc.constantFrom(undefined, {}, { secret: 'ABCDEFGHIJKLMNOPQRSTUVWXYZ' })
 const links = fc.oneof(
-  fc.tuple(manifests, fc.subarray(PEERS)).map(([manifest, peers]) => buildFullLink(manifest, peers)),
-  fc
-    .tuple(bytes(32), fc.constantFrom(...PEERS))
-    .map(([digest, peer]) => buildShortLink(digest, peer) as string),
+  fc.tuple(manifests, fc.subarray(PEERS), accesses).map((parts) => buildFullLink(...parts)),
+  fc.tuple(bytes(32), fc.constantFrom(...PEERS), accesses).map((parts) => buildShortLink(...parts) as string),
 )
 const mails = fc
   .record({

@@ -9,6 +9,7 @@ const ID = '12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN'
 const RELAY = '12D3KooWHHzSeKaY8xuZVzkLbKFfvNgPPeKhFBGrMbNzbm5akpqu'
 const PEER = `/ip4/9.9.9.9/tcp/41234/p2p/${ID}`
 const MANIFEST = 'eyJhbGciOiJFZERTQSJ9.eyJ2ZXIiOjF9.c2lnbmF0dXJl'
+const SECRET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ'
 const DIGEST = digestToBytes(digestOf(utf8(MANIFEST)))
 
 describe('invitation links', () => {
@@ -21,6 +22,29 @@ describe('invitation links', () => {
     expect(parseInvitationLink(`\ufeff  ${link.slice(0, 60)}\r\n ${link.slice(60)}\n`)).toEqual(opened)
     expect(parseInvitationLink(`${link}&peer=nonsense&peer=/ip4/9.9.9.9/tcp/1`)).toEqual(opened)
   })
+
+  it.each([{ secret: SECRET }, {}])(
+    'CMP-16 round-trips both links of a restricted project, as version 2 (%j)',
+    (access) => {
+      const [link, code = ''] = [
+        buildFullLink(MANIFEST, [PEER], access),
+        buildShortLink(DIGEST, PEER, access),
+      ]
+      expect([link, code].map((one) => one.split('/')[3])).toEqual(['2', '2'])
+      expect(parseInvitationLink(link)).toEqual({
+        form: 'whole',
+        manifest: MANIFEST,
+        peers: [PEER],
+        ...access,
+      })
+      expect(parseInvitationLink(code.toLowerCase())).toEqual({
+        form: 'short',
+        digest: DIGEST.subarray(0, 16),
+        peer: PEER,
+        ...access,
+      })
+    },
+  )
 
   it('DIS-4 round-trips a direct or relay address through a short link of at most 200 characters', () => {
     for (const peer of [PEER, `/ip4/9.9.9.9/tcp/4001/p2p/${RELAY}/p2p-circuit/p2p/${ID}`]) {
@@ -41,7 +65,8 @@ describe('invitation links', () => {
       ['WIFI:S:home;T:WPA;P:secret;;', 'invitation/not-askee'],
       ['askee://list', 'invitation/not-askee'],
       ['', 'invitation/not-askee'],
-      ['askee://join/2/ABCDEF', 'invitation/version'],
+      ['askee://join/3/ABCDEF', 'invitation/version'],
+      ['askee://join/2/ABCDEF', 'invitation/damaged'],
       ['askee://join/', 'invitation/damaged'],
       ['askee://join/1/', 'invitation/damaged'],
       [code.slice(0, 60), 'invitation/damaged'],
@@ -58,7 +83,15 @@ describe('invitation links', () => {
       // Arbitrary code points. fast-check's `binary` unit takes a second to build.
       fc.string({ unit: fc.nat(0x10ffff).map((point) => String.fromCodePoint(point)) }),
       fc
-        .tuple(fc.constantFrom('askee://join/1/', 'ASKEE://JOIN/', 'askee://join/1/a.b.c?'), fc.string())
+        .tuple(
+          fc.constantFrom(
+            'askee://join/1/',
+            'ASKEE://JOIN/',
+            `askee://join/2/${SECRET}/`,
+            'askee://join/1/a.b.c?',
+          ),
+          fc.string(),
+        )
         .map((t) => t.join('')),
       fc.uint8Array().map((bytes) => `askee://join/1/${Buffer.from(bytes).toString('hex')}`),
     )

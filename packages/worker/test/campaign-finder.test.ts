@@ -1,3 +1,4 @@
+import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import { AskeeError, encode, type NodeId, silentLogger } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { expect, it } from 'vitest'
@@ -7,13 +8,13 @@ import type { WorkerContext } from '../src/context.ts'
 const REQUESTER = 'requester' as NodeId
 
 /** Polls for an hour. Returns the minutes at which the requester was asked, and the last spread. */
-async function pollForAnHour(spreadAt: (minute: number) => number) {
+async function pollForAnHour(spreadAt: (minute: number) => number, status = 'admitted') {
   const clock = new VirtualTime()
   const asked: number[] = []
   let minute = 0
   const request = async () => {
     asked.push(minute)
-    return encode({ manifests: [], spread: spreadAt(minute) })
+    return encode({ manifests: [], spread: spreadAt(minute), status })
   }
   const mesh = { isConnected: () => true, request }
   const context = { mesh, clock, init: {}, stopping: () => undefined, hasLiveConsent: () => true }
@@ -36,14 +37,29 @@ it('NET-7 a volunteer asks a small project only once', async () => {
   expect(await pollForAnHour(() => 0)).toEqual({ asked: [0], spread: 0 })
 })
 
+it('CMP-16 a volunteer that waits asks again, in case it missed the notice of its approval', async () => {
+  expect((await pollForAnHour(() => 0, 'waiting')).asked).toEqual([0, 2, 6, 14, 30])
+})
+
+const { apply, campaigns } = COMPUTE_PROTOCOL_IDS
 it.each([
-  ['a requester that restarted until it answers', [true, false, false, true], 4],
-  ['a requester of an earlier version once for each connection', [false, false, false], 2],
-])('NET-7 a volunteer asks %s', async (_, answers, expected) => {
+  [
+    'a requester that restarted until it answers',
+    [true, false, false, false, false, true],
+    [apply, apply, campaigns, apply, campaigns, apply],
+  ],
+  [
+    'a requester without admission in the older protocol',
+    [false, true, false, true],
+    [apply, campaigns, apply, campaigns],
+  ],
+  ['a requester without either protocol once for each connection', [], [apply, campaigns, apply, campaigns]],
+])('NET-7 a volunteer asks %s', async (_, answers: boolean[], expected) => {
   const clock = new VirtualTime()
-  let asked = 0
-  const request = async () => {
-    if (answers[asked++]) return encode({ manifests: [], spread: 0 })
+  const asked: string[] = []
+  const request = async (_to: NodeId, protocol: string) => {
+    if (answers[asked.push(protocol) - 1])
+      return encode({ manifests: [], spread: 0, ...(protocol === apply && { status: 'admitted' }) })
     throw new AskeeError('mesh/unsupported-protocol', 'no handler')
   }
   const mesh = { isConnected: () => true, request }
@@ -63,5 +79,5 @@ it.each([
     await new Promise(setImmediate)
     await clock.advance(1000)
   }
-  expect(asked).toBe(expected)
+  expect(asked).toEqual(expected)
 })

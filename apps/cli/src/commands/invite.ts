@@ -2,6 +2,7 @@ import { writeFile } from 'node:fs/promises'
 import {
   type ControlClient,
   describeAdmission,
+  hasAgentFeature,
   type NodeStatusView,
   type OwnInvitationView,
 } from '@askee/client'
@@ -37,7 +38,7 @@ import {
 } from './invitation-page/index.ts'
 import { createInviteSendCommand } from './invite-send.ts'
 import { collectOptionValues, createDecimalParser, createIntegerParser } from './options.ts'
-import { readAdmissionMode } from './volunteers-admit.ts'
+import { readAdmissionMode, warnOfRefusedVolunteers } from './volunteers-admit.ts'
 
 interface CreateOptions extends ClientOptions, ConsentTermOptions, PageOptions {
   purpose: string
@@ -111,6 +112,10 @@ async function create(options: CreateOptions): Promise<void> {
   const client = createClient(options)
   // Fail before asking for a name if no agent runs.
   const status = await client.status()
+  const isPrivate = options.private || own || maxMachines !== undefined
+  if (isPrivate && !hasAgentFeature(status, 'admission'))
+    throw usageError('this agent is too old for private invitations. Update it, and restart it')
+  const wasOpen = isPrivate && (await readAdmissionMode(client)) === 'anyone'
   await preparePageFolder(options)
   const name = options.name ?? (await askForName(options))
   const invitation = await client.createInvitation({
@@ -120,9 +125,10 @@ async function create(options: CreateOptions): Promise<void> {
     name,
     domain,
     validForMs: Math.round(options.validHours * 3_600_000),
-    ...((options.private || own || maxMachines) && { private: { own, maxMachines } }),
+    ...(isPrivate && { private: { own, maxMachines } }),
   })
   for (const note of restrictiveTermsWarnings(limits)) printNote(note)
+  if (wasOpen) await warnOfRefusedVolunteers(client)
   const { renderQrPng, renderQrSvg, renderQrText } = await import('@askee/discovery/pictures')
   const site =
     page === undefined || url === undefined

@@ -7,6 +7,7 @@ import {
 } from '@askee/client'
 import { errorCode } from '@askee/core'
 import { Argument, type Command } from 'commander'
+import { formatCount } from '../terminal/count.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
 import { printNote, printResult } from '../terminal/output.ts'
 import { type ClientOptions, createClient, createClientCommand } from './client.ts'
@@ -72,6 +73,15 @@ export async function readAdmissionMode(
   }
 }
 
+/** Warns of the volunteers that a change of the mode has stopped. */
+export async function warnOfRefusedVolunteers(client: Pick<ControlClient, 'volunteers'>): Promise<void> {
+  const { states } = (await client.volunteers({ limit: 0 })).totals
+  const count = (states.waiting ?? 0) + (states['not-admitted'] ?? 0)
+  if (count === 0) return
+  const remedy = makeCommandsPasteable('askee volunteers approve NODE')
+  printNote(`warning: This leaves ${formatCount(count, 'volunteer')} without work. To admit one: ${remedy}`)
+}
+
 /** The subcommands of `askee volunteers`. */
 export function createAdmissionCommands(): Command[] {
   const decisions = Object.entries(DECISIONS).map(([name, decision]) => createDecisionCommand(name, decision))
@@ -110,6 +120,7 @@ function createAdmitCommand(): Command {
           admission,
           makeCommandsPasteable(`${admission.mode}: ${describeAdmission(admission.mode)}${fleet}`),
         )
+        if (!isQuery) await warnOfRefusedVolunteers(client)
       },
     )
 }

@@ -32,6 +32,13 @@ const folder = mkdtempSync(join(tmpdir(), 'askee-membership-'))
 const directory = join(folder, 'fleet')
 const codeFile = join(folder, 'code')
 const operator = { directory, deviceKey: { provider: 'software' } } as const
+const LOCAL = {
+  listen: ['/ip4/127.0.0.1/tcp/0'],
+  network: 'local',
+  localDiscovery: 'off',
+  executor: 'portable',
+  logLevel: 'silent',
+} as const
 
 function invitationLink(now = Date.now()): string {
   const researcher = createIdentity(systemRandom)
@@ -58,12 +65,8 @@ describe('a machine of a fleet', () => {
     startAgent(
       {
         ...DEFAULT_AGENT_INIT,
+        ...LOCAL,
         dataDirectory: join(folder, name),
-        listen: ['/ip4/127.0.0.1/tcp/0'],
-        network: 'local',
-        localDiscovery: 'off',
-        executor: 'portable',
-        logLevel: 'silent',
         fleetCodeFile: codeFile,
       },
       { executor: createNullExecutor },
@@ -109,6 +112,33 @@ describe('a machine of a fleet', () => {
     expect((await client().zoneNotices()).following).toMatchObject([{ source: 'fleet' }])
     await liveUnder()
     expect((await client().zoneNotices()).following).toEqual([])
+  })
+
+  it('CMP-16 is admitted by a project that names its fleet’s root, and by no other', async () => {
+    const init = { ...DEFAULT_AGENT_INIT, ...LOCAL, dataDirectory: join(folder, 'project') }
+    const project = await startAgent(init, { executor: createNullExecutor })
+    onTestFinished(() => project.stop())
+    const researcher = createControlClient(project.socket)
+    const admit = (fleet: string) =>
+      researcher.setAdmission({ mode: 'fleet', fleetRoot: readFileSync(join(fleet, 'root.pem'), 'utf8') })
+    const answer = () => expect.poll(async () => (await client().participation()).projects[0]?.status)
+    await expect(researcher.setAdmission({ mode: 'fleet' })).rejects.toMatchObject({
+      code: 'admission/no-fleet',
+    })
+    const other = join(folder, 'other-fleet')
+    await initFleet({ ...operator, directory: other, name: 'University', at: 'fleet.example.org:7443' })
+
+    await admit(other)
+    await liveUnder(
+      (await researcher.createInvitation({ purpose: 'primes', kinds: ['scientific-compute'] })).link,
+    )
+    await answer().toBe('fleet-only')
+    await admit(directory)
+    await answer().toBe('admitted')
+    expect((await researcher.volunteers()).volunteers).toMatchObject([{ node: agent.node, own: true }])
+    await admit(other)
+    await answer().toBe('fleet-only')
+    await liveUnder()
   })
 
   it('OPS-1 consents again to an invitation that returns to the fleet policy, unless the user had revoked the consent', async () => {
