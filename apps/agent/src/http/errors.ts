@@ -1,3 +1,4 @@
+import type { Phrase } from '@askee/client'
 import { AskeeError, errorCode, toFileError } from '@askee/core'
 import type { FastifyReply } from 'fastify'
 
@@ -62,10 +63,11 @@ export function sendProblemResponse(reply: FastifyReply, thrown: unknown): Fasti
     error instanceof AskeeError || isClientError(failure.statusCode)
       ? String(failure.message)
       : 'an unforeseen error; see the agent log'
+  const { phrase } = (code.startsWith('job/') ? (error as AskeeError).details : {}) as { phrase?: Phrase }
   return reply
     .status(status)
     .type('application/problem+json')
-    .send({ type: 'about:blank', title: code, status, code, detail })
+    .send({ type: 'about:blank', title: code, status, code, detail, phrase })
 }
 
 function isClientError(status: number | undefined): boolean {
