@@ -1,5 +1,7 @@
 """Tests the comparison with the researcher's own Python. The stand-in for the sandbox has the variable SANDBOX."""
 
+import platform
+import sys
 import unittest
 
 from test_answers import HAS_SCIENCE, PLAIN
@@ -67,6 +69,14 @@ class NativeRun(unittest.TestCase):
         count, summary, warning, error = run(script)
         self.assertEqual([count, summary, error], ["5", "Compared 3 of 5 items with your own Python: 1 differed.", "ResultDiffers"])
         self.assertRegex(warning, r"item 4 \(100000\): result\['sum'\] is 704982704 .* 4999950000 .*np.int64")
+
+    @unittest.skipUnless((sys.platform, platform.machine()) == ("linux", "x86_64"), "needs glibc's switch for FMA")
+    def test_fused_multiply_add_is_named_if_the_native_run_agrees_without_it(self):
+        script = """
+            askee.map(lambda _: "SANDBOX" in os.environ or "-FMA" in os.environ.get("GLIBC_TUNABLES", ""), [0], local=True).values()
+            print(*warned)
+        """
+        self.assertIn("Likely cause: rounding by fused multiply-add", run(script)[0])
 
     def test_the_summary_names_doubtful_values_and_why_items_were_left_out(self):
         script = """

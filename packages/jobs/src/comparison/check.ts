@@ -19,6 +19,7 @@ import {
   TOO_LARGE,
 } from './native-run.ts'
 import { GUARD_PREFIX, PYTHON_GUARD } from './python-guard.ts'
+import { WITHOUT_FMA } from './rules.ts'
 
 const MAX_COPIED_BYTES = 512 * MIB
 /** A difference is reported only if it persists through this many native runs, or as many as fit into `REPEAT_MS`. */
@@ -29,10 +30,6 @@ const CLOCK_TICK_MS = 1000
 const EXCERPT_LENGTH = 100
 /** Matches the errors of a Python that lacks a package or is too old for the script. */
 const UNFIT_PYTHON = /^(?:ModuleNotFound|Import|Syntax)Error: .*|^Python was not found/m
-/** Makes glibc on x64 choose math functions without fused multiply-add. Versions before 2.33 use the longer names. */
-const WITHOUT_FMA = {
-  GLIBC_TUNABLES: 'glibc.cpu.hwcaps=-FMA,-FMA4,-AVX2,-FMA_Usable,-FMA4_Usable,-AVX2_Usable',
-}
 const MAX_LISTED_TIMES = 3
 
 interface Sample {

@@ -1,17 +1,13 @@
 /** Compares a task's output with that of native runs. */
 import type { ProgramOutput } from '@askee/wasi'
 import type { NativeOutput } from './native-run.ts'
+import { CERTAIN_NOISE, MAX_NOISE, MIN_NOISE, RELATIVE_TOLERANCE } from './rules.ts'
 import { findTimes } from './times.ts'
 
 const NUMBER = /([-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[-+]?\d+)?)/i
 /** The D of Fortran's `0.15D+03`, for which f2c prints an E. */
 const FORTRAN_EXPONENT = /D(?=[-+]\d\d)(?<=\.\d+D)/g
 const INTEGER = /^[-+]?\d+$/
-/** Wide enough for rounding in single precision. */
-const RELATIVE_TOLERANCE = 1e-6
-/** Cancellation leaves noise of this size where the exact result is 0. A smaller number, such as a p-value, is a result. */
-const MAX_NOISE = 1e-13
-const MIN_NOISE = 1e-18
 /** A number with this many significant digits may also differ by one in the last of them. */
 const MIN_ROUNDED_DIGITS = 4
 /** If more lines than this vary between native runs, the others may agree only by chance. */
@@ -189,7 +185,7 @@ function areSurelyNoise(a: string, b: string): boolean {
       Math.abs(count - Math.round(count)) <= Math.min(0.1, lastDigitUnit(text) / bit + RELATIVE_TOLERANCE)
     )
   }
-  return mayBeNoise(a, b) && ((x * y <= 0 && Math.abs(x - y) < MAX_NOISE / 100) || [a, b].every(isMultiple))
+  return mayBeNoise(a, b) && ((x * y <= 0 && Math.abs(x - y) < CERTAIN_NOISE) || [a, b].every(isMultiple))
 }
 
 function lastDigitUnit(number: string): number {

@@ -7,6 +7,7 @@ import collections
 import contextlib
 import dataclasses
 import os
+import platform
 import reprlib
 import signal
 import subprocess
@@ -19,7 +20,7 @@ from typing import Any
 
 from ._answers import printable, read_answers
 from ._campaign import Result
-from ._difference import Difference, differences, likely_cause
+from ._difference import WITHOUT_FMA, Difference, differences, likely_cause
 from ._errors import ResultDiffers, ResultDiffersWarning
 from ._files import Files
 from ._guest_main import ANSWER_FILE
@@ -30,6 +31,7 @@ from ._shipping import Parcel
 #: The child gets copies of the files, so that it cannot change the originals.
 _MAX_COPIED_BYTES = 2**30
 _CHILD = "import sys; sys.path[:] = sys.argv[3:]; from askee._native_main import main; main(int(sys.argv[1]), float(sys.argv[2]))"
+_FMA = "rounding by fused multiply-add (FMA) in this machine's math library. Without FMA, your own Python agrees with the sandbox"
 _SHORT = reprlib.Repr()
 _SHORT.maxstring = _SHORT.maxother = 160
 
@@ -107,7 +109,7 @@ class Sample:
         if difference.is_doubtful:
             comparison.doubt = comparison.doubt or f" Taken for rounding noise in {text}"
             return result
-        text += f" Likely cause: {likely_cause(difference, self._parcel.names)}"
+        text += f" Likely cause: {_FMA if self._agrees_without_fma(result) else likely_cause(difference, self._parcel.names)}"
         if comparison.options.compare == "error" and result._value:
             return dataclasses.replace(result, error=text, _value=(), _exception=ResultDiffers("askee/result-differs", text))
         return dataclasses.replace(result, _warnings=(*result._warnings, (ResultDiffersWarning(text), "<askee>", 0)))
@@ -130,6 +132,17 @@ class Sample:
         if found is None or found.is_doubtful:
             raise _NotComparable("the results change from run to run")
         return found
+
+    def _agrees_without_fma(self, result: Result) -> bool:
+        """Tests this cause before any other is named, because the others are guesses."""
+        if (sys.platform, platform.machine()) != ("linux", "x86_64"):
+            return False
+        if len(self._runs) == 2:
+            self._runs.append(_NativeRun(self._parcel.pickled, self._files, 0, self._comparison.options.compare_seconds, WITHOUT_FMA))
+        with contextlib.suppress(Exception):
+            native = self._native(2, result.index)
+            return _clearest_difference(result, native, native) is None
+        return False
 
     def _native(self, run: int, index: int) -> Result:
         (result,) = read_answers({ANSWER_FILE: self._runs[run].answer(index)}, [(index, None)], self._classes)
@@ -158,7 +171,8 @@ class _NotComparable(Exception):
 class _NativeRun:
     """A child process that runs a batch in a temporary folder."""
 
-    def __init__(self, pickled: bytes, files: Files, seed_offset: int, seconds: float) -> None:
+    def __init__(self, pickled: bytes, files: Files, seed_offset: int, seconds: float, env: Mapping[str, str] | None = None) -> None:
+        self._env = env or {}
         #: How long the run took, once it has ended.
         self.seconds = 0.0
         self._answers: dict[int, bytes] = {}
@@ -189,7 +203,7 @@ class _NativeRun:
             if sum(file.stat().st_size for file in files.values() if isinstance(file, Path)) > _MAX_COPIED_BYTES:
                 raise _NotComparable("its files are too large to copy")
             child = {f"{CODE_FOLDER}/askee/_native_main.py": Path(__file__).with_name("_native_main.py")}
-            with staged({**files, **child}, may_link=False) as (folder, _), _start(folder, pickled, seed_offset, seconds) as process:
+            with staged({**files, **child}, may_link=False) as (folder, _), _start(folder, pickled, seed_offset, seconds, self._env) as process:
                 try:
                     self._collect(process, folder.parent, started + seconds)
                 finally:
@@ -216,10 +230,10 @@ class _NativeRun:
                 raise _NotComparable(reason.read_text("utf-8") if reason.exists() else f"its process ended with code {code}")
 
 
-def _start(folder: Path, pickled: bytes, seed_offset: int, seconds: float) -> subprocess.Popen[bytes]:
+def _start(folder: Path, pickled: bytes, seed_offset: int, seconds: float, settings: Mapping[str, str]) -> subprocess.Popen[bytes]:
     temporary = folder.with_name("tmp")
     temporary.mkdir()
-    env = {**os.environ, **dict.fromkeys(("TMPDIR", "MPLCONFIGDIR"), str(temporary)), "MPLBACKEND": "agg"}
+    env = {**os.environ, **dict.fromkeys(("TMPDIR", "MPLCONFIGDIR"), str(temporary)), "MPLBACKEND": "agg", **settings}
     path = map(os.path.abspath, [str(folder / CODE_FOLDER), str(folder), *sys.path])
     flags = ["-S"] * sys.flags.no_site + ["-B"] * sys.dont_write_bytecode
     folder.with_name("input").write_bytes(pickled)

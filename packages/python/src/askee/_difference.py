@@ -1,4 +1,8 @@
-"""Finds where a volunteer's value differs from the native one by more than rounding, and names the likely cause."""
+"""
+Finds where a volunteer's value differs from the native one by more than rounding, and names the likely cause.
+
+The thresholds for doubles are those of packages/jobs/src/comparison/rules.ts.
+"""
 
 from __future__ import annotations
 
@@ -22,6 +26,8 @@ from ._codec import field_names, is_a
 _TOLERANCES = {2: (1e-2, 1e-3), 4: (1e-3, 1e-5), 8: (1e-6, 1e-12)}
 #: Noise spans this factor below its largest value. A smaller number, such as a p-value or a constant in SI units, is a result.
 _NOISE_RANGE = 1e6
+#: Makes glibc on x64 choose math functions without fused multiply-add.
+WITHOUT_FMA = {"GLIBC_TUNABLES": "glibc.cpu.hwcaps=-FMA,-FMA4,-AVX2,-FMA_Usable,-FMA4_Usable,-AVX2_Usable"}
 #: How many of an array's small differences are judged.
 _SAMPLED_ELEMENTS = 1000
 #: The durations that scikit-learn returns with its scores.
