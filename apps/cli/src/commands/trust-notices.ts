@@ -6,6 +6,7 @@ import { printResult } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
 import { formatUtcMinute } from '../terminal/time.ts'
 import { type ClientOptions, createClient, createClientCommand } from './client.ts'
+import { selectJobs } from './job-selection.ts'
 
 const MAX_PRINTED = 50
 const MAX_IN_JSON = 100_000
@@ -70,9 +71,16 @@ export function createPublishCommand(): Command {
     .description(
       "publish a campaign's proofs of wrong results; they reveal its program and the disputed inputs to anybody",
     )
-    .argument('<campaign>', 'its id, or the start of it')
+    .argument('<campaign>', "its id, a prefix of the id, or a job's name for all of its campaigns")
     .action(async (campaign: string, options: ClientOptions) => {
-      const result = await createClient(options).publishProofs(campaign)
+      const client = createClient(options)
+      const named = selectJobs(await client.campaigns(), [campaign], 'none').flatMap((job) => job.named)
+      const all = await Array.fromAsync(named, ({ id }) => client.publishProofs(id))
+      const result = {
+        campaign: all[0]?.campaign,
+        published: all.flatMap(({ published }) => published),
+        withheld: all.flatMap(({ withheld }) => withheld),
+      }
       const lines = [
         `published ${formatCount(result.published.length, 'proof')}; later ones of this campaign follow automatically`,
         ...result.withheld.map(
