@@ -41,6 +41,9 @@ function emptyValue(schema: z.ZodType): unknown {
 export class MockAgent {
   readonly requests: CampaignSubmission[] = []
   node = 'first'
+  admission = 'anyone'
+  /** How many volunteers the project has had. */
+  volunteers = 0
   invited: Partial<ConsentLimitValues> | null = {}
   /** Whether the mock refuses request fields that were added later, as an agent of Askee's first release does. */
   isOlder = false
@@ -48,6 +51,7 @@ export class MockAgent {
   isIdempotent = true
   /** Called for each submission, with a function that creates its campaign. Returning `cut` drops the connection. */
   onSubmit: (create: () => void) => 'cut' | undefined | Promise<'cut' | undefined> = () => undefined
+  onCancel = (): void => {}
   /** Whether the peers accept outputs above 16 MiB. */
   largeOutputs = true
   /** While set, new campaigns stay running, and reading their results fails as if the command were interrupted. */
@@ -64,9 +68,11 @@ export class MockAgent {
   readonly #server = createServer((request, response) => {
     this.#handle(request).then(
       (body) => response.end(typeof body === 'string' ? body : JSON.stringify(body)),
-      ({ message: detail, code = 'test/refused' }: Error & { code?: string }) => {
+      ({ message: detail, code = 'test/refused', details }: Error & { code?: string; details?: object }) => {
         response.statusCode = 400
-        response.end(JSON.stringify({ type: 'about:blank', title: '', status: 400, code, detail }))
+        response.end(
+          JSON.stringify({ type: 'about:blank', title: '', status: 400, code, detail, ...details }),
+        )
       },
     )
   })
@@ -100,6 +106,9 @@ export class MockAgent {
     }
     if (route === 'shared') return { digest: digestOf(body), bytes: body.byteLength }
     if (route === 'programs') return { module: digestOf(body), kind: 'program' }
+    if (route === 'admission') return { mode: this.admission, fleet: null }
+    if (route === 'volunteers')
+      return { ...(emptyValue(ROUTES.volunteers.response as z.ZodType) as object), matches: this.volunteers }
     if (route === 'invitations') return this.#invitations()
     if (action === 'cancel') return this.#cancel(Number(id?.[0]))
     if (action === 'annotate') return ''
@@ -108,6 +117,7 @@ export class MockAgent {
   }
 
   #cancel(index: number): unknown {
+    this.onCancel()
     this.#stalled.delete(index)
     return emptyValue(campaignOverviewSchema)
   }
@@ -162,7 +172,7 @@ export class MockAgent {
 
   #summary(index: number): unknown {
     const state = this.#stalled.has(index) ? 'running' : 'finished'
-    const { inputs, idempotencyKey } = this.requests[index] as CampaignSubmission
+    const { inputs, idempotencyKey, admission, job } = this.requests[index] as CampaignSubmission
     const counts = { submitted: 0, tasks: inputs.length, accepted: 0, undecided: 0 }
     return {
       id: String(index).repeat(64),
@@ -171,6 +181,8 @@ export class MockAgent {
       cancelled: null,
       volunteers: NO_VOLUNTEERS,
       idempotencyKey,
+      admission,
+      job: { format: job?.format },
       ...counts,
     }
   }

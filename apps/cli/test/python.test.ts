@@ -93,24 +93,26 @@ askee.map(${what}, inputs=["${input}"], data=".", idempotency_key="${key}")`
     const { at, agent } = await createResearcherFixture()
     agent.isStalled = true
     const code = 'import sys; sys.stderr = sys.stdout; askee.map("p.wasm", ["1"], data=".")'
-    expect(await python(at('.'), code)).toEqual([expect.stringContaining('askee campaigns cancel 0000')])
+    const lines = ['Anyone who finds this project', 'askee campaigns cancel 0000']
+    expect(await python(at('.'), code)).toEqual(lines.map((text) => expect.stringContaining(text)))
   })
 
   it('CMP-4 explains an exceeded limit or invalid argument, and suggests a value', async () => {
     const { at, agent } = await createResearcherFixture()
     agent.answer = () => ({ output: new Uint8Array(), trap: 'out-of-fuel' })
     const code = `
-for options in [{"time": "9h"}, {"time": "soon"}, {"inputs": "abc"}, {"args": "-x"}, {"fuel": 1e6}]:
+for options in [{"time": "9h"}, {"time": "soon"}, {"inputs": "abc"}, {"args": "-x"}, {"fuel": 1e6}, {"time": "--fuel 5"}]:
     try:
         next(askee.map("p.wasm", **{"inputs": ["1"], **options}, data=".")).text
     except askee.AskeeError as error:
         print(error)`
     const expected = [
-      /only 8h/,
+      /only 8h. Use time='8h', or invite them again with --task-hours 9/,
       /expected 1s to 48h/,
       /inputs: expected a list/,
       /args: expected a list/,
       /fuel=1e7/,
+      /^time=: expected .* received "--fuel 5"$/,
     ]
     expect(await python(at('.'), code)).toEqual(expected.map((pattern) => expect.stringMatching(pattern)))
     expect(agent.requests).toHaveLength(1)

@@ -83,7 +83,7 @@ describe('limits of askee run', () => {
       ...agent.requests[0],
       idempotencyKey: undefined,
       taskNames: undefined,
-      job: { program: 'p', format: 'program' },
+      job: { program: 'p', format: 'program', okExit: [] },
       module: expect.any(String),
     })
     expect(advice.time).toContain('--time 3h')

@@ -1,13 +1,18 @@
+import type { Phrase } from '@askee/client'
 import { AskeeError, fileErrorReason } from '@askee/core'
+import { withFlags } from './phrase.ts'
 
 export interface UsageDetails {
   /** Distinguishes the mistakes for which the control API has a code of its own. */
   readonly reason?: 'which-invitation' | 'which-kind' | 'limit' | 'too-many-inputs'
+  /** The message as data, if it names options that Python has too. */
+  readonly phrase?: Phrase
 }
 
 /** An error in a job's options or files, which its user can correct. The code is part of the command line's JSON output. */
-export function usageError(message: string, reason?: UsageDetails['reason']): AskeeError {
-  return new AskeeError('cli/usage', message, reason && { reason })
+export function usageError(message: string | Phrase, reason?: UsageDetails['reason']): AskeeError {
+  const details = { ...(reason && { reason }), ...(typeof message !== 'string' && { phrase: message }) }
+  return new AskeeError('cli/usage', withFlags(message), details)
 }
 
 export function createUnreadableFileError(path: string, error: unknown): AskeeError {

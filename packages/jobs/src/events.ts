@@ -1,8 +1,11 @@
+import type { Phrase } from '@askee/client'
 import type { CampaignOverview } from '@askee/compute'
 import type { FailureAdviceContext } from './campaign/advice.ts'
+import { withFlags } from './phrase.ts'
 
 /** Identifies what a notice is about, so that a listener need not read its message. */
 export type NoticeCode =
+  | 'admission'
   | 'advice'
   | 'agent-outdated'
   | 'agent-stopped'
@@ -56,6 +59,8 @@ export interface JobNotice {
   readonly type: 'note' | 'warning'
   readonly code: NoticeCode
   readonly message: string
+  /** The message as data, if it names options that Python has too. */
+  readonly phrase?: Phrase
 }
 
 /** The progress of a step: in inputs, in bytes of shared files, or for `run` in milliseconds of CPU time. */
@@ -107,8 +112,13 @@ export interface JobContext {
   readonly usesStdio: boolean
 }
 
-export function note(code: NoticeCode, message: string): JobNotice {
-  return { type: 'note', code, message }
+export function note(code: NoticeCode, message: string | Phrase): JobNotice {
+  return {
+    type: 'note',
+    code,
+    message: withFlags(message),
+    ...(typeof message !== 'string' && { phrase: message }),
+  }
 }
 
 export function warning(code: NoticeCode, message: string): JobNotice {

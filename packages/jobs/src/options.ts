@@ -1,3 +1,4 @@
+import type { AdmissionModeView } from '@askee/client'
 import type { AssuranceMode, EnginePolicy } from '@askee/compute'
 import type { Milliseconds } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
@@ -13,6 +14,8 @@ export interface CampaignOptions extends LimitOptions, CampaignTermsOptions {
   readonly priority?: number
   /** Cancels the job when this many tasks have failed. */
   readonly maxFailures?: number
+  /** Who may take part. Default: the mode of the job's earlier campaigns, or else the project's. */
+  readonly admit?: AdmissionModeView
   readonly f: number
   readonly engines: EnginePolicy
   readonly assurance: AssuranceMode

@@ -1,4 +1,4 @@
-import { MAX_CAMPAIGN_NAME_LENGTH, MAX_CAMPAIGN_PRIORITY } from '@askee/client'
+import { ADMISSION_MODES, MAX_CAMPAIGN_NAME_LENGTH, MAX_CAMPAIGN_PRIORITY } from '@askee/client'
 import { TASK_KINDS } from '@askee/consent/terms'
 import { DEFAULT_RUN_OPTIONS } from '@askee/jobs'
 import { type Command, InvalidArgumentError, Option } from 'commander'
@@ -36,7 +36,7 @@ export const JOB_OPTION_GROUPS = {
   'Failures and repeated runs:':
     '--retry-failed --max-failures --ok-exit --task --all --resend --idempotency-key',
   'Limits and the queue:': '--priority --deadline-minutes --output-kb --fuel --wall-seconds --deep-stack',
-  'Who computes:': '--invitation --purpose --kind --min-reputation --attested --engines',
+  'Who computes:': '--admit --invitation --purpose --kind --min-reputation --attested --engines',
   'Verification:': '--assurance --f --provisional --referee-budget --no-referee --check --prove',
   'Comparison with a native run:': '--compare-with --compare --no-compare --compare-time',
 }
@@ -58,6 +58,12 @@ export function addCampaignOptions(command: Command, defaults: 'fixed' | 'invita
       '--max-failures <count>',
       'cancel the job when this many tasks have failed',
       createIntegerParser(1, 1_000_000),
+    )
+    .addOption(
+      new Option(
+        '--admit <who>',
+        "who may compute this job, and so read its program and data; by default the project's setting",
+      ).choices(ADMISSION_MODES),
     )
     .option('--invitation <id>', 'invitation to take purpose and kind from; not needed if there is only one')
     .option(

@@ -7,11 +7,15 @@ import {
   type JobContext,
   type JobEvent,
   type JobProgress,
+  type NoticeCode,
 } from '@askee/jobs'
 import { extractAgentOptions, printHint, withNpxPrefix } from '../terminal/hints.ts'
 import { printNote, writeStderr, writeStdout } from '../terminal/output.ts'
 import { ProgressLine } from '../terminal/progress-line.ts'
 import { shortId } from './waiting.ts'
+
+/** The notices that suggest a command for the same agent. */
+const WITH_COMMANDS: readonly NoticeCode[] = ['admission', 'agent-outdated', 'agent-stopped']
 
 /**
  * Returns the context of a job that runs in the current folder and prints its events.
@@ -29,7 +33,9 @@ export function createTerminalContext(
     switch (event.type) {
       case 'note':
       case 'warning':
-        if (event.code === 'agent-stopped' || event.code === 'agent-outdated') printHint(formatNotice(event))
+        if (WITH_COMMANDS.includes(event.code)) printHint(formatNotice(event))
+        // The Python package sets this variable, and spells the options as keyword arguments.
+        else if (event.phrase && process.env.ASKEE_PHRASES) printNote(`\x1e${JSON.stringify(event.phrase)}`)
         else printNote(formatNotice(event))
         break
       case 'output':

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { get, post } from '../route.ts'
+import { admissionModeSchema } from './admission.ts'
 import { campaignSubmissionSchema, preparedProgramSchema } from './campaigns.ts'
 import { hexDigestSchema } from './common.ts'
 import { jobLabelsSchema } from './queue.ts'
@@ -11,6 +12,7 @@ const campaign = campaignSubmissionSchema.shape
 const runSettingsSchema = z.strictObject({
   name: jobLabelsSchema.shape.name,
   priority: campaign.priority,
+  admit: admissionModeSchema.exactOptional(),
   invitation: z.string().max(255).exactOptional(),
   purpose: campaign.purpose.exactOptional(),
   kind: campaign.kind.exactOptional(),
@@ -28,6 +30,12 @@ const runSettingsSchema = z.strictObject({
   deadlineMinutes: z.number().positive().exactOptional(),
 })
 export type RunSettings = z.output<typeof runSettingsSchema>
+
+/** A message as text and the options that it names, so that a client can spell those in its own syntax. */
+const phraseSchema = z.array(
+  z.union([z.string(), z.object({ option: z.string(), value: z.string().optional() })]),
+)
+export type Phrase = z.output<typeof phraseSchema>
 
 const runPlanSchema = z.object({
   purpose: z.string(),
@@ -81,8 +89,12 @@ const submittedRunSchema = z.object({
   kind: preparedProgramSchema.shape.kind,
   replicas: z.number().int(),
   warnings: z.array(z.string()),
+  /** Remarks for the user, such as who can read the data. */
+  notes: z.array(phraseSchema).optional(),
   /** What to tell the user about each trap and each cause of a failure. */
   advice: z.record(z.string(), z.string()),
+  /** The same advice as data. The errors of these routes have such a `phrase` too. */
+  advicePhrases: z.record(z.string(), phraseSchema).optional(),
 })
 export type SubmittedRunView = z.output<typeof submittedRunSchema>
 

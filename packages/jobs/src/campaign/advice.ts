@@ -1,8 +1,14 @@
-import { type CampaignOverviewView, type TaskFailureView, taskFailureSchema } from '@askee/client'
+import {
+  type CampaignOverviewView,
+  type Phrase,
+  type TaskFailureView,
+  taskFailureSchema,
+} from '@askee/client'
 import { escapeTerminalText, formatCount, formatCpuTime, formatDuration } from '@askee/core/text'
 import { MIB } from '@askee/core/units'
 import type { ExecutionLimits } from '@askee/sandbox'
 import type { TrapCode } from '@askee/wasm'
+import { option, phrase, withFlags } from '../phrase.ts'
 import { MAX_MEMORY_MB, MAX_OUTPUT_KB, MAX_TASK_TIME, type MemoryAndTimeLimits } from './limits.ts'
 
 /** Optional details of a failed task, which make the advice more specific. */
@@ -22,97 +28,101 @@ const CHECKPOINT_REMEDIES = [
 const CRASHED = 'This is a bug in the program, or in how it handles this input.'
 
 /** Returns an explanation of each trap for the program's author, with the option that may fix it. */
-function trapExplanations(context: FailureAdviceContext): Record<TrapCode, string> {
+function trapExplanations(context: FailureAdviceContext): Record<TrapCode, Phrase> {
   const { limits: { fuel, outputBytes, memoryBytes } = {}, cpuTimeMs } = context
   const after = cpuTimeMs === undefined ? '' : `, after ${formatCpuTime(cpuTimeMs)} of CPU time`
   // The next power of ten that is at least ten times as much.
-  const moreFuel = fuel === undefined ? '' : ` 1e${Math.min(18, String(fuel - 1n).length + 1)}`
+  const moreFuel = fuel === undefined ? undefined : `1e${Math.min(18, String(fuel - 1n).length + 1)}`
   return {
-    'out-of-fuel': `it ran out of fuel before it finished${after}. Allow more work with --fuel${moreFuel}, or limit its time instead: --time 1h.`,
+    'out-of-fuel': phrase`it ran out of fuel before it finished${after}. Allow more work with ${option('fuel', moreFuel)}, or limit its time instead: ${option('time', '1h')}.`,
     'output-too-large':
       outputBytes === MAX_OUTPUT_KB * 1024
-        ? `it exceeded the output limit. ${MAX_OUTPUT_KB / 1024} MiB is the maximum: split its input.`
-        : `it exceeded the output limit${outputBytes === undefined ? '' : ` of ${Math.floor(outputBytes / 1024)} KiB`}. Allow more with --output-kb ${MAX_OUTPUT_KB}.`,
-    'stack-overflow':
-      'its call stack grew too deep. --deep-stack allows eight times the depth, and askee run always does. If that is not enough, use a loop.',
-    unreachable: `it stopped itself: a failed assertion, abort, a panic, an exit code other than 0, or no memory left${memoryBytes === undefined ? ' (--memory-mb).' : `. Its standard error usually says which. Only if it ran out of memory: ${formatMemoryLimitAdvice(context)}`}`,
-    'memory-out-of-bounds': `it read or wrote outside of its memory. ${CRASHED} If it has large local variables in C or C++, link it with -Wl,--stack-first,-z,stack-size=8388608. It may also have run out of memory without checking: ${formatMemoryLimitAdvice(context)}`,
-    'table-out-of-bounds': `it called a function that does not exist. ${CRASHED}`,
-    'indirect-call-mismatch': `it called a function of the wrong type through a pointer. ${CRASHED}`,
-    'divide-by-zero': `it divided an integer by zero. ${CRASHED}`,
-    'integer-overflow': `a division had a result too large for its type. ${CRASHED}`,
-    'invalid-conversion': `it converted NaN or an out-of-range float to an integer. ${CRASHED}`,
+        ? phrase`it exceeded the output limit. ${MAX_OUTPUT_KB / 1024} MiB is the maximum: split its input.`
+        : phrase`it exceeded the output limit${outputBytes === undefined ? '' : ` of ${Math.floor(outputBytes / 1024)} KiB`}. Allow more with ${option('output-kb', MAX_OUTPUT_KB)}.`,
+    'stack-overflow': phrase`its call stack grew too deep. --deep-stack allows eight times the depth, and askee run always does. If that is not enough, use a loop.`,
+    unreachable: phrase`it stopped itself: a failed assertion, abort, a panic, an exit code other than 0, or no memory left${memoryBytes === undefined ? phrase` (${option('memory-mb')}).` : phrase`. Its standard error usually says which. Only if it ran out of memory: ${adviseOnMemory(context)}`}`,
+    'memory-out-of-bounds': phrase`it read or wrote outside of its memory. ${CRASHED} If it has large local variables in C or C++, link it with -Wl,--stack-first,-z,stack-size=8388608. It may also have run out of memory without checking: ${adviseOnMemory(context)}`,
+    'table-out-of-bounds': phrase`it called a function that does not exist. ${CRASHED}`,
+    'indirect-call-mismatch': phrase`it called a function of the wrong type through a pointer. ${CRASHED}`,
+    'divide-by-zero': phrase`it divided an integer by zero. ${CRASHED}`,
+    'integer-overflow': phrase`a division had a result too large for its type. ${CRASHED}`,
+    'invalid-conversion': phrase`it converted NaN or an out-of-range float to an integer. ${CRASHED}`,
   }
 }
 
-/** Explains the traps, with one line for each distinct trap code. */
+/** Explains the traps, with one phrase for each distinct trap code. */
+export function listTrapAdvice(traps: readonly (string | null)[], context: FailureAdviceContext): Phrase[] {
+  const known = Object.entries(trapExplanations(context))
+  return known.filter(([trap]) => traps.includes(trap)).map(([trap, text]) => phrase`${trap}: ${text}`)
+}
+
+/** {@link listTrapAdvice} as lines for the command line. */
 export function explainTraps(
   traps: readonly (string | null)[],
   context: FailureAdviceContext = {},
 ): string[] {
-  const known = Object.entries(trapExplanations(context))
-  return known.filter(([trap]) => traps.includes(trap)).map(([trap, text]) => `${trap}: ${text}`)
+  return listTrapAdvice(traps, context).map(withFlags)
 }
 
 /** Advises how to raise a task's memory limit. */
-export function formatMemoryLimitAdvice({ limits, invited }: FailureAdviceContext): string {
-  if (limits?.memoryBytes === undefined) return 'Allow more memory with --memory-mb.'
+export function adviseOnMemory({ limits, invited }: FailureAdviceContext): Phrase {
+  if (limits?.memoryBytes === undefined) return phrase`Allow more memory with ${option('memory-mb')}.`
   const had = Math.ceil(limits.memoryBytes / MIB)
-  if (had >= MAX_MEMORY_MB) return `It had ${had} MiB, which is the maximum.`
+  if (had >= MAX_MEMORY_MB) return phrase`It had ${had} MiB, which is the maximum.`
   const allowed = invited === undefined ? Infinity : invited.memoryBytes / MIB
   const more = Math.min(2 * had, MAX_MEMORY_MB)
   return allowed > had
-    ? `It had ${had} MiB; to allow more: --memory-mb ${Math.min(more, allowed)}.`
-    : `It had ${had} MiB, all that your invitation asks for; to allow more, invite volunteers with --ram-mb ${more}.`
+    ? phrase`It had ${had} MiB; to allow more: ${option('memory-mb', Math.min(more, allowed))}.`
+    : phrase`It had ${had} MiB, all that your invitation asks for; to allow more, invite volunteers with --ram-mb ${more}.`
 }
 
 /** Advises how to raise a task's CPU time limit. */
-export function formatTimeLimitAdvice({ limits, invited, cpuTimeMs }: FailureAdviceContext): string {
+export function adviseOnTime({ limits, invited, cpuTimeMs }: FailureAdviceContext): Phrase {
   const had = limits?.wallTime ?? cpuTimeMs
-  if (had === undefined) return 'Allow more time with --time.'
+  if (had === undefined) return phrase`Allow more time with ${option('time')}.`
   const text = `It had ${formatDuration(had)} of CPU time`
-  if (had >= MAX_TASK_TIME) return `${text}, which is the maximum: split its input.`
+  if (had >= MAX_TASK_TIME) return phrase`${text}, which is the maximum: split its input.`
   const allowed = invited?.timeMs ?? Infinity
   const more = Math.min(Math.max(2 * had, 60_000), MAX_TASK_TIME)
   return allowed > had
-    ? `${text}; to allow more: --time ${formatDuration(Math.min(more, allowed))}.`
-    : `${text}, all that your invitation asks for: split its input, or invite volunteers with --task-hours ${Math.ceil(more / 3_600_000)}.`
+    ? phrase`${text}; to allow more: ${option('time', formatDuration(Math.min(more, allowed)))}.`
+    : phrase`${text}, all that your invitation asks for: split its input, or invite volunteers with --task-hours ${Math.ceil(more / 3_600_000)}.`
 }
 
 /** Suggests a remedy for a task that volunteers could not compute. */
-export function formatFailureAdvice(
+function adviseOnFailure(
   { cause, cpuTimeMs }: Pick<TaskFailureView, 'cause' | 'cpuTimeMs'>,
   context: FailureAdviceContext = {},
-): string {
+): Phrase {
   switch (cause) {
     case 'time':
-      return formatTimeLimitAdvice({ ...context, cpuTimeMs })
+      return adviseOnTime({ ...context, cpuTimeMs })
     case 'memory':
-      return formatMemoryLimitAdvice(context)
+      return adviseOnMemory(context)
     case 'volunteer-time':
-      return 'It needs a volunteer who allows longer tasks (--task-hours of the consent), or a smaller input.'
+      return phrase`It needs a volunteer who allows longer tasks (--task-hours of the consent), or a smaller input.`
     case 'volunteer-memory':
-      return 'It needs a volunteer who allows more memory (--ram-mb of the consent), or a smaller input.'
+      return phrase`It needs a volunteer who allows more memory (--ram-mb of the consent), or a smaller input.`
     case 'module':
-      return 'Check the program with askee wasm check; the volunteers may need a newer version of Askee.'
+      return phrase`Check the program with askee wasm check; the volunteers may need a newer version of Askee.`
     case 'engine':
-      return 'Try the program on this machine with askee run --local.'
+      return phrase`Try the program on this machine with askee run --local.`
   }
 }
 
 /** Returns the advice for each trap and each cause of a failure, for a client that cannot choose the stack's depth. */
-export function listAdvice(context: FailureAdviceContext): Record<string, string> {
+export function listAdvice(context: FailureAdviceContext): Record<string, Phrase> {
   const causes = taskFailureSchema.shape.cause.options
   return {
     ...trapExplanations(context),
-    'stack-overflow': 'stack overflow: its calls were nested too deeply. Use a loop.',
-    ...Object.fromEntries(causes.map((cause) => [cause, formatFailureAdvice({ cause }, context)])),
+    'stack-overflow': phrase`stack overflow: its calls were nested too deeply. Use a loop.`,
+    ...Object.fromEntries(causes.map((cause) => [cause, adviseOnFailure({ cause }, context)])),
   }
 }
 
 /** Formats why volunteers could not compute a task, followed by a remedy. */
 export function formatTaskFailure(failure: TaskFailureView, context?: FailureAdviceContext): string {
-  return `${escapeTerminalText(failure.message)}. ${formatFailureAdvice(failure, context)}`
+  return `${escapeTerminalText(failure.message)}. ${withFlags(adviseOnFailure(failure, context))}`
 }
 
 /** Formats a campaign's lost progress and its failed checkpoints, with one line for each. */
@@ -145,7 +155,7 @@ export function formatUndecidedReasons(
   )
   return [...byReason].map(([reason, stopped]) => {
     const failure = stopped.find((task) => task.failure !== undefined)?.failure
-    const advice = failure === undefined ? '' : `. ${formatFailureAdvice(failure, context)}`
+    const advice = failure === undefined ? '' : `. ${withFlags(adviseOnFailure(failure, context))}`
     return `\n${formatCount(stopped.length, 'task')} undecided (${formatTaskList(stopped, nameOf)}): ${escapeTerminalText(reason)}${advice}`
   })
 }

@@ -2,12 +2,10 @@
 import { INVITATION_LIMITS } from '@askee/consent/terms'
 import { HOUR, MIB } from '@askee/core/units'
 import type { ExecutionLimits } from '@askee/sandbox'
-import type { PreparedTask } from '@askee/wasi'
 import { type Emit, warning } from '../events.ts'
 import type { CampaignOptions } from '../options.ts'
 import {
   DEFAULT_LIMIT_OPTIONS,
-  DEFAULT_MEMORY_AND_TIME,
   DEFAULT_OUTPUT_KB,
   MAX_MEMORY_MB,
   MAX_OUTPUT_KB,
@@ -53,19 +51,4 @@ export function limitOutputForOlderNodes(
   const text = `your agent or one of its peers runs an older version, so a task may write only ${outputBytes / MIB} MiB. --output-kb ${MAX_OUTPUT_KB} allows more, and leaves out volunteers that are too old for it`
   emit(warning('output-limit', text))
   return { ...limits, outputBytes }
-}
-
-/**
- * Prepares a module for its memory limit. Volunteers of earlier versions must allow all the memory of a module that is no WASI
- * program, so such a module keeps a large default limit only if it declares that it needs it.
- */
-export async function prepareWithinLimits(
-  prepare: (memoryBytes: number) => Promise<PreparedTask>,
-  limits: ExecutionLimits,
-  options: CampaignOptions,
-): Promise<PreparedTask> {
-  const task = await prepare(limits.memoryBytes)
-  const { memoryBytes } = DEFAULT_MEMORY_AND_TIME
-  const mayLower = task.kind === 'task' && options.memoryMb === undefined && limits.memoryBytes > memoryBytes
-  return mayLower ? prepare(memoryBytes).catch(() => task) : task
 }

@@ -15,6 +15,7 @@ import { usageError } from '../errors.ts'
 import { type AwaitedCampaigns, type Emit, withProgress } from '../events.ts'
 import { type CampaignOptions, selectAssuranceLevel } from '../options.ts'
 import { readAndPrepareModule } from '../program/prepare.ts'
+import { listAudienceNotes } from './audience.ts'
 import { inputFromBytes, LEGACY_MAX_INLINE_TOTAL_BYTES, sendInputs, type TaskInput } from './inputs.ts'
 import { DEFAULT_MEMORY_AND_TIME, type MemoryAndTimeLimits, readExplicitLimits } from './limits.ts'
 import { retryAcrossAgentRestarts } from './restarts.ts'
@@ -33,7 +34,7 @@ const BASELINE: MemoryAndTimeLimits = { memoryBytes: DEFAULT_MEMORY_AND_TIME.mem
 /** A campaign without its inputs. */
 export interface CampaignPlan {
   /** The path of the program or script. */
-  readonly program?: string
+  readonly program?: string | undefined
   readonly task: PreparedTask
   readonly checker?: Uint8Array | undefined
   /** The image of the files that all tasks share. */
@@ -69,8 +70,11 @@ export function limitToDeclaredMemory(
 
 /** The parts of a plan that {@link sendCampaign} needs. */
 export interface CampaignDraft extends Omit<CampaignPlan, 'task'> {
-  readonly task: Pick<PreparedTask, 'module'>
+  /** The module, or the digests of a module and an image that the agent already has. */
+  readonly task: Pick<PreparedTask, 'module'> | { readonly stored: StoredProgram }
 }
+
+type StoredProgram = Pick<CampaignSubmission, 'module' | 'shared'>
 
 export function createIdempotencyKey(): string {
   return toHex(systemRandom.bytes(16))
@@ -88,8 +92,8 @@ export interface SendOptions {
 }
 
 /**
- * Uploads the module, the checker, the shared files and the inputs, and submits the campaign. If the agent restarts or the
- * response is lost, it sends everything again with the same idempotency key. An agent without such keys gets one attempt.
+ * Submits a campaign for the user of this process. If the agent restarts or the response is lost, it sends everything again
+ * with the same idempotency key. An agent without such keys gets one attempt.
  * @returns the campaign's id
  */
 export async function sendCampaign(
@@ -97,49 +101,62 @@ export async function sendCampaign(
   plan: CampaignDraft,
   inputs: readonly TaskInput[],
   emit: Emit,
-  { status: known, idempotencyKey = createIdempotencyKey(), beforeSubmit, part }: SendOptions = {},
+  { status: known, idempotencyKey = createIdempotencyKey(), part, ...others }: SendOptions = {},
 ): Promise<string> {
   const status = known ?? (await client.status(undefined, 0))
-  const hasQueue = hasAgentFeature(status, 'queue')
-  if (!hasQueue && (plan.options.priority ?? plan.options.name) !== undefined)
-    throw usageError('the agent runs an older version without --name and --priority. Restart it: askee agent')
-  const hasJobs = hasAgentFeature(status, 'jobs')
-  if (!hasJobs && plan.options.maxFailures !== undefined)
-    throw usageError('the agent runs an older version without --max-failures. Restart it: askee agent')
-  const queued = buildQueueFields(plan.program, plan.options)
-  const job: JobLabelsView = {
-    ...queued.job,
-    ...buildJobRules(plan.options),
-    ...currentOwner(),
-    format: 'task',
-    ...part?.job,
-  }
+  const options = { ...others, status, part: { ...part, job: { ...currentOwner(), ...part?.job } } }
+  if (!hasAgentFeature(status, 'idempotency')) return submitCampaign(client, plan, inputs, emit, options)
+  const attempt = () => submitCampaign(client, plan, inputs, emit, { ...options, idempotencyKey })
+  return retryAcrossAgentRestarts(client, attempt, emit, MAX_SUBMIT_ATTEMPTS)
+}
+
+/** Uploads the module, the checker, the shared files and the inputs, and makes one attempt to submit the campaign. */
+export async function submitCampaign(
+  client: ControlClient,
+  plan: CampaignDraft,
+  inputs: readonly TaskInput[],
+  emit: Emit,
+  { status, idempotencyKey, beforeSubmit, part }: SendOptions & { readonly status: NodeStatusView },
+): Promise<string> {
+  const { task, options } = plan
+  assertAgentHasOptions(status, options)
+  if (part?.job?.id === undefined)
+    for (const notice of await listAudienceNotes(client, status, options, inputs.length)) emit(notice)
+  const queued = buildQueueFields(plan.program, options)
+  const job: JobLabelsView = { ...queued.job, ...buildJobRules(options), format: 'task', ...part?.job }
   const inlineBytes = hasAgentFeature(status, 'large-requests') ? undefined : LEGACY_MAX_INLINE_TOTAL_BYTES
-  const isIdempotent = hasAgentFeature(status, 'idempotency')
-  const attempt = async (): Promise<string> => {
-    const listed = await sendInputs(client, inputs, emit, inlineBytes)
-    const module = await sendModule(client, plan.task.module, emit)
-    const check = plan.checker && (await client.putBlock(plan.checker))
-    const shared = plan.shared && (await uploadSharedImage(client, plan.shared, emit))
-    const request = {
-      ...buildSubmitRequest(module, listed, plan),
-      ...(check !== undefined && { check }),
-      ...(shared && { shared }),
-      ...(hasQueue && queued),
-      ...(hasJobs && { ...part, job }),
-      ...(isIdempotent && { idempotencyKey }),
-    }
-    beforeSubmit?.()
-    emit({ type: 'submitting' })
-    const { id } = await client.submit(request)
-    emit({ type: 'submitted', campaign: id })
-    return id
-  }
-  return isIdempotent ? retryAcrossAgentRestarts(client, attempt, emit, MAX_SUBMIT_ATTEMPTS) : attempt()
+  const listed = await sendInputs(client, inputs, emit, inlineBytes)
+  const program = 'stored' in task ? task.stored : { module: await sendModule(client, task.module, emit) }
+  const check = plan.checker && (await client.putBlock(plan.checker))
+  const shared = plan.shared && (await uploadSharedImage(client, plan.shared, emit))
+  beforeSubmit?.()
+  emit({ type: 'submitting' })
+  const { id } = await client.submit({
+    ...buildSubmitRequest(program, listed, plan),
+    ...(check !== undefined && { check }),
+    ...(shared && { shared }),
+    ...(hasAgentFeature(status, 'queue') && queued),
+    ...(hasAgentFeature(status, 'jobs') && { ...part, job }),
+    ...(idempotencyKey !== undefined && { idempotencyKey }),
+  })
+  emit({ type: 'submitted', campaign: id })
+  return id
+}
+
+/** @throws AskeeError `cli/usage` if the agent is too old for one of the options */
+export function assertAgentHasOptions(status: NodeStatusView, options: CampaignOptions): void {
+  const needs = [
+    ['queue', '--name and --priority', options.priority ?? options.name],
+    ['jobs', '--max-failures', options.maxFailures],
+    ['admission', '--admit', options.admit],
+  ] as const
+  for (const [feature, flags, value] of needs)
+    if (value !== undefined && !hasAgentFeature(status, feature))
+      throw usageError(`the agent runs an older version without ${flags}. Restart it: askee agent`)
 }
 
 /** The fields of a submission that name the campaign and place it in the queue. */
-export function buildQueueFields(
+function buildQueueFields(
   program: string | undefined,
   { name, priority, outputDir }: CampaignPlan['options'],
 ): Pick<CampaignSubmission, 'job' | 'priority'> {
@@ -185,8 +202,8 @@ export function uploadSharedImage(
 }
 
 /** Optional fields are included only when needed, because agents of earlier versions refuse fields that they do not know. */
-export function buildSubmitRequest(
-  module: string,
+function buildSubmitRequest(
+  program: StoredProgram,
   inputs: CampaignSubmission['inputs'],
   { work, limits, areCeilings, options }: Omit<CampaignPlan, 'task'>,
 ): CampaignSubmission {
@@ -201,12 +218,13 @@ export function buildSubmitRequest(
   return {
     purpose: work.purpose,
     kind: work.kind,
-    module,
+    ...program,
     inputs,
     resources: { fuel: String(fuel), memoryBytes, outputBytes, wallTimeMs: wallTime },
     f: options.f,
     engines: options.engines,
     minReputation: options.minReputation,
+    ...(options.admit !== undefined && { admission: options.admit }),
     ...(options.prove !== undefined && { prove: options.prove }),
     ...(assurance === 'adaptive' && { assurance, provisional }),
     ...(selectAssuranceLevel(options) === 'audited' && { assurance }),

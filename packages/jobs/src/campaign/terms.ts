@@ -1,9 +1,10 @@
-import type { ControlClient, OwnInvitationView } from '@askee/client'
+import type { ControlClient, OwnInvitationView, Phrase } from '@askee/client'
 import type { TaskKind } from '@askee/consent/terms'
 import { escapeTerminalText, formatDuration } from '@askee/core/text'
 import { MIB } from '@askee/core/units'
 import type { ExecutionLimits } from '@askee/sandbox'
 import { usageError } from '../errors.ts'
+import { option, phrase } from '../phrase.ts'
 import type { MemoryAndTimeLimits } from './limits.ts'
 
 /** The purpose and kind of a campaign, exactly as its volunteers agreed to them. */
@@ -27,7 +28,8 @@ export async function resolveCampaignTerms(
   client: Pick<ControlClient, 'invitations'>,
   { purpose, kind, invitation: id }: CampaignTermsOptions,
 ): Promise<CampaignTerms> {
-  if (purpose !== undefined && id !== undefined) throw usageError('give --purpose or --invitation, not both')
+  if (purpose !== undefined && id !== undefined)
+    throw usageError(phrase`give ${option('purpose')} or ${option('invitation')}, not both`)
   const valid = (await client.invitations()).filter((one) => one.id.startsWith(id ?? ''))
   const work =
     purpose === undefined
@@ -58,7 +60,7 @@ function onlyWork(valid: readonly OwnInvitationView[], kind?: TaskKind, id?: str
   if (first === undefined) {
     throw usageError(
       id === undefined
-        ? 'say what the work is for with --purpose, or invite volunteers first: askee invite create'
+        ? phrase`say what the work is for with ${option('purpose')}, or invite volunteers first: askee invite create`
         : `there is no valid invitation ${id}. See them with: askee invite list`,
       'which-invitation',
     )
@@ -66,18 +68,18 @@ function onlyWork(valid: readonly OwnInvitationView[], kind?: TaskKind, id?: str
   if (found.some(({ purpose }) => purpose !== first.purpose)) {
     const list = found.map((one) => `${one.id.slice(0, 8)} ("${escapeTerminalText(one.purpose)}")`).join(', ')
     throw usageError(
-      `there are several valid invitations: name one with --invitation. They are ${list}`,
+      phrase`there are several valid invitations: name one with ${option('invitation')}. They are ${list}`,
       'which-invitation',
     )
   }
   const kinds = kindsOf(found)
   const name = `invitation ${first.id.slice(0, 8)}`
   if (kind !== undefined && !kinds.includes(kind))
-    throw usageError(`--kind: ${name} asks for ${kinds.join(', ')} only`, 'which-kind')
+    throw usageError(phrase`${option('kind')}: ${name} asks for ${kinds.join(', ')} only`, 'which-kind')
   if (kind === undefined && kinds.length !== 1) {
     const subject = found.length === 1 ? `${name} asks` : 'your invitations ask'
     throw usageError(
-      `${subject} for several kinds of work: choose one with --kind ${kinds.join('|')}`,
+      phrase`${subject} for several kinds of work: choose one with ${option('kind', kinds.join('|'))}`,
       'which-kind',
     )
   }
@@ -87,20 +89,25 @@ function onlyWork(valid: readonly OwnInvitationView[], kind?: TaskKind, id?: str
 /** @throws AskeeError `cli/usage` if a task needs more memory or time than the invitations ask volunteers for */
 export function assertWithinInvitationLimits({ invited }: CampaignTerms, limits: ExecutionLimits): void {
   const { memoryBytes, wallTime } = limits
-  const refuse = (asked: string, allowed: string, lower: string, higher: string): never => {
+  const refuse = (asked: string, allowed: string, lower: Phrase, higher: string): never => {
     throw usageError(
-      `a task may take ${asked}, but your invitation asks volunteers for only ${allowed}. Use ${lower}, or invite them again with ${higher}. Nothing was sent.`,
+      phrase`a task may take ${asked}, but your invitation asks volunteers for only ${allowed}. Use ${lower}, or invite them again with ${higher}. Nothing was sent.`,
       'limit',
     )
   }
   if (invited === undefined) return
   if (memoryBytes > invited.memoryBytes) {
     const [asked, allowed] = [Math.ceil(memoryBytes / MIB), invited.memoryBytes / MIB]
-    refuse(`${asked} MiB of memory`, `${allowed} MiB`, `--memory-mb ${allowed}`, `--ram-mb ${asked}`)
+    refuse(`${asked} MiB of memory`, `${allowed} MiB`, option('memory-mb', allowed), `--ram-mb ${asked}`)
   }
   if (wallTime > invited.timeMs) {
     const allowed = formatDuration(Math.floor(invited.timeMs / 1000) * 1000)
     const hours = Math.ceil(wallTime / 36_000) / 100
-    refuse(`${formatDuration(wallTime)} of CPU time`, allowed, `--time ${allowed}`, `--task-hours ${hours}`)
+    refuse(
+      `${formatDuration(wallTime)} of CPU time`,
+      allowed,
+      option('time', allowed),
+      `--task-hours ${hours}`,
+    )
   }
 }

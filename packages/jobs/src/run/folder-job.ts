@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { CampaignSummaryView, ControlClient, NodeStatusView } from '@askee/client'
 import { errorCode } from '@askee/core'
 import { escapeTerminalText, formatCount } from '@askee/core/text'
-import { buildJobRules, type CampaignPlan } from '../campaign/send.ts'
+import { assertAgentHasOptions, buildJobRules, type CampaignPlan } from '../campaign/send.ts'
 import { usageError } from '../errors.ts'
 import { type Emit, note, warning } from '../events.ts'
 import { tryRealPath } from '../inputs/links.ts'
@@ -42,7 +42,8 @@ export class FolderJob {
    * @throws AskeeError `cli/usage` if another agent has unfinished tasks of the folder
    */
   async open(listed: readonly CampaignSummaryView[]): Promise<void> {
-    const { options } = this.#plan
+    const { options, status } = this.#plan
+    assertAgentHasOptions(status, options)
     this.#checkAgent(new Set(listed.map(({ id }) => id)))
     this.#earlier = listed
       .filter((one) => this.#record.campaigns.has(one.id) && !this.#isCopied(one))

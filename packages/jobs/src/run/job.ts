@@ -1,22 +1,19 @@
 import { existsSync } from 'node:fs'
-import { type ControlClient, hasAgentFeature } from '@askee/client'
+import type { ControlClient } from '@askee/client'
 import { errorCode } from '@askee/core'
 import type { ExecutionLimits } from '@askee/sandbox'
-import { limitOutputForOlderNodes, prepareWithinLimits, resolveLimits } from '../campaign/defaults.ts'
-import { DEFAULT_MEMORY_AND_TIME } from '../campaign/limits.ts'
-import { limitToDeclaredMemory, readCheckerModule } from '../campaign/send.ts'
+import { resolveLimits } from '../campaign/defaults.ts'
+import { planCampaign, prepareWithinLimits } from '../campaign/plan.ts'
+import { readCheckerModule } from '../campaign/send.ts'
 import { assertWithinInvitationLimits, type CampaignTerms, resolveCampaignTerms } from '../campaign/terms.ts'
 import { NativeCheck } from '../comparison/check.ts'
 import { usageError } from '../errors.ts'
-import { note, warning } from '../events.ts'
+import { note } from '../events.ts'
 import { type RunOptions, selectAssuranceLevel } from '../options.ts'
 import type { PlannedJob } from '../planning/plan.ts'
 import { prepareModule } from '../program/prepare.ts'
 import { RunRecord } from '../results/record.ts'
 import { type MeshRunPlan, runOnMesh } from './mesh.ts'
-
-/** The longest deadline that agents of earlier versions accept for every kind of work. */
-const LEGACY_DEADLINE_MINUTES = 480
 
 /**
  * Runs a job on this machine, in the sandbox that volunteers use.
@@ -44,28 +41,11 @@ export async function runJobOnMesh(job: PlannedJob, client: ControlClient): Prom
   const { emit } = context
   await using nativeCheck = new NativeCheck(job)
   const status = await client.status(undefined, 0)
-  if (shared !== undefined && !hasAgentFeature(status, 'shared-data'))
-    throw usageError('the agent runs an older version, which cannot share files. Restart it: askee agent')
-  const areCeilings = hasAgentFeature(status, 'ceilings')
-  if (!areCeilings) {
-    const text = 'the agent runs an older version, so the default limits are lower. Restart it: askee agent'
-    emit(warning('agent-outdated', text))
-  }
-  const options = areCeilings ? job.options : toLegacyOptions(job.options)
-  const { work, refusal } = await resolveTerms(client, options)
+  const { work, refusal } = await resolveTerms(client, job.options)
+  const request = { options: job.options, work, isShared: shared !== undefined }
+  const { options, limits, areCeilings } = await planCampaign(client, status, request, emit)
   const checker = await readCheckerModule(options, emit)
-  const limits = await resolveLimits(
-    options,
-    areCeilings ? work : { ...work, invited: DEFAULT_MEMORY_AND_TIME },
-  )
-  // Volunteers that take shared data take large outputs too.
-  const mayBeLarge =
-    shared !== undefined || (hasAgentFeature(status, 'runs') && (await client.peerFeatures()).largeOutputs)
-  const prepared = await prepare(
-    job,
-    options,
-    mayBeLarge ? limits : limitOutputForOlderNodes(limits, options, emit),
-  )
+  const prepared = await prepare(job, options, limits)
   const assertMaySubmit = (): void => {
     if (refusal !== undefined) throw refusal
     assertWithinInvitationLimits(work, prepared.limits)
@@ -108,26 +88,19 @@ async function resolveTerms(
   }
 }
 
-/** Reduces the options to those that an agent without the features `ceilings` and `referee` accepts. */
-function toLegacyOptions({ referee: _, refereeBudget: __, ...options }: RunOptions): RunOptions {
-  const { assurance, deadlineMinutes = LEGACY_DEADLINE_MINUTES } = options
-  return { ...options, deadlineMinutes, assurance: assurance === 'audited' ? 'strict' : assurance }
-}
-
 /** Converts the program into an instrumented task module, and determines the limits with which its tasks run. */
 async function prepare(
   { source, shared, context: { emit } }: PlannedJob,
   options: RunOptions,
-  limits: ExecutionLimits,
+  wanted: ExecutionLimits,
 ): Promise<Pick<MeshRunPlan, 'task' | 'limits' | 'options'>> {
   const { path: program, module, isPlain, isInterpreter } = source
   const isShared = shared !== undefined
   const isChecked = selectAssuranceLevel(options) === 'checked'
   const form = { input: isChecked ? 'plain' : 'described', stack: 'deep', shared: isShared } as const
-  const prepared = await prepareWithinLimits(
+  const { task: prepared, limits } = await prepareWithinLimits(
     (memoryBytes) => prepareModule(program, module, { ...form, memoryBytes }, emit),
-    limits,
-    options,
+    { limits: wanted, options },
   )
   // A checker sees only the standard input and output.
   const task = isChecked ? { ...prepared, kind: 'task' as const } : prepared
@@ -149,5 +122,5 @@ async function prepare(
       ),
     )
   }
-  return { task, limits: limitToDeclaredMemory(task.admission, limits), options }
+  return { task, limits, options }
 }

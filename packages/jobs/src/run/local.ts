@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs'
 import { join, relative } from 'node:path'
+import type { Phrase } from '@askee/client'
 import { AskeeError, systemTimers } from '@askee/core'
 import { escapeTerminalText, formatCount, formatCpuTime } from '@askee/core/text'
 import {
@@ -9,10 +10,11 @@ import {
   extractCheckpointOutput,
 } from '@askee/sandbox'
 import { instrument } from '@askee/wasm'
-import { explainTraps, formatMemoryLimitAdvice, formatTimeLimitAdvice } from '../campaign/advice.ts'
+import { adviseOnMemory, adviseOnTime, listTrapAdvice } from '../campaign/advice.ts'
 import { MAX_TASK_TIME } from '../campaign/limits.ts'
 import { usageError } from '../errors.ts'
 import { type Emit, type JobContext, type JobNotice, note, warning, withProgress } from '../events.ts'
+import { phrase, withFlags } from '../phrase.ts'
 import type { JobDefinition } from '../planning/combinations.ts'
 import { createInputEncoder, type TaskCommandBuilder } from '../planning/invocation.ts'
 import { buildPlannedTasks, type PlannedTask, reserveResultNames } from '../planning/tasks.ts'
@@ -172,11 +174,11 @@ function report(
   emitOutput(ending, emit)
   if (failure !== describeFailure(ending)) emit(note('task-failed', failure ?? ''))
   if (ending.trap === OUT_OF_TIME) emit(note('task-failed', formatTimeout(limits)))
-  for (const line of explainTraps([ending.trap], { limits, cpuTimeMs })) emit(note('advice', line))
+  for (const line of listTrapAdvice([ending.trap], { limits, cpuTimeMs })) emit(note('advice', line))
   const isSuccess = ignoreAcceptedExitCode(failure, okExit) === null
   if (!isSuccess) for (const line of suggestOkExitOption([failure], okExit)) emit(note('advice', line))
   if (!isSuccess && isOutOfMemoryFailure(ending))
-    emit(note('advice', `The program reports a lack of memory. ${formatMemoryLimitAdvice({ limits })}`))
+    emit(note('advice', phrase`The program reports a lack of memory. ${adviseOnMemory({ limits })}`))
   if (skipped > 0)
     emit(
       note(
@@ -195,8 +197,8 @@ function report(
   )
 }
 
-function formatTimeout(limits: LocalPlan['limits']): string {
-  return `it did not finish in time. ${formatTimeLimitAdvice({ limits })}`
+function formatTimeout(limits: LocalPlan['limits']): Phrase {
+  return phrase`it did not finish in time. ${adviseOnTime({ limits })}`
 }
 
 async function instrumented(
@@ -253,7 +255,7 @@ async function execute(
   }
   const cause = outcome.kind === 'killed' ? outcome.reason : outcome.code
   let why = outcome.kind === 'killed' ? `it was stopped (${cause})` : `${outcome.message} (${cause})`
-  if (cause === 'fault/wall-time') why = formatTimeout(limits)
+  if (cause === 'fault/wall-time') why = withFlags(formatTimeout(limits))
   throw new AskeeError('run/local', `the program could not be run here: ${why}`)
 }
 

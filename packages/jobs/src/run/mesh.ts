@@ -4,12 +4,7 @@ import { join } from 'node:path'
 import { type ControlClient, mergeConfidenceReports, type NodeStatusView } from '@askee/client'
 import { shellQuote } from '@askee/core'
 import { escapeTerminalText, formatCount } from '@askee/core/text'
-import {
-  explainTraps,
-  formatLostWork,
-  formatMemoryLimitAdvice,
-  formatUndecidedReasons,
-} from '../campaign/advice.ts'
+import { adviseOnMemory, explainTraps, formatLostWork, formatUndecidedReasons } from '../campaign/advice.ts'
 import { assertInputsFitStorage, MAX_INLINE_INPUT_BYTES } from '../campaign/inputs.ts'
 import { retryAcrossAgentRestarts } from '../campaign/restarts.ts'
 import {
@@ -22,6 +17,7 @@ import type { NativeCheck } from '../comparison/check.ts'
 import { readCreatedFiles } from '../comparison/native-run.ts'
 import { type Emit, type JobContext, note, warning } from '../events.ts'
 import type { RunOptions } from '../options.ts'
+import { phrase } from '../phrase.ts'
 import type { JobDefinition } from '../planning/combinations.ts'
 import type { TaskCommandBuilder } from '../planning/invocation.ts'
 import {
@@ -181,7 +177,7 @@ class MeshRun {
     let listed = await this.#client.campaigns()
     adoptCampaigns(this.#record, listed)
     await this.#job.open(listed)
-    if (retryFailed && (await this.#cancelOutdated())) listed = await this.#client.campaigns()
+    if (await this.#cancelObsolete()) listed = await this.#client.campaigns()
     const campaigns = new Map(listed.map((campaign) => [campaign.id, campaign]))
     this.#stored = new Set(campaigns.keys())
     /** The IDs of earlier campaigns that are still computing a task of this run. */
@@ -231,8 +227,13 @@ class MeshRun {
     return entry !== undefined && !task.isTaskOf(entry)
   }
 
-  /** Cancels the campaigns that only run the program from before its fix, so that their results are final. */
-  async #cancelOutdated(): Promise<boolean> {
+  /**
+   * Cancels the campaigns that admit other volunteers than this run does. With `retryFailed`, it also cancels those that only
+   * run the program from before its fix, so that their results are final.
+   */
+  async #cancelObsolete(): Promise<boolean> {
+    const { admit, retryFailed } = this.#plan.options
+    if (admit === undefined && !retryFailed) return false
     const outdated = new Set(this.#tasks.filter((task) => this.#isOutdated(task)).map(({ name }) => name))
     const needed = new Set(
       this.#record.entries
@@ -242,7 +243,10 @@ class MeshRun {
         ),
     )
     const stale = new Set(outdated.values().map((name) => this.#record.entries.get(name)?.campaign))
-    const obsolete = this.#job.running.filter(({ id }) => stale.has(id) && !needed.has(id))
+    const obsolete = this.#job.running.filter(
+      ({ id, admission }) =>
+        (admit && admit !== admission) || (retryFailed && stale.has(id) && !needed.has(id)),
+    )
     for (const { id, held = false } of obsolete) {
       this.#plan.assertMaySubmit()
       this.#isHeld ||= held
@@ -409,7 +413,7 @@ class MeshRun {
     const failures = failed.map(({ failure }) => failure ?? null)
     for (const line of explainTraps(failures, context)) this.#emit(note('advice', line))
     if (lackedMemory)
-      this.#emit(note('advice', `The program reports a lack of memory. ${formatMemoryLimitAdvice(context)}`))
+      this.#emit(note('advice', phrase`The program reports a lack of memory. ${adviseOnMemory(context)}`))
     for (const line of suggestOkExitOption(failures, options.okExit)) this.#emit(note('advice', line))
     const { outputDir } = options
     if (outputDir !== undefined && failed.length > 0 && failed.length < ended.length && !options.retryFailed)

@@ -1,46 +1,48 @@
 /** Runs that a client in another language describes through the control API. The agent calls these functions for it. */
 import { createHash } from 'node:crypto'
-import type { ControlClient, RunPlanView, RunSettings, RunSubmission, SubmittedRunView } from '@askee/client'
+import type {
+  ControlClient,
+  Phrase,
+  RunPlanView,
+  RunSettings,
+  RunSubmission,
+  SubmittedRunView,
+} from '@askee/client'
 import { AskeeError, systemTimers } from '@askee/core'
 import { formatDuration, parseDuration } from '@askee/core/text'
 import { MIB } from '@askee/core/units'
 import type { PreparedTask, ProgramFile } from '@askee/wasi'
 import { listAdvice } from '../campaign/advice.ts'
-import { limitOutputForOlderNodes, prepareWithinLimits, resolveLimits } from '../campaign/defaults.ts'
+import { resolveLimits } from '../campaign/defaults.ts'
 import {
   assertInputSize,
   inputFromBytes,
   MAX_INLINE_INPUT_BYTES,
   MAX_INLINE_TOTAL_BYTES,
-  sendInputs,
   type TaskInput,
 } from '../campaign/inputs.ts'
 import { MAX_FUEL, MAX_MEMORY_MB, MAX_OUTPUT_KB, MAX_TASK_TIME } from '../campaign/limits.ts'
-import {
-  buildQueueFields,
-  buildSubmitRequest,
-  type CampaignPlan,
-  limitToDeclaredMemory,
-  MAX_CAMPAIGN_TASKS,
-  sendModule,
-} from '../campaign/send.ts'
+import { planCampaign, prepareWithinLimits } from '../campaign/plan.ts'
+import { type CampaignDraft, MAX_CAMPAIGN_TASKS, submitCampaign } from '../campaign/send.ts'
 import { assertWithinInvitationLimits, resolveCampaignTerms } from '../campaign/terms.ts'
 import { type UsageDetails, usageError } from '../errors.ts'
-import type { Emit } from '../events.ts'
+import { type Emit, warning } from '../events.ts'
 import { createDuplicatePathError } from '../inputs/task-paths.ts'
 import { type CampaignOptions, DEFAULT_RUN_OPTIONS } from '../options.ts'
+import { option, phrase, withFlags } from '../phrase.ts'
 
 /** How many inputs are encoded before the agent's other work gets a turn. */
 const INPUTS_PER_TURN = 500
 
 type ReadBlock = (digest: string) => Promise<Uint8Array>
 type Task = RunSubmission['tasks'][number]
-type Resolved = Pick<CampaignPlan, 'work' | 'limits' | 'options'>
+type Resolved = Pick<CampaignDraft, 'work' | 'options'>
 
 /** @throws AskeeError `job/which-invitation`, `job/which-kind`, `job/limit` */
 export function planRun(client: ControlClient, settings: RunSettings): Promise<RunPlanView> {
   return withApiErrors(async () => {
-    const { work, limits, options } = await resolve(client, settings)
+    const { work, options } = await resolve(client, settings)
+    const limits = await resolveLimits(options, work)
     assertWithinInvitationLimits(work, limits)
     return {
       purpose: work.purpose,
@@ -67,62 +69,77 @@ export function submitRun(
         'too-many-inputs',
       )
     const warnings: string[] = []
+    const notes: Phrase[] = []
     const emit: Emit = (event) => {
+      if (event.type === 'note') notes.push(event.phrase ?? [event.message])
       if (event.type === 'warning') warnings.push(event.message)
     }
-    const { work, options, limits: resolved } = await resolve(client, run.options)
-    let limits = resolved
-    let { program } = run
-    let kind: PreparedTask['kind'] = 'program'
-    if (typeof program === 'string') {
-      const [{ prepareTask }, module] = await Promise.all([import('@askee/wasi'), readBlock(program)])
-      const task = await prepareWithinLimits(
-        (memoryBytes) => prepareTask(module, { input: 'described', memoryBytes }),
-        limits,
-        options,
-      )
-      warnings.push(...task.warnings)
-      kind = task.kind
-      limits = limitToDeclaredMemory(task.admission, limits)
-      program = { module: await sendModule(client, task.module, emit) }
-    }
-    if (program.shared === undefined && !(await client.peerFeatures()).largeOutputs)
-      limits = limitOutputForOlderNodes(limits, options, emit)
+    const { job, taskNames, idempotencyKey } = run
+    const status = await client.status(undefined, 0)
+    const isShared = typeof run.program !== 'string' && run.program.shared !== undefined
+    const request = { ...(await resolve(client, run.options)), isShared }
+    const planned = await planCampaign(client, status, request, emit)
+    const plan = { ...planned, ...(await loadProgram(run.program, readBlock, planned, emit)) }
+    const { work, limits, options, kind } = plan
     assertWithinInvitationLimits(work, limits)
-    const inputs = await sendInputs(client, await encodeInputs(run, kind, readBlock), emit)
-    const request = buildSubmitRequest(program.module, inputs, { work, limits, options, areCeilings: true })
-    const queued = buildQueueFields(run.label ?? run.args[0], options)
-    const keyed = run.idempotencyKey !== undefined && { idempotencyKey: run.idempotencyKey }
-    const { taskNames } = run
-    const part = {
-      job: { ...queued.job, ...run.job, format: kind },
-
-      ...(taskNames && { taskNames }),
-    }
-    const { id } = await client.submit({ ...request, ...program, ...queued, ...keyed, ...part })
+    const inputs = await encodeInputs(run, kind, readBlock)
+    const part = { job: { ...job, format: kind }, ...(taskNames && { taskNames }) }
+    const program = run.label ?? run.args[0]
+    const id = await submitCampaign(client, { ...plan, program }, inputs, emit, {
+      status,
+      idempotencyKey,
+      part,
+    })
     const advice = listAdvice({ limits, invited: work.invited })
-    return { id, kind, replicas: replicasOf(options), warnings, advice }
+    return {
+      id,
+      kind,
+      replicas: replicasOf(options),
+      warnings,
+      notes,
+      advice: Object.fromEntries(Object.entries(advice).map(([cause, text]) => [cause, withFlags(text)])),
+      advicePhrases: advice,
+    }
   })
+}
+
+async function loadProgram(
+  program: RunSubmission['program'],
+  readBlock: ReadBlock,
+  plan: Pick<CampaignDraft, 'limits' | 'options'>,
+  emit: Emit,
+): Promise<Pick<CampaignDraft, 'task' | 'limits'> & Pick<PreparedTask, 'kind'>> {
+  if (typeof program !== 'string') return { task: { stored: program }, limits: plan.limits, kind: 'program' }
+  const [{ prepareTask }, module] = await Promise.all([import('@askee/wasi'), readBlock(program)])
+  const { task, limits } = await prepareWithinLimits(
+    (memoryBytes) => prepareTask(module, { input: 'described', memoryBytes }),
+    plan,
+  )
+  for (const text of task.warnings) emit(warning('module', text))
+  return { task, limits, kind: task.kind }
 }
 
 async function resolve(client: ControlClient, settings: RunSettings): Promise<Resolved> {
   const { time, wallSeconds, ...others } = settings
   if (time !== undefined && wallSeconds !== undefined)
-    throw usageError('give --time or --wall-seconds, not both', 'limit')
-  assertInRange('--memory-mb', settings.memoryMb, 1, MAX_MEMORY_MB)
-  assertInRange('--output-kb', settings.outputKb, 0, MAX_OUTPUT_KB)
-  assertInRange('--fuel', settings.fuel, 1, MAX_FUEL)
+    throw usageError(phrase`give ${option('time')} or ${option('wall-seconds')}, not both`, 'limit')
+  assertInRange('memory-mb', settings.memoryMb, 1, MAX_MEMORY_MB)
+  assertInRange('output-kb', settings.outputKb, 0, MAX_OUTPUT_KB)
+  assertInRange('fuel', settings.fuel, 1, MAX_FUEL)
   const options = { ...DEFAULT_RUN_OPTIONS, ...others, time: parseTime(time ?? wallSeconds) }
   // Unlike the command line, the API accepts a purpose together with an invitation.
   const { invitation = '', ...terms } = options
   const invitations = async () => (await client.invitations()).filter(({ id }) => id.startsWith(invitation))
   const work = await resolveCampaignTerms({ invitations }, options.purpose === undefined ? options : terms)
-  return { work, options, limits: await resolveLimits(options, work) }
+  return { work, options }
 }
 
 function assertInRange(name: string, value: number | undefined, min: number, max: number): void {
   if (value === undefined || (Number.isInteger(value) && value >= min && value <= max)) return
-  throw usageError(`${name}: expected a whole number from ${min} to ${max}, received ${value}`, 'limit')
+  throw usageError(
+    phrase`${option(name)}: expected a whole number from ${min} to ${max}, received ${value}`,
+    'limit',
+  )
 }
 
 function parseTime(given: string | number | undefined): number | undefined {
@@ -130,7 +147,7 @@ function parseTime(given: string | number | undefined): number | undefined {
   const time = typeof given === 'string' ? parseDuration(given) : Math.round(given * 1000)
   if (time >= 1000 && time <= MAX_TASK_TIME) return time
   throw usageError(
-    `--time: expected 1s to ${formatDuration(MAX_TASK_TIME)}, such as 45s, 90m or 1h30m; received ${JSON.stringify(given)}`,
+    phrase`${option('time')}: expected 1s to ${formatDuration(MAX_TASK_TIME)}, such as 45s, 90m or 1h30m; received ${JSON.stringify(given)}`,
     'limit',
   )
 }
@@ -187,6 +204,7 @@ async function withApiErrors<T>(work: () => Promise<T>): Promise<T> {
     return await work()
   } catch (error) {
     if (!(error instanceof AskeeError) || !['cli/usage', 'wasi/input'].includes(error.code)) throw error
-    throw new AskeeError(`job/${(error.details as UsageDetails).reason ?? 'input'}`, error.message)
+    const { reason = 'input' } = error.details as UsageDetails
+    throw new AskeeError(`job/${reason}`, error.message, error.details)
   }
 }

@@ -18,7 +18,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from ._errors import AskeeError
+from ._errors import AskeeError, with_keywords
 
 
 class Agent:
@@ -141,7 +141,7 @@ def _assert_own(path: Path) -> None:
 def _problem(response: http.client.HTTPResponse) -> AskeeError:
     try:
         problem = json.loads(response.read())
-        return AskeeError(str(problem["code"]), str(problem["detail"]))
+        return AskeeError(str(problem["code"]), with_keywords(problem.get("phrase") or [str(problem["detail"])]))
     except (ValueError, KeyError, TypeError):
         return AskeeError("client/answer", f"the agent answered with status {response.status}")
 

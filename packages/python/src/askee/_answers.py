@@ -27,7 +27,6 @@ _EXCEPTIONS = {
 }
 #: The packages whose exception and warning classes an answer can choose, if this process has loaded them.
 _LIBRARIES = ("builtins", "decimal", "json", "networkx", "numpy", "pandas", "patsy", "scipy", "sklearn", "statistics", "statsmodels", "sympy")
-#: Control characters, which could inject terminal escape sequences.
 
 
 def read_answers(made: Mapping[str, bytes], items: Sequence[tuple[int, Any]], classes: Mapping[str, type]) -> list[Result]:

@@ -20,7 +20,7 @@ from ._interrupts import reporting_interrupts
 from ._modules import Modules
 from ._progress import Progress
 from ._queue import Queued
-from ._request import Options, Submitter, with_keywords
+from ._request import Options, Submitter
 from ._runtime import CODE_FOLDER, SCRIPT, find_runtime
 from ._shipping import Call, Parcel, Shipment
 from ._snapshot import snapshot_files
@@ -270,7 +270,7 @@ class Calls:
             return _failures(batch, "cancelled")
         files = self._sandbox_files(batch.parcel.values)
         made, messages = self._runtime.run_locally(files, batch.parcel.pickled, [*self._options.for_command(), f"--ok-exit={CALL_RAISED}"])
-        return self._results(batch, made) if ANSWER_FILE in made else _failures(batch, with_keywords(messages.strip()[-1000:]))
+        return self._results(batch, made) if ANSWER_FILE in made else _failures(batch, messages.strip()[-1000:])
 
     def _results(self, batch: _Batch, made: Any) -> list[Result]:
         if len(batch.items) > 1 and made.get(ANSWER_FILE) == RUN_SEPARATELY:

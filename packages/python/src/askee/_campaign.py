@@ -13,12 +13,11 @@ from typing import Any
 
 from . import _interrupts
 from ._agent import Agent
-from ._errors import AskeeError, TaskFailed
+from ._errors import AskeeError, TaskFailed, with_keywords
 from ._inputs import Input
 from ._program import ProgramOutput, read_output
 from ._progress import Progress, duration_text
 from ._queue import Queued
-from ._request import with_keywords
 
 _LOG = logging.getLogger("askee")
 #: The interval between reports while a loop waits. It grows with the elapsed time, within these bounds.
@@ -114,7 +113,7 @@ class Campaign(Iterator[Result], Queued):
         """:param submitted: the agent's response to the submission"""
         self.id: str = submitted["id"]
         self._needed = submitted["replicas"]
-        self._advice = {cause: with_keywords(text) for cause, text in submitted["advice"].items()}
+        self._advice = {**submitted["advice"], **{cause: with_keywords(one) for cause, one in submitted.get("advicePhrases", {}).items()}}
         self._agent = agent
         self._inputs = inputs
         self._is_program = submitted["kind"] == "program"

@@ -1,6 +1,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterable
 from typing import Any
 
 _CONTROL = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069\ud800-\udfff]")
@@ -44,6 +45,15 @@ class ResultDiffers(TaskFailed):
 
 class ResultDiffersWarning(RuntimeWarning):
     """A function's result differs from the one that your own Python computes."""
+
+
+def with_keywords(phrase: Iterable[Any]) -> str:
+    """Words a message that the agent or the command gives as text and options: `{"option": "memory-mb", "value": "512"}` is `memory_mb=512`."""
+
+    def keyword(option: str, value: str = "") -> str:
+        return f"{option.replace('-', '_')}={repr(value) if option in ('time', 'assurance') and value else value}"
+
+    return "".join(part if isinstance(part, str) else keyword(part["option"], part.get("value", "")) for part in phrase)
 
 
 def escape_controls(text: str) -> str:

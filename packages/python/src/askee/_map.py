@@ -39,6 +39,7 @@ def map(  # type: ignore[misc]
     name: str | None = None,
     priority: int | None = None,
     idempotency_key: str | None = None,
+    admit: str | None = None,
     invitation: str | None = None,
     purpose: str | None = None,
     kind: str | None = None,
@@ -91,6 +92,8 @@ def map(  # type: ignore[misc]
     :param priority: from -100 to 100. Your campaigns with a higher priority run first
     :param idempotency_key: any text. A call with the same key, work and options, also in another process, follows
         the first call's campaign instead of sending another. A function also needs `batch_size`
+    :param admit: who may compute the job, and so read its code and data: `anyone`, `invited`, `approved` or
+        `fleet`. Default: the project's setting
     :param invitation: the id of the invitation that supplies the purpose, the kind and the limits. Not needed
         if there is only one invitation
     :param purpose: the purpose, exactly as in the volunteers' consents. Needed only without an invitation
@@ -116,6 +119,7 @@ def map(  # type: ignore[misc]
         name=name,
         priority=priority,
         idempotency_key=idempotency_key,
+        admit=admit,
         invitation=invitation,
         purpose=purpose,
         kind=kind,

@@ -18,7 +18,7 @@ from dataclasses import dataclass
 from typing import Any, Union
 
 from ._agent import Agent
-from ._errors import AskeeError
+from ._errors import AskeeError, with_keywords
 from ._inputs import listed
 from ._remote import select_socket
 
@@ -30,7 +30,6 @@ COMPARE_SECONDS = 60.0
 _RESTART_SECONDS = 300.0
 _POLL_SECONDS = 0.5
 _LOG = logging.getLogger("askee")
-_FLAG = re.compile(r"--(fuel|invitation|kind|memory-mb|output-kb|purpose|time|wall-seconds)\b(?: (\d\w*))?")
 
 
 @dataclass(frozen=True)
@@ -40,6 +39,7 @@ class Options:
     name: str | None = None
     priority: int | None = None
     idempotency_key: str | None = None
+    admit: str | None = None
     invitation: str | None = None
     purpose: str | None = None
     kind: str | None = None
@@ -94,7 +94,7 @@ class Options:
         return {name: value for name, value in limits.items() if value is not None}
 
     def for_agent(self) -> dict[str, Any]:
-        names = "name", "priority", "invitation", "purpose", "kind", "f", "engines", "assurance", "referee", "referee_budget", "deadline_minutes"
+        names = "name priority admit invitation purpose kind f engines assurance referee referee_budget deadline_minutes".split()
         given = {**{name: getattr(self, name) for name in names}, **self.limits()}
         return {re.sub("_(.)", lambda found: found[1].upper(), name): value for name, value in given.items() if value is not None}
 
@@ -111,9 +111,11 @@ class Submitter:
     def __init__(self, options: Options) -> None:
         self.agent = Agent(select_socket(options.host, options.data, options.control))
         self._options = options.for_agent()
+        features = self.agent.ask("GET", "/v1/status?peers=0").get("features", ())
+        if options.admit is not None and "admission" not in features:
+            raise AskeeError("askee/older-agent", "the agent is too old for admit=: update Askee, and restart the agent")
         #: What the agent resolved the options to.
         self.plan = self._post("/v1/runs/plan", self._options)
-        features = self.agent.ask("GET", "/v1/status?peers=0").get("features", ())
         self._is_idempotent = "idempotency" in features
         self._has_jobs = "jobs" in features
         if options.idempotency_key is not None and not self._is_idempotent:
@@ -156,11 +158,15 @@ class Submitter:
                 body["options"] = {name: value for name, value in self._options.items() if name != "priority"}
             if names:
                 body["taskNames"] = names
-        if not self._is_idempotent:
-            return self._post("/v1/runs", body)
-        # The work is part of the key, so a key that is used again never returns the results of other work.
-        key = hashlib.sha256(json.dumps([self._key, self._options, work or fields], sort_keys=True).encode()).hexdigest()
-        return self._post_across_restarts("/v1/runs", {**body, "idempotencyKey": key})
+        if self._is_idempotent:
+            # The work is part of the key, so a key that is used again never returns the results of other work.
+            key = hashlib.sha256(json.dumps([self._key, self._options, work or fields], sort_keys=True).encode()).hexdigest()
+            submitted = self._post_across_restarts("/v1/runs", {**body, "idempotencyKey": key})
+        else:
+            submitted = self._post("/v1/runs", body)
+        for note in submitted.get("notes", ()):
+            _LOG.warning("%s", with_keywords(note))
+        return submitted
 
     def _post_across_restarts(self, path: str, body: Any) -> Any:
         deadline = None
@@ -182,14 +188,4 @@ class Submitter:
             if error.code == "control/not-found":
                 raise AskeeError("askee/older-agent", "the agent is older than this package: update Askee, and restart the agent") from None
             code = "wasi/input" if error.code == "job/input" else re.sub("^job/", "askee/", error.code)
-            raise AskeeError(code, with_keywords(str(error))) from None
-
-
-def with_keywords(text: str) -> str:
-    """Rewrites the command's options in a message as keyword arguments: `--memory-mb 512` becomes `memory_mb=512`."""
-
-    def keyword(found: re.Match[str]) -> str:
-        name, value = found[1].replace("-", "_"), found[2] or ""
-        return f"{name}={value!r}" if name == "time" and value else f"{name}={value}"
-
-    return _FLAG.sub(keyword, text)
+            raise AskeeError(code, str(error)) from None

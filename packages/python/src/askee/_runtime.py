@@ -19,7 +19,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from ._errors import AskeeError
+from ._errors import AskeeError, with_keywords
 from ._files import Files, lay_out
 
 #: The folder of a task with the code that is sent. Python imports from the folder of its script.
@@ -114,6 +114,7 @@ def _askee(words: Sequence[str], folder: Path | None, relays: bool = False) -> s
     env = {**os.environ, "NO_COLOR": "1", "PATH": os.pathsep.join((os.path.dirname(sys.executable), os.environ.get("PATH", "")))}
     # Notebooks set it, and Node then warns about NO_COLOR.
     env.pop("FORCE_COLOR", None)
+    env["ASKEE_PHRASES"] = "1"
     command = [*_command(), *words]
     flags = getattr(subprocess, "CREATE_NO_WINDOW", 0)
     with tempfile.TemporaryFile("w+", encoding="utf-8", errors="replace") as stdout, subprocess.Popen(
@@ -122,7 +123,7 @@ def _askee(words: Sequence[str], folder: Path | None, relays: bool = False) -> s
         messages = []
         try:
             for line in process.stderr or ():
-                messages.append(line.decode(errors="replace"))
+                messages.append(_worded(line.decode(errors="replace")))
                 if relays or line.startswith(b"Preparing "):
                     sys.stderr.write(messages[-1])
         except BaseException:
@@ -131,6 +132,15 @@ def _askee(words: Sequence[str], folder: Path | None, relays: bool = False) -> s
         process.wait()
         stdout.seek(0)
         return subprocess.CompletedProcess(command, process.returncode, stdout.read(), "".join(messages))
+
+
+def _worded(line: str) -> str:
+    """With `ASKEE_PHRASES`, the command prints a note that names options as JSON, after a record separator (RFC 7464)."""
+    before, separator, phrase = line.rpartition("\x1e")
+    with contextlib.suppress(ValueError, TypeError, KeyError):
+        if separator:
+            return f"{before}{with_keywords(json.loads(phrase))}\n"
+    return line
 
 
 def _checked(ended: subprocess.CompletedProcess[str]) -> str:

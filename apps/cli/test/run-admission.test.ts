@@ -1,0 +1,51 @@
+import { expect, it, vi } from 'vitest'
+import { runProgramCommand } from '../src/commands/run.ts'
+import { createSubmitCommand } from '../src/commands/submit.ts'
+import { createResearcherFixture } from './run-command.ts'
+
+vi.mock('../src/terminal/output.ts', async (original) => ({
+  ...(await original<object>()),
+  printNote: vi.fn(),
+  printResult: vi.fn(),
+  writeStdout: vi.fn(),
+}))
+
+it('CMP-16 only the first job under the project’s setting says who can read the data', async () => {
+  const { call, agent } = await createResearcherFixture()
+  expect((await call(createSubmitCommand(), '--admit', 'invited')).notes).not.toContain('read its')
+  expect((await call(runProgramCommand())).notes).toMatch(/Anyone .* read its .* invite create --private/)
+  expect((await call(runProgramCommand())).notes).not.toContain('read its')
+  expect(agent.requests.map(({ admission }) => admission)).toEqual(['invited', undefined, undefined])
+})
+
+it('CMP-16 repeating a command with another --admit replaces its running campaign', async () => {
+  const { run, agent } = await createResearcherFixture({ a: '1' })
+  const cancelled = vi.spyOn(agent, 'onCancel')
+  agent.isStalled = true
+  await expect(run(['a'], '--admit', 'approved')).rejects.toThrow('interrupted')
+  await expect(run(['a'], '--admit', 'approved')).rejects.toThrow('interrupted')
+  await expect(run(['a'])).rejects.toThrow('interrupted')
+  expect(cancelled).not.toHaveBeenCalled()
+  await expect(run(['a'], '--admit', 'invited')).rejects.toThrow('interrupted')
+  expect(cancelled).toHaveBeenCalledOnce()
+})
+
+it('CMP-16 --admit sends nothing to an agent that would ignore it', async () => {
+  const { run, agent } = await createResearcherFixture({ a: '1' })
+  agent.isOlder = true
+  await expect(run(['a'], '--admit', 'invited')).rejects.toThrow('older version without --admit')
+  expect(agent.requests).toEqual([])
+})
+
+it('CMP-17 run suggests adaptive only where an open project has many tasks for each volunteer', async () => {
+  const { call, agent } = await createResearcherFixture()
+  agent.answer = () => ({ output: new Uint8Array(), trap: 'unreachable' })
+  const suggests = async (tasks: number, ...words: string[]): Promise<boolean> =>
+    (await call(runProgramCommand(), '--sweep', `n=1..${tasks}`, ...words, '--', '{n}')).notes.includes(
+      '--assurance adaptive',
+    )
+  expect([await suggests(500), await suggests(20)]).toEqual([true, false])
+  expect([await suggests(500, '--admit', 'invited'), await suggests(500, '--f', '0')]).toEqual([false, false])
+  agent.volunteers = 6
+  expect(await suggests(500)).toBe(false)
+})

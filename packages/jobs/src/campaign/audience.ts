@@ -1,0 +1,51 @@
+/** Notes on who will compute a new job. */
+import { type ControlClient, describeAdmission, hasAgentFeature, type NodeStatusView } from '@askee/client'
+import { formatCount } from '@askee/core/text'
+import { type JobNotice, note } from '../events.ts'
+import { type CampaignOptions, selectAssuranceLevel } from '../options.ts'
+import { option, phrase } from '../phrase.ts'
+
+/** From this many tasks a volunteer, most are computed after it has become trusted. docs/researchers/trust.md has the figures. */
+const TASKS_TO_PROFIT = 100
+/** A new project does not know its volunteers yet. */
+const MIN_ASSUMED_VOLUNTEERS = 5
+
+/** States who can read the data, at the project's first job, and whether `adaptive` would save much of this job's work. */
+export async function listAudienceNotes(
+  client: ControlClient,
+  status: NodeStatusView,
+  options: CampaignOptions,
+  tasks: number,
+): Promise<JobNotice[]> {
+  if (!hasAgentFeature(status, 'admission')) return []
+  const mode = options.admit ?? (await client.admission()).mode
+  const notes: JobNotice[] = []
+  if (options.admit === undefined && (await isFirstJob(client)))
+    notes.push(note('admission', describeAdmission(mode)))
+  if (mode === 'anyone' && (await wouldAdaptiveSave(client, options, tasks)))
+    notes.push(
+      note(
+        'advice',
+        phrase`With ${formatCount(tasks, 'task')}, ${option('assurance', 'adaptive')} would save about a third of the computing: volunteers that have proven reliable then work alone. It may miss one that cheats rarely (docs/researchers/trust.md).`,
+      ),
+    )
+  return notes
+}
+
+/** Jobs with a mode of their own do not count, nor do those of versions without admission, which recorded no format. */
+async function isFirstJob(client: ControlClient): Promise<boolean> {
+  return (await client.campaigns()).every(({ job, admission }) => !job?.format || admission)
+}
+
+async function wouldAdaptiveSave(
+  client: ControlClient,
+  options: CampaignOptions,
+  tasks: number,
+): Promise<boolean> {
+  const maxVolunteers = tasks / TASKS_TO_PROFIT
+  if (selectAssuranceLevel(options) !== 'audited' || options.f === 0) return false
+  if (maxVolunteers < MIN_ASSUMED_VOLUNTEERS) return false
+  const { matches, volunteers } = await client.volunteers()
+  // The researcher's own machines work alone already.
+  return matches <= maxVolunteers && (matches === 0 || volunteers.some(({ own }) => !own))
+}
