@@ -1,3 +1,3 @@
 import { promises } from 'node:fs'
 
-export const { lstat } = promises
+export const { lstat, rename } = promises
