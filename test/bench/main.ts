@@ -31,6 +31,7 @@ import {
   type ProgressLogger,
 } from './measure.ts'
 import { measureSlowdownVersusNative } from './native-ratio.ts'
+import { measureOwnMachines } from './own-machines.ts'
 import { measureDashboard } from './page.ts'
 import { measureInstrumentationOverhead } from './pass-overhead.ts'
 import { measureInterleavedVerification, measureRelationshipCache } from './personality.ts'
@@ -106,6 +107,7 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-26': [measurePython],
   'M-24': [(log) => measureCrowd(log, positiveNumber('volunteers'), runs, { smoke: IS_SMOKE_RUN })],
   'M-25': [measureYield],
+  'M-28': [measureOwnMachines],
   'NET-7': [measureSharedCrowd, measureCrowdViews, measureCrowdRecords],
   'CMP-10': [(log) => measureLargeInputs(log, tasks)],
   'STO-1': [measureDatabaseEncryption],
