@@ -5,15 +5,11 @@
  */
 import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, isAbsolute, join, relative, sep } from 'node:path'
+import { collectLicenseNotices, findOwningPackages } from '@askee/build'
 import type { Plugin } from 'rolldown'
 import { bundled } from '../apps/cli/bin/bundle.js'
 import { bundleWithPlugins, listProgramEntryFiles, ROOT, UNBUNDLED_PACKAGES } from './bundling.ts'
-import {
-  addTransitiveDependencies,
-  collectLicenseNotices,
-  findOwningPackages,
-  PLATFORM_DEPENDENCIES,
-} from './third-party.ts'
+import { addTransitiveDependencies, PLATFORM_DEPENDENCIES } from './third-party.ts'
 
 /** The staging folder. Its name has the process id, because two builds may run at the same time. */
 export const STAGING_FOLDER = join(ROOT, `dist/packing-${process.pid}`)

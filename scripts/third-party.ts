@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 
@@ -31,14 +31,6 @@ export function createShrinkwrap(manifest: Readonly<Record<string, unknown>>): o
   return { name: manifest.name, version: manifest.version, lockfileVersion: 3, requires: true, packages }
 }
 
-/** Returns the directories of the packages in node_modules that contain the given files. */
-export function findOwningPackages(files: readonly string[]): string[] {
-  const folders = files.flatMap(
-    (path) => /^.*[\\/]node_modules[\\/](?:@[^\\/]+[\\/])?[^\\/]+(?=[\\/])/.exec(path)?.[0] ?? [],
-  )
-  return [...new Set(folders)]
-}
-
 /**
  * Returns the directories of the named packages and their transitive dependencies. A package that is not installed is assumed
  * to be optional and is skipped.
@@ -58,18 +50,6 @@ export function addTransitiveDependencies(names: readonly string[]): string[] {
   }
   for (const name of names) visit(name, import.meta.url)
   return [...folders]
-}
-
-/** Concatenates the names and license texts of packages. */
-export function collectLicenseNotices(folders: readonly string[]): string {
-  return [...new Set(folders)].sort().map(noticeOf).join('\n')
-}
-
-function noticeOf(folder: string): string {
-  const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
-  const files = readdirSync(folder).filter((file) => /^(?:licen[cs]e|notice|copying)/i.test(file))
-  const texts = files.map((file) => readFileSync(join(folder, file), 'utf8').trim())
-  return [`${'─'.repeat(80)}\n${name} ${version}, ${license}`, ...texts, ''].join('\n\n')
 }
 
 function manifestOf(workspace: string): Record<string, Record<string, string> | undefined> {

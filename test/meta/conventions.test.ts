@@ -10,6 +10,7 @@ const MAX_LINES = 500
  */
 const REAL_TIME = [
   'packages/network/src/patches/noise.ts',
+  'packages/build/',
   'packages/core/src/adapters/',
   'packages/sandbox/src/browser/',
   'packages/scenarios/src/foreground/',

@@ -2,8 +2,8 @@
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { buildIfChanged, listRecursively } from '@askee/build'
 import type { Plugin } from 'rolldown'
-import { buildIfChanged, listRecursively } from '../../../scripts/when-changed.ts'
 import { LANGUAGES } from '../src/i18n/languages.ts'
 import { type Area, PAGE_AREAS, readCatalog, WINDOW_AREAS } from './catalogs.ts'
 

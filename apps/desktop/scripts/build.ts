@@ -5,8 +5,8 @@
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { buildIfChanged, listRecursively } from '@askee/build'
 import type { Plugin } from 'rolldown'
-import { buildIfChanged, listRecursively } from '../../../scripts/when-changed.ts'
 
 const root = fileURLToPath(new URL('../', import.meta.url))
 

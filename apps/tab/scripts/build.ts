@@ -1,8 +1,7 @@
 /** Builds the files that the invitation page loads for "Help in this tab" into `build/`. */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { collectLicenseNotices, findOwningPackages } from '../../../scripts/third-party.ts'
-import { buildIfChanged, listRecursively } from '../../../scripts/when-changed.ts'
+import { buildIfChanged, collectLicenseNotices, findOwningPackages, listRecursively } from '@askee/build'
 import { bundleForWorker } from './bundle.ts'
 
 const root = fileURLToPath(new URL('../', import.meta.url))

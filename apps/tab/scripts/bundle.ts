@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { findOwningPackages } from '@askee/build'
 import { getOrInsert } from '@askee/core'
 import type { Plugin } from 'rolldown'
-import { findOwningPackages } from '../../../scripts/third-party.ts'
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 const inTab = (path: string): string => join(ROOT, 'apps/tab/src', path)

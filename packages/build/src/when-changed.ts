@@ -2,9 +2,9 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { cache, stampOf } from '../apps/cli/bin/bundle.js'
 
-const ROOT = fileURLToPath(new URL('../', import.meta.url))
+const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
+const CACHE = join(ROOT, 'node_modules/.cache/askee')
 /** A file that changes with the installed dependencies, so that a new compiler or bundler also triggers a rebuild. */
 const DEPENDENCIES = join(ROOT, 'node_modules/.package-lock.json')
 
@@ -15,7 +15,7 @@ const DEPENDENCIES = join(ROOT, 'node_modules/.package-lock.json')
  * directory in which a new file should trigger a rebuild.
  */
 export async function buildIfChanged(folder: string, make: () => Promise<readonly string[]>): Promise<void> {
-  const record = join(cache, `${basename(dirname(folder))}.json`)
+  const record = join(CACHE, `${basename(dirname(folder))}.json`)
   if (existsSync(folder) && isCurrent(record)) return
   const start = Date.now()
   const sources = [...(await make()), DEPENDENCIES].filter((path) => existsSync(path))
@@ -24,7 +24,7 @@ export async function buildIfChanged(folder: string, make: () => Promise<readonl
   if (sources.some((path) => statSync(path).mtimeMs >= start)) return
   const paths = sources.map((path) => relative(ROOT, path))
   // Other users of the checkout must be able to read the bundle in this directory.
-  mkdirSync(cache, { recursive: true, mode: 0o755 })
+  mkdirSync(CACHE, { recursive: true, mode: 0o755 })
   writeFileSync(record, JSON.stringify(Object.fromEntries(paths.map((path) => [path, stampOf(path)]))))
 }
 
@@ -32,6 +32,11 @@ export async function buildIfChanged(folder: string, make: () => Promise<readonl
 export function listRecursively(folder: string): string[] {
   const names = readdirSync(folder, { recursive: true, encoding: 'utf8' })
   return [folder, ...names.map((name) => join(folder, name))]
+}
+
+function stampOf(path: string): string {
+  const { size, mtimeMs } = statSync(join(ROOT, path))
+  return `${size} ${mtimeMs}`
 }
 
 function isCurrent(record: string): boolean {
