@@ -7,6 +7,7 @@ import { pathToFileURL } from 'node:url'
 import { readLinkFromFile } from '@askee/discovery/pictures'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { createPng } from '../../packages/projects/test/pictures.ts'
 import { runAskeeInReusedProcess } from './askee.ts'
 import {
   collectPageErrors,
@@ -20,6 +21,7 @@ import { AgentMeshFixture, type InProcessAgent } from './mesh.ts'
 const SITE = 'https://lab.example/help/'
 const NAME = 'Reef Atlas <img src=x onerror=alert(1)>'
 const PURPOSE = 'Map coral bleaching </script><script>alert(2)</script> & <b>more</b>'
+const ABOUT = 'We <b>dive</b> </script> & count.'
 const TYPES: Record<string, string> = {
   '.html': 'text/html',
   '.js': 'text/javascript',
@@ -57,6 +59,12 @@ let notes: string
 beforeAll(async () => {
   await mesh.host('requester')
   volunteer = await mesh.host('volunteer')
+  writeFileSync(
+    path('reef.png'),
+    createPng(1000, 500, (x, y) => [0, x / 4, y / 2, 255]),
+  )
+  const profile = ['--about', ABOUT, '--picture', path('reef.png'), '--website', 'https://lab.example/']
+  await runAskeeInReusedProcess(['project', 'set', '--data', path('requester'), ...profile])
   writeFileSync(path('Askee Setup.exe'), 'installer')
   const installers = [
     '--installer',
@@ -169,11 +177,15 @@ describe.skipIf(!isChromiumInstalled)('the invitation page in Chromium', () => {
     })
 
     const { page, problems: more } = await visit(readLinkFromFile(photo), PHONE)
-    expect(await page.textContent('h1')).toBe(
-      `Somebody who calls themselves “${NAME}” asks for your idle computer.`,
-    )
+    expect(await page.textContent('h1')).toBe(`“${NAME}” asks for your idle computer.`)
     expect(await page.textContent('main')).toContain(PURPOSE)
-    expect(await page.locator('main :is(img, script, b)').count()).toBe(0)
+    expect(await page.textContent('.about')).toContain(ABOUT)
+    expect(await page.locator('main :is(img:not(.picture), script, b)').count()).toBe(0)
+    expect(await page.evaluate("document.querySelector('.picture').naturalWidth")).toBe(800)
+    expect(await page.getByText('Nobody has checked who this is').count()).toBe(1)
+    const button = await page.getByRole('link', { name: 'Send the link' }).boundingBox()
+    expect(Number(button?.y) + Number(button?.height)).toBeLessThan(PHONE.viewport.height)
+    expect((await page.innerText('.terms')).split(/\s+/).length).toBeLessThanOrEqual(150)
     expect(await page.textContent('main')).toContain('Continue on your computer')
     await expectAccessible(page, 'page-phone')
     expect(more).toEqual([])
@@ -211,6 +223,16 @@ describe.skipIf(!isChromiumInstalled)('the invitation page in Chromium', () => {
     }
     await expectAccessible(page, 'page-forged')
     expect(problems).toEqual([])
+  })
+
+  it('DSK-5 refuses a page whose profile or picture was changed', async () => {
+    for (const [from, to] of [
+      [/(?<="signed":"[\w-]+\.[\w-]{120})[\w-]{4}/, 'QUFB'],
+      ['base64,/9j/', 'base64,/9j+'],
+    ] as const) {
+      const { page } = await visit(created.url, DESKTOP, (html) => html.replace(from, to))
+      await page.getByRole('alert').getByText('Somebody changed this invitation.').waitFor()
+    }
   })
 
   it('DIS-4 NET-4 the dashboard opens an https invitation link, and names a bootstrap peer that it cannot reach', async () => {

@@ -20,7 +20,7 @@ it.skipIf(!isChromiumInstalled)(
     await page.goto(String(/http\S+/.exec(`${(await lines.next()).value}`)))
 
     await press(page, 'Help in this tab')
-    await page.getByText('You trust the script of this website:').waitFor()
+    await page.getByText('You trust the script of this website to keep').waitFor()
     expect(await listStorage(page)).toEqual(EMPTY_STORAGE)
     await press(page, 'Agree and start')
     await waitForHeadline(page, 'This tab is computing')

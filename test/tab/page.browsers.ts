@@ -94,7 +94,7 @@ it("DSK-3 refuses Android's in-app browser before the terms, and elsewhere has t
   await waitForHeadline(page, 'Waiting for work')
   await expect.poll(() => page.title()).toContain('Finished tasks: 0')
   await stopAndErase(page)
-  await expect.poll(() => page.title()).toBe('Stopped and erased. Askee')
+  await expect.poll(() => page.title()).toBe('Ended and erased. Askee')
 })
 
 it('DSK-3 two tabs that agree at once on a static website become one volunteer', async () => {

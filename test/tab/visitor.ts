@@ -50,6 +50,6 @@ export function listStorage(page: Page): Promise<unknown> {
 }
 
 export async function stopAndErase(page: Page): Promise<void> {
-  await press(page, 'Stop and erase')
-  await waitForHeadline(page, 'Stopped and erased')
+  await press(page, 'End and erase')
+  await waitForHeadline(page, 'Ended and erased')
 }

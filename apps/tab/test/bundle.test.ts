@@ -7,8 +7,14 @@ it('DSK-3 the page and its node take less than 1 MB gzipped', async () => {
   const files = globSync(['../build/*.{js,json,wasm}', '../../dashboard/build/invitation/*'], {
     cwd: import.meta.dirname,
   })
-  const contents = files.map((file) => readFileSync(`${import.meta.dirname}/${file}`))
-  const sizes = contents.map((bytes) => gzipSync(bytes, { level: 9 }).length)
-  expect(files.join()).toContain('tab-node.js')
+  const sizeOf = (file: string): number =>
+    gzipSync(readFileSync(`${import.meta.dirname}/${file}`), { level: 9 }).length
+  const { translations = [], others = [] } = Object.groupBy(files, (file) =>
+    file.includes('messages-') ? 'translations' : 'others',
+  )
+  // A visitor loads one translation.
+  const sizes = [...others.map(sizeOf), Math.max(...translations.map(sizeOf))]
+  expect(others.join()).toContain('tab-node.js')
+  expect(translations.join()).toContain('messages-de.json')
   expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(1_000_000)
 })

@@ -1,136 +1,96 @@
-/** The script of the static page that `askee invite create --page` writes. It contacts no agent unless the visitor agrees to help. */
+/** The script of an invitation's web page. It contacts no agent unless the visitor agrees to help. */
 import '../polyfills.ts'
 import { errorCode } from '@askee/core'
-import { type ComponentChildren, type JSX, render } from 'preact'
+import { type JSX, render } from 'preact'
 import { useLayoutEffect, useState } from 'preact/hooks'
-import { ListSection } from '../components/basics.tsx'
-import { day, language, messages, span } from '../i18n/index.ts'
-import { formatLimit, visibleLimitNames } from '../invitation/choices.ts'
-import { type Manifest, requestedLimits } from '../invitation/manifest.ts'
-import { invitationPageMessages as pageText } from './messages.ts'
-import { InstallationInstructions, type PageData } from './next-steps.tsx'
-import { tabMessages } from './tab/messages.ts'
+import { language, loadTranslation, messages } from '../i18n/index.ts'
+import { MACHINE_TRANSLATED } from '../i18n/languages.ts'
+import { pageMessages, tabMessages } from './messages.ts'
+import { InstallationInstructions } from './next-steps.tsx'
+import { AboutProject, ProjectHeader } from './project.tsx'
 import { TabLeftovers, TabOffer, TabReview } from './tab/review.tsx'
 import { TabSession, type TabState } from './tab/session.ts'
 import { TabStatusView } from './tab/status.tsx'
-import { storageName } from './tab/storage.ts'
-import { extractSignedManifest, verifyInvitation } from './verify.ts'
+import { hasStorage, storageName } from './tab/storage.ts'
+import { AllLimits, ShortTerms } from './terms.tsx'
+import { findProject, type PageData, type VerifiedInvitation, verifyInvitation } from './verify.ts'
 
-/** The page of an invitation that a browser tab can accept. */
-function PageWithTab({ manifest, data }: { manifest: Manifest; data: PageData }): JSX.Element {
-  const [state, onChange] = useState<TabState>({ step: 'offer' })
-  const [session] = useState(
-    () =>
-      new TabSession({
-        manifest: extractSignedManifest(data.link),
-        peers: data.tabPeers,
-        storage: storageName(manifest.iss),
-        onChange,
-      }),
-  )
+interface Page {
+  readonly data: PageData
+  /** Undefined if the page's invitation cannot be accepted. */
+  readonly invitation: VerifiedInvitation | undefined
+}
+
+/** A page on which a tab can start to help, or continue under an earlier consent. */
+function PageWithTab({ data, invitation, storage }: Page & { storage: string }): JSX.Element {
+  const [state, onChange] = useState<TabState>({ step: hasStorage(storage) ? 'starting' : 'offer' })
+  const [session] = useState(() => new TabSession({ peers: data.tabPeers, storage, onChange }))
   useLayoutEffect(() => void session.resume(), [session])
   useLayoutEffect(() => void scrollTo(0, 0), [state.step])
-  if (state.step === 'review') {
-    return (
-      <>
-        <Invitation manifest={manifest} about={tabMessages.readFirst} />
-        <TabReview session={session} {...state} />
-      </>
-    )
-  }
+  if (invitation === undefined) return <TabStatusView session={session} state={state} />
+  if (state.step === 'review') return <TabReview session={session} invitation={invitation} {...state} />
+  const app = (
+    <>
+      <section class="part">
+        <h2>{tabMessages.app}</h2>
+        <p>{tabMessages.appNote}</p>
+      </section>
+      <InstallationInstructions link={invitation.link} installers={data.installers} isSecondary />
+    </>
+  )
   if (state.step === 'offer' || state.step === 'loading') {
     return (
-      <Invitation manifest={manifest} about={pageText.aboutWithTab}>
-        <TabOffer session={session} isLoading={state.step === 'loading'} />
-        <InstallationInstructions {...data} />
-      </Invitation>
+      <div>
+        <ProjectHeader invitation={invitation} />
+        <TabOffer session={session} invitation={invitation} isLoading={state.step === 'loading'} />
+        <AboutProject invitation={invitation} />
+        {app}
+        <div class="part">
+          <AllLimits manifest={invitation.manifest} />
+        </div>
+      </div>
     )
   }
   return (
     <>
-      <TabStatusView session={session} state={state} />
-      <Paragraphs title={tabMessages.app} texts={[tabMessages.appNote]} />
-      <InstallationInstructions {...data} />
+      <TabStatusView session={session} state={state} invitation={invitation} />
+      <AboutProject invitation={invitation} />
+      {app}
     </>
   )
 }
 
-/** The terms. `children` are the ways to accept them. */
-function Invitation(props: {
-  manifest: Manifest
-  about?: string
-  children?: ComponentChildren
-}): JSX.Element {
-  const { manifest, about, children } = props
-  const text = messages.review
-  const limits = requestedLimits(manifest)
-  const rows = [
-    ...visibleLimitNames(limits).map((name) => ({
-      ...messages.limits[name],
-      value: formatLimit(name, limits[name]),
-    })),
-    { name: pageText.duration, note: pageText.durationNote, value: span(manifest.lifetime_s * 1000) },
-  ]
+function PageWithoutTab({ data, invitation }: Page & { invitation: VerifiedInvitation }): JSX.Element {
   return (
     <>
-      <div class="three say">
-        <h1>{manifest.name === undefined ? text.asksUnnamed : text.asks(messages.quoted(manifest.name))}</h1>
-        <p>
-          {text.purpose} {manifest.purpose.map(messages.quoted).join(' ')}
-        </p>
-        <p>{text.nothing}</p>
-      </div>
-      <p class="quiet">
-        {about} {pageText.validUntil(day(manifest.exp * 1000))}
-      </p>
-      {children}
-      <ListSection title={text.atMost} note={children && text.less}>
-        {rows.map(({ name, note, value }) => (
-          <li key={name}>
-            <span>
-              {name} <span class="quiet small note">{note}</span>
-            </span>
-            <span class="number">{value}</span>
-          </li>
-        ))}
-      </ListSection>
-      <Paragraphs title={text.work} texts={manifest.tasks.kinds.map((kind) => messages.kinds[kind])} />
-      <Paragraphs
-        title={text.learn}
-        texts={[...manifest.data.map((kind) => text.data[kind]), text.address]}
-      />
+      <ProjectHeader invitation={invitation} />
+      <InstallationInstructions link={invitation.link} installers={data.installers} />
+      <TabLeftovers />
+      <AboutProject invitation={invitation} />
       <section class="part">
-        <h2>{text.who}</h2>
-        <p>{pageText.signed}</p>
-        <p>
-          {text.key}: <code>{manifest.iss}</code>
-        </p>
-        <p>{text.unverified}</p>
-        {manifest.domain !== undefined && <p>{text.domain(messages.quoted(manifest.domain))}</p>}
+        <h2>{pageMessages.terms.title}</h2>
+        <ShortTerms manifest={invitation.manifest} where="app" />
+        <AllLimits manifest={invitation.manifest} />
       </section>
     </>
   )
 }
 
-function Paragraphs({ title, texts }: { title: string; texts: readonly string[] }): JSX.Element {
-  return (
-    <section class="part">
-      <h2>{title}</h2>
-      {texts.map((text) => (
-        <p key={text}>{text}</p>
-      ))}
-    </section>
-  )
-}
-
 /** Explains why an invitation failed verification, without showing its text, link or installers. */
-function Refusal({ code }: { code: string }): JSX.Element {
-  const { faults } = messages.join
-  const [what, next] = code === 'invitation/replaced' ? pageText.replaced : (faults[code] ?? [])
+function Refusal({ code = '' }: { code: string | undefined }): JSX.Element {
+  const faults: Record<string, readonly string[]> = {
+    ...messages.join.faults,
+    'invitation/replaced': pageMessages.replaced,
+    'invitation/private': pageMessages.secretMissing,
+  }
+  const [what, next] = faults[code] ?? faults['invitation/damaged'] ?? []
   return (
-    <div class="say" role="alert">
-      <h1>{what}</h1> <p>{next}</p>
-    </div>
+    <>
+      <div class="say" role="alert">
+        <h1>{what}</h1> <p>{next}</p>
+      </div>
+      <TabLeftovers />
+    </>
   )
 }
 
@@ -141,31 +101,28 @@ function isDialable(address: string): boolean {
 }
 
 function content(): JSX.Element {
+  let data: PageData | undefined
+  let storage: string | undefined
   try {
-    const data = JSON.parse(document.getElementById('invitation')?.textContent ?? '') as PageData
-    const manifest = verifyInvitation(data.link, location.hash, Date.now())
-    if (data.tabPeers.some(isDialable)) return <PageWithTab manifest={manifest} data={data} />
-    return (
-      <Invitation manifest={manifest} about={pageText.about}>
-        <TabLeftovers />
-        <InstallationInstructions {...data} />
-      </Invitation>
-    )
+    data = JSON.parse(document.getElementById('invitation')?.textContent ?? '') as PageData
+    const project = findProject(data)
+    if (project !== undefined && data.tabPeers.some(isDialable)) storage = storageName(project)
+    const page = { data, invitation: verifyInvitation(data, location, Date.now()) }
+    return storage === undefined ? <PageWithoutTab {...page} /> : <PageWithTab {...page} storage={storage} />
   } catch (error) {
-    const code = errorCode(error)
-    return (
-      <>
-        <Refusal code={code?.startsWith('invitation/') ? code : 'invitation/damaged'} />
-        <TabLeftovers />
-      </>
-    )
+    // A consent outlives the invitation that led to it.
+    if (data !== undefined && storage !== undefined && hasStorage(storage))
+      return <PageWithTab data={data} invitation={undefined} storage={storage} />
+    return <Refusal code={errorCode(error)} />
   }
 }
 
-const main = document.querySelector('main') as HTMLElement
-document.documentElement.lang = language
-document.title = pageText.title
-main.textContent = ''
-render(content(), main)
-// A reload also ends a running node, which must never work behind a refusal.
+void loadTranslation().then(() => {
+  const main = document.querySelector('main') as HTMLElement
+  document.documentElement.lang = language
+  document.title = pageMessages.title
+  main.textContent = ''
+  const note = MACHINE_TRANSLATED.includes(language) && <p class="part quiet small">{pageMessages.machine}</p>
+  render([content(), note], main)
+})
 addEventListener('hashchange', () => location.reload())

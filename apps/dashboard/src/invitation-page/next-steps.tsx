@@ -1,17 +1,10 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Button, LinkButton } from '../components/controls.tsx'
-import { invitationPageMessages as text } from './messages.ts'
+import { pageMessages as text } from './messages.ts'
+import type { PageData } from './verify.ts'
 
 const SYSTEM_NAMES = { windows: 'Windows', mac: 'macOS', linux: 'Linux', node: 'Node.js' }
-
-export interface PageData {
-  readonly link: string
-  /** The addresses that a tab dials. Empty if the page does not offer to help in a tab. */
-  readonly tabPeers: readonly string[]
-  /** A `system` of `node` means the npm package, which runs on every system. */
-  readonly installers: readonly { system: keyof typeof SYSTEM_NAMES; name: string; href: string }[]
-}
 
 /** Detects the visitor's system. Phones, tablets (even iPads, which report macOS) and Chromebooks count as `mobile`. */
 function detectSystem({ userAgent, maxTouchPoints }: Navigator): 'windows' | 'mac' | 'linux' | 'mobile' {
@@ -21,18 +14,28 @@ function detectSystem({ userAgent, maxTouchPoints }: Navigator): 'windows' | 'ma
 }
 
 /** Shows visitors how to install Askee on their system and open the invitation. */
-export function InstallationInstructions({ link, installers }: PageData): JSX.Element {
+export function InstallationInstructions(props: {
+  link: string
+  installers: PageData['installers']
+  /** Whether the page has another main button. */
+  isSecondary?: boolean
+}): JSX.Element {
+  const { link, installers } = props
+  const style = props.isSecondary ? 'plain' : 'button'
   const system = detectSystem(navigator)
-  if (system === 'mobile') return <OnPhone />
+  if (system === 'mobile') return <OnPhone style={style} />
   const native = installers.filter((installer) => installer.system === system)
   const offered = native.length > 0 ? native : installers.filter((installer) => installer.system === 'node')
   const others = installers.filter((installer) => !offered.includes(installer))
+  // The desktop app's Debian package depends on that of the command line.
+  const packages = offered.filter(({ name }) => name.endsWith('.deb'))
+  const isPair = packages.length === 2 && packages.filter(({ name }) => name.includes('desktop')).length === 1
   return (
     <div class="steps">
       <section class="part">
         <h2>{text.have}</h2>
         <div class="acts">
-          <LinkButton text={text.open} class="button" href={link} />
+          <LinkButton text={text.open} class={style} href={link} />
           <CopyButton value={link} />
         </div>
         <p class="quiet small">{text.paste}</p>
@@ -42,11 +45,16 @@ export function InstallationInstructions({ link, installers }: PageData): JSX.El
         {offered.map(({ name, href }) => (
           <p class="acts" key={href}>
             <a class="plain" href={href} download>
-              {text.download(SYSTEM_NAMES[system])}
+              {offered.length > 1 ? text.downloadPackage(name) : text.download(SYSTEM_NAMES[system])}
             </a>
-            <code>{name}</code>
           </p>
         ))}
+        {isPair && (
+          <p class="small">
+            {text.bothPackages}{' '}
+            <code>sudo apt install {packages.map(({ name }) => `./${name}`).join(' ')}</code>
+          </p>
+        )}
         {offered.length === 0 && <p>{text.missing(SYSTEM_NAMES[system])}</p>}
         {native.length > 0 && <p class="quiet small">{text.afterwards}</p>}
         {offered[0]?.system === 'node' && (
@@ -70,7 +78,7 @@ export function InstallationInstructions({ link, installers }: PageData): JSX.El
   )
 }
 
-function OnPhone(): JSX.Element {
+function OnPhone({ style }: { style: string }): JSX.Element {
   const canShare = typeof navigator.share === 'function'
   const mail = `mailto:?subject=${encodeURIComponent(text.title)}&body=${encodeURIComponent(location.href)}`
   // The promise rejects when the user closes the share sheet.
@@ -81,9 +89,9 @@ function OnPhone(): JSX.Element {
       <p>{text.mobile}</p>
       <div class="acts">
         {canShare ? (
-          <Button text={text.share} class="button" onClick={share} />
+          <Button text={text.share} class={style} onClick={share} />
         ) : (
-          <LinkButton text={text.share} class="button" href={mail} />
+          <LinkButton text={text.share} class={style} href={mail} />
         )}
         <CopyButton value={location.href} />
       </div>

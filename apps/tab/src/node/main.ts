@@ -27,7 +27,7 @@ async function handle(command: TabCommand): Promise<void> {
     case 'review':
       return emit({
         type: 'terms',
-        terms: describeTerms(command.manifest),
+        terms: describeTerms(command),
         maxProcessors: maxProcessors(device),
       })
     case 'policy':
@@ -41,6 +41,8 @@ async function handle(command: TabCommand): Promise<void> {
       }
       return
     }
+    case 'renew':
+      return volunteer.renew()
     case 'revoke':
       isRevoking = true
       await volunteer.revoke()

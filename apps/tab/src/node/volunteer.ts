@@ -24,9 +24,10 @@ const PROGRESS_PERIOD: Milliseconds = 5000
 const IDLE_DELAY: Milliseconds = 3000
 
 /** Returns the consent text of an invitation, without storing or contacting anything. */
-export function describeTerms(signed: string): string {
-  const { manifest } = verifyConsentManifest(signed)
-  return renderConsentText(manifest, intersectTerms(manifest.terms, {}), 'browser', 'held', 'unconfirmed')
+export function describeTerms(invitation: Pick<TabAgreement, 'manifest' | 'isDomainConfirmed'>): string {
+  const { manifest } = verifyConsentManifest(invitation.manifest)
+  const domain = invitation.isDomainConfirmed ? 'confirmed' : 'unconfirmed'
+  return renderConsentText(manifest, intersectTerms(manifest.terms, {}), 'browser', 'held', domain)
 }
 
 /** One visitor's help for one requester, from the agreement to its revocation. */
@@ -65,6 +66,11 @@ export class TabVolunteer {
       memoryBytes: this.#memoryBytes,
       executor,
       admitDownload: this.#admitDownload,
+      credentials: () => ({
+        name: null,
+        secrets: agreement.secret ? [agreement.secret] : [],
+        certificate: null,
+      }),
     })
     this.#node = node
     this.setPolicy(this.#policy)
@@ -76,6 +82,12 @@ export class TabVolunteer {
   setPolicy(policy: TabPolicy): void {
     this.#policy = policy
     this.#node?.worker.admit(policy.isPaused || this.#pendingDownload() !== null ? 'nothing' : 'all')
+  }
+
+  /** Extends the consent by its lifetime, if it has a renewal left. */
+  renew(): void {
+    const consent = this.#node && findGrant(this.#node)
+    if (consent?.live && validityOf(consent).renewalsLeft > 0) this.#node?.consents.renew(consent.id)
   }
 
   /** Stops all tasks at once, and notifies the requester if it is connected. */
@@ -118,7 +130,8 @@ export class TabVolunteer {
 
   #status({ consents, worker, mesh }: TabNode, id: string): TabStatus {
     consents.sweep()
-    const { live, manifest } = consents.show(id)
+    const consent = consents.show(id)
+    const { live, manifest } = consent
     if (!live) throw new AskeeError('tab/expired', 'the consent has ended')
     const { leases, completed, worked } = worker.status()
     const running = leases.filter(({ state }) => state === 'running')
@@ -131,6 +144,7 @@ export class TabVolunteer {
     }
     if (running.length > 0 || completed > this.#lastWork.completed) this.#lastWork = { at: now, completed }
     const isWorking = now - this.#lastWork.at < IDLE_DELAY
+    const admission = worker.admissionOf(manifest.requester) ?? 'admitted'
     return {
       isWorking,
       isConnected: mesh.isConnected(manifest.requester),
@@ -144,6 +158,8 @@ export class TabVolunteer {
       cpuTime: worked.get(manifest.requester) ?? 0,
       pendingDownloadBytes: this.#pendingDownload(),
       isProgramTooLarge: this.#isProgramTooLarge,
+      refusal: admission === 'admitted' ? null : admission,
+      consent: validityOf(consent),
     }
   }
 }
@@ -154,12 +170,16 @@ function findGrant({ consents }: TabNode): ConsentEntry | undefined {
 
 async function grant(
   { consents, invitations }: TabNode,
-  { manifest: signed, terms }: TabAgreement,
+  { manifest: signed, terms, isDomainConfirmed }: TabAgreement,
   peers: readonly string[],
 ): Promise<ConsentEntry> {
   const { id, manifest } = consents.invite(signed)
   invitations.remember(id, peers, manifest.until)
   await invitations.assertNotWithdrawn(id, signed, manifest.requester)
-  consents.review(id, {}, 'browser', 'held')
+  consents.review(id, {}, 'browser', 'held', isDomainConfirmed ? 'confirmed' : 'unconfirmed')
   return consents.grant(id, digestOfConsentText(terms))
+}
+
+function validityOf({ claims, manifest, terms, changed }: ConsentEntry): TabStatus['consent'] {
+  return { expires: claims?.expires ?? manifest.until, changed, renewalsLeft: terms.maxRenewals }
 }

@@ -1,15 +1,18 @@
 import { existsSync, readdirSync } from 'node:fs'
-import { mkdir, readFile } from 'node:fs/promises'
+import { mkdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { OwnInvitationView } from '@askee/client'
-import { AskeeError, fileErrorReason } from '@askee/core'
+import { AskeeError, errorText, fileErrorReason } from '@askee/core'
+import { GENERATOR_META_TAG, normalizePageUrl, pageCode } from '@askee/projects/page-address'
 import { InvalidArgumentError } from 'commander'
 import { usageError } from '../../exit.ts'
 import { printNote } from '../../terminal/output.ts'
+import { type ClientOptions, createClient } from '../client.ts'
 import { writeFileArgument } from '../files.ts'
-import { GENERATOR_META_TAG, renderPageHtml, renderPosterHtml } from './html.ts'
+import { renderPageHtml } from './html.ts'
 import { assertValidInstallerSource, collectInstallers } from './installers.ts'
+import { loadProfile, type PageProfile } from './profile.ts'
 import { findTabPeers } from './tab-peers.ts'
 
 /** The folders with the page's script, styles and icon, and with the node that it runs in a tab. */
@@ -17,8 +20,6 @@ const ASSET_FOLDERS = [
   join(fileURLToPath(new URL('../../../../dashboard/build/', import.meta.url)), 'invitation'),
   fileURLToPath(new URL('../../../../tab/build/', import.meta.url)),
 ]
-/** Maximum length of the page's address. A longer one makes the QR code hard to scan. */
-const MAX_URL_LENGTH = 200
 
 export interface PageOptions {
   page?: string
@@ -27,20 +28,13 @@ export interface PageOptions {
   tab?: boolean
 }
 
-/** Parses the public URL of the invitation page, and adds a trailing slash if it names a folder. */
+/** Parses the argument of `--url`. */
 export function parsePageUrl(text: string): string {
-  const url = URL.parse(text)
-  if (
-    url?.protocol !== 'https:' ||
-    url.username !== '' ||
-    /[?#]/.test(text) ||
-    url.href.length > MAX_URL_LENGTH
-  ) {
-    throw new InvalidArgumentError(
-      `expected an address like https://example.org/help/, without ? or #, of at most ${MAX_URL_LENGTH} characters`,
-    )
+  try {
+    return normalizePageUrl(text)
+  } catch (error) {
+    throw new InvalidArgumentError(errorText(error))
   }
-  return /(\/|\.html?)$/.test(url.pathname) ? url.href : `${url.href}/`
 }
 
 /**
@@ -65,10 +59,6 @@ export async function preparePageFolder({ page, url, installer = [], tab }: Page
     if (!(await readFile(file, 'utf8')).includes(GENERATOR_META_TAG))
       throw usageError(`${file} exists and is not from Askee. Name a folder of its own with --page`)
   }
-  if (existing.length > 0)
-    printNote(
-      `warning: this replaces the invitation in ${page}. The new page refuses the codes of older posters.`,
-    )
 }
 
 /** Returns the paths of the page's assets, by file name. @throws AskeeError `cli/not-built` */
@@ -80,41 +70,44 @@ export function findPageAssets(): Map<string, string> {
   )
 }
 
-/**
- * The QR code holds the page's URL, followed by `#` and the invitation's short link. Browsers do not send the part after `#` to
- * the server. With the short link, Askee can open the invitation without loading the page, and the page can check that it shows
- * the same invitation as the QR code.
- */
-function pageCode(invitation: OwnInvitationView, url: string): string {
-  return `${url}#${invitation.code.toLowerCase()}`
-}
-
-/** The poster and the QR code of the page at `url`, by file name. */
+/** The poster and the QR code of the page at `page`, by file name. */
 export async function renderPosterFiles(
   invitation: OwnInvitationView,
-  url: string,
+  page: string,
+  profile: PageProfile | undefined,
 ): Promise<Map<string, string | Uint8Array>> {
-  const { renderQrPng, renderQrSvg } = await import('@askee/discovery/pictures')
-  const code = pageCode(invitation, url)
-  const svg = renderQrSvg(code)
+  const { renderQrPng } = await import('@askee/discovery/pictures')
+  const { renderPoster } = await import('@askee/projects/poster')
+  const { url, codeSvg, posterHtml } = renderPoster(invitation, page, profile ?? {})
   return new Map<string, string | Uint8Array>([
-    ['poster.html', renderPosterHtml(invitation, url, svg)],
-    ['code.svg', svg],
-    ['code.png', renderQrPng(code)],
+    ['poster.html', posterHtml],
+    ['code.svg', codeSvg],
+    ['code.png', renderQrPng(url)],
   ])
 }
 
-/** Writes the invitation page, its poster and its QR code. */
+/** Writes the invitation page and, unless they would reveal a secret, its poster and its QR code. */
 export async function writeInvitationPage(
   invitation: OwnInvitationView,
-  { page, url, installer, tab }: PageOptions & { page: string; url: string },
-): Promise<{ url: string; page: string; poster: string }> {
+  options: ClientOptions & PageOptions & { page: string; url: string },
+): Promise<{ url: string; page: string; poster?: string }> {
+  const { page, url, installer, tab } = options
+  const index = join(page, 'index.html')
+  const [manifest = ''] = /[\w-]+\.[\w-]+\.[\w-]+/.exec(invitation.link) ?? []
+  if (existsSync(index) && !(await readFile(index, 'utf8')).includes(manifest))
+    printNote(
+      `warning: this replaces the invitation in ${page}. The new page refuses the codes of older posters.`,
+    )
   const installers = await collectInstallers(page, installer)
-  const files = await renderPosterFiles(invitation, url)
-  files.set('index.html', renderPageHtml(invitation.link, installers, tab))
+  const profile = await loadProfile(createClient(options))
   for (const [name, path] of findPageAssets()) await writeFileArgument(join(page, name), await readFile(path))
-  for (const [name, content] of files) await writeFileArgument(join(page, name), content)
-  if (tab !== false && !findTabPeers(invitation.link).some(({ origin }) => origin.startsWith('wss:')))
+  await writeFileArgument(index, renderPageHtml(invitation, { installers, profile, offersTab: tab }))
+  for (const [name, content] of await renderPosterFiles(invitation, url, profile)) {
+    if (invitation.private === undefined) await writeFileArgument(join(page, name), content)
+    else await rm(join(page, name), { force: true })
+  }
+  const peers = findTabPeers(new URL(invitation.link).searchParams.getAll('peer'))
+  if (tab !== false && !peers.some(({ origin }) => origin.startsWith('wss:')))
     printNote(
       'Visitors cannot help in a browser tab: that needs a server or relay with secure WebSockets (docs/volunteers/browser-tab.md).',
     )
@@ -123,5 +116,6 @@ export async function writeInvitationPage(
       'warning: the page has no installer to offer, so visitors must ask you for one. Add one for each system with --installer FILE or --installer URL.',
     )
   }
-  return { url: pageCode(invitation, url), page: join(page, 'index.html'), poster: join(page, 'poster.html') }
+  const poster = invitation.private === undefined ? { poster: join(page, 'poster.html') } : {}
+  return { url: pageCode(url, invitation.code), page: index, ...poster }
 }

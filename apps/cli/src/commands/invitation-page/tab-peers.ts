@@ -13,8 +13,7 @@ export interface TabPeer {
  * Returns the addresses of an invitation that a browser can dial. A plain WebSocket on this machine counts only if there is no
  * secure one, and the page uses it only while it is itself served from this machine.
  */
-export function findTabPeers(link: string): TabPeer[] {
-  const addresses = new URL(link).searchParams.getAll('peer')
+export function findTabPeers(addresses: readonly string[]): TabPeer[] {
   const matching = (pattern: RegExp, scheme: string): TabPeer[] =>
     addresses.flatMap((address) => {
       const [, host, port] = pattern.exec(address) ?? []

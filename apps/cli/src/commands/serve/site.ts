@@ -3,14 +3,15 @@ import type { ControlClient, OwnInvitationView } from '@askee/client'
 import { BoundedMap, systemClock } from '@askee/core'
 import { WELL_KNOWN_PATH } from '@askee/discovery'
 import type { SiteFile } from '@askee/server'
-import { renderPageHtml } from '../invitation-page/html.ts'
+import { renderClosedPageHtml, renderPageHtml } from '../invitation-page/html.ts'
 import { findPageAssets, renderPosterFiles } from '../invitation-page/index.ts'
 import { collectInstallers, isUrl } from '../invitation-page/installers.ts'
+import { loadProfile } from '../invitation-page/profile.ts'
 import { type ServeOptions, serverPath } from './settings.ts'
 
 /** However many visitors there are, the agent is queried at most once in this period. */
 const CACHE_MS = 1000
-const MAX_CACHED_POSTERS = 256
+const MAX_CACHED_POSTERS = 32
 const PATH = /^(?:\/([0-9a-f]{8}))?(?:\/(.*))?$/
 
 const text = (content: string, status = 200): SiteFile => ({
@@ -20,11 +21,11 @@ const text = (content: string, status = 200): SiteFile => ({
 })
 
 /**
- * The server's website. Each open invitation for the domain has the folder `/ID/`, and the newest is also at `/`. A request's path
- * is only compared with lists of names, and never used as a file path.
+ * The server's website. Each open invitation for the domain has the folder `/ID/`, and the newest public one is also at `/`. A
+ * request's path is only compared with lists of names, and never used as a file path.
  */
 export function createSite(
-  client: Pick<ControlClient, 'invitations' | 'announce'>,
+  client: ControlClient,
   options: Pick<ServeOptions, 'domain' | 'data' | 'installer' | 'tab'>,
 ): (path: string) => Promise<SiteFile> {
   const { domain, installer = [] } = options
@@ -32,12 +33,19 @@ export function createSite(
   const invitations = cached(async () => (await client.invitations()).filter((one) => one.domain === domain))
   const announcement = cached(() => client.announce({ domain, peers: [] }))
   const installers = cached(() => collectInstallers(serverPath(options), installer.filter(isUrl)))
+  const profile = cached(() => loadProfile(client))
+  const closedPage = cached(async () => {
+    const { node, addresses } = await client.status()
+    return renderClosedPageHtml(node, options.tab === false ? [] : addresses)
+  })
   const posters = new BoundedMap<string, ReturnType<typeof renderPosterFiles>>(MAX_CACHED_POSTERS)
-  const posterFiles = (invitation: OwnInvitationView): ReturnType<typeof renderPosterFiles> => {
+  const posterFiles = async (invitation: OwnInvitationView): ReturnType<typeof renderPosterFiles> => {
+    const current = await profile()
+    const key = `${invitation.code} ${current?.signed}`
     const files =
-      posters.get(invitation.code) ??
-      renderPosterFiles(invitation, `https://${domain}/${invitation.id.slice(0, 8)}/`)
-    posters.set(invitation.code, files)
+      posters.get(key) ??
+      renderPosterFiles(invitation, `https://${domain}/${invitation.id.slice(0, 8)}/`, current)
+    posters.set(key, files)
     return files
   }
 
@@ -49,17 +57,14 @@ export function createSite(
     if (asset !== undefined) return { name: asset, isStatic: true }
     const download = (await installers()).find(({ href }) => href === name && !isUrl(href))
     if (download !== undefined) return { name: serverPath(options, join('installers', download.name)) }
-    const invitation = (await invitations()).find((one) => one.id.startsWith(id))
-    if (invitation === undefined)
-      return text(
-        id === ''
-          ? `${domain} has no open invitation to Askee.`
-          : `This invitation is no longer open. See https://${domain}/`,
-        404,
-      )
-    if (name === '' || name === 'index.html')
-      return { name: 'index.html', content: renderPageHtml(invitation.link, await installers(), options.tab) }
-    const content = (await posterFiles(invitation)).get(name)
+    const invitation = (await invitations()).find((one) => (id === '' ? !one.private : one.id.startsWith(id)))
+    if (name === '' || name === 'index.html') {
+      if (invitation === undefined) return { name: 'index.html', content: await closedPage(), status: 404 }
+      const content = { installers: await installers(), profile: await profile(), offersTab: options.tab }
+      return { name: 'index.html', content: renderPageHtml(invitation, content) }
+    }
+    // The poster of a private invitation holds its secret.
+    const content = invitation && !invitation.private ? (await posterFiles(invitation)).get(name) : undefined
     return content === undefined ? text('There is no such page.', 404) : { name, content }
   }
 }

@@ -8,7 +8,21 @@ export interface TabAgreement {
   /** The consent text that was shown. */
   readonly terms: string
   readonly processors: number
+  /** Whether the page came from the domain that the manifest names. The consent text depends on it. */
+  readonly isDomainConfirmed?: boolean | undefined
+  /** The secret of a private invitation. */
+  readonly secret?: string | undefined
 }
+
+/** Why the project gives this tab no work. */
+export type TabRefusal =
+  | 'waiting'
+  | 'invitation-needed'
+  | 'invitation-ended'
+  | 'invitation-full'
+  | 'fleet-only'
+  | 'removed'
+  | 'blocked'
 
 export interface TabPolicy {
   readonly isPaused: boolean
@@ -29,11 +43,14 @@ export interface TabStatus {
   /** The size of a download that waits for the visitor's permission. */
   readonly pendingDownloadBytes: number | null
   readonly isProgramTooLarge: boolean
+  readonly refusal: TabRefusal | null
+  /** `changed` is the time of the grant or of the last renewal. */
+  readonly consent: { readonly expires: number; readonly changed: number; readonly renewalsLeft: number }
 }
 
 export type TabCommand =
   | { readonly type: 'load'; readonly pageUrl: string }
-  | { readonly type: 'review'; readonly manifest: string }
+  | { readonly type: 'review'; readonly manifest: string; readonly isDomainConfirmed: boolean }
   | { readonly type: 'policy'; readonly policy: TabPolicy }
   | {
       readonly type: 'start'
@@ -41,6 +58,7 @@ export type TabCommand =
       readonly storage: string
       readonly peers: readonly string[]
     }
+  | { readonly type: 'renew' }
   | { readonly type: 'revoke' }
 
 export type TabEvent =

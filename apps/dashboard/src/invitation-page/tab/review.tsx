@@ -1,43 +1,49 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { ErrorAlert } from '../../components/basics.tsx'
+import { ErrorAlert, Headline } from '../../components/basics.tsx'
 import { Button, Choice } from '../../components/controls.tsx'
-import { messages } from '../../i18n/index.ts'
-import { tabMessages as text } from './messages.ts'
+import { requesterName } from '../../i18n/index.ts'
+import { tabMessages as text } from '../messages.ts'
+import { FullTerms, ShortTerms } from '../terms.tsx'
+import type { VerifiedInvitation } from '../verify.ts'
 import type { TabSession } from './session.ts'
 import { eraseStorage, listStorageNames } from './storage.ts'
 
-export function TabOffer({ session, isLoading }: { session: TabSession; isLoading: boolean }): JSX.Element {
+interface Props {
+  session: TabSession
+  invitation: VerifiedInvitation
+}
+
+export function TabOffer({ session, invitation, isLoading }: Props & { isLoading: boolean }): JSX.Element {
+  // A disabled button would lose the focus.
+  const review = (): unknown => isLoading || session.review(invitation.signed, invitation.isDomainConfirmed)
   return (
-    <section class="part">
-      <h2>{text.offer}</h2>
+    <>
       <div class="acts">
-        <Button
-          text={text.help}
-          class="button"
-          busy={isLoading}
-          disabled={isLoading}
-          onClick={() => session.review()}
-        />
+        <Button text={text.help} class="button" busy={isLoading} onClick={review} />
       </div>
       <p class="quiet small">{text.offerNote}</p>
-    </section>
+    </>
   )
 }
 
-/** The terms that apply only to a tab, and the visitor's decision. */
-export function TabReview(props: { session: TabSession; terms: string; maxProcessors: number }): JSX.Element {
+/** The terms, and the visitor's decision. */
+export function TabReview(props: Props & { terms: string; maxProcessors: number }): JSX.Element {
   const { session, terms, maxProcessors } = props
-  const all = navigator.hardwareConcurrency
+  const { manifest, signed, secret, isDomainConfirmed } = props.invitation
+  const whole = navigator.hardwareConcurrency
   const [processors, setProcessors] = useState(Math.ceil(maxProcessors / 2))
-  const options = Array.from({ length: maxProcessors }, (_, i) => [i + 1, text.outOf(i + 1, all)] as const)
+  const options = Array.from(
+    { length: maxProcessors },
+    (_, i) => [i + 1, text.outOf({ part: i + 1, whole })] as const,
+  )
+  const agree = (): Promise<void> =>
+    session.agree({ manifest: signed, terms, processors, secret, isDomainConfirmed })
   return (
-    <section class="part">
-      <h2>{text.help}</h2>
-      {[...text.caveats, messages.review.conduct].map((caveat) => (
-        <p key={caveat}>{caveat}</p>
-      ))}
-      <ul class="rows spaced">
+    <>
+      <Headline say={text.question(requesterName(manifest.name ?? null))} />
+      <ShortTerms manifest={manifest} where="tab" />
+      <ul class="rows">
         <Choice
           id="processors"
           label={text.processors}
@@ -46,21 +52,12 @@ export function TabReview(props: { session: TabSession; terms: string; maxProces
           onChange={setProcessors}
         />
       </ul>
-      <FullTerms terms={terms} />
-      <div class="acts spaced">
-        <Button text={text.agree} class="button" onClick={() => session.agree(terms, processors)} />
-        <Button text={messages.review.decline} onClick={() => session.decline()} />
+      <div class="acts decision">
+        <Button text={text.decline} class="button" onClick={() => session.decline()} />
+        <Button text={text.agree} class="button" onClick={agree} />
       </div>
-    </section>
-  )
-}
-
-export function FullTerms({ terms }: { terms: string }): JSX.Element {
-  return (
-    <details>
-      <summary>{messages.review.terms}</summary>
-      <pre lang="en">{terms}</pre>
-    </details>
+      <FullTerms terms={terms} />
+    </>
   )
 }
 
@@ -74,7 +71,7 @@ export function TabLeftovers(): JSX.Element | null {
     <section class="part">
       <p>{text.leftovers}</p>
       <div class="acts">
-        <Button text={text.stop} onClick={erase} />
+        <Button text={text.end} onClick={erase} />
       </div>
       <ErrorAlert error={error} />
     </section>

@@ -1,7 +1,16 @@
 import { AskeeError, errorCode, errorText } from '@askee/core'
 import { type PauseReason, watchConditions } from './conditions.ts'
 import type { TabAgreement, TabCommand, TabEvent, TabStatus } from './protocol.ts'
-import { eraseStorage, installIsolation, readSettings, type TabSettings, writeSettings } from './storage.ts'
+import {
+  eraseStorage,
+  hasEnded,
+  hasStorage,
+  installIsolation,
+  markEnded,
+  readSettings,
+  type TabSettings,
+  writeSettings,
+} from './storage.ts'
 import { hostWorkers } from './worker-host.ts'
 
 /** A node that has not confirmed the revocation by then is terminated anyway. */
@@ -19,19 +28,24 @@ export type TabState =
       readonly step: 'helping'
       readonly status: TabStatus
       readonly agreement: TabAgreement
-      readonly pause: PauseReason | undefined
+      readonly pause: PauseReason | 'paused' | undefined
     }
-  | { readonly step: 'failed'; readonly code: string; readonly message: string; readonly hasData: boolean }
+  | {
+      readonly step: 'failed'
+      readonly code: string
+      readonly message: string
+      readonly hasData: boolean
+      /** What the visitor had agreed to before the failure. */
+      readonly agreement: TabAgreement | undefined
+    }
 
 interface TabSessionInit {
-  /** The signed manifest of the page's invitation. */
-  readonly manifest: string
   readonly peers: readonly string[]
   readonly storage: string
   readonly onChange: (state: TabState) => void
 }
 
-/** Starts, resumes and erases the page's node. No method rejects: a failure becomes the state `failed`. */
+/** Starts, pauses and erases the page's node. No method rejects: a failure becomes the state `failed`. */
 export class TabSession {
   readonly #init: TabSessionInit
   readonly #ignoredReasons = new Set<PauseReason>()
@@ -40,18 +54,23 @@ export class TabSession {
   #earlierCompleted = 0
   #terminateWorkers = (): void => {}
   #releaseLock = (): void => {}
-  /** Set while the node is being stopped. */
-  #onStopped: (() => void) | undefined
+  #hasLock = false
+  /** Set from the moment that the consent is being ended. */
+  #ending: Promise<void> | undefined
+  #onRevoked = (): void => {}
 
   constructor(init: TabSessionInit) {
     this.#init = init
+    addEventListener('storage', () => {
+      if (this.#hasLock && hasEnded(init.storage)) void this.end()
+    })
   }
 
   /** Downloads the node and shows the terms. Nothing is stored, and no peer is contacted. */
-  review(): Promise<void> {
+  review(manifest: string, isDomainConfirmed: boolean): Promise<void> {
     return this.#attempt('loading', async () => {
       await this.#load()
-      this.#send({ type: 'review', manifest: this.#init.manifest })
+      this.#send({ type: 'review', manifest, isDomainConfirmed })
     })
   }
 
@@ -60,16 +79,11 @@ export class TabSession {
     this.#init.onChange({ step: 'offer' })
   }
 
-  agree(terms: string, processors: number): Promise<void> {
-    const { storage, manifest } = this.#init
+  agree(agreement: TabAgreement): Promise<void> {
+    const { storage } = this.#init
     return this.#attempt('starting', async () => {
       // Another tab may have agreed meanwhile.
-      if (readSettings(storage) === undefined)
-        writeSettings(storage, {
-          agreement: { manifest, terms, processors },
-          allowedDownloadBytes: 0,
-          completed: 0,
-        })
+      if (!hasStorage(storage)) writeSettings(storage, { agreement, allowedDownloadBytes: 0, completed: 0 })
       await this.resume()
     })
   }
@@ -77,16 +91,12 @@ export class TabSession {
   /** Starts the node if the visitor has agreed. While another tab runs it, this one waits to take over. */
   async resume(): Promise<void> {
     const { storage, peers, onChange } = this.#init
-    if (readSettings(storage) === undefined) return
+    if (!hasStorage(storage)) return
     await this.#attempt('starting', async () => {
-      if (!(await this.#tryLock())) {
-        onChange({ step: 'elsewhere' })
-        // Chromium can leave a queued request pending for good when the holder reloads.
-        while (!(await this.#tryLock())) await new Promise((resolve) => setTimeout(resolve, LOCK_RETRY_MS))
-        onChange({ step: 'starting' })
-      }
+      await this.#acquireLock(() => this.#ending ?? onChange({ step: 'elsewhere' }))
       const settings = readSettings(storage)
-      if (settings === undefined) return this.stop()
+      if (settings === undefined || hasEnded(storage)) return this.end()
+      onChange({ step: 'starting' })
       if (!crossOriginIsolated) return this.#reloadIsolated()
       history.replaceState(null, '')
       this.#earlierCompleted = settings.completed
@@ -95,9 +105,19 @@ export class TabSession {
         this.#reasons = reasons
         this.#sendPolicy()
       })
-      if (this.#onStopped === undefined)
-        this.#send({ type: 'start', agreement: settings.agreement, storage, peers })
+      if (this.#ending !== undefined) return this.#terminate()
+      this.#send({ type: 'start', agreement: settings.agreement, storage, peers })
     })
+  }
+
+  /** A pause lasts until the visitor resumes, also in later visits. */
+  setPaused(isPaused: boolean): void {
+    this.#update({ isPaused })
+    this.#sendPolicy()
+  }
+
+  renew(): void {
+    this.#send({ type: 'renew' })
   }
 
   /** Works in spite of `reason` until the page is closed. */
@@ -111,34 +131,40 @@ export class TabSession {
     this.#sendPolicy()
   }
 
-  /** Revokes the consent and erases all that the tab stored. */
-  stop(): Promise<void> {
-    return this.#attempt('erasing', async () => {
+  /** Revokes the consent and erases all that the tab stored. The end is stored first, because the page may close at once. */
+  end(): Promise<void> {
+    const { storage, onChange } = this.#init
+    this.#ending ??= this.#attempt('erasing', async () => {
+      markEnded(storage)
+      // Another tab that runs the node sees the mark, revokes the consent and releases the lock.
+      await this.#acquireLock()
       await new Promise<void>((resolve) => {
-        this.#onStopped = resolve
+        this.#onRevoked = resolve
         this.#send({ type: 'revoke' })
         setTimeout(resolve, this.#node === undefined ? 0 : REVOKE_TIMEOUT_MS)
       })
       await this.#erase()
-      this.#init.onChange({ step: 'erased' })
+      onChange({ step: 'erased' })
     })
+    return this.#ending
   }
 
   async #attempt(step: 'loading' | 'starting' | 'erasing', work: () => Promise<void>): Promise<void> {
     this.#init.onChange({ step })
-    await work().catch((error: unknown) => this.#fail(errorCode(error) ?? 'tab/internal', errorText(error)))
+    await work().catch((error: unknown) => {
+      if (step !== 'erasing' && this.#ending !== undefined) return
+      this.#ending = undefined
+      return this.#fail(errorCode(error) ?? 'tab/internal', errorText(error))
+    })
   }
 
   async #fail(code: string, message: string): Promise<void> {
+    const { storage, onChange } = this.#init
+    const agreement = readSettings(storage)?.agreement
     this.#terminate()
     // If the erasure fails, the page offers it again.
     if (FINAL_FAILURES.test(code)) await this.#erase().catch(() => undefined)
-    this.#init.onChange({
-      step: 'failed',
-      code,
-      message,
-      hasData: readSettings(this.#init.storage) !== undefined,
-    })
+    onChange({ step: 'failed', code, message, hasData: hasStorage(storage), agreement })
   }
 
   async #erase(): Promise<void> {
@@ -147,15 +173,26 @@ export class TabSession {
     this.#releaseLock()
   }
 
-  /** Resolves to whether the lock was granted. It is held until the data is erased or the page is closed. */
+  /** The lock is held until the data is erased or the page is closed. */
+  async #acquireLock(onWait?: () => void): Promise<void> {
+    // Chromium can leave a queued request pending for good when the holder reloads.
+    while (!this.#hasLock && !(await this.#tryLock())) {
+      onWait?.()
+      await new Promise((resolve) => setTimeout(resolve, LOCK_RETRY_MS))
+      if (onWait !== undefined && this.#ending !== undefined) return
+    }
+  }
+
   #tryLock(): Promise<boolean> {
     return new Promise((resolve, reject) => {
       const hold = async (lock: Lock | null): Promise<void> => {
         resolve(lock !== null)
         if (lock === null) return
+        this.#hasLock = true
         await new Promise<void>((release) => {
           this.#releaseLock = release
         })
+        this.#hasLock = false
       }
       navigator.locks.request(this.#init.storage, { ifAvailable: true }, hold).catch(reject)
     })
@@ -165,6 +202,7 @@ export class TabSession {
     if (history.state === ISOLATING || !('serviceWorker' in navigator))
       throw new AskeeError('tab/unsupported', 'the page is not cross-origin isolated')
     await installIsolation()
+    if (this.#ending !== undefined) return this.#ending.then(() => eraseStorage(this.#init.storage))
     history.replaceState(ISOLATING, '')
     location.reload()
   }
@@ -188,15 +226,15 @@ export class TabSession {
   }
 
   #receive(event: TabEvent): void {
-    if (this.#onStopped !== undefined) {
-      if (event.type === 'revoked' || event.type === 'failed') this.#onStopped()
+    if (this.#ending !== undefined) {
+      if (event.type === 'revoked' || event.type === 'failed') this.#onRevoked()
     } else if (event.type === 'failed') void this.#fail(event.code, event.message)
     else if (event.type === 'terms') this.#init.onChange({ ...event, step: 'review' })
     else if (event.type === 'status') {
       const completed = this.#earlierCompleted + event.status.completed
       const agreement = this.#update({ completed })?.agreement
       // Clearing the website's data in the browser also ends the consent.
-      if (agreement === undefined) void this.stop()
+      if (agreement === undefined) void this.end()
       else
         this.#init.onChange({
           step: 'helping',
@@ -214,7 +252,8 @@ export class TabSession {
     return settings
   }
 
-  #pause(): PauseReason | undefined {
+  #pause(): PauseReason | 'paused' | undefined {
+    if (readSettings(this.#init.storage)?.isPaused) return 'paused'
     return this.#reasons.find((reason) => !this.#ignoredReasons.has(reason))
   }
 

@@ -1,74 +1,148 @@
+import { isDueForRenewal } from '@askee/client/renewal'
 import type { JSX } from 'preact'
 import { useEffect, useMemo, useState } from 'preact/hooks'
 import { Headline, ListRow, ListSection, RawError, Section } from '../../components/basics.tsx'
 import { Button } from '../../components/controls.tsx'
-import { bytes, count, messages, requesterName, span } from '../../i18n/index.ts'
-import { verifyAndParseManifest } from '../../invitation/manifest.ts'
-import { type Notice, tabMessages as text } from './messages.ts'
-import { FullTerms } from './review.tsx'
+import { bytes, count, messages, moment, requesterName, span } from '../../i18n/index.ts'
+import { type Manifest, verifyAndParseManifest } from '../../invitation/manifest.ts'
+import { tabMessages as text } from '../messages.ts'
+import { FullTerms } from '../terms.tsx'
+import type { VerifiedInvitation } from '../verify.ts'
 import type { TabSession, TabState } from './session.ts'
 
 type Helping = Extract<TabState, { step: 'helping' }>
+type Notice = readonly [say: string, because: string]
 
-/** The page after the visitor's agreement. */
-export function TabStatusView({ session, state }: { session: TabSession; state: TabState }): JSX.Element {
-  if (state.step === 'helping') return <Work session={session} state={state} />
-  const failure = state.step === 'failed' ? state : undefined
-  const known = failure && text.failures[failure.code]
-  const [say, because] = known ?? text.notices[state.step as keyof typeof text.notices]
+interface Props {
+  session: TabSession
+  state: TabState
+  /** The page's invitation, if it is still open. */
+  invitation?: VerifiedInvitation
+}
+
+/** The page after the visitor's agreement. All states share the headline and the buttons, so that these keep the focus. */
+export function TabStatusView(props: Props): JSX.Element {
+  const { session, state } = props
+  const helping = state.step === 'helping' ? state : undefined
+  // The page may have a newer invitation than the one that the visitor agreed to.
+  const signed = helping?.agreement.manifest
+  const manifest = useMemo(
+    () => (signed === undefined ? undefined : verifyAndParseManifest(signed)),
+    [signed],
+  )
+  const [say, because] = describe(state, requesterName(manifest?.name ?? null))
+  const canEnd = state.step === 'failed' ? state.hasData : state.step !== 'erasing' && state.step !== 'erased'
+  const isPaused = helping?.pause === 'paused'
+  // Chrome's Memory Saver discards a hidden tab after some hours, unless its title has changed meanwhile.
+  const totals =
+    helping && `${text.completed}: ${count(helping.status.completed)} · ${span(helping.status.cpuTime)}`
+  useEffect(() => {
+    document.title = `${say} ${totals ?? 'Askee'}`
+  }, [say, totals])
   return (
     <>
       <Headline say={say} because={because} />
-      {failure && !known && <RawError text={failure.message} />}
+      {state.step === 'failed' && text.failures[state.code] === undefined && (
+        <RawError text={state.message} />
+      )}
       <div class="acts">
-        {(failure || state.step === 'erased') && (
-          <Button text={failure?.hasData ? text.retry : text.back} onClick={() => location.reload()} />
+        <NextStep {...props} />
+        {helping && (
+          <Button
+            text={isPaused ? text.resume : text.pause}
+            class={isPaused ? 'button' : 'plain'}
+            onClick={() => session.setPaused(!isPaused)}
+          />
         )}
-        {(failure?.hasData || state.step === 'starting') && (
-          <Button text={text.stop} onClick={() => session.stop()} />
-        )}
+        {canEnd && <Button text={text.end} onClick={once(() => session.end())} />}
       </div>
+      {helping && manifest && <Work session={session} state={helping} manifest={manifest} />}
     </>
   )
 }
 
-function describe({ status, pause }: Helping, name: string): Notice {
+/** Wraps the action of a button that disappears afterwards, and moves its focus to the headline. */
+function once(action: () => unknown): () => void {
+  return () => {
+    document.querySelector('h1')?.focus()
+    action()
+  }
+}
+
+function describe(state: TabState, name: string): Notice {
+  if (state.step === 'failed') return text.failures[state.code] ?? text.notices.failed
+  if (state.step !== 'helping') return text.notices[state.step as keyof typeof text.notices]
+  const { status, pause } = state
+  if (status.refusal !== null && !status.isWorking) return text.refusals[status.refusal]
   if (pause !== undefined) return text.notices[pause]
-  if (status.pendingDownloadBytes !== null) return text.asksDownload(bytes(status.pendingDownloadBytes))
-  if (status.isWorking) return text.working(name)
+  if (status.pendingDownloadBytes !== null)
+    return [text.asksDownload[0](bytes(status.pendingDownloadBytes)), text.asksDownload[1]]
+  if (status.isWorking) return [text.working[0](name), text.working[1]]
   if (!status.isConnected) return text.notices.connecting
   if (status.isProgramTooLarge) return text.notices.tooLarge
   return status.isFetching ? text.notices.fetching : text.notices.waiting
 }
 
-function Work({ session, state }: { session: TabSession; state: Helping }): JSX.Element {
+/** The buttons that lead out of the current state. */
+function NextStep({ session, state, invitation }: Props): JSX.Element | null {
+  const reload = (): void => location.reload()
+  if (state.step === 'helping') {
+    const { pause, status } = state
+    const download = status.pendingDownloadBytes
+    if (pause === 'paused') return null
+    if (pause !== undefined) return <Button text={text.anyway} onClick={once(() => session.ignore(pause))} />
+    if (download === null) return null
+    return (
+      <Button text={text.download(bytes(download))} onClick={once(() => session.allowDownload(download))} />
+    )
+  }
+  if (state.step === 'failed' && state.hasData) return <Button text={text.retry} onClick={reload} />
+  if (invitation === undefined || (state.step !== 'failed' && state.step !== 'erased')) return null
+  const { manifest, signed } = invitation
+  const earlier = state.step === 'failed' && state.code === 'tab/expired' ? state.agreement : undefined
+  // Other terms must be read first.
+  if (earlier?.manifest !== signed || Date.now() >= manifest.exp * 1000)
+    return <Button text={text.back} onClick={reload} />
+  return (
+    <Button
+      text={text.again(span(manifest.lifetime_s * 1000))}
+      class="button"
+      onClick={once(() => session.agree(earlier))}
+    />
+  )
+}
+
+function Work({
+  session,
+  state,
+  manifest,
+}: {
+  session: TabSession
+  state: Helping
+  manifest: Manifest
+}): JSX.Element {
   const { status, agreement, pause } = state
-  const { campaign, pendingDownloadBytes: download } = status
-  // The page may have a newer invitation than the one that the visitor agreed to.
-  const manifest = useMemo(() => verifyAndParseManifest(agreement.manifest), [agreement.manifest])
-  const [say, because] = describe(state, requesterName(manifest.name ?? null))
-  // Chrome's Memory Saver discards a hidden tab after some hours, unless its title has changed meanwhile.
-  const title = `${say} ${text.completed}: ${count(status.completed)} · ${span(status.cpuTime)}`
-  useEffect(() => {
-    document.title = title
-  }, [title])
+  const { campaign, consent } = status
+  // The end is announced even if no renewal is left.
+  const endsSoon = isDueForRenewal({ ...consent, live: true, renewalsLeft: 1 }, Date.now())
   return (
     <>
-      <Headline say={say} because={because} />
-      <div class="acts">
-        <Button text={text.stop} onClick={() => session.stop()} />
-        {pause !== undefined && <Button text={text.anyway} onClick={() => session.ignore(pause)} />}
-        {pause === undefined && download !== null && (
-          <Button text={text.download(bytes(download))} onClick={() => session.allowDownload(download)} />
-        )}
-      </div>
+      {endsSoon && (
+        <div class="acts">
+          <p role="alert">{text.endsSoon(moment(consent.expires))}</p>
+          {consent.renewalsLeft > 0 && (
+            <Button text={text.renew} class="button" onClick={once(() => session.renew())} />
+          )}
+        </div>
+      )}
       <ListSection title={text.gave}>
         <ListRow name={text.completed} value={count(status.completed)} />
         <ListRow name={text.time} value={span(status.cpuTime)} />
         <ListRow
           name={text.processors}
-          value={text.outOf(agreement.processors, navigator.hardwareConcurrency)}
+          value={text.outOf({ part: agreement.processors, whole: navigator.hardwareConcurrency })}
         />
+        <ListRow name={text.ends} value={moment(consent.expires)} />
         {'wakeLock' in navigator && <KeepAwake isPaused={pause !== undefined} />}
       </ListSection>
       <FullTerms terms={agreement.terms} />
@@ -79,7 +153,10 @@ function Work({ session, state }: { session: TabSession; state: Helping }): JSX.
         )}
         <ul class="rows">
           {campaign !== null && (
-            <ListRow name={text.campaign} value={text.outOf(campaign.decided, campaign.tasks)} />
+            <ListRow
+              name={text.campaign}
+              value={text.outOf({ part: campaign.decided, whole: campaign.tasks })}
+            />
           )}
           {status.tasks.map(({ number, cpuTime }) => (
             <ListRow

@@ -2,6 +2,8 @@
 import { z } from 'zod'
 
 const PREFIX = 'askee-tab-'
+/** The end of a consent has a key of its own, so that another tab's update of the settings cannot overwrite it. */
+const ENDED_PREFIX = 'askee-ended-'
 const ISOLATION_SCRIPT = 'tab-isolation.js'
 /** A terminated worker holds its files for up to a few seconds. */
 const ERASE_ATTEMPTS = 100
@@ -12,10 +14,13 @@ const settingsSchema = z.object({
     manifest: z.string(),
     terms: z.string(),
     processors: z.number().int().min(1).max(256),
+    isDomainConfirmed: z.boolean().optional(),
+    secret: z.string().optional(),
   }),
   allowedDownloadBytes: z.number(),
   /** Tasks finished in all visits. */
   completed: z.number(),
+  isPaused: z.boolean().optional(),
 })
 export type TabSettings = z.output<typeof settingsSchema>
 
@@ -44,6 +49,29 @@ export function writeSettings(name: string, settings: TabSettings): void {
   localStorage.setItem(name, JSON.stringify(settings))
 }
 
+/** Records that the visitor has ended the consent. From then on a visit only completes the erasure. */
+export function markEnded(name: string): void {
+  try {
+    localStorage.setItem(ENDED_PREFIX + name, '1')
+  } catch {
+    // The storage is full. Without its settings the node does not start either.
+    localStorage.removeItem(name)
+  }
+}
+
+export function hasEnded(name: string): boolean {
+  try {
+    return localStorage.getItem(ENDED_PREFIX + name) !== null
+  } catch {
+    return false
+  }
+}
+
+/** Whether an earlier visit left a consent, or an unfinished erasure. */
+export function hasStorage(name: string): boolean {
+  return readSettings(name) !== undefined || hasEnded(name)
+}
+
 /** Installs the service worker that adds the headers for shared memory. It takes effect at the next reload. */
 export async function installIsolation(): Promise<void> {
   const { installing } = await navigator.serviceWorker.register(ISOLATION_SCRIPT, {
@@ -53,8 +81,9 @@ export async function installIsolation(): Promise<void> {
     await new Promise((resolve) => installing.addEventListener('statechange', resolve, { once: true }))
 }
 
-/** The settings go last, so that an interrupted erasure is offered again. */
+/** The mark of the end comes first and goes last, so that the next visit completes an interrupted erasure. */
 export async function eraseStorage(name: string): Promise<void> {
+  markEnded(name)
   // Private windows may have no file system.
   const root = await navigator.storage.getDirectory().catch(() => undefined)
   for (let attempt = 1; ; attempt++) {
@@ -72,4 +101,5 @@ export async function eraseStorage(name: string): Promise<void> {
       await registration.unregister()
   }
   localStorage.removeItem(name)
+  localStorage.removeItem(ENDED_PREFIX + name)
 }
