@@ -30,6 +30,7 @@ import {
   consentChoicesFromOptions,
   restrictiveTermsWarnings,
 } from './consent/limits.ts'
+import { createInvitePageCommand } from './invitation-page/command.ts'
 import {
   type PageOptions,
   parsePageUrl,
@@ -62,6 +63,7 @@ export function createInviteCommand(): Command {
     .description('invite volunteers with a link or a QR code')
     .addCommand(createCommand())
     .addCommand(listCommand())
+    .addCommand(createInvitePageCommand())
     .addCommand(createInviteSendCommand())
     .addCommand(withdrawCommand())
 }
@@ -153,7 +155,8 @@ async function create(options: CreateOptions): Promise<void> {
     `Volunteers scan this code, or open the link below, until ${formatUtcMinute(invitation.expires)}.`,
   )
   for (const file of Object.values(files)) printNote(`The code is in ${file}.`)
-  if (site !== undefined) printNote(`Publish the folder ${page} at ${url}, and print ${site.poster}.`)
+  const poster = site?.poster === undefined ? '' : `, and print ${site.poster}`
+  if (site !== undefined) printNote(`Publish the folder ${page} at ${url}${poster}.`)
   for (const warning of warnings) printNote(warning)
   const next =
     site === undefined && invitation.page !== undefined && invitation.private === undefined
@@ -177,7 +180,7 @@ async function admissionNotes(client: ControlClient, invitation: OwnInvitationVi
   ].map((note) => makeCommandsPasteable(note))
 }
 
-const NO_NAME = 'Without --name, volunteers read "Somebody who gives no name asks for your idle computer".'
+const NO_NAME = 'Without --name, volunteers read that a project without a name asks for their idle computer.'
 const MAX_NAME_LENGTH = 100
 
 /** Prompts for the optional name that volunteers see, but only on a terminal, so that scripts never block. */
