@@ -116,7 +116,7 @@ it.skipIf(!isChromiumInstalled)(
 
 it('CMP-18 a job of Python counts its failures, and is fetched once it was iterated', async () => {
   const code =
-    'import askee, sys; list(askee.map(sys.argv[1], ["x"], args=["f"], f=0, purpose=sys.argv[3], name="notebook", data=sys.argv[2]))'
+    'import askee, sys; list(askee.map(sys.argv[1], ["x"], args=["f"], f=0, purpose=sys.argv[3], name="notebook", admit="anyone", data=sys.argv[2]))'
   const env = {
     ...process.env,
     PYTHONPATH: fileURLToPath(new URL('../../packages/python/src', import.meta.url)),
@@ -128,6 +128,7 @@ it('CMP-18 a job of Python counts its failures, and is fetched once it was itera
     failed: 1,
     isFetched: true,
     labels: { owner: expect.any(String) },
+    campaigns: [{ admission: 'anyone' }],
   })
 })
 
@@ -205,6 +206,18 @@ it('CMP-18 a corrected command replaces held work and stays held, and a copy of 
   expect((await command('campaigns', 'delete', 'held', '--force')).code).toBe(1)
   await command('campaigns', 'cancel', 'held', 'copy')
   expect((await server.client.status()).campaigns.running).toEqual([])
+})
+
+it('CMP-16 a job keeps its --admit for added rows, until a command names another', async () => {
+  await runAskeeAndInterrupt(runArgs('closed', 'a', '--admit', 'approved'), 'Still waiting')
+  await runAskeeAndInterrupt(runArgs('closed', 'a', '--admit', 'approved'), 'sent before')
+  await runAskeeAndInterrupt(runArgs('closed', 'a,c'), 'f = 0\n')
+  const waiting = { state: 'running', admission: 'approved', accepted: 0 }
+  expect((await jobOf('closed'))?.campaigns).toMatchObject([waiting, waiting])
+  const { code, stderr } = await run('closed', 'a,c', '--admit', 'anyone')
+  expect(code, stderr).toBe(0)
+  expect(await jobOf('closed')).toMatchObject({ state: 'finished', tasks: 2, succeeded: 2 })
+  expect((await command('trust', 'publish', 'closed')).stdout).toContain('published 0 proofs')
 })
 
 it('CMP-18 shows what a task wrote before its time ended', async () => {
