@@ -14,6 +14,6 @@ export default {
     // The bundler imports these in place of other modules.
     '{apps/tab/src/compat,packages/*/src/browser}/**': ['exports'],
     // Only the maintainers' scripts use these.
-    '{scripts,packages/build,packages/updates/src/maintain}/**': ['exports'],
+    '{scripts,packages/build-tools,packages/updates/src/maintain}/**': ['exports'],
   },
 }

@@ -5,7 +5,7 @@
  */
 import { cpSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, isAbsolute, join, relative, sep } from 'node:path'
-import { collectLicenseNotices, findOwningPackages } from '@askee/build'
+import { collectLicenseNotices, findOwningPackages } from '@askee/build-tools'
 import type { Plugin } from 'rolldown'
 import { bundled } from '../apps/cli/bin/bundle.js'
 import { bundleWithPlugins, listProgramEntryFiles, ROOT, UNBUNDLED_PACKAGES } from './bundling.ts'

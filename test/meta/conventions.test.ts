@@ -10,7 +10,7 @@ const MAX_LINES = 500
  */
 const REAL_TIME = [
   'packages/network/src/patches/noise.ts',
-  'packages/build/',
+  'packages/build-tools/',
   'packages/core/src/adapters/',
   'packages/sandbox/src/browser/',
   'packages/scenarios/src/foreground/',

@@ -2,7 +2,7 @@
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { buildIfChanged, listRecursively } from '@askee/build'
+import { buildIfChanged, listRecursively } from '@askee/build-tools'
 import type { Plugin } from 'rolldown'
 import { LANGUAGES } from '../src/i18n/languages.ts'
 import { type Area, PAGE_AREAS, readCatalog, WINDOW_AREAS } from './catalogs.ts'

@@ -5,7 +5,7 @@
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { buildIfChanged, listRecursively } from '@askee/build'
+import { buildIfChanged, listRecursively } from '@askee/build-tools'
 import type { Plugin } from 'rolldown'
 
 const root = fileURLToPath(new URL('../', import.meta.url))

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { findOwningPackages } from '@askee/build'
+import { findOwningPackages } from '@askee/build-tools'
 import { getOrInsert } from '@askee/core'
 import type { Plugin } from 'rolldown'
 

@@ -4,7 +4,7 @@
  */
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { buildIfChanged, listRecursively } from '@askee/build'
+import { buildIfChanged, listRecursively } from '@askee/build-tools'
 import {
   ADAPTER_FILES,
   COMPILED_FOLDER,

@@ -9,7 +9,7 @@
 import { copyFile, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { buildIfChanged, listRecursively } from '@askee/build'
+import { buildIfChanged, listRecursively } from '@askee/build-tools'
 import { MODULES } from '../src/index.ts'
 import {
   COMPILED_MODULES_FOLDER,
