@@ -1,30 +1,19 @@
-import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process'
-import { once } from 'node:events'
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { hostname, tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { execFileSync, spawnSync } from 'node:child_process'
+import { mkdirSync, readFileSync } from 'node:fs'
+import { hostname } from 'node:os'
+import { join } from 'node:path'
 import { shellQuote } from '@askee/core'
 import { SimulatedInternet } from '../internet.ts'
+import { Machines, SYSTEM_PATH } from '../machines.ts'
 
 export const DOMAIN = 'project.example.org'
 export const LOGIN = `lab@${DOMAIN}`
-const SYSTEM_PATH = '/usr/sbin:/usr/bin:/sbin:/bin'
 const PROGRAMS = 'pebble sshd ssh sudo systemd-analyze dnsmasq nginx curl clang python3'.split(' ')
 const HOSTS = { server: 'public1', authority: 'public2', laptop: 'home1', volunteer: 'home2' } as const
-type Machine = keyof typeof HOSTS
-
-export interface Running {
-  readonly child: ChildProcess
-  readonly ended: Promise<{ code: number | null; output: string }>
-  /** Resolves with the first match in the command's output, or rejects if the command ends without one. */
-  prints(pattern: RegExp): Promise<string>
-}
 
 /** A server with sshd, a certificate authority with DNS, a laptop, and a volunteer who can reach only port 443 and DNS. */
-export class ProjectMachines {
-  readonly folder = mkdtempSync(join(tmpdir(), 'askee-server-'))
+export class ProjectMachines extends Machines<keyof typeof HOSTS> {
   readonly net: SimulatedInternet
-  readonly #running = new Set<Running>()
 
   static skipReason(): string | undefined {
     const env = { PATH: SYSTEM_PATH }
@@ -35,22 +24,15 @@ export class ProjectMachines {
   }
 
   constructor() {
-    chmodSync(this.folder, 0o755)
-    for (const name of [...Object.keys(HOSTS), 'lab', 'prefix/bin'])
-      mkdirSync(this.path(name), { recursive: true })
+    super(HOSTS)
+    mkdirSync(this.path('lab'))
     this.write('hosts', `127.0.0.1 localhost ${hostname()}\n`)
     this.net = new SimulatedInternet({ hosts: 2, names: this.write('resolv.conf', 'nameserver 20.0.0.2\n') })
     this.net.allowOnly(2, 'th dport { 53, 443 }')
   }
 
-  path(name: string): string {
-    return join(this.folder, name)
-  }
-
-  write(name: string, text: string, mode = 0o644): string {
-    mkdirSync(dirname(this.path(name)), { recursive: true })
-    writeFileSync(this.path(name), text, { mode })
-    return this.path(name)
+  protected override environment(): Record<string, string> {
+    return { NODE_EXTRA_CA_CERTS: this.path('roots.pem'), CURL_CA_BUNDLE: this.path('roots.pem') }
   }
 
   async boot(certificateSeconds: number): Promise<void> {
@@ -63,63 +45,9 @@ export class ProjectMachines {
     await this.#startSshd()
   }
 
-  /** Starts a shell command in a machine's home folder. */
-  start(machine: Machine, command: string): Running {
-    // The timeout ends the command even if the test is killed.
-    const shell = ['timeout', '--signal=KILL', '30m', 'bash', '--norc', '-c', command]
-    const [program = '', ...args] = [...this.net.on(HOSTS[machine]), ...shell]
-    const env = {
-      PATH: `${this.path('bin')}:${this.path('prefix/bin')}:${SYSTEM_PATH}`,
-      HOME: this.path(machine),
-      NODE_EXTRA_CA_CERTS: this.path('roots.pem'),
-      CURL_CA_BUNDLE: this.path('roots.pem'),
-      // The volunteer's machine is the busy test machine.
-      ASKEE_UNATTENDED: '1',
-    }
-    const child = spawn(program, args, { cwd: env.HOME, env, detached: true })
-    let output = ''
-    for (const stream of [child.stdout, child.stderr]) {
-      stream.setEncoding('utf8').on('data', (text: string) => {
-        output += text
-        child.emit('output')
-        if (process.env.ASKEE_TEST_LOG !== undefined) process.stderr.write(`[${machine}] ${text}`)
-      })
-    }
-    const ended = once(child, 'close').then(([code]) => ({ code, output }))
-    const prints = (pattern: RegExp): Promise<string> =>
-      new Promise((resolve, reject) => {
-        child
-          .on('output', () => pattern.test(output) && resolve(pattern.exec(output)?.[0] ?? ''))
-          .emit('output')
-        void ended.then(() => reject(new Error(`${command} ended without ${pattern}:\n${output}`)))
-      })
-    const running = { child, ended, prints }
-    this.#running.add(running)
-    child.once('close', () => this.#running.delete(running))
-    return running
-  }
-
-  /** Returns the output of a command that must exit with `expected`. */
-  async run(machine: Machine, command: string, expected = 0): Promise<string> {
-    const { code, output } = await this.start(machine, command).ended
-    if (code !== expected) throw new Error(`${command} exited with ${code}:\n${output}`)
-    return output
-  }
-
   /** Runs a command in the server's account, over a connection that does not depend on the laptop. */
   onServer(command: string, expected = 0): Promise<string> {
     return this.run('authority', `ssh ${LOGIN} ${shellQuote(command)}`, expected)
-  }
-
-  async kill({ child, ended }: Running): Promise<void> {
-    if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL')
-    await ended
-  }
-
-  async remove(): Promise<void> {
-    await Promise.allSettled([...this.#running].map((running) => this.kill(running)))
-    this.net.remove()
-    rmSync(this.folder, { recursive: true, force: true, maxRetries: 10 })
   }
 
   async #startPebble(certificateValidityPeriod: number): Promise<void> {
