@@ -88,7 +88,7 @@ class Lab {
     const { link } = await client.createInvitation(terms)
     for (let i = 0; i < MACHINES; i++) {
       const executor = (real: Executor): Executor => this.#instrument(real, i === 0)
-      const machine = await this.mesh.host(`machine-${i}`, [], { unattended: true, slots: 1 }, { executor })
+      const machine = await this.mesh.host(`machine-${i}`, [], { signals: 'none', slots: 1 }, { executor })
       const { id } = await machine.client.join(link)
       await machine.client.agree(id, (await machine.client.review(id, {})).textDigest)
       this.#machines.push(machine)
