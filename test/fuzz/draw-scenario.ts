@@ -4,6 +4,7 @@ import { GIB, HOUR, MIB, MINUTE, SECOND } from '@askee/core/units'
 import { type Cheat, CLAIM_CHEATS } from '../../packages/simulator/src/mesh/cheating.ts'
 import type { Fault, Scenario } from '../../packages/simulator/src/mesh/scenario.ts'
 import { SeededRandom } from '../../packages/simulator/src/random.ts'
+import { drawAdmission } from './draw-admission.ts'
 
 type Volunteer = Scenario['volunteers'][number]
 type ScenarioJob = Scenario['jobs'][number]
@@ -55,7 +56,10 @@ export function drawScenario(seed: number): Scenario & { readonly profile: Profi
   const random = new SeededRandom(seed)
   const profile = random.pick(PROFILE_DRAWS)
   const draw = { small: drawProject, backlog: drawProject, overload: drawOverload, collusion: drawCollusion }
-  return { seed, profile, ...draw[profile](random, profile) }
+  const scenario = { seed, profile, ...draw[profile](random, profile) }
+  const admission = profile === 'small' ? drawAdmission(scenario) : undefined
+  // A removal wastes the work of the removed volunteer.
+  return admission ? { ...scenario, admission, maxWork: Number.POSITIVE_INFINITY } : scenario
 }
 
 function drawCollusion(random: SeededRandom): Omit<Scenario, 'seed'> {

@@ -74,6 +74,16 @@ export const KNOWN_FAULTS: Readonly<Record<string, readonly Edit[]>> = {
   'job-submitted-twice': [
     ['packages/requester/src/requester.ts', 'createOnce(request.idempotencyKey', 'createOnce(undefined'],
   ],
+  'anyone-is-admitted': [
+    ['packages/requester/src/admission/registry.ts', 'switch (mode) {', "switch ('anyone') {"],
+  ],
+  'removal-is-ignored': [
+    ['packages/requester/src/admission/registry.ts', "record.decision === 'approved' ?", 'true ?'],
+  ],
+  'purpose-is-gossiped': [['packages/requester/src/announcer.ts', 'isPrivate() ?', 'false ?']],
+  'any-input-is-served': [
+    ['packages/requester/src/campaign-blocks.ts', 'campaign.inputs[task] === digest', 'true'],
+  ],
 }
 
 /** Applies a known fault's edits to the modules that this process loads from now on. No file changes. */

@@ -41,6 +41,8 @@ export class SimulatedNetwork {
   peakConnections = 0
   /** The volunteers that have found the requester at its connection limit. */
   readonly refused = new Set<Link>()
+  /** Receives the requester's requests and gossip as it sends them, and its responses as they arrive. Gossip has no `to`. */
+  onMessage: ((to: NodeId | undefined, protocol: string, body: Uint8Array) => void) | undefined
   readonly #world: World
   readonly #maxConnections: number
   readonly #endpoints = new Map<Link, Endpoint>()
@@ -70,10 +72,18 @@ export class SimulatedNetwork {
     this.#endpoints.set(link, { node, process, link, peers })
     const request = node.request.bind(node)
     node.request = async (to, protocol, body, options) => {
+      const isRequester = this.#requester?.node === node
       this.#world.logMessage(body)
+      if (isRequester) this.onMessage?.(to, protocol, body)
       const response = await request(to, protocol, body, options)
       this.#world.logMessage(response)
+      if (!isRequester) this.onMessage?.(id, protocol, response)
       return response
+    }
+    const publish = node.publish.bind(node)
+    node.publish = (topic, body) => {
+      if (this.#requester?.node === node) this.onMessage?.(undefined, topic, body)
+      return publish(topic, body)
     }
     const getBlock = node.getBlock.bind(node)
     node.getBlock = async (digest, options) => {

@@ -34,7 +34,8 @@ import type { World } from './world.ts'
 export const PURPOSE = 'simulation'
 const DEFAULTS = resolveRequesterInit({ journal: 'journal' })
 
-export interface JobInit extends Pick<CampaignSpec, 'f' | 'assurance' | 'referee' | 'refereeBudget'> {
+export interface JobInit
+  extends Pick<CampaignSpec, 'f' | 'assurance' | 'referee' | 'refereeBudget' | 'admission'> {
   readonly tasks: readonly SimulatedTask[]
   readonly timeLimit: Milliseconds
 }

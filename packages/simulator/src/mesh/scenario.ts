@@ -1,5 +1,6 @@
 import type { createWorker } from '@askee/compute'
 import { errorText, type Milliseconds } from '@askee/core'
+import { type AdmissionPlan, MEMBERS_SECRET, SimulatedAdmission } from './admission.ts'
 import type { Computer, Service } from './computer.ts'
 import { ProjectChecks } from './project-checks.ts'
 import { type Job, type JobInit, SimulatedRequester } from './requester.ts'
@@ -36,6 +37,8 @@ export interface Scenario extends Pick<WorldInit, 'seed' | 'tick'> {
   readonly deadline: Milliseconds
   /** The most CPU time that the volunteers may use, as a multiple of one computation of each task. Default: unlimited. */
   readonly maxWork?: number
+  /** Default: the project is open, and its researcher decides nothing. */
+  readonly admission?: AdmissionPlan
 }
 
 export interface ScenarioOptions extends Pick<WorldInit, 'onEvent'> {
@@ -60,14 +63,20 @@ export async function runScenario(
   const world = new World({ ...scenario, ...options })
   const { time } = world
   const requester = new SimulatedRequester(world)
+  const plan = scenario.admission
+  const secrets = plan?.mode === 'invited' ? [MEMBERS_SECRET] : []
   const volunteers = scenario.volunteers.map(
-    (init, index) => new SimulatedVolunteer(requester, `v${index}`, init, options.createReleasedWorker),
+    (init, index) =>
+      new SimulatedVolunteer(requester, `v${index}`, { ...init, secrets }, options.createReleasedWorker),
   )
+  const admission = plan && new SimulatedAdmission(requester, volunteers, plan)
+  const machines = [...volunteers, ...(admission?.outsiders.keys() ?? [])]
   const checks = new ProjectChecks(requester, volunteers)
   requester.switchOn()
   for (const [index, { joinsAt }] of scenario.volunteers.entries())
     time.after(joinsAt, () => volunteers[index]?.switchOn())
-  for (const { at, ...job } of scenario.jobs) time.after(at, () => requester.submit(job))
+  for (const { at, ...job } of scenario.jobs)
+    time.after(at, () => requester.submit({ ...job, ...(plan && { admission: plan.mode }) }))
   for (const fault of scenario.faults) {
     const volunteer = fault.machine === 'requester' ? undefined : volunteers[fault.machine]
     const begin = (): void => {
@@ -82,11 +91,14 @@ export async function runScenario(
       else time.after(Math.floor(left - fault.beforeTaskEnd), begin)
     })
   }
-  time.every(POLL_TICKS * world.tick, () => checks.poll())
+  time.every(POLL_TICKS * world.tick, () => {
+    checks.poll()
+    admission?.poll()
+  })
   const tasks = scenario.jobs.reduce((sum, job) => sum + job.tasks.length, 0)
   requester.events.add(() => {
     const allowed = MAX_MESSAGES.perTask * tasks + (MAX_MESSAGES.perTick * world.elapsed) / world.tick
-    if (world.counts.messages > allowed * volunteers.length) world.violated('the messages do not end')
+    if (world.counts.messages > allowed * machines.length) world.violated('the messages do not end')
   })
   const { jobs } = requester
   const isDone = (): boolean => jobs.length === scenario.jobs.length && jobs.every(({ end }) => end)
@@ -95,7 +107,7 @@ export async function runScenario(
     checks.poll()
   })
   checkWork(requester, scenario.maxWork)
-  for (const machine of [requester, ...volunteers]) machine.dispose()
+  for (const machine of [requester, ...machines]) machine.dispose()
   return { world, requester, jobs }
 }
 

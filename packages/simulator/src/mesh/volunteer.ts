@@ -29,6 +29,8 @@ export interface VolunteerInit extends VolunteerLimits {
   readonly isTab?: boolean
   /** Whether it runs the worker of a released version. That one cannot use the simulated disk for its ledger. */
   readonly isReleased?: boolean
+  /** The secrets of the private invitations that it presents. Default: none. */
+  readonly secrets?: readonly string[]
 }
 
 /** A volunteer's computer: the product's worker and consents, and what its owner can do to them. */
@@ -125,7 +127,7 @@ export class SimulatedVolunteer extends Computer<Worker> {
   protected createService(parts: AgentParts, executor: SimulatedSandbox): Worker {
     const { consents, database, mesh } = parts
     const { tick } = this.world
-    const { slots, isTab, isReleased } = this.init
+    const { slots, isTab, isReleased, secrets = [] } = this.init
     const options: WorkerInit = isTab ? { queue: 2 * slots, share: 1 } : {}
     const checkpointPeriod = Math.max(MINUTE, CHECKPOINT_TICKS * tick)
     this.#requester.volunteers.set(mesh.self, this)
@@ -138,6 +140,7 @@ export class SimulatedVolunteer extends Computer<Worker> {
         uses: consents,
         holdings: createConsentInventory(database),
         hasLiveConsent: (peer) => consents.hasLiveConsent(peer),
+        credentials: () => ({ name: null, secrets, certificate: null }),
       },
       {
         journal: isReleased ? ':memory:' : 'ledger',
