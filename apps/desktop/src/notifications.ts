@@ -17,7 +17,7 @@ const MAX_ANNOUNCED = 500
 export interface Notice {
   readonly title: string
   readonly body: string
-  /** What a click does. It never grants anything. */
+  /** What a click does. It never grants a consent. */
   readonly act?: TrayAction
 }
 
@@ -25,6 +25,8 @@ export interface Notice {
 export interface Notifier {
   /** Announces new questions. Invitations that arrive together get one notification. */
   announceQuestions(questions: readonly Question[], messages: Messages): void
+  /** Asks about starting at login, for a consent from the command line or from an earlier version. */
+  askAboutLogin(messages: Messages): void
   /** Announces at most one story: thanks for a job that has ended, or else news. */
   announceStory(projects: readonly ProjectView[], messages: Messages, now: number): void
 }
@@ -52,6 +54,14 @@ export function createNotifier(settings: SettingsStore, show: (notice: Notice) =
         const act = { type: 'prompt', screen: question.consent } as const
         show({ title: question.text, body: explain(question, messages), act })
       }
+    },
+    askAboutLogin({ tray }) {
+      const { isLoginAnswered, notifications } = settings.get()
+      const question = { key: 'login' }
+      if (isLoginAnswered || !notifications || !isNew(question)) return
+      remember([question])
+      const act = { type: 'settings', change: { startAtLogin: true } } as const
+      show({ title: tray.notAtLogin, body: tray.notAtLoginWhy, act })
     },
     announceStory(projects, messages, now) {
       const { notifications, lastStoryAt } = settings.get()

@@ -183,7 +183,9 @@ export async function runDesktopApp(electron: ElectronApi, init: DesktopAppInit)
   const isUpgraded = createUpgradeDetector(init.folder)
   const check = async (): Promise<void> => {
     draw()
-    if (agent.status().agent !== 'answers') return
+    const status = agent.status()
+    if (status.agent !== 'answers') return
+    if (atLogin?.isSet() === false && status.consents.some(({ live }) => live)) notifier.askAboutLogin(messages)
     if (isUpgraded() && !window.isOpen() && !prompt.isOpen()) return restart()
     notifier.announceStory(await client.projects(), messages, systemClock.now())
   }

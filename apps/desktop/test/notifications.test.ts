@@ -53,6 +53,16 @@ it('DSK-4 announces each question once, also across restarts, and stores no name
   expect(readFileSync(file, 'utf8')).not.toContain('reef')
 })
 
+it('DSK-4 asks once about starting at login, unless the user has answered', () => {
+  openSettings(file).set({ isLoginAnswered: true })
+  start().askAboutLogin(messages)
+  expect(shown).toEqual([])
+  openSettings(file).set({ isLoginAnswered: false })
+  start().askAboutLogin(messages)
+  start().askAboutLogin(messages)
+  expect(shown).toMatchObject([{ act: { change: { startAtLogin: true } } }])
+})
+
 it('DSK-5 shows at most one story in three days, and thanks before news', () => {
   const jobs = [
     { id: 'unhelped', ended: NOW, contributed: 0 },

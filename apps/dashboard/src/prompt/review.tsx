@@ -4,6 +4,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { getControlClient, useStatus } from '../agent/connection.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Loading } from '../components/basics.tsx'
+import { TranslationNote } from '../components/translation-note.tsx'
 import { messages } from '../i18n/index.ts'
 import type { Manifest } from '../invitation/manifest.ts'
 import { useLoginQuestion } from './login.tsx'
@@ -81,6 +82,7 @@ export function PromptReview(props: {
         )}
       </p>
       <EssentialTerms manifest={manifest} review={review} isContained={tier === 'contained'} />
+      <TranslationNote />
       {login.row}
       <ErrorAlert error={actions.error} />
       <div class="pair">

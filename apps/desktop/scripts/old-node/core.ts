@@ -6,3 +6,10 @@ export * from '../../../../packages/core/src/adapters/system.ts'
 export * from '../../../../packages/core/src/browser.ts'
 
 if (!('performance' in globalThis)) Object.assign(globalThis, { performance })
+if (!('at' in [])) {
+  Object.defineProperty(Array.prototype, 'at', {
+    value(this: unknown[], index: number): unknown {
+      return this[index < 0 ? this.length + index : index]
+    },
+  })
+}

@@ -39,6 +39,8 @@ export interface TrayMessages {
     thanks: (who: string | number) => string
     thanksWhy: (tasks: number) => string
     news: (who: string | number) => string
+    notAtLogin: string
+    notAtLoginWhy: string
   }
   expiry: {
     trialEnds: (values: { at: number; who: string | number }) => string
