@@ -9,6 +9,7 @@ import { isChromiumInstalled, openChromium } from './browser/chromium.ts'
 import { AgentMeshFixture, submitPrimesCampaign, TEST_CONSENT_PURPOSE } from './mesh.ts'
 
 const domain = 'lab.example'
+const INVITATION = { purpose: TEST_CONSENT_PURPOSE, kinds: ['scientific-compute' as const], domain }
 let browser: Browser
 
 async function publish(
@@ -18,12 +19,7 @@ async function publish(
   onTestFinished(() => mesh.stop())
   const requester = await mesh.host('requester', [], { listen: ['/ip4/127.0.0.1/tcp/0/ws'] })
   const { client } = requester
-  const invitation = await client.createInvitation({
-    purpose: TEST_CONSENT_PURPOSE,
-    kinds: ['scientific-compute'],
-    domain,
-    ...terms,
-  })
+  const invitation = await client.createInvitation({ ...INVITATION, ...terms })
   const site = createSite(client, { domain, data: mesh.directory })
   const agentPort = Number(requester.addresses[0]?.split('/')[4])
   const server = new WebServer({ isBehindProxy: true, agentPort, site, logger: silentLogger })
@@ -106,7 +102,7 @@ describe.skipIf(!isChromiumInstalled)('a tab', { timeout: 400_000 }, () => {
     await waitForHeadline(page, 'Waiting for work')
   })
 
-  it('CMP-16 is admitted by the secret in its address, which no page holds, and shows a refusal', async () => {
+  it('CMP-16 is admitted by the secret in its address, which no page holds, shows a refusal, and uses a newer secret', async () => {
     const { requester, invitation, origin, folder, open, newVisitor } = await publish({
       private: { maxMachines: 1 },
     })
@@ -126,5 +122,10 @@ describe.skipIf(!isChromiumInstalled)('a tab', { timeout: 400_000 }, () => {
     const other = await (await newVisitor())()
     await agree(other)
     await waitForHeadline(other, 'This invitation is full')
+    const { id, code } = await requester.client.createInvitation({ ...INVITATION, private: {} })
+    await expect
+      .poll(async () => (await other.goto(`${origin}/${id.slice(0, 8)}/?${Date.now()}#${code}`))?.status())
+      .toBe(200)
+    await waitForHeadline(other, 'This tab is computing')
   })
 })

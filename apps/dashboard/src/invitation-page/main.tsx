@@ -3,11 +3,11 @@ import '../polyfills.ts'
 import { errorCode } from '@askee/core'
 import { type JSX, render } from 'preact'
 import { useLayoutEffect, useState } from 'preact/hooks'
+import { TranslationNote } from '../components/translation-note.tsx'
 import { language, loadTranslation, messages } from '../i18n/index.ts'
-import { MACHINE_TRANSLATED } from '../i18n/languages.ts'
 import { pageMessages, tabMessages } from './messages.ts'
 import { InstallationInstructions } from './next-steps.tsx'
-import { AboutProject, ProjectHeader } from './project.tsx'
+import { AboutProject, ProjectHeader, ProjectPicture } from './project.tsx'
 import { TabLeftovers, TabOffer, TabReview } from './tab/review.tsx'
 import { TabSession, type TabState } from './tab/session.ts'
 import { TabStatusView } from './tab/status.tsx'
@@ -24,7 +24,9 @@ interface Page {
 /** A page on which a tab can start to help, or continue under an earlier consent. */
 function PageWithTab({ data, invitation, storage }: Page & { storage: string }): JSX.Element {
   const [state, onChange] = useState<TabState>({ step: hasStorage(storage) ? 'starting' : 'offer' })
-  const [session] = useState(() => new TabSession({ peers: data.tabPeers, storage, onChange }))
+  const [session] = useState(
+    () => new TabSession({ peers: data.tabPeers, storage, secret: invitation?.secret, onChange }),
+  )
   useLayoutEffect(() => void session.resume(), [session])
   useLayoutEffect(() => void scrollTo(0, 0), [state.step])
   if (invitation === undefined) return <TabStatusView session={session} state={state} />
@@ -53,6 +55,7 @@ function PageWithTab({ data, invitation, storage }: Page & { storage: string }):
   }
   return (
     <>
+      <ProjectPicture invitation={invitation} isLow />
       <TabStatusView session={session} state={state} invitation={invitation} />
       <AboutProject invitation={invitation} />
       {app}
@@ -122,7 +125,14 @@ void loadTranslation().then(() => {
   document.documentElement.lang = language
   document.title = pageMessages.title
   main.textContent = ''
-  const note = MACHINE_TRANSLATED.includes(language) && <p class="part quiet small">{pageMessages.machine}</p>
-  render([content(), note], main)
+  render(
+    <>
+      {content()}
+      <div class="part">
+        <TranslationNote />
+      </div>
+    </>,
+    main,
+  )
 })
 addEventListener('hashchange', () => location.reload())

@@ -8,12 +8,21 @@ interface Props {
   invitation: VerifiedInvitation
 }
 
+export function ProjectPicture({
+  invitation: { profile },
+  isLow,
+}: Props & { isLow?: boolean }): JSX.Element | null {
+  return profile?.picture ? (
+    <img class={isLow ? 'picture low' : 'picture'} alt="" src={profile.picture} />
+  ) : null
+}
+
 /** Who asks and what for. */
 export function ProjectHeader({ invitation }: Props): JSX.Element {
-  const { manifest, profile, isDomainConfirmed } = invitation
+  const { manifest, isDomainConfirmed } = invitation
   return (
     <>
-      {profile?.picture && <img class="picture" alt="" src={profile.picture} />}
+      <ProjectPicture invitation={invitation} />
       <Headline
         say={manifest.name === undefined ? text.asksUnnamed : text.asks(messages.quoted(manifest.name))}
       />

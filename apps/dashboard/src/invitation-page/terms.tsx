@@ -1,5 +1,5 @@
 import type { JSX } from 'preact'
-import { count, day, language, messages, span } from '../i18n/index.ts'
+import { count, day, messages, span } from '../i18n/index.ts'
 import { formatLimit, visibleLimitNames } from '../invitation/choices.ts'
 import { type Manifest, requestedLimits } from '../invitation/manifest.ts'
 import { pageMessages } from './messages.ts'
@@ -62,7 +62,7 @@ export function FullTerms({ terms }: { terms: string }): JSX.Element {
     <details>
       <summary>{text.full}</summary>
       <p>
-        {text.storage} {text.battery} {language !== 'en' && text.binding}
+        {text.storage} {text.battery}
       </p>
       <pre lang="en">{terms}</pre>
     </details>

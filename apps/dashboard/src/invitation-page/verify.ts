@@ -62,7 +62,8 @@ export function verifyInvitation(
   const manifest = verifyAndParseManifest(signed)
   // Some scanners and messengers percent-encode the fragment.
   const code = address.hash.toLowerCase().replace(/%3a/g, ':').replace(/%2f/g, '/')
-  const [, secret, expected] = CODE.exec(code) ?? []
+  const [, letters, expected] = CODE.exec(code) ?? []
+  const secret = letters?.toUpperCase()
   if (code.startsWith('#askee:')) {
     if (expected === undefined) throw new AskeeError('invitation/damaged', 'the code is incomplete')
     if (!base32.baseEncode(sha256(utf8(signed))).startsWith(expected))

@@ -2,8 +2,9 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ErrorAlert, Headline } from '../../components/basics.tsx'
 import { Button, Choice } from '../../components/controls.tsx'
-import { requesterName } from '../../i18n/index.ts'
+import { messages, requesterName } from '../../i18n/index.ts'
 import { tabMessages as text } from '../messages.ts'
+import { ProjectPicture } from '../project.tsx'
 import { FullTerms, ShortTerms } from '../terms.tsx'
 import type { VerifiedInvitation } from '../verify.ts'
 import type { TabSession } from './session.ts'
@@ -41,7 +42,9 @@ export function TabReview(props: Props & { terms: string; maxProcessors: number 
     session.agree({ manifest: signed, terms, processors, secret, isDomainConfirmed })
   return (
     <>
+      <ProjectPicture invitation={props.invitation} isLow />
       <Headline say={text.question(requesterName(manifest.name ?? null))} />
+      <p class="purpose lead">{manifest.purpose.map(messages.quoted).join(' ')}</p>
       <ShortTerms manifest={manifest} where="tab" />
       <ul class="rows">
         <Choice

@@ -42,6 +42,8 @@ export type TabState =
 interface TabSessionInit {
   readonly peers: readonly string[]
   readonly storage: string
+  /** The secret in the page's address. It replaces the stored one, which the project may have refused. */
+  readonly secret: string | undefined
   readonly onChange: (state: TabState) => void
 }
 
@@ -90,7 +92,7 @@ export class TabSession {
 
   /** Starts the node if the visitor has agreed. While another tab runs it, this one waits to take over. */
   async resume(): Promise<void> {
-    const { storage, peers, onChange } = this.#init
+    const { storage, peers, secret, onChange } = this.#init
     if (!hasStorage(storage)) return
     await this.#attempt('starting', async () => {
       await this.#acquireLock(() => this.#ending ?? onChange({ step: 'elsewhere' }))
@@ -106,7 +108,9 @@ export class TabSession {
         this.#sendPolicy()
       })
       if (this.#ending !== undefined) return this.#terminate()
-      this.#send({ type: 'start', agreement: settings.agreement, storage, peers })
+      const agreement = { ...settings.agreement, secret: secret ?? settings.agreement.secret }
+      this.#update({ agreement })
+      this.#send({ type: 'start', agreement, storage, peers })
     })
   }
 

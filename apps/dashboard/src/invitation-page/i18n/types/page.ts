@@ -46,9 +46,7 @@ export interface PageMessages {
       battery: string
       storage: string
       full: string
-      binding: string
     }
-    machine: string
   }
   tab: {
     help: string
