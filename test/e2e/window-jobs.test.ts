@@ -158,7 +158,7 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     const other = await openDashboardPage(volunteer, browser)
     await other.waitForSelector('text=1 of 2 tasks done')
     await other.waitForSelector('text=longer than most tasks')
-    expect(await other.textContent('.running-task')).toMatch(/[1-9].* s of its limit of .* used/)
+    await other.waitForSelector('.running-task >> text=/Computed for \\d+ second/')
     expect(await findAccessibilityViolations(other)).toEqual([])
     await saveScreenshot(other, 'now-progress')
     await page.waitForSelector('button:text-is("Save 1 result")')
@@ -174,13 +174,26 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     await saveScreenshot(page, 'campaigns-with-job')
   })
 
+  it('DSH-1 changes how many computers must agree while a job runs', async () => {
+    const id = await draftOf({ 'a.txt': 'one' })
+    await requester.client.startJob(id, { ...SETTINGS, args: [...SETTINGS.args], f: 1 })
+    const page = await openDashboardPage(requester, browser, `job/${id}`)
+    await page.waitForSelector('text=It needs 1 more volunteer.')
+    await page.selectOption('#agreement', { label: 'Trust a single computer' })
+    await saveScreenshot(page, 'job-agreement')
+    await page.click('button:text-is("Change")')
+    await page.waitForSelector('button:text-is("Save 1 result")')
+    await page.waitForSelector('h1:has-text("is 100 % done")')
+    expect(await page.textContent('.say p')).toBe('All tasks are decided.')
+  })
+
   it('DSH-1 shows a volunteer the menu for researchers only if that menu is enabled in the settings', async () => {
     const page = await openDashboardPage(volunteer, browser, 'settings')
-    expect(await page.textContent('nav')).not.toContain('Campaigns')
+    expect(await page.textContent('nav')).not.toContain('Jobs')
     await page.selectOption('#asking', { label: 'Always' })
-    await page.waitForSelector('nav >> text=Campaigns')
+    await page.waitForSelector('nav >> text=Jobs')
     await page.selectOption('#asking', { label: 'Once I use it' })
-    await page.waitForSelector('nav >> text=Campaigns', { state: 'detached' })
+    await page.waitForSelector('nav >> text=Jobs', { state: 'detached' })
   })
 
   it('DSH-1 keeps a job’s paths and arguments inside its own folder', async () => {

@@ -86,8 +86,8 @@ describe.skipIf(!isChromiumInstalled)(
     it('DSH-1 reports that the user stopped Askee, and how to start it again', async () => {
       const page = await openDashboardPage(agent, browser, 'settings')
       await speedUpReconnects(page)
-      await page.click('text=Stop the agent')
-      await page.waitForSelector('h1:has-text("You stopped Askee.")')
+      await page.click('button:text-is("Quit Askee")')
+      await page.waitForSelector('h1:has-text("You quit Askee.")')
       expect(await page.textContent('main')).toContain('askee agent')
       expect(await page.textContent('main')).not.toMatch(/fetch|answer/)
       await agent.stop()

@@ -54,6 +54,7 @@ describe.skipIf(!isChromiumInstalled)(
       const complaints = collectPageErrors(page)
       const lastWeek = { recorded: 60 * HOUR, allowed: 41 * HOUR }
       await answer(page, 'rules{,/test}', (real) => ({ ...real, lastWeek }))
+      await page.click('nav >> text=Show all screens')
       await page.click('nav >> text=Rules')
       await page.waitForSelector('h1:has-text("may work 168 hours a week")')
       expect(await page.textContent('[for=rule-temperature]')).toContain('cannot be measured here')
@@ -199,8 +200,8 @@ describe.skipIf(!isChromiumInstalled)(
                 ],
                 [
                   'Worked8 h 00 min',
-                  'Outside your hours6 h 00 min',
-                  'You were using it4 h 30 min',
+                  'Outside your hours: 6 h 00 min',
+                  'You were using it: 4 h 30 min',
                   'Paused by you1 h 00 min',
                 ],
               ]
@@ -213,8 +214,8 @@ describe.skipIf(!isChromiumInstalled)(
                 ],
                 [
                   'Gearbeitet8 h 00 min',
-                  'Außerhalb seiner Zeiten6 h 00 min',
-                  'Sie haben ihn benutzt4 h 30 min',
+                  'Außerhalb seiner Zeiten: 6 h 00 min',
+                  'Sie haben ihn benutzt: 4 h 30 min',
                 ],
               ]
         for (const [screen, texts] of [

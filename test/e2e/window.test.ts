@@ -98,10 +98,11 @@ describe.skipIf(!isChromiumInstalled)('the dashboard (needs Chromium at /usr/bin
     // Scanning alone grants nothing.
     expect(await volunteer.client.consents()).toEqual([])
 
+    await page.click('text=Allow less')
     await page.selectOption('#limit-cpuPercentMax', '25 %')
-    await page.waitForSelector('#processors:has-text("Up to 0.25 of your")')
+    await page.waitForSelector('#terms:has-text("Up to 0.25 of your")')
     // Agents in tests are unattended.
-    expect(await page.innerText('#processors')).toContain('up to 0.25 while you are here')
+    expect(await page.innerText('#terms')).toContain('and 0.25 while you are here')
     await page.check('#rule-stayAwake')
     await page.click('text=Full terms')
     await page.waitForSelector('pre:has-text("up to 25 %")')
@@ -133,7 +134,9 @@ describe.skipIf(!isChromiumInstalled)('the dashboard (needs Chromium at /usr/bin
     await page.click('nav >> text=Consents')
     await page.click('main button:text-is("End")')
     await page.waitForSelector('main h1:has-text("You ended the consent")')
-    expect(await page.textContent('main')).toMatch(/1 task stopped after [\d.]+ m?s,/)
+    expect(await page.textContent('main')).toMatch(
+      /1 task stopped, and its data is deleted\. That took [\d.]+ m?s\./,
+    )
     expect((await volunteer.client.consents())[0]?.phase).toBe('revoked')
     await page.waitForSelector('text=Save the proof')
     expect(await findAccessibilityViolations(page)).toEqual([])
@@ -307,7 +310,7 @@ describe.skipIf(!isChromiumInstalled)('the dashboard (needs Chromium at /usr/bin
     const page = await openDashboardPage(requester, browser)
     expect(await findProblemsOnAllScreens(page)).toEqual([])
     await page.setViewportSize({ width: 1100, height: 400 })
-    await page.click('nav >> text=Settings')
+    await page.click('nav a:text-is("Settings")')
   })
 
   it('DSH-1 has a JavaScript bundle below 200 kB', () => {

@@ -147,12 +147,12 @@ describe.skipIf(skipReason !== undefined)(`domains${skipReason ? ` (${skipReason
         // The invitation was opened elsewhere and awaits a decision.
         const { id } = await volunteer.client.join(link)
         const page = await openDashboardPage(volunteer, browser, `consent/${id}`)
-        await page.click('text=Ask uni.example')
+        await page.click('text=Check with uni.example')
         await page.waitForSelector('text=uni.example does not confirm it.')
         expect(await page.textContent('pre')).not.toContain('(confirmed by its website)')
         await names.publish(at.net, { 'uni.example': { file: (await announce('uni.example')).file.line } })
-        await page.click('text=Ask uni.example')
-        await page.waitForSelector('text=The website of uni.example confirms that this invitation is theirs.')
+        await page.click('text=Check with uni.example')
+        await page.waitForSelector('text=uni.example confirms that this invitation is theirs.')
         await page.waitForSelector('pre:has-text("of uni.example (confirmed by its website)")', {
           state: 'attached',
         })

@@ -22,6 +22,7 @@ const STYLES = [
   'jobs',
   'volunteers',
   'mesh',
+  'project',
   '../src/prompt/prompt',
 ]
 
@@ -52,7 +53,7 @@ function writeTranslations(folder: string, areas: readonly Area[]): void {
     writeFileSync(`${folder}/messages-${language}.json`, JSON.stringify(readCatalog(areas, language)))
 }
 
-/** The style sheets of the static invitation page and its poster. */
+/** The style sheets of the static invitation page. */
 const PAGE_STYLES = ['tokens', 'text', 'controls', 'lists', 'invitation-page']
 
 async function bundle(
@@ -92,7 +93,6 @@ await buildIfChanged(`${root}build`, async () => {
   cpSync(`${root}page/icon.svg`, `${root}build/invitation/askee.svg`)
   writeFileSync(`${root}build/invitation/invitation.js`, invitation.code)
   writeFileSync(`${root}build/invitation/invitation.css`, styles(PAGE_STYLES))
-  writeFileSync(`${root}build/invitation/poster.css`, styles(['poster']))
   writeTranslations(`${root}build`, WINDOW_AREAS)
   writeTranslations(`${root}build/invitation`, [...SHARED_AREAS, ...PAGE_AREAS])
   const folders = ['page', 'scripts', 'style', 'src'].flatMap((folder) => listRecursively(`${root}${folder}`))

@@ -5,7 +5,8 @@ import { usePolledQuery } from './agent/polling.ts'
 import { Icon, type IconName } from './components/basics.tsx'
 import { Button } from './components/controls.tsx'
 import { useWindowEvent } from './hooks.ts'
-import { messages } from './i18n/index.ts'
+import { language, messages } from './i18n/index.ts'
+import { LANGUAGES } from './i18n/languages.ts'
 import { getPreference, PREFERENCE_CHANGED_EVENT } from './preferences.ts'
 import { Prompt } from './prompt/prompt.tsx'
 import { type Route, useRoute } from './routes.ts'
@@ -22,6 +23,7 @@ import { JobScreen } from './screens/job.tsx'
 import { JoinScreen } from './screens/join.tsx'
 import { NetworkScreen } from './screens/network.tsx'
 import { NewJobScreen } from './screens/new-job.tsx'
+import { ProjectScreen } from './screens/project.tsx'
 import { RulesScreen } from './screens/rules.tsx'
 import { SettingsScreen } from './screens/settings.tsx'
 import { SimulationScreen } from './screens/simulation.tsx'
@@ -32,9 +34,11 @@ import { IdleReasonsScreen } from './screens/why.tsx'
 
 const GROUPS = [
   ['help', ['now', 'why', 'rules', 'join', 'consents', 'impact']],
-  ['ask', ['new-job', 'campaigns', 'volunteers', 'invite']],
+  ['ask', ['new-job', 'campaigns', 'volunteers', 'invite', 'project']],
   ['machine', ['network', 'simulation', 'audit', 'diagnostics', 'settings']],
 ] as const
+/** The menu before the first consent. */
+const NEWCOMER_SCREENS: readonly string[] = ['now', 'join', 'settings']
 
 const SCREENS: Readonly<Record<string, (props: { id: string }) => JSX.Element>> = {
   now: StatusScreen,
@@ -50,6 +54,7 @@ const SCREENS: Readonly<Record<string, (props: { id: string }) => JSX.Element>> 
   job: JobScreen,
   volunteers: VolunteersScreen,
   invite: InviteScreen,
+  project: ProjectScreen,
   simulation: SimulationScreen,
   network: NetworkScreen,
   volunteer: VolunteerScreen,
@@ -101,6 +106,10 @@ function Side({ route, shape }: { route: Route; shape: IconName }): JSX.Element 
   const [open, setOpen] = useState(false)
   const current = PARENT_SCREENS[route.screen] ?? route.screen
   const isAsking = useResearcherMenu(current)
+  const hasConsented = useAgentQuery(async (agent) => (await agent.consents()).length > 0).value === true
+  const [showsAll, setShowsAll] = useState(false)
+  const isShort =
+    !hasConsented && !isAsking && !showsAll && [...NEWCOMER_SCREENS, 'consent'].includes(route.screen)
   const groups = GROUPS.filter(
     ([group, screens]) => group !== 'ask' || isAsking || screens.some((screen) => screen === current),
   )
@@ -110,11 +119,16 @@ function Side({ route, shape }: { route: Route; shape: IconName }): JSX.Element 
     // Let the new screen's heading take the focus.
     if (document.activeElement instanceof HTMLElement) document.activeElement.blur()
   }, [route.screen, route.id])
+  const showAll = (): void => {
+    setShowsAll(true)
+    // The button disappears, and the focus would fall back to the body.
+    document.querySelector<HTMLElement>('#screens a')?.focus()
+  }
   return (
     <header class="side">
       <Button text={messages.skip} class="skip" onClick={() => document.getElementById('main')?.focus()} />
       <a class="mark" href="#now">
-        <Icon name={shape} />
+        <Icon name={shape} size={22} />
         Askee
       </a>
       <button
@@ -130,13 +144,17 @@ function Side({ route, shape }: { route: Route; shape: IconName }): JSX.Element 
         {groups.map(([group, screens]) => (
           <div key={group}>
             <p>{messages.nav[group]}</p>
-            {screens.map((screen) => (
-              <a key={screen} href={`#${screen}`} aria-current={screen === current ? 'page' : undefined}>
-                {messages.nav[screen]}
-              </a>
-            ))}
+            {screens
+              .filter((screen) => !isShort || NEWCOMER_SCREENS.includes(screen))
+              .map((screen) => (
+                <a key={screen} href={`#${screen}`} aria-current={screen === current ? 'page' : undefined}>
+                  {messages.nav[screen]}
+                </a>
+              ))}
           </div>
         ))}
+        {isShort && <Button text={messages.nav.more} class="link quiet small" onClick={showAll} />}
+        {LANGUAGES[language].machineTranslated && <p>{messages.machineTranslated}</p>}
       </nav>
     </header>
   )
@@ -164,6 +182,6 @@ function useShape(): IconName {
   if (connection.kind === 'stopped') return 'stopped'
   if (connection.kind !== 'up') return 'problem'
   if (value === undefined || value.state === 'unused') return 'unasked'
-  if (value.state === 'paused') return value.until === null ? 'stopped' : 'paused'
+  if (value.state === 'paused') return 'paused'
   return value.state === 'waiting' ? 'waiting' : 'working'
 }

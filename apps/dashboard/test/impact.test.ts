@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { countCampaignsByDay } from '../src/impact.ts'
+import { countCampaignsByDay } from '../src/project/activity.ts'
 
 const day = (date: number): number => new Date(2030, 2, date, 12).getTime()
 const used = (campaign: string, date: number) => ({ act: 'used', at: day(date), content: { campaign } })

@@ -18,6 +18,7 @@ export const DASHBOARD_SCREENS = [
   'campaigns',
   'volunteers',
   'invite',
+  'project',
   'simulation',
   'network',
   'audit',
@@ -73,6 +74,31 @@ export async function saveScreenshot(page: Page, name: string): Promise<void> {
   // The menu is pinned to the visible part of the page.
   await page.evaluate('scrollTo(0, 0)')
   await page.screenshot({ path: join(SCREENSHOT_DIRECTORY, `${name}.png`), fullPage: true })
+}
+
+/**
+ * Checks the current screen at desktop and phone size, light and dark, and saves a screenshot of each.
+ * @returns accessibility violations, and sizes at which the page scrolls sideways
+ */
+export async function findProblemsInAllLooks(page: Page, name: string): Promise<string[]> {
+  const found: string[] = []
+  const sizes = { phone: { width: 390, height: 800 }, desktop: DEFAULT_PAGE_OPTIONS.viewport }
+  for (const [size, viewport] of Object.entries(sizes)) {
+    await page.setViewportSize(viewport)
+    for (const colorScheme of ['dark', 'light'] as const) {
+      await page.emulateMedia({ colorScheme })
+      await saveScreenshot(page, `${name}-${size}-${colorScheme}`)
+      // Each size and each color scheme is checked once.
+      if ((size === 'phone') === (colorScheme === 'dark'))
+        found.push(...(await findAccessibilityViolations(page)))
+    }
+    if (await scrollsSideways(page)) found.push(`too wide on a ${size}`)
+  }
+  return found
+}
+
+export function scrollsSideways(page: Page): Promise<boolean> {
+  return page.evaluate('document.documentElement.scrollWidth > innerWidth')
 }
 
 /** Visits every screen. @returns accessibility violations and page errors */

@@ -1,9 +1,9 @@
 import type { ControlClient } from '@askee/client'
-import type { JSX } from 'preact'
+import type { ComponentChildren, JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { getControlClient } from '../agent/connection.ts'
 import { messages } from '../i18n/index.ts'
-import { saveJson } from './basics.tsx'
+import { ErrorAlert, saveJson } from './basics.tsx'
 import { Button, type ButtonProps } from './controls.tsx'
 
 type Action = (agent: ControlClient) => Promise<unknown>
@@ -46,6 +46,41 @@ export function ActionButton(props: ButtonProps & { actions: ActionRunner; act: 
   }
   // A busy button stays enabled, because disabling it would move the focus.
   return <Button {...button} busy={isWaiting} onClick={press} />
+}
+
+/** A form that runs `act` on submission, at most once at a time, and shows its error. */
+export function ActionForm(props: {
+  submit: string
+  /** The submit button's CSS class. Default: `button`. */
+  class?: string
+  /** Shown after a successful submission, until the next edit. */
+  done?: string
+  act: Action
+  children: ComponentChildren
+}): JSX.Element {
+  const actions = useActionRunner()
+  const [isDone, setDone] = useState(false)
+  return (
+    <form
+      class="fields"
+      onInput={() => setDone(false)}
+      onSubmit={(event) => {
+        event.preventDefault()
+        if (!actions.busy) void actions.run((agent) => props.act(agent).then(() => setDone(true)))
+      }}
+    >
+      {props.children}
+      <ErrorAlert error={actions.error} />
+      <div class="acts">
+        <button type="submit" class={props.class ?? 'button'} aria-busy={actions.busy}>
+          {props.submit}
+        </button>
+        <span class="quiet done" role="status">
+          {isDone && props.done}
+        </span>
+      </div>
+    </form>
+  )
 }
 
 /** A button that saves the proof of an entry in the audit log. */

@@ -3,14 +3,24 @@ import type { ComponentChildren, JSX } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { messages } from '../i18n/index.ts'
 
-export type IconName = 'working' | 'paused' | 'waiting' | 'unasked' | 'problem' | 'stopped' | 'same' | 'other'
+/** The states of Askee's mark, as in the tray, and four small signs. */
+export type IconName =
+  | 'working'
+  | 'paused'
+  | 'waiting'
+  | 'unasked'
+  | 'problem'
+  | 'stopped'
+  | 'same'
+  | 'other'
+  | 'confirmed'
+  | 'caution'
 
 /** A decorative icon defined in `index.html`. */
 export function Icon({ name, size = 16 }: { name: IconName; size?: 16 | 22 }): JSX.Element {
-  const id = name === 'same' || name === 'other' ? name : `${name}-${size}`
   return (
     <svg width={size} height={size} aria-hidden="true">
-      <use href={`#${id}`} />
+      <use href={`#${name}`} />
     </svg>
   )
 }
@@ -96,6 +106,9 @@ export function ListRow(props: {
 export function explainError(error: unknown): readonly [what: string, next: string] | undefined {
   const code = errorCode(error) ?? ''
   const { faults } = messages.join
+  // The invitation page has no messages for researchers.
+  const formError = messages.formErrors?.[code]
+  if (formError !== undefined) return [formError, '']
   const known = faults[code] ?? faults[code.replace('picture/', '')]
   return known && [known[0], known[1] || messageOf(error)]
 }

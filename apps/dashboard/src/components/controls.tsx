@@ -1,4 +1,5 @@
 import type { JSX } from 'preact'
+import { useRef } from 'preact/hooks'
 
 export interface ButtonProps {
   text: string
@@ -101,5 +102,74 @@ export function Checkboxes<T extends string>(props: {
         </li>
       ))}
     </ul>
+  )
+}
+
+/** A checkbox with its label. */
+export function Checkbox(props: {
+  id: string
+  label: string
+  checked: boolean
+  onChange: (checked: boolean) => void
+}): JSX.Element {
+  const { id, label, checked, onChange } = props
+  return (
+    <label class="check">
+      <input
+        type="checkbox"
+        id={id}
+        checked={checked}
+        onChange={(event) => onChange(event.currentTarget.checked)}
+      />
+      {label}
+    </label>
+  )
+}
+
+/** A text field below its label. With `rows` it takes several lines. */
+export function TextField(props: {
+  id: string
+  label: string
+  hint?: string
+  maxLength: number
+  rows?: number
+  value: string
+  onInput: (value: string) => void
+}): JSX.Element {
+  const { label, hint, rows, onInput, ...field } = props
+  const change = (event: { currentTarget: { value: string } }): void => onInput(event.currentTarget.value)
+  return (
+    <>
+      <label for={field.id}>
+        <b>{label}</b> <span class="quiet">{hint}</span>
+      </label>
+      {rows === undefined ? (
+        <input type="text" {...field} onInput={change} />
+      ) : (
+        <textarea rows={rows} {...field} onInput={change} />
+      )}
+    </>
+  )
+}
+
+/** A button that opens the system's dialog for choosing a picture. */
+export function PictureButton(props: { text: string; onFile: (file: File) => void }): JSX.Element {
+  const input = useRef<HTMLInputElement>(null)
+  return (
+    <>
+      <Button text={props.text} onClick={() => input.current?.click()} />
+      <input
+        ref={input}
+        type="file"
+        accept="image/*"
+        hidden
+        aria-label={props.text}
+        onChange={(event) => {
+          const file = event.currentTarget.files?.[0]
+          if (file !== undefined) props.onFile(file)
+          event.currentTarget.value = ''
+        }}
+      />
+    </>
   )
 }

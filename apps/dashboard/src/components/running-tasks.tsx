@@ -1,7 +1,7 @@
 import type { RunningTaskProgressView, RunningTaskView } from '@askee/client'
 import { Fragment, type JSX } from 'preact'
 import { usePolledQuery } from '../agent/polling.ts'
-import { duration, messages, requesterName } from '../i18n/index.ts'
+import { messages, requesterName, span } from '../i18n/index.ts'
 import { Caption, ListSection } from './basics.tsx'
 
 /** The cap on estimated progress, so that a running task never appears finished. */
@@ -49,17 +49,15 @@ function RunningTask(props: {
   task: RunningTaskView
   progress: RunningTaskProgressView | undefined
 }): JSX.Element {
-  const { cpuTimeMs = 0, estimate = null, limitMs = props.task.limitMs ?? 0 } = props.progress ?? {}
+  const { cpuTimeMs = 0, estimate = null } = props.progress ?? {}
   const text = messages.now
   const percent = Math.min(MAX_PERCENT, Math.floor(100 * (estimate ?? 0)))
-  const used = text.used({
-    time: duration(cpuTimeMs),
-    limit: duration(limitMs),
-    percent: Math.floor((100 * cpuTimeMs) / limitMs),
-  })
   return (
     <li class="running-task">
-      <Caption text={text.task(props.task.since)} note={limitMs > 0 ? used : undefined} />
+      <Caption
+        text={text.task(props.task.since)}
+        note={cpuTimeMs < 1000 ? undefined : text.used(span(cpuTimeMs))}
+      />
       {estimate !== null && estimate <= 1 && (
         <progress max={100} value={percent} aria-label={text.taskProgress} />
       )}

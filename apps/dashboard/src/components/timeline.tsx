@@ -14,13 +14,18 @@ export function Timeline({ quarters }: { quarters: readonly QuarterHourActivityV
     <>
       <DayChart from={Date.now() - DAY} now="last" stretches={stretches} />
       <dl class="key">
-        {[...sums, rest].map(({ shape, name, length }) => (
-          <div key={name}>
+        {groupByShape([...sums, rest]).map(({ shape, name, length, causes }) => (
+          <div key={shape}>
             <dt>
               <i class={shape} />
               {name}
             </dt>
             <dd>{duration(length)}</dd>
+            {causes.map((cause) => (
+              <dd key={cause.name} class="quiet small">
+                {cause.name}: {duration(cause.length)}
+              </dd>
+            ))}
           </div>
         ))}
       </dl>
@@ -29,6 +34,17 @@ export function Timeline({ quarters }: { quarters: readonly QuarterHourActivityV
 }
 
 type Part = Pick<ChartInterval, 'shape' | 'name' | 'length'>
+
+/** Gives the legend one entry for each mark. An entry with several causes lists them below its total. */
+function groupByShape(parts: readonly Part[]): (Part & { causes: readonly Part[] })[] {
+  const { waited, rest } = messages.timeline
+  return [...new Set(parts.map(({ shape }) => shape))].map((shape) => {
+    const own = parts.filter((part) => part.shape === shape)
+    const name = own.length === 1 ? (own[0] as Part).name : shape === 'wait' ? waited : rest
+    const length = own.reduce((sum, part) => sum + part.length, 0)
+    return { shape, name, length, causes: own.filter((part) => part.name !== name) }
+  })
+}
 
 /** Sums the time spent in each activity. Work is always listed first. The other activities follow, longest first. */
 function totalTimeByActivity(stretches: readonly ChartInterval[]): readonly Part[] {

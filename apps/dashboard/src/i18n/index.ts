@@ -21,7 +21,7 @@ export { lookUp } from './catalog.ts'
 
 /** The page's language. `setLanguage` changes it. */
 export const language: Language = selectLanguage([getPreference('language'), ...navigator.languages])
-export const { bytes, clockTime, count, day, delay, duration, energy, hours, megabytes, moment, span, work } =
+export const { bytes, clockTime, count, day, delay, duration, energy, hours, megabytes, moment, span } =
   createFormatters(language)
 
 let translation: Catalog = {}

@@ -18,9 +18,7 @@ const MAX_TEXT_BYTES = 1024 * 1024
  * @throws AskeeError `picture/too-large`, `picture/not-a-picture`, `picture/no-code`
  */
 export async function readInvitationFile(file: Blob): Promise<string> {
-  if (file.size > MAX_PICTURE_BYTES) throw new AskeeError('picture/too-large', `${file.size} bytes`)
-  const pixels = await pixelsOf(file)
-  if (pixels > MAX_PIXELS) throw new AskeeError('picture/too-large', `${pixels} pixels`)
+  await assertPictureSize(file)
   const picture = await createImageBitmap(file).catch(async (cause: unknown) => {
     // Zero bytes are dropped, so that an ASCII link in a UTF-16 file is found too.
     const text = file.size > MAX_TEXT_BYTES ? '' : (await file.text()).replaceAll('\0', '')
@@ -39,6 +37,13 @@ export async function readInvitationFile(file: Blob): Promise<string> {
   } finally {
     picture.close()
   }
+}
+
+/** @throws AskeeError `picture/too-large` if decoding the file could exhaust the memory */
+export async function assertPictureSize(file: Blob): Promise<void> {
+  if (file.size > MAX_PICTURE_BYTES) throw new AskeeError('picture/too-large', `${file.size} bytes`)
+  const pixels = await pixelsOf(file)
+  if (pixels > MAX_PIXELS) throw new AskeeError('picture/too-large', `${pixels} pixels`)
 }
 
 /** The pixel count, read from the header without decoding the image. Zero if the file is not an image. */

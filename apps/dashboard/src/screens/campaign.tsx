@@ -53,7 +53,7 @@ export function CampaignScreen({ id }: { id: string }): JSX.Element {
         )}
         <QueueControls work={work} actions={act} reload={reload} />
         {running.length > 0 ? (
-          <ActionButton text={text.end} key="end" actions={act} act={end} />
+          <ActionButton text={messages.jobs.end} key="end" actions={act} act={end} />
         ) : (
           <ActionButton text={messages.jobs.delete} key="delete" actions={act} act={remove} />
         )}

@@ -4,10 +4,10 @@ import { useMemo } from 'preact/hooks'
 import { useAgentQuery } from '../agent/connection.ts'
 import { Headline, Loading } from '../components/basics.tsx'
 import { LinkButton } from '../components/controls.tsx'
+import { ConsentDetails } from '../consent/details.tsx'
+import { InvitationConsentForm } from '../consent/review.tsx'
 import { messages } from '../i18n/index.ts'
 import { type Manifest, verifyAndParseManifest } from '../invitation/manifest.ts'
-import { ConsentDetails } from './consent-details.tsx'
-import { InvitationConsentForm } from './review.tsx'
 
 /** Shows an invitation for the user to accept or decline, and the details of the consent once the user has answered. */
 export function ConsentScreen({ id }: { id: string }): JSX.Element {

@@ -1,9 +1,12 @@
 import type { JSX } from 'preact'
+import { useEffect } from 'preact/hooks'
 import { useAgentQuery, useStatus } from '../agent/connection.ts'
+import { useActionRunner } from '../components/actions.tsx'
 import { BarChart } from '../components/bar-chart.tsx'
-import { Caption, Headline, ListRow, ListSection, Loading, Section } from '../components/basics.tsx'
-import { bytes, day, duration, energy, messages, work } from '../i18n/index.ts'
-import { countCampaignsByDay } from '../impact.ts'
+import { ErrorAlert, Headline, ListRow, ListSection, Loading, Section } from '../components/basics.tsx'
+import { bytes, day, energy, messages, span } from '../i18n/index.ts'
+import { countCampaignsByDay } from '../project/activity.ts'
+import { HelpedProject } from '../project/helped.tsx'
 
 const DAYS = 14
 /**
@@ -12,44 +15,31 @@ const DAYS = 14
  */
 const WATTS = [5, 15] as const
 
-/** What this computer did for others. */
+/** What this computer did for others, and what the projects report back. */
 export function ImpactScreen(): JSX.Element {
-  const status = useStatus()
-  const consents = useAgentQuery((agent) => agent.consents())
+  const traffic = useStatus().value?.traffic
+  const { value: projects, error, reload } = useAgentQuery((agent) => agent.projects())
   const history = useAgentQuery((agent) => agent.consentHistory())
-  if (status.value === undefined) return <Loading error={status.error} />
-  const { completed, credit, worked = {} } = status.value.worker
-  const { traffic } = status.value
-  const nameOf = (requester: string): string => {
-    const own = consents.value?.filter((consent) => consent.requester === requester) ?? []
-    const name = (own.find(({ live }) => live) ?? own[0])?.name ?? null
-    return name === null ? `${requester.slice(0, 12)}…` : messages.quoted(name)
-  }
-  const requesters = [...new Set([...Object.keys(worked), ...Object.keys(credit)])].sort(
-    (a, b) => (worked[b] ?? 0) - (worked[a] ?? 0),
-  )
-  const all = Object.values(worked).reduce((sum, time) => sum + time, 0)
-  // Without the warden, CPU time has a resolution of 10 ms, so short tasks may show none.
-  const hasWorked = all > 0 || completed > 0 || requesters.length > 0
-  const range = energy(all, WATTS)
+  const act = useActionRunner()
+  useEffect(() => void act.run((agent) => agent.refreshProjects().then(reload)), [])
+  if (projects === undefined) return <Loading error={error} />
+  const tasks = projects.reduce((sum, { totals }) => sum + totals.tasks, 0)
+  const time = projects.reduce((sum, { totals }) => sum + totals.cpuTimeMs, 0)
+  const hasWorked = tasks > 0 || time > 0
+  const range = energy(time, WATTS)
   const text = messages.impact
   return (
     <>
-      <Headline
-        say={hasWorked ? text.say(duration(all)) : text.nothing}
-        because={hasWorked ? text.because(completed) : text.nothingWhy}
-      />
-      <Section title={text.forWhom} note={text.unit}>
-        {requesters.length === 0 && <p class="quiet">{text.none}</p>}
-        <ul class="tasks">
-          {requesters.map((requester) => (
-            <li key={requester}>
-              <Caption text={nameOf(requester)} note={text.confirmed(work(credit[requester] ?? '0'))} />
-              <span class="number">{duration(worked[requester] ?? 0)}</span>
-            </li>
-          ))}
-        </ul>
-      </Section>
+      {hasWorked ? (
+        // Earlier versions stored only the time.
+        <Headline say={tasks > 0 ? text.say(tasks) : text.sayTime(span(time))} because={text.thanks} />
+      ) : (
+        <Headline say={text.nothing} because={text.nothingWhy} />
+      )}
+      <ErrorAlert error={act.error} />
+      {projects.map((project) => (
+        <HelpedProject key={project.node} project={project} actions={act} />
+      ))}
       {hasWorked && (
         <Section title={text.energy}>
           <p>

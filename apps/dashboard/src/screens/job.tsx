@@ -1,13 +1,15 @@
-import type { ControlClient, JobView } from '@askee/client'
+import type { ControlClient, JobSettings, JobView } from '@askee/client'
 import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
 import { getControlClient } from '../agent/connection.ts'
 import { usePolledQuery } from '../agent/polling.ts'
 import { ProgressDetails, ProgressHeadline } from '../campaign/progress.tsx'
 import { QueueControls } from '../campaign/queue-controls.tsx'
 import { saveArchive } from '../campaign/save-archive.ts'
 import { type CampaignsWithTasks, loadCampaignsWithTasks, mayResultsStillChange } from '../campaign/work.ts'
-import { ActionButton, useActionRunner } from '../components/actions.tsx'
+import { ActionButton, type ActionRunner, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Headline, Loading, ProgramOutput } from '../components/basics.tsx'
+import { Choice } from '../components/controls.tsx'
 import { messages } from '../i18n/index.ts'
 import { navigateTo } from '../routes.ts'
 
@@ -72,6 +74,9 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
           <ActionButton text={text.delete} key="delete" actions={act} act={remove} />
         )}
       </div>
+      {isRunning && isSent && settings !== null && (
+        <AgreementChoice id={id} settings={settings} actions={act} reload={reload} />
+      )}
       <ErrorAlert error={act.error} />
       {(isInterrupted || !isSent) && job.log !== '' && (
         <div role="alert">
@@ -80,5 +85,41 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
       )}
       <ProgressDetails work={work} />
     </>
+  )
+}
+
+/**
+ * Changes how many computers must agree. That number is fixed for a campaign, so the job sends its unfinished tasks again.
+ * This needs a click of its own, because it discards the work of running tasks.
+ */
+function AgreementChoice(props: {
+  id: string
+  settings: JobSettings
+  actions: ActionRunner
+  reload(): void
+}): JSX.Element {
+  const { id, settings, actions, reload } = props
+  const [f, setF] = useState(settings.f)
+  const text = messages.jobs
+  const apply = async (agent: ControlClient): Promise<void> => {
+    await agent.stopJob(id)
+    await agent.startJob(id, { ...settings, f }).finally(reload)
+  }
+  return (
+    <ul class="rows">
+      <Choice
+        id="agreement"
+        label={text.agreement}
+        value={f}
+        options={text.agreements.map((one, index) => [index, one])}
+        onChange={setF}
+      />
+      {f !== settings.f && (
+        <li>
+          <span class="quiet">{text.changeNote}</span>
+          <ActionButton text={text.change} actions={actions} act={apply} />
+        </li>
+      )}
+    </ul>
   )
 }

@@ -1,8 +1,9 @@
+import { AskeeError } from '@askee/core'
 import type { JSX } from 'preact'
-import { useEffect, useRef, useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { getControlClient } from '../agent/connection.ts'
 import { explainError, Headline, Icon, messageOf } from '../components/basics.tsx'
-import { Button } from '../components/controls.tsx'
+import { Button, PictureButton } from '../components/controls.tsx'
 import { QrScanner } from '../components/qr-scanner.tsx'
 import { useWindowEvent } from '../hooks.ts'
 import { messages } from '../i18n/index.ts'
@@ -13,6 +14,7 @@ import {
   truncateAroundLink,
 } from '../invitation/pasted-text.ts'
 import { readInvitationFile } from '../invitation/read-code.ts'
+import { desktop } from '../prompt/desktop.ts'
 import { navigateTo } from '../routes.ts'
 
 type ScanState = 'nothing' | 'over' | 'camera' | 'reading'
@@ -84,7 +86,13 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
             class="button"
             onClick={() => setDoing(doing === 'camera' ? 'nothing' : 'camera')}
           />
-          <PictureButton onFiles={readFiles} />
+          {desktop !== undefined && (
+            <Button text={messages.tray.scanScreen} onClick={() => read(scanScreen)} />
+          )}
+          <PictureButton
+            text={messages.join.choose}
+            onFile={(file) => read(() => readInvitationFile(file))}
+          />
         </div>
       </section>
       <form
@@ -141,32 +149,18 @@ async function openTyped(text: string): Promise<string> {
   )
 }
 
+async function scanScreen(): Promise<string> {
+  const link = await desktop?.scanScreen()
+  if (!link) throw new AskeeError('picture/no-code-on-screen', 'no code was found')
+  return link
+}
+
 const STATUS_MESSAGES = { nothing: 'drop', over: 'over', camera: 'hold', reading: 'reading' } as const
 
 function Fault({ fault: [what, next] }: { fault: readonly [string, string] }): JSX.Element {
   return (
     <>
       <b>{what}</b> {next}
-    </>
-  )
-}
-
-function PictureButton({ onFiles }: { onFiles: (files: FileList | undefined) => void }): JSX.Element {
-  const input = useRef<HTMLInputElement>(null)
-  return (
-    <>
-      <Button text={messages.join.choose} onClick={() => input.current?.click()} />
-      <input
-        ref={input}
-        type="file"
-        accept="image/*"
-        hidden
-        aria-label={messages.join.choose}
-        onChange={(event) => {
-          onFiles(event.currentTarget.files ?? undefined)
-          event.currentTarget.value = ''
-        }}
-      />
     </>
   )
 }

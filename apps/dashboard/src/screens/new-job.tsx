@@ -11,6 +11,7 @@ import { splitArguments } from '../job/arguments.ts'
 import { type FileSelectionsByRole, JobDraft } from '../job/draft.ts'
 import { FilePickerRow } from '../job/file-row.tsx'
 import { navigateTo } from '../routes.ts'
+import { AdmissionSetting } from '../volunteers/admission.tsx'
 
 /** The most inputs that the form offers when the user picks one input to try on this computer. */
 const TRIAL_CHOICES = 500
@@ -173,6 +174,7 @@ export function NewJobScreen(): JSX.Element {
           />
         )}
       </ul>
+      <AdmissionSetting />
       <div class="acts">
         <ActionButton
           text={text.start(Math.max(1, form.inputs.size))}

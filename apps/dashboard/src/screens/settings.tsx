@@ -1,12 +1,14 @@
 import type { JSX } from 'preact'
-import { useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { stopAgent, useAgentQuery, useStatus } from '../agent/connection.ts'
-import { ActionButton, useActionRunner } from '../components/actions.tsx'
+import { ActionButton, type ActionRunner, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Headline, ListRow } from '../components/basics.tsx'
-import { Choice, optionsOf } from '../components/controls.tsx'
+import { Checkbox, Choice, optionsOf } from '../components/controls.tsx'
 import { count, language, messages, setLanguage } from '../i18n/index.ts'
 import { LANGUAGES } from '../i18n/languages.ts'
 import { getPreference, setPreference } from '../preferences.ts'
+import { type DesktopSettings, type DesktopSettingsChange, desktop } from '../prompt/desktop.ts'
+import { MachineNameForm } from '../status/admission.tsx'
 
 type Look = keyof typeof messages.settings.looks
 type Asking = keyof typeof messages.settings.askingChoices
@@ -50,6 +52,7 @@ export function SettingsScreen(): JSX.Element {
           options={optionsOf(text.looks)}
           onChange={chooseLook}
         />
+        <DesktopSwitches actions={act} />
         <Choice
           id="asking"
           label={text.asking}
@@ -90,11 +93,43 @@ export function SettingsScreen(): JSX.Element {
           </>
         )}
       </ul>
-      <div class="acts">
-        <ActionButton text={text.stopAgent} actions={act} act={stopAgent} />
+      <MachineNameForm />
+      <div class="part acts">
+        <ActionButton text={messages.tray.quit} actions={act} act={stopAgent} />
       </div>
       <p class="quiet">{text.stopNote}</p>
       <ErrorAlert error={act.error} />
+    </>
+  )
+}
+
+/** The settings that only the desktop app has. */
+function DesktopSwitches({ actions }: { actions: ActionRunner }): JSX.Element | null {
+  const [settings, setSettings] = useState<DesktopSettings>()
+  useEffect(() => void desktop?.settings().then(setSettings), [])
+  if (settings === undefined) return null
+  const change = (next: DesktopSettingsChange) =>
+    actions.run(async () => setSettings(await desktop?.setSettings(next)))
+  return (
+    <>
+      {settings.startAtLogin !== null && (
+        <li>
+          <Checkbox
+            id="login"
+            label={messages.tray.atLogin}
+            checked={settings.startAtLogin}
+            onChange={(startAtLogin) => change({ startAtLogin })}
+          />
+        </li>
+      )}
+      <li>
+        <Checkbox
+          id="notifications"
+          label={messages.tray.notifications}
+          checked={settings.notifications}
+          onChange={(notifications) => change({ notifications })}
+        />
+      </li>
     </>
   )
 }

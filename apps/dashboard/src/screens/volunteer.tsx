@@ -2,14 +2,25 @@ import type { TrustChangeView } from '@askee/client'
 import { errorCode } from '@askee/core'
 import type { JSX } from 'preact'
 import { useAgentQuery } from '../agent/connection.ts'
+import { usePolledQuery } from '../agent/polling.ts'
 import { Headline, ListRow, ListSection, Loading, Section } from '../components/basics.tsx'
 import { count, lookUp, messages, moment } from '../i18n/index.ts'
+import { ManageVolunteer } from '../volunteers/manage.tsx'
 
-/** One volunteer's trust zone and the evidence for it. */
+/** One volunteer: the researcher's decisions about it, its trust zone and the evidence for that. */
 export function VolunteerScreen({ id }: { id: string }): JSX.Element {
   const { value, error } = useAgentQuery((agent) => agent.trustHistory(id), id)
-  if (errorCode(error) === 'trust/unknown-node')
-    return <Headline say={messages.trust.unknown} because={<code>{id}</code>} />
+  const listed = usePolledQuery((agent) => agent.volunteers({ search: id }), id)
+  const volunteer = listed.value?.volunteers.find(({ node }) => node === id)
+  const controls = volunteer && <ManageVolunteer volunteer={volunteer} reload={listed.reload} />
+  if (errorCode(error) === 'trust/unknown-node') {
+    return (
+      <>
+        <Headline say={messages.trust.unknown} because={<code>{id}</code>} />
+        {controls}
+      </>
+    )
+  }
   if (value === undefined) return <Loading error={error} />
   const { node, zone, until, seen, changes, heard, proven, audits } = value
   const text = messages.trust
@@ -28,6 +39,7 @@ export function VolunteerScreen({ id }: { id: string }): JSX.Element {
           audits === undefined ? outlook : text.audits({ passed: audits.passed, required: audits.required })
         }
       />
+      {controls}
       <ListSection title={text.noted} note={text.note}>
         {(['right', 'wrong', 'finished', 'late', 'absent', 'declined'] as const).map((what) => (
           <ListRow key={what} name={text.seen[what]} value={count(seen[what])} />

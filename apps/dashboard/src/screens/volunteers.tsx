@@ -13,6 +13,8 @@ import { Caption, Headline, ListSection, Loading, Section } from '../components/
 import { ConnectionLimitAlert } from '../components/connection-limit.tsx'
 import { Button, Choice, LinkButton, optionsOf } from '../components/controls.tsx'
 import { count, duration, messages, moment } from '../i18n/index.ts'
+import { AdmissionSetting } from '../volunteers/admission.tsx'
+import { shortId, volunteerName, WaitingVolunteers } from '../volunteers/manage.tsx'
 
 const PAGE_SIZE = 25
 
@@ -43,6 +45,7 @@ export function VolunteersScreen(): JSX.Element {
         <div class="acts">
           <LinkButton text={messages.nav.invite} class="button" href="#invite" />
         </div>
+        <AdmissionSetting />
       </>
     )
   }
@@ -50,6 +53,8 @@ export function VolunteersScreen(): JSX.Element {
     <>
       <Headline say={text.say(totals.volunteers)} />
       <ConnectionLimitAlert connections={status.value?.connections} />
+      <AdmissionSetting />
+      <WaitingVolunteers />
       <Totals totals={totals} />
       <Section title={text.list}>
         <Filters filter={filter} onChange={change} />
@@ -127,7 +132,7 @@ function Filters(props: { filter: Filter; onChange: (part: Partial<Filter>) => v
 }
 
 function Table({ volunteers }: { volunteers: readonly VolunteerView[] }): JSX.Element {
-  const { columns, states } = messages.volunteers
+  const { columns } = messages.volunteers
   return (
     <table class="crowd">
       <thead>
@@ -146,27 +151,35 @@ function Table({ volunteers }: { volunteers: readonly VolunteerView[] }): JSX.El
         </tr>
       </thead>
       <tbody>
-        {volunteers.map(({ node, state, cpus, taskTimeMs, lastSeen }) => (
-          <tr key={node}>
-            <th scope="row">
-              <a href={`#volunteer/${node}`}>
-                <code>…{node.slice(-8)}</code>
-              </a>
-            </th>
-            <td class={state === 'working' ? 'is-working' : undefined}>{states[state][0]}</td>
-            <td class="number" data-label={columns.cpus}>
-              {count(cpus)}
-            </td>
-            <td class="number" data-label={columns.time}>
-              {duration(taskTimeMs)}
-            </td>
-            <td class="number" data-label={columns.seen}>
-              {moment(lastSeen)}
-            </td>
-          </tr>
+        {volunteers.map((volunteer) => (
+          <Row key={volunteer.node} volunteer={volunteer} />
         ))}
       </tbody>
     </table>
+  )
+}
+
+function Row({ volunteer }: { volunteer: VolunteerView }): JSX.Element {
+  const { columns, states } = messages.volunteers
+  const { node, state, cpus, taskTimeMs, lastSeen } = volunteer
+  const name = volunteerName(volunteer)
+  return (
+    <tr>
+      <th scope="row">
+        <a href={`#volunteer/${node}`}>{name ?? <code>{shortId(node)}</code>}</a>{' '}
+        {name !== undefined && <code class="quiet">{shortId(node)}</code>}
+      </th>
+      <td class={state === 'working' ? 'is-working' : undefined}>{states[state][0]}</td>
+      <td class="number" data-label={columns.cpus}>
+        {count(cpus)}
+      </td>
+      <td class="number" data-label={columns.time}>
+        {duration(taskTimeMs)}
+      </td>
+      <td class="number" data-label={columns.seen}>
+        {moment(lastSeen)}
+      </td>
+    </tr>
   )
 }
 

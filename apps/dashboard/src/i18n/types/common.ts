@@ -13,4 +13,5 @@ export interface CommonMessages {
   somebody: string
   binding: string
   machineTranslated: string
+  saved: string
 }

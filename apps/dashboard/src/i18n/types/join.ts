@@ -43,13 +43,7 @@ export interface JoinMessages {
     }
   }
   review: {
-    asks: (name: string | number) => string
-    asksUnnamed: string
-    purpose: string
     nothing: string
-    here: string
-    hereNote: string
-    processors: (values: { away: number; here: number; total: number }) => string
     atMost: string
     less: string
     until: string
@@ -61,31 +55,12 @@ export interface JoinMessages {
     anybody: string
     atLeast: (points: number) => string
     asked: (value: string | number) => string
-    work: string
-    learn: string
     data: {
-      task: string
-      machine: string
       personal: string
     }
-    address: string
-    conduct: string
-    files: {
-      contained: string
-      process: string
-    }
-    who: string
     signed: string
-    unverified: string
-    domain: (domain: string | number) => string
-    confirmed: (domain: string | number) => string
-    askDomain: (domain: string | number) => string
-    denied: (domain: string | number) => string
-    key: string
     terms: string
     termsNote: string
-    later: string
-    laterNote: string
     decline: string
     agree: string
     try: string
@@ -97,6 +72,9 @@ export interface JoinMessages {
     again: string
     againWhy: string
     nothingLeft: string
+    showProfile: string
+    showProfileNote: string
+    noProfile: string
   }
   terms: {
     term: string

@@ -116,9 +116,14 @@ export interface MachineMessages {
     slots: string
     storage: string
     of: (values: { all: string | number; used: string | number }) => string
-    stopAgent: string
     stopNote: string
     machineTranslated: (language: string | number) => string
+    machineName: {
+      label: string
+      hint: string
+      save: string
+      id: (id: string | number) => string
+    }
   }
   node: {
     personality: string

@@ -111,7 +111,6 @@ export interface ResearcherMessages {
       }
     }
     save: (results: number) => string
-    end: string
     states: {
       accepted: string
       running: string
@@ -163,8 +162,20 @@ export interface ResearcherMessages {
     copied: string
     save: string
     code: string
-    missingName: string
-    missing: string
+    access: string
+    private: string
+    own: string
+    places: string
+    placesHint: string
+    secret: (values: { machines: number; places: number }) => string
+    addProfile: string
+    poster: string
+    withdraw: string
+    confirmWithdraw: (purpose: string | number) => string
+    forPhones: string
+    pageNeeded: string
+    pageAddress: string
+    makeCode: string
   }
   jobs: {
     say: string
@@ -219,6 +230,8 @@ export interface ResearcherMessages {
     confirmDelete: (name: string | number) => string
     split: string
     tryAgain: string
+    change: string
+    changeNote: string
   }
   volunteers: {
     say: (volunteers: number) => string
@@ -407,4 +420,49 @@ export interface ResearcherMessages {
     }
     fragment: string
   }
+  project: {
+    say: string
+    because: string
+    profile: string
+    picture: string
+    removePicture: string
+    about: string
+    aboutHint: string
+    website: string
+    websiteHint: string
+    save: string
+    news: string
+    newsNote: (items: number) => string
+    newsText: string
+    publish: string
+    removeNews: string
+  }
+  admission: {
+    label: string
+    modes: {
+      anyone: string
+      invited: string
+      approved: string
+      fleet: string
+    }
+    readers: {
+      anyone: string
+      invited: string
+      approved: string
+      fleet: string
+    }
+    confirm: string
+    waiting: (computers: number) => string
+    namesNote: string
+    unnamed: string
+    approve: string
+    remove: string
+    block: string
+    unblock: string
+    own: string
+    labelField: string
+    labelHint: string
+    saveLabel: string
+  }
+  formErrors: Record<string, string>
 }

@@ -25,7 +25,6 @@ export interface StatusMessages {
     finishingWhy: string
     unused: string
     unusedWhy: string
-    stop: string
     pause: string
     pauseFor: string
     pauses: {
@@ -41,7 +40,7 @@ export interface StatusMessages {
     unreachable: string
     ask: string
     task: (since: number) => string
-    used: (values: { limit: string | number; percent: string | number; time: string | number }) => string
+    used: (time: string | number) => string
     taskProgress: string
     estimate: (percent: string | number) => string
     longer: string
@@ -55,6 +54,11 @@ export interface StatusMessages {
     refusedNote: string
     pausedOpen: string
     pausedOpenWhy: string
+    pauseNow: string
+    welcome: string
+    wasMe: string
+    notMe: string
+    replaceKeys: string
   }
   why: {
     next: (at: number) => string
@@ -81,11 +85,6 @@ export interface StatusMessages {
       hours: string
     }
     program: (now: string | number) => string
-  }
-  renewal: {
-    say: (values: { expires: number; name: string | number }) => string
-    because: string
-    renew: string
   }
   consents: {
     none: string
@@ -130,5 +129,6 @@ export interface StatusMessages {
     renew: string
     signedWith: string
     stoppedAfter: (time: string | number) => string
+    usedTimes: (times: number) => string
   }
 }

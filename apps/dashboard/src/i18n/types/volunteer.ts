@@ -23,6 +23,8 @@ export interface VolunteerMessages {
     audit: string
     diagnostics: string
     settings: string
+    project: string
+    more: string
   }
   gone: {
     say: (since: number) => string
@@ -43,18 +45,14 @@ export interface VolunteerMessages {
     rest: string
   }
   impact: {
-    say: (time: string | number) => string
+    say: (tasks: number) => string
     nothing: string
     nothingWhy: string
-    because: (tasks: number) => string
     traffic: string
     thisMonth: string
     lastMonth: string
     inAll: string
     ofCap: (values: { cap: string | number; used: string | number }) => string
-    forWhom: string
-    unit: string
-    confirmed: (work: string | number) => string
     none: string
     energy: string
     little: string
@@ -62,6 +60,21 @@ export interface VolunteerMessages {
     assumed: (values: { least: string | number; most: string | number }) => string
     activity: string
     activityNote: string
+    sayTime: (time: string | number) => string
+    thanks: string
+    tasks: (tasks: number) => string
+    time: (time: string | number) => string
+    yours: (tasks: number) => string
+    thanksFinished: (values: { at: number; tasks: number }) => string
+    thanksEnded: (values: { at: number; tasks: number }) => string
+    olderNews: string
+    about: string
+    card: {
+      save: string
+      helped: (name: string | number) => string
+      since: (day: string | number) => string
+      slogan: string
+    }
   }
   days: [string, string, string, string, string, string, string]
   rules: {

@@ -80,16 +80,24 @@ function Limits({ consent }: { consent: ConsentWithUsageView }): JSX.Element {
   )
 }
 
+/** Lists what happened, newest first. Consecutive tasks share one row, which has the proof of the newest. */
 function History({ entries }: { entries: readonly ConsentHistoryEntryView[] }): JSX.Element {
   const act = useActionRunner()
+  const text = messages.consents
+  const rows: { entry: ConsentHistoryEntryView; times: number }[] = []
+  for (const entry of [...entries].reverse()) {
+    const last = rows[rows.length - 1]
+    if (entry.act === 'used' && last?.entry.act === 'used') last.times++
+    else rows.push({ entry, times: 1 })
+  }
   return (
-    <Section title={messages.consents.history}>
+    <Section title={text.history}>
       <ul class="rows">
-        {[...entries].reverse().map(({ sequence, at, act: what, receipt }) => (
+        {rows.map(({ entry: { sequence, at, act: what, receipt }, times }) => (
           <ListRow
             key={sequence}
             name={moment(at)}
-            note={lookUp(messages.consents.acts, what) ?? what}
+            note={times > 1 ? text.usedTimes(times) : (lookUp(text.acts, what) ?? what)}
             value={receipt !== null && <ProofButton index={receipt.index} actions={act} />}
           />
         ))}

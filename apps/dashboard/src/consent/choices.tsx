@@ -1,0 +1,71 @@
+import type { VolunteerChoices } from '@askee/client'
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { Checkboxes, Dropdown } from '../components/controls.tsx'
+import { messages } from '../i18n/index.ts'
+import { listLimitChoices } from '../invitation/choices.ts'
+import type { Manifest } from '../invitation/manifest.ts'
+
+interface Chosen {
+  readonly manifest: Manifest
+  readonly choices: VolunteerChoices
+  readonly choose: (next: VolunteerChoices) => void
+}
+
+/** The controls with which a volunteer allows less than an invitation asks for. */
+export function ConsentChoices(props: Chosen): JSX.Element {
+  const { manifest, choices, choose } = props
+  const others = manifest.data.filter((category) => category !== 'personal')
+  return (
+    <div>
+      <Limits {...props} />
+      <Checkboxes
+        all={manifest.tasks.kinds}
+        names={messages.kinds}
+        chosen={choices.kinds}
+        onChange={(kinds) => choose({ kinds })}
+      />
+      {manifest.data.includes('personal') && (
+        <Checkboxes
+          all={['personal'] as const}
+          names={messages.review.data}
+          chosen={choices.data?.filter((category) => category === 'personal')}
+          onChange={(personal) => choose({ data: [...others, ...personal] })}
+        />
+      )}
+    </div>
+  )
+}
+
+function Limits({ manifest, choices, choose }: Chosen): JSX.Element {
+  const [limits] = useState(() => listLimitChoices(manifest, Date.now()))
+  return (
+    <ul class="rows limits">
+      {limits.map(({ field, name, note, options }) => {
+        const [asked] = options
+        const value = (choices[field] as number | undefined) ?? asked?.[0] ?? 0
+        const isLess = asked !== undefined && value !== asked[0]
+        return (
+          <li key={field} class={options.length > 1 ? 'pick' : ''}>
+            <label class="name" for={`limit-${field}`}>
+              {name}
+            </label>
+            <span class="quiet">{isLess ? messages.review.asked(asked[1]) : note}</span>
+            {options.length > 1 ? (
+              <Dropdown
+                id={`limit-${field}`}
+                value={value}
+                options={options}
+                onChange={(next) => choose({ [field]: next })}
+              />
+            ) : (
+              <output id={`limit-${field}`} class="number">
+                {asked?.[1]}
+              </output>
+            )}
+          </li>
+        )
+      })}
+    </ul>
+  )
+}

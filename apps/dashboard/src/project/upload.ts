@@ -1,0 +1,35 @@
+import { AskeeError } from '@askee/core'
+import { PROJECT_LIMITS } from '@askee/projects/content'
+import { assertPictureSize } from '../invitation/read-code.ts'
+
+/**
+ * Shrinks a picture to the published size, so that a photo of any camera fits the agent's limits.
+ * @returns the data URL of a JPEG
+ * @throws AskeeError `picture/too-large`, `picture/not-a-picture`
+ */
+export async function shrinkPicture(file: Blob): Promise<string> {
+  await assertPictureSize(file)
+  const picture = await createImageBitmap(file).catch((cause: unknown) => {
+    throw new AskeeError('picture/not-a-picture', 'the browser cannot read it', {}, { cause })
+  })
+  const scale = Math.min(
+    1,
+    PROJECT_LIMITS.pictureWidth / picture.width,
+    PROJECT_LIMITS.pictureHeight / picture.height,
+  )
+  const canvas = document.createElement('canvas')
+  canvas.width = Math.max(1, Math.round(picture.width * scale))
+  canvas.height = Math.max(1, Math.round(picture.height * scale))
+  const context = canvas.getContext('2d') as CanvasRenderingContext2D
+  // JPEG has no transparency.
+  context.fillStyle = '#fff'
+  context.fillRect(0, 0, canvas.width, canvas.height)
+  context.imageSmoothingQuality = 'high'
+  context.drawImage(picture, 0, 0, canvas.width, canvas.height)
+  picture.close()
+  return canvas.toDataURL('image/jpeg', 0.95)
+}
+
+export function base64Of(dataUrl: string): string {
+  return dataUrl.slice(dataUrl.indexOf(',') + 1)
+}

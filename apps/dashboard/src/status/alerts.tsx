@@ -1,0 +1,68 @@
+import type { NodeStatusView } from '@askee/client'
+import type { JSX } from 'preact'
+import { ActionButton, type ActionRunner } from '../components/actions.tsx'
+import { ShellCommand } from '../components/basics.tsx'
+import { ConnectionLimitAlert } from '../components/connection-limit.tsx'
+import { messages } from '../i18n/index.ts'
+
+/** The problems of this computer that its owner must act on. */
+export function StatusAlerts(props: {
+  status: NodeStatusView
+  actions: ActionRunner
+  reload(): void
+}): JSX.Element {
+  const { status, actions, reload } = props
+  const { upgradedTo, keyAlarms = [], backups, connections, firstPeers, certificateProblem } = status
+  return (
+    <>
+      {upgradedTo !== undefined && (
+        <p role="status">
+          {messages.now.upgraded(upgradedTo)} <a href="#settings">{messages.nav.settings}</a>
+        </p>
+      )}
+      {keyAlarms.length > 0 && (
+        <div role="alert">
+          <p class="error">{messages.now.keyAlarm}</p>
+          {keyAlarms.map((text) => (
+            <p key={text} lang="en">
+              {text}
+            </p>
+          ))}
+          <div class="acts">
+            <ActionButton
+              text={messages.now.wasMe}
+              actions={actions}
+              act={(agent) => agent.acknowledgeKeyAlarms().then(reload)}
+            />
+            <ActionButton
+              text={messages.now.notMe}
+              actions={actions}
+              act={(agent) => agent.pause({ until: 'resumed' })}
+            />
+          </div>
+          <p>{messages.now.replaceKeys}</p>
+          <ShellCommand>askee keys emergency</ShellCommand>
+        </div>
+      )}
+      {backups !== undefined && backups.alarms.length > 0 && (
+        <div role="alert">
+          <p class="error">{messages.now.backupAlarm}</p>
+          <ShellCommand>askee recovery status</ShellCommand>
+        </div>
+      )}
+      {certificateProblem !== undefined && (
+        <div role="alert">
+          <p class="error">{messages.now.certificateAlarm}</p>
+          <p lang="en">{certificateProblem}</p>
+          <ShellCommand>askee serve --check</ShellCommand>
+        </div>
+      )}
+      <ConnectionLimitAlert connections={connections} />
+      {connections?.open === 0 && firstPeers?.some((peer) => peer.state === 'failed') && (
+        <p class="error" role="status">
+          {messages.now.unreachable} <a href="#network">{messages.nav.network}</a>.
+        </p>
+      )}
+    </>
+  )
+}
