@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { extname, join } from 'node:path'
@@ -119,6 +119,18 @@ describe('askee invite create --page', () => {
     }
     expect(readFileSync(path('www', 'index.html'), 'utf8')).toBe('my home page')
   })
+})
+
+it('CMP-16 askee invite page writes the secret of a private invitation only into a poster that it is asked for', async () => {
+  const { id, code } = await volunteer.client.createInvitation({ purpose: 'Count', kinds: ['scientific-compute'], private: {} })
+  const files = ['--page', path('private'), '--url', SITE, '--poster', path('poster.html')]
+  const { stdout } = await runAskeeInReusedProcess(['invite', 'page', id.slice(0, 8), '--data', path('volunteer'), '--json', ...files])
+  expect(JSON.parse(stdout).url).toBe(`${SITE}#${code.toLowerCase()}`)
+  expect(readFileSync(path('poster.html'), 'utf8')).toContain('It is for invited people only.')
+  expect(readdirSync(path('private')).filter((name) => /^(poster\.html|code\.)/.test(name))).toEqual([])
+  const html = readFileSync(path('private', 'index.html'), 'utf8')
+  expect(html).toContain('askee://join/2/')
+  expect(html.toUpperCase()).not.toContain(code.toUpperCase().split('/')[4])
 })
 
 describe.skipIf(!isChromiumInstalled)('the invitation page in Chromium', () => {

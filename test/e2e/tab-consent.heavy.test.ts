@@ -108,7 +108,8 @@ describe.skipIf(!isChromiumInstalled)('a tab', { timeout: 400_000 }, () => {
     })
     const secret = String(invitation.code.toLowerCase().split('/')[4])
     expect(secret).toHaveLength(26)
-    expect((await (await fetch(folder)).text()).toLowerCase()).not.toContain(secret)
+    for (const url of [folder, `${origin}/.well-known/askee-participation`])
+      expect((await (await fetch(url)).text()).toLowerCase(), url).not.toContain(secret)
     for (const url of [origin, `${folder}poster.html`, `${folder}code.svg`, `${folder}code.png`])
       expect((await fetch(url)).status, url).toBe(404)
 

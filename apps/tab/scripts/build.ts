@@ -1,7 +1,12 @@
 /** Builds the files that the invitation page loads for "Help in this tab" into `build/`. */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { buildIfChanged, collectLicenseNotices, findOwningPackages, listRecursively } from '@askee/build-tools'
+import {
+  buildIfChanged,
+  collectLicenseNotices,
+  findOwningPackages,
+  listRecursively,
+} from '@askee/build-tools'
 import { bundleForWorker } from './bundle.ts'
 
 const root = fileURLToPath(new URL('../', import.meta.url))

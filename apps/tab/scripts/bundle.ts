@@ -79,6 +79,15 @@ const trimDht: Plugin = {
   load: { filter: { id: /kad-dht.*generated-prefix-list/ }, handler: () => 'export default []' },
 }
 
+/** Removes zod's conversion to JSON Schema, which only the API reference uses. */
+const trimZod: Plugin = {
+  name: 'trim-zod',
+  transform: {
+    filter: { id: /zod.v4.classic.schemas\.js$/ },
+    handler: (code) => code.replace(/^ +.*(processJSONSchema = \(ctx|JSONSchemaMethod\().*[;,]$/gm, ''),
+  },
+}
+
 /**
  * Returns a script, and the files that it was made from.
  * @param input the entry point, relative to the checkout
@@ -100,6 +109,7 @@ export async function bundleForWorker(
       deduplicate(/^uint8arraylist$/),
       trimSqlite,
       trimDht,
+      trimZod,
     ],
     resolve: { alias, conditionNames: ['worker', 'browser', 'import', 'default'] },
     // The omitted libraries export nothing.
