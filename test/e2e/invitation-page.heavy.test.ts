@@ -122,9 +122,21 @@ describe('askee invite create --page', () => {
 })
 
 it('CMP-16 askee invite page writes the secret of a private invitation only into a poster that it is asked for', async () => {
-  const { id, code } = await volunteer.client.createInvitation({ purpose: 'Count', kinds: ['scientific-compute'], private: {} })
+  const { id, code } = await volunteer.client.createInvitation({
+    purpose: 'Count',
+    kinds: ['scientific-compute'],
+    private: {},
+  })
   const files = ['--page', path('private'), '--url', SITE, '--poster', path('poster.html')]
-  const { stdout } = await runAskeeInReusedProcess(['invite', 'page', id.slice(0, 8), '--data', path('volunteer'), '--json', ...files])
+  const { stdout } = await runAskeeInReusedProcess([
+    'invite',
+    'page',
+    id.slice(0, 8),
+    '--data',
+    path('volunteer'),
+    '--json',
+    ...files,
+  ])
   expect(JSON.parse(stdout).url).toBe(`${SITE}#${code.toLowerCase()}`)
   expect(readFileSync(path('poster.html'), 'utf8')).toContain('It is for invited people only.')
   expect(readdirSync(path('private')).filter((name) => /^(poster\.html|code\.)/.test(name))).toEqual([])

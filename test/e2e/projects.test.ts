@@ -15,6 +15,7 @@ it('DSK-5 a volunteer sees the profile, news and thanks of a project, and its to
   })
 
   const { link } = await requester.client.createInvitation({
+    private: {},
     purpose: 'Count',
     kinds: ['scientific-compute'],
   })

@@ -26,7 +26,7 @@ export const projectsFeature = defineFeature({
       identity: context.secrets.node,
       stored: openDisposableStateFile(context, 'project', publisherStateSchema),
       isAdmitted: (peer) => requester.admission.statusOf(peer) === 'admitted',
-      isOpenInvitation: (id) => invitations.own().some((one) => one.id === id),
+      isOpenInvitation: (id) => invitations.own({ includesPrivate: true }).some((one) => one.id === id),
       findJob: createJobFinder(context.clock, requester),
     })
     const cache = openDisposableStateFile(context, 'project-cache', readerCacheSchema)

@@ -7,7 +7,7 @@ import { normalizePageUrl } from '@askee/projects/page-address'
 import type { Uses } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 
-interface ProjectComponents extends Uses<'consents' | 'invitations' | 'worker'> {
+interface ProjectComponents extends Uses<'consents' | 'invitations' | 'requester' | 'worker'> {
   readonly projectPublisher: ProjectPublisher
   readonly projectReader: ProjectReader
   readonly projectFollower: ProjectFollower
@@ -44,7 +44,8 @@ export function createProjectHandlers(components: ProjectComponents): RouteHandl
       return publisher.show()
     },
     async invitationPoster({ params, body }) {
-      const own = invitations.own().find(({ id }) => id === params.id)
+      const isRestricted = (components.requester.admission.policy().mode ?? 'anyone') !== 'anyone'
+      const own = invitations.own({ includesPrivate: true, isRestricted }).find(({ id }) => id === params.id)
       if (own === undefined)
         throw new AskeeError('invitation/unknown', `No valid invitation has the id ${params.id}.`)
       const { name, domain, terms } = verifyConsentManifest(own.manifest).manifest
@@ -57,7 +58,13 @@ export function createProjectHandlers(components: ProjectComponents): RouteHandl
         )
       const { renderPoster } = await import('@askee/projects/poster')
       const { profile } = publisher.show()
-      const invitation = { ...own, name, purpose: terms.purposes.join('; '), expires: own.until }
+      const invitation = {
+        name,
+        purpose: terms.purposes.join('; '),
+        expires: own.until,
+        code: own.code,
+        private: own.link !== own.publicLink,
+      }
       return renderPoster(invitation, normalizePageUrl(page), {
         about: profile?.about,
         picture: findPicture(profile?.picture ?? ''),
