@@ -79,7 +79,7 @@ describe('a private project', () => {
   })
 
   it('CMP-16 lets a volunteer wait for approval', async () => {
-    expect((await at('lab', 'volunteers', 'admit', 'approved')).stderr).toContain('1 volunteer without work')
+    expect((await at('lab', 'volunteers', 'admit', 'approved')).stderr).toContain('without work: 1 volunteer')
     await untilAnswer(second, 'waiting')
     await at('lab', 'volunteers', 'approve', second.node)
     await untilAnswer(second, 'admitted')

@@ -406,7 +406,7 @@ describe('handling of invalid messages', () => {
       cluster.random.bytes(200),
     ]
     for (const [name, protocol] of Object.entries(COMPUTE_PROTOCOL_IDS)) {
-      const forRequester = !/assign$|^(recall|reveal|settle|trace|claims|chunks)$/i.test(name)
+      const forRequester = !/assign$|^(recall|reveal|settle|trace|claims|chunks|admissionNotice)$/i.test(name)
       const to = forRequester ? cluster.requesterIdentity.id : volunteer.id
       // Messages from an unknown peer are not even decoded.
       const open = [
@@ -414,6 +414,7 @@ describe('handling of invalid messages', () => {
         'featuredOffer',
         'paused',
         'campaigns',
+        'apply',
         'assign',
         'savedAssign',
         'resumeAssign',

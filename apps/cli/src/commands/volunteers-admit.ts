@@ -8,7 +8,7 @@ import {
 import { errorCode } from '@askee/core'
 import { Argument, type Command } from 'commander'
 import { formatCount } from '../terminal/count.ts'
-import { makeCommandsPasteable } from '../terminal/hints.ts'
+import { extractAgentOptions, makeCommandsPasteable, printNpxHint } from '../terminal/hints.ts'
 import { printNote, printResult } from '../terminal/output.ts'
 import { type ClientOptions, createClient, createClientCommand } from './client.ts'
 import { readFileArgument } from './files.ts'
@@ -73,13 +73,21 @@ export async function readAdmissionMode(
   }
 }
 
+/** Reports the volunteers that the mode leaves without work, if there are any and the agent can list them. */
+export async function describeUnadmitted(
+  client: Pick<ControlClient, 'volunteers'>,
+): Promise<string | undefined> {
+  const states = (await client.volunteers({ limit: 0 }).catch(() => undefined))?.totals.states
+  const count = (states?.waiting ?? 0) + (states?.['not-admitted'] ?? 0)
+  if (count === 0) return undefined
+  const options = extractAgentOptions(process.argv)
+  return `Not admitted, and so without work: ${formatCount(count, 'volunteer')}. Find them with: askee volunteers${options}. Admit one with: askee volunteers approve NODE${options}`
+}
+
 /** Warns of the volunteers that a change of the mode has stopped. */
 export async function warnOfRefusedVolunteers(client: Pick<ControlClient, 'volunteers'>): Promise<void> {
-  const { states } = (await client.volunteers({ limit: 0 })).totals
-  const count = (states.waiting ?? 0) + (states['not-admitted'] ?? 0)
-  if (count === 0) return
-  const remedy = makeCommandsPasteable('askee volunteers approve NODE')
-  printNote(`warning: This leaves ${formatCount(count, 'volunteer')} without work. To admit one: ${remedy}`)
+  const text = await describeUnadmitted(client)
+  if (text !== undefined) printNpxHint(text)
 }
 
 /** The subcommands of `askee volunteers`. */
