@@ -1,3 +1,4 @@
+import { describeAdmission } from '@askee/client'
 import { expect, it, vi } from 'vitest'
 import { runProgramCommand } from '../src/commands/run.ts'
 import { createSubmitCommand } from '../src/commands/submit.ts'
@@ -13,7 +14,7 @@ vi.mock('../src/terminal/output.ts', async (original) => ({
 it('CMP-16 only the first job under the project’s setting says who can read the data', async () => {
   const { call, agent } = await createResearcherFixture()
   expect((await call(createSubmitCommand(), '--admit', 'invited')).notes).not.toContain('read its')
-  expect((await call(runProgramCommand())).notes).toMatch(/Anyone .* read its .* invite create --private/)
+  expect((await call(runProgramCommand())).notes).toContain(describeAdmission('anyone'))
   expect((await call(runProgramCommand())).notes).not.toContain('read its')
   expect(agent.requests.map(({ admission }) => admission)).toEqual(['invited', undefined, undefined])
 })

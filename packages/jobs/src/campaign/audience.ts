@@ -4,6 +4,7 @@ import { formatCount } from '@askee/core/text'
 import { type JobNotice, note } from '../events.ts'
 import { type CampaignOptions, selectAssuranceLevel } from '../options.ts'
 import { option, phrase } from '../phrase.ts'
+import { DEFAULT_LIMIT_OPTIONS } from './limits.ts'
 
 /** From this many tasks a volunteer, most are computed after it has become trusted. docs/researchers/trust.md has the figures. */
 const TASKS_TO_PROFIT = 100
@@ -26,7 +27,7 @@ export async function listAudienceNotes(
     notes.push(
       note(
         'advice',
-        phrase`With ${formatCount(tasks, 'task')}, ${option('assurance', 'adaptive')} would save about a third of the computing: volunteers that have proven reliable then work alone. It may miss one that cheats rarely (docs/researchers/trust.md).`,
+        phrase`With ${formatCount(tasks, 'task')}, ${option('assurance', 'adaptive')} would save about a third of the computing: volunteers that have proven reliable then work alone. It limits each output to ${DEFAULT_LIMIT_OPTIONS.outputKb} KiB, and may miss one that cheats rarely (docs/researchers/trust.md).`,
       ),
     )
   return notes
@@ -44,7 +45,8 @@ async function wouldAdaptiveSave(
 ): Promise<boolean> {
   const maxVolunteers = tasks / TASKS_TO_PROFIT
   if (selectAssuranceLevel(options) !== 'audited' || options.f === 0) return false
-  if (maxVolunteers < MIN_ASSUMED_VOLUNTEERS) return false
+  const hasLargeOutputs = (options.outputKb ?? 0) > DEFAULT_LIMIT_OPTIONS.outputKb
+  if (hasLargeOutputs || maxVolunteers < MIN_ASSUMED_VOLUNTEERS) return false
   const { matches, volunteers } = await client.volunteers()
   // The researcher's own machines work alone already.
   return matches <= maxVolunteers && (matches === 0 || volunteers.some(({ own }) => !own))

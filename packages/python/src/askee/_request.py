@@ -94,8 +94,9 @@ class Options:
         return {name: value for name, value in limits.items() if value is not None}
 
     def for_agent(self) -> dict[str, Any]:
-        names = "name priority admit invitation purpose kind f engines assurance referee referee_budget deadline_minutes".split()
-        given = {**{name: getattr(self, name) for name in names}, **self.limits()}
+        queue = "name", "priority", "deadline_minutes", "admit", "invitation", "purpose", "kind"
+        verification = "f", "engines", "assurance", "referee", "referee_budget"
+        given = {**{name: getattr(self, name) for name in (*queue, *verification)}, **self.limits()}
         return {re.sub("_(.)", lambda found: found[1].upper(), name): value for name, value in given.items() if value is not None}
 
     def for_command(self) -> list[str]:
