@@ -80,7 +80,6 @@ export function ensureLibrary(
       await recipe.build({ zig, report, source, prefix, shell: (script) => runScript(name, script, prefix) })
       await rm(source, { recursive: true })
       await writePkgConfigFiles(recipe, prefix)
-      await writeCmakePackage(recipe, prefix)
     } finally {
       stop()
     }
@@ -123,33 +122,4 @@ Libs: -L\${libdir} ${flags.join(' ')}
 `
     await writeFile(join(prefix, 'lib/pkgconfig', `${library}.pc`), text)
   }
-}
-
-/** Writes the files for `find_package`. CMake reads them if it has no module of its own for the package. */
-async function writeCmakePackage({ name, version, libraries }: LibraryRecipe, prefix: string): Promise<void> {
-  const folder = join(prefix, 'lib/cmake', name)
-  const targets = Object.keys(libraries)
-  const config = `get_filename_component(${name}_INCLUDE_DIRS "\${CMAKE_CURRENT_LIST_DIR}/../../../include" ABSOLUTE)
-set(${name}_INCLUDE_DIR "\${${name}_INCLUDE_DIRS}")
-set(${name}_LIBRARIES ${targets[0] ?? '""'})
-foreach(target ${[...targets, 'headers', name.toLowerCase()].join(' ')})
-  if(NOT TARGET ${name}::\${target})
-    add_library(${name}::\${target} INTERFACE IMPORTED)
-  endif()
-endforeach()
-${targets.map((one) => `set_target_properties(${name}::${one} PROPERTIES INTERFACE_LINK_LIBRARIES ${one})\n`).join('')}foreach(component \${${name}_FIND_COMPONENTS})
-  if(${name}_FIND_REQUIRED_\${component} AND NOT TARGET ${name}::\${component})
-    set(${name}_FOUND FALSE)
-    set(${name}_NOT_FOUND_MESSAGE "Askee's ${name} does not have the library \${component}")
-  endif()
-endforeach()
-`
-  const versionCheck = `set(PACKAGE_VERSION ${version})
-if(NOT PACKAGE_FIND_VERSION VERSION_GREATER PACKAGE_VERSION)
-  set(PACKAGE_VERSION_COMPATIBLE TRUE)
-endif()
-`
-  await mkdir(folder, { recursive: true })
-  await writeFile(join(folder, `${name}Config.cmake`), config)
-  await writeFile(join(folder, `${name}ConfigVersion.cmake`), versionCheck)
 }

@@ -9,6 +9,7 @@ import { RUNTIME } from '../libraries.ts'
 import { libraryPrefix } from '../recipe.ts'
 import { GSL, RECIPES } from '../recipes.ts'
 import type { ZigInstallation } from '../zig.ts'
+import { describeCmakePackage } from './cmake-package.ts'
 
 /** The commands that are forwarded to a worker, by the worker's tool. Makefiles often name the native compiler. */
 const FORWARDED = {
@@ -61,11 +62,15 @@ export function ensureBuildTools(zig: ZigInstallation, fortran: 'f77' | 'fc'): P
     'pkg-config': `"\${0%/*}/askee-provide" "$@" && exec ${host('pkg-config')} "$@"`,
     meson: `case $1 in ${MESON_COMMANDS}) ;; *) set -- "$@" --cross-file "\${0%/*}/meson.ini" ;; esac\nexec ${host('meson')} "$@"`,
   }
-  const hash = createHash('sha256').update(JSON.stringify([scripts, MESON_CROSS_FILE]))
+  const files: Record<string, string> = Object.assign(
+    { 'meson.ini': MESON_CROSS_FILE },
+    ...RECIPES.map(describeCmakePackage),
+  )
+  const hash = createHash('sha256').update(JSON.stringify([scripts, files]))
   return ensureCachedFolder(`askee-build-${hash.digest('hex').slice(0, 12)}`, async (folder) => {
     for (const [name, script] of Object.entries(scripts))
       await writeFile(join(folder, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
-    await writeFile(join(folder, 'meson.ini'), MESON_CROSS_FILE)
+    for (const [name, text] of Object.entries(files)) await writeFile(join(folder, name), text)
   })
 }
 
@@ -107,6 +112,6 @@ export function createBuildEnvironment(tools: string): NodeJS.ProcessEnv {
     PKG_CONFIG: findOnHost('pkg-config') && tool('pkg-config'),
     PKG_CONFIG_LIBDIR: prefixes.map((prefix) => join(prefix, 'lib/pkgconfig')).join(delimiter),
     CMAKE_TOOLCHAIN_FILE: join(RUNTIME, 'cmake/toolchain.cmake'),
-    CMAKE_PREFIX_PATH: [env.CMAKE_PREFIX_PATH ?? [], prefixes].flat().join(delimiter),
+    CMAKE_PREFIX_PATH: [env.CMAKE_PREFIX_PATH ?? [], tools, prefixes].flat().join(delimiter),
   }
 }
