@@ -13,10 +13,10 @@ function toPseudoLocale(node: CatalogNode): unknown {
   return Object.fromEntries(Object.entries(node).map(([key, child]) => [key, toPseudoLocale(child)]))
 }
 
-/** The page's texts and labels, except commands, ids and what is marked as English. */
+/** The page's texts and labels, except commands, names and what is marked as English. */
 const READ_TEXTS = `(() => {
   const copy = document.getElementById('app').cloneNode(true)
-  for (const element of copy.querySelectorAll('code, [lang=en], #language')) element.remove()
+  for (const element of copy.querySelectorAll('code, [lang=en], #language, #workload')) element.remove()
   const labels = [...copy.querySelectorAll('[aria-label]')].map((element) => element.getAttribute('aria-label'))
   const walker = document.createTreeWalker(copy, NodeFilter.SHOW_TEXT)
   while (walker.nextNode()) labels.push(walker.currentNode.data)
@@ -63,7 +63,7 @@ describe.skipIf(!isChromiumInstalled)('languages of the window (needs Chromium a
       await page.waitForSelector(`.screen[data-screen="${screen.split('/')[0]}"] h1:has-text("⟦")`)
       if (screen === screens.at(-2)) await page.waitForSelector('.essentials')
       for (const text of await page.evaluate<string[]>(READ_TEXTS)) {
-        const rest = text.replace(/⟦.*⟧|Askee|Mbit/gs, '')
+        const rest = text.replace(/⟦.*⟧|Askee|Mbit|…\w{8}/gs, '')
         if (/[a-z]{4}/i.test(rest)) problems.push(`${screen}: ${rest}`)
       }
       if (await scrollsSideways(page)) problems.push(`${screen} is too wide`)

@@ -84,7 +84,7 @@ export function Caption(props: { text: string; href?: string; note: string | und
 /** A list row with a name, an optional note and a right-aligned value. */
 export function ListRow(props: {
   name: ComponentChildren
-  note?: string | undefined
+  note?: ComponentChildren
   value?: ComponentChildren
 }): JSX.Element {
   return (

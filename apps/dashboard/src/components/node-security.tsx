@@ -2,7 +2,7 @@ import type { NodeStatusView } from '@askee/client'
 import type { JSX } from 'preact'
 import { getControlClient } from '../agent/connection.ts'
 import { usePolledQuery } from '../agent/polling.ts'
-import { count, lookUp, messages, moment } from '../i18n/index.ts'
+import { count, lookUp, messages, moment, shortId } from '../i18n/index.ts'
 import { useActionRunner } from './actions.tsx'
 import { ErrorAlert, ListRow, ListSection } from './basics.tsx'
 import { Button } from './controls.tsx'
@@ -10,7 +10,6 @@ import { Button } from './controls.tsx'
 /** Maximum rows of a list. The rest are only counted. */
 const MAX_ROWS = 20
 
-const shorten = (node: string): string => `…${node.slice(-8)}`
 const translate = (name: string): string => lookUp(messages.node.names, name) ?? name
 
 /** This agent's personality, and the nodes that store its fragments. */
@@ -26,7 +25,7 @@ export function Personality(): JSX.Element {
   return (
     <>
       <ListSection title={text.personality} note={text.recognized}>
-        <ListRow name={text.id} note={shorten(value.id)} />
+        <ListRow name={text.id} note={shortId(value.id)} />
         <ListRow name={text.traits} note={traits.join(', ')} />
         <ListRow name={text.quirks} note={quirks.join(', ')} />
       </ListSection>
@@ -36,7 +35,7 @@ export function Personality(): JSX.Element {
             <ListRow
               key={kind}
               name={translate(kind)}
-              note={holders.map(shorten).join(', ')}
+              note={holders.map(shortId).join(', ')}
               value={text.copies({ holders: holders.length, wanted })}
             />
           ))
@@ -59,8 +58,8 @@ export function Notices(): JSX.Element {
       {notices.map(({ issuer, source, node, until, effect }) => (
         <ListRow
           key={issuer + node}
-          name={<code>{shorten(node)}</code>}
-          note={text.notice({ issuer: `${text.issuers[source]} (${shorten(issuer)})`, until })}
+          name={<code>{shortId(node)}</code>}
+          note={text.notice({ issuer: `${text.issuers[source]} (${shortId(issuer)})`, until })}
           value={text.effects[effect]}
         />
       ))}
@@ -102,12 +101,12 @@ export function Alarms({ status }: { status: NodeStatusView }): JSX.Element {
         {suspects.slice(0, MAX_ROWS).map(([peer, alarm]) => (
           <ListRow
             key={peer}
-            name={<code>{shorten(peer)}</code>}
+            name={<code>{shortId(peer)}</code>}
             note={alarm === null ? text.causes.demoted : `${moment(alarm.at)}: ${text.causes[alarm.cause]}`}
             value={
               <Button
                 text={text.dismiss}
-                label={`${text.dismiss}: ${shorten(peer)}`}
+                label={`${text.dismiss}: ${shortId(peer)}`}
                 onClick={() => dismiss(peer)}
               />
             }

@@ -20,10 +20,10 @@ export function Timeline({ quarters }: { quarters: readonly QuarterHourActivityV
               <i class={shape} />
               {name}
             </dt>
-            <dd>{duration(length)}</dd>
+            <dd>{inWholeSeconds(length)}</dd>
             {causes.map((cause) => (
               <dd key={cause.name} class="quiet small">
-                {cause.name}: {duration(cause.length)}
+                {cause.name}: {inWholeSeconds(cause.length)}
               </dd>
             ))}
           </div>
@@ -32,6 +32,8 @@ export function Timeline({ quarters }: { quarters: readonly QuarterHourActivityV
     </>
   )
 }
+
+const inWholeSeconds = (milliseconds: number): string => duration(Math.round(milliseconds / 1000) * 1000)
 
 type Part = Pick<ChartInterval, 'shape' | 'name' | 'length'>
 

@@ -58,3 +58,8 @@ export function setLanguage(next: Language): void {
 export function requesterName(name: string | null): string {
   return name === null ? messages.somebody : messages.quoted(name)
 }
+
+/** The end of a node's ID, by which people compare it. */
+export function shortId(node: string): string {
+  return `…${node.slice(-8)}`
+}

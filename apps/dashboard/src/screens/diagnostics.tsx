@@ -38,8 +38,8 @@ export function DiagnosticsScreen(): JSX.Element {
         </details>
       </div>
       <ListSection title={messages.nav.machine}>
-        <ListRow name={text.engine} value={`${executor.engine} ${executor.engineVersion}`} />
-        <ListRow name={text.keys} note={deviceKey.protects} value={deviceKey.provider} />
+        <ListRow name={text.engine} value={<code>{`${executor.engine} ${executor.engineVersion}`}</code>} />
+        <ListRow name={text.keys} note={<span lang="en">{deviceKey.protects}</span>} value={<code>{deviceKey.provider}</code>} />
         <ListRow name={text.version} value={version} />
       </ListSection>
     </>
@@ -49,7 +49,7 @@ export function DiagnosticsScreen(): JSX.Element {
 /** Lists the sandbox's containment layers, under the names that `askee doctor` and the documentation use. */
 function Layers({ of }: { of: NodeStatusView['executor']['report'] }): JSX.Element {
   return (
-    <ul class="rows wide">
+    <ul class="rows wide" lang="en">
       {of.map(({ name, detail }) => (
         <ListRow key={name} name={name} note={detail} />
       ))}

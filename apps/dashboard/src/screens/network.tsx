@@ -5,7 +5,7 @@ import { useAgentQuery } from '../agent/connection.ts'
 import { Headline, ListRow, ListSection, Loading } from '../components/basics.tsx'
 import { ConnectionLimitAlert } from '../components/connection-limit.tsx'
 import { Alarms, Notices, Personality } from '../components/node-security.tsx'
-import { lookUp, messages } from '../i18n/index.ts'
+import { lookUp, messages, shortId } from '../i18n/index.ts'
 
 /** The interval for polling the peer list, because the agent emits no event when a peer connects or a dial fails. */
 const POLL_MS = 3000
@@ -83,7 +83,7 @@ function Volunteers({ summary: { zones, nodes } }: { summary: TrustSummaryView }
           key={node}
           name={
             <a href={`#volunteer/${node}`}>
-              <code>…{node.slice(-8)}</code>
+              <code>{shortId(node)}</code>
             </a>
           }
           note={text.results({ right: seen.right, wrong: seen.wrong })}

@@ -24,6 +24,7 @@ export function VolunteerScreen({ id }: { id: string }): JSX.Element {
   if (value === undefined) return <Loading error={error} />
   const { node, zone, until, seen, changes, heard, proven, audits } = value
   const text = messages.trust
+  const isAdmitted = (volunteer?.admission ?? 'admitted') === 'admitted'
   const last = changes.at(-1)
   // A quarantine need not come from a wrong result.
   const otherCause =
@@ -34,7 +35,7 @@ export function VolunteerScreen({ id }: { id: string }): JSX.Element {
   return (
     <>
       <Headline
-        say={otherCause ?? text.say[zone]}
+        say={isAdmitted ? (otherCause ?? text.say[zone]) : messages.admission.noWork}
         because={
           audits === undefined ? outlook : text.audits({ passed: audits.passed, required: audits.required })
         }

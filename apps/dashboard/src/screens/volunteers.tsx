@@ -12,9 +12,9 @@ import { usePolledQuery } from '../agent/polling.ts'
 import { Caption, Headline, ListSection, Loading, Section } from '../components/basics.tsx'
 import { ConnectionLimitAlert } from '../components/connection-limit.tsx'
 import { Button, Choice, LinkButton, optionsOf } from '../components/controls.tsx'
-import { count, duration, messages, moment } from '../i18n/index.ts'
+import { count, duration, messages, moment, shortId } from '../i18n/index.ts'
 import { AdmissionSetting } from '../volunteers/admission.tsx'
-import { shortId, volunteerName, WaitingVolunteers } from '../volunteers/manage.tsx'
+import { volunteerName, WaitingVolunteers } from '../volunteers/manage.tsx'
 
 const PAGE_SIZE = 25
 

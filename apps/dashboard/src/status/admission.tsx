@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks'
 import { useAgentQuery, useStatus } from '../agent/connection.ts'
 import { ActionForm } from '../components/actions.tsx'
 import { TextField } from '../components/controls.tsx'
-import { messages, requesterName } from '../i18n/index.ts'
+import { messages, requesterName, shortId } from '../i18n/index.ts'
 
 /** Names each project that does not admit this computer, with the reason. */
 export function AdmissionNotices({ consents }: { consents: readonly ConsentView[] }): JSX.Element {
@@ -44,7 +44,7 @@ export function MachineNameForm(): JSX.Element | null {
       <TextField
         id="machine-name"
         label={text.label}
-        hint={`${text.hint} ${text.id(node.slice(-8))}`}
+        hint={`${text.hint} ${text.id(shortId(node))}`}
         maxLength={MAX_MACHINE_NAME_LENGTH}
         value={name}
         onInput={setEdited}

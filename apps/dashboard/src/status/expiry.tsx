@@ -34,7 +34,6 @@ function Notice(props: { consent: ExpiringConsentView; actions: ActionRunner; re
         <b>{describeConsent(consent, consent)}</b>{' '}
         {isTrial && live && <span role="timer">{messages.prompt.left(span(expires - now))}</span>}
       </p>
-      <p class="quiet">{continuesForMs === null ? text.noInvitation : text.sameTerms}</p>
       <div class="acts">
         {continuesForMs !== null && (
           <ActionButton
@@ -50,6 +49,7 @@ function Notice(props: { consent: ExpiringConsentView; actions: ActionRunner; re
           act={(agent) => agent.dismissExpiry(id).then(reload)}
         />
       </div>
+      <p class="quiet small">{continuesForMs === null ? text.noInvitation : text.sameTerms}</p>
     </div>
   )
 }

@@ -10,17 +10,13 @@ import { usePolledQuery } from '../agent/polling.ts'
 import { ActionButton, ActionForm, type ActionRunner, useActionRunner } from '../components/actions.tsx'
 import { Caption, ErrorAlert, ListSection, Section } from '../components/basics.tsx'
 import { Checkbox, TextField } from '../components/controls.tsx'
-import { messages } from '../i18n/index.ts'
+import { messages, shortId } from '../i18n/index.ts'
 
 const MAX_WAITING_ROWS = 25
 
 /** The researcher's label, or else the volunteer's own name. That is its own claim, so it is in quotation marks. */
 export function volunteerName({ label, name }: VolunteerView): string | undefined {
   return label ?? (name === undefined ? undefined : messages.quoted(name))
-}
-
-export function shortId(node: string): string {
-  return `…${node.slice(-8)}`
 }
 
 /** The computers that wait for approval. */

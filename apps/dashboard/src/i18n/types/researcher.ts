@@ -463,6 +463,7 @@ export interface ResearcherMessages {
     labelField: string
     labelHint: string
     saveLabel: string
+    noWork: string
   }
   formErrors: Record<string, string>
 }
