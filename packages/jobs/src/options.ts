@@ -35,6 +35,8 @@ export interface CampaignOptions extends LimitOptions, CampaignTermsOptions {
 /** The options of a job. They have the names and meanings of the options of `askee run`. */
 export interface RunOptions extends CampaignOptions, JobOptions {
   readonly env?: Readonly<Record<string, string>>
+  /** Files and folders that every task finds at their absolute paths. */
+  readonly absoluteFiles?: readonly string[]
   /** Whether links may lead outside the named files and folders. */
   readonly followLinks?: boolean
   /** The interpreter for a script. */

@@ -69,6 +69,10 @@ export function runProgramCommand(): Command {
     )
     .option('--env <setting>', 'NAME=VALUE: an environment variable; can be repeated', parseEnvOption)
     .option('--files <file...>', 'files and folders that every task can read; sent to each volunteer once')
+    .option(
+      '--absolute-files <file...>',
+      'like --files, but tasks find them at their absolute paths, which volunteers see',
+    )
     .option('--follow-links', 'also send what links lead to outside the named files and folders')
     .option(
       '--output-dir <directory>',

@@ -24,6 +24,8 @@ const PRIVATE_FOLDERS = ['.git', '.hg', '.svn']
 export interface CommonFilesInit {
   /** The files, folders and glob patterns given with `--files`. */
   readonly names: readonly string[]
+  /** The files and folders of `--absolute-files`. */
+  readonly absolute?: readonly string[] | undefined
   /** The user's script and the local modules that it imports. */
   readonly code?: readonly MountedFile[]
   /** The interpreter's standard library. It is always sent in the campaign's image, never inline. */
@@ -67,7 +69,11 @@ export class CommonFiles {
     const files = await expandInputs(init.names, context.emit, (folder) => folders.push(folder))
     const code = (init.code ?? []).map(({ source }) => source)
     if (init.followLinks !== true)
-      checkLinks([...files, ...folders, ...code, ...(init.inputs ?? [])], createSkipFilter(init), context)
+      checkLinks(
+        [...files, ...folders, ...code, ...(init.inputs ?? []), ...(init.absolute ?? [])],
+        createSkipFilter(init),
+        context,
+      )
     return new CommonFiles(files, folders, init, context)
   }
 
@@ -91,7 +97,7 @@ export class CommonFiles {
       this.#paths.set(source, path || '.')
     }
     this.files = files
-    this.#hasFolders = folders.length > 0
+    this.#hasFolders = folders.length > 0 || init.absolute !== undefined
     const all = [...files, ...this.#baseNames(new Set(named.map((path) => resolve(path))))]
     this.mounted = all
     const isSmall =
@@ -101,7 +107,11 @@ export class CommonFiles {
       ...(isSmall ? all : []).map(({ path, source }) => ({ path, bytes: createInputReader(source)() })),
       ...piped,
     ]
-    this.#shared = [...(isSmall ? [] : all), ...(init.library ?? [])]
+    const absolute = (init.absolute ?? [])
+      .flatMap((typed) => [...walkFiles(resolve(typed), posix.resolve(typed), emit, this.skips)])
+      .filter(({ path, source }) => this.#add(path, source))
+    this.files = [...files, ...absolute]
+    this.#shared = [...(isSmall ? [] : all), ...absolute, ...(init.library ?? [])]
   }
 
   /** Registers a local file at a path in the task. Returns false if the file was already registered at that path. */

@@ -58,6 +58,7 @@ export async function planJob(
   const module = await readModule(started.module)
   const files = {
     names: options.files ?? [],
+    absolute: options.absoluteFiles,
     code: started.code,
     library: started.library,
     outputDir,
@@ -80,7 +81,7 @@ export async function planJob(
   invocation.reportMissingFiles(jobs[0] as JobDefinition)
   const isPlain =
     args.length + started.code.length === 0 &&
-    [options.files, options.env].every((one) => one === undefined) &&
+    [options.files, options.absoluteFiles, options.env].every((one) => one === undefined) &&
     parameters.length === 0
   const source = { path: started.module, module, isPlain, isInterpreter: started.code.length > 0 }
   return { program, source, shared: await common.image(), invocation, definitions: jobs, options, context }

@@ -37,6 +37,8 @@ export class ResultCollector {
   outOfFuelAfter: number | undefined
   /** Whether any failed program reported that it ran out of memory. */
   lackedMemory = false
+  /** The output of the first task that failed. */
+  firstFailure: TaskOutcome['output'] | undefined
 
   constructor(plan: CollectorPlan, record: RunRecord, emit: Emit) {
     this.#plan = plan
@@ -109,8 +111,10 @@ export class ResultCollector {
   /** Stores a task's outcome. Returns why the task failed, or null if it succeeded. */
   #store(name: string, ending: TaskOutcome): string | null {
     const { outputDir, okExit } = this.#plan.options
-    this.lackedMemory ||=
-      ignoreAcceptedExitCode(describeFailure(ending), okExit) !== null && isOutOfMemoryFailure(ending)
+    if (ignoreAcceptedExitCode(describeFailure(ending), okExit) !== null) {
+      this.lackedMemory ||= isOutOfMemoryFailure(ending)
+      this.firstFailure ??= ending.output
+    }
     if (outputDir !== undefined) return writeOutcome(outputDir, name, ending, okExit)
     this.endings.set(name, ending)
     return describeFailure(ending)

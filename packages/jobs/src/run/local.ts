@@ -19,6 +19,7 @@ import type { JobDefinition } from '../planning/combinations.ts'
 import { createInputEncoder, type TaskCommandBuilder } from '../planning/invocation.ts'
 import { buildPlannedTasks, type PlannedTask, reserveResultNames } from '../planning/tasks.ts'
 import { convertModuleWithCache, LARGE_MODULE_THRESHOLD_BYTES } from '../program/converted.ts'
+import { adviseOnAbsolutePaths } from '../results/absolute-paths.ts'
 import { isOutOfMemoryFailure } from '../results/collector.ts'
 import {
   createFileSaver,
@@ -164,7 +165,7 @@ function describeKeptResult(path: string, isSameTask: boolean): JobNotice {
 
 /** Emits a task's output and exit status. */
 function report(
-  { limits, options: { okExit } }: LocalPlan,
+  { task, limits, options: { okExit, absoluteFiles } }: LocalPlan,
   { input, label }: JobDefinition,
   { ending, fuel, cpuTimeMs }: LocalResult,
   failure: string | null,
@@ -179,6 +180,8 @@ function report(
   if (!isSuccess) for (const line of suggestOkExitOption([failure], okExit)) emit(note('advice', line))
   if (!isSuccess && isOutOfMemoryFailure(ending))
     emit(note('advice', phrase`The program reports a lack of memory. ${adviseOnMemory({ limits })}`))
+  const paths = isSuccess ? undefined : adviseOnAbsolutePaths(ending.output, task.module, absoluteFiles)
+  if (paths !== undefined) emit(note('advice', paths))
   if (skipped > 0)
     emit(
       note(

@@ -28,6 +28,7 @@ import {
   reserveResultNames,
   updateResultTimestamps,
 } from '../planning/tasks.ts'
+import { adviseOnAbsolutePaths } from '../results/absolute-paths.ts'
 import { ResultCollector } from '../results/collector.ts'
 import { confirmFetched } from '../results/fetch.ts'
 import {
@@ -392,7 +393,7 @@ class MeshRun {
   /** Emits the failures and a summary, and without an output folder the outputs too. Returns whether all tasks succeeded. */
   async conclude(): Promise<boolean> {
     const { limits, work, options } = this.#plan
-    const { endings, outOfFuelAfter, lackedMemory } = this.#collector
+    const { endings, outOfFuelAfter, lackedMemory, firstFailure } = this.#collector
     const saveFiles = createFileSaver(this.#emit)
     for (const { name, job } of this.#tasks) {
       const ending = endings.get(name)
@@ -414,6 +415,9 @@ class MeshRun {
     for (const line of explainTraps(failures, context)) this.#emit(note('advice', line))
     if (lackedMemory)
       this.#emit(note('advice', phrase`The program reports a lack of memory. ${adviseOnMemory(context)}`))
+    const paths =
+      firstFailure && adviseOnAbsolutePaths(firstFailure, this.#plan.task.module, options.absoluteFiles)
+    if (paths !== undefined) this.#emit(note('advice', paths))
     for (const line of suggestOkExitOption(failures, options.okExit)) this.#emit(note('advice', line))
     const { outputDir } = options
     if (outputDir !== undefined && failed.length > 0 && failed.length < ended.length && !options.retryFailed)
