@@ -1,6 +1,5 @@
 import { parse } from 'node:path'
 import { AskeeError, shellQuote } from '@askee/core'
-import { withoutLauncher } from '@askee/wasm'
 import { usageError } from '../errors.ts'
 import { readFileArgument } from '../inputs/files.ts'
 
@@ -20,6 +19,7 @@ const MAGIC = [0x00, 0x61, 0x73, 0x6d]
  * @throws AskeeError `cli/usage` if it is unreadable or in the text format; `wasm/malformed` for any other content
  */
 export async function readModule(path: string): Promise<Uint8Array> {
+  const { withoutLauncher } = await import('@askee/wasm')
   const bytes = withoutLauncher(await readFileArgument(path))
   if (MAGIC.every((byte, i) => bytes[i] === byte)) return bytes
   const start = Buffer.from(bytes.subarray(0, 4096)).toString('utf8')
