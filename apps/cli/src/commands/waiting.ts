@@ -8,6 +8,7 @@ import { extractAgentOptions, printNpxHint } from '../terminal/hints.ts'
 import { escapeTerminalText } from '../terminal/output.ts'
 import { ProgressLine } from '../terminal/progress-line.ts'
 import { formatTimeLeft } from '../terminal/time.ts'
+import { describeUnadmitted } from './volunteers-admit.ts'
 
 /** The waiting times after which a note says which volunteers are still needed. An unchanged note is not repeated. */
 const REPORT_AFTER_MS = [3_000, 10_000, 25_000, 60_000, 300_000]
@@ -75,6 +76,9 @@ async function report(
       reportTimes.shift()
       const text =
         first.accepted > 0 ? null : (describeMissingVolunteers(awaited, first.volunteers) ?? refusals(first))
+      const unadmitted = text === null ? undefined : await describeUnadmitted(client)
+      signal.throwIfAborted()
+      if (unadmitted !== undefined) noteOnce(unadmitted, unadmitted)
       if (text !== null)
         noteOnce(
           text,
