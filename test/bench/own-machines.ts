@@ -12,7 +12,7 @@ const TASKS = benchmarkSize(500, 4)
 const CONTROL_TASKS = benchmarkSize(100, 4)
 const MACHINES = 3
 const CORRUPTION_INTERVAL = 10
-/** The audits of one job miss the faulty machine about one time in twenty. */
+/** The audits of one job miss the faulty machine about one time in fifteen. */
 const MAX_JOBS = benchmarkSize(4, 1)
 /** Every task prints this word and its number. */
 const WORD = 'value'
