@@ -61,7 +61,7 @@ export function addCampaignOptions(command: Command, defaults: 'fixed' | 'invita
     )
     .addOption(
       new Option(
-        '--admit <who>',
+        '--admit <mode>',
         "who may compute this job, and so read its program and data; by default the project's setting",
       ).choices(ADMISSION_MODES),
     )
