@@ -1,3 +1,4 @@
+import type { DesktopCapturerSource, Size } from 'electron'
 import { decodeQR } from 'qr/decode.js'
 import type { ElectronApi } from './electron.ts'
 
@@ -15,7 +16,9 @@ export async function scanScreens({
   const pixels = (side: 'width' | 'height'): number =>
     Math.round(Math.max(...screen.getAllDisplays().map(({ size, scaleFactor }) => size[side] * scaleFactor)))
   const thumbnailSize = { width: pixels('width'), height: pixels('height') }
-  for (const { thumbnail } of await desktopCapturer.getSources({ types: ['screen'], thumbnailSize })) {
+  const sources =
+    desktopCapturer?.getSources({ types: ['screen'], thumbnailSize }) ?? captureInElectron9(thumbnailSize)
+  for (const { thumbnail } of await sources) {
     try {
       // The bitmap is BGRA. Swapping red and blue makes no difference to a black and white code.
       const image = { ...thumbnail.getSize(), data: thumbnail.toBitmap() }
@@ -26,4 +29,14 @@ export async function scanScreens({
     }
   }
   return null
+}
+
+/** Electron 9, which the tests use, has no `desktopCapturer` in the main process, only the binding behind it. */
+function captureInElectron9(size: Size): Promise<DesktopCapturerSource[]> {
+  const capturer = Reflect.get(process, 'electronBinding')('desktop_capturer').createDesktopCapturer()
+  return new Promise((resolve, reject) => {
+    capturer.emit = (name: string, _event: unknown, result: DesktopCapturerSource[]) =>
+      name === 'finished' ? resolve(result) : reject(new Error(String(result)))
+    capturer.startHandling(false, true, size, false)
+  })
 }

@@ -185,7 +185,8 @@ export async function runDesktopApp(electron: ElectronApi, init: DesktopAppInit)
     draw()
     const status = agent.status()
     if (status.agent !== 'answers') return
-    if (atLogin?.isSet() === false && status.consents.some(({ live }) => live)) notifier.askAboutLogin(messages)
+    if (atLogin?.isSet() === false && status.consents.some(({ live }) => live))
+      notifier.askAboutLogin(messages)
     if (isUpgraded() && !window.isOpen() && !prompt.isOpen()) return restart()
     notifier.announceStory(await client.projects(), messages, systemClock.now())
   }
