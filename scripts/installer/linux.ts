@@ -66,7 +66,7 @@ async function packDesktop(build: InstallerBuildContext, electron: ElectronBuild
   addProfile(root, 'askee-desktop', '#!/bin/sh\nset -e\n#APPARMOR#\n')
   return packFolder(build, 'askee-desktop', {
     // The t64 names come first: on Ubuntu 24.04 libasound2 is virtual, and apt may choose an incomplete provider.
-    Depends: `askee (= ${ASKEE_PACKAGE_VERSION}), libgtk-3-0t64 | libgtk-3-0, libnss3, libasound2t64 | libasound2, libgbm1, libxss1, xdg-utils`,
+    Depends: `askee (= ${ASKEE_PACKAGE_VERSION}), libgtk-3-0t64 | libgtk-3-0, libnss3, libasound2t64 | libasound2, libgbm1, libnotify4, libxss1, xdg-utils`,
     Description:
       'Volunteer computing that asks first: the app\n A tray icon and a window for the askee command.',
   })
