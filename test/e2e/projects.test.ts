@@ -1,6 +1,6 @@
 import { afterAll, expect, it } from 'vitest'
 import { createPng } from '../../packages/projects/test/pictures.ts'
-import { AgentMeshFixture, grantTestConsent, submitPrimesCampaign, waitForCondition } from './mesh.ts'
+import { AgentMeshFixture, submitPrimesCampaign, TEST_CONSENT_PURPOSE, waitForCondition } from './mesh.ts'
 
 const mesh = new AgentMeshFixture()
 afterAll(() => mesh.stop())
@@ -16,7 +16,7 @@ it('DSK-5 a volunteer sees the profile, news and thanks of a project, and its to
 
   const { link } = await requester.client.createInvitation({
     private: {},
-    purpose: 'Count',
+    purpose: TEST_CONSENT_PURPOSE,
     kinds: ['scientific-compute'],
   })
   const { id } = await volunteer.client.join(link)
@@ -25,7 +25,7 @@ it('DSK-5 a volunteer sees the profile, news and thanks of a project, and its to
   const { profile } = await volunteer.client.invitationProfile(id, { mayConnect: true })
   expect((await volunteer.client.projectPicture(String(profile?.picture))).dataUrl).toContain('base64,/9j/')
 
-  await grantTestConsent(volunteer, requester)
+  await volunteer.client.agree(id, (await volunteer.client.review(id, {})).textDigest)
   const campaign = await submitPrimesCampaign(requester)
   await requester.client.publishNews({ text: 'Half way.' })
   await waitForCondition(
