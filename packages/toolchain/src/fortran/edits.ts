@@ -1,5 +1,17 @@
-/** Changes to flang's runtime library and intrinsic modules, as file, text and replacement. */
-export const FLANG_EDITS: readonly (readonly [file: string, from: string, to: string])[] = [
+type Edit = readonly [file: string, from: string | RegExp, to: string]
+
+/** Sends the output of reals through list-output.h. */
+const REAL_OUTPUT_EDITS = [
+  ['#include "edit-output.h"', '#include "list-output.h"'],
+  [/RealOutputEditing<KIND>\{io, (\S+)\}\.Edit\((\*\w+)\)/g, 'GfortranReal<KIND>().Write(io, $1, $2)'],
+  [
+    /RealOutputEditing<KIND>\{io, (\S+)\}\.Edit\(rEdit\)[^{]+\{io, (\S+)\}\.Edit\(iEdit\)/g,
+    'GfortranReal<KIND>().WriteComplex(io, $1, $2, rEdit.modes)',
+  ],
+] as const
+
+/** Changes to flang's runtime library and intrinsic modules. */
+export const FLANG_EDITS: readonly Edit[] = [
   // The generated code has 64-bit fields in descriptors and tables on any target.
   ['include/flang/ISO_Fortran_binding.h', 'typedef ptrdiff_t CFI_index_t', 'typedef long long CFI_index_t'],
   ['include/flang/ISO_Fortran_binding.h', '  size_t elem_len;', '  unsigned long long elem_len;'],
@@ -15,16 +27,12 @@ export const FLANG_EDITS: readonly (readonly [file: string, from: string, to: st
   ['module/iso_c_binding.f90', 'c_size_t = kind(c_sizeof(1))', 'c_size_t = c_int32_t'],
   ['module/iso_c_binding.f90', 'c_intmax_t = c_int128_t', 'c_intmax_t = c_int64_t'],
 
+  // config.h replaces this function of the C++ library.
+  ['runtime/io-api-minimal.cpp', '#if defined(_LIBCPP_VERBOSE_ABORT)', '#if 0'],
+
   // An allocation of 4 GiB or more must fail, and not wrap around.
   ['runtime/descriptor.cpp', '{Elements() * elementBytes}', '{AllocationSize(*this)}'],
   ['runtime/pointer.cpp', '{pointer.Elements() * elementBytes}', '{AllocationSize(pointer)}'],
-
-  // There are no floating-point exception flags.
-  [
-    'runtime/stop.cpp',
-    '#include <cfenv>',
-    '#include <cfenv>\nenum { FE_DIVBYZERO, FE_INEXACT, FE_INVALID, FE_OVERFLOW, FE_UNDERFLOW };',
-  ],
 
   // As with gfortran: STOP is silent, an error exits with 2, and list-directed output has fixed columns and long lines.
   ['runtime/environment.h', 'noStopMessage{false}', 'noStopMessage{true}'],
@@ -37,21 +45,14 @@ export const FLANG_EDITS: readonly (readonly [file: string, from: string, to: st
     'int total{KIND == 1 ? 5 : KIND == 2 ? 7 : KIND == 4 ? 12 : KIND == 8 ? 21 : 41}',
   ],
   ['runtime/edit-output.cpp', '    leadingSpaces = 1;', '    leadingSpaces = total - subTotal;'],
-  ['runtime/descriptor-io.h', '#include "edit-output.h"', '#include "list-output.h"'],
+  // Strings in a namelist need quotes to be read again.
   [
-    'runtime/descriptor-io.h',
-    'RealOutputEditing<KIND>{io, x}.Edit(*edit)',
-    'GfortranReal<KIND>().Write(io, x, *edit)',
+    'runtime/namelist.cpp',
+    'io.mutableModes().inNamelist = true;\n  Conn',
+    `auto &modes{io.mutableModes()};\n  modes.inNamelist = true;\n  if (!modes.delim) modes.delim = '"';\n  Conn`,
   ],
-  [
-    'runtime/descriptor-io.h',
-    'RealOutputEditing<KIND>{io, *x}.Edit(*edit)',
-    'GfortranReal<KIND>().Write(io, *x, *edit)',
-  ],
-  [
-    'runtime/descriptor-io.h',
-    'RealOutputEditing<KIND>{io, x[0]}.Edit(rEdit)',
-    'GfortranReal<KIND>().WriteComplex(io, x, rEdit.modes)',
-  ],
-  ['runtime/descriptor-io.h', '!RealOutputEditing<KIND>{io, x[1]}.Edit(iEdit)', 'false'],
+
+  ...['runtime/descriptor-io.h', 'runtime/io-api-minimal.cpp'].flatMap((file) =>
+    REAL_OUTPUT_EDITS.map(([from, to]): Edit => [file, from, to]),
+  ),
 ]

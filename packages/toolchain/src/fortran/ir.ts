@@ -59,7 +59,7 @@ function returnComplexInMemory(ir: string): string {
     (rest.startsWith(')') ? first : `${first}, `) + rest
   const result = 'ptr sret({ float, float })'
   const call =
-    /^ {2}(%\d+) = call i64 ([^(\s]+)\((.*)\n(.*@llvm\.stacksave.*\n {2}(%\d+) = alloca i64.*\n) {2}store i64 \1,.*(?=\n.* = load \{ float, float \})/gm
+    /^ {2}(%\d+) = call i64 ([^(\s]+)\((.*)\n((?:.*(?:@llvm\.stacksave| = alloca i64).*\n)*) {2}store i64 \1, ptr (%\d+).*(?=\n.* = load \{ float, float \}.*\n.*@llvm\.stackrestore)/gm
   const exit =
     /^( {2}store \{ float, float \} .*, ptr )(%\d+)(?:,.*)?\n.* = load i64, ptr \2\b.*\n {2}ret i64 .*/gm
   const called = new Set<string>()

@@ -1,5 +1,5 @@
 /** The reference BLAS and LAPACK, with their C interfaces. */
-import { mkdir, rename, writeFile } from 'node:fs/promises'
+import { mkdir, rename, rm, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { filesIn } from '../libraries.ts'
 import type { LibraryRecipe } from '../recipe.ts'
@@ -34,6 +34,8 @@ export const LAPACK: LibraryRecipe = {
     ])
       for (const path of filesIn(source, `${folder}/*.{c,f,F,f90,F90}`))
         await rename(path, join(prefix, 'routines', basename(path).replace('_INT_CPU_TIME', '')))
+    // This error handler lets the program continue. xerbla.f stops it.
+    await rm(join(prefix, 'routines/xerbla.c'))
     for (const name of Object.keys(LIBRARIES)) await writeFile(join(prefix, `lib/lib${name}.a`), '!<arch>\n')
   },
 }

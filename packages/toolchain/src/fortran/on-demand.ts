@@ -1,7 +1,6 @@
 /** Compiles the parts of flang's runtime library and of LAPACK that a link needs, and caches each object file. */
-import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { mkdir, rm } from 'node:fs/promises'
+import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import { basename, dirname, join, parse, resolve } from 'node:path'
 import { renameWithRetry } from '@askee/core'
@@ -31,7 +30,7 @@ const OPTIONAL_FILES: Readonly<Record<string, RegExp>> = {
 const UNUSED_FILES = ['exceptions.cpp', 'pseudo-unit.cpp']
 
 /** The start of a symbol of the runtime library or of an intrinsic module. */
-const RUNTIME_SYMBOL = /^(?:_FortranA|_QM(?=__fortran|iso_|ieee_|omp_lib))/
+const RUNTIME_SYMBOL = /^(?:_FortranA|_QM(?=__fortran|iso_|ieee_))/
 
 /**
  * Compiles what defines the missing symbols of a link.
@@ -85,7 +84,9 @@ async function compileMissing(
 ): Promise<void> {
   const objectOf = (source: string): string => join(folder, `${basename(source)}.o`)
   const needed = sources.filter((source) => !existsSync(objectOf(source)))
-  const scratch = join(folder, randomUUID())
+  if (needed.length === 0) return
+  await mkdir(folder, { recursive: true })
+  const scratch = await mkdtemp(join(folder, 'partial-'))
   const pending = needed.entries()
   const worker = async (): Promise<void> => {
     for (const [index, source] of pending) {
@@ -96,7 +97,6 @@ async function compileMissing(
           `Compiling ${library}, once: ${basename(source)} (${index + 1} of ${needed.length})`,
         )
       const object = join(scratch, `${index}.o`)
-      await mkdir(scratch, { recursive: true })
       await compileFile(frontEnd, source, object)
       await renameWithRetry(object, objectOf(source))
     }

@@ -7,6 +7,9 @@
 #define _LIBCPP_VERBOSE_ABORT(...) __builtin_trap()
 
 #ifdef __cplusplus
+// There are no floating-point exception flags.
+enum { FE_DIVBYZERO, FE_INEXACT, FE_INVALID, FE_OVERFLOW, FE_UNDERFLOW };
+
 // The bytes of an array, or a size that malloc refuses.
 template <typename Array> unsigned long AllocationSize(const Array &array) {
   double bytes = array.raw().elem_len;

@@ -45,18 +45,18 @@ template <int KIND> struct GfortranReal {
         EmitRepeated(io, ' ', 1 + columns - length - padding) && EmitAscii(io, text, length) && EmitRepeated(io, ' ', padding);
   }
 
-  bool Write(IoStatementState &io, Real x, const DataEdit &edit) {
+  template <typename T> bool Write(IoStatementState &io, T x, const DataEdit &edit) {
     bool isG0 = edit.descriptor == 'G' && edit.width == 0 && !edit.digits;
     if (!isG0 && !edit.IsListDirected()) return RealOutputEditing<KIND>{io, x}.Edit(edit);
-    Append(x, edit.modes, isG0);
+    Append(Real{x}, edit.modes, isG0);
     return isG0 ? EmitAscii(io, text, length) : EmitField(io, width);
   }
 
-  bool WriteComplex(IoStatementState &io, const Real *x, const MutableModes &modes) {
+  template <typename T> bool WriteComplex(IoStatementState &io, T re, T im, const MutableModes &modes) {
     text[length++] = '(';
-    Append(x[0], modes, false);
+    Append(Real{re}, modes, false);
     text[length++] = modes.editingFlags & decimalComma ? ';' : ',';
-    Append(x[1], modes, false);
+    Append(Real{im}, modes, false);
     text[length++] = ')';
     padding = 0;
     return EmitField(io, 2 * width + 3);

@@ -4,6 +4,7 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <time.h>
 
 static _Noreturn void fail(const char *message) {
   fprintf(stderr, "fatal Fortran runtime error: %s\n", message);
@@ -50,6 +51,17 @@ int _FortranAskee_feenableexcept(int flags) {
 void _FortranAskee_set_rounding(int mode) {
   if (mode != 1) fail("IEEE_SET_ROUNDING_MODE: a task can only round to nearest");
 }
+
+// The procedures of module/omp_lib.f90. They are weak, because some programs bring their own.
+#define WEAK __attribute__((weak))
+WEAK int omp_get_thread_num_(void) { return 0; }
+WEAK int omp_get_num_threads_(void) { return 1; }
+WEAK int omp_get_max_threads_(void) { return 1; }
+WEAK int omp_get_num_procs_(void) { return 1; }
+WEAK int omp_in_parallel_(void) { return 0; }
+WEAK double omp_get_wtime_(void) { return (double)clock() / CLOCKS_PER_SEC; }
+WEAK void omp_set_num_threads_(int *count) {}
+WEAK void omp_set_dynamic_(int *enabled) {}
 
 // The REAL(16) functions that the C library computes in full precision. It computes the others as doubles, so they stay undefined.
 #define QUAD(type, name, function) \
