@@ -86,6 +86,7 @@ describe('askee doctor', () => {
       /^ {12}v8 \d.*, process: askee agent --data \S+ --executor v8$/m,
       /^why {9}native containment is missing/m,
       /^agent {7}not running$/m,
+      /^fortran {5}(askee fc is ready|to use askee fc, install flang 19 .*)$/m,
       /^✗ .*kernel isolation/m,
       /^✓ .*a process of its own for every task/m,
       /^- kernel isolation: build the native containment/m,

@@ -4,6 +4,7 @@ import type { PreflightProblem } from '@askee/agent'
 import type { NodeStatusView, SignalsView } from '@askee/client'
 import { errorCode, errorText, fileErrorReason, shellQuote, systemClock, systemTimers } from '@askee/core'
 import type { EngineDescription, ExecutorPolicy } from '@askee/sandbox'
+import type { FortranTool } from '@askee/toolchain'
 import { Command } from 'commander'
 import { EXIT_CODES } from '../exit.ts'
 import { formatCount } from '../terminal/count.ts'
@@ -38,6 +39,8 @@ interface Diagnosis {
   readonly agent: (Pick<NodeStatusView, 'node' | 'firstPeers'> & { readonly peers: number }) | null
   /** Problems that keep an agent from starting or working here, each with a remedy. */
   readonly hindrances: readonly PreflightProblem[]
+  /** The programs that the Fortran compilers need. */
+  readonly fortran: readonly FortranTool[]
 }
 
 interface EngineStatus {
@@ -102,6 +105,7 @@ async function diagnose(options: DoctorOptions): Promise<Diagnosis> {
     dataDirectory: { path: options.data, state: await stateOf(options.data) },
     agent: status && { node: status.node, peers: status.peers.length, firstPeers: status.firstPeers },
     hindrances: refusal === undefined ? found : [refusal, ...found],
+    fortran: (await import('@askee/toolchain')).checkFortranTools(),
   }
 }
 
@@ -158,6 +162,8 @@ function printDiagnosis(diagnosis: Diagnosis): void {
     for (const line of formatBootstrapPeers(agent.firstPeers, agent.peers, 12)) printToStdout(line)
   printToStdout(`data        ${dataDirectory.path} (${dataDirectory.state})`)
   for (const { text } of diagnosis.hindrances) printToStdout(`IN THE WAY  ${makeCommandsPasteable(text)}`)
+  for (const { command, remedy } of diagnosis.fortran)
+    printToStdout(`fortran     ${remedy === null ? `${command} is ready` : `to use ${command}, ${remedy}`}`)
   if (executor === null) {
     printToStdout(`executor    none: ${diagnosis.problem}`)
     return
