@@ -24,7 +24,9 @@ const IGNORED = new RegExp(
   `^-(?:${[
     // The runtime libraries of other compilers.
     'l(?:gfortran|quadmath|flang|pgmath|Fortran\\w+)',
-    '[Wgm].*|v|std=.*|pedantic.*|pipe|pthread|pg|s|static.*|rdynamic|(?:no-)?pie|M(?:M?D|P|inform=.*|[FTQ].*)|x(?:f95|none)',
+    '[Wgm].*|v|std=.*|pedantic.*|pipe|pthread|pg|s|static.*|rdynamic|(?:no-)?pie|M(?:M?D|P|[FTQ].*)|x(?:f95|none)',
+    // Meson before 1.6 takes flang for its predecessor, which had these options.
+    'M(?:inform=.*|backslash|allocatable=03|standard|recursive)',
     `f(?:no-)?(?:${[
       '(?:diagnostics|color|max|check|bounds|stack|tree|loop|unroll|inline|align|visibility|lto|cf|debug|file-prefix|opt-info)\\b.*',
       'pic|PIC|pie|PIE|plt|common|openmp.*|backtrace|dump-core|omit-frame-pointer|expensive-optimizations|strict-aliasing|wrapv',
@@ -43,7 +45,7 @@ const TRANSLATIONS: readonly (readonly [RegExp, string])[] = [
   [/^-fopenmp$/, OPENMP_MACRO],
   [/^-isystem/, '-I'],
   [/^-ffixed-line-length-/, '-ffixed-line-length='],
-  [/^-xf(?:77|95)-cpp-input$/, '-cpp'],
+  [/^-(?:xf(?:77|95)-cpp-input|Mpreprocess)$/, '-cpp'],
   [/^-xf77$/, '-ffixed-form'],
 ]
 
