@@ -1,7 +1,7 @@
 /**
- * `npm run test:programs -- [--scale 0.25] [--survey] [NAME...]`: builds third-party programs with `askee cc`, runs each with `askee run`
+ * `npm run test:programs -- [--scale 0.25] [--survey | --packages] [NAME...]`: builds third-party programs with `askee cc`, runs each with `askee run`
  * on a mesh of a requester and three volunteers, and compares the accepted output with the native one. The check of
- * `--compare-with` must come to the same conclusion.
+ * `--compare-with` must come to the same conclusion. By default, and for the name of a library, it runs the libraries' own tests too.
  */
 import { spawn, spawnSync } from 'node:child_process'
 import { cpSync, readdirSync, readFileSync } from 'node:fs'
@@ -12,13 +12,20 @@ import { ASKEE_BIN_PATH, waitForCommandExit } from '../e2e/askee.ts'
 import { AgentMeshFixture, grantTestConsent, TEST_CONSENT_PURPOSE, waitForCondition } from '../e2e/mesh.ts'
 import { type BuiltProgram, buildProgram, findMissingBuildTools } from './build.ts'
 import { type ProgramJob, selectPrograms, WELL_KNOWN_PROGRAMS } from './catalog.ts'
+import { FORTRAN_SUITES, testFortran } from './fortran.ts'
+import { LIBRARY_NAMES, testLibrary } from './libraries.ts'
+import { PACKAGE_PROGRAMS } from './packages.ts'
 import { assertSameResult, writeJobFiles } from './run.ts'
 import { SURVEY_PROGRAMS } from './survey.ts'
 
 const VOLUNTEERS = 3
 
 const { values, positionals } = parseArgs({
-  options: { scale: { type: 'string', default: '0.25' }, survey: { type: 'boolean' } },
+  options: {
+    scale: { type: 'string', default: '0.25' },
+    survey: { type: 'boolean' },
+    packages: { type: 'boolean' },
+  },
   allowPositionals: true,
 })
 const missing = findMissingBuildTools()
@@ -29,11 +36,25 @@ function fail(name: string, error: unknown): void {
   process.exitCode = 1
 }
 
-const defaults = values.survey ? SURVEY_PROGRAMS : WELL_KNOWN_PROGRAMS
-const selected =
-  positionals.length > 0
-    ? selectPrograms(positionals, [...WELL_KNOWN_PROGRAMS, ...SURVEY_PROGRAMS])
-    : defaults
+const isDefault = positionals.length === 0 && !values.survey && !values.packages
+for (const name of LIBRARY_NAMES.filter((one) => isDefault || positionals.includes(one))) {
+  const hasPassed = await testLibrary(name, console.log).catch((error) => fail(name, error))
+  if (!hasPassed) process.exitCode = 1
+}
+
+for (const name of FORTRAN_SUITES.filter((one) => isDefault || positionals.includes(one)))
+  await testFortran(name).catch((error) => fail(name, error))
+
+const names = positionals.filter((name) => ![...LIBRARY_NAMES, ...FORTRAN_SUITES].includes(name))
+const selected = [
+  ...(isDefault ? WELL_KNOWN_PROGRAMS : []),
+  ...(values.survey ? SURVEY_PROGRAMS : []),
+  ...(values.packages ? PACKAGE_PROGRAMS : []),
+  ...(names.length > 0
+    ? selectPrograms(names, [...WELL_KNOWN_PROGRAMS, ...SURVEY_PROGRAMS, ...PACKAGE_PROGRAMS])
+    : []),
+]
+if (selected.length === 0) process.exit()
 const programs: (readonly [built: BuiltProgram, differs: boolean])[] = []
 for (const program of selected) {
   await buildProgram(program, console.log).then(

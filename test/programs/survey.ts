@@ -11,7 +11,10 @@ function configure({ cc, cxx, isNative }: CompilerCommands): string {
 }
 
 /** A job on files of the source package. */
-function onSamples(paths: readonly string[], job: Omit<ProgramJob, 'files'>): ThirdPartyProgram['job'] {
+export function onSamples(
+  paths: readonly string[],
+  job: Omit<ProgramJob, 'files'>,
+): ThirdPartyProgram['job'] {
   return (_scale, source) => ({
     ...job,
     files: Object.fromEntries(
