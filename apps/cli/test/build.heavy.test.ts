@@ -123,7 +123,7 @@ describe.skipIf(process.platform === 'win32')('askee build', () => {
 describe('sizes of this machine in askee cc', () => {
   it.for([
     ['a header', '#define SIZEOF_LONG 8', []],
-    ['a flag', '', ['-DSIZEOF_LONG=8']],
+    ['a flag', '', ['-D', 'SIZEOF_LONG=8']],
   ] as const)('WSM-10 are refused in %s, and leave no object', ([, config, flags]) => {
     const { cwd, askee } = createProject({ 'config.h': config, 'f.c': FACTORIAL })
     const { status, stderr } = askee('cc', '-c', 'f.c', ...flags)

@@ -47,9 +47,9 @@ export function assertNotConfiguredForHost(command: string, args: readonly strin
 
 const TYPES =
   '(?:UNSIGNED_?|U)?LONG(?:_?INT)?|(?:VOID|CHAR|INT)_?P(?:TR)?|POINTER|PTR|S?SIZE_?T|PTRDIFF_T|U?INTPTR_T'
-const MACRO = `(?:\\w*_)?(?:SIZE_?OF_?(?:${TYPES})|(?:LONG|POINTER|PTR|SIZE_T)_SIZE)`
+const MACRO = `(?:\\w*_)?SIZE_?OF_?(?:${TYPES})`
 /** Matches the definition of such a size as 8, in a file or a flag. The groups are the text before the 8, and the macro. */
-const HOST_SIZE = new RegExp(`^((?:[ \\t]*#[ \\t]*define[ \\t]+|-D)?(${MACRO})[ \\t=(]+)8\\b`, 'gim')
+const HOST_SIZE = new RegExp(`^((?:[ \\t]*#[ \\t]*define[ \\t]+|-D)(${MACRO})[ \\t=(]+)8\\b`, 'gim')
 
 /**
  * Checks that a source does not depend on a size of this machine. A definition that is unused or disabled is harmless, so the
@@ -64,13 +64,16 @@ export async function assertNoHostSizes(
   scratch: string,
   preprocess: (flags: readonly string[]) => Promise<string | undefined>,
 ): Promise<void> {
+  if (flags.includes('-Wno-host-sizes')) return
   const found = new Set<string>()
   const correct = (text: string, place: string): string =>
     text.replace(HOST_SIZE, (_all, before: string, macro: string) => {
       found.add(`${macro} (${place})`)
       return `${before}4`
     })
-  const corrected = flags.map((flag) => correct(flag, 'command line'))
+  const corrected = flags.map((flag, i) =>
+    flags[i - 1] === '-D' ? correct(`-D${flag}`, 'command line').slice(2) : correct(flag, 'command line'),
+  )
   for (const [index, path] of [...new Set(files)].filter(existsSync).entries()) {
     const text = readFileSync(path, 'latin1')
     const [replacement, copy] = [correct(text, path), join(scratch, `corrected-${index}`)]
@@ -83,6 +86,6 @@ export async function assertNoHostSizes(
   if (given === wanted) return
   throw new AskeeError(
     'cli/usage',
-    `${files[0]} was configured for this machine, and could give wrong results: it depends on ${[...found].join(', ')} being 8, but long and pointers have 4 bytes in a task.\n${REMEDY}`,
+    `${files[0]} was configured for this machine, and could give wrong results: it depends on ${[...found].join(', ')} being 8, but long and pointers have 4 bytes in a task.\n${REMEDY}\nIf the value is intended, add -Wno-host-sizes`,
   )
 }

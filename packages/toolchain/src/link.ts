@@ -4,6 +4,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type FiberPlan, repairCallSignatures, withFibers, withLauncher } from '@askee/wasm'
 import { extractBitcode, replaceObjectsWithBitcode } from './bitcode.ts'
+import { refuseStructureResults } from './fortran/interop.ts'
 import { addFortranLibraries } from './fortran/on-demand.ts'
 import { defineLargestCommonBlocks } from './fortran.ts'
 import { buildLibc, buildLibcxx, buildRuntimeLibrary, LIBC_FILES, resolveCompilerFlags } from './libraries.ts'
@@ -110,6 +111,7 @@ export async function linkProgram(
     return runLinker([...args, `-Map=${mapFile}`])
   }
   let result = linkWith()
+  let hasFortran = false
   while (result.status !== 0) {
     const missing = Array.from(
       result.stderr.matchAll(/undefined symbol: (.*)/g),
@@ -118,8 +120,10 @@ export async function linkProgram(
     const completed = await addFortranLibraries(args, missing, zig, report)
     if (completed === undefined) break
     args = completed
+    hasFortran = true
     result = linkWith()
   }
+  if (hasFortran) refuseStructureResults(result.stderr)
   if (/signature mismatch: main$/m.test(result.stderr))
     result = linkWith(join(runtime, 'main-with-environment.c.o'))
   const linkExporting = (names: readonly string[]) =>
