@@ -143,7 +143,7 @@ describe.skipIf(!isChromiumInstalled)('a project in the window (needs Chromium a
     expect(await findProblemsInAllLooks(page, 'consent')).toEqual([])
 
     await press(page, 'Try it for 10 minutes')
-    await page.waitForSelector('[role=timer]:has-text("9 minutes")')
+    await page.waitForSelector('[role=timer] >> text=/Time left: \\d+ minute/')
     const job = await submitTasks(3)
     await expect.poll(async () => (await project.client.overview(job)).state).toBe('finished')
     expect(await findProblemsInAllLooks(page, 'trial')).toEqual([])
@@ -167,6 +167,9 @@ describe.skipIf(!isChromiumInstalled)('a project in the window (needs Chromium a
     await page.waitForSelector('button:text-is("Resume"):focus')
     expect(complaints).toEqual([])
 
+    await expect
+      .poll(() => volunteer.client.refreshProjects())
+      .toMatchObject([{ news: [{}], jobs: [{ ended: expect.any(Number) }] }])
     await volunteer.stop()
     volunteer = await mesh.host('volunteer', project.addresses)
     const impact = await openDashboardPage(volunteer, browser, 'impact')
@@ -208,6 +211,33 @@ describe.skipIf(!isChromiumInstalled)('a project in the window (needs Chromium a
     await volunteer.client.revokeAll('a test')
   })
 
+  it('DSK-4 announces an expired consent, and continues it while the project still invites', async () => {
+    const ask = { purpose: 'Count eels.', name: 'Eel Watch', kinds: ['data-processing' as const], maxRenewals: 0 }
+    const other = await mesh.host('eels')
+    const { id } = await volunteer.client.join((await other.client.createInvitation(ask)).link)
+    await volunteer.client.agree(id, (await volunteer.client.review(id, { lifetimeMs: 2000 })).textDigest)
+    const page = await openDashboardPage(volunteer, browser, 'now', {})
+    await page.waitForSelector('.notice >> text=/“Eel Watch” has (expired|ended)/')
+    expect(await findProblemsInAllLooks(page, 'expired')).toEqual([])
+    await page.click('button:has-text("Keep helping until")')
+    const isContinued = async (): Promise<boolean> =>
+      (await volunteer.client.consents()).some((one) => one.requester === other.node && one.id !== id)
+    await expect.poll(isContinued).toBe(true)
+    await volunteer.client.revokeAll('a test')
+  })
+
+  it('DSH-1 lets the user answer an alarm about keys', async () => {
+    const page = await openDashboardPage(volunteer, browser, 'join', {})
+    await page.route('**/v1/status*', async (route) => {
+      const response = await route.fetch()
+      await route.fulfill({ response, json: { ...(await response.json()), keyAlarms: ['Many signatures.'] } })
+    })
+    await show(page, 'now')
+    const [response] = await Promise.all([page.waitForResponse(/alarms/), press(page, 'That was me')])
+    expect(response.ok()).toBe(true)
+    await page.unrouteAll({ behavior: 'ignoreErrors' })
+  })
+
   it('CMP-16 lets a researcher approve, label, remove and block a computer, whose name stays text', async () => {
     const page = researcher
     await show(page, 'volunteers')
@@ -229,6 +259,8 @@ describe.skipIf(!isChromiumInstalled)('a project in the window (needs Chromium a
     expect(await findProblemsInAllLooks(other, 'waiting')).toEqual([])
 
     await page.waitForSelector('.waiting li:has-text("“<b>Lab</b> PC 7”")')
+    await applicant.client.setMachineName({ name: 'Lab PC 7' })
+    await page.waitForSelector('.waiting li:has-text("“Lab PC 7”")')
     expect(await findProblemsInAllLooks(page, 'approval')).toEqual([])
     expect((await project.client.overview(job)).state).toBe('running')
     await page.click('.waiting li:has-text("PC 7") >> text=Approve')

@@ -90,6 +90,7 @@ function InvitationForm({ onCreated }: { onCreated(): void }): JSX.Element {
             </li>
           )}
         </ul>
+        {isPrivate && <p class="quiet">{text.closes}</p>}
         {isPrivate && (
           <TextField
             id="places"

@@ -106,7 +106,7 @@ function AgreementChoice(props: {
     await agent.startJob(id, { ...settings, f }).finally(reload)
   }
   return (
-    <ul class="rows">
+    <ul class="rows agreement">
       <Choice
         id="agreement"
         label={text.agreement}

@@ -90,7 +90,7 @@ function RulesForm(props: { saved: RulesView; reload: () => void; first: string 
   ].join(' ')
   return (
     <>
-      <Headline say={text.say(Math.ceil(totalMinutes(rules.hours) / 6) / 10)} because={because} />
+      <Headline say={text.say(roundHours(totalMinutes(rules.hours) / 60))} because={because} />
       <section class="part">
         <div class="head">
           <h2 id="hours-name">{text.hours}</h2>
@@ -316,4 +316,9 @@ function PerConsent(): JSX.Element | null {
       ))}
     </ListSection>
   )
+}
+
+/** Rounds up to a tenth below ten hours, so that a few minutes never read as "never". */
+function roundHours(value: number): number {
+  return value < 10 ? Math.ceil(value * 10) / 10 : Math.round(value)
 }

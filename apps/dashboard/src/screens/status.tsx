@@ -41,10 +41,10 @@ export function StatusScreen(): JSX.Element {
       {status.value !== undefined && (
         <StatusAlerts status={status.value} actions={act} reload={status.reload} />
       )}
+      <ExpiryNotices actions={act} />
       <WorkControls work={state.value} actions={act} reload={state.reload} />
       <ErrorAlert error={act.error} />
       <NewVersionNotice />
-      <ExpiryNotices actions={act} />
       <AdmissionNotices consents={consents} />
       {waiting.length > 0 && (
         <ListSection title={messages.consents.open} class="tasks">

@@ -176,6 +176,7 @@ export interface ResearcherMessages {
     pageNeeded: string
     pageAddress: string
     makeCode: string
+    closes: string
   }
   jobs: {
     say: string
