@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { runAskeeInReusedProcess } from './askee.ts'
+import { runAskeeAndInterrupt, runAskeeInReusedProcess } from './askee.ts'
 import { AgentMeshFixture, type InProcessAgent, waitForCondition } from './mesh.ts'
 import { type CompiledTestModules, compileModules } from './modules.ts'
 
@@ -81,8 +81,11 @@ describe('a private project', () => {
   it('CMP-16 lets a volunteer wait for approval', async () => {
     expect((await at('lab', 'volunteers', 'admit', 'approved')).stderr).toContain('without work: 1 volunteer')
     await untilAnswer(second, 'waiting')
+    const submit = ['submit', modules.path('echo'), '--input', path('input'), '--f', '0', '--wait']
+    const { stderr } = await runAskeeAndInterrupt([...submit, '--data', path('lab')], 'Still waiting')
+    expect(stderr).toContain('without work: 1 volunteer')
     await at('lab', 'volunteers', 'approve', second.node)
-    await untilAnswer(second, 'admitted')
+    await waitForCondition('its task', async () => (await second.client.status()).worker.completed === 1)
   })
 
   it('CMP-16 backs up a decision by itself, so that a restored node has it', async () => {

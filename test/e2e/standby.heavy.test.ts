@@ -1,5 +1,7 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { systemRandom } from '@askee/core'
+import { createIdentity } from '@askee/keys'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { askee } from './askee.ts'
 import {
@@ -54,8 +56,12 @@ beforeAll(async () => {
 }, DEADLINE_MS)
 
 it(
-  'REC-1 a standby takes over a campaign when the primary is killed, or sleeps until its lease has expired',
+  'REC-1 CMP-16 a standby takes over a campaign and its admission when the primary is killed, or sleeps until its lease has expired',
   async () => {
+    const blocked = createIdentity(systemRandom).id
+    await first.client.changeVolunteer(blocked, { decision: 'blocked' })
+    await first.client.changeVolunteer(worker.node, { decision: 'approved' })
+    await first.client.setAdmission({ mode: 'approved' })
     const id = await submitPrimesCampaign(first)
     await waitForCondition('some accepted', async () => {
       const { tasks } = await first.client.campaign(id)
@@ -69,6 +75,10 @@ it(
     await first.kill()
     const second = await takingOver
     expect(second.node).toBe(first.node)
+    expect(await second.client.admission()).toMatchObject({ mode: 'approved' })
+    expect((await second.client.volunteers({ state: 'blocked' })).volunteers).toMatchObject([
+      { node: blocked },
+    ])
     const { tasks, state } = await second.client.wait(id)
     expect(state).toBe('finished')
     expect(tasks.reduce((sum, { result }) => sum + Number(atob(result!.output)), 0)).toBe(5_761_455)
