@@ -88,7 +88,7 @@ function explain(question: Question, { tray, expiry }: Messages): string {
 function listStories(projects: readonly ProjectView[], messages: Messages) {
   const helped = projects.filter(({ live }) => live)
   const nameOf = ({ name }: ProjectView): string =>
-    name === null ? messages.now.somebody : quoteRequesterName(name, messages)
+    name === null ? messages.somebody : quoteRequesterName(name, messages)
   const thanks = helped.flatMap((project) =>
     project.jobs.flatMap(({ id, ended, contributed }) => {
       if (ended === null || contributed === 0) return []
