@@ -3,16 +3,14 @@ import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { createControlClient, type WorkStateView } from '@askee/client'
-import { loadModule, WORKLOADS } from '@askee/workloads'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { AgentMeshFixture, waitForCondition } from '../e2e/mesh.ts'
+import { submitLongCampaign } from './campaign.ts'
 import { desktopTestSkipReason, obtainTestElectron } from './electron.ts'
 import { DesktopTestMachine } from './machine.ts'
 import { AppPageDriver } from './page.ts'
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))
-/** Directory for screenshots, if set. */
-const PICTURES = process.env.ASKEE_SCREENSHOTS
 const PORT = 20_000 + (process.pid % 10_000)
 const PURPOSE = 'Finding prime numbers for a school'
 const APP = [
@@ -46,10 +44,6 @@ describe.skipIf(missing !== undefined)(`the app${missing === undefined ? '' : `:
     await machine?.stop()
     await mesh.stop()
   })
-
-  const picture = (name: string): void => {
-    if (PICTURES !== undefined) machine.screenshot(join(PICTURES, `${name}.png`))
-  }
 
   it('DSK-1 DSK-2 the desktop app takes a volunteer from installation and invitation to computing and revoking', async () => {
     for (const file of packages) cpSync(file, join(machine.shared, file.split('/').at(-1) as string))
@@ -88,7 +82,7 @@ describe.skipIf(missing !== undefined)(`the app${missing === undefined ? '' : `:
     process.stdout.write(
       `from start to consent screen: ${((performance.now() - begun) / 1000).toFixed(1)} s\n`,
     )
-    picture('consent')
+    machine.screenshot('installed-consent')
     expect(await client.consents()).toEqual([])
     // The button ignores clicks for the first second.
     await waitForCondition('the consent', async () => {
@@ -102,34 +96,19 @@ describe.skipIf(missing !== undefined)(`the app${missing === undefined ? '' : `:
         async () => (await client.state().catch(() => undefined))?.state === wanted,
         120,
       )
-    const workload = WORKLOADS.get('primes')!
-    const inputs = workload.plan('default').next().value as readonly Uint8Array[]
-    const module = await requester.client.putBlock(await loadModule(workload.moduleName))
-    const digests = await Promise.all(inputs.map((input) => requester.client.putBlock(input)))
-    await requester.client.submit({
-      purpose: PURPOSE,
-      kind: 'scientific-compute',
-      module,
-      inputs: Array.from({ length: 4000 }, (_, index) => digests[index % digests.length] as string),
-      resources: { fuel: '10000000000', memoryBytes: 64 * 1_048_576, outputBytes: 4096, wallTimeMs: 60_000 },
-      f: 0,
-      deadlineMs: 600_000,
-      minReputation: 0,
+    await submitLongCampaign(requester, PURPOSE)
+    await waitForCondition('the offer to work', async () => {
+      await page.press('See it work now')
+      return (await client.state()).state === 'working'
     })
-    await state('working')
     await waitForCondition('the sentence', async () => (await page.text()).includes('Prime School'))
-    picture('working')
+    machine.screenshot('installed-working')
 
-    // Select Pause ▸ 15 minutes with the keyboard.
-    await machine.choose('Down', 'Right')
-    picture('tray')
-    machine.run('xdotool', 'key', 'Return')
-    await state('paused')
-    await machine.choose('Down', 'Return')
-    await state('working')
-    // Who may use this computer ▸ Prime School ▸ End this consent.
-    await machine.choose('Down', 'Down', 'Down', 'Right', 'Right', 'Down', 'Return')
+    // From the bottom: Quit, Settings, four ways to open, and Who may use this computer ▸ Prime School ▸ End this consent.
+    await machine.choose(...Array(7).fill('Up'), 'Right', 'Right', 'Down', 'Return')
     await state('unused')
+    await page.press('Open Askee')
+    await waitForCondition('the window', async () => /Nobody may use/.test(await page.text()))
 
     const [agent = ''] = machine.run('pgrep', '-f', 'askee.js agent --data /root').trim().split('\n')
     machine.run('kill', '-KILL', agent)
@@ -142,7 +121,7 @@ describe.skipIf(missing !== undefined)(`the app${missing === undefined ? '' : `:
         )),
     )
     await new Promise((resolve) => setTimeout(resolve, 2000))
-    picture('ended')
+    machine.screenshot('installed-ended')
     // "Start it again" is the first menu item.
     await machine.choose('Down', 'Return')
     await state('unused')
@@ -154,18 +133,6 @@ describe.skipIf(missing !== undefined)(`the app${missing === undefined ? '' : `:
     // Closing the window leaves the tray icon and the agent running.
     await page.evaluate('window.close()')
     await waitForCondition('the window is gone', async () => (await page.evaluate('1')) === undefined)
-    expect((await client.state()).state).toBe('unused')
-
-    // Quit is the second item from the bottom. The agent keeps running.
-    await machine.choose('Up', 'Up', 'Return')
-    await waitForCondition('the app is gone', async () => {
-      try {
-        machine.run('pgrep', '-f', 'askee-desktop --no-sandbox')
-        return false
-      } catch {
-        return true
-      }
-    })
     expect((await client.state()).state).toBe('unused')
 
     machine.run('bash', '-c', 'DEBIAN_FRONTEND=noninteractive dpkg --remove askee-desktop askee >&2')

@@ -53,6 +53,7 @@ const PROGRAMS = [
   'dbus-run-session',
   'openbox',
   'trayer',
+  'dunst',
   'xdotool',
   'import',
   'dpkg-deb',

@@ -19,6 +19,7 @@ exec chroot /mnt/root bash -c '
   until xdotool getdisplaygeometry >/dev/null 2>&1; do sleep 0.2; done
   exec dbus-run-session -- bash -c "
     openbox 2>/dev/null &
+    dunst 2>/dev/null &
     trayer --edge top --align left --widthtype request --height 32 --SetDockType false 2>/dev/null &
     exec \"\$@\"" session "$@"
 ' desktop "$@"

@@ -1,4 +1,4 @@
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
+import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -63,8 +63,19 @@ export class DesktopTestMachine {
     }
   }
 
-  screenshot(file: string): void {
-    execFileSync('import', ['-window', 'root', file], { env: { ...process.env, DISPLAY } })
+  /** Returns the ids of the test machine's processes whose command line matches, lowest first. */
+  findProcesses(pattern: string): string[] {
+    const { stdout } = spawnSync('nsenter', this.#inside(['pgrep', '-f', pattern]), { encoding: 'utf8' })
+    return stdout.split('\n').filter(Boolean)
+  }
+
+  /** Saves a screenshot in the directory `ASKEE_SCREENSHOTS`, if that is set. */
+  screenshot(name: string): void {
+    const folder = process.env.ASKEE_SCREENSHOTS
+    if (folder !== undefined)
+      execFileSync('import', ['-window', 'root', join(folder, `${name}.png`)], {
+        env: { ...process.env, DISPLAY },
+      })
   }
 
   async stop(): Promise<void> {
@@ -83,7 +94,7 @@ export class DesktopTestMachine {
     const environment = readFileSync(`/proc/${session}/environ`, 'utf8')
       .split('\0')
       .filter((line) => /^(?:DBUS_|DISPLAY=|HOME=|LANG=|PATH=)/.test(line))
-    return ['--target', session, '--mount', '--pid', '--root', '--wd=/', 'env', ...environment, ...command]
+    return ['--target', session, '--mount', '--pid', '--root', 'env', '--chdir=/', ...environment, ...command]
   }
 
   #x(...args: readonly string[]): void {

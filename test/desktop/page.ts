@@ -1,3 +1,5 @@
+import axe from 'axe-core'
+
 /**
  * Drives the app's page over the Chrome DevTools Protocol, because current drivers do not support this old Electron.
  */
@@ -39,6 +41,22 @@ export class AppPageDriver {
 
   async text(): Promise<string> {
     return String((await this.evaluate('document.body.innerText')) ?? '')
+  }
+
+  /** Returns the position on the screen of the button whose text begins with `label`, if it is enabled and wholly in view. */
+  async locate(label: string): Promise<[x: number, y: number] | undefined> {
+    return (await this.evaluate(`{
+      const box = [...document.querySelectorAll('button:enabled:not([aria-disabled=true])')]
+        .find((one) => one.textContent.trim().startsWith(${JSON.stringify(label)}))?.getBoundingClientRect()
+      box?.bottom <= innerHeight
+        ? [screenX + box.x + box.width / 2, screenY + outerHeight - innerHeight + box.y + box.height / 2].map(Math.round)
+        : undefined
+    }`)) as [number, number] | undefined
+  }
+
+  /** Returns the rules of axe-core that the page violates. */
+  findAccessibilityViolations(): Promise<unknown> {
+    return this.evaluate(`${axe.source}; axe.run().then(({ violations }) => violations.map(({ id }) => id))`)
   }
 
   /** Clicks the button or link with this text. Returns false if there is none. */

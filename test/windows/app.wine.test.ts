@@ -232,9 +232,13 @@ describe('the Windows app under Wine', () => {
     expect(await leases()).toEqual(before)
   })
 
-  it('DSK-2 keeps the consents when it is installed over a running app', async () => {
+  it('DSK-2 keeps the consents and starts again when it is installed over a running app', async () => {
     await install()
-    expect(processes(/Programs.Askee/)).toEqual([])
+    await expect.poll(() => processes(/Askee\.exe.*--hidden/)).not.toEqual([])
+    // That copy lacks the options that Wine needs.
+    await expect
+      .poll(() => processes(/Programs.Askee/).map((pid) => process.kill(Number(pid), 'SIGKILL')))
+      .toEqual([])
     startApp()
     await waitForCondition('the agent', () => isReachable(client))
     expect(await liveConsents()).toHaveLength(1)

@@ -1,0 +1,260 @@
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { createControlClient, type InvitationRequest } from '@askee/client'
+import { renderQrPng } from '@askee/discovery/pictures'
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
+import { createPng } from '../../packages/projects/test/pictures.ts'
+import { addAppToResources, copyElectron, ROOT } from '../../scripts/installer/build.ts'
+import { writeQrCodeVideo } from '../e2e/browser/film.ts'
+import { AgentMeshFixture, type InProcessAgent, waitForCondition } from '../e2e/mesh.ts'
+import { submitLongCampaign } from './campaign.ts'
+import { desktopTestSkipReason, obtainTestElectron } from './electron.ts'
+import { DesktopTestMachine } from './machine.ts'
+import { AppPageDriver } from './page.ts'
+
+const PORT = 20_000 + (process.pid % 10_000)
+const PURPOSE = 'Finding prime numbers for a school'
+const missing = desktopTestSkipReason()
+
+describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `: ${missing}`}`, () => {
+  const mesh = new AgentMeshFixture()
+  const page = new AppPageDriver(PORT)
+  let machine: DesktopTestMachine
+  let requester: InProcessAgent
+  let campaign: string
+  let hasFailed = false
+
+  const path = (name: string): string => join(machine.shared, name)
+  const client = () => createControlClient(path('home/.local/share/askee/control.sock'))
+  const state = async () =>
+    (
+      await client()
+        .state()
+        .catch(() => undefined)
+    )?.state
+  const reaches = (wanted: string | undefined) =>
+    waitForCondition(`state ${wanted}`, async () => (await state()) === wanted)
+  const invite = (name: string, terms: Partial<InvitationRequest> = {}) =>
+    requester.client.createInvitation({ purpose: name, kinds: ['scientific-compute'], name, ...terms })
+  const live = async () => (await client().consents()).filter((one) => one.live)
+  const appProcesses = () => machine.findProcesses('^[^ ]*/askee-desktop( |$)')
+  const agentProcesses = () => machine.findProcesses('askee.js agent --data /root')
+
+  /** Starts a command line of the app, as the desktop would. */
+  const start = (...[program = '', ...args]: string[]): void => {
+    machine.start(
+      'env',
+      '--unset=ASKEE_UNATTENDED',
+      `ASKEE_COMMAND=${JSON.stringify([process.execPath, join(ROOT, 'apps/cli/bin/askee.js')])}`,
+      'ASKEE_AGENT_OPTIONS=["--network","local","--no-mdns"]',
+      program,
+      '--no-sandbox',
+      '--disable-gpu',
+      `--remote-debugging-port=${PORT}`,
+      '--use-fake-device-for-media-stream',
+      `--use-file-for-fake-video-capture=${path('camera.y4m')}`,
+      // Electron refuses options after a link.
+      ...args,
+    )
+  }
+  /** Waits for a text in the app's page, and checks the page's accessibility. */
+  const shows = async (text: string, screenshot: string): Promise<void> => {
+    await waitForCondition(text, async () => (await page.text()).includes(text))
+    await page.evaluate('new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))')
+    machine.screenshot(screenshot)
+    expect.soft(await page.findAccessibilityViolations()).toEqual([])
+  }
+  /** Clicks once with the real pointer, as soon as the button is enabled and in view without scrolling. */
+  const click = async (label: string): Promise<void> => {
+    await waitForCondition(label, async () => (await page.locate(label)) !== undefined)
+    machine.run('xdotool', 'mousemove', ...((await page.locate(label)) ?? []).map(String), 'click', '1')
+  }
+  const closePrompt = async (label = 'Close this window'): Promise<void> => {
+    await click(label)
+    await waitForCondition('no window', async () => (await page.evaluate('1')) === undefined)
+  }
+  const notified = async (screenshot: string): Promise<void> => {
+    await waitForCondition(
+      'a notification',
+      async () => machine.run('dunstctl', 'count', 'displayed').trim() !== '0',
+    )
+    machine.screenshot(screenshot)
+  }
+
+  beforeAll(async () => {
+    machine = new DesktopTestMachine()
+    const folder = obtainTestElectron()
+    const program = await copyElectron({ folder, program: join(folder, 'electron') }, path('app'))
+    // Under another name, Electron counts as an installed app.
+    renameSync(program, path('app/askee-desktop'))
+    addAppToResources(path('app/resources'))
+    requester = await mesh.host('requester')
+    const picture = createPng(400, 300, (x, y) => [10, 70 + y / 3, 90 + x / 4, 255]).toString('base64')
+    await requester.client.setProfile({
+      about: 'Our pupils look for patterns in the gaps between primes.',
+      picture,
+    })
+    await machine.waitUntilReady()
+  })
+  // Each step builds on the one before it.
+  beforeEach(({ skip, onTestFailed }) => {
+    skip(hasFailed)
+    onTestFailed(() => {
+      hasFailed = true
+      machine.screenshot('failure')
+    })
+  })
+  afterAll(async () => {
+    await machine?.stop()
+    await mesh.stop()
+  })
+
+  it('DSK-4 M-29 gets from a code on the screen to a running task in two clicks', async () => {
+    const { code } = await invite('Prime School', { purpose: PURPOSE })
+    campaign = await submitLongCampaign(requester, PURPOSE)
+    start(path('app/askee-desktop'), '--hidden')
+    await reaches('unused')
+    await machine.choose('Down', 'Return')
+    await shows('Askee sees no invitation', 'no-code')
+    await closePrompt()
+
+    writeFileSync(path('code.png'), renderQrPng(code))
+    machine.start('display', '-geometry', '+700+200', path('code.png'))
+    machine.run('xdotool', 'search', '--sync', '--onlyvisible', '--name', 'code.png')
+    await machine.choose('Down')
+    machine.screenshot('first-menu')
+    const scannedAt = performance.now()
+    machine.run('xdotool', 'key', 'Return')
+    await waitForCondition('Agree', async () => (await page.locate('Agree')) !== undefined)
+    machine.screenshot('review')
+    expect(await live()).toEqual([])
+    await click('Agree')
+    await waitForCondition('the offer', async () => (await page.locate('See it work now')) !== undefined)
+    machine.screenshot('agreed')
+    await click('See it work now')
+    await waitForCondition('a task', async () => (await client().state()).running.length > 0)
+    const seconds = (performance.now() - scannedAt) / 1000
+    process.stdout.write(`M-29: 2 clicks, ${seconds.toFixed(1)} s\n`)
+    expect.soft(seconds).toBeLessThan(30)
+    await shows('is helping “Prime School”', 'working')
+    await closePrompt()
+    machine.run('xdotool', 'search', '--name', 'code.png', 'windowkill')
+  })
+
+  it('DSK-1 pauses, resumes and switches to Quiet', async () => {
+    // Pause ▸ 15 minutes.
+    await machine.choose('Down', 'Right')
+    machine.screenshot('tray')
+    machine.run('xdotool', 'key', 'Return')
+    await reaches('paused')
+    // Resume, Only when plugged in, Quiet.
+    await machine.choose('Down', 'Down', 'Down', 'Return')
+    await waitForCondition('Quiet', async () => (await client().rules()).quiet === true)
+    await machine.choose('Down', 'Return')
+    await reaches('waiting')
+  })
+
+  it('DSK-4 announces an invitation from the inbox, starts a trial, and continues it with one click', async () => {
+    const { id } = await invite('Reef Atlas', { purpose: 'Mapping coral reefs' })
+    await requester.client.sendInvitation({ to: (await client().openInbox()).code, invitation: id })
+    await notified('invited')
+    await machine.choose('Down')
+    machine.screenshot('asking')
+    machine.run('xdotool', 'key', 'Return')
+    await shows('“Reef Atlas” asks', 'review-inbox')
+    await click('Try it for 10 minutes')
+    await shows('Time left', 'trial')
+    await reaches('working')
+    await click('Keep helping until')
+    await shows('Thank you', 'continued')
+    expect((await live()).filter(({ expires }) => expires > Date.now() + 86_400_000)).toHaveLength(2)
+    await closePrompt()
+  })
+
+  it('DSK-5 thanks the volunteer when a job has ended', async () => {
+    machine.run('dunstctl', 'close-all')
+    await requester.client.cancelCampaign(campaign, 'enough primes')
+    await client().refreshProjects()
+    await notified('thanks')
+    machine.run('dunstctl', 'close-all')
+    expect(machine.run('dunstctl', 'history')).toContain('Thank you: your computer did')
+  })
+
+  it('DSK-4 scans a code with the camera, keeps the terms in view beside a long name, and declines', async () => {
+    const { code } = await invite('<b>W</b>'.repeat(12), { purpose: 'Wide words '.repeat(40).trim() })
+    writeQrCodeVideo(path('camera.y4m'), code, { module: 5, degrees: 12, noise: 35 })
+    // From the bottom: Quit, Settings, Open Askee, Open a link, the camera.
+    await machine.choose('Up', 'Up', 'Up', 'Up', 'Up', 'Return')
+    await shows('<b>W</b>', 'long-name')
+    await closePrompt('Decline')
+    expect((await client().inbox()).waiting).toEqual([])
+  })
+
+  it('DSK-4 restarts the agent after a crash', async () => {
+    machine.run('kill', '-KILL', ...agentProcesses())
+    await reaches(undefined)
+    await waitForCondition('the agent', async () => (await state()) !== undefined)
+  })
+
+  it('DSK-1 leaves no process of the app behind when its icon is hidden', async () => {
+    // Settings ▸ Hide this icon.
+    await machine.choose('Up', 'Up', 'Right', 'Up', 'Return')
+    await waitForCondition('the end of the app', async () => appProcesses().length === 0)
+    expect(await state()).toBeDefined()
+  })
+
+  it('DSK-4 runs the agent again after a log-in', async () => {
+    await client().stop()
+    await waitForCondition('the end of the agent', async () => agentProcesses().length === 0)
+    const entry = readFileSync(path('home/.config/autostart/askee.desktop'), 'utf8')
+    start(...[...(/^Exec=.*/m.exec(entry)?.[0] ?? '').matchAll(/"(.*?)"/g)].map(([, word = '']) => word))
+    await waitForCondition('the agent', async () => (await state()) !== undefined)
+    expect(await live()).not.toEqual([])
+    expect(await page.evaluate('1')).toBeUndefined()
+  })
+
+  it('DSK-4 announces an expiry, and continues from the notification', async () => {
+    machine.run('dunstctl', 'close-all')
+    const { link } = await invite('Star Count', { lifetimeMs: 60_000, maxRenewals: 0 })
+    start(path('app/askee-desktop'), link)
+    await shows('“Star Count” asks', 'review-link')
+    await click('Agree')
+    await closePrompt()
+    const counting = async () => (await live()).filter(({ name }) => name === 'Star Count')
+    await waitForCondition('the expiry', async () => (await counting()).length === 0)
+    await notified('expired-notification')
+    machine.run('dunstctl', 'action')
+    await shows('has expired', 'expired')
+    await click('Keep helping until')
+    await waitForCondition('the new consent', async () => (await counting()).length === 1)
+    await closePrompt()
+  })
+
+  it('DSK-4 restarts itself after an upgrade, and quits with the agent', async () => {
+    const [before = ''] = appProcesses()
+    const manifest = path('app/resources/app/package.json')
+    writeFileSync(
+      manifest,
+      JSON.stringify({ ...JSON.parse(readFileSync(manifest, 'utf8')), version: '99.0.0' }),
+    )
+    await waitForCondition(
+      'the new app',
+      async () => appProcesses().length > 1 && !appProcesses().includes(before),
+    )
+    await waitForCondition('the end of both', async () => {
+      // The new icon may not be there yet.
+      await machine.choose('Up', 'Return')
+      return appProcesses().length + agentProcesses().length === 0
+    })
+    expect(existsSync(path('home/.config/autostart/askee.desktop'))).toBe(true)
+  })
+
+  it('DSK-1 starts with a link, and shows all terms in the main window', async () => {
+    const { link } = await invite('Moth Watch')
+    start(path('app/askee-desktop'), link)
+    await shows('“Moth Watch” asks', 'review-at-start')
+    await click('All terms')
+    await waitForCondition('the main window', async () => (await page.evaluate('innerWidth > 1000')) === true)
+    await shows('Moth Watch', 'all-terms')
+  })
+})
