@@ -94,6 +94,7 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     expect(await page.textContent('[role=alert]')).toMatch(
       /^It works on this computer\..*Survey 7: 12 corals/,
     )
+    expect(await page.textContent('[role=alert]')).toMatch(/of CPU time\)$/)
     expect(await requester.client.campaigns()).toEqual([])
     expect(await findAccessibilityViolations(page)).toEqual([])
     await saveScreenshot(page, 'new-job')

@@ -16,6 +16,8 @@ import { AdmissionSetting } from '../volunteers/admission.tsx'
 /** The most inputs that the form offers when the user picks one input to try on this computer. */
 const TRIAL_CHOICES = 500
 const START_POLL_MS = 300
+/** The end of a trial's summary. It serves `askee run --fuel`, which the window does not offer. */
+const FUEL_FIGURE = /: \d+ units of fuel$/m
 
 interface Form extends FileSelectionsByRole {
   readonly args: string
@@ -216,7 +218,7 @@ function OutcomeSection({ outcome }: { outcome: Outcome }): JSX.Element {
           {outcome.trial.files.length > 0 && (
             <ProgramOutput title={text.created} text={outcome.trial.files.join('\n')} />
           )}
-          <ProgramOutput title={text.log} text={outcome.trial.log} />
+          <ProgramOutput title={text.log} text={outcome.trial.log.replace(FUEL_FIGURE, '')} />
         </Section>
       )}
     </div>
