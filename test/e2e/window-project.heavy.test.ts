@@ -212,7 +212,12 @@ describe.skipIf(!isChromiumInstalled)('a project in the window (needs Chromium a
   })
 
   it('DSK-4 announces an expired consent, and continues it while the project still invites', async () => {
-    const ask = { purpose: 'Count eels.', name: 'Eel Watch', kinds: ['data-processing' as const], maxRenewals: 0 }
+    const ask = {
+      purpose: 'Count eels.',
+      name: 'Eel Watch',
+      kinds: ['data-processing' as const],
+      maxRenewals: 0,
+    }
     const other = await mesh.host('eels')
     const { id } = await volunteer.client.join((await other.client.createInvitation(ask)).link)
     await volunteer.client.agree(id, (await volunteer.client.review(id, { lifetimeMs: 2000 })).textDigest)

@@ -39,7 +39,11 @@ export function DiagnosticsScreen(): JSX.Element {
       </div>
       <ListSection title={messages.nav.machine}>
         <ListRow name={text.engine} value={<code>{`${executor.engine} ${executor.engineVersion}`}</code>} />
-        <ListRow name={text.keys} note={<span lang="en">{deviceKey.protects}</span>} value={<code>{deviceKey.provider}</code>} />
+        <ListRow
+          name={text.keys}
+          note={<span lang="en">{deviceKey.protects}</span>}
+          value={<code>{deviceKey.provider}</code>}
+        />
         <ListRow name={text.version} value={version} />
       </ListSection>
     </>
