@@ -28,7 +28,7 @@ const SLOW = [
   'packages/store/test/sealed-blocks.test.ts',
   'packages/trust/test/resistance.test.ts',
   'packages/wasm/test/resumable.test.ts',
-  'test/e2e/{disk,large,monitor,queue,trust,window,window-asking,window-jobs,window-login,window-rules}.test.ts',
+  'test/e2e/{admission,disk,large,monitor,queue,trust,window,window-asking,window-jobs,window-login,window-rules}.test.ts',
 ]
 const exclude = [
   '**/*.heavy.test.ts',

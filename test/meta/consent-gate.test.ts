@@ -11,6 +11,7 @@ const ALLOWED: readonly (readonly [call: RegExp, files: Readonly<Record<string, 
     /\bexecutor\??\.execute\(/,
     {
       'packages/worker/src/gated-work.ts': 'the consent gate',
+      'apps/cli/src/commands/build-runner.ts': 'the test programs of the user’s own build',
       'apps/cli/src/simulate/reference.ts': 'reference results of a local simulation',
       'packages/jobs/src/run/local.ts': 'the user asked for a local run',
       'packages/requester/src/checking.ts': 'the user’s own checker',
