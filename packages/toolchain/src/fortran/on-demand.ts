@@ -122,7 +122,7 @@ async function compileFile(frontEnd: FrontEnd, source: string, object: string): 
       folder,
     )
   }
-  const flags = ['-w', '-cpp', '-module-dir', `${object}.modules`]
+  const flags = ['-w', '-cpp', '-module-dir', dirname(object)]
   // LAPACK's routines in Fortran 90 use its two modules.
   if (/[\\/]routines[\\/].*90$/.test(source))
     for (const module of ['la_constants.f90', 'la_xisnan.F90'])
