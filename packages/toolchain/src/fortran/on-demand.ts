@@ -34,7 +34,7 @@ const RUNTIME_SYMBOL = /^(?:_FortranA|_QM(?=__fortran|iso_|ieee_))/
 
 /**
  * Compiles what defines the missing symbols of a link.
- * @returns the linker's arguments with all cached objects, or undefined if that defines no more symbols
+ * @returns the linker's arguments with their object files, or undefined if that defines no more symbols
  */
 export async function addFortranLibraries(
   args: readonly string[],
@@ -52,17 +52,26 @@ export async function addFortranLibraries(
 
   const frontEnd = await setUpFrontEnd(zig, report)
   const [runtime, lapack] = [join(frontEnd.folder, 'objects'), join(frontEnd.folder, basename(prefix))]
-  await compileMissing(frontEnd, 'the Fortran library', runtime, runtimeFilesFor(frontEnd, missing))
-  await compileMissing(frontEnd, 'LAPACK', lapack, routines)
-  const objects = [runtime, ...(wantsLapack ? [lapack] : [])].flatMap((folder) => filesIn(folder, '*.o'))
+  const parts = await compileMissing(
+    frontEnd,
+    'the Fortran library',
+    runtime,
+    runtimeFilesFor(frontEnd, missing),
+  )
   const present = new Set(args)
-  const added = objects.filter((path) => !present.has(path))
-  if (added.length === 0) return undefined
+  // The linker does not check the signature of a call that loads a member of an earlier library, so such a call is not
+  // repaired. Objects in Fortran and those of LAPACK therefore come first, and are not members.
+  const first = [
+    ...parts.filter((path) => path.endsWith('.f90.o')),
+    ...(await compileMissing(frontEnd, 'LAPACK', lapack, routines)),
+  ].filter((path) => !present.has(path))
+  const members = parts.filter((path) => !path.endsWith('.f90.o') && !present.has(path))
+  if (first.length + members.length === 0) return undefined
   // f2c's library has routines of the same names, such as GETARG, that work only with its own main program.
   const kept = args.filter(
     (arg) => !(missing.includes('_FortranAProgramStart') && basename(arg) === 'libf2c.a'),
   )
-  return [...kept, '--start-lib', ...added, '--end-lib']
+  return [...first, ...kept, '--start-lib', ...members, '--end-lib']
 }
 
 function runtimeFilesFor({ folder }: FrontEnd, missing: readonly string[]): string[] {
@@ -75,16 +84,16 @@ function runtimeFilesFor({ folder }: FrontEnd, missing: readonly string[]): stri
   })
 }
 
-/** Compiles on all CPUs. Concurrent links may compile the same file, so each object is renamed into place. */
+/** Compiles on all CPUs, and returns the object files. Concurrent links may compile the same file, so each object is renamed into place. */
 async function compileMissing(
   frontEnd: FrontEnd,
   library: string,
   folder: string,
   sources: readonly string[],
-): Promise<void> {
+): Promise<string[]> {
   const objectOf = (source: string): string => join(folder, `${basename(source)}.o`)
   const needed = sources.filter((source) => !existsSync(objectOf(source)))
-  if (needed.length === 0) return
+  if (needed.length === 0) return sources.map(objectOf)
   await mkdir(folder, { recursive: true })
   const scratch = await mkdtemp(join(folder, 'partial-'))
   const pending = needed.entries()
@@ -104,6 +113,7 @@ async function compileMissing(
   const results = await Promise.allSettled(Array.from({ length: availableParallelism() }, worker))
   await rm(scratch, { recursive: true, force: true })
   for (const result of results) if (result.status === 'rejected') throw result.reason
+  return sources.map(objectOf)
 }
 
 async function compileFile(frontEnd: FrontEnd, source: string, object: string): Promise<void> {
