@@ -14,6 +14,8 @@ import { VolunteerChecks, type VolunteerLimits } from './volunteer-checks.ts'
 const RENAME_TICKS = 60
 /** Time from the exposure of a cheater until it returns with a new identity. */
 const RETURN_DELAY: Milliseconds = MINUTE
+/** By how much a consent may be dated ahead, and still be accepted at once. */
+const TOLERATED_SKEW: Milliseconds = 5 * MINUTE
 /** The minimum time until a crasher is back. */
 const REBOOT: Milliseconds = 5 * SECOND
 /** With a long tick, a task is saved once in this many ticks. */
@@ -174,13 +176,18 @@ export class SimulatedVolunteer extends Computer<Worker> {
       if (agent.state !== 'running') return
       const levels = [...this.#pauses].map(({ level }) => level)
       const level = (['nothing', 'frozen', 'begun'] as const).find((one) => levels.includes(one)) ?? 'all'
-      // The owner tries again when the disk has space.
-      if (this.disk.isFull) agent.process.after(this.world.tick, () => this.#applyOwnerSettings())
+      // The owner tries again when the disk has space. A consent that is dated ahead would not begin before that date.
+      const mustWait = this.disk.isFull || (this.#revocations === 0 && this.#isClockFarAhead(agent))
+      if (mustWait) agent.process.after(this.world.tick, () => this.#applyOwnerSettings())
       else this.#updateConsent(agent)
       const hasConsent = agent.consents.hasLiveConsent(this.#requester.identity.id)
       this.checks?.setAllowedWork(hasConsent ? level : 'unconsented')
       agent.service.admit(level)
     })
+  }
+
+  #isClockFarAhead({ process }: Agent<Worker>): boolean {
+    return process.now() - this.world.time.now() > TOLERATED_SKEW
   }
 
   #updateConsent({ consents }: Agent<Worker>): void {
