@@ -14,7 +14,13 @@ import { encodeInputList } from '../../requester/src/campaign.ts'
 import { storeImage } from '../../requester/src/shared-image.ts'
 import type { WorkerCredentials } from '../../worker/src/components.ts'
 import { Cluster, createCampaignSpec, expectFinished, type Volunteer } from './support/cluster.ts'
-import { EMPTY_MODULE, honestTask, neverEndingTask } from './support/function-executor.ts'
+import {
+  createCheatingTask,
+  createFunctionExecutor,
+  EMPTY_MODULE,
+  honestTask,
+  neverEndingTask,
+} from './support/function-executor.ts'
 import { getRefusalCode } from './support/refusals.ts'
 
 const SECRET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ'
@@ -113,6 +119,25 @@ describe('a private invitation', () => {
     admission.change(one.id, { decision: 'removed' })
     admission.change(one.id, { decision: 'approved' })
     expect(admission.isOwn(one.id)).toBe(false)
+  })
+
+  it('CMP-17 lets no single result stand once an own machine is removed', async () => {
+    const checkExecutor = createFunctionExecutor(honestTask)
+    const requester = await cluster.requester(':memory:', { checkExecutor })
+    invite(requester, { isOwn: true })
+    let runs = 0
+    const intruder = await join({ secrets: [SECRET] }, (request) =>
+      (runs++ === 0 ? createCheatingTask(0) : neverEndingTask)(request),
+    )
+    await cluster.eventually(() => requester.admission.isOwn(intruder.id)).toBe(true)
+    const id = await submit(requester, { f: 1, assurance: 'audited' })
+    await cluster.eventually(() => requester.list()[0]?.accepted).toBe(1)
+    requester.admission.change(intruder.id, { decision: 'removed' })
+    await cluster.eventually(() => requester.list()[0]?.accepted).toBe(0)
+    await join({ secrets: [SECRET] })
+    await expectFinished(requester, id)
+    const { confidence } = await requester.overview(id)
+    expect(confidence?.corrected).toHaveLength(1)
   })
 })
 

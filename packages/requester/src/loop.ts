@@ -25,6 +25,8 @@ type LoopComponent =
 export interface CoordinatorLoopComponents extends Pick<RequesterComponents, LoopComponent> {
   /** The researcher's own machines. */
   readonly own?: { has(node: NodeId): boolean }
+  /** The machines that the researcher has disowned, removed or blocked. */
+  readonly disowned?: { has(node: NodeId): boolean }
   readonly journal: Journal
   /** The write-ahead log of the journal's database, which is synced asynchronously. */
   readonly log: DeferredSync
@@ -249,6 +251,7 @@ export class CoordinatorLoop {
       notices,
       mayWorkAlone,
       own,
+      disowned,
     } = this.#components
     const isFilled = (node: NodeId): boolean => this.#slots.isFilled(campaign, node)
     const route = campaign.routes.next()
@@ -262,6 +265,7 @@ export class CoordinatorLoop {
       ...(stopped && { stopped }),
       ...(notices && { notices }),
       ...(own && { own }),
+      ...(disowned && { disowned }),
       ...(mayWorkAlone && {
         reputable: { has: (node) => mayWorkAlone(node, campaign.signed.manifest.kind) },
       }),

@@ -111,8 +111,10 @@ class JournalingRequester implements Requester {
     this.#campaigns.restoreKeys(journal.idempotencyKeys())
     const { admission } = this
     admission.open(database)
+    const own = { has: (node: NodeId) => admission.isOwn(node) }
+    const disowned = { has: (node: NodeId) => admission.isDisowned(node) }
     const loop = new CoordinatorLoop(
-      { ...components, journal, log, own: { has: (node) => admission.isOwn(node) } },
+      { ...components, journal, log, own, disowned },
       init.commitPeriod,
       this.#carryOut.bind(this),
     )

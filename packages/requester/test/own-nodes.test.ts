@@ -16,9 +16,10 @@ const ADAPTIVE = { assurance: 'adaptive', adaptive: { secret: 'secret', provisio
 function createLab(own: string, others: string, config: Partial<CoordinatorConfig> = {}) {
   const driver = createRefereedCampaign(own + others, { assurance: 'audited', count: 500, ...config })
   const owned = new Set(own) as Set<NodeId>
+  const disowned = new Set<NodeId>()
   const leases: Lease[] = []
   const assign = (): Lease[] => {
-    const effects = driver.feed({ type: 'assign', entropy: `${driver.now}`, own: owned })
+    const effects = driver.feed({ type: 'assign', entropy: `${driver.now}`, own: owned, disowned })
     const assigned = effects.filter((effect) => effect.type === 'assign')
     leases.push(...assigned)
     return assigned
@@ -46,7 +47,7 @@ function createLab(own: string, others: string, config: Partial<CoordinatorConfi
       accused: [...new Set(accusations.map(({ node }) => node))].sort().join(''),
     }
   }
-  return { driver, owned, leases, assign, run }
+  return { driver, owned, disowned, leases, assign, run }
 }
 
 function answer(driver: CoordinatorDriver, lease: Lease, output: string): void {
@@ -141,4 +142,58 @@ describe("the researcher's own nodes", () => {
       expect(driver.task()).toMatchObject({ status: 'accepted', replicas: 2 })
     },
   )
+
+  it.each(Object.entries({ audited: {}, adaptive: ADAPTIVE }))(
+    'CMP-17 have their single results computed again once the researcher disowns them (%s)',
+    (_, config) => {
+      const { driver, owned, disowned, assign, run } = createLab('ab', 'xy', { count: 48, ...config })
+      for (const lease of assign()) answer(driver, lease, lease.node === 'a' ? 'wrong' : 'right')
+      expect(driver.state.tasks.some(({ outcome }) => outcome?.kind === 'accepted' && outcome.own)).toBe(true)
+      owned.delete('a' as NodeId)
+      disowned.add('a' as NodeId)
+      driver.sweep(100)
+      expect(run()).toMatchObject({ wrong: 0 })
+    },
+  )
+
+  it('CMP-17 keep their results when a fleet certificate merely expires', () => {
+    const { driver, owned, assign, run } = createLab('ab', 'xy', { count: 48 })
+    for (const lease of assign()) answer(driver, lease, 'right')
+    owned.delete('a' as NodeId)
+    driver.sweep(100)
+    expect(run()).toMatchObject({ wrong: 0, recomputed: 0 })
+  })
+
+  it('CMP-17 are not replaced by a single other vote when the campaign is cancelled', () => {
+    const { driver, assign } = createLab('a', 'xy', { count: 24 })
+    const leases = assign().filter(({ node }) => node === 'a')
+    for (const lease of leases) answer(driver, lease, 'right')
+    const alone = leases.map(({ task }) => task).filter((task) => driver.task(task).status === 'accepted')
+    expect(alone).not.toEqual([])
+    // A broken commitment proves the node wrong, so that its votes are discarded.
+    driver.sweep(100)
+    const next = assign().find(({ node }) => node === 'a') as Lease
+    driver.commit(next, 'one')
+    driver.reveal(next, 'another')
+    const replaced = new Set<number>()
+    for (let round = 0; replaced.size === 0 && round < 100; round++) {
+      driver.sweep(100)
+      for (const lease of assign().filter(({ task }) => alone.includes(task) && !replaced.has(task))) {
+        answer(driver, lease, 'wrong')
+        replaced.add(lease.task)
+      }
+    }
+    driver.feed({ type: 'cancelled', reason: 'enough' })
+    expect(new Set([...replaced].map((task) => driver.task(task).status))).toEqual(new Set(['undecidable']))
+  })
+
+  it('CMP-17 lose a single result that awaits its recomputation when the campaign is cancelled', () => {
+    const { driver, assign } = createLab('a', 'xy', { count: 4 })
+    const [first] = assign().filter(({ node }) => node === 'a') as [Lease]
+    answer(driver, first, 'right')
+    expect(driver.task(first.task).outcome).toMatchObject({ own: true })
+    driver.feed({ type: 'assign', entropy: 'stop', stopped: new Set([first.node]) })
+    driver.feed({ type: 'cancelled', reason: 'enough' })
+    expect(driver.task(first.task).status).toBe('undecidable')
+  })
 })

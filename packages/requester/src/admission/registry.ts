@@ -175,8 +175,13 @@ export class AdmissionRegistry implements Admission {
 
   isOwn(node: NodeId): boolean {
     const record = this.#store?.members.get(node)
-    if (record === undefined || record.decision === 'removed' || record.decision === 'blocked') return false
-    return record.isOwn ?? this.#isInFleet(record)
+    return !this.isDisowned(node) && (record?.isOwn ?? this.#isInFleet(record))
+  }
+
+  /** Whether the researcher has decided that the node's word alone does not count. */
+  isDisowned(node: NodeId): boolean {
+    const record = this.#store?.members.get(node)
+    return record?.isOwn === false || record?.decision === 'removed' || record?.decision === 'blocked'
   }
 
   onChange(listener: (node: NodeId | undefined) => void): () => void {

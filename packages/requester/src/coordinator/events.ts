@@ -105,6 +105,8 @@ export type CoordinatorEvent = { readonly now: Timestamp } & Readonly<
       trusted?: ReadonlySet<NodeId>
       /** The researcher's own nodes (see `own-nodes.ts`). */
       own?: NodeFilter
+      /** Nodes that the researcher has disowned, removed or blocked. */
+      disowned?: NodeFilter
       /** Nodes that have computed for this requester before. If absent, all nodes count as known. */
       familiar?: ReadonlySet<NodeId>
       /** Scores idle nodes for assignment. If absent, the choice is random. */

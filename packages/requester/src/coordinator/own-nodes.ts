@@ -15,14 +15,22 @@ export const RELAXED_AUDIT_INTERVAL = 48
 
 type Voter = Pick<LeaseRecord, 'node' | 'isResumed'>
 
-/** Marks the researcher's own nodes, if the campaign lets them work alone. */
-export function markOwnNodes(ctx: StepContext, { own }: EventOf<'assign'>): void {
+/**
+ * Marks the researcher's own nodes, if the campaign lets them work alone.
+ * @returns whether the researcher has taken the mark from a node. A certificate that expires casts no doubt on earlier results.
+ */
+export function markOwnNodes(ctx: StepContext, { own, disowned }: EventOf<'assign'>): boolean {
   const { config, plan, nodes } = ctx.state
-  if (own === undefined || !plan.trustsOwnNodes || config.f === 0 || config.engines === 'diverse') return
+  if (own === undefined || !plan.trustsOwnNodes || config.f === 0 || config.engines === 'diverse')
+    return false
+  let hasDisowned = false
   for (const node of Object.values(nodes)) {
     const isOwn = own.has(node.id) || undefined
-    if (node.isOwn !== isOwn) updateNode(ctx, node, { isOwn })
+    if (node.isOwn === isOwn) continue
+    updateNode(ctx, node, { isOwn })
+    if (!isOwn && disowned?.has(node.id)) hasDisowned = true
   }
+  return hasDisowned
 }
 
 /** Whether the node is the researcher's own, and not under suspicion. */

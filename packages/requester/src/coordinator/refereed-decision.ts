@@ -107,7 +107,14 @@ export function findUnanimousQuorum(state: CoordinatorState, task: OpenTask): Le
   const [votes, other] = groupVotes(leasesByStage(state, task).revealed)
   if (votes === undefined || other !== undefined || task.reference !== null) return undefined
   if (areAllReadmitted(state.nodes, votes)) return undefined
-  const needed = Math.min(quorumFor(state, votes), task.delivered?.witnesses ?? Number.POSITIVE_INFINITY)
+  // A reopened result keeps its smaller quorum, unless that rested on an own node. Another result never inherits it.
+  const { delivered, review } = task
+  const isUnchanged =
+    delivered !== null && !review.isOwnDraw && isSameVote(votes[0]?.vote ?? null, delivered.vote)
+  const needed = Math.min(
+    quorumFor(state, votes),
+    isUnchanged ? delivered.witnesses : Number.POSITIVE_INFINITY,
+  )
   return votes.length >= needed && meetsEnginePolicy(state.config, votes) ? votes : undefined
 }
 

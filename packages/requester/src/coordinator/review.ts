@@ -1,6 +1,7 @@
 import type { NodeId } from '@askee/core'
 import { mustRecomputeResult } from './audits.ts'
 import type { StepContext } from './context.ts'
+import { hasOwnVote } from './own-nodes.ts'
 import type { LeaseRecord } from './state.ts'
 import { type AcceptedTask, type OpenTask, type TaskRecord, toOpen } from './task.ts'
 import type { Vote } from './types.ts'
@@ -101,7 +102,8 @@ export function recordCollusion(ctx: StepContext): void {
   scheduleReview(ctx)
 }
 
-function scheduleReview(ctx: StepContext): void {
+/** Schedules a re-examination of all accepted results. */
+export function scheduleReview(ctx: StepContext): void {
   // Restarting the review for each of many liars would keep it from ever reaching the later tasks.
   if ((ctx.state.referee.reviewFrom ?? 0) > 0) updateReferee(ctx, { repeatsReview: true })
   else updateReferee(ctx, { reviewFrom: 0 })
@@ -126,7 +128,8 @@ export function reopenSuspectResults(ctx: StepContext, limit: number): number[] 
     if (next >= nextFresh) break
     const suspect = tasks[next++] as TaskRecord
     if (suspect.status !== 'accepted' || suspect.witnesses.length === 0) continue
-    if (!mustRecomputeResult(ctx.state, suspect.witnesses)) continue
+    const hasLostOwnVote = suspect.outcome.own && !hasOwnVote(ctx.state, suspect.witnesses)
+    if (!hasLostOwnVote && !mustRecomputeResult(ctx.state, suspect.witnesses)) continue
     const task = reopenTask(ctx, suspect)
     updateTaskPart(ctx, task, 'review', { isRecomputed: true })
     updateTask(ctx, task, { needsAuditor: true })

@@ -21,6 +21,7 @@ import {
   recordLie,
   reopenSuspectResults,
   reopenTask,
+  scheduleReview,
 } from '../review.ts'
 import type { LeaseRecord } from '../state.ts'
 import type { AcceptedTask, OpenTask } from '../task.ts'
@@ -113,7 +114,7 @@ function reviewAcceptedResults(ctx: StepContext, event: EventOf<'assign'>): void
   // Another campaign may have caught a node that also worked for this one.
   for (const node of event.stopped ?? []) markNodeExcluded(ctx, node)
   applyNotices(ctx, event)
-  markOwnNodes(ctx, event)
+  if (markOwnNodes(ctx, event)) scheduleReview(ctx)
   const limit = Math.max(MAX_WAITING_TASKS, present.size) - retry.size
   for (const index of reopenSuspectResults(ctx, limit)) evaluateTask(ctx, index)
 }
