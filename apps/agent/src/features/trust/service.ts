@@ -37,7 +37,7 @@ export const PROOF_VERIFIERS: ProofVerifiers = {
 
 /** Publishes trust reports and proofs of misbehavior, but only about volunteers whose consent allows reporting. */
 export function publishTrustReports(
-  requester: Pick<Requester, 'onEvent'>,
+  requester: Pick<Requester, 'onEvent' | 'list' | 'admission'>,
   agreements: Pick<TrustStore['reports'], 'agreed'>,
   reports: Pick<ReportExchange, 'news'>,
   proofs: Pick<ProofExchange, 'tell'>,
@@ -46,7 +46,10 @@ export function publishTrustReports(
     if (event.type === 'finished') reports.news()
     if (event.type !== 'accused' || event.accusation.offence !== 'broken-commitment') return
     const { node, evidence } = event.accusation
-    // The proof reveals the consent and the node's result, so it needs the volunteer's agreement.
-    if (agreements.agreed().has(node)) void proofs.tell('broken-commitment', evidence)
+    const campaign = requester.list().find(({ id }) => id === event.campaign)
+    const isOpen =
+      campaign !== undefined && (campaign.admission ?? requester.admission.policy().mode) === 'anyone'
+    // The proof reveals the consent, and digests of inputs and results, from which small values can be guessed.
+    if (isOpen && agreements.agreed().has(node)) void proofs.tell('broken-commitment', evidence)
   })
 }
