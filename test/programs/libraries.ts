@@ -41,7 +41,8 @@ const SUITES: readonly Suite[] = [
   {
     name: 'FFTW3',
     setup: `./configure --disable-fortran --disable-dependency-tracking
-      cc -fno-lto -I. -Ikernel -Ilibbench2 -Iapi libbench2/*.c tests/*.c -lfftw3 -o test.wasm`,
+      cc -c -fno-lto -I. libbench2/*.c; ar rcs libbench2.a *.o
+      cc -fno-lto -I. -Ikernel -Ilibbench2 -Iapi tests/*.c libbench2.a -lfftw3 -o test.wasm`,
     // In place or not, complex or real, forward or backward; primes, several dimensions, vectors, and real-to-real kinds.
     tests: 'ocf1024 icb1009 ocf360*7 icf12x15x8 orf4096 irb210 orf30x50 ok128e10 ok99o01 ik64h'.split(' '),
     args: (problem) => ['--verify', problem],

@@ -24,7 +24,8 @@ export const PACKAGE_PROGRAMS: readonly ThirdPartyProgram[] = [
     source: { name: 'erfa', release: 'trixie', isUpstream: true },
     buildCommand: instructions('meson setup out --default-library static && ninja -C out src/t_erfa_c'),
     executable: 'out/src/t_erfa_c',
-    job: () => ({ args: ['--verbose'], files: {} }),
+    // Its own validation. With --verbose it prints 20 digits, of which the last differ.
+    job: () => ({ args: [], files: {} }),
   },
   {
     name: 'divsufsort',
@@ -64,10 +65,6 @@ export const PACKAGE_PROGRAMS: readonly ThirdPartyProgram[] = [
     source: { name: 'dieharder', isUpstream: true },
     buildCommand: instructions('autoreconf -i && ./configure --disable-shared && make'),
     executable: 'dieharder/dieharder',
-    job: () => ({
-      args: ['-g', '13', '-S', '1', '-s', '1', '-d', '0', '-p', '10'],
-      files: {},
-      varyingLines: /mt19937/,
-    }),
+    job: () => ({ args: '-g 13 -S 1 -s 1 -d 0 -p 10 -D test_name -D pvalues -D assessment'.split(' '), files: {} }),
   },
 ]

@@ -95,6 +95,13 @@ describe('askee cc and askee c++', () => {
     ])
   })
 
+  it('WSM-10 finds main in an archive', () => {
+    compile('start', '#include <stdio.h>\nint main(int count, char **args) { printf("%d", count); }', '-c')
+    run('ar', 'rcs', 'libstart.a', 'start.wasm')
+    expect(compile('library-main', 'int unused;', 'libstart.a').stderr).toBe('')
+    expect(askee('run', 'library-main.wasm', '--local').stdout).toBe('1')
+  })
+
   it('WSM-6 a program that links an archive made by the system’s ar can run and read its environment', () => {
     writeFileSync(join(folder, 'show.c'), '#include <stdio.h>\nvoid show(char *text) { puts(text); }')
     askee('cc', '-c', 'show.c')

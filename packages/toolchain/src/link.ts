@@ -111,6 +111,8 @@ export async function linkProgram(
     return runLinker([...args, `-Map=${mapFile}`])
   }
   let result = linkWith()
+  // libc's reference to main does not load it from an archive.
+  if (/undefined symbol: main$/m.test(result.stderr)) result = linkWith('--undefined=__main_argc_argv')
   let hasFortran = false
   while (result.status !== 0) {
     const missing = Array.from(
