@@ -31,7 +31,7 @@ const SUITES: Readonly<Record<string, () => Promise<void>>> = {
   async fortran() {
     for (const name of ['objects', 'procedures', 'intrinsics', 'files'])
       await check(`${name}.f90`, async () => {
-        const args = ['-O2', '-fopenmp', join(PROGRAMS, `${name}.f90`)]
+        const args = ['-O2', '-fopenmp', '-fmax-stack-var-size=65536', join(PROGRAMS, `${name}.f90`)]
         await runTool('gfortran', [...args, '-o', name], WORK)
         await askee('fc', ...args, '-o', `${name}.wasm`)
         assert.equal(await runTask(name), await runTool(join(WORK, name), [], WORK))
@@ -88,10 +88,10 @@ async function testLapack(folder: string, objects: string, inputs: readonly stri
     const paths = list.match(/\w+(?=\.o)/g)?.map((stem) => join(cwd, stem)) ?? []
     return paths.map((path) => (existsSync(`${path}.F`) ? `${path}.F` : `${path}.f`))
   }
-  const sources = [
+  const sources = new Set([
     ...(await listSources(folder, objects)),
     ...(await listSources('MATGEN', '$(DZATGEN) $(DMATGEN)')),
-  ]
+  ])
   await askee('fc', '-O0', '-w', ...sources, '-llapack', '-lblas', '-o', `${folder}.wasm`)
   for (const input of inputs)
     await check(`${input}.in`, async () => {
