@@ -42,8 +42,8 @@ export interface InboxComponents {
   readonly memory: { read(): InboxState | undefined; write(state: InboxState): void }
   /** Where invitations wait for the user's answer. */
   readonly store: {
-    /** Whether this manifest was opened before, whatever the answer was. */
-    has(manifest: string): boolean
+    /** Whether this manifest is the sender's own and was opened before, whatever the answer was. */
+    has(manifest: string, sender: NodeId): boolean
     isWaiting(id: string): boolean
     /** Stores an invitation and returns its ID. Throws unless it is valid and the sender's own. */
     add(sender: NodeId, manifest: string, peers: readonly string[], secret?: string): string
@@ -77,7 +77,7 @@ export function createInbox({ mesh, clock, random, memory, store }: InboxCompone
     const link = parseInvitationLink(delivery.link)
     // A short link would make this node dial an address of the sender's choice.
     if (link.form !== 'whole') throw invitationError('invitation/damaged', 'expected a full link')
-    if (store.has(link.manifest)) return
+    if (store.has(link.manifest, sender)) return
     const now = clock.now()
     const recent = state.deliveries.filter(({ at }) => Math.abs(now - at) < DAY)
     const waiting = state.deliveries.filter(({ id }) => store.isWaiting(id))

@@ -26,7 +26,9 @@ export function openInbox(
     random,
     memory: openDisposableStateFile(base, 'inbox', inboxStateSchema),
     store: {
-      has: (manifest) => consents.list().some(({ signed }) => signed === manifest),
+      // For any other sender, the response would reveal which projects this volunteer knows.
+      has: (text, sender) =>
+        consents.list().some(({ signed, manifest }) => signed === text && manifest.requester === sender),
       isWaiting: (id) =>
         consents.list().some((one) => one.id === id && isWaitingInvitation(toConsentView(one), clock.now())),
       add(sender, text, peers, secret) {

@@ -30,10 +30,12 @@ it('DIS-5 a researcher asks a volunteer by QR code or domain, and the volunteer 
   const picture = join(folder, 'ready.png')
   const { stdout: code } = await askee('volunteer', 'inbox', 'open', '--png', picture)
   const { signal } = new AbortController()
-  await expect(
-    deliverInvitation(spam.mesh, verifyReadinessCode(code, Date.now()), ofReef.link, signal),
-  ).rejects.toThrow('invitation/forged')
+  const deliverForeign = () =>
+    deliverInvitation(spam.mesh, verifyReadinessCode(code, Date.now()), ofReef.link, signal)
+  await expect(deliverForeign()).rejects.toThrow('invitation/forged')
   expect((await askee('reef', 'invite', 'send', picture)).stdout).toContain(`${volunteer.node}: delivered`)
+  // The response must not reveal which invitations of others the volunteer has opened.
+  await expect(deliverForeign()).rejects.toThrow('invitation/forged')
   await deliverInvitation(spam.mesh, (await announced())[0]!, ofSpam.link, signal)
   expect((await askee('volunteer', 'inbox')).stdout).toContain('Reef Atlas')
   expect(await client.consents()).toEqual([])
