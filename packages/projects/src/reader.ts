@@ -126,7 +126,17 @@ export class ProjectReader {
     const { maxResponseBytes } = PICTURE_LIMITS
     const file = await mesh.request(project, PICTURE_PROTOCOL, fromHex(id), { maxResponseBytes, signal })
     if (digestOf(file) !== id) throw new Error('the picture is not the one that the project signed')
+    if (hasSeveralScans(file)) throw new Error('the picture is a JPEG of several scans')
     this.#pictures.set(id, await reencode(file, PROJECT_LIMITS.pictureWidth * PROJECT_LIMITS.pictureHeight))
     this.#isDirty = true
   }
+}
+
+/**
+ * A published JPEG has one scan. Thousands would block the agent for many seconds. The markers are counted wherever they
+ * occur, because a false segment length can hide them from a parser.
+ */
+function hasSeveralScans(file: Uint8Array): boolean {
+  const isMarker = (at: number, code: number): boolean => file[at] === 0xff && file[at + 1] === code
+  return isMarker(0, 0xd8) && file.filter((_, at) => isMarker(at, 0xda)).length > 1
 }

@@ -188,6 +188,17 @@ it('DSK-5 ignores a profile that another key signed, or that exceeds the limits'
   }
 })
 
+it('DSK-5 does not decode a JPEG of many scans, even if a false length hides them', async () => {
+  const setup = await setUp()
+  const tables = `ffdb004300${'01'.repeat(64)}ffc400141001${'00'.repeat(15)}e0`
+  const scans = 'ffda0008010100013f100001'.repeat(500)
+  const file = Buffer.from(`ffd8${tables}ffc2000b080008000801011100ffddffff0000${scans}ffd9`, 'hex')
+  const profile = { about: 'Ours', website: null, picture: digestOf(file) }
+  await serveHostile(setup, () => signProfile(setup.identity, profile), [file])
+  await setup.follower.refresh()
+  expect(setup.reader.get(setup.project).profile).toEqual({ ...profile, picture: null })
+})
+
 it('DSK-5 shows only pictures that it re-encoded, and limits how many one project can send', async () => {
   const setup = await setUp()
   const huge = Buffer.from(createNoisyPng(8, 8))
