@@ -74,6 +74,8 @@ export interface RulesService extends Startable {
   recordInput(at: Timestamp): void
   /** The most recent signals. */
   signals(): MachineActivitySignals
+  /** Reads the time of the last user input now, without waiting for the next poll. Never rejects. */
+  readInput(): Promise<MachineActivitySignals['input']>
   adapters(): ReturnType<ActivitySignalSampler['adapters']>
 }
 
@@ -180,6 +182,10 @@ export function createRulesService(
       evaluate({ ...signals, at: clock.now(), input: at })
     },
     signals: () => signals,
+    async readInput() {
+      const seen = await watch?.read(rules().programs).catch(() => undefined)
+      return seen === undefined ? signals.input : lastUserInputTime(lastDetectedInput, seen)
+    },
     adapters: () => watch?.adapters() ?? [],
     async start() {
       const stored = file.read()

@@ -8,7 +8,7 @@ import { openKeyUsageMonitor } from './usage-monitor.ts'
 export const keysFeature = defineFeature({
   needs: [governorFeature],
   create: (context, { stores, governorService }) => ({
-    keyUsage: openKeyUsageMonitor(context, stores.audit, () => governorService.rulesService.signals().input),
+    keyUsage: openKeyUsageMonitor(context, stores.audit, governorService.rulesService),
   }),
   routes: keyRoutes,
   handlers: createKeyHandlers,

@@ -7,6 +7,7 @@ import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
 import { openDisposableStateFile } from '../../runtime/state-files.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
+import type { RulesService } from '../governor/rules-service.ts'
 
 const AWAY: Milliseconds = DEFAULT_RULES.awayAfter * 60_000
 /** How long an alarm is shown. */
@@ -53,6 +54,10 @@ export const EMPTY_KEY_USAGE: KeyUsageStatistics = {
   alarms: [],
 }
 
+function isUserAway(input: MachineActivitySignals['input'], at: Timestamp): boolean {
+  return typeof input === 'number' && at - input > AWAY
+}
+
 /**
  * Returns the statistics with one more use of the user's keys, and with a new alarm if that use is unusual.
  * @param use a description such as "a consent was given"
@@ -68,7 +73,7 @@ export function addKeyUse(
   const isSame = hour === known.hour
   const peak = isSame ? known.most : Math.max(known.most, known.count)
   const count = isSame ? known.count + 1 : 1
-  const isAway = typeof input === 'number' && at - input > AWAY
+  const isAway = isUserAway(input, at)
   const texts: string[] = []
   if (isAway && (known.away + 1) / (known.there + known.away + PRIOR + 1) <= MAX_UNUSUAL_SHARE) {
     const minutes = Math.floor((at - (input as Timestamp)) / 60_000)
@@ -102,26 +107,32 @@ export interface KeyUsageMonitor {
 export function openKeyUsageMonitor(
   base: AgentContext,
   audit: AgentStores['audit'],
-  input: () => MachineActivitySignals['input'],
+  activity: Pick<RulesService, 'signals' | 'readInput'>,
 ): KeyUsageMonitor {
   const { clock, logger } = base
   const file = openDisposableStateFile(base, 'key-use', stateSchema)
   let known = file.read() ?? EMPTY_KEY_USAGE
+  const record = (use: string, input: MachineActivitySignals['input']): void => {
+    const before = known.alarms
+    known = addKeyUse(known, use, clock.now(), input)
+    try {
+      file.write(known)
+    } catch (error) {
+      logger.warn({ error: errorText(error) }, 'what is usual of keys could not be written down')
+    }
+    for (const { text } of known.alarms.filter((one) => !before.includes(one))) {
+      logger.warn({ text }, 'unusual use of keys')
+      void audit
+        .append({ action: 'key.unusual-use', subject: 'system', outcome: 'done', content: { text } })
+        .catch((error: unknown) => logger.warn({ error: errorText(error) }, 'the log did not take it'))
+    }
+  }
   return {
     used(use) {
-      const before = known.alarms
-      known = addKeyUse(known, use, clock.now(), input())
-      try {
-        file.write(known)
-      } catch (error) {
-        logger.warn({ error: errorText(error) }, 'what is usual of keys could not be written down')
-      }
-      for (const { text } of known.alarms.filter((one) => !before.includes(one))) {
-        logger.warn({ text }, 'unusual use of keys')
-        void audit
-          .append({ action: 'key.unusual-use', subject: 'system', outcome: 'done', content: { text } })
-          .catch((error: unknown) => logger.warn({ error: errorText(error) }, 'the log did not take it'))
-      }
+      const { input } = activity.signals()
+      if (!isUserAway(input, clock.now())) return record(use, input)
+      // The user may have come back since the last poll.
+      void activity.readInput().then((latest) => record(use, latest))
     },
     async acknowledge() {
       const { alarms } = known
