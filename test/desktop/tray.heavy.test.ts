@@ -164,6 +164,8 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
     await shows('“Reef Atlas” asks', 'review-inbox')
     await click('Try it for 10 minutes')
     await shows('Time left', 'trial')
+    // Another project has a consent, so the trial does not lift the rules by itself.
+    await click('See it work now')
     await reaches('working')
     await click('Keep helping until')
     await shows('Thank you', 'continued')

@@ -27,7 +27,7 @@ export function PromptOutcome({ consent, face }: { consent: ConsentView; face: P
   const expiring = all.find(({ id }) => id === consent.id)
   const { say, because } = describeWorkState(state, messages)
   const isHeldByRules = state.state === 'waiting' && state.reasons[0]?.source === 'rules'
-  const offersWork = consent.live && expiring === undefined && isHeldByRules
+  const offersWork = consent.live && (expiring?.isTrial ?? true) && isHeldByRules
   const work = (agent: ControlClient) => agent.runAnyway({ forMs: DEMONSTRATION_MS }).then(reload)
   return (
     <>

@@ -246,7 +246,7 @@ export const consentRoutes = {
   }),
   /** Review the invitation with `TRIAL_CHOICES` first. @throws AskeeError `consent/limits` if the terms last longer */
   startTrial: post('/v1/consents/:id/trial', {
-    summary: 'Grants the reviewed terms of a trial, and works at once until it ends',
+    summary: 'Grants the reviewed terms of a trial, and works at once if no other consent is live',
     body: agreementSchema,
     response: consentSchema,
     client: (send) => (id: string, textDigest: string) => send({ params: { id }, body: { textDigest } }),

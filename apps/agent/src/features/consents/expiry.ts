@@ -32,6 +32,8 @@ export interface ExpiryService {
   /** Returns the consent that continues this one, or an invitation to review if the project's terms have changed. */
   continue(id: string, signal?: AbortSignal): Promise<ConsentEntry>
   dismiss(id: string): void
+  /** The trials and expiring consents that this consent continues, and that still allow work. They must end with it. */
+  listPredecessors(id: string): string[]
 }
 
 export function createExpiryService(components: ExpiryComponents): ExpiryService {
@@ -54,7 +56,7 @@ export function createExpiryService(components: ExpiryComponents): ExpiryService
       const view = toConsentView(entry)
       const isTrial = isTrialConsent(entry)
       const isListed = entry.live
-        ? isTrial || isDueForRenewal({ ...view, renewalsLeft: 1 }, now)
+        ? isEndingSoon(entry, now)
         : entry.phase !== 'revoked' && view.expires <= now && now < view.expires + LISTED_AFTER_EXPIRY
       if (!isListed || dismissed.includes(entry.tokens[0] as string)) return []
       const mayContinue =
@@ -131,6 +133,16 @@ export function createExpiryService(components: ExpiryComponents): ExpiryService
       }
       return consents.show(invitation.id)
     },
+    listPredecessors(id) {
+      const given = consents.show(id)
+      if (!given.live) return []
+      const isContinued = (one: ConsentEntry): boolean =>
+        one.live &&
+        isSameProject(one, given) &&
+        toConsentView(one).expires < toConsentView(given).expires &&
+        isEndingSoon(one, clock.now())
+      return consents.list().flatMap((one) => (isContinued(one) ? one.id : []))
+    },
     dismiss(id) {
       const newest = new Set(consents.list().map(({ tokens }) => tokens[0]))
       const tokens = [...dismissed, ...consents.show(id).tokens.slice(0, 1)]
@@ -146,6 +158,10 @@ function isGranted({ claims }: ConsentEntry): boolean {
 
 function isRenewable({ live, terms }: ConsentEntry): boolean {
   return live && terms.maxRenewals > 0
+}
+
+function isEndingSoon(entry: ConsentEntry, now: number): boolean {
+  return isTrialConsent(entry) || isDueForRenewal({ ...toConsentView(entry), renewalsLeft: 1 }, now)
 }
 
 function isTrialConsent({ terms, manifest }: ConsentEntry): boolean {

@@ -100,7 +100,9 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
       if (consents.show(params.id).terms.lifetime > TRIAL_CHOICES.lifetimeMs)
         throw new AskeeError('consent/limits', 'the reviewed terms last longer than a trial')
       const trial = toConsentView(await agree(params.id, body.textDigest))
-      components.governorService.governor.runAnyway(trial.expires)
+      // The override applies to all projects, and replaces a pause. The user has asked only for this project.
+      if (consents.list().every(({ id, live }) => id === trial.id || !live))
+        components.governorService.governor.runAnyway(trial.expires)
       return trial
     },
     expiringConsents: expiry.list,
@@ -115,12 +117,18 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
       const { params, body } = request
       return toConsentView(consents.renew(params.id, checkedChoices(params.id, body)))
     },
-    suspend: ({ params, body }) => toConsentView(consents.suspend(params.id, body.reason)),
+    suspend: ({ params, body }) => {
+      const predecessors = expiry.listPredecessors(params.id)
+      const suspended = consents.suspend(params.id, body.reason)
+      for (const id of predecessors) consents.suspend(id, body.reason)
+      return toConsentView(suspended)
+    },
     resume: ({ params }) => {
       assertMayGrant()
       return toConsentView(consents.resume(params.id))
     },
-    revoke: ({ params, body }) => consentService.revoke(params.id, body.reason),
+    revoke: ({ params, body }) =>
+      consentService.revoke(params.id, body.reason, expiry.listPredecessors(params.id)),
     revokeAll: ({ body }) => consentService.revoke('all', body.reason),
     consents: ({ query }) =>
       consents

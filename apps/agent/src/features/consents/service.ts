@@ -18,10 +18,11 @@ const SWEEP_PERIOD_MS = 1000
 export interface ConsentService extends Startable {
   /**
    * Revokes one consent or all consents. Resolves when their tasks are stopped and their data is erased (CON-5).
+   * @param others the IDs of live consents that end with it
    * @throws AskeeError `consent/not-written` if the revocation could not be stored. The revocation takes effect anyway and is
    * stored as soon as possible. Errors of the consent registry are passed on
    */
-  revoke(which: string | 'all', reason: string): Promise<RevocationResultView>
+  revoke(which: string | 'all', reason: string, others?: readonly string[]): Promise<RevocationResultView>
 }
 
 /** Once started, the service also ends expired consents, records their use, and erases data that a crash left behind. */
@@ -78,10 +79,12 @@ export function createConsentService(components: ConsentServiceComponents): Cons
       for (const clean of cleanup.splice(0)) clean()
       consents.sweep()
     },
-    async revoke(which, reason) {
+    async revoke(which, reason, others = []) {
       const before = worker.status().leases
       const begun = clock.monotonic()
-      const { ended, unwritten } = revokeNow(consents, which, reason)
+      const results = [which, ...others].map((id) => revokeNow(consents, id, reason))
+      const ended = results.flatMap((result) => result.ended)
+      const unwritten = results.find((result) => result.unwritten !== undefined)?.unwritten
       const tokens = ended.flatMap((entry) => entry.tokens)
       await worker.untilStopped(tokens)
       const killed = clock.monotonic()

@@ -16,7 +16,7 @@ import { type AgentEnvironment, systemEnvironment } from '../../../src/runtime/e
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-expiry-'))
 let skipped = 0
-const lastInput = Date.now()
+let lastInput = Date.now()
 const now = (): number => Date.now() + skipped
 /** A machine whose user has just left the keyboard, and whose clock the tests advance. */
 const environment: AgentEnvironment = {
@@ -70,6 +70,12 @@ async function agree(purpose: string, terms: Partial<InvitationRequest>, choices
   return { own, id }
 }
 
+async function tryOut(purpose: string): Promise<string> {
+  const { id } = await invite(purpose)
+  await volunteer.startTrial(id, (await volunteer.review(id, TRIAL_CHOICES)).textDigest)
+  return id
+}
+
 const listed = async (purpose: string) =>
   (await volunteer.expiringConsents()).filter((one) => one.purpose === purpose)
 const reasons = async () => (await volunteer.state()).reasons.map(({ code }) => code)
@@ -102,6 +108,37 @@ describe('a trial', () => {
     // The user was away when the consent was continued.
     expect((await volunteer.status()).keyAlarms).toHaveLength(1)
     await volunteer.acknowledgeKeyAlarms()
+    expect((await volunteer.status()).keyAlarms).toEqual([])
+  })
+
+  it('DSK-4 neither starts other projects nor ends their pause', async () => {
+    await agree('earlier', {})
+    await volunteer.pause({ until: 'resumed' })
+    await tryOut('second')
+    expect(await reasons()).toContain('person/paused')
+    await volunteer.resumeWork()
+    await tryOut('third')
+    expect(await reasons()).not.toContain('person/run-anyway')
+  })
+
+  it('DSK-4 ends and is suspended together with the consent that continues it', async () => {
+    const isLive = async (id: string) => (await volunteer.consent(id)).live
+    const [ended, suspended] = [await tryOut('ended'), await tryOut('suspended')]
+    const { consents } = await volunteer.revoke((await volunteer.continueConsent(ended)).id, 'enough')
+    expect([await isLive(ended), await isLive(suspended)]).toEqual([false, true])
+    expect(consents).toHaveLength(2)
+    await volunteer.suspend((await volunteer.continueConsent(suspended)).id, 'later')
+    expect(await isLive(suspended)).toBe(false)
+    expect(await listed('ended')).toEqual([])
+  })
+
+  it('DSK-4 is continued without a key alarm by a user who has just come back', async () => {
+    lastInput = now()
+    volunteer = await start('returning')
+    const id = await tryOut('returning')
+    skipped += 11 * MINUTE
+    lastInput = now()
+    await volunteer.continueConsent(id)
     expect((await volunteer.status()).keyAlarms).toEqual([])
   })
 })
@@ -152,7 +189,7 @@ it('DSK-4 remembers dismissed reminders and rule switches after a restart', asyn
   await volunteer.setRules({ text: 'away: full' })
   await volunteer.setRules({ quiet: true })
   await volunteer.setRules({ pluggedInOnly: true })
-  volunteer = await start('volunteer')
+  volunteer = await start('returning')
   expect(await listed('dismissed')).toEqual([])
   expect(await volunteer.rules()).toMatchObject({ quiet: true, rules: { away: 25, battery: 100 } })
   expect(await volunteer.setRules({ quiet: false })).toMatchObject({
