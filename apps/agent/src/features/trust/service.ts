@@ -48,7 +48,8 @@ export function publishTrustReports(
     const { node, evidence } = event.accusation
     const campaign = requester.list().find(({ id }) => id === event.campaign)
     const isOpen =
-      campaign !== undefined && (campaign.admission ?? requester.admission.policy().mode) === 'anyone'
+      campaign !== undefined &&
+      (campaign.admission ?? requester.admission.policy().mode ?? 'anyone') === 'anyone'
     // The proof reveals the consent, and digests of inputs and results, from which small values can be guessed.
     if (isOpen && agreements.agreed().has(node)) void proofs.tell('broken-commitment', evidence)
   })
