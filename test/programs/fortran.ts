@@ -64,7 +64,6 @@ const SUITES: Readonly<Record<string, () => Promise<void>>> = {
   },
 
   lapack: () => testLapack('LIN', '$(ALINTST) $(DZLNTST) $(DLINTST)', ['dtest']),
-  'lapack-eigen': () => testLapack('EIG', '$(AEIGTST) $(DZIGTST) $(DEIGTST)', ['nep', 'sep', 'svd']),
 }
 
 export const FORTRAN_SUITES: readonly string[] = Object.keys(SUITES)

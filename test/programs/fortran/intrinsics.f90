@@ -30,7 +30,8 @@ program intrinsics
   print *, exponent(v(3)), fraction(v(3)), spacing(v(3)), nearest(v(1), 1d0), scale(v(3), 4), floor(v(2)/3), anint(v(3)/2)
   print '(6f16.12)', erf(v(1)), gamma(v(3)/2), bessel_j0(v(3)), hypot(v(1), v(2)), atan2(v(1), v(2)), erfc_scaled(v(1))
   quad = v(3)
-  print '(3f36.30)', 1/quad, sqrt(quad), sin(quad)
+  print '(3f36.30)', 1/quad, sqrt(quad), atan(quad), asin(2/quad), acos(2/quad), atan2(quad, -quad), hypot(quad, 1/quad), &
+    sqrt(quad*1e-400_real128)*1e200_real128
   print *, ieee_is_nan(ieee_value(v(1), ieee_quiet_nan)), ieee_is_finite(v(1)/(v(1) - 1)), ieee_value(v(1), ieee_negative_inf)
 
   call random_seed(size=size_of_seed)

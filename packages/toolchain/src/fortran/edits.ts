@@ -27,6 +27,13 @@ export const FLANG_EDITS: readonly Edit[] = [
   ['module/iso_c_binding.f90', 'c_size_t = kind(c_sizeof(1))', 'c_size_t = c_int32_t'],
   ['module/iso_c_binding.f90', 'c_intmax_t = c_int128_t', 'c_intmax_t = c_int64_t'],
 
+  // It would have only double precision.
+  ['runtime/numeric.cpp', 'RTDEF(ErfcScaled16)', 'RTDEF(UnusedErfcScaled16)'],
+
+  // Each pair of types is compiled separately.
+  ['runtime/matmul.cpp', '#include "flang/Runtime/matmul-instances.inc"', 'INSTANCE'],
+  ['runtime/matmul-transpose.cpp', '#include "flang/Runtime/matmul-instances.inc"', 'INSTANCE'],
+
   // config.h replaces this function of the C++ library.
   ['runtime/io-api-minimal.cpp', '#if defined(_LIBCPP_VERBOSE_ABORT)', '#if 0'],
 

@@ -18,16 +18,17 @@ const OPTIONAL_FILES: Readonly<Record<string, RegExp>> = {
   'execute.cpp': /^_FortranAExecute/,
   'extrema.cpp': /^_FortranA(?:M(?:ax|in)(?:loc|val)|Norm2)/,
   'findloc.cpp': /^_FortranAFindloc/,
-  'matmul-transpose.cpp': /^_FortranAMatmulTranspose/,
-  'matmul.cpp': /^_FortranAMatmul(?!Transpose)/,
   'product.cpp': /^_FortranA(?:Cpp)?Product/,
   'reduce.cpp': /^_FortranA(?:Cpp)?Reduce/,
   'reduction.cpp': /^_FortranA(?:I?All|I?Any|Count|I?Parity)(?![a-z])/,
   'sum.cpp': /^_FortranA(?:Cpp)?Sum/,
 }
 
-/** Files for other targets, and one that support.c replaces. */
-const UNUSED_FILES = ['exceptions.cpp', 'pseudo-unit.cpp']
+/** Files that are never compiled whole: one for other targets, one that support.c replaces, and those of {@link MATMUL}. */
+const UNUSED_FILES = ['pseudo-unit.cpp', 'exceptions.cpp', 'matmul.cpp', 'matmul-transpose.cpp']
+
+/** MATMUL for one pair of types. All pairs would take minutes to compile, so each is a source of its own, named `FILE=MACRO`. */
+const MATMUL = /^_FortranAMatmul(Transpose)?(Direct)?([A-Z][a-z]+)(\d+)([A-Z][a-z]+)(\d+)$/
 
 /** The start of a symbol of the runtime library or of an intrinsic module. */
 const RUNTIME_SYMBOL = /^(?:_FortranA|_QM(?=__fortran|iso_|ieee_))/
@@ -77,11 +78,18 @@ export async function addFortranLibraries(
 function runtimeFilesFor({ folder }: FrontEnd, missing: readonly string[]): string[] {
   if (!missing.some((symbol) => RUNTIME_SYMBOL.test(symbol))) return []
   const files = '{runtime/*.{c,cpp},lib/Decimal/*.cpp,module/*.f90}'
-  return filesIn(join(folder, 'source'), files).filter((path) => {
+  const whole = filesIn(join(folder, 'source'), files).filter((path) => {
     const { base, name, ext } = parse(path)
     const symbols = ext === '.f90' ? new RegExp(`^_QM${name}[A-Z]`) : (OPTIONAL_FILES[base] ?? RUNTIME_SYMBOL)
     return !UNUSED_FILES.includes(base) && missing.some((symbol) => symbols.test(symbol))
   })
+  const products = [...new Set(missing)].flatMap((symbol) => {
+    const [match, transpose, direct, ...types] = MATMUL.exec(symbol) ?? []
+    if (match === undefined) return []
+    const file = join(folder, 'source/runtime', transpose ? 'matmul-transpose.cpp' : 'matmul.cpp')
+    return `${file}=MATMUL_${direct ? 'DIRECT_' : ''}INSTANCE(${types})`
+  })
+  return [...whole, ...products]
 }
 
 /** Compiles on all CPUs, and returns the object files. Concurrent links may compile the same file, so each object is renamed into place. */
@@ -116,7 +124,8 @@ async function compileMissing(
   return sources.map(objectOf)
 }
 
-async function compileFile(frontEnd: FrontEnd, source: string, object: string): Promise<void> {
+async function compileFile(frontEnd: FrontEnd, name: string, object: string): Promise<void> {
+  const [source = name, instance] = name.split(/=(?=MATMUL_)/)
   const { zig, folder } = frontEnd
   const isCxx = source.endsWith('.cpp')
   if (isCxx || source.endsWith('.c')) {
@@ -124,11 +133,14 @@ async function compileFile(frontEnd: FrontEnd, source: string, object: string): 
     const flags = isRuntime
       ? ['-Isource/include', '-include', 'source/runtime/config.h']
       : ['-DADD_', `-I${join(source, '../../include')}`]
+    if (instance !== undefined) flags.push(`-DINSTANCE=${instance}`)
     if (isCxx) flags.push('-std=c++17', '-fno-exceptions', '-fno-rtti', '-Wno-c++11-narrowing')
+    // Optimizing FINDLOC for every combination of types takes minutes.
+    const level = basename(source) === 'findloc.cpp' ? '-O0' : '-O2'
     const target = (await resolveCompilerFlags(zig, isCxx)).filter((flag) => flag !== '-fwasm-exceptions')
     return runSetupCommand(
       zig.command,
-      ['clang', ...target, ...flags, '-O2', '-w', '-c', source, '-o', object],
+      ['clang', ...target, ...flags, level, '-w', '-c', source, '-o', object],
       folder,
     )
   }

@@ -63,13 +63,19 @@ WEAK double omp_get_wtime_(void) { return (double)clock() / CLOCKS_PER_SEC; }
 WEAK void omp_set_num_threads_(int *count) {}
 WEAK void omp_set_dynamic_(int *enabled) {}
 
+// Replaces the C library's function, which has only double precision. Each step of Newton's method doubles the digits.
+long double sqrtl(long double x) {
+  if (!(x > 0) || isinf(x)) return x < 0 ? NAN : x;
+  int half = ilogbl(x) / 2;
+  long double scaled = scalbnl(x, -2 * half), root = __builtin_sqrt((double)scaled);
+  for (int step = 0; step < 2; step++) root += (scaled - root * root) / (2 * root);
+  return scalbnl(root, half);
+}
+
 // The REAL(16) functions that the C library computes in full precision. It computes the others as doubles, so they stay undefined.
 #define QUAD(type, name, function) \
   type _FortranA##name##F128(long double x) { return function(x); }
 QUAD(long double, Sqrt, sqrtl)
-QUAD(long double, Sin, sinl)
-QUAD(long double, Cos, cosl)
-QUAD(long double, Tan, tanl)
 QUAD(long double, Asin, asinl)
 QUAD(long double, Acos, acosl)
 QUAD(long double, Atan, atanl)
