@@ -97,7 +97,7 @@ function writeOffers(database: Database, campaign: CampaignId, nodes: readonly N
   const now = Date.now()
   for (const [index, node] of nodes.entries()) {
     if (isOffline(index)) continue
-    const consent = { consent: node, consentExpires: now + (index % 50 === 7 ? HOUR / 2 : 30 * DAY) }
+    const consent = { consent: node, consentExpires: now + (index % 50 === 7 ? 30_000 : 30 * DAY) }
     const capacity = { slots: slotsOf(index), queue: slotsOf(index) }
     apply({
       type: 'offered',

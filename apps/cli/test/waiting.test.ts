@@ -59,7 +59,7 @@ describe('messages while waiting for a campaign', () => {
       { ...NOBODY, unattested: 2, disreputable: 1 },
       /^0 volunteers so far, 1 below --min-reputation, 2 that --attested leaves out .*; it needs 3 .*\. Tasks wait/,
     ],
-    [any, { ...NOBODY, ending: 1 }, /1 whose consent ends before --time could pass/],
+    [any, { ...NOBODY, ending: 1 }, /1 whose consent ends within a minute/],
     [
       any,
       { ...NOBODY, gone: 1, paused: 1 },

@@ -31,7 +31,7 @@ export interface CoveringConsent {
  * or revealed, and every second while the work runs.
  */
 export interface ConsentGate {
-  /** Returns a live consent that covers the work, if there is one. */
+  /** Returns a live consent that covers the work, if there is one; of several, the one that lasts longest. */
   covering(question: WorkRequest): CoveringConsent | undefined
   /**
    * Checks that a specific consent is still live and covers the work.

@@ -102,6 +102,14 @@ describe('consent registry', () => {
     expect(() => registry.check(id, { ...question, purpose: 'mining coins' })).not.toThrow(/mining|primes/)
   })
 
+  it('CON-1 offers the consent that lasts longest, so that a continued trial takes no further work', () => {
+    const { registry } = setUp()
+    const ids = [600_000, 3_600_000, 1_200_000].map(
+      (lifetime) => grantForTest(registry, requester.id, { ...SAMPLE_CONSENT_TERMS, lifetime }).id,
+    )
+    expect(registry.covering(question)?.claims.id).toBe(ids[1])
+  })
+
   it('CLI-1 finds a consent by an id prefix only if it is unique and has at least four characters', () => {
     let start = [0xab, 0xcd, 0x11]
     const bytes = (length: number) => Uint8Array.of(...start, ...systemRandom.bytes(length - start.length))

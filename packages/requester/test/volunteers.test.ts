@@ -15,6 +15,24 @@ function causeOf(driver: CoordinatorDriver): string {
   return outcome?.kind === 'undecidable' ? outcome.reason.replace('the deadline passed: ', '') : 'decided'
 }
 
+/** Joins a node whose consent ends after `lifetime`. */
+function joinUntil(driver: CoordinatorDriver, name: string, lifetime: number): void {
+  driver.feed({
+    ...{ type: 'offered', node: name as NodeId, consent: 'c', consentExpires: driver.now + lifetime },
+    ...{ operator: name as NodeId, reputation: 1, slots: 1, queue: 8, replaces: null },
+  })
+}
+
+describe('a volunteer on a ten-minute trial', () => {
+  it('CMP-3 gets tasks whose time limit is longer than the trial, except in its last minute', () => {
+    const driver = new CoordinatorDriver({ f: 0, count: 4, wallTime: HOUR })
+    joinUntil(driver, 'beginning', 600_000)
+    joinUntil(driver, 'ending', 60_000)
+    driver.sweep(3000)
+    expect(new Set(driver.assign().map(({ node }) => node))).toEqual(new Set(['beginning']))
+  })
+})
+
 describe('a quarantined node', () => {
   it('TRU-2 gets no new work even if it is already registered, while other nodes continue', () => {
     const driver = new CoordinatorDriver({ f: 0, count: 4 })
@@ -61,8 +79,8 @@ describe('the explanation of why a campaign expired', () => {
   })
 
   it('CMP-3 says when a volunteer’s consent ends before a task could finish, instead of counting the volunteer as gone', () => {
-    const driver = new CoordinatorDriver({ wallTime: 20_000_000 })
-    driver.join('a', 'v8')
+    const driver = new CoordinatorDriver({ wallTime: HOUR })
+    joinUntil(driver, 'a', 30_000)
     expect(causeOf(driver)).toMatch(/1 is under a consent that ends before a task could$/)
     expect(countVolunteers(driver.state, driver.now)).toMatchObject({
       ready: 0,

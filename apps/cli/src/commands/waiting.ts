@@ -188,7 +188,7 @@ const UNAVAILABLE_REASONS = [
   ['paused', 'paused by the owner or waiting for the computer to be idle'],
   ['gone', 'gone'],
   ['unconsented', 'whose consent has ended (they can renew it, or accept a new invitation)'],
-  ['ending', 'whose consent ends before --time could pass'],
+  ['ending', 'whose consent ends within a minute'],
   ['cramped', 'whose consent allows too little disk for it'],
   ['disreputable', 'below --min-reputation'],
   ['unattested', 'that --attested leaves out (their Askee is older than yours, or does not sandbox tasks)'],

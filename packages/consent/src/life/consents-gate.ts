@@ -1,6 +1,6 @@
 import type { Clock } from '@askee/core'
 import { consentError } from '../errors.ts'
-import type { ConsentGate, WorkRequest } from '../gate.ts'
+import type { ConsentGate, CoveringConsent, WorkRequest } from '../gate.ts'
 import type { ConsentPermissions } from '../terms.ts'
 import { assertConsentCoversWork } from '../token/scope.ts'
 import { checkValidityPeriod } from '../token/verify.ts'
@@ -24,12 +24,14 @@ export function createLocalGate(consents: ConsentIndex, clock: Clock): ConsentGa
 
   return {
     covering(work) {
+      let longest: CoveringConsent | undefined
       for (const consent of consents.all()) {
         if (consent.newest === null || consent.newest.claims.audience !== work.requester) continue
         const { claims, token } = consent.newest
+        if (longest !== undefined && claims.expires <= longest.claims.expires) continue
         try {
           checkWork(consent, work)
-          return {
+          longest = {
             claims,
             token,
             conduct: allowsReliabilityReports(consent.state) ? 'told' : 'kept',
@@ -39,7 +41,7 @@ export function createLocalGate(consents: ConsentIndex, clock: Clock): ConsentGa
           // Another consent may cover the work.
         }
       }
-      return undefined
+      return longest
     },
     check(consentId, work) {
       const consent = consents.ofToken(consentId)

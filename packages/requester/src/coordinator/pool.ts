@@ -14,8 +14,8 @@ const MAX_SLOTS = 64
 /** Maximum uncommitted leases per node, even for the fastest nodes. This limits how many tasks one stalled node can block. */
 const MAX_WINDOW = 256
 /**
- * In a campaign with ceilings, a node gets work only if its consent is valid for at least this much longer. The consent need
- * not cover a task's whole time limit, because most tasks finish sooner and longer ones save checkpoints.
+ * A node gets work only if its consent is valid for at least this much longer. The consent need not cover a task's whole
+ * time limit, because most tasks finish sooner and longer ones save checkpoints. A ten-minute trial would get no work.
  */
 const MIN_CONSENT_LEFT: Milliseconds = 60_000
 /** A worker hands back a lease that has waited this long. A node whose slots become free more rarely gets no spare lease. */
@@ -96,13 +96,12 @@ function evictNode(ctx: StepContext, id: NodeId): void {
 
 /** Whether the node could work for this campaign, now or after a back-off. */
 export function isEligibleForCampaign(state: CoordinatorState, node: NodeRecord, now: Timestamp): boolean {
-  const { base, wallTime } = state.config
   return (
     node.present &&
     !node.accused &&
     !node.isStopped &&
     node.reputation >= state.config.minReputation &&
-    node.consentExpires > now + (base === undefined ? wallTime : Math.min(wallTime, MIN_CONSENT_LEFT)) &&
+    node.consentExpires > now + Math.min(state.config.wallTime, MIN_CONSENT_LEFT) &&
     now < (node.deadline ?? Number.POSITIVE_INFINITY)
   )
 }
