@@ -111,8 +111,10 @@ export async function linkProgram(
     return runLinker([...args, `-Map=${mapFile}`])
   }
   let result = linkWith()
-  // libc's reference to main does not load it from an archive.
-  if (/undefined symbol: main$/m.test(result.stderr)) result = linkWith('--undefined=__main_argc_argv')
+  if (/undefined symbol: main$/m.test(result.stderr)) {
+    args.unshift(join(runtime, 'main-reference.c.o'))
+    result = linkWith()
+  }
   let hasFortran = false
   while (result.status !== 0) {
     const missing = Array.from(

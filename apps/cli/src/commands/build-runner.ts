@@ -1,8 +1,8 @@
 /** Runs the programs that a build starts, such as the tests of a configure script, in the sandbox of a task. */
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { basename, dirname, posix, resolve } from 'node:path'
-import { readModule, toExecutionLimits, tryStat, withExecutor } from '@askee/jobs'
-import { assembleSharedData, type SharedImageReader } from '@askee/sandbox'
+import { readModule, SYSTEM_COMPONENTS, toExecutionLimits, tryStat } from '@askee/jobs'
+import { assembleSharedData, createPortableExecutor, type SharedImageReader } from '@askee/sandbox'
 import type { ProgramRunner } from '@askee/toolchain'
 import { computeImageLayout, decodeProgramOutput, encodeProgramInput, prepareTask } from '@askee/wasi'
 import { instrument } from '@askee/wasm'
@@ -19,10 +19,13 @@ export const runBuildProgram: ProgramRunner = async ([path = '', ...given], stdi
   const args = given.map((arg) => arg.replace(`${process.cwd()}/`, ''))
   const input = encodeProgramInput({ args: [basename(path), ...args], stdin, seed: new Uint8Array(8) })
   const request = { module, input, limits: LIMITS, shared: createImage([...readdirSync('.'), ...args]) }
-  const outcome = await withExecutor(
-    'portable',
-    async (executor) => (await executor.execute(request)).outcome,
-  )
+  // A spare process would cost as much as the run itself.
+  const executor = createPortableExecutor(SYSTEM_COMPONENTS, { niceness: 0, spares: 0 })
+  await executor.start()
+  const outcome = await executor
+    .execute(request)
+    .then((execution) => execution.outcome)
+    .finally(() => executor.stop())
   if (outcome.kind !== 'completed') {
     report.note(`askee: cannot run ${path}: ${outcome.kind === 'fault' ? outcome.message : outcome.kind}`)
     return TRAP_EXIT_CODE
