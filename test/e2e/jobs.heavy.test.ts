@@ -179,6 +179,18 @@ it('OPS-4 a changed command keeps the results of a deleted job, and does not lis
   expect(read('only/results.csv')).toContain('a,no result')
 })
 
+it('OPS-4 results that a changed command removed from the folder are not deleted until they are replaced', async () => {
+  await run('typo', 'a,c')
+  await runAskeeAndInterrupt(
+    runArgs('typo', 'a,c', '--purpose', 'no volunteer', '--env', 'A=1'),
+    'Still waiting',
+  )
+  await command('campaigns', 'cancel', 'typo')
+  expect((await command('campaigns', 'delete', 'typo')).stderr).toMatch(/not fetched.*--replaced/)
+  await run('typo', 'a,c', '--env', 'A=2')
+  expect((await command('campaigns', 'delete', 'typo')).stdout).toContain('deleted 1 job')
+})
+
 it('CMP-18 a job stops after --max-failures, also with --local', async () => {
   expect((await run('halt', 'f1,t1,l1', '--max-failures', '2')).stderr).toContain(
     'stopped after 2 failed tasks',

@@ -46,7 +46,7 @@ export class JobCatalog {
     const write = (sql: string, value: unknown) => this.#database.prepare(sql).run(JSON.stringify(value), id)
     this.#database.transaction(() => {
       if (job) write('UPDATE campaigns SET labels = ? WHERE id = ?', { ...this.get(id).job, ...job })
-      if (fetched) write('UPDATE campaigns SET fetched = ? WHERE id = ?', 1)
+      if (fetched !== undefined) write('UPDATE campaigns SET fetched = ? WHERE id = ?', Number(fetched))
       if (taskNames) write('INSERT OR REPLACE INTO task_names (names, campaign) VALUES (?, ?)', taskNames)
     })()
     this.evict(id)

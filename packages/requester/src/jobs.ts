@@ -84,7 +84,8 @@ export class JobQueue {
     const { find, campaigns, journal } = this.#ctx
     const state = find(id)?.state
     assertOneNamePerTask(change.taskNames, state?.tasks.length ?? campaigns.ended(id)?.tasks)
-    journal.catalog.annotate(id, { ...change, ...(fetched && state?.phase !== 'running' && { fetched }) })
+    const isMarked = fetched !== undefined && state?.phase !== 'running'
+    journal.catalog.annotate(id, { ...change, ...(isMarked && { fetched }) })
     await this.refresh(id)
   }
 

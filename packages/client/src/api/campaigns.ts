@@ -375,11 +375,11 @@ export const campaignRoutes = {
     response: campaignSummarySchema,
   }),
   annotateCampaign: post('/v1/campaigns/:id/annotate', {
-    summary: "Changes a campaign's labels, or confirms that all its results were fetched",
+    summary: "Changes a campaign's labels, or whether the user has all its results",
     body: z.strictObject({
       job: jobLabelsSchema.exactOptional(),
       taskNames: taskNamesSchema.exactOptional(),
-      fetched: z.literal(true).exactOptional(),
+      fetched: z.boolean().exactOptional(),
     }),
     maxBodyBytes: MAX_BLOCK_BYTES,
   }),

@@ -1,7 +1,12 @@
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type ControlClient, mergeConfidenceReports, type NodeStatusView } from '@askee/client'
+import {
+  type CampaignSummaryView,
+  type ControlClient,
+  mergeConfidenceReports,
+  type NodeStatusView,
+} from '@askee/client'
 import { shellQuote } from '@askee/core'
 import { escapeTerminalText, formatCount } from '@askee/core/text'
 import { adviseOnMemory, explainTraps, formatLostWork, formatUndecidedReasons } from '../campaign/advice.ts'
@@ -112,7 +117,7 @@ class MeshRun {
   /** The earlier campaigns that contain tasks which this run resubmits. */
   readonly #replaced = new Set<string>()
   /** The campaigns that the agent has. */
-  #stored = new Set<string>()
+  #stored = new Map<string, CampaignSummaryView>()
   #unsent: PlannedTask[] = []
   /** The batches of unsent tasks that an earlier run may have sent. */
   #pending: Batch[] = []
@@ -180,7 +185,7 @@ class MeshRun {
     await this.#job.open(listed)
     if (await this.#cancelObsolete()) listed = await this.#client.campaigns()
     const campaigns = new Map(listed.map((campaign) => [campaign.id, campaign]))
-    this.#stored = new Set(campaigns.keys())
+    this.#stored = campaigns
     /** The IDs of earlier campaigns that are still computing a task of this run. */
     const needed = new Set<string>()
     for (const task of this.#tasks) {
@@ -298,6 +303,9 @@ class MeshRun {
     const { outputDir, okExit } = this.#plan.options
     const isOnlyCopy = ({ campaign, failure }: RunRecordEntry): boolean =>
       ignoreAcceptedExitCode(failure, okExit) === null && !this.#stored.has(campaign)
+    // The agent is about to have the only copy of the results that this run removes from the folder.
+    for (const id of new Set(fresh.map(({ name }) => this.#record.entries.get(name)?.campaign ?? '')))
+      if (this.#stored.get(id)?.fetched) await this.#client.annotateCampaign(id, { fetched: false })
     reserveResultNames(fresh, this.#record, outputDir, this.#emit, isOnlyCopy)
     for (const batch of [...this.#pending, ...splitIntoBatches(fresh)])
       await this.#submit(batch, assertUnchanged)

@@ -59,8 +59,8 @@ export type TaskNames = readonly (string | null)[]
 export interface CampaignAnnotation {
   readonly job?: JobLabels
   readonly taskNames?: TaskNames
-  /** Confirms that the user has received all results. Ignored while the campaign runs. */
-  readonly fetched?: true
+  /** Whether the user has all results. Ignored while the campaign runs. */
+  readonly fetched?: boolean
 }
 
 /** Counts of a campaign's tasks, without those that were replaced. */
