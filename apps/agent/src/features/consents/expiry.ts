@@ -34,6 +34,8 @@ export interface ExpiryService {
   dismiss(id: string): void
   /** The trials and expiring consents that this consent continues, and that still allow work. They must end with it. */
   listPredecessors(id: string): string[]
+  /** The consents that continue this live trial. They are revoked with it, because the user knows them as one. */
+  listSuccessors(id: string): string[]
 }
 
 export function createExpiryService(components: ExpiryComponents): ExpiryService {
@@ -142,6 +144,16 @@ export function createExpiryService(components: ExpiryComponents): ExpiryService
         toConsentView(one).expires < toConsentView(given).expires &&
         isEndingSoon(one, clock.now())
       return consents.list().flatMap((one) => (isContinued(one) ? one.id : []))
+    },
+    listSuccessors(id) {
+      const given = consents.show(id)
+      if (!given.live || !isTrialConsent(given)) return []
+      const isSuccessor = (one: ConsentEntry): boolean =>
+        one.live &&
+        isSameProject(one, given) &&
+        !isTrialConsent(one) &&
+        (one.claims?.notBefore ?? 0) >= (given.claims?.notBefore ?? 0)
+      return consents.list().flatMap((one) => (isSuccessor(one) ? one.id : []))
     },
     dismiss(id) {
       const newest = new Set(consents.list().map(({ tokens }) => tokens[0]))

@@ -127,8 +127,8 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
       assertMayGrant()
       return toConsentView(consents.resume(params.id))
     },
-    revoke: ({ params, body }) =>
-      consentService.revoke(params.id, body.reason, expiry.listPredecessors(params.id)),
+    revoke: ({ params: { id }, body }) =>
+      consentService.revoke(id, body.reason, [...expiry.listPredecessors(id), ...expiry.listSuccessors(id)]),
     revokeAll: ({ body }) => consentService.revoke('all', body.reason),
     consents: ({ query }) =>
       consents

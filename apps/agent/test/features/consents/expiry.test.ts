@@ -132,6 +132,13 @@ describe('a trial', () => {
     expect(await listed('ended')).toEqual([])
   })
 
+  it('CON-5 ends the consent that continues it', async () => {
+    const trial = await tryOut('regretted')
+    const { id } = await volunteer.continueConsent(trial)
+    const { consents } = await volunteer.revoke(trial, 'enough')
+    expect(consents.map((one) => [one.id, one.live])).toEqual([trial, id].map((one) => [one, false]))
+  })
+
   it('DSK-4 is continued without a key alarm by a user who has just come back', async () => {
     lastInput = now()
     volunteer = await start('returning')
