@@ -53,7 +53,8 @@ function reasonsOf(state: Omit<GovernorState, 'verdict'>, now: Timestamp): Gover
   const anyway = wish && runAnywayExpiry(wish, now)
   const all = REASON_SOURCES.flatMap((source) => {
     if (source === 'person') return overrideReasons(state, now)
-    return source === 'rules' && anyway !== null ? [] : (reported[source] ?? [])
+    const reasons = reported[source] ?? []
+    return source === 'rules' && anyway !== null ? reasons.filter(isPluggedInOnly) : reasons
   }).filter(({ until, action }) => (until === null || now < until) && (action !== 'wait' || running === 0))
   const approvals = all.filter(({ action }) => action === 'work')
   const objections = all.filter(({ action }) => action !== 'work')
@@ -63,6 +64,11 @@ function reasonsOf(state: Omit<GovernorState, 'verdict'>, now: Timestamp): Gover
   if (first !== undefined) return [first, ...more, ...approvals.filter(({ source }) => source === 'person')]
   const [reason = defaultReason(state), ...rest] = approvals
   return [reason, ...rest]
+}
+
+/** No override lifts this switch, which the status shows as on. */
+function isPluggedInOnly({ code, threshold }: GovernorReason): boolean {
+  return code === 'rules/battery-low' && threshold === 100
 }
 
 /** The reason to show when no source reports one. */

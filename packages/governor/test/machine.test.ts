@@ -87,6 +87,20 @@ describe('the governor state machine', () => {
     })
   })
 
+  it('GOV-4 lifts a battery limit for an override, but not "only when plugged in"', () => {
+    const admittedAt = (threshold: number) =>
+      after(
+        {
+          type: 'Report',
+          now: 1,
+          source: 'rules',
+          reasons: [{ ...BUSY, code: 'rules/battery-low', threshold }],
+        },
+        { type: 'RunAnyway', now: 2, until: HOUR },
+      ).verdict.admitted
+    expect([admittedAt(50), admittedAt(100)]).toEqual(['all', 'nothing'])
+  })
+
   it('GOV-4 keeps ignoring the rules for running tasks when a finish command follows a run-anyway command', () => {
     const finishing = after(
       { type: 'Run', now: 1, running: 1 },
