@@ -22,10 +22,8 @@ export const runBuildProgram: ProgramRunner = async ([path = '', ...given], stdi
   // A spare process would cost as much as the run itself.
   const executor = createPortableExecutor(SYSTEM_COMPONENTS, { niceness: 0, spares: 0 })
   await executor.start()
-  const outcome = await executor
-    .execute(request)
-    .then((execution) => execution.outcome)
-    .finally(() => executor.stop())
+  const running = executor.execute(request).then((execution) => execution.outcome)
+  const outcome = await running.finally(() => executor.stop())
   if (outcome.kind !== 'completed') {
     report.note(`askee: cannot run ${path}: ${outcome.kind === 'fault' ? outcome.message : outcome.kind}`)
     return TRAP_EXIT_CODE
