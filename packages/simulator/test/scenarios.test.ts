@@ -48,6 +48,13 @@ describe('the real requester and workers on virtual time', () => {
     await run([], Array(6).fill(5 * SECOND), { f: 0, volunteers, deadline: 3 * MINUTE })
   })
 
+  it('CMP-14 wait for no audit that only a volunteer could take who still computes an accepted task', async () => {
+    // The fuzzer found this with the same seed.
+    const scenario = drawScenario(595_521_491)
+    expect(scenario.volunteers.filter(({ cpuPercent }) => cpuPercent === 1)).toHaveLength(4)
+    expect((await runScenario(scenario)).world.violation?.message).toBeUndefined()
+  })
+
   it('CMP-14 wait for no audit that only overloaded slow volunteers could take', async () => {
     const tasks = Array.from({ length: 20 }, (_, id) => ({
       id,

@@ -247,8 +247,8 @@ function confirm(ctx: StepContext, open: Evaluation, votes: readonly LeaseRecord
   if (takeover) return awaitRefereeRun(ctx, takeover)
   // A random audit is not worth waiting behind a late replica. The bound counts only the audits that were done.
   const isOptional = isEnding && !task.review.isRecomputed && !mustRecomputeResult(state, votes)
-  const isBlocked: NodeFilter = ({ id, inFlight, window }) =>
-    isOptional && inFlight > window && isLagging(ctx, id)
+  const isBlocked: NodeFilter = ({ id, inFlight, window, isBehind }) =>
+    isOptional && (isBehind === true || (inFlight > window && isLagging(ctx, id)))
   const hasCandidate = someNodeMatches(
     ctx,
     (node) =>
