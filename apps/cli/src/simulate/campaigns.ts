@@ -66,11 +66,13 @@ export async function runRound(
     areCeilings: false,
     options: { ...options, provisional: DEFAULT_PROVISIONAL, minReputation: 0, deadlineMinutes },
   }
+  const { emit } = createTerminalContext()
   const id = await sendCampaign(
     client,
     draft,
     Array(rounds).fill(inputs.map(inputFromBytes)).flat(),
-    createTerminalContext().emit,
+    // Nobody else can find a simulated project.
+    (event) => ('code' in event && event.code === 'admission' ? undefined : emit(event)),
   )
   onSubmitted(id)
   const references = reference.run(inputs)
