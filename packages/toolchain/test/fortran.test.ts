@@ -56,6 +56,11 @@ describe('askee fc', () => {
 `)
   })
 
+  it('WSM-10 declares a complex argument as the plain pointer that calls pass', () => {
+    const ir = retargetIr('declare double @cabs(ptr byval({ double, double }) align 4)\n')
+    expect(ir).toBe('declare double @cabs(ptr align 4)\n')
+  })
+
   it.each([
     ['after', '%2 = call i64 @f(ptr %0)\n  %3 = call ptr @llvm.stacksave.p0()'],
     ['before', '%3 = call ptr @llvm.stacksave.p0()\n  %2 = call i64 @f(ptr %0)'],

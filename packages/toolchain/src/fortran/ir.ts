@@ -26,6 +26,8 @@ export function retargetIr(ir: string): string {
   let text = ir
     .replace(/^target (?:triple|datalayout) = .*\n/gm, '')
     .replace(/^(attributes #\d+ = \{.*?) "target-cpu"="[^"]*"/gm, '$1 nounwind')
+    // flang copies a complex argument itself, and omits this attribute from the call. LLVM would then delete the copy.
+    .replace(/\bptr byval\(\{ \w+, \w+ \}\)/g, 'ptr')
     // The C library calls `main` by this name, without the environment.
     .replace(/^define i32 @main\((.*), ptr %2\)([\s\S]*?)%2/m, 'define i32 @__main_argc_argv($1)$2null')
     .replace(/^declare ptr @malloc\(i64\)/m, `declare noalias ptr @malloc(i64) ${MALLOC_ATTRIBUTES}`)
