@@ -29,7 +29,7 @@ const REFUSED: Readonly<Record<string, string>> = {
 /** Each suite reports its checks. */
 const SUITES: Readonly<Record<string, () => Promise<void>>> = {
   async fortran() {
-    for (const name of ['objects', 'procedures', 'intrinsics', 'files'])
+    for (const name of ['objects', 'procedures', 'intrinsics', 'complex', 'files'])
       await check(`${name}.f90`, async () => {
         const args = ['-O2', '-fopenmp', '-fmax-stack-var-size=65536', join(PROGRAMS, `${name}.f90`)]
         await runTool('gfortran', [...args, '-o', name], WORK)
@@ -56,6 +56,11 @@ const SUITES: Readonly<Record<string, () => Promise<void>>> = {
         assert.match(summary, /END OF TESTS/)
         return summarize(summary, /PASSED THE/g, /FAIL|FATAL|SUSPECT/g)
       })
+    await check('multiply.c', async () => {
+      await askee('cc', join(PROGRAMS, 'multiply.c'), '-lblas', '-o', 'multiply.wasm')
+      assert.equal(await runTask('multiply'), '4 6\n')
+      return 'the right answer from a call without the lengths of its strings'
+    })
     await check('solve.c', async () => {
       await askee('cc', join(PROGRAMS, 'solve.c'), '-llapacke', '-llapack', '-lblas', '-o', 'solve.wasm')
       assert.equal(await runTask('solve'), '4 7\n0 1 2\n7 -1\n')

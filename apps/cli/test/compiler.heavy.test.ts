@@ -161,6 +161,20 @@ describe.runIf(run('f2c', '--version').error === undefined)('askee f77', () => {
     expect([status === 0, stderr]).toEqual([false, expect.stringContaining('STOP 3')])
   })
 
+  it('WSM-10 takes BLOCK DATA from an archive, unless the program has its own', () => {
+    const write = (name: string, ...lines: string[]) =>
+      writeFileSync(join(folder, name), [...lines, 'END'].map((line) => `      ${line}\n`).join(''))
+    write('print.f', 'COMMON /C/ N', "PRINT '(I1)', N")
+    for (const n of [3, 7]) write(`data${n}.f`, 'BLOCK DATA', 'COMMON /C/ N', `DATA N /${n}/`)
+    askee('f77', '-c', 'print.f', 'data3.f', 'data7.f')
+    run('ar', 'rc', 'libdata.a', 'data7.o')
+    const print = (...objects: string[]) => {
+      expect(askee('f77', 'print.o', ...objects, '-L.', '-ldata', '-o', 'data.wasm').stderr).toBe('')
+      return askee('run', 'data.wasm', '--local').stdout
+    }
+    expect([print(), print('data3.o')]).toEqual(['7\n', '3\n'])
+  })
+
   it('WSM-6 names the line of Fortran 90 in a .f file', () => {
     writeFileSync(join(folder, 'new.f'), '      REAL, ALLOCATABLE :: A(:)\n      END\n')
     expect(askee('f77', 'new.f').stderr).toMatch(/new\.f: Error on line 1.*Fortran 90/s)

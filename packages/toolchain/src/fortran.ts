@@ -95,6 +95,30 @@ export function defineLargestCommonBlocks(program: Buffer): string {
   ).join('')
 }
 
+/**
+ * Returns the members of the archives among `inputs` that initialize a COMMON block of a linked program. GNU ld loads them, but
+ * wasm-ld is content with a weak definition, and would leave the block zero.
+ */
+export async function findBlockData(program: Buffer, inputs: readonly string[]): Promise<Buffer[]> {
+  const records = program.toString('latin1').matchAll(new RegExp(`${COMMON_TAG}(\\w+)`, 'g'))
+  const names = new Set(Array.from(records, ([, name]) => `.data.${name}`))
+  if (names.size === 0) return []
+  const members: Buffer[] = []
+  for (const input of new Set(inputs)) {
+    const archive = await readFile(input).catch(() => Buffer.alloc(0))
+    if (archive.toString('latin1', 0, 8) !== '!<arch>\n') continue
+    // Each member has an even offset, and follows a header of 60 bytes that ends with its size.
+    for (let start = 68, size = 0; start < archive.length; start += size + (size % 2) + 60) {
+      size = Number(/^\d+/.exec(archive.toString('latin1', start - 12, start - 2))?.[0])
+      const member = archive.subarray(start, start + size)
+      // An initialized variable has a data segment of its own.
+      const segments = member.toString('latin1').match(/\.data\.\w+/g) ?? []
+      if (segments.some((name) => names.has(name))) members.push(member)
+    }
+  }
+  return members
+}
+
 /** Returns the folder with `libf2c.a` and `include/f2c.h`. */
 export function buildLibf2c(zig: ZigInstallation, report: ToolchainOutput): Promise<string> {
   return ensureCachedFolder(`libf2c-2-${REVISION}`, async (folder) => {

@@ -6,7 +6,7 @@ import { type FiberPlan, repairCallSignatures, withFibers, withLauncher } from '
 import { extractBitcode, replaceObjectsWithBitcode } from './bitcode.ts'
 import { refuseStructureResults } from './fortran/interop.ts'
 import { addFortranLibraries } from './fortran/on-demand.ts'
-import { defineLargestCommonBlocks } from './fortran.ts'
+import { defineLargestCommonBlocks, findBlockData } from './fortran.ts'
 import { buildLibc, buildLibcxx, buildRuntimeLibrary, LIBC_FILES, resolveCompilerFlags } from './libraries.ts'
 import type { ToolchainOutput } from './output.ts'
 import { runSetupCommand, type ZigInstallation } from './zig.ts'
@@ -106,49 +106,69 @@ export async function linkProgram(
     if (result.error !== undefined) throw result.error
     return result
   }
-  const linkWith = (...more: string[]) => {
+  let hasFortran = false
+  /** Any link can reach more code, and so need more of LAPACK or of the Fortran library. */
+  const linkWith = async (...more: string[]) => {
     args.push(...more)
-    return runLinker([...args, `-Map=${mapFile}`])
+    for (;;) {
+      const result = runLinker([...args, `-Map=${mapFile}`])
+      if (result.status === 0) return result
+      const missing = Array.from(
+        result.stderr.matchAll(/undefined symbol: (.*)/g),
+        ([, name]) => name as string,
+      )
+      const completed = await addFortranLibraries(args, missing, zig, report)
+      if (completed === undefined) return result
+      args = completed
+      hasFortran = true
+    }
   }
-  let result = linkWith()
+  const readLinked = () => readFile(linked).catch(() => Buffer.alloc(0))
+  let result = await linkWith()
   if (/undefined symbol: main$/m.test(result.stderr)) {
     args.unshift(join(runtime, 'main-reference.c.o'))
-    result = linkWith()
-  }
-  let hasFortran = false
-  while (result.status !== 0) {
-    const missing = Array.from(
-      result.stderr.matchAll(/undefined symbol: (.*)/g),
-      ([, name]) => name as string,
-    )
-    const completed = await addFortranLibraries(args, missing, zig, report)
-    if (completed === undefined) break
-    args = completed
-    hasFortran = true
-    result = linkWith()
+    result = await linkWith()
   }
   if (hasFortran) refuseStructureResults(result.stderr)
   if (/signature mismatch: main$/m.test(result.stderr))
-    result = linkWith(join(runtime, 'main-with-environment.c.o'))
+    result = await linkWith(join(runtime, 'main-with-environment.c.o'))
   const linkExporting = (names: readonly string[]) =>
     linkWith(...names.map((name) => `--export-if-defined=${name}`))
-  const first = await readFile(linked).catch(() => Buffer.alloc(0))
-  const commonBlocks = defineLargestCommonBlocks(first)
+  for (const [index, member] of (await findBlockData(await readLinked(), inputs)).entries()) {
+    const [path, before] = [join(scratch, `block-data-${index}.o`), args]
+    await writeFile(path, member)
+    args = [path, ...args]
+    result = await linkWith()
+    // The program initializes the block itself.
+    if (result.stderr.includes('duplicate symbol')) {
+      args = before
+      result = await linkWith()
+    }
+  }
+  const commonBlocks = defineLargestCommonBlocks(await readLinked())
   if (commonBlocks !== '') {
     await writeFile(join(scratch, 'blocks.c'), commonBlocks)
     const flags = await resolveCompilerFlags(zig, false)
     await runSetupCommand(zig.command, ['clang', ...flags, '-c', 'blocks.c'], scratch)
     args.unshift(join(scratch, 'blocks.o'))
-    result = linkWith()
+    result = await linkWith()
   }
-  // The linker also warns about calls in code that it has dropped.
-  const warned = Array.from(result.stderr.matchAll(MISMATCH_WARNING), ([, name]) => name as string)
-  const mismatched = warned.filter((name) => first.includes(`signature_mismatch:${name}`))
-  if (mismatched.length > 0) result = linkExporting(mismatched)
+  // The linker also warns about calls in code that it has dropped. Keeping a callee can bring such calls back.
+  const mismatched: string[] = []
+  while (result.status === 0) {
+    const program = await readLinked()
+    const warned = Array.from(result.stderr.matchAll(MISMATCH_WARNING), ([, name]) => name as string)
+    const added = warned.filter(
+      (name) => !mismatched.includes(name) && program.includes(`signature_mismatch:${name}`),
+    )
+    if (added.length === 0) break
+    mismatched.push(...added)
+    result = await linkExporting(added)
+  }
   // The map lists each function that the program contains as `archive(object):(name)`.
   const map = await readFile(mapFile, 'utf8').catch(() => '')
   const hasThreads = map.includes('(fibers.c.o):(pthread_create)')
-  if (hasThreads) result = linkExporting(Object.values(FIBERS).flat())
+  if (hasThreads) result = await linkExporting(Object.values(FIBERS).flat())
 
   report.stdout(result.stdout)
   report.stderr(result.stderr.replace(MISMATCH_WARNING, ''))
@@ -179,7 +199,7 @@ export async function linkProgram(
     // mismatches that the first link cannot, such as `char` for `int`.
     args.unshift(join(runtime, 'libm-references.c.o'))
     const { status } = runLinker(await replaceObjectsWithBitcode(args, bitcode, scratch))
-    const optimized = await readFile(linked).catch(() => Buffer.alloc(0))
+    const optimized = await readLinked()
     if (status === 0 && !MISMATCH_STUBS.some((name) => optimized.includes(name)))
       module = extractBitcode(optimized).module
     else report.note(`askee: note: ${output} was linked without link-time optimization, and may run slower.`)
