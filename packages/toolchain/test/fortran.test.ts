@@ -30,6 +30,7 @@ describe('askee fc', () => {
         '-freal-4-real-8',
         '-finit-local-zero',
         '-fno-automatic',
+        '-fno-align-commons',
       ],
       ...['-fconvert=big-endian', '-frecord-marker=8', '-fbackslash', '-fcoarray=lib', '-fno-underscoring'],
     ]

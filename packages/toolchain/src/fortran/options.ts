@@ -28,12 +28,12 @@ const IGNORED = new RegExp(
     // Meson before 1.6 takes flang for its predecessor, which had these options.
     'M(?:inform=.*|backslash|allocatable=03|standard|recursive)',
     `f(?:no-)?(?:${[
-      '(?:diagnostics|color|max|check|bounds|stack|tree|loop|unroll|inline|align|visibility|lto|cf|debug|file-prefix|opt-info)\\b.*',
+      '(?:diagnostics|color|max|check|bounds|stack|tree|loop|unroll|inline|align(?!-commons)|visibility|lto|cf|debug|file-prefix|opt-info)\\b.*',
       'pic|PIC|pie|PIE|plt|common|openmp.*|backtrace|dump-core|omit-frame-pointer|expensive-optimizations|strict-aliasing|wrapv',
       'fast-math|unsafe-math-optimizations|finite-math-only|math-errno|trapping-math|fp-contract=.*|fpe-.*|protect-parens|frontend-.*',
       'range-check|allow-.*|cray-pointer|dollar-ok|all-intrinsics|free-line-length-.*|preprocessed|recursive|external-blas',
     ].join('|')})`,
-    'fno-second-underscore|fautomatic|frealloc-lhs|frecord-marker=4',
+    'fno-second-underscore|falign-commons|fautomatic|frealloc-lhs|frecord-marker=4',
   ].join('|')})$`,
 )
 
