@@ -52,6 +52,12 @@ export const FLANG_EDITS: readonly Edit[] = [
     'int total{KIND == 1 ? 5 : KIND == 2 ? 7 : KIND == 4 ? 12 : KIND == 8 ? 21 : 41}',
   ],
   ['runtime/edit-output.cpp', '    leadingSpaces = 1;', '    leadingSpaces = total - subTotal;'],
+  // A failed OPEN names the file, from which `askee run` derives its advice on absolute paths.
+  [
+    'runtime/file.cpp',
+    'if (fd_ < 0) {\n        handler.SignalErrno();',
+    `if (fd_ < 0) {\n        handler.SignalError(errno, "Cannot open file '%s': %s", path_.get(), std::strerror(errno));`,
+  ],
   // Strings in a namelist need quotes to be read again.
   [
     'runtime/namelist.cpp',
