@@ -43,6 +43,20 @@ const SUITES: Readonly<Record<string, () => Promise<void>>> = {
         await assert.rejects(askee('fc', 'refused.f90'), ({ stderr }) => stderr.includes(feature))
         return 'refused by name'
       })
+    await check('absolute path', async () => {
+      const [table, input] = [join(WORK, 'table.dat'), join(WORK, 'path.txt')]
+      await writeFile(table, '1\n')
+      await writeFile(input, `'${table}'\n`)
+      await writeFile(
+        join(WORK, 'open.f90'),
+        "character(999) p; read *, p; open(9, file=p, status='old'); end\n",
+      )
+      await askee('fc', 'open.f90', '-o', 'open.wasm')
+      await assert.rejects(runTask('open', input), ({ stderr }) =>
+        /--absolute-files .*table\.dat/.test(stderr),
+      )
+      return 'named with its option'
+    })
   },
 
   async blas() {
@@ -65,6 +79,12 @@ const SUITES: Readonly<Record<string, () => Promise<void>>> = {
       await askee('cc', join(PROGRAMS, 'solve.c'), '-llapacke', '-llapack', '-lblas', '-o', 'solve.wasm')
       assert.equal(await runTask('solve'), '4 7\n0 1 2\n7 -1\n')
       return 'right answers through CBLAS, LAPACKE and a Fortran name'
+    })
+    // CMake's test program calls a routine without its arguments.
+    await check('CMake', async () => {
+      await writeFile(join(WORK, 'CMakeLists.txt'), 'project(find Fortran)\nfind_package(LAPACK REQUIRED)\n')
+      await askee('build', 'cmake', '-Wno-dev', '-B', 'build')
+      return 'finds BLAS and LAPACK'
     })
   },
 
