@@ -8,7 +8,12 @@ const STREAM = 0x61646d74
 const SHARE_OF_SCENARIOS = 0.2
 
 /** Draws whom a scenario's project admits. Returns undefined for most, whose researcher decides nothing. */
-export function drawAdmission({ seed, jobs, volunteers, tick = SECOND }: Scenario): AdmissionPlan | undefined {
+export function drawAdmission({
+  seed,
+  jobs,
+  volunteers,
+  tick = SECOND,
+}: Scenario): AdmissionPlan | undefined {
   const random = new SeededRandom((seed ^ STREAM) >>> 0)
   if (!random.happens(SHARE_OF_SCENARIOS)) return undefined
   // A released worker can join only open projects.

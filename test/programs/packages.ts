@@ -65,6 +65,9 @@ export const PACKAGE_PROGRAMS: readonly ThirdPartyProgram[] = [
     source: { name: 'dieharder', isUpstream: true },
     buildCommand: instructions('autoreconf -i && ./configure --disable-shared && make'),
     executable: 'dieharder/dieharder',
-    job: () => ({ args: '-g 13 -S 1 -s 1 -d 0 -p 10 -D test_name -D pvalues -D assessment'.split(' '), files: {} }),
+    job: () => ({
+      args: '-g 13 -S 1 -s 1 -d 0 -p 10 -D test_name -D pvalues -D assessment'.split(' '),
+      files: {},
+    }),
   },
 ]

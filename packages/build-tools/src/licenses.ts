@@ -20,4 +20,3 @@ function noticeOf(folder: string): string {
   const texts = files.map((file) => readFileSync(join(folder, file), 'utf8').trim())
   return [`${'─'.repeat(80)}\n${name} ${version}, ${license}`, ...texts, ''].join('\n\n')
 }
-
