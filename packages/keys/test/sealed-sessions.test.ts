@@ -83,6 +83,15 @@ describe('sessions and key changes', () => {
 })
 
 describe('sessions', () => {
+  it('MSG-1 start no handshake for a caller that has aborted, because nobody would handle its failure', async () => {
+    const { node } = createSessionTestNetwork()
+    const [alice, bob, carl] = [await node(), await node(), await node()]
+    await expect(alice.sessions.to(bob.id, 'test', AbortSignal.abort('gone'))).rejects.toBe('gone')
+    // Two whole handshakes later, the first would have ended.
+    for (const peer of [alice, bob]) await carl.sessions.to(peer.id, 'test')
+    expect([alice.sessions.size, bob.sessions.size]).toEqual([1, 1])
+  })
+
   it('MSG-1 exchange a final checkpoint and then end when they are idle', async () => {
     const { node, time } = createSessionTestNetwork()
     const [alice, bob] = [await node(), await node()]

@@ -216,7 +216,10 @@ export function createSessionService(
     },
     async to(peer, conv, signal) {
       const current = table.current(peer, conv)
-      if (current === undefined || current.ended !== undefined) return unlessAborted(open(peer, conv), signal)
+      if (current === undefined || current.ended !== undefined) {
+        signal?.throwIfAborted()
+        return unlessAborted(open(peer, conv), signal)
+      }
       if (current.wantsRenewal && clock.monotonic() >= (renewAt.get(current) ?? 0)) {
         renewAt.set(current, clock.monotonic() + RENEW_RETRY)
         inBackground(current, open(peer, conv))
@@ -238,7 +241,6 @@ function dependsOn({ layers }: Session, use: KeyUse, isHandshakeKey: boolean): b
 
 async function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (signal === undefined) return promise
-  signal.throwIfAborted()
   const aborted = Promise.withResolvers<never>()
   const onAbort = (): void => aborted.reject(signal.reason)
   signal.addEventListener('abort', onAbort, { once: true })
