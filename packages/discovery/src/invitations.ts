@@ -138,6 +138,8 @@ export interface InvitationService extends Startable {
   ): OwnInvitation
   /** This node's unexpired invitations, newest first. */
   own(which?: LinkOptions): readonly OwnInvitation[]
+  /** Whether the ID is one of them. Unlike `own`, this needs no network address. */
+  isOffered(id: string): boolean
   /**
    * Withdraws the invitation whose ID begins with `prefix`, and returns its ID. Consents that were granted remain.
    * @param before called first with the ID, so that a crash cannot leave an invitation unlisted but usable
@@ -326,6 +328,7 @@ export function createInvitationService(components: InvitationServiceComponents)
         .filter(({ secret }) => secret === undefined || which?.includesPrivate)
         .map((one) => withLinks(one, which))
         .reverse(),
+    isOffered: (id) => offered().some((one) => one.id === id),
     withdraw(prefix, before) {
       const [found, ...others] = offered().filter(({ id }) => prefix !== '' && id.startsWith(prefix))
       if (found === undefined || others.length > 0) {

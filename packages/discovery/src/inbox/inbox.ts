@@ -44,6 +44,8 @@ export interface InboxComponents {
   readonly store: {
     /** Whether this manifest is the sender's own and was opened before, whatever the answer was. */
     has(manifest: string, sender: NodeId): boolean
+    /** Stores the secret of a manifest that was opened before, perhaps from a public page, which omits the secret. */
+    addSecret?(manifest: string, secret: string): void
     isWaiting(id: string): boolean
     /** Stores an invitation and returns its ID. Throws unless it is valid and the sender's own. */
     add(sender: NodeId, manifest: string, peers: readonly string[], secret?: string): string
@@ -77,7 +79,10 @@ export function createInbox({ mesh, clock, random, memory, store }: InboxCompone
     const link = parseInvitationLink(delivery.link)
     // A short link would make this node dial an address of the sender's choice.
     if (link.form !== 'whole') throw invitationError('invitation/damaged', 'expected a full link')
-    if (store.has(link.manifest, sender)) return
+    if (store.has(link.manifest, sender)) {
+      if (link.secret !== undefined) store.addSecret?.(link.manifest, link.secret)
+      return
+    }
     const now = clock.now()
     const recent = state.deliveries.filter(({ at }) => Math.abs(now - at) < DAY)
     const waiting = state.deliveries.filter(({ id }) => store.isWaiting(id))

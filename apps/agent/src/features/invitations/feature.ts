@@ -4,6 +4,7 @@ import { defineFeature } from '../../runtime/feature.ts'
 import { computeFeature } from '../compute/feature.ts'
 import { openInbox } from './inbox.ts'
 import { createInvitationHandlers } from './routes.ts'
+import { withdrawUnlistedInvitations } from './service.ts'
 
 /** Creating and reading invitations, and the inbox. */
 export const invitationsFeature = defineFeature({
@@ -13,7 +14,11 @@ export const invitationsFeature = defineFeature({
     domains: createDomainDiscovery(context),
   }),
   // Bootstrap peers are dialed only once the worker listens for their announcements.
-  services: ({ invitations, inbox }) => [invitations, inbox],
+  services: ({ requester, invitations, inbox }) => [
+    { start: async () => withdrawUnlistedInvitations(requester.admission, invitations), async stop() {} },
+    invitations,
+    inbox,
+  ],
   routes: invitationRoutes,
   handlers: createInvitationHandlers,
 })

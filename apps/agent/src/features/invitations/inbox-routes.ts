@@ -31,7 +31,7 @@ export function createInboxHandlers(
     if (found !== undefined && others.length === 0) return found
     throw refuseInvitation(
       'invitation/unknown',
-      found === undefined && prefix === ''
+      invitations.own({ includesPrivate: true }).length === 0
         ? 'You have no valid invitation. Create one: askee invite create --purpose TEXT'
         : 'Name one of your valid invitations with --invitation. To list them: askee invite list',
     )

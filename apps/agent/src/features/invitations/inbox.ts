@@ -17,7 +17,7 @@ export function openInbox(
   base: AgentContext,
   mesh: Mesh,
   consents: Pick<ConsentRegistry, 'list' | 'invite'>,
-  invitations: Pick<InvitationService, 'remember'>,
+  invitations: Pick<InvitationService, 'remember' | 'secrets'>,
 ): Inbox {
   const { clock, random, logger } = base
   return createInbox({
@@ -29,6 +29,14 @@ export function openInbox(
       // For any other sender, the response would reveal which projects this volunteer knows.
       has: (text, sender) =>
         consents.list().some(({ signed, manifest }) => signed === text && manifest.requester === sender),
+      addSecret(text, secret) {
+        for (const entry of consents.list().filter(({ signed }) => signed === text)) {
+          const isWanted = entry.live || isWaitingInvitation(toConsentView(entry), clock.now())
+          // No limit counts these deliveries, so further secrets could evict those of other projects.
+          if (isWanted && !invitations.secrets().some(({ invitation }) => invitation === entry.id))
+            invitations.remember(entry.id, [], entry.manifest.until, secret)
+        }
+      },
       isWaiting: (id) =>
         consents.list().some((one) => one.id === id && isWaitingInvitation(toConsentView(one), clock.now())),
       add(sender, text, peers, secret) {

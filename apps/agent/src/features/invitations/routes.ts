@@ -15,6 +15,7 @@ import { createDisconnectSignal, type RouteHandlers } from '../../http/register-
 import { toConsentView } from '../../http/views.ts'
 import { signOwnManifest } from '../consents/terms.ts'
 import { createInboxHandlers } from './inbox-routes.ts'
+import { withdrawUnlistedInvitations } from './service.ts'
 
 /** Handlers that create and open invitations. None of them grants consent. */
 export function createInvitationHandlers(
@@ -54,10 +55,8 @@ export function createInvitationHandlers(
         if (admission.policy().mode === null) admission.setPolicy({ mode: 'invited' })
         admission.addInvitation({ id, secret, until, maxMachines, isOwn })
       }
-      const all = new Map(list().map((one) => [one.id, one]))
-      // An invitation that was evicted from the list could never be withdrawn.
-      for (const one of admission.invitations()) if (!all.has(one.id)) admission.withdrawInvitation(one.id)
-      return all.get(id) as OwnInvitationView
+      withdrawUnlistedInvitations(admission, invitations)
+      return list().find((one) => one.id === id) as OwnInvitationView
     },
     invitations: list,
     withdrawInvitation: ({ params }) => ({

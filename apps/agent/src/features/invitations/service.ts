@@ -1,3 +1,4 @@
+import type { Requester } from '@askee/compute'
 import type { ConsentRegistry } from '@askee/consent'
 import type { Mesh } from '@askee/core'
 import { createInvitationService, type InvitationService, invitationsStateSchema } from '@askee/discovery'
@@ -20,4 +21,13 @@ export function openInvitationStore(
   }
   const isDeclaredReachable = init.relay === 'on' || (init.announce ?? []).length > 0
   return createInvitationService({ mesh, clock, timers, logger, memory, answerTo, isDeclaredReachable })
+}
+
+/** Ends the private invitations that were evicted from the list or lost with its file, because the user cannot withdraw them. */
+export function withdrawUnlistedInvitations(
+  admission: Requester['admission'],
+  invitations: Pick<InvitationService, 'isOffered'>,
+): void {
+  for (const { id } of admission.invitations())
+    if (!invitations.isOffered(id)) admission.withdrawInvitation(id)
 }

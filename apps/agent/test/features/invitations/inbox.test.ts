@@ -52,3 +52,22 @@ it('DIS-5 a researcher asks a volunteer by QR code or domain, and the volunteer 
   expect(await client.inbox()).toEqual({ isOpen: true, waiting: [], blocked: [spam.node] })
   expect((await client.unblockSender(spam.node)).blocked).toEqual([])
 })
+
+it('DIS-5 CMP-16 a private invitation is sent only by name, and admits a volunteer who agreed without its secret', async () => {
+  const lab = createControlClient((await started('lab')).socket)
+  const visitor = createControlClient((await started('visitor')).socket)
+  const invitation = await lab.createInvitation({
+    purpose: 'corals',
+    kinds: ['scientific-compute'],
+    private: {},
+  })
+  const { id } = await visitor.join(invitation.private!.publicLink)
+  await visitor.agree(id, (await visitor.review(id, {})).textDigest)
+  const { code: to } = await visitor.openInbox()
+
+  await expect(lab.sendInvitation({ to })).rejects.toThrow('--invitation')
+  await lab.sendInvitation({ to, invitation: invitation.id })
+  await expect
+    .poll(() => lab.invitations(), { timeout: 20_000 })
+    .toMatchObject([{ private: { machines: 1 } }])
+})
