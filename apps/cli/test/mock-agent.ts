@@ -182,7 +182,7 @@ export class MockAgent {
       volunteers: NO_VOLUNTEERS,
       idempotencyKey,
       admission,
-      job: { format: job?.format },
+      job: { format: job?.format, outputDir: job?.outputDir },
       ...counts,
     }
   }

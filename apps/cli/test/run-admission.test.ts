@@ -1,3 +1,4 @@
+import { renameSync } from 'node:fs'
 import { describeAdmission } from '@askee/client'
 import { expect, it, vi } from 'vitest'
 import { runProgramCommand } from '../src/commands/run.ts'
@@ -49,4 +50,27 @@ it('CMP-17 run suggests adaptive only where an open project has many tasks for e
   expect([await suggests(500, '--admit', 'invited'), await suggests(500, '--f', '0')]).toEqual([false, false])
   agent.volunteers = 6
   expect(await suggests(500)).toBe(false)
+})
+
+it('CMP-16 the folder of a deleted job sends nothing until its --admit is repeated or changed', async () => {
+  const { run, agent } = await createResearcherFixture({ a: '1', b: '2', c: '3' })
+  await run(['a'], '--admit', 'approved')
+  agent.requests.length = 0
+  expect((await run(['a'])).code).toBe(0)
+  await expect(run(['a', 'b'])).rejects.toThrow('--admit approved')
+  expect(agent.requests).toEqual([])
+  await run(['a', 'b'], '--admit', 'anyone')
+  agent.requests.length = 0
+  expect((await run(['a', 'b', 'c'])).code).toBe(0)
+})
+
+it('CMP-16 a moved folder neither drops nor ignores --admit silently', async () => {
+  const { run, agent, at } = await createResearcherFixture({ a: '1', b: '2' })
+  agent.isStalled = true
+  await expect(run(['a'], '--admit', 'invited')).rejects.toThrow('interrupted')
+  renameSync(at('out'), at('moved'))
+  const moved = ['--output-dir', at('moved')]
+  await expect(run(['a', 'b'], ...moved)).rejects.toThrow('--admit invited')
+  await expect(run(['a'], ...moved, '--admit', 'approved')).rejects.toThrow('askee campaigns cancel')
+  expect(agent.requests).toHaveLength(1)
 })

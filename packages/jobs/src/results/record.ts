@@ -44,8 +44,9 @@ const entrySchema = z.object({
   written: z.object({ stdout: z.string(), hasFiles: z.boolean() }).optional(),
 })
 const lineSchema = z.tuple([z.string(), entrySchema])
-/** A line that names the agent to which the following tasks were sent. */
-const agentLineSchema = z.object({ agent: z.string() })
+/** A line with settings of the whole folder. The last value of each counts. */
+const settingsSchema = z.object({ agent: z.string(), admit: z.string() }).partial()
+type FolderSettings = z.output<typeof settingsSchema>
 
 /** The record of one task, stored under the name of its result. */
 export type RunRecordEntry = z.output<typeof entrySchema>
@@ -57,7 +58,7 @@ export class RunRecord {
   readonly #campaigns = new Set<string>()
   readonly #idempotencyKeys = new Set<string>()
   #bytesRead = 0
-  #agent: string | undefined
+  readonly #settings: FolderSettings = {}
 
   /**
    * Reads the entries of earlier runs. Damaged entries are skipped.
@@ -99,12 +100,25 @@ export class RunRecord {
 
   /** The node ID of the agent that has the folder's work. Earlier versions did not record it. */
   get agent(): string | undefined {
-    return this.#agent
+    return this.#settings.agent
+  }
+
+  /** The last admission mode that a command gave for this folder. */
+  get admit(): string | undefined {
+    return this.#settings.admit
   }
 
   saveAgent(agent: string): void {
-    if (this.#log === undefined || agent === this.#agent) return
-    appendFileSync(this.#log, `\n${JSON.stringify({ agent })}\n`)
+    this.#saveSetting('agent', agent)
+  }
+
+  saveAdmit(mode: string): void {
+    this.#saveSetting('admit', mode)
+  }
+
+  #saveSetting(name: keyof FolderSettings, value: string): void {
+    if (this.#log === undefined || value === this.#settings[name]) return
+    appendFileSync(this.#log, `\n${JSON.stringify({ [name]: value })}\n`)
     this.refresh()
   }
 
@@ -150,7 +164,7 @@ export class RunRecord {
   }
 
   #load(pair: unknown): void {
-    if (!Array.isArray(pair)) this.#agent = agentLineSchema.safeParse(pair).data?.agent ?? this.#agent
+    if (!Array.isArray(pair)) Object.assign(this.#settings, settingsSchema.safeParse(pair).data)
     const { data } = lineSchema.safeParse(pair)
     // A name leads to files that are replaced, so it must stay inside the folder.
     if (data === undefined || data[0].replaceAll(sep, '/').split('/').includes('..')) return

@@ -22,6 +22,8 @@ export class FolderJob {
   readonly #emit: Emit
   /** The campaigns of earlier runs, oldest first. */
   #earlier: CampaignSummaryView[] = []
+  /** The admission mode that the agent gives to the job's further campaigns. */
+  #admission: string | undefined
   /** Undefined until the job has a campaign. */
   id: string | undefined
 
@@ -39,22 +41,40 @@ export class FolderJob {
 
   /**
    * Finds the folder's campaigns among the agent's, and gives them the name, rules and priority of this run.
-   * @throws AskeeError `cli/usage` if another agent has unfinished tasks of the folder
+   * @throws AskeeError `cli/usage` if another agent has unfinished tasks of the folder, or if `admit` cannot apply to some
    */
   async open(listed: readonly CampaignSummaryView[]): Promise<void> {
     const { options, status } = this.#plan
     assertAgentHasOptions(status, options)
     this.#checkAgent(new Set(listed.map(({ id }) => id)))
+    this.#recordAdmission(listed)
     this.#earlier = listed
       .filter((one) => this.#record.campaigns.has(one.id) && !this.#isCopied(one))
       .reverse()
     this.id = this.#earlier[0]?.job?.id ?? this.#earlier[0]?.id
+    this.#admission = this.#earlier.at(-1)?.admission
     // An agent that counts no outcomes is too old to change labels.
     for (const campaign of this.#earlier) if (campaign.outcomes) await this.#relabel(campaign)
     const { priority } = options
     if (priority === undefined) return
     for (const { id } of this.running)
       await this.#client.scheduleCampaign(id, { priority }).catch(ignoreEnded)
+  }
+
+  /**
+   * A job that was deleted, or whose folder was moved, cannot pass on its admission mode. The folder's mode is not simply
+   * applied, because it may be wider than that of this agent's project.
+   * @throws AskeeError `cli/usage` if new tasks would lose the folder's restriction
+   */
+  assertKeepsAdmission(): void {
+    const { options } = this.#plan
+    const { admit = 'anyone' } = this.#record
+    if (options.admit !== undefined || admit === 'anyone' || admit === this.#admission) return
+    throw usageError(
+      escapeTerminalText(
+        `${options.outputDir} was run with --admit ${admit}, which new tasks would not inherit. Repeat that option, or name another mode. Nothing was sent.`,
+      ),
+    )
   }
 
   async cancel(id: string): Promise<void> {
@@ -83,6 +103,23 @@ export class FolderJob {
       else if (replaced.has(campaign)) this.#emit({ type: 'campaign-replaced', campaign, isAwaited })
       else if (!isAwaited) this.#emit({ type: 'campaign-left', campaign })
     }
+  }
+
+  #recordAdmission(listed: readonly CampaignSummaryView[]): void {
+    const { admit } = this.#plan.options
+    if (admit === undefined) return
+    const unaffected = listed.find(
+      (one) =>
+        one.state === 'running' &&
+        one.admission !== admit &&
+        this.#record.campaigns.has(one.id) &&
+        this.#isCopied(one),
+    )
+    if (unaffected !== undefined)
+      throw usageError(
+        `--admit cannot change the tasks that were sent before this folder was moved or copied. Wait for them, or end them: askee campaigns cancel ${unaffected.id.slice(0, 12)}`,
+      )
+    this.#record.saveAdmit(admit)
   }
 
   #checkAgent(known: ReadonlySet<string>): void {

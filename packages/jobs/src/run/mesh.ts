@@ -294,6 +294,7 @@ class MeshRun {
   async send(assertUnchanged: () => void): Promise<void> {
     if (this.#unsent.length > 0) {
       this.#plan.assertMaySubmit()
+      this.#job.assertKeepsAdmission()
       this.#record.saveAgent(this.#plan.status.node)
     }
     const uploads = this.#unsent.filter(({ length }) => length > MAX_INLINE_INPUT_BYTES)
