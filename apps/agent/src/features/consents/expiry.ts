@@ -34,7 +34,7 @@ export interface ExpiryService {
   dismiss(id: string): void
   /** The trials and expiring consents that this consent continues, and that still allow work. They must end with it. */
   listPredecessors(id: string): string[]
-  /** The consents that continue this live trial. They are revoked with it, because the user knows them as one. */
+  /** The consents that continue this trial or expiring consent. They are revoked with it, because the user knows them as one. */
   listSuccessors(id: string): string[]
 }
 
@@ -147,10 +147,13 @@ export function createExpiryService(components: ExpiryComponents): ExpiryService
     },
     listSuccessors(id) {
       const given = consents.show(id)
-      if (!given.live || !isTrialConsent(given)) return []
+      // A consent on the user's own terms is never continued, and a script may replace it before it expires.
+      const wasInvited = given.manifest.author === given.manifest.requester
+      if (!given.live || !wasInvited || !isEndingSoon(given, clock.now())) return []
       const isSuccessor = (one: ConsentEntry): boolean =>
         one.live &&
         isSameProject(one, given) &&
+        one.id !== given.id &&
         !isTrialConsent(one) &&
         (one.claims?.notBefore ?? 0) >= (given.claims?.notBefore ?? 0)
       return consents.list().flatMap((one) => (isSuccessor(one) ? one.id : []))
@@ -176,7 +179,7 @@ function isEndingSoon(entry: ConsentEntry, now: number): boolean {
   return isTrialConsent(entry) || isDueForRenewal({ ...toConsentView(entry), renewalsLeft: 1 }, now)
 }
 
-function isTrialConsent({ terms, manifest }: ConsentEntry): boolean {
+export function isTrialConsent({ terms, manifest }: ConsentEntry): boolean {
   const { lifetimeMs, maxRenewals } = TRIAL_CHOICES
   return (
     terms.lifetime === lifetimeMs && terms.maxRenewals === maxRenewals && manifest.terms.lifetime > lifetimeMs
@@ -188,7 +191,7 @@ function projectOf({ manifest }: ConsentEntry): string {
   return JSON.stringify([manifest.requester, manifest.terms.purposes])
 }
 
-function isSameProject(a: ConsentEntry, b: ConsentEntry): boolean {
+export function isSameProject(a: ConsentEntry, b: ConsentEntry): boolean {
   return projectOf(a) === projectOf(b)
 }
 

@@ -16,7 +16,7 @@ import { createDisconnectSignal, type RouteHandlers } from '../../http/register-
 import { toConsentView } from '../../http/views.ts'
 import { openDisposableStateFile } from '../../runtime/state-files.ts'
 import { countAllowedProcessors } from '../compute/slots.ts'
-import { createExpiryService } from './expiry.ts'
+import { createExpiryService, isSameProject, isTrialConsent } from './expiry.ts'
 import { assertLimitsFitMachine, readMachineCapacity } from './machine-limits.ts'
 import { assertMinimumReputationMet, signOwnManifest, toConsentChoices, toConsentTerms } from './terms.ts'
 
@@ -64,11 +64,24 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
     const processors = { total: machine.processors, away: allowed('away'), here }
     return { ...preview, domainConfirmed, processors }
   }
+  /** Grants a consent, and ends the override of another project's trial, which would lift the rules for this one too. */
+  const grant = (id: string, textDigest: string): ConsentEntry => {
+    const entry = consents.grant(id, textDigest)
+    const { governorService } = components
+    const override = governorService.state().reasons.find(({ source }) => source === 'person')
+    if (override?.code !== 'person/run-anyway') return entry
+    const trials = consents
+      .list()
+      .filter((one) => isTrialConsent(one) && one.claims?.expires === override.until)
+    if (trials.length > 0 && !trials.some((trial) => isSameProject(trial, entry)))
+      governorService.governor.resume()
+    return entry
+  }
   const agree = async (prefix: string, textDigest: string): Promise<ConsentEntry> => {
     const { id, phase, signed, manifest } = consents.show(prefix)
     if (phase === 'reviewed') await invitations.assertNotWithdrawn(id, signed, manifest.requester)
     assertMayGrant()
-    const entry = consents.grant(id, textDigest)
+    const entry = grant(id, textDigest)
     void invitations.meet()
     return entry
   }
@@ -90,7 +103,7 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
       assertMayGrant()
       const { textDigest, requester, ...terms } = request.body
       const { id } = consents.propose(requester as NodeId, toConsentTerms(terms))
-      return toConsentView(consents.grant(id, textDigest))
+      return toConsentView(grant(id, textDigest))
     },
     signManifest: ({ body }) => ({ manifest: signOwnManifest(components, body) }),
     invite: ({ body }) => toConsentView(consents.invite(body.manifest)),

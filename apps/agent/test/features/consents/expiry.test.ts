@@ -139,6 +139,18 @@ describe('a trial', () => {
     expect(consents.map((one) => [one.id, one.live])).toEqual([trial, id].map((one) => [one, false]))
   })
 
+  it('DSK-4 does not lift the rules for a project that the user joins meanwhile', async () => {
+    await volunteer.revokeAll('enough')
+    await volunteer.continueConsent(await tryOut('tried'))
+    expect(await reasons()).toContain('person/run-anyway')
+    await agree('only while away', {})
+    expect(await reasons()).not.toContain('person/run-anyway')
+
+    await volunteer.runAnyway({ forMs: 30 * MINUTE })
+    await agree('during an override for all projects', {})
+    expect(await reasons()).toContain('person/run-anyway')
+  })
+
   it('DSK-4 is continued without a key alarm by a user who has just come back', async () => {
     lastInput = now()
     volunteer = await start('returning')
@@ -159,6 +171,15 @@ describe('an expiring consent', () => {
     skipped += 3.5 * DAY
     expect(await listed('renewals')).toMatchObject([{ id, live: true, continuesForMs: 4 * DAY }])
     expect(await volunteer.continueConsent(id)).toMatchObject({ phase: 'granted', renewalsLeft: 1 })
+  })
+
+  it('CON-5 ends the consent that continues it', async () => {
+    const { id } = await agree('overlap', { lifetimeMs: 4 * DAY, maxRenewals: 0 })
+    skipped += 3.5 * DAY
+    const continued = await volunteer.continueConsent(id)
+    expect(continued.live).toBe(true)
+    await volunteer.revoke(id, 'enough')
+    expect((await volunteer.consent(continued.id)).live).toBe(false)
   })
 
   it('DSK-4 needs a current invitation, and a review if its text has changed', async () => {
