@@ -70,6 +70,13 @@ class NativeRun(unittest.TestCase):
         self.assertEqual([count, summary, error], ["5", "Compared 3 of 5 items with your own Python: 1 differed.", "ResultDiffers"])
         self.assertRegex(warning, r"item 4 \(100000\): result\['sum'\] is 704982704 .* 4999950000 .*np.int64")
 
+    def test_a_task_that_dies_only_in_the_sandbox_is_a_difference(self):
+        script = """
+            results = askee.map(lambda n: os._exit(0) if "SANDBOX" in os.environ else n, [1], local=True)
+            print([result.error is None for result in results], results.comparison["summary"])
+        """
+        self.assertEqual(run(script), ["[False] Compared 1 of 1 items with your own Python: 1 differed."])
+
     @unittest.skipUnless((sys.platform, platform.machine()) == ("linux", "x86_64"), "needs glibc's switch for FMA")
     def test_fused_multiply_add_is_named_if_the_native_run_agrees_without_it(self):
         script = """

@@ -22,7 +22,7 @@ class PlainRuntime(_runtime.Runtime):
     def run_locally(self, files, stdin, options):
         with _runtime.staged(files) as (folder, _):
             subprocess.run([sys.executable, "-BSE", _runtime.SCRIPT], cwd=folder, input=stdin, env={"SANDBOX": "1"}, check=True)
-            return {file.relative_to(folder).as_posix(): file.read_bytes() for file in folder.rglob("*") if file.is_file()}, ""
+            return {file.relative_to(folder).as_posix(): file.read_bytes() for file in folder.rglob("*") if file.is_file()}, "no answer"
 
 modules = frozenset("collections copyreg dataclasses enum functools itertools math operator random os sys xml datetime decimal pathlib time uuid warnings builtins".split())
 _runtime._runtimes[None] = PlainRuntime([], [], {}, modules, {})

@@ -158,7 +158,7 @@ class Calls:
                 self._send(parts, current.splits + 1)
             if self._is_cancelled:
                 self._rounds.popleft()
-                return [Result(item.index, item.value, error="cancelled") for item in current.separate]
+                return [Result(item.index, item.value, error="cancelled", _is_own_failure=False) for item in current.separate]
             while current.separate and self._submitter is not None:
                 count = int(self._submitter.plan["maxTasks"])
                 self._send(self._pack(current.separate[:count], 1), current.splits)
@@ -171,7 +171,7 @@ class Calls:
         if len(batch.items) > 1 and current.splits < _MAX_SPLITS and task._is_own_failure and not self._is_cancelled:
             current.failed.append(batch)
             return []
-        return _failures(batch, task.error)
+        return _failures(batch, task.error, task._is_own_failure)
 
     def cancel(self, reason: str) -> None:
         self._is_cancelled = True
@@ -267,7 +267,7 @@ class Calls:
 
     def _run_locally(self, batch: _Batch) -> list[Result]:
         if self._is_cancelled:
-            return _failures(batch, "cancelled")
+            return _failures(batch, "cancelled", is_own=False)
         files = self._sandbox_files(batch.parcel.values)
         made, messages = self._runtime.run_locally(files, batch.parcel.pickled, [*self._options.for_command(), f"--ok-exit={CALL_RAISED}"])
         return self._results(batch, made) if ANSWER_FILE in made else _failures(batch, messages.strip()[-1000:])
@@ -285,9 +285,10 @@ def _shared_values(batches: Sequence[_Batch]) -> set[str]:
     return {name for name, count in uses.items() if count > 1}
 
 
-def _failures(batch: _Batch, error: str) -> list[Result]:
+def _failures(batch: _Batch, error: str, is_own: bool = True) -> list[Result]:
     shared = f" (one of the {len(batch.items)} items of its batch did that; batch_size=1 finds it)" if len(batch.items) > 1 else ""
-    return [Result(item.index, item.value, error=error if "cancelled" in error else error + shared) for item in batch.items]
+    text = error if "cancelled" in error else error + shared
+    return [Result(item.index, item.value, error=text, _is_own_failure=is_own and not shared) for item in batch.items]
 
 
 class Results(Iterator[Result], Queued):

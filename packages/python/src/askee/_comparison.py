@@ -100,7 +100,8 @@ class Sample:
             return result
         comparison.skipped.pop(result.index, None)
         comparison.outcomes[result.index] = difference is not None and not difference.is_doubtful
-        if difference is None:
+        # The error of a task that died already names the cause.
+        if difference is None or not (result._value or result._exception):
             return result
         text = printable(
             f"item {result.index} ({_SHORT.repr(result.input)}): result{difference.path[:200]} is {_SHORT.repr(difference.remote)} in the "
@@ -115,7 +116,7 @@ class Sample:
         return dataclasses.replace(result, _warnings=(*result._warnings, (ResultDiffersWarning(text), "<askee>", 0)))
 
     def _compare(self, result: Result) -> Difference | None:
-        if not (result._value or result._exception):
+        if not result._is_own_failure:
             raise _NotComparable("a sampled item has no result")
         native = self._native(0, result.index)
         if native.error and result.error:
