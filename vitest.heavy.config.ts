@@ -17,6 +17,7 @@ const ALONE = [
   'test/desktop/desktop.heavy.test.ts',
   'test/e2e/{interference,offered-share,standby}.heavy.test.ts',
   'test/native/acceptance.heavy.test.ts',
+  'test/specs/specs.heavy.test.ts',
 ]
 
 /**
@@ -29,7 +30,6 @@ const FIRST = [
   'test/internet/internet',
   'test/bench/smoke',
   'test/e2e/faults',
-  'test/specs/specs',
   'test/escape/escape',
   'test/cgroup/cgroup',
   'test/e2e/run-languages',
