@@ -1,5 +1,5 @@
 /**
- * `npm run test:programs -- [--scale 0.25] [--survey | --packages] [NAME...]`: builds third-party programs with `askee cc`, runs each with `askee run`
+ * `npm run test:programs -- [--scale 0.25] [--survey | --packages | --configure] [NAME...]`: builds third-party programs with `askee cc`, runs each with `askee run`
  * on a mesh of a requester and three volunteers, and compares the accepted output with the native one. The check of
  * `--compare-with` must come to the same conclusion. By default, and for the name of a library, it runs the libraries' own tests too.
  */
@@ -12,6 +12,7 @@ import { ASKEE_BIN_PATH, waitForCommandExit } from '../e2e/askee.ts'
 import { AgentMeshFixture, grantTestConsent, TEST_CONSENT_PURPOSE, waitForCondition } from '../e2e/mesh.ts'
 import { type BuiltProgram, buildProgram, findMissingBuildTools } from './build.ts'
 import { type ProgramJob, selectPrograms, WELL_KNOWN_PROGRAMS } from './catalog.ts'
+import { measureConfigure } from './configure.ts'
 import { FORTRAN_SUITES, testFortran } from './fortran.ts'
 import { LIBRARY_NAMES, testLibrary } from './libraries.ts'
 import { PACKAGE_PROGRAMS } from './packages.ts'
@@ -25,6 +26,7 @@ const { values, positionals } = parseArgs({
     scale: { type: 'string', default: '0.25' },
     survey: { type: 'boolean' },
     packages: { type: 'boolean' },
+    configure: { type: 'boolean' },
   },
   allowPositionals: true,
 })
@@ -36,7 +38,9 @@ function fail(name: string, error: unknown): void {
   process.exitCode = 1
 }
 
-const isDefault = positionals.length === 0 && !values.survey && !values.packages
+if (values.configure) await measureConfigure(console.log)
+
+const isDefault = positionals.length === 0 && !values.survey && !values.packages && !values.configure
 for (const name of LIBRARY_NAMES.filter((one) => isDefault || positionals.includes(one))) {
   const hasPassed = await testLibrary(name, console.log).catch((error) => fail(name, error))
   if (!hasPassed) process.exitCode = 1
