@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { groupJobs } from '@askee/client'
 import { afterAll, expect, it } from 'vitest'
 import { allocatedBytes } from '../../packages/store/test/support/folder.ts'
+import { median } from '../bench/statistics.ts'
 import { askee, runAskeeInReusedProcess } from './askee.ts'
 import { writeJobProgram } from './job-program.ts'
 import { AgentMeshFixture, grantTestConsent, TEST_CONSENT_PURPOSE, waitForCondition } from './mesh.ts'
@@ -13,13 +14,14 @@ const ROUND = 5
 /** The server is killed during these rounds. It then runs the second half without a restart, so that a leak shows. */
 const KILLED_AFTER = [0, 100, 175, 245]
 const TICK_MS = 10
+const TIMED_PAIRS = 15
 
 const mesh = new AgentMeshFixture()
 afterAll(() => mesh.stop())
 const at = (name: string): string => join(mesh.directory, name)
 const data = ['--data', at('server')]
 
-/** CPU time stands for duration, because it does not depend on the machine's load. */
+/** CPU time stands for duration, because it depends less on the machine's load. */
 function cpuMs(pid: number, whose: 'own' | 'children'): number {
   const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? []
   const first = whose === 'own' ? 11 : 13
@@ -31,7 +33,7 @@ it.skipIf(process.platform !== 'linux')(
   async () => {
     await writeJobProgram(at('p.wasm'))
     const volunteer = await mesh.start('volunteer', [], ['--unattended', '--executor', 'portable'])
-    const start = () => mesh.start('server', volunteer.addresses, ['--unattended'])
+    const start = (name = 'server') => mesh.start(name, volunteer.addresses, ['--unattended'])
     let server = await start()
     await grantTestConsent(volunteer, server)
     const jobs = async () => groupJobs(await server.client.campaigns())
@@ -88,19 +90,30 @@ it.skipIf(process.platform !== 'linux')(
       rmSync(at('out'), { recursive: true })
     }
 
+    const timeAgent = async (name: string) => {
+      const agent = await start(name)
+      const startMs = cpuMs(agent.pid, 'own')
+      const before = cpuMs(process.pid, 'children')
+      const { code, stdout } = await askee(['campaigns', '--data', at(name)])
+      const listMs = cpuMs(process.pid, 'children') - before
+      expect([code, stdout.includes('job-')]).toEqual([0, name === 'server'])
+      await agent.stop()
+      return { startMs, listMs }
+    }
+
     const measure = async () => {
       const memoryKb = Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${server.pid}/status`, 'utf8'))?.[1])
-      const figures = { memoryKb, diskKb: 0, startMs: Infinity, listMs: Infinity }
-      for (let i = 0; i < 5; i++) {
-        const before = cpuMs(process.pid, 'children')
-        expect((await askee(['campaigns', ...data])).stdout).toContain('job-')
-        figures.listMs = Math.min(figures.listMs, cpuMs(process.pid, 'children') - before)
-        await server.stop()
-        figures.diskKb ||= allocatedBytes(at('server')) / 1024
-        server = await start()
-        figures.startMs = Math.min(figures.startMs, cpuMs(server.pid, 'own'))
+      await server.stop()
+      const diskKb = allocatedBytes(at('server')) / 1024
+      // Even CPU times drift with the machine's load, so each is divided by that of an agent without jobs.
+      const [starts, lists]: [number[], number[]] = [[], []]
+      for (let i = 0; i < TIMED_PAIRS; i++) {
+        const [own, reference] = [await timeAgent('server'), await timeAgent('reference')]
+        starts.push(own.startMs / reference.startMs)
+        lists.push(own.listMs / reference.listMs)
       }
-      return figures
+      server = await start()
+      return { memoryKb, diskKb, start: median(starts), list: median(lists) }
     }
 
     for (let first = 0; first < BASELINE_JOBS; first += ROUND) await runRound(first)
