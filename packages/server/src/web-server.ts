@@ -25,6 +25,8 @@ const IDLE_TIMEOUT_MS = 120_000
 const DEFAULT_CONNECTION_LIMITS: ConnectionLimits = { perAddress: 600, total: 2000 }
 /** A connection with more unanswered requests is closed. Browsers send one at a time. */
 const MAX_UNANSWERED_REQUESTS = 4
+/** Node would otherwise answer requests without a host itself, outside that limit. */
+const HTTP_OPTIONS = { requireHostHeader: false }
 const CHUNK_BYTES = 64 * 1024
 const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',
@@ -74,7 +76,9 @@ export class WebServer {
 
   constructor(init: WebServerInit) {
     this.#init = init
-    const server: Server = init.isBehindProxy ? createServer() : createTlsServer(() => this.challenge)
+    const server: Server = init.isBehindProxy
+      ? createServer(HTTP_OPTIONS)
+      : createTlsServer(() => this.challenge)
     this.#server = server
     server.headersTimeout = HANDSHAKE_TIMEOUT_MS
     server.timeout = IDLE_TIMEOUT_MS
@@ -83,6 +87,7 @@ export class WebServer {
     this.#limiter = new ConnectionLimiter({ perAddress: init.isBehindProxy ? Infinity : perAddress, total })
     server.on('connection', (socket) => this.#accept(socket))
     server.on('upgrade', (request, socket, head) => this.#forward(request, socket as Socket, head))
+    server.on('checkExpectation', (request, response) => server.emit('request', request, response))
     server.on('request', (request, response) => {
       if (!this.#admitRequest(request.socket, response)) return
       this.#respond(request, response).catch((error: unknown) => {
@@ -125,8 +130,7 @@ export class WebServer {
 
   #admitRequest(socket: Socket, response: ServerResponse): boolean {
     const unanswered = this.#unanswered.get(socket) ?? 0
-    if (unanswered >= MAX_UNANSWERED_REQUESTS) socket.destroy()
-    // Node still parses the requests that it has already read.
+    if (unanswered >= MAX_UNANSWERED_REQUESTS) dropConnection(socket)
     if (socket.destroyed) return false
     this.#unanswered.set(socket, unanswered + 1)
     response.once('finish', () => this.#unanswered.set(socket, (this.#unanswered.get(socket) ?? 1) - 1))
@@ -193,6 +197,15 @@ export class WebServer {
   }
 }
 
+/**
+ * Closes a connection, and makes its parser fail at the next request. Node would otherwise parse the thousands of requests that
+ * it has already read, and block the event loop meanwhile. No public API prevents that.
+ */
+function dropConnection(socket: Socket & { parser?: { onIncoming(): number } | null }): void {
+  if (socket.parser) socket.parser.onIncoming = () => -1
+  socket.destroy()
+}
+
 function addressOf({ remoteAddress = '' }: Socket): string {
   return remoteAddress.replace(/^::ffff:/, '')
 }
@@ -209,6 +222,7 @@ function* chunksOf(content: string | Uint8Array): Generator<Uint8Array> {
 
 function createTlsServer(getChallenge: () => TlsCertificate | undefined): HttpsServer {
   return new HttpsServer({
+    ...HTTP_OPTIONS,
     handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
     ALPNCallback(this: TLSSocket, { protocols }) {
       const challenge = getChallenge()

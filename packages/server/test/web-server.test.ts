@@ -1,3 +1,4 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { once } from 'node:events'
 import { createReadStream, readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
@@ -95,6 +96,19 @@ it('OPS-3 closes a connection with too many unanswered requests, but not one tha
   await once(flooding.resume(), 'close')
   expect(flooding.bytesRead).toBe(0)
   for (let i = 0; i < 10; i++) expect(await exchange(patient, HEAD)).toContain('200 OK')
+})
+
+it.for([
+  ['ordinary requests', HEAD],
+  ['requests without a host', 'HEAD / HTTP/1.1\r\n\r\n'],
+  ['requests with an unknown expectation', 'HEAD / HTTP/1.1\r\nhost: a\r\nexpect: x\r\n\r\n'],
+] as const)('OPS-3 stops parsing a flood of %s at the limit', async ([, request]) => {
+  const onParsed = vi.fn()
+  subscribe('http.server.request.start', onParsed)
+  onTestFinished(() => void unsubscribe('http.server.request.start', onParsed))
+  const flooding = (await start()).dial(first.cert)
+  await new Promise((resolve) => flooding.end(request.repeat(2000)).resume().on('close', resolve))
+  expect(onParsed.mock.calls.length).toBe(5)
 })
 
 it('OPS-3 limits the connections of an address, without counting accepted WebSockets', async () => {
