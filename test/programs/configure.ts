@@ -6,13 +6,13 @@ import { median } from '../bench/statistics.ts'
 import { ASKEE_BIN_PATH } from '../e2e/askee.ts'
 import { downloadSourcePackage, runTool } from './debian.ts'
 
-const PACKAGES = ['nauty', 'libdivsufsort', 'fftw3']
+const PACKAGES = ['libdivsufsort', 'fftw3', 'gsl']
 const ROUNDS = 3
 
 /** Logs the median wall time of each script, from interleaved runs. */
 export async function measureConfigure(log: (text: string) => void): Promise<void> {
   for (const name of PACKAGES) {
-    const source = await downloadSourcePackage({ name, isUpstream: name === 'nauty' })
+    const source = await downloadSourcePackage({ name })
     const [native, task]: [number[], number[]] = [[], []]
     for (let round = 0; round < ROUNDS; round++) {
       native.push(await timeConfigure(source, []))
