@@ -96,6 +96,21 @@ describe('adaptive replication', () => {
     }
   })
 
+  it('CMP-12 spot-checks one of the first four unreplicated results of every node, at a secret position', () => {
+    const positions = Array.from({ length: 40 }, (_, seed) => {
+      const secret = `secret ${seed}`
+      const driver = new CoordinatorDriver({
+        count: 4,
+        adaptive: { secret, provisional: 9 },
+        referee: { secret, share: 0.03 },
+      })
+      driver.join('a')
+      for (let round = 0; round < 4; round++) driver.vote(driver.assign('a'), () => 'right')
+      return driver.state.tasks.findIndex(({ review }) => review.isSpotChecked)
+    })
+    expect(new Set(positions)).toEqual(new Set([0, 1, 2, 3]))
+  })
+
   it('M-2 CMP-5 spot-checks only one result of a batch that was assigned and committed together', () => {
     const driver = answeredAlone(2)
     driver.join('b')

@@ -14,6 +14,15 @@ import type { Leases } from './votes.ts'
 export const SPOT_CHECK_RATE_DENOMINATOR = 32
 
 /**
+ * With a referee, each of these ranges of a node's unreplicated results has a spot check, at the latest at a secret position.
+ * Independent draws alone would miss all of the first 18 results of one node in ten.
+ */
+const EARLY_CHECKS = [
+  { first: 1, length: 4 },
+  { first: 5, length: 12 },
+] as const
+
+/**
  * The longest interval between two spot checks of a node, counted in results. A node that returns this many wrong results in a
  * row is therefore caught before any of them is accepted.
  */
@@ -61,7 +70,7 @@ export function nextUnreplicatedResultAction(
     return 'vote'
   }
   if (lease.stage !== 'committed') return 'wait'
-  const isDrawn = isSpotChecked(secret, lease, spotCheckInterval(ctx, lease.node))
+  const isDrawn = drawSpotCheck(ctx, secret, lease)
   if (isDrawn || answersSinceCheck(ctx.state, lease) >= MAX_SPOT_CHECK_INTERVAL - 1)
     updateTaskPart(ctx, task, 'review', { isSpotChecked: true })
   else if (!drawExtraAudit(ctx, [lease])) return lease
@@ -101,22 +110,27 @@ function isAnsweredByOthers(state: CoordinatorState, task: TaskRecord): boolean 
 }
 
 /**
- * Counts another unreplicated result of the node, and returns the node's spot-check interval: n means one check in n results.
+ * Counts another unreplicated result of the lease's node, and draws whether it is spot-checked.
  *
- * In a campaign with a referee, the interval starts short and grows. Colluding nodes may have earned trust by being honest only
+ * In a campaign with a referee, checks start frequent and become rarer. Colluding nodes may have earned trust by being honest only
  * on tasks that they knew were replicated, so their first unreplicated results need more checks.
  */
-function spotCheckInterval(ctx: StepContext, id: NodeId): number {
-  const node = ctx.state.nodes[id]
-  if (!ctx.verification.arbiter.runsTasks || node === undefined) return SPOT_CHECK_RATE_DENOMINATOR
+function drawSpotCheck(ctx: StepContext, secret: string, lease: LeaseRecord): boolean {
+  const draw = (subject: string): number => sha256(`${secret}/${subject}`).readUInt32LE(0)
+  const chance = draw(`${lease.id}/${lease.commitment?.hash}`)
+  const node = ctx.state.nodes[lease.node]
+  if (!ctx.verification.arbiter.runsTasks || node === undefined)
+    return chance % SPOT_CHECK_RATE_DENOMINATOR === 0
+  const { lastCheckedSingle = 0 } = node
   const singles = (node.singles ?? 0) + 1
+  const isDue = EARLY_CHECKS.some(
+    ({ first, length }) =>
+      lastCheckedSingle < first && singles === first + (draw(`${node.id}/${first}`) % length),
+  )
+  const isDrawn = isDue || chance % Math.min(SPOT_CHECK_RATE_DENOMINATOR, singles + 2) === 0
   updateNode(ctx, node, { singles })
-  return Math.min(SPOT_CHECK_RATE_DENOMINATOR, singles + 2)
-}
-
-function isSpotChecked(secret: string, { id, commitment }: LeaseRecord, oneIn: number): boolean {
-  const draw = sha256(`${secret}/${id}/${commitment?.hash}`)
-  return draw.readUInt32LE(0) % oneIn === 0
+  if (isDrawn && singles > lastCheckedSingle) updateNode(ctx, node, { lastCheckedSingle: singles })
+  return isDrawn
 }
 
 /** Counts the unreplicated results that the lease's node has returned since its last replicated result. */

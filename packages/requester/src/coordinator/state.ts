@@ -299,6 +299,8 @@ export interface NodeRecord {
    * Tracked only in campaigns with a referee.
    */
   readonly singles?: number
+  /** The highest value of `singles` at which a spot check was drawn. */
+  readonly lastCheckedSingle?: number
   /** Set if the node failed to reveal a result, or to respond to a dispute, in this adaptive campaign. */
   readonly isSecretive?: true
   /** Number of assigned, uncommitted leases. */
