@@ -14,7 +14,7 @@ export function createInviteSendCommand(): Command {
       '<to>',
       "a domain, a volunteer's code (askee://ready/…), or a picture or text file with that code",
     )
-    .option('--invitation <id>', 'which invitation, if you have several')
+    .option('--invitation <id>', 'which invitation, if you have several or it is private')
     .action(async (to: string, options: ClientOptions & { invitation?: string }) => {
       const sent = await createClient(options).sendInvitation({
         to: await resolveRecipient(to),
