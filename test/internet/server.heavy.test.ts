@@ -98,7 +98,7 @@ describe.skipIf(skipReason !== undefined)(`a project's server${skipReason ? ` ($
     expect(await remote(`askee results ${id}`)).toContain('12 of 12 tasks succeeded')
     at.write(
       'laptop/job.py',
-      'import askee\nprint([r.stdout for r in askee.map("primes.wasm", [b"100", b"1000"], f=0)])',
+      'import askee\nprint(sorted((r.index, r.stdout) for r in askee.map("primes.wasm", [b"100", b"1000"], f=0)))',
     )
     expect(await remote(`PYTHONPATH=${ROOT}/packages/python/src python3 -B job.py`)).toMatch(
       /'25\\n'.*'168\\n'/,
