@@ -277,9 +277,15 @@ export const verifyCampaignAnnouncement = cached((bytes): z.output<typeof announ
 /** Maximum tolerated clock difference between two nodes, in milliseconds. */
 export const MAX_CLOCK_SKEW = 300_000
 
-/** Whether the creation time is too far in the future. Such a manifest could evade the maximum campaign duration. */
-export function isFromFuture(manifest: Pick<Manifest, 'created'>, now: Timestamp): boolean {
-  return manifest.created > now + MAX_CLOCK_SKEW
+/**
+ * Whether the creation time is too far in the future. Such a manifest could evade the maximum campaign duration. A long campaign
+ * may be early by 1 % of its duration, so that a job that was submitted in the wrong time zone runs once the clock is corrected.
+ */
+export function isFromFuture(
+  { created, deadline }: Pick<Manifest, 'created' | 'deadline'>,
+  now: Timestamp,
+): boolean {
+  return created > now + Math.max(MAX_CLOCK_SKEW, Math.min(MAX_CAMPAIGN_DURATION, deadline - created) / 100)
 }
 
 export function isPastDeadline(manifest: Pick<Manifest, 'deadline'>, now: Timestamp): boolean {

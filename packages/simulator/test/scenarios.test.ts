@@ -122,6 +122,15 @@ describe('the real requester and workers on virtual time', () => {
     })
   })
 
+  it('CMP-1 run a job that was submitted while the requester’s clock was hours ahead', async () => {
+    const faults = [
+      { kind: 'clock-jump', machine: 'requester', at: 0, duration: MINUTE, offset: 14 * HOUR },
+    ] as const
+    const tasks = [{ id: 0, cpuTime: SECOND, memoryBytes: MIB, crashes: false }]
+    const jobs = [{ at: SECOND, tasks, timeLimit: HOUR, f: 0, assurance: 'strict' }] as const
+    await run([FAST], [], { jobs, faults, deadline: 5 * MINUTE })
+  })
+
   it('CMP-4 do not call a task failed because a volunteer’s disk is full', async () => {
     const full = { kind: 'full-disk', machine: 0, at: SECOND / 2, duration: 2 * MINUTE } as const
     const { reports } = await run([FAST], [SECOND], { f: 0, faults: [full] })
