@@ -14,21 +14,19 @@ const MOCKING = globSync('{apps,packages}/*/test/**/*.test.ts', { cwd: import.me
 /** Test files that need a process of their own. The keychain library keeps its first bus address until the process ends. */
 const ISOLATED = [...MOCKING, 'packages/keys/test/{device-key,no-keychain}.test.ts']
 /**
- * Test files that take more than ten seconds each. Plain `npm test` skips them; CI, `npm test -- --heavy` and `npx vitest` run
+ * Test files that take more than ten seconds each. Plain `npm test` and CI skip them; `npm test -- --heavy` and `npx vitest` run
  * them.
  */
 const SLOW = [
   'apps/agent/test/features/recovery/{leader-lease,service}.test.ts',
   'apps/agent/test/features/trust/trust.test.ts',
-  'apps/cli/test/{agent-stop,io-errors,update}.test.ts',
-  'packages/keys/test/{device-key,key-store}.test.ts',
+  'apps/cli/test/{agent-stop,io-errors}.test.ts',
   'packages/network/test/{gossip,peers,relay-capacity,relay-failover}.test.ts',
   'packages/sandbox/test/{portable,warm-runners}.test.ts',
   'packages/simulator/test/{light-model,week}.test.ts',
-  'packages/store/test/sealed-blocks.test.ts',
   'packages/trust/test/resistance.test.ts',
   'packages/wasm/test/resumable.test.ts',
-  'test/e2e/{admission,disk,large,monitor,queue,trust,window,window-asking,window-jobs,window-login,window-rules}.test.ts',
+  'test/e2e/{disk,large,monitor,queue,trust,window,window-jobs,window-login,window-rules}.test.ts',
 ]
 const exclude = [
   '**/*.heavy.test.ts',

@@ -1,6 +1,6 @@
 /**
- * `npm test`: build, lint, types, unused code and the quick tests. `--heavy` and CI (`CI=true`) add the slow tests and some heavy ones.
- * The last lines name the failures and count the tests.
+ * `npm test`: build, lint, types, unused code and the quick tests. CI (`CI=true`) adds the heavy tests. `--heavy` adds those, the slow tests
+ * and more random cases. The last lines name the failures and count the tests.
  */
 import { type StdioOptions, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -10,7 +10,9 @@ import { join } from 'node:path'
 
 const directory = mkdtempSync(join(tmpdir(), 'askee-check-'))
 const reports: string[] = []
-const isHeavy = process.argv.includes('--heavy') || process.env.CI === 'true'
+const isCi = process.env.CI === 'true'
+const isThorough = process.argv.includes('--heavy')
+const isHeavy = isThorough || isCi
 
 type Step = readonly [name: string, command: string, ...args: string[]]
 
@@ -41,17 +43,19 @@ const TEST_PROGRAMS: Step = [
 const OTHER_LINTERS: Step = ['ruff, mypy and clippy', 'node', 'scripts/lint-python-rust.ts']
 const SYSTEM_PACKAGES: Step = ['system packages', 'node', 'scripts/system-packages.ts']
 const HEAVY: Step = ['heavy tests', ...vitest('--config', 'vitest.heavy.config.ts', '--project=heavy')]
-if (isHeavy) process.env.ASKEE_CASES ??= 'thorough'
+if (isThorough) process.env.ASKEE_CASES ??= 'thorough'
 else process.env.ASKEE_SLOW_TESTS ??= 'skip'
-// Building the second model checker would take too long for CI.
-if (process.env.CI === 'true') process.env.ASKEE_SECOND_CHECKER ??= 'skip'
+if (isCi) {
+  // Building the second model checker, or a fully optimized wasmtime, would take too long. Tasks compile to the same code.
+  process.env.ASKEE_SECOND_CHECKER ??= 'skip'
+  process.env.CARGO_PROFILE_RELEASE_OPT_LEVEL ??= '1'
+  process.env.CARGO_PROFILE_RELEASE_LTO ??= 'off'
+}
 
 let failed = ''
-if (process.env.CI === 'true') await run([SYSTEM_PACKAGES])
-await Promise.all([
-  run(isHeavy ? [BUILD, TEST_PROGRAMS] : [BUILD]),
-  run(process.env.CI === 'true' ? [...CHECKS, OTHER_LINTERS] : CHECKS),
-])
+if (isCi) await run([SYSTEM_PACKAGES])
+await Promise.all([run([BUILD]), run(CHECKS)])
+await Promise.all([run(isHeavy ? [TEST_PROGRAMS] : []), run(isCi ? [OTHER_LINTERS] : [])])
 await run(isHeavy ? [TESTS, HEAVY] : [TESTS])
 
 const results = reports.flatMap(resultsIn)

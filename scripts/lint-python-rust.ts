@@ -10,8 +10,8 @@ run('.', 'python3', '-m', 'venv', join(CACHE, 'venv'))
 run('.', python, '-m', 'pip', 'install', '--quiet', '--disable-pip-version-check', ...PYTHON_TOOLS)
 run('packages/python', python, '-m', 'ruff', 'check', '--no-cache', '.')
 run('packages/python', python, '-m', 'mypy', '--cache-dir', join(CACHE, 'mypy'), 'src')
-// A target folder of its own, because the build may hold the lock of the default one.
-const target = ['--target-dir', 'target/clippy']
+// The release build has compiled the macros and build scripts. Tests unwind, so with `abort` each dependency would be checked twice.
+const profile = ['--release', '--config', 'profile.release.panic="unwind"']
 run(
   'native-sandbox',
   'cargo',
@@ -20,7 +20,7 @@ run(
   '--locked',
   '--workspace',
   '--all-targets',
-  ...target,
+  ...profile,
   '--',
   '-D',
   'warnings',
