@@ -5,6 +5,7 @@ import type {
   GovernorEvent,
   GovernorState,
   GovernorVerdict,
+  OverrideOptions,
   ReasonSource,
   ReportedReason,
   UserOverride,
@@ -35,7 +36,7 @@ export interface Governor {
    * Ignores the rules until the given time. Consents and safety checks still apply.
    * @throws if the override cannot be stored
    */
-  runAnyway(until: Timestamp): void
+  runAnyway(until: Timestamp, options?: OverrideOptions): void
   /** Replaces all reasons that this source has reported. */
   report(source: Exclude<ReasonSource, 'person'>, reasons: readonly ReportedReason[]): void
   /** Updates the number of running tasks. */
@@ -81,7 +82,7 @@ export function createGovernor({ clock, memory, admit }: GovernorComponents): Go
     pause: (until) => feed({ type: 'Pause', now: clock.now(), until }),
     finish: () => feed({ type: 'Finish', now: clock.now() }),
     resume: () => feed({ type: 'Resume', now: clock.now() }),
-    runAnyway: (until) => feed({ type: 'RunAnyway', now: clock.now(), until }),
+    runAnyway: (until, options) => feed({ type: 'RunAnyway', now: clock.now(), until, ...options }),
     report: (source, reasons) => feed({ type: 'Report', now: clock.now(), source, reasons }),
     run: (running) => feed({ type: 'Run', now: clock.now(), running }),
     onChange: listeners.add,

@@ -1,5 +1,5 @@
 import type { Timestamp } from '@askee/core'
-import type { GovernorEffect, GovernorEvent, GovernorState, UserOverride } from './state.ts'
+import type { GovernorEffect, GovernorEvent, GovernorState, OverrideOptions, UserOverride } from './state.ts'
 import { computeVerdict, runAnywayExpiry } from './verdict.ts'
 
 export interface GovernorStep {
@@ -40,10 +40,12 @@ function nextOverride(override: UserOverride | null, event: GovernorEvent): User
   const { now } = event
   if (event.type === 'Pause') return { type: 'pause', since: now, until: event.until }
   if (event.type === 'Finish') {
-    const anyway = override === null ? null : runAnywayExpiry(override, now)
-    return { type: 'finish', since: now, ...(anyway === null ? {} : { anyway }) }
+    if (override === null || override.type === 'pause') return { type: 'finish', since: now }
+    const anyway = runAnywayExpiry(override, now)
+    return { type: 'finish', since: now, ...(anyway === null ? {} : { anyway, ...storedOptions(override) }) }
   }
-  if (event.type === 'RunAnyway') return { type: 'run', since: now, until: event.until }
+  if (event.type === 'RunAnyway')
+    return { type: 'run', since: now, until: event.until, ...storedOptions(event) }
   if (event.type === 'Resume') return null
   if (override === null || override.type === 'finish' || override.until === null) return override
   if (now >= override.until) return null
@@ -51,6 +53,11 @@ function nextOverride(override: UserOverride | null, event: GovernorEvent): User
   return now < override.since
     ? { ...override, since: now, until: now + override.until - override.since }
     : override
+}
+
+/** Omits the default, because older releases reject unknown fields in a stored override. */
+function storedOptions({ keepTrafficRules }: OverrideOptions): OverrideOptions {
+  return keepTrafficRules ? { keepTrafficRules } : {}
 }
 
 function nextReports(

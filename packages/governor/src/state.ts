@@ -21,13 +21,22 @@ export interface GovernorReason {
   readonly action: 'stop' | 'freeze' | 'finish' | 'wait' | 'work'
 }
 
+export interface OverrideOptions {
+  /** Whether the traffic cap and the rule for metered connections still apply. Default: false. */
+  readonly keepTrafficRules?: boolean | undefined
+}
+
 /** The user's latest pause, finish or run-anyway command. It persists across restarts. */
 export type UserOverride =
   | { readonly type: 'pause'; readonly since: Timestamp; readonly until: Timestamp | null }
   /** Lets running tasks finish. `anyway` is the end of a replaced run-anyway override; until then they ignore the rules. */
-  | { readonly type: 'finish'; readonly since: Timestamp; readonly anyway?: Timestamp | undefined }
+  | ({
+      readonly type: 'finish'
+      readonly since: Timestamp
+      readonly anyway?: Timestamp | undefined
+    } & OverrideOptions)
   /** Ignore the rules until the given time. */
-  | { readonly type: 'run'; readonly since: Timestamp; readonly until: Timestamp }
+  | ({ readonly type: 'run'; readonly since: Timestamp; readonly until: Timestamp } & OverrideOptions)
 
 /**
  * Which tasks may run. `all`: every task. `begun`: only tasks that have already started. `frozen`: no task, but started tasks
@@ -67,7 +76,7 @@ export type GovernorEvent =
   | { readonly type: 'Pause'; readonly now: Timestamp; readonly until: Timestamp | null }
   | { readonly type: 'Finish'; readonly now: Timestamp }
   | { readonly type: 'Resume'; readonly now: Timestamp }
-  | { readonly type: 'RunAnyway'; readonly now: Timestamp; readonly until: Timestamp }
+  | ({ readonly type: 'RunAnyway'; readonly now: Timestamp; readonly until: Timestamp } & OverrideOptions)
   /** Replaces all reasons that this source has reported. */
   | {
       readonly type: 'Report'

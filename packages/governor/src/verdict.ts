@@ -1,4 +1,5 @@
 import type { Timestamp } from '@askee/core'
+import { appliesDuringOverride } from './rules/override.ts'
 import {
   type GovernorReason,
   type GovernorState,
@@ -50,11 +51,13 @@ export function computeVerdict(
  */
 function reasonsOf(state: Omit<GovernorState, 'verdict'>, now: Timestamp): GovernorVerdict['reasons'] {
   const { reported, running, wish } = state
-  const anyway = wish && runAnywayExpiry(wish, now)
+  const isOverridden = wish !== null && wish.type !== 'pause' && runAnywayExpiry(wish, now) !== null
   const all = REASON_SOURCES.flatMap((source) => {
     if (source === 'person') return overrideReasons(state, now)
     const reasons = reported[source] ?? []
-    return source === 'rules' && anyway !== null ? reasons.filter(isPluggedInOnly) : reasons
+    return source === 'rules' && isOverridden
+      ? reasons.filter((one) => appliesDuringOverride(one, wish))
+      : reasons
   }).filter(({ until, action }) => (until === null || now < until) && (action !== 'wait' || running === 0))
   const approvals = all.filter(({ action }) => action === 'work')
   const objections = all.filter(({ action }) => action !== 'work')
@@ -64,11 +67,6 @@ function reasonsOf(state: Omit<GovernorState, 'verdict'>, now: Timestamp): Gover
   if (first !== undefined) return [first, ...more, ...approvals.filter(({ source }) => source === 'person')]
   const [reason = defaultReason(state), ...rest] = approvals
   return [reason, ...rest]
-}
-
-/** No override lifts this switch, which the status shows as on. */
-function isPluggedInOnly({ code, threshold }: GovernorReason): boolean {
-  return code === 'rules/battery-low' && threshold === 100
 }
 
 /** The reason to show when no source reports one. */

@@ -101,6 +101,20 @@ describe('the governor state machine', () => {
     expect([admittedAt(50), admittedAt(100)]).toEqual(['all', 'nothing'])
   })
 
+  it.each(['rules/traffic-cap', 'rules/metered'])(
+    'GOV-4 keeps %s on request, also while tasks finish',
+    (code) => {
+      const admitted = (keepTrafficRules: boolean) =>
+        after(
+          { type: 'Run', now: 1, running: 1 },
+          { type: 'RunAnyway', now: 2, until: HOUR, keepTrafficRules },
+          { type: 'Finish', now: 3 },
+          { type: 'Report', now: 4, source: 'rules', reasons: [{ ...BUSY, code }] },
+        ).verdict.admitted
+      expect([admitted(false), admitted(true)]).toEqual(['begun', 'nothing'])
+    },
+  )
+
   it('GOV-4 keeps ignoring the rules for running tasks when a finish command follows a run-anyway command', () => {
     const finishing = after(
       { type: 'Run', now: 1, running: 1 },

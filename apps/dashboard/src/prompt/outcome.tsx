@@ -7,11 +7,9 @@ import { ErrorAlert, Icon, Loading } from '../components/basics.tsx'
 import { Button } from '../components/controls.tsx'
 import { messages, requesterName, span } from '../i18n/index.ts'
 import { describeWorkState } from '../i18n/status-text.ts'
+import { canDemonstrate, DEMONSTRATION } from '../status/demonstration.ts'
 import { type ProjectFace, ProjectHeading } from './project.tsx'
 import { WindowLink } from './window-link.tsx'
-
-/** How long "see it work now" overrides the rules. It must match the button's note. */
-export const DEMONSTRATION_MS = 10 * 60_000
 
 /** What follows an answer: the first task, a trial's remaining time, or the offer to continue. */
 export function PromptOutcome({ consent, face }: { consent: ConsentView; face: ProjectFace }): JSX.Element {
@@ -26,9 +24,8 @@ export function PromptOutcome({ consent, face }: { consent: ConsentView; face: P
   const [state, all] = value
   const expiring = all.find(({ id }) => id === consent.id)
   const { say, because } = describeWorkState(state, messages)
-  const isHeldByRules = state.state === 'waiting' && state.reasons[0]?.source === 'rules'
-  const offersWork = consent.live && (expiring?.isTrial ?? true) && isHeldByRules
-  const work = (agent: ControlClient) => agent.runAnyway({ forMs: DEMONSTRATION_MS }).then(reload)
+  const offersWork = consent.live && (expiring?.isTrial ?? true) && canDemonstrate(state)
+  const work = (agent: ControlClient) => agent.runAnyway(DEMONSTRATION).then(reload)
   return (
     <>
       <ProjectHeading face={face} say={describeConsent(consent, expiring)} />

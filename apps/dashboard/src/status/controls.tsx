@@ -6,7 +6,7 @@ import { useAgentQuery } from '../agent/connection.ts'
 import { ActionButton, type ActionRunner } from '../components/actions.tsx'
 import { Checkbox, Choice, LinkButton, optionsOf } from '../components/controls.tsx'
 import { messages } from '../i18n/index.ts'
-import { DEMONSTRATION_MS } from '../prompt/outcome.tsx'
+import { canDemonstrate, DEMONSTRATION } from './demonstration.ts'
 
 const PAUSES = {
   quarter: { forMs: 15 * MINUTE },
@@ -41,12 +41,11 @@ export function WorkControls(props: {
     <ActionButton class={style} text={name} actions={actions} act={(agent) => act(agent).then(reload)} />
   )
   const isPaused = work.state === 'paused' || work.state === 'finishing'
-  const isHeldByRules = work.state === 'waiting' && work.reasons[0]?.source === 'rules'
+  const offersWork = canDemonstrate(work)
   return (
     <>
       <div class="acts">
-        {isHeldByRules &&
-          button(messages.prompt.workNow, (agent) => agent.runAnyway({ forMs: DEMONSTRATION_MS }), 'button')}
+        {offersWork && button(messages.prompt.workNow, (agent) => agent.runAnyway(DEMONSTRATION), 'button')}
         <span class="pair-act">
           {/* Pause and Resume are one element, so that it keeps the keyboard focus. */}
           {isPaused
@@ -67,7 +66,7 @@ export function WorkControls(props: {
         {work.state === 'working' && button(text.finish, (agent) => agent.finish())}
         {work.state === 'finishing' && button(text.pauseNow, (agent) => agent.pause(PAUSES.resumed))}
       </div>
-      {isHeldByRules && <p class="quiet small">{messages.prompt.workNowNote}</p>}
+      {offersWork && <p class="quiet small">{messages.prompt.workNowNote}</p>}
       <RuleSwitches actions={actions} />
     </>
   )

@@ -85,7 +85,11 @@ export const activitySchema = z.object({ quarters: z.array(quarterSchema) })
 export type ActivityView = z.output<typeof activitySchema>
 
 /** How long to work regardless of the rules. */
-export const runAnywayRequestSchema = z.strictObject({ forMs: z.number().int().min(1000).max(DAY) })
+export const runAnywayRequestSchema = z.strictObject({
+  forMs: z.number().int().min(1000).max(DAY),
+  /** Whether the traffic cap and the rule for metered connections still apply. Default: false. */
+  keepTrafficRules: z.boolean().optional(),
+})
 export type RunAnywayRequest = z.input<typeof runAnywayRequestSchema>
 
 /** Routes for whether this machine works now, and for the user's overrides. */

@@ -12,5 +12,6 @@ export {
   nextWorkingHoursBoundary,
   totalMinutes,
 } from './hours.ts'
+export { appliesDuringOverride } from './override.ts'
 export * from './rules.ts'
 export * from './switches.ts'

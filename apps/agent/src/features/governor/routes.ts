@@ -35,8 +35,8 @@ export function createGovernorHandlers({
       governor.finish()
       return state()
     },
-    runAnyway: ({ body }) => {
-      governor.runAnyway(clock.now() + body.forMs)
+    runAnyway: ({ body: { forMs, ...options } }) => {
+      governor.runAnyway(clock.now() + forMs, options)
       return state()
     },
     rules: () => rulesService.view(),

@@ -38,10 +38,16 @@ const REVEAL_TIMEOUT_MS = 30_000
 /** How long a system overload is shown as the reason for slowing down. It slightly exceeds the interval between measurements. */
 const PRESSURE_REPORT_MS = 15_000
 
+const keepTrafficRules = z.boolean().optional()
 const overrideSchema = z.union([
   z.strictObject({ type: z.literal('pause'), since: z.number(), until: z.number().nullable() }),
-  z.strictObject({ type: z.literal('finish'), since: z.number(), anyway: z.number().optional() }),
-  z.strictObject({ type: z.literal('run'), since: z.number(), until: z.number() }),
+  z.strictObject({
+    type: z.literal('finish'),
+    since: z.number(),
+    anyway: z.number().optional(),
+    keepTrafficRules,
+  }),
+  z.strictObject({ type: z.literal('run'), since: z.number(), until: z.number(), keepTrafficRules }),
 ])
 const stateSchema = z.strictObject({ wish: overrideSchema.nullable() })
 

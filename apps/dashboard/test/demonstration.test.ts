@@ -1,0 +1,21 @@
+import { expect, it } from 'vitest'
+import { canDemonstrate } from '../src/status/demonstration.ts'
+
+const RULE = {
+  source: 'rules',
+  since: 0,
+  until: null,
+  measured: null,
+  threshold: 100,
+  action: 'stop',
+} as const
+
+it.each([
+  ['rules/hours', true],
+  ['rules/traffic-cap', false],
+  ['rules/metered', false],
+  ['rules/battery-low', false],
+])('DSK-4 offers "See it work now" only if work would start (%s)', (second, isOffered) => {
+  const reasons = ['rules/user-active', second].map((code) => ({ ...RULE, code }))
+  expect(canDemonstrate({ state: 'waiting', reasons })).toBe(isOffered)
+})
