@@ -34,7 +34,7 @@ export interface ExpiryService {
   dismiss(id: string): void
   /** The trials and expiring consents that this consent continues, and that still allow work. They must end with it. */
   listPredecessors(id: string): string[]
-  /** The consents that continue this trial or expiring consent. They are revoked with it, because the user knows them as one. */
+  /** The consents that continue this trial or expiring consent. They are revoked or suspended with it. */
   listSuccessors(id: string): string[]
 }
 

@@ -91,6 +91,9 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
     review,
     agree,
   })
+  const listOverlapping = (id: string): string[] => [
+    ...new Set([...expiry.listPredecessors(id), ...expiry.listSuccessors(id)]),
+  ]
 
   return {
     consentText: ({ body: { requester, ...terms } }) => {
@@ -115,7 +118,7 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
       const trial = toConsentView(await agree(params.id, body.textDigest))
       // The override applies to all projects, and replaces a pause. The user has asked only for this project.
       if (consents.list().every(({ id, live }) => id === trial.id || !live))
-        components.governorService.governor.runAnyway(trial.expires)
+        components.governorService.governor.runAnyway(trial.expires, { keepTrafficRules: true })
       return trial
     },
     expiringConsents: expiry.list,
@@ -131,17 +134,16 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
       return toConsentView(consents.renew(params.id, checkedChoices(params.id, body)))
     },
     suspend: ({ params, body }) => {
-      const predecessors = expiry.listPredecessors(params.id)
+      const overlapping = listOverlapping(params.id)
       const suspended = consents.suspend(params.id, body.reason)
-      for (const id of predecessors) consents.suspend(id, body.reason)
+      for (const id of overlapping) consents.suspend(id, body.reason)
       return toConsentView(suspended)
     },
     resume: ({ params }) => {
       assertMayGrant()
       return toConsentView(consents.resume(params.id))
     },
-    revoke: ({ params: { id }, body }) =>
-      consentService.revoke(id, body.reason, [...expiry.listPredecessors(id), ...expiry.listSuccessors(id)]),
+    revoke: ({ params: { id }, body }) => consentService.revoke(id, body.reason, listOverlapping(id)),
     revokeAll: ({ body }) => consentService.revoke('all', body.reason),
     consents: ({ query }) =>
       consents

@@ -151,6 +151,22 @@ describe('a trial', () => {
     expect(await reasons()).toContain('person/run-anyway')
   })
 
+  it('GOV-3 keeps the traffic cap across a restart, while a plain run-anyway lifts it', async () => {
+    volunteer = await start('capped')
+    vi.spyOn((agents.get('capped') as Agent).worker, 'transferredBytes').mockReturnValue(2e6)
+    await volunteer.setRules({ text: 'traffic: 1 MB' })
+    const capped = ['rules/traffic-cap', 'person/run-anyway']
+    await tryOut('capped')
+    expect(await reasons()).toEqual(capped)
+    volunteer = await start('capped')
+    expect(await reasons()).toEqual(capped)
+
+    await volunteer.runAnyway({ forMs: MINUTE })
+    expect(await reasons()).not.toContain('rules/traffic-cap')
+    await volunteer.runAnyway({ forMs: MINUTE, keepTrafficRules: true })
+    expect(await reasons()).toEqual(capped)
+  })
+
   it('DSK-4 is continued without a key alarm by a user who has just come back', async () => {
     lastInput = now()
     volunteer = await start('returning')
@@ -180,6 +196,16 @@ describe('an expiring consent', () => {
     expect(continued.live).toBe(true)
     await volunteer.revoke(id, 'enough')
     expect((await volunteer.consent(continued.id)).live).toBe(false)
+  })
+
+  it('CON-5 suspends the consent that continues it, and no other project', async () => {
+    const { id } = await agree('suspended overlap', { lifetimeMs: 4 * DAY, maxRenewals: 0 })
+    const other = await agree('unrelated', {})
+    skipped += 3.5 * DAY
+    const continued = await volunteer.continueConsent(id)
+    await volunteer.suspend(id, 'later')
+    expect((await volunteer.consent(continued.id)).phase).toBe('suspended')
+    expect((await volunteer.consent(other.id)).live).toBe(true)
   })
 
   it('DSK-4 needs a current invitation, and a review if its text has changed', async () => {
