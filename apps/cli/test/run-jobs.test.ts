@@ -73,7 +73,7 @@ describe('the commands of askee run', () => {
     ['a\n"1,250.5"\n', '{a}', /line 2, column a: a program would misread 1,250.5/],
     ['a\n/unmounted/x.fq\n', '{a}', /column a: there is no file .unmounted/],
     ['a\n−3\n', '{a}', /would misread −3/],
-    ['a,b\n,-\nx,1\n', '{a}', /looks like the units/],
+    ['a,b\n,-\nx,1\n', '{a}{b}', /looks like the units/],
     ['5,6\n1,2\n', '{1}', /starts with the value 5/],
     ['a\nx.fq\ny.fq\n', '{a}', /line 3, column a: there is no file y.fq/],
   ])(

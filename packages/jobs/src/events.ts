@@ -41,6 +41,7 @@ export type NoticeCode =
   | 'skipped-path'
   | 'skipped-rows'
   | 'stale-result'
+  | 'stray-row'
   | 'submitted'
   | 'summary'
   | 'sweep-values'

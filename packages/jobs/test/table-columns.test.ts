@@ -58,10 +58,32 @@ it.each([
 })
 
 it.each([
+  ['rna,n\nmessenger,1\ntotal,2\n', '{n}', '1 2', /line 3: the row looks like a total/],
+  ['note,n\nx,1\ny,2\n,3\n', '{n}', '1 2 3', /line 4: the row looks like a total/],
+  ['how,n\nmin,1\nmax,3\nmean,2\n', '{how}', 'min max mean', /line 4: the row looks like a total/],
+  ['id,dose\nA,(none)\nB,5\n', '{1}', 'A B', /line 2: the row looks like the units/],
+  ['id,n\nA,1\nRio de Janeiro,\n', '{id}', 'A Rio de Janeiro', /line 3: the row looks like a note/],
+  ['id,2019\nA,1\nB,2\n', '{1}', 'A B', /starts with the value 2019/],
+  ['id,n\nA,1\n---,---\n', '{#}', '1 2', /line 3: the row looks like a separator/],
+  ['id,rna\nA,messenger\nB,total\n', '{rna}', 'messenger total', /^$/],
+])('CMP-11 at most warns about the unused columns of %j with %s', async (table, word, expected, warning) => {
+  const { tasks, warnings } = await plan(table, word)
+  expect([tasks.join(' '), warnings]).toEqual([expected, expect.stringMatching(warning)])
+})
+
+it.each([
   ['a,a\n1,2\n', '{a}', {}, '{a} is ambiguous. Rename a column, or write {1} or {2}'],
   ['a,b\n1,2\n', '{b}', { sweep: parseSweep('b=1,2') }, '{b} is ambiguous'],
   ['a,b\n1,2\n\n3\n', '{b}', {}, 'line 4: the row has no cell for column b'],
-  ['a,1\nb,2\n', '{1}', {}, '--no-header'],
+  ['a,1\nb,2\n', '{2}', {}, '--no-header'],
+  ['id,n\nA,1\nB,2\nTotal,3\n', '{id}', {}, 'line 4: the row looks like a total'],
+  ['id,n\nA,1\nB,2\n,3\n', '{id}{n}', {}, 'line 4: the row looks like a total'],
+  ['id;n\nA;1\nB;2\nMean;1,5\n', '{id}{n}', {}, 'line 4: the row looks like a total'],
+  ['id,n\nA,mg\nB,2\nTotal,2\n', '{id}', {}, 'line 4: the row looks like a total'],
+  ['id,n\n,mg\nA,1\n', '{n}', {}, 'line 2: the row looks like the units'],
+  ['id,n\nA,1\nSource: lab book,\n', '{id}{n}', {}, 'line 3: the row looks like a note'],
+  ['id,n\nA,1\nN,ID\n2,B\n', '{n}', {}, 'line 3: the row looks like the header'],
+  ['|id|n|\n|---|---|\n|A|1|\n', '{n}', {}, 'line 2: the row looks like a separator'],
   ['a,1\nb,2,5\n', '{2}', { header: false }, 'line 2: the row has 3 cells'],
 ])('CMP-11 refuses %j with %s', async (table, word, options, message) => {
   await expect(plan(table, word, options)).rejects.toThrow(message)

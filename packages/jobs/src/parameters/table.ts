@@ -3,7 +3,6 @@ import { escapeTerminalText, formatCount } from '@askee/core/text'
 import { CsvError, parse } from 'csv-parse/sync'
 import { usageError } from '../errors.ts'
 import { type Emit, note, warning } from '../events.ts'
-import { findStrayRow } from './rows.ts'
 
 export const DECIMAL_COMMA = /^[-+]?\d*,\d+(?:e[-+]?\d+)?$/i
 const DELIMITERS = [',', ';', '\t', '|']
@@ -105,7 +104,6 @@ export function parseTable(
     emit((rows.every(isQuoted) ? note : warning)('table-header', `${escapeTerminalText(name)}: ${problem}`))
   }
   const table = alignColumns(isNamed ? { ...header, cells: ['', ...header.cells] } : header, rows, refuse)
-  if (!isLiteral) assertOnlyTasks(table, refuse)
   return { ...table, delimiter }
 }
 
@@ -135,18 +133,6 @@ function alignColumns(
     ...(cells.length < width && { missingFrom: used.findIndex((i) => i >= cells.length) }),
   }))
   return { columns, rows: aligned }
-}
-
-function assertOnlyTasks({ columns, rows }: Omit<ParameterTable, 'delimiter'>, refuse: Refuse): void {
-  const names = new Set(columns.map(normalizeColumnName))
-  const index = names.size > 1 ? rows.findIndex((row) => matches(row, names) === names.size) : -1
-  const stray =
-    index >= 0 ? { index, kind: 'the header of another table' } : findStrayRow(rows.map(({ cells }) => cells))
-  if (stray === undefined) return
-  throw refuse(
-    `the row looks like ${stray.kind}. Remove it or start it with #. If it is a task, add --literal`,
-    rows[stray.index]?.line,
-  )
 }
 
 /** Refuses a cell of several lines if its quotes are malformed, or if its first and last line could each be a row. */

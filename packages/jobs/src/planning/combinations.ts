@@ -10,6 +10,7 @@ import {
   LIKE_A_PATH,
   reportMissingFiles,
 } from '../parameters/files.ts'
+import { checkStrayRows } from '../parameters/rows.ts'
 import { checkSweep, MAX_JOBS, type ParameterSweep, reuseSpellings } from '../parameters/sweep.ts'
 import {
   DECIMAL_COMMA,
@@ -93,6 +94,11 @@ export async function generateJobs(
       ? undefined
       : parseTable(await readFileArgument(params), params, wanted, emit, options)
   const columns = table?.columns ?? []
+  const parameters = [...columns, ...sweeps.map(({ name }) => name)]
+  const templates = words.map((word) => parseTemplate(word, placeholder, parameters, emit))
+  const fields = listTemplateFields(templates)
+  const used = new Set(fields.map(({ source }) => source))
+  if (used.has('input') && isParameterUsedAsInput(options, parameters)) used.add(0)
   const isColumn = (name: string): boolean =>
     columns.map(normalizeColumnName).includes(normalizeColumnName(name))
   // A number such as {2020} is a name if it cannot be a position.
@@ -104,12 +110,7 @@ export async function generateJobs(
     !wanted.some(isColumn) &&
     !columns.some(isNumberedColumn)
   )
-    checkHeader(params, columns, emit)
-  const parameters = [...columns, ...sweeps.map(({ name }) => name)]
-  const templates = words.map((word) => parseTemplate(word, placeholder, parameters, emit))
-  const fields = listTemplateFields(templates)
-  const used = new Set(fields.map(({ source }) => source))
-  if (used.has('input') && isParameterUsedAsInput(options, parameters)) used.add(0)
+    checkHeader(params, columns, used, emit)
   const total = sweeps.reduce((n, { values }) => n * values.length, inputs.length * (table?.rows.length ?? 1))
   if (parameters.length > 0 && total > MAX_JOBS)
     throw usageError(`that would be ${total} tasks; one run with parameters has at most ${MAX_JOBS}`)
@@ -176,6 +177,7 @@ function choicesOf(
   emit: Emit,
 ): Combination[] {
   const { columns } = table
+  if (!options.literal) checkStrayRows(table, options.params ?? '', used, emit)
   checkShortRows(table, options, used, emit)
   if (columns.every((_, i) => !used.has(i))) {
     const example = `{${escapeTerminalText(columns[0] ?? '')}}`
@@ -269,15 +271,23 @@ function usedColumn(table: ParameterTable, index: number, options: JobOptions, e
   return cells
 }
 
-/** Refuses a table whose first row looks like data, because that row would silently be taken as the header. */
-function checkHeader(params: string, columns: readonly string[], emit: Emit): void {
+/** Refuses a table whose first row looks like data, because that row would be taken as the header. An unused column only warns. */
+function checkHeader(
+  params: string,
+  columns: readonly string[],
+  used: ReadonlySet<unknown>,
+  emit: Emit,
+): void {
   const isFile = (cell: string): boolean =>
     ['.', dirname(params)].some((folder) => tryStat(findReferencedFile(cell, folder) ?? '')?.isFile())
-  const value = columns.find((cell) => !Number.isNaN(Number(cell)) || isFile(cell))
-  if (value !== undefined)
-    throw usageError(
-      `${escapeTerminalText(params)} starts with the value ${escapeTerminalText(value)}: add a first line with the names of the columns, or use --no-header`,
-    )
+  const isValue = (cell: string): boolean => !Number.isNaN(Number(cell)) || isFile(cell)
+  const refused = columns.find((cell, i) => used.has(i) && isValue(cell))
+  const value = refused ?? columns.find(isValue)
+  if (value !== undefined) {
+    const problem = `${escapeTerminalText(params)} starts with the value ${escapeTerminalText(value)}: add a first line with the names of the columns, or use --no-header`
+    if (refused !== undefined) throw usageError(problem)
+    emit(warning('table-header', problem))
+  }
   emit(
     note(
       'table-header',
