@@ -32,6 +32,15 @@ describe('messages while waiting for a campaign', () => {
   })
 
   it.each([
+    ['anyone', /invite create --purpose folding$/],
+    ['invited', /invite create --private --purpose folding$/],
+    ['approved', /askee volunteers approve NODE$/],
+    ['fleet', /your fleet.*askee volunteers approve NODE$/],
+  ] as const)('CLI-1 suggest how to get volunteers that the mode %s admits', (mode, advice) => {
+    expect(describeMissingVolunteers(any, NOBODY, mode)).toMatch(advice)
+  })
+
+  it.each([
     [
       any,
       NOBODY,

@@ -1,5 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { CampaignSummaryView, ControlClient, StallCauseView, VolunteerCountsView } from '@askee/client'
+import type {
+  AdmissionModeView,
+  CampaignSummaryView,
+  ControlClient,
+  StallCauseView,
+  VolunteerCountsView,
+} from '@askee/client'
 import { shellQuote } from '@askee/core'
 import { formatDuration } from '@askee/core/text'
 import { formatLostWork, formatTaskFailure, type AwaitedCampaigns as SubmittedCampaigns } from '@askee/jobs'
@@ -8,7 +14,7 @@ import { extractAgentOptions, printNpxHint } from '../terminal/hints.ts'
 import { escapeTerminalText } from '../terminal/output.ts'
 import { ProgressLine } from '../terminal/progress-line.ts'
 import { formatTimeLeft } from '../terminal/time.ts'
-import { describeUnadmitted } from './volunteers-admit.ts'
+import { describeUnadmitted, readAdmissionMode } from './volunteers-admit.ts'
 
 /** The waiting times after which a note says which volunteers are still needed. An unchanged note is not repeated. */
 const REPORT_AFTER_MS = [3_000, 10_000, 25_000, 60_000, 300_000]
@@ -74,8 +80,11 @@ async function report(
     const first = running.find(({ held }) => !held)
     if (first !== undefined && elapsed >= (reportTimes[0] ?? Infinity)) {
       reportTimes.shift()
+      const mode = first.admission ?? (await readAdmissionMode(client))
       const text =
-        first.accepted > 0 ? null : (describeMissingVolunteers(awaited, first.volunteers) ?? refusals(first))
+        first.accepted > 0
+          ? null
+          : (describeMissingVolunteers(awaited, first.volunteers, mode) ?? refusals(first))
       const unadmitted = text === null ? undefined : await describeUnadmitted(client)
       signal.throwIfAborted()
       if (unadmitted !== undefined) noteOnce(unadmitted, unadmitted)
@@ -212,10 +221,23 @@ export function formatVolunteerCounts({
   return [here, ...unable].join(', ')
 }
 
+function formatRecruitingAdvice(mode: AdmissionModeView, purpose: string): string {
+  const options = extractAgentOptions(process.argv)
+  const terms = `--purpose ${shellQuote(escapeTerminalText(purpose))}${options}`
+  const approve = `askee volunteers approve NODE${options}`
+  return {
+    anyone: `To invite more: askee invite create ${terms}`,
+    invited: `This job needs a private invitation. To invite more: askee invite create --private ${terms}`,
+    approved: `This job admits only machines that you approve. See who has asked: askee volunteers${options}. Admit one with: ${approve}`,
+    fleet: `This job admits only your fleet. Admit another machine with: ${approve}`,
+  }[mode]
+}
+
 /** Describes the volunteers that a campaign still needs; null if it has enough. */
 export function describeMissingVolunteers(
   { f, engines, assurance, purpose, isProven }: Omit<AwaitedCampaigns, 'ids'>,
   volunteers: VolunteerCountsView,
+  mode: AdmissionModeView = 'anyone',
 ): string | null {
   const { ready, engines: byEngine } = volunteers
   const replicas = { strict: 2 * f + 1, audited: f + 1, adaptive: f + 1, checked: 1 }[assurance]
@@ -234,6 +256,6 @@ export function describeMissingVolunteers(
       ? 'Their consent covers the work. It starts when they resume; the owner sees why with: askee why'
       : ready > 0 || UNAVAILABLE_REASONS.some(([why]) => (volunteers[why] ?? 0) > 0)
         ? 'Tasks wait for volunteers until the deadline.'
-        : `No volunteer has answered. A volunteer may be offline, paused or in use, or its consent may not cover this work (purpose "${escapeTerminalText(purpose)}", kind of work, memory, task duration, storage or network). Its owner sees the cause with: askee why.${proofs} To invite more: askee invite create --purpose ${shellQuote(escapeTerminalText(purpose))}${extractAgentOptions(process.argv)}`
+        : `No volunteer has answered. A volunteer may be offline, paused or in use, or its consent may not cover this work (purpose "${escapeTerminalText(purpose)}", kind of work, memory, task duration, storage or network). Its owner sees the cause with: askee why.${proofs} ${formatRecruitingAdvice(mode, purpose)}`
   return `${formatVolunteerCounts(volunteers)}; it needs ${Math.max(full, lacksEngine ? ready + 1 : 0)}${vote}${lacksEngine ? other : ''}. ${hint}`
 }
