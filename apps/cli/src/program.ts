@@ -27,7 +27,7 @@ import { recoveryCommand } from './commands/recovery/index.ts'
 import { createResultsCommand } from './commands/results.ts'
 import { createRulesCommand } from './commands/rules.ts'
 import { runProgramCommand } from './commands/run.ts'
-import { createRuntimeCommand } from './commands/runtime.ts'
+import { createCompareValuesCommand, createRuntimeCommand } from './commands/runtime.ts'
 import { createServeCommand } from './commands/serve/index.ts'
 import { createSimulateCommand } from './commands/simulate.ts'
 import { createStatusCommand } from './commands/status.ts'
@@ -108,7 +108,7 @@ export function createProgram(): Command {
   for (const [heading, commands] of Object.entries(groups)) {
     for (const command of commands) program.addCommand(command.helpGroup(heading))
   }
-  for (const command of [createDialStdioCommand(), createTunnelCommand()])
+  for (const command of [createDialStdioCommand(), createTunnelCommand(), createCompareValuesCommand()])
     program.addCommand(command, { hidden: true })
   addHostOptions(program)
   prepare(program, 'askee')

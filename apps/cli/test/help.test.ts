@@ -34,7 +34,7 @@ it('CLI-1 askee --help shows about a dozen commands, which all exist', () => {
 
 it('CLI-1 askee help --all lists every command once, grouped by audience', () => {
   const { text } = help('help', '--all')
-  expect([...commandsIn(text), 'dial-stdio', 'tunnel'].sort()).toEqual(names.toSorted())
+  expect([...commandsIn(text), 'compare-values', 'dial-stdio', 'tunnel'].sort()).toEqual(names.toSorted())
   expect(commandsIn(text.split('\n\n').find((group) => group.startsWith('For operators')))).toContain('fleet')
 })
 

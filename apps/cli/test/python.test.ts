@@ -43,7 +43,7 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
     ['runs calls as a process pool would', 'test_pool'],
     ["compares results with the researcher's own Python", 'test_comparison'],
     ["caches a snapshot of a job's imports", 'test_snapshot'],
-  ])('WSM-8 %s', { timeout: 120_000 }, async (_, file) => {
+  ])('WSM-8 %s', { timeout: 300_000 }, async (_, file) => {
     const options = { cwd: `${PYTHONPATH}/../tests`, env: { PATH: process.env.PATH, PYTHONPATH } }
     const { stderr } = await promisify(execFile)('python3', ['-B', '-m', 'unittest', file], options)
     expect(stderr).toMatch(/Ran [1-9]\d* tests.*OK/s)

@@ -33,6 +33,8 @@ export {
   warnAboutOtherCampaigns,
 } from './campaign/send.ts'
 export { assertWithinInvitationLimits, resolveCampaignTerms } from './campaign/terms.ts'
+export { SAMPLING } from './comparison/rules.ts'
+export { compareValues } from './comparison/values.ts'
 export { createUnreadableFileError } from './errors.ts'
 export {
   type AwaitedCampaigns,

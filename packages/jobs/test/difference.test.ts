@@ -1,7 +1,7 @@
 import { utf8 } from '@askee/core'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { areLinesEqual, compareOutputs } from '../src/comparison/difference.ts'
+import { compareOutputs, judgeLines } from '../src/comparison/difference.ts'
 
 const output = (text: string) => ({ stdout: utf8(text), stderr: utf8(''), files: [], exitCode: 0 })
 
@@ -21,6 +21,7 @@ it.each([
   ['different', '0', ['6.626e-34']],
   ['different', '1.610e-19', ['1.602e-19']],
   ['same', '2.220446e-16 -3.1e-17', ['4.440892e-16 1.2e-16']],
+  ['same', '1.0000100e-11', ['1.0000000e-11']],
   ['unknown', 'h=4.1357e-15', ['h=6.5821e-16']],
   ['different', 'time 3.5', ['time 9.5']],
   ['different', '', ['1\n2\n3\n4', '5\n6\n7\n8']],
@@ -62,7 +63,7 @@ it.each([
 it('WSM-9 accepts rounding and notices an error of one percent, at any magnitude', () => {
   const property = fc.property(fc.double({ min: 1e-9, max: 1e100, noNaN: true }), (x) => {
     const line = (factor: number): string => `a,${(x * factor).toExponential(12)};b`
-    expect([1 + 1e-9, 1.01].map((factor) => areLinesEqual(line(1), line(factor)))).toEqual([true, false])
+    expect([1 + 1e-9, 1.01].map((factor) => judgeLines(line(1), line(factor)))).toEqual(['same', 'different'])
   })
   fc.assert(property, { seed: 1 })
 })

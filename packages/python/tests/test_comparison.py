@@ -8,39 +8,41 @@ from test_answers import HAS_SCIENCE, PLAIN
 from test_pool import run
 
 from askee import _codec
-from askee._difference import differences
+from askee._difference import judge
 
 
-def paths(remote, native):
-    remote, native = _codec.loads(_codec.dumps((remote, native)))
-    return [one.path for one in differences(remote, native, native) if not one.is_doubtful]
+def place(remote, native, again=None):
+    """Returns the path of the difference, or None."""
+    values = _codec.loads(_codec.dumps((remote, native, native if again is None else again)))
+    verdict, difference = judge(*(("value", one) for one in values))
+    return difference.path if verdict["type"] == "different" else None
 
 
 class Differences(unittest.TestCase):
-    def test_only_differences_beyond_rounding_count(self):
-        self.assertEqual(paths([PLAIN, 0.1 + 0.2, float("nan"), 1e-17, "x 0.30000000001"], [PLAIN, 0.3, float("nan"), 0.0, "x 0.3"]), [])
-        for remote, native in ((10**12 + 1, 10**12), (1.001, 1.0), ([], [1]), (None, 0.0), ("x 0.4", "x 0.3"), (float("nan"), 1.0)):
-            self.assertEqual(paths({"a": [remote]}, {"a": [native]}), ["['a'][0]"])
+    """The thresholds have their tests in packages/jobs."""
 
-    def test_tiny_results_count_and_noise_around_zero_does_not(self):
-        for remote, native in ((1e-50, 1e-30), (0.0, 6.626e-34), (1.6e-19, 1.602e-19), (6.67e-11, 6.674e-11), ("p=1e-15", "p=1e-40")):
-            self.assertEqual(paths(remote, native), [""], native)
-        for remote, native in ((2**-52, 2**-51), (0.0, 5 * 2**-104), (-3.1e-17, 1.2e-16), (1e-11 + 1e-16, 1e-11)):
-            self.assertEqual(list(differences(remote, native, native)), [])
+    def test_only_differences_beyond_rounding_count(self):
+        self.assertIsNone(place([PLAIN, 0.1 + 0.2, float("nan"), 1e-17, "x 0.30000000001"], [PLAIN, 0.3, float("nan"), 0.0, "x 0.3"]))
+        for remote, native in ((10**12 + 1, 10**12), (1.001j, 1j), ([], [1]), (None, 0.0), ("x 0.4", "x 0.3")):
+            self.assertEqual(place({"a": [remote]}, {"a": [native]}), "['a'][0]")
+
+    def test_parts_that_change_in_a_repetition_are_ignored(self):
+        self.assertEqual(place([1, 1.0, "a", [], 1], [2, 2.0, "b", [1], 2], [3, 3.0, "c", [1, 1], 2]), "[4]")
 
     @unittest.skipUnless(HAS_SCIENCE, "needs NumPy, pandas and SciPy")
     def test_tiny_elements_count_and_the_noise_of_linear_algebra_does_not(self):
         import numpy as np
 
-        self.assertEqual(paths(np.array([[0.5, 1e-50]]), np.array([[0.5, 1e-30]])), ["[0, 1]"])
-        self.assertEqual(paths(np.array([2e30, 5.0]), np.array([2e30, 6.0])), ["[1]"])
+        self.assertEqual(place(np.array([[0.5, 1e-50]]), np.array([[0.5, 1e-30]])), "[0, 1]")
+        self.assertEqual(place(np.array([2e30, 5.0]), np.array([2e30, 6.0])), "[1]")
+        self.assertEqual(place(*np.array([[1, 1], [2, 2], [3, 2]])), "[1]")
 
         def noise(seed):
             q = np.linalg.qr(np.random.default_rng(seed).normal(size=(50, 50)))[0]
             residual, single = q.T @ q - np.eye(50), q.astype(np.float32)
             return q.T @ q, 1e9 * q.T @ q, single.T @ single, residual, abs(residual), np.linalg.norm(residual)
 
-        self.assertEqual(paths(noise(1), noise(2)), [])
+        self.assertIsNone(place(noise(1), noise(2)))
 
     @unittest.skipUnless(HAS_SCIENCE, "needs NumPy, pandas and SciPy")
     def test_arrays_and_frames_are_compared_by_value(self):
@@ -52,8 +54,8 @@ class Differences(unittest.TestCase):
             frame = pd.DataFrame({"x": [np.nan, x], "text": ["a", None], "n": pd.array([1, None]), "day": pd.to_datetime(["2020", None])})
             return [{integer(1): np.arange(3, dtype=integer)}, np.array([[0, x]]), frame, scipy.sparse.eye_array(2) * x, np.array(x)]
 
-        self.assertEqual(paths(values(np.int32, 1 + 1e-12), values(np.int64, 1.0)), [])
-        self.assertEqual(paths(values(np.int32, 2.0), values(np.int64, 1.0)), ["[1][0, 1]", "[2]['x'][1]", "[3].data[0]", "[4]"])
+        self.assertIsNone(place(values(np.int32, 1 + 1e-12), values(np.int64, 1.0)))
+        self.assertEqual(list(map(place, values(np.int32, 2.0), values(np.int64, 1.0))), [None, "[0, 1]", "['x'][1]", ".data[0]", ""])
 
 
 class NativeRun(unittest.TestCase):
@@ -76,6 +78,33 @@ class NativeRun(unittest.TestCase):
             print([result.error is None for result in results], results.comparison["summary"])
         """
         self.assertEqual(run(script), ["[False] Compared 1 of 1 items with your own Python: 1 differed."])
+
+    def test_a_call_that_crashes_only_natively_is_a_difference(self):
+        script = """
+            for crash in (lambda: os._exit(0), lambda: os.kill(os.getpid(), 11)):
+                results = askee.map(lambda n: n if "SANDBOX" in os.environ or n < 3 else crash(), [1, 2, 3], local=True, compare="error")
+                print([result.error for result in results], results.comparison["summary"])
+        """
+        for line, ending in zip(run(script), ("code 0", "SIGSEGV")):
+            self.assertRegex(line, rf"None, None, .item 2 .* is 3 .*ended with {ending}.*Compared 2 of 3 .* 1 differed")
+
+    def test_a_kill_a_crash_before_the_calls_and_a_crash_on_both_sides_are_not_compared(self):
+        script = """
+            def send(number):
+                return "SANDBOX" in os.environ or os.kill(os.getpid(), number)
+            for function, item, initializer in ((send, 9, None), (abs, 1, lambda: send(11)), (lambda n: os._exit(n), 0, None)):
+                results = askee.map(function, [item], local=True, initializer=initializer)
+                print(len(list(results)), results.comparison["summary"])
+        """
+        self.assertRegex("\n".join(run(script)), r"Not compared.*SIGKILL.*\n.*Not compared.*SIGSEGV.*\n.*Not compared.*both sides")
+
+    def test_an_older_command_costs_only_the_comparison(self):
+        script = """
+            object.__setattr__(askee._runtime.find_runtime(None), "sampling", None)
+            results = askee.map(abs, [-1], local=True)
+            print(results.values(), results.comparison["summary"])
+        """
+        self.assertRegex(run(script)[0], r"\[1\] Not compared.*too old.*update Askee")
 
     @unittest.skipUnless((sys.platform, platform.machine()) == ("linux", "x86_64"), "needs glibc's switch for FMA")
     def test_fused_multiply_add_is_named_if_the_native_run_agrees_without_it(self):

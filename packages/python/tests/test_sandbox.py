@@ -1,6 +1,7 @@
 """Tests in the real sandbox, for `npm run test:python`. They need the `askee` command, scikit-learn, pandas and patsy."""
 
 import datetime
+import os
 import pathlib
 import sys
 import tempfile
@@ -27,6 +28,10 @@ class Sandbox(unittest.TestCase):
     def test_an_overflow_is_flagged(self):
         with self.assertWarnsRegex(askee.ResultDiffersWarning, "704982704.*4999950000.*int64"):
             askee.map(lambda n: np.arange(n).sum(), [10**5], **LOCAL).values()
+
+    def test_a_crash_of_the_native_run_is_flagged(self):
+        with self.assertWarnsRegex(askee.ResultDiffersWarning, "ended with code 3"):
+            askee.map(lambda n: n if sys.platform == "wasi" else os._exit(n), [3], **LOCAL).values()
 
     def test_results_and_files_do_not_depend_on_batches(self):
         def draw(item):

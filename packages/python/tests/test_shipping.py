@@ -25,7 +25,7 @@ class PlainRuntime(_runtime.Runtime):
             return {file.relative_to(folder).as_posix(): file.read_bytes() for file in folder.rglob("*") if file.is_file()}, "no answer"
 
 modules = frozenset("collections copyreg dataclasses enum functools itertools math operator random os sys xml datetime decimal pathlib time uuid warnings builtins".split())
-_runtime._runtimes[None] = PlainRuntime([], [], {}, modules, {})
+_runtime._runtimes[None] = PlainRuntime([], [], {}, modules, {}, sampling={"positions": [0, 1, 0.5], "groupFactor": 2})
 """
 
 

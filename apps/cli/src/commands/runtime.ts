@@ -1,12 +1,14 @@
 import { MIB } from '@askee/core/units'
 import {
   CommonFiles,
+  compareValues,
   findRuntime,
   type InterpreterRuntime,
   type JobContext,
   listRuntimeContents,
   MAX_MEMORY_MB,
   readAndPrepareModule,
+  SAMPLING,
   sendModule,
   uploadSharedImage,
 } from '@askee/jobs'
@@ -49,6 +51,13 @@ export function createRuntimeCommand(): Command {
     .action(show)
 }
 
+export function createCompareValuesCommand(): Command {
+  return new Command('compare-values')
+    .description("internal: judge a function's result against native runs, for the Python package")
+    .argument('<directory>', 'the request')
+    .action(async (folder: string) => printJson(await compareValues(folder)))
+}
+
 async function show(options: RuntimeOptions): Promise<void> {
   const context = createTerminalContext()
   const runtime = await findRuntime(options.runtime, context)
@@ -56,7 +65,7 @@ async function show(options: RuntimeOptions): Promise<void> {
   if (options.json === true) {
     const stored = options.store === true && (await store(runtime, options, context))
     const { module: path, args, env, snapshots } = runtime
-    return printJson({ path, args, env, snapshots, ...contents, ...stored })
+    return printJson({ path, args, env, snapshots, sampling: SAMPLING, ...contents, ...stored })
   }
   printToStdout(formatTable(['package', 'version'], Object.entries(contents.packages)))
   printNote(`These come with the standard library of ${runtime.module}`)

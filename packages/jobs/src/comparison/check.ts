@@ -19,7 +19,7 @@ import {
   TOO_LARGE,
 } from './native-run.ts'
 import { GUARD_PREFIX, PYTHON_GUARD } from './python-guard.ts'
-import { WITHOUT_FMA } from './rules.ts'
+import { SAMPLING, WITHOUT_FMA } from './rules.ts'
 
 const MAX_COPIED_BYTES = 512 * MIB
 /** A difference is reported only if it persists through this many native runs, or as many as fit into `REPEAT_MS`. */
@@ -70,7 +70,7 @@ export class NativeCheck implements AsyncDisposable {
   start(tasks: readonly JobDefinition[]): void {
     if (this.#executable === undefined) return
     const verdict: Verdict = { type: 'unknown', reason: 'the task has no result' }
-    for (const task of [tasks[0], tasks.at(-1), tasks[tasks.length >> 1]])
+    for (const task of SAMPLING.positions.map((at) => tasks[Math.round(at * (tasks.length - 1))]))
       if (task !== undefined) this.#samples.set(task, { native: '', verdict })
     const text = `also running ${formatCount(this.#samples.size, 'task')} with ${escapeTerminalText(this.#executable)}, outside the sandbox, to compare the results (--no-compare skips this)`
     if (this.#job.options.compareWith === undefined) this.#job.context.emit(note('comparison', text))
@@ -215,7 +215,7 @@ export class NativeCheck implements AsyncDisposable {
     output: ProgramOutput,
     signal: AbortSignal,
   ): Promise<boolean | undefined> {
-    if (process.platform !== 'linux' || process.arch !== 'x64') return undefined
+    if (WITHOUT_FMA === undefined) return undefined
     return compareOutputs(output, [await this.#run(task, signal, WITHOUT_FMA)]).type === 'same'
   }
 

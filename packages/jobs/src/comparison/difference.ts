@@ -1,9 +1,10 @@
 /** Compares a task's output with that of native runs. */
 import type { ProgramOutput } from '@askee/wasi'
 import type { NativeOutput } from './native-run.ts'
-import { CERTAIN_NOISE, MAX_NOISE, MIN_NOISE, RELATIVE_TOLERANCE } from './rules.ts'
+import { type Agreement, judgeFloats, NOISE_RANGE, TOLERANCES, worstOf } from './rules.ts'
 import { findTimes } from './times.ts'
 
+const { relative: RELATIVE_TOLERANCE, noise: MAX_NOISE } = TOLERANCES[8]
 const NUMBER = /([-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[-+]?\d+)?)/i
 /** The D of Fortran's `0.15D+03`, for which f2c prints an E. */
 const FORTRAN_EXPONENT = /D(?=[-+]\d\d)(?<=\.\d+D)/g
@@ -106,7 +107,7 @@ function mayBeRounded(a: Buffer, b: Buffer, width: 4 | 8): boolean {
     const [x, y] = [a[read](at), b[read](at)]
     if (x === y || a.compare(b, at, at + width, at, at + width) === 0) continue
     // Integers read as tiny numbers.
-    if (!(Math.abs(x) > MIN_NOISE && Math.abs(1 - y / x) <= RELATIVE_TOLERANCE)) return false
+    if (!(Math.abs(x) > MAX_NOISE / NOISE_RANGE && Math.abs(1 - y / x) <= RELATIVE_TOLERANCE)) return false
   }
   return true
 }
@@ -125,9 +126,10 @@ function compareText(name: string, task: readonly string[], natives: readonly st
     const times = findTimes(task[i] ?? '', runs)
     const mask = (text = ''): string => (times === undefined ? text : text.replace(times, '\0'))
     const [ours, theirs] = [mask(task[i]), mask(line)]
-    if (!runs.every((one) => areLinesEqual(theirs, mask(one)))) varying++
-    else if (!areLinesEqual(theirs, ours)) different ??= i
-    else if (!areLinesEqual(theirs, ours, areSurelyNoise)) doubtful ??= i
+    const agreement = judgeLines(theirs, ours)
+    if (runs.some((one) => judgeLines(theirs, mask(one)) === 'different')) varying++
+    else if (agreement === 'different') different ??= i
+    else if (agreement === 'doubtful') doubtful ??= i
     else if (times !== undefined && theirs !== line)
       ignored.push(`"${line.match(times)?.slice(0, 5).join(' ')}" in ${placeOf(i)}`)
   }
@@ -143,49 +145,34 @@ function compareText(name: string, task: readonly string[], natives: readonly st
   return varying > 0 ? varies(name) : { type: 'same', ignored }
 }
 
-/** Whether two lines differ only in spacing and in the rounding of their numbers. */
-export function areLinesEqual(a: string, b: string | undefined, areNoise = mayBeNoise): boolean {
-  if (a === b || b === undefined) return a === b
+/** Ignores spacing and the rounding of numbers. */
+export function judgeLines(a: string, b: string): Agreement {
+  if (a === b) return 'same'
   const split = (line: string): string[] => line.replace(FORTRAN_EXPONENT, 'E').split(NUMBER)
   const [left, right] = [split(a), split(b)]
   const plain = (text = ''): string => text.replace(/[ \t]+/g, ' ').replace(/^ | $|-(?=nan)/gi, '')
-  return (
-    left.length === right.length &&
-    left.every((part, i) =>
-      i % 2 === 0
-        ? plain(part) === plain(right[i])
-        : areNumbersEqual(part, right[i] ?? '') || areNoise(part, right[i] ?? ''),
-    )
-  )
+  if (left.length !== right.length || left.some((part, i) => i % 2 === 0 && plain(part) !== plain(right[i])))
+    return 'different'
+  return worstOf(left.map((part, i) => (i % 2 === 0 ? 'same' : judgePrinted(part, right[i] ?? ''))))
 }
 
-function areNumbersEqual(a: string, b: string): boolean {
+/** Like {@link judgeFloats}, but allows for the digits that printing has dropped. */
+function judgePrinted(a: string, b: string): Agreement {
   const [x, y] = [Number(a), Number(b)]
-  if (a === b || (x === 0 && y === 0)) return true
-  if ((INTEGER.test(a) && INTEGER.test(b)) || !Number.isFinite(x - y)) return false
+  if (a === b || (x === 0 && y === 0)) return 'same'
+  if ((INTEGER.test(a) && INTEGER.test(b)) || !Number.isFinite(x - y)) return 'different'
   const size = Math.max(Math.abs(x), Math.abs(y))
   const unit = Math.min(lastDigitUnit(a), lastDigitUnit(b))
-  const printed = size >= unit * 10 ** (MIN_ROUNDED_DIGITS - 1) ? 1.5 * unit : 0
-  return Math.abs(x - y) <= Math.max(RELATIVE_TOLERANCE * size, printed)
+  if (size >= unit * 10 ** (MIN_ROUNDED_DIGITS - 1) && Math.abs(x - y) <= 1.5 * unit) return 'same'
+  const agreement = judgeFloats([x, 0], [y, 0])
+  return agreement === 'doubtful' && [a, b].every(isMultipleOfLastBit) ? 'same' : agreement
 }
 
-function mayBeNoise(a: string, b: string): boolean {
-  return [a, b]
-    .map((text) => Math.abs(Number(text)))
-    .every((size) => size === 0 || (size > MIN_NOISE && size < MAX_NOISE))
-}
-
-/** Whether the numbers lie closely around 0, or are both multiples of the last bit of a double near 1. */
-function areSurelyNoise(a: string, b: string): boolean {
-  const [x, y] = [Number(a), Number(b)]
+/** Whether the number is a multiple of the last bit of a double near 1. */
+function isMultipleOfLastBit(text: string): boolean {
   const bit = Number.EPSILON / 4
-  const isMultiple = (text: string): boolean => {
-    const count = Number(text) / bit
-    return (
-      Math.abs(count - Math.round(count)) <= Math.min(0.1, lastDigitUnit(text) / bit + RELATIVE_TOLERANCE)
-    )
-  }
-  return mayBeNoise(a, b) && ((x * y <= 0 && Math.abs(x - y) < CERTAIN_NOISE) || [a, b].every(isMultiple))
+  const count = Number(text) / bit
+  return Math.abs(count - Math.round(count)) <= Math.min(0.1, lastDigitUnit(text) / bit + RELATIVE_TOLERANCE)
 }
 
 function lastDigitUnit(number: string): number {

@@ -9,6 +9,7 @@ import { MIB } from '@askee/core/units'
 import type { ProgramFile, ProgramOutput } from '@askee/wasi'
 import { tryStat } from '../inputs/files.ts'
 import type { MountedFile } from '../inputs/task-paths.ts'
+import { EXTERNAL_SIGNALS } from './rules.ts'
 
 export const MAX_COMPARED_BYTES = 64 * MIB
 export const TOO_LARGE = `the output exceeds ${MAX_COMPARED_BYTES / MIB} MiB`
@@ -80,8 +81,7 @@ export async function runNatively(command: NativeCommand, signal: AbortSignal): 
   kill()
   signal.throwIfAborted()
   if (isTooLarge()) throw new Error(TOO_LARGE)
-  // These signals come from outside, and say nothing about the program.
-  if ([...SIGNALS, 'SIGKILL'].includes(killedBy)) throw new Error(`the native run ended with ${killedBy}`)
+  if (EXTERNAL_SIGNALS.includes(killedBy)) throw new Error(`the native run ended with ${killedBy}`)
   const files = (await readCreatedFiles(cwd, given)).map(({ path, bytes }) => ({
     path,
     bytes: asRoot(bytes, cwd),

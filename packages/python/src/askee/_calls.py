@@ -117,9 +117,8 @@ class Calls:
         batches = self._batches(items, self._batch_size(len(items)))
         self._names = {name for batch in batches for name in batch.parcel.names}
         self._send(batches, splits=0)
-        if job.comparison.is_due(items[0].call[0]):
-            # Overflows are likeliest at an end of a sweep.
-            parcel = self._shipment.pack({items[at].index: items[at].call for at in (0, -1, len(items) // 2)})
+        if sampled := job.comparison.select(items[0].call[0], len(items), self._runtime.sampling):
+            parcel = self._shipment.pack({items[at].index: items[at].call for at in sampled})
             self._sample = Sample(job.comparison, parcel, self._shared_files(parcel.values), self._shipment.classes)
 
     def next_results(self) -> list[Result] | None:

@@ -1,4 +1,4 @@
-"""Runs a sample of the calls in the researcher's own Python while volunteers work, and compares the results."""
+"""Runs a sample of the calls in the researcher's own Python while volunteers work, and words the verdicts on their results."""
 
 from __future__ import annotations
 
@@ -6,8 +6,8 @@ import atexit
 import collections
 import contextlib
 import dataclasses
+import logging
 import os
-import platform
 import reprlib
 import signal
 import subprocess
@@ -20,7 +20,7 @@ from typing import Any
 
 from ._answers import printable, read_answers
 from ._campaign import Result
-from ._difference import WITHOUT_FMA, Difference, differences, likely_cause
+from ._difference import Difference, judge, likely_cause
 from ._errors import ResultDiffers, ResultDiffersWarning
 from ._files import Files
 from ._guest_main import ANSWER_FILE
@@ -32,6 +32,7 @@ from ._shipping import Parcel
 _MAX_COPIED_BYTES = 2**30
 _CHILD = "import sys; sys.path[:] = sys.argv[3:]; from askee._native_main import main; main(int(sys.argv[1]), float(sys.argv[2]))"
 _FMA = "rounding by fused multiply-add (FMA) in this machine's math library. Without FMA, your own Python agrees with the sandbox"
+_TOO_OLD = "the askee command is too old for that: update Askee"
 _SHORT = reprlib.Repr()
 _SHORT.maxstring = _SHORT.maxother = 160
 
@@ -48,21 +49,29 @@ class Comparison:
         self.skipped: dict[int, str] = {}
         #: Describes the first difference that may be rounding noise.
         self.doubt = ""
-        self._is_out_of_time = False
+        #: Why groups of calls were not sampled.
+        self._obstacle = ""
         self._groups: collections.Counter[Any] = collections.Counter()
+        self._next_group: dict[Any, int] = {}
 
-    def is_due(self, function: Any) -> bool:
-        """Whether to sample a group of calls: a function's first, second, fourth, eighth group and so on."""
+    def select(self, function: Any, count: int, sampling: Mapping[str, Any] | None) -> list[int]:
+        """Returns the positions of the calls of a group that the command's `sampling` selects."""
         key = getattr(function, "__code__", type(function))
         self._groups[key] += 1
-        is_planned = self.options.compare != "off" and self._groups[key] & (self._groups[key] - 1) == 0
-        self._is_out_of_time |= is_planned and self.seconds_left <= 0
-        return is_planned and self.seconds_left > 0
+        if self.options.compare == "off" or self._obstacle or self._groups[key] < self._next_group.get(key, 1):
+            return []
+        if sampling is None:
+            logging.getLogger("askee").warning("The results are not compared with your own Python, because %s", _TOO_OLD)
+        if sampling is None or self.seconds_left <= 0:
+            self._obstacle = "compare_seconds= is used up" if sampling else _TOO_OLD
+            return []
+        self._next_group[key] = self._groups[key] * sampling["groupFactor"]
+        return [int(at * (count - 1) + 0.5) for at in sampling["positions"]]
 
     def report(self, total: int) -> dict[str, Any]:
         compared, differing = len(self.outcomes), sum(self.outcomes.values())
-        reasons = list(dict.fromkeys(self.skipped.values()))[:3] + ["compare_seconds= is used up"] * self._is_out_of_time
-        why = "; ".join(reasons)
+        reasons = list(dict.fromkeys(self.skipped.values()))[:3] + [self._obstacle]
+        why = "; ".join(filter(None, reasons))
         if compared:
             summary = f"Compared {compared} of {total} items with your own Python: {differing or 'none'} differed.{self.doubt}"
             summary += f" That is fewer items than planned: {why}." if why else ""
@@ -93,76 +102,70 @@ class Sample:
         if result.index not in self._parcel.indexes:
             return result
         try:
-            difference = self._compare(result)
+            verdict, difference = self._compare(result)
         except Exception as error:
             # A failure to compare must not cost the result.
             comparison.skipped[result.index] = printable(str(error))
             return result
         comparison.skipped.pop(result.index, None)
-        comparison.outcomes[result.index] = difference is not None and not difference.is_doubtful
+        comparison.outcomes[result.index] = verdict["type"] == "different"
         # The error of a task that died already names the cause.
-        if difference is None or not (result._value or result._exception):
+        if verdict["type"] == "same" or not (result._value or result._exception):
             return result
         text = printable(
             f"item {result.index} ({_SHORT.repr(result.input)}): result{difference.path[:200]} is {_SHORT.repr(difference.remote)} in the "
             f"sandbox, but {_SHORT.repr(difference.native)} in your own Python."
         )
-        if difference.is_doubtful:
+        if verdict["type"] == "doubtful":
             comparison.doubt = comparison.doubt or f" Taken for rounding noise in {text}"
             return result
-        text += f" Likely cause: {_FMA if self._agrees_without_fma(result) else likely_cause(difference, self._parcel.names)}"
+        text += f" Likely cause: {self._cause(result, verdict, difference)}"
         if comparison.options.compare == "error" and result._value:
             return dataclasses.replace(result, error=text, _value=(), _exception=ResultDiffers("askee/result-differs", text))
         return dataclasses.replace(result, _warnings=(*result._warnings, (ResultDiffersWarning(text), "<askee>", 0)))
 
-    def _compare(self, result: Result) -> Difference | None:
+    def _compare(self, result: Result) -> tuple[Any, Difference]:
         if not result._is_own_failure:
             raise _NotComparable("a sampled item has no result")
-        native = self._native(0, result.index)
-        if native.error and result.error:
-            raise _NotComparable("the function raises an exception")
-        if _outcome(native) is None and _outcome(result) is None:
-            raise _NotComparable("the function returns nothing")
-        found = _clearest_difference(result, native, native)
-        if found is None or found.is_doubtful:
-            return found
-        # The first run had the volunteers' seeds. One with other seeds shows which parts are random, or are timings.
-        if len(self._runs) == 1:
-            self._runs.append(_NativeRun(self._parcel.pickled, self._files, 1, self._comparison.options.compare_seconds))
-        found = _clearest_difference(result, native, self._native(1, result.index))
-        if found is None or found.is_doubtful:
-            raise _NotComparable("the results change from run to run")
-        return found
+        outcomes = [_outcome(result), self._native(result.index, 0)]
+        verdict, difference = judge(*outcomes)
+        if verdict["type"] == "repeat":
+            outcomes.append(self._native(result.index, 1, seed_offset=1))
+            verdict, difference = judge(*outcomes)
+        if verdict["type"] != "unknown":
+            return verdict, difference
+        reasons = {
+            "both-failed": "the function raises an exception" if result._exception else "the call fails on both sides",
+            "killed": f"its process ended with {outcomes[-1][0]}",
+            "nothing": "the function returns nothing",
+            "too-large": "the result is too large",
+            "varies": "the results change from run to run",
+        }
+        raise _NotComparable(reasons.get(verdict["reason"], verdict["reason"]))
 
-    def _agrees_without_fma(self, result: Result) -> bool:
-        """Tests this cause before any other is named, because the others are guesses."""
-        if (sys.platform, platform.machine()) != ("linux", "x86_64"):
-            return False
-        if len(self._runs) == 2:
-            self._runs.append(_NativeRun(self._parcel.pickled, self._files, 0, self._comparison.options.compare_seconds, WITHOUT_FMA))
+    def _cause(self, result: Result, verdict: Any, difference: Difference) -> str:
         with contextlib.suppress(Exception):
-            native = self._native(2, result.index)
-            return _clearest_difference(result, native, native) is None
-        return False
+            if (env := verdict.get("withoutFma")) and judge(_outcome(result), self._native(result.index, 2, env=env))[0]["type"] == "same":
+                return _FMA
+        if result.index in self._runs[0].crashes:
+            return "a fault in compiled code, or a call of os._exit, in your own Python"
+        return likely_cause(difference, self._parcel.names, verdict.get("isTiny", False))
 
-    def _native(self, run: int, index: int) -> Result:
-        (result,) = read_answers({ANSWER_FILE: self._runs[run].answer(index)}, [(index, None)], self._classes)
+    def _native(self, index: int, number: int, seed_offset: int = 0, env: Mapping[str, str] | None = None) -> tuple[str, Any]:
+        """Returns a call's outcome in the run with this number, which starts on first use."""
+        if number == len(self._runs):
+            self._runs.append(_NativeRun(self._parcel.pickled, self._files, seed_offset, self._comparison.options.compare_seconds, env))
+        answer = self._runs[number].answer(index)
+        if isinstance(answer, tuple):
+            return answer
+        (result,) = read_answers({ANSWER_FILE: answer}, [(index, None)], self._classes)
         if result.error and (result._exception is None or isinstance(result._exception, (ImportError, MemoryError, OSError))):
             raise _NotComparable(result.error)
-        return result
+        return _outcome(result)
 
 
-def _clearest_difference(remote: Result, native: Result, again: Result) -> Difference | None:
-    doubtful = None
-    for found in differences(_outcome(remote), _outcome(native), _outcome(again)):
-        if not found.is_doubtful:
-            return found
-        doubtful = doubtful or found
-    return doubtful
-
-
-def _outcome(result: Result) -> Any:
-    return result.error or result.value
+def _outcome(result: Result) -> tuple[str, Any]:
+    return ("failure", result.error) if result.error else ("nothing" if result.value is None else "value", result.value)
 
 
 class _NotComparable(Exception):
@@ -176,6 +179,8 @@ class _NativeRun:
         self._env = env or {}
         #: How long the run took, once it has ended.
         self.seconds = 0.0
+        #: The outcome of the call that ended the process, by its index.
+        self.crashes: dict[int, tuple[str, str]] = {}
         self._answers: dict[int, bytes] = {}
         self._reason = f"it needs more than {seconds:.3g} s here; compare_seconds= allows more"
         self._stopped = threading.Event()
@@ -187,12 +192,12 @@ class _NativeRun:
             # Early releases of Python 3.12 start no thread once the script has ended.
             self._run(pickled, files, seed_offset, seconds)
 
-    def answer(self, index: int) -> bytes:
+    def answer(self, index: int) -> bytes | tuple[str, str]:
         while index not in self._answers and not self._ended.wait(0.02):
             pass
-        if index not in self._answers:
+        if index not in self._answers and index not in self.crashes:
             raise _NotComparable(self._reason)
-        return self._answers[index]
+        return self._answers.get(index) or self.crashes[index]
 
     def stop(self) -> None:
         self._stopped.set()
@@ -226,9 +231,14 @@ class _NativeRun:
             for file in (marker.with_suffix("") for marker in scratch.glob("*.answer.done")):
                 if int(file.stem) not in self._answers:
                     self._answers[int(file.stem)] = file.read_bytes()
-            if code is not None:
-                reason = scratch / "reason"
-                raise _NotComparable(reason.read_text("utf-8") if reason.exists() else f"its process ended with code {code}")
+            # After the deadline the child ends itself, which is no crash.
+            if code is not None and time.monotonic() < deadline:
+                if (scratch / "reason").exists():
+                    raise _NotComparable((scratch / "reason").read_text("utf-8"))
+                name = next((one.name for one in signal.Signals if one == -code), None)
+                text = f"its process ended with {name or f'code {code}'}"
+                self.crashes = {int(marker.stem): (name or "failure", text) for marker in scratch.glob("*.running")}
+                raise _NotComparable(text)
 
 
 def _start(folder: Path, pickled: bytes, seed_offset: int, seconds: float, settings: Mapping[str, str]) -> subprocess.Popen[bytes]:

@@ -1,44 +1,23 @@
-"""
-Finds where a volunteer's value differs from the native one by more than rounding, and names the likely cause.
-
-The thresholds for doubles are those of packages/jobs/src/comparison/rules.ts.
-"""
+"""Turns results into neutral data for the `askee` command, which has the rules of the comparison, and words the likely cause."""
 
 from __future__ import annotations
 
-import cmath
 import collections
 import contextlib
 import datetime
 import enum
-import math
 import numbers
-import re
+import struct
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
 from ._codec import field_names, is_a
+from ._runtime import compare_values
 
-#: The relative tolerance and the largest rounding noise around zero, by the bytes of a float.
-#: Iterative solvers magnify differences in the last digit.
-_TOLERANCES = {2: (1e-2, 1e-3), 4: (1e-3, 1e-5), 8: (1e-6, 1e-12)}
-#: Noise spans this factor below its largest value. A smaller number, such as a p-value or a constant in SI units, is a result.
-_NOISE_RANGE = 1e6
-#: Makes glibc on x64 choose math functions without fused multiply-add.
-WITHOUT_FMA = {"GLIBC_TUNABLES": "glibc.cpu.hwcaps=-FMA,-FMA4,-AVX2,-FMA_Usable,-FMA4_Usable,-AVX2_Usable"}
-#: How many of an array's small differences are judged.
-_SAMPLED_ELEMENTS = 1000
 #: The durations that scikit-learn returns with its scores.
 _TIMINGS = ("fit_time", "score_time")
-_DECIMAL = re.compile(r"(-?(?<!\d)\d+(?:\.\d+(?:[eE][-+]?\d+)?|[eE][-+]\d+))")
-
-
-class _Verdict(enum.IntEnum):
-    SAME = 0
-    DOUBTFUL = 1
-    DIFFERENT = 2
 
 
 @dataclass(frozen=True)
@@ -47,67 +26,71 @@ class Difference:
     path: str
     remote: Any
     native: Any
-    #: Whether both values have the size of rounding noise, so that only the researcher can tell whether they matter.
-    is_doubtful: bool = False
 
 
-def differences(remote: Any, native: Any, again: Any, path: str = "") -> Iterator[Difference]:
+def judge(*outcomes: tuple[str, Any]) -> tuple[Any, Difference]:
     """
-    Yields the differences between two decoded values.
+    Returns the command's verdict, and the place that it concerns.
 
-    :param again: the value of a second native run. Where it differs from `native`, the value is random and is ignored
+    :param outcomes: how the call ended and its value, for the task, the native run and optionally a repetition
     """
-    values = remote, native, again
+    endings, values = zip(*outcomes)
+    doubles = bytearray()
+    unequal = list(_unequal("", (values[0], values[1], values[-1]), doubles))
+    is_identical = not unequal and endings == ("value", "value")
+    verdict: Any = {"type": "same"} if is_identical else compare_values({"endings": endings, "parts": [one[2] for one in unequal]}, doubles)
+    path, found = unequal[verdict["part"]][:2] if "part" in verdict else ("", values)
+    if "element" in verdict:
+        path, found = _element(path, found, verdict["element"])
+    return verdict, Difference(path, *found[:2])
+
+
+def _unequal(path: str, values: Sequence[Any], doubles: bytearray) -> Iterator[tuple[str, Sequence[Any], Any]]:
+    """Yields the path, the three values and the neutral form of each part that is not identical. Floats are appended to `doubles`."""
+    remote, native, again = values
     if all(is_a(one, "numpy", "ndarray") and one.dtype.kind in "biufc" and not hasattr(one, "mask") for one in values):
-        yield from _array_differences(remote, native, again, path)
+        if not remote.shape == native.shape == again.shape:
+            yield f"{path}.shape", [one.shape for one in values], {"values": [one.shape == native.shape for one in values]}
+        elif native.dtype.kind not in "fc":
+            # The first unequal integer that the repetition shares, and the first that it does not, stand for all others.
+            for mask in ((remote != native) & (again == native), (remote != native) & (again != native)):
+                yield from _unequal(*_element(path, values, mask.argmax()), doubles) if mask.any() else ()
+        elif (remote != native).any():
+            yield path, values, _floats(values, doubles, any(one.dtype.kind == "c" for one in values), length=native.size)
         return
-    theirs, ours, repeated = map(_parts, values)
-    if ours is None:
-        if repeated is None and not _judge(again, native):
-            verdict = _judge(remote, native) if theirs is None else _Verdict.DIFFERENT
-            if verdict:
-                yield Difference(path, remote, native, verdict is _Verdict.DOUBTFUL)
-    elif repeated is not None and repeated.keys() == ours.keys():
+    theirs, ours, repeated = parts = [_parts(one) for one in values]
+    if ours is not None:
         # The results of libraries, which have attributes, gain fields from version to version.
-        if theirs is None or (theirs.keys() != ours.keys() and not (isinstance(native, dict) and hasattr(native, "__getattr__"))):
-            yield Difference(path, remote, native)
+        is_open = isinstance(native, dict) and hasattr(native, "__getattr__")
+        alike = [one is not None and (one.keys() == ours.keys() or (is_open and one is theirs)) for one in parts]
+        if theirs is None or repeated is None or not all(alike):
+            yield path, values, {"values": alike}
             return
         for key in filter(theirs.__contains__, ours):
-            yield from differences(theirs[key], ours[key], repeated[key], path + key)
-
-
-def _array_differences(remote: Any, native: Any, again: Any, path: str) -> Iterator[Difference]:
-    np = sys.modules["numpy"]
-    if not remote.shape == native.shape == again.shape:
-        if native.shape == again.shape:
-            yield Difference(f"{path}.shape", remote.shape, native.shape)
+            yield from _unequal(path + key, (theirs[key], ours[key], repeated[key]), doubles)
+    elif theirs is None and _equals(remote, native):
         return
-    shape = native.shape
-    remote, native, again = (np.asarray(one).ravel() for one in (remote, native, again))
-    if native.dtype.kind in "fc":
-        with np.errstate(all="ignore"):
-            places, is_doubtful = _differing_floats(remote, native, again)
+    elif isinstance(native, numbers.Complex) and not isinstance(native, numbers.Rational):
+        yield path, values, _floats([one if isinstance(one, numbers.Complex) else None for one in values], doubles, True)
+    elif isinstance(native, str):
+        yield path, values, {"values": [isinstance(one, str) and one for one in values]}
     else:
-        places, is_doubtful = np.flatnonzero((remote != native) & (again == native)), False
-    for at in places[:1]:
-        index = list(map(int, np.unravel_index(at, shape)))
-        yield Difference(f"{path}{index or ''}", remote[at].item(), native[at].item(), is_doubtful)
+        yield path, values, {"values": [False, True, repeated is None and _equals(again, native)]}
 
 
-def _differing_floats(remote: Any, native: Any, again: Any) -> tuple[Any, bool]:
-    """Returns indexes at which flat arrays differ, and whether that is doubtful."""
-    np = sys.modules["numpy"]
-    relative, noise = _tolerances(native)
-    scale = float(np.abs(native[np.isfinite(native)]).max(initial=1))
-    is_stable = np.isclose(again, native, relative, 0, equal_nan=True)
-    large, small = (np.flatnonzero(is_stable & ~np.isclose(remote, native, relative, limit, equal_nan=True)) for limit in (noise * scale, 0))
-    if large.size > 0:
-        return large, False
-    sample = small[:: 1 + small.size // _SAMPLED_ELEMENTS]
-    verdicts = {at: min(_judge_floats(remote[at], native[at], one) for one in (1, scale)) for at in sample}
-    different = [at for at in sample if verdicts[at] is _Verdict.DIFFERENT]
-    # Among much noise, a few elements are far smaller than the rest by chance.
-    return different or [at for at in sample if verdicts[at]], 2 * len(different) < len(sample)
+def _floats(values: Sequence[Any], doubles: bytearray, is_complex: bool, **array: int) -> dict[str, Any]:
+    starts = {}
+    for one in values:
+        if one is not None and id(one) not in starts:
+            starts[id(one)] = len(doubles) // 8
+            doubles += one.astype(complex if is_complex else float).tobytes() if array else struct.pack("dd", one.real, one.imag)
+    width = min(getattr(values[1].real, "itemsize", 8), 8)
+    return {"values": [starts.get(id(one), False) for one in values], "width": width, "isComplex": is_complex, **array}
+
+
+def _element(path: str, arrays: Sequence[Any], at: int) -> tuple[str, Sequence[Any]]:
+    index = list(map(int, sys.modules["numpy"].unravel_index(at, arrays[0].shape)))
+    return f"{path}{index or ''}", [one.item(at) for one in arrays]
 
 
 def _parts(value: Any) -> dict[str, Any] | None:
@@ -140,45 +123,14 @@ def _key(key: Any) -> Any:
     return float(f"{key:.10g}") if isinstance(key, float) else key.item() if is_a(key, "numpy", "generic") else key
 
 
-def _tolerances(value: Any) -> tuple[float, float]:
-    return _TOLERANCES.get(getattr(value.real, "itemsize", 8), _TOLERANCES[8])
-
-
-def _judge(value: Any, native: Any) -> _Verdict:
-    if isinstance(native, numbers.Complex) and not isinstance(native, numbers.Rational) and isinstance(value, numbers.Complex):
-        return _judge_floats(value, native)
-    if isinstance(native, str) and isinstance(value, str) and value != native:
-        theirs, ours = _DECIMAL.split(value), _DECIMAL.split(native)
-        if theirs[::2] == ours[::2]:
-            return max(_judge_floats(float(a), float(b)) for a, b in zip(theirs[1::2], ours[1::2]))
+def _equals(value: Any, native: Any) -> bool:
     with contextlib.suppress(TypeError):
         # Missing values are not equal to themselves.
-        if value is native or value == native or (value != value and native != native):  # noqa: PLR0124
-            return _Verdict.SAME
-    return _Verdict.DIFFERENT
+        return bool(value is native or value == native or (value != value and native != native))  # noqa: PLR0124
+    return False
 
 
-def _judge_floats(value: Any, native: Any, scale: float = 1) -> _Verdict:
-    """:param scale: the size of the numbers from which the two were presumably computed"""
-    relative, noise = _tolerances(native)
-    a, b, noise = complex(value), complex(native), noise * scale
-    if cmath.isclose(a, b, rel_tol=relative) or (cmath.isnan(a) and cmath.isnan(b)):
-        return _Verdict.SAME
-    if not cmath.isclose(a, b, abs_tol=noise):
-        return _Verdict.DIFFERENT
-    smaller, larger = sorted((abs(a), abs(b)))
-    if larger > noise:
-        return _Verdict.SAME if cmath.isclose(a, b, rel_tol=relative**0.5 / 10, abs_tol=noise / 100) else _Verdict.DIFFERENT
-    # Cancellation leaves few significant bits, even in a sum of squares.
-    has_few_bits = all((math.frexp(part)[0] * 2**16).is_integer() for part in (a.real, a.imag, b.real, b.imag))
-    if has_few_bits and scale == 1 and larger > (noise / _NOISE_RANGE) ** 2:
-        return _Verdict.SAME
-    if larger < noise / _NOISE_RANGE or 0 < smaller < larger / _NOISE_RANGE:
-        return _Verdict.DIFFERENT
-    return _Verdict.SAME if larger < noise / 1000 and abs(a - b) >= larger else _Verdict.DOUBTFUL
-
-
-def likely_cause(difference: Difference, names: frozenset[str]) -> str:
+def likely_cause(difference: Difference, names: frozenset[str], is_tiny: bool) -> str:
     """:param names: the names that the function's code uses"""
     remote, native = difference.remote, difference.native
     overflow = "NumPy's default integer has 32 bits in the sandbox, and overflows silently. Write dtype=np.int64"
@@ -186,7 +138,7 @@ def likely_cause(difference: Difference, names: frozenset[str]) -> str:
         return overflow
     if isinstance(native, (datetime.date, datetime.time)):
         return _CAUSES[0][1]
-    if all(isinstance(one, float) and abs(one) < _TOLERANCES[8][1] for one in (remote, native)):
+    if is_tiny:
         return f"rounding, if this is a residual that should be 0; or {overflow}"
     return next((cause for clues, cause in _CAUSES if names & clues), f"other versions of Python or its packages; or {overflow}")
 

@@ -35,9 +35,18 @@ def main(seed_offset: int, seconds: float) -> None:
             if not path.startswith(scratch + os.sep) and "__pycache__" not in path.split(os.sep):
                 stop(f"the function changes {path}, outside of its folder")
 
+    class MarkedBatch(Batch):
+        def _answer(self, index: int, call: Any) -> tuple[Any, ...]:
+            """Leaves a marker if the call ends the process."""
+            marker = os.path.join(scratch, f"{index}.running")
+            os.mkdir(marker)
+            answer = super()._answer(index, call)
+            os.rmdir(marker)
+            return answer
+
     sys.addaudithook(protect_files)
     try:
-        for index, answer in Batch(sys.stdin.buffer.read(), seed_offset).answers():
+        for index, answer in MarkedBatch(sys.stdin.buffer.read(), seed_offset).answers():
             write(f"{index}.answer", _codec.dumps([answer]))
     except SharedState as error:
         stop(f"the items share {error}")

@@ -1,4 +1,4 @@
-"""Uses the `askee` command to download the Python runtime, store it in the agent, or run it in the local sandbox."""
+"""Uses the `askee` command to download the Python runtime, store it in the agent, run it in the local sandbox, or compare results."""
 
 from __future__ import annotations
 
@@ -52,6 +52,8 @@ class Runtime:
     packages: Mapping[str, str]
     #: The folder that caches its snapshots; None if it cannot start from one.
     snapshots: str | None = None
+    #: Which calls are compared with a native run; None if the command is too old to compare them.
+    sampling: Mapping[str, Any] | None = None
 
     def has(self, module: str) -> bool:
         return self.modules is None or module in self.modules or (module.startswith("_") and module in _standard_modules())
@@ -86,8 +88,16 @@ def find_runtime(path: str | os.PathLike[str] | None) -> Runtime:
             options = [] if name is None else ["--runtime", name]
             found = json.loads(_checked(_askee(["runtime", "--json", *options], None, relays=True)))
             modules = None if found["modules"] is None else frozenset(found["modules"])
-            _runtimes[name] = Runtime(options, found["args"], found["env"], modules, found["packages"], found.get("snapshots"))
+            _runtimes[name] = Runtime(options, found["args"], found["env"], modules, found["packages"], found.get("snapshots"), found.get("sampling"))
         return _runtimes[name]
+
+
+def compare_values(request: Any, doubles: bytearray) -> Any:
+    """Returns the verdict of packages/jobs/src/comparison/values.ts, which defines the request."""
+    with tempfile.TemporaryDirectory(prefix="askee-") as folder:
+        Path(folder, "request.json").write_text(json.dumps(request, separators=(",", ":")))
+        Path(folder, "doubles").write_bytes(doubles)
+        return json.loads(_checked(_askee(["compare-values", folder], None)))
 
 
 def _standard_modules() -> Any:
