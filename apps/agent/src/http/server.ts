@@ -1,7 +1,7 @@
 import { constants } from 'node:fs'
-import { access, chmod, lstat, rm, unlink } from 'node:fs/promises'
+import { access, chmod, lstat, rm, unlink, writeFile } from 'node:fs/promises'
 import { connect } from 'node:net'
-import { dirname } from 'node:path'
+import { dirname, join } from 'node:path'
 import { AskeeError, errorText, type Startable } from '@askee/core'
 import fastify from 'fastify'
 import { KEY_USING_ROUTES } from '../features/keys/usage-monitor.ts'
@@ -53,18 +53,25 @@ export function createControlServer(
   for (const { routes, handlers } of features)
     registerRoutes(server, handlers?.(components as never) ?? {}, routes)
 
+  // A named pipe leaves no trace of a crash, so on Windows an empty file takes the socket's place.
+  const marker = join(components.paths.directory, 'control.sock')
+  const warn = (error: unknown): void =>
+    components.logger.warn({ error: errorText(error) }, 'the crash marker could not be updated')
+
   return {
     async start(signal) {
       if (process.platform !== 'win32') await removeStaleSocket(socket)
       await server.listen({ path: socket })
       // Until now, the umask and the private folder have kept other users out.
       if (process.platform !== 'win32') await chmod(socket, 0o600)
+      else await writeFile(marker, '').catch(warn)
       await browserServer.start(signal)
     },
     async stop() {
       await browserServer.stop()
       // Removed first, because a disconnected client checks for the socket to distinguish a clean stop from a crash.
-      if (process.platform !== 'win32' && server.server.listening) await rm(socket, { force: true })
+      if (server.server.listening)
+        await rm(process.platform === 'win32' ? marker : socket, { force: true }).catch(warn)
       await server.close()
     },
   }
