@@ -1,8 +1,9 @@
-import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { existsSync, mkdirSync, readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { createControlClient, type InvitationRequest } from '@askee/client'
 import { renderQrPng } from '@askee/discovery/pictures'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
+import { locateBundledCommand } from '../../apps/desktop/src/agent/command.ts'
 import { createPng } from '../../packages/projects/test/pictures.ts'
 import { addAppToResources, copyElectron, ROOT } from '../../scripts/installer/build.ts'
 import { writeQrCodeVideo } from '../e2e/browser/film.ts'
@@ -37,7 +38,18 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
   const invite = (name: string, terms: Partial<InvitationRequest> = {}) =>
     requester.client.createInvitation({ purpose: name, kinds: ['scientific-compute'], name, ...terms })
   const live = async () => (await client().consents()).filter((one) => one.live)
-  const appProcesses = () => machine.findProcesses('^[^ ]*/askee-desktop( |$)')
+  /** Includes the watchdog, so nothing can restart the app once this list is empty. */
+  const appProcesses = () => machine.findProcesses('^[^ ]*/askee-desktop( |$)|app/watchdog.js')
+  const findWatchdog = async (crashes: number): Promise<string> => {
+    const find = () => machine.findProcesses(`app/watchdog.js .*"crashes":${crashes}`)
+    await waitForCondition(`the app after ${crashes} crashes`, async () => find().length === 1)
+    return find().join()
+  }
+  /** Sends a signal to the app's main process, once it runs after this number of crashes. */
+  const signalApp = async (signal: string, crashes = 0): Promise<void> => {
+    machine.run('kill', `-${signal}`, machine.run('ps', '-o', 'ppid=', await findWatchdog(crashes)).trim())
+  }
+  const appEnds = () => waitForCondition('the end of the app', async () => appProcesses().length === 0)
   const agentProcesses = () => machine.findProcesses('askee.js agent --data /root')
 
   /** Starts a command line of the app, as the desktop would. */
@@ -88,6 +100,10 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
     // Under another name, Electron counts as an installed app.
     renameSync(program, path('app/askee-desktop'))
     addAppToResources(path('app/resources'))
+    // The Debian package `askee` installs Node beside the app's folder.
+    const [node] = locateBundledCommand(machine.shared)
+    mkdirSync(dirname(node), { recursive: true })
+    symlinkSync(process.execPath, node)
     requester = await mesh.host('requester')
     const picture = createPng(400, 300, (x, y) => [10, 70 + y / 3, 90 + x / 4, 255]).toString('base64')
     await requester.client.setProfile({
@@ -192,7 +208,15 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
     expect((await client().inbox()).waiting).toEqual([])
   })
 
-  it('DSK-4 restarts the agent after a crash', async () => {
+  it('DSK-4 comes back without a window after a crash, while the agent keeps running', async () => {
+    const before = agentProcesses()
+    await signalApp('KILL')
+    await findWatchdog(1)
+    expect(agentProcesses()).toEqual(before)
+    expect(await page.evaluate('1')).toBeUndefined()
+  })
+
+  it('DSK-4 restarts a crashed agent that it did not start', async () => {
     machine.run('kill', '-KILL', ...agentProcesses())
     await reaches(undefined)
     await waitForCondition('the agent', async () => (await state()) !== undefined)
@@ -201,7 +225,7 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
   it('DSK-1 leaves no process of the app behind when its icon is hidden', async () => {
     // Settings ▸ Hide this icon.
     await machine.choose('Up', 'Up', 'Right', 'Up', 'Return')
-    await waitForCondition('the end of the app', async () => appProcesses().length === 0)
+    await appEnds()
     expect(await state()).toBeDefined()
   })
 
@@ -258,5 +282,35 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
     await click('All terms')
     await waitForCondition('the main window', async () => (await page.evaluate('innerWidth > 1000')) === true)
     await shows('Moth Watch', 'all-terms')
+  })
+
+  it('DSK-4 stays off after the signal of a log-out', async () => {
+    await signalApp('TERM')
+    await appEnds()
+  })
+
+  it('DSK-4 stays off after the fourth crash in a row', async () => {
+    start(path('app/askee-desktop'), '--hidden')
+    for (const crashes of [0, 1, 2, 3]) await signalApp('KILL', crashes)
+    await appEnds()
+  })
+
+  it('DSK-4 stays off when it is killed after its removal', async () => {
+    start(path('app/askee-desktop'), '--hidden')
+    await findWatchdog(0)
+    renameSync(path('app/askee-desktop'), path('app/removed'))
+    await signalApp('KILL')
+    await appEnds()
+    renameSync(path('app/removed'), path('app/askee-desktop'))
+  })
+
+  it('DSK-4 stays off, and starts no agent, when a log-out ends the display', async () => {
+    start(path('app/askee-desktop'), '--hidden')
+    await findWatchdog(0)
+    await client().stop()
+    await waitForCondition('the end of the agent', async () => agentProcesses().length === 0)
+    machine.run('kill', ...machine.findProcesses('^Xvfb'))
+    await appEnds()
+    expect(agentProcesses()).toEqual([])
   })
 })

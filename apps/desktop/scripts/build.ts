@@ -1,6 +1,6 @@
 /**
- * Builds the app's main and preload scripts (for Electron 9 and later), its launcher and its tray icons into `build/`. Electron
- * itself is not bundled.
+ * Builds the app's main and preload scripts (for Electron 9 and later), its launcher, watchdog and tray icons into `build/`.
+ * Electron itself is not bundled.
  */
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -24,7 +24,7 @@ await buildIfChanged(`${root}build`, async () => {
     main: 'main.js',
   }
   writeFileSync(`${root}build/package.json`, `${JSON.stringify(manifest, null, 2)}\n`)
-  const sources = await Promise.all(['main', 'launcher', 'preload'].map(bundle))
+  const sources = await Promise.all(['main', 'launcher', 'preload', 'watchdog'].map(bundle))
   return [
     ...sources.flat(),
     `${root}package.json`,

@@ -6,6 +6,7 @@ import { linkScreen, performAction } from './actions.ts'
 import { monitorAgent } from './agent/monitor.ts'
 import type { AgentLaunchSettings } from './agent/process.ts'
 import { serveBridge } from './bridge.ts'
+import { startWatchdog } from './crash-recovery.ts'
 import { findLinkArgument, isInvitationLink } from './deep-link.ts'
 import type { ElectronApi } from './electron.ts'
 import { APP_ID } from './identity.ts'
@@ -38,6 +39,10 @@ export interface DesktopAppInit {
   readonly self: readonly string[]
   /** Command line arguments, which may include an invitation link. */
   readonly args: readonly string[]
+  /** The number of consecutive crashes before this run. */
+  readonly crashes: number
+  /** The Node executable that runs the watchdog; null in a checkout, which is not restarted after a crash. */
+  readonly node: string | null
 }
 
 /** Runs the app: the tray icon, its menu and the windows. A second instance passes its link to the first. */
@@ -48,7 +53,8 @@ export async function runDesktopApp(electron: ElectronApi, init: DesktopAppInit)
   if (process.platform === 'win32') app.setAppUserModelId(APP_ID)
   const client = createControlClient(init.socket)
   // The agent starts more slowly than Electron, so start both in parallel.
-  const agent = monitorAgent(client, init.program)
+  // A crash of the app must not start an agent that the user has stopped.
+  const agent = monitorAgent(client, init.program, { shouldStart: init.crashes === 0 })
   let link = findLinkArgument(init.args)
   /** Whether to show a window once the agent is ready, as when the user starts the app by hand or opens a link. */
   let shouldShow = link !== null || !init.args.includes(START_HIDDEN_OPTION)
@@ -81,6 +87,16 @@ export async function runDesktopApp(electron: ElectronApi, init: DesktopAppInit)
   await app.whenReady()
   if (process.platform === 'darwin' && app.getLoginItemSettings().wasOpenedAtLogin) shouldShow = link !== null
   const [file = '', ...first] = init.self
+  const kept = init.args.filter((argument) => !isInvitationLink(argument) && argument !== START_HIDDEN_OPTION)
+  const restartArgs = [...first, ...kept, START_HIDDEN_OPTION]
+  // Without a display the app never gets here, so a restart after a log-out is not repeated.
+  if (init.node !== null) {
+    const stopWatchdog = startWatchdog(init.node, join(init.folder, 'watchdog.js'), {
+      command: [file, ...restartArgs],
+      crashes: init.crashes,
+    })
+    app.on('before-quit', stopWatchdog)
+  }
   // On Linux the package's desktop entry registers the scheme, and this call would block on shell scripts.
   if (process.platform !== 'linux') app.setAsDefaultProtocolClient('askee', file, first)
 
@@ -194,10 +210,7 @@ export async function runDesktopApp(electron: ElectronApi, init: DesktopAppInit)
   const restart = async (): Promise<void> => {
     if ((await client.status(undefined, 0)).upgradedTo !== undefined) await client.restart()
     app.releaseSingleInstanceLock()
-    const kept = init.args.filter(
-      (argument) => !isInvitationLink(argument) && argument !== START_HIDDEN_OPTION,
-    )
-    spawnDetached(file, [...first, ...kept, START_HIDDEN_OPTION])
+    spawnDetached(file, restartArgs)
     exit()
   }
   // A failed check is repeated in the next period.

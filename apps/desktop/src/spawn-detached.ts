@@ -10,9 +10,13 @@ const O_CLOEXEC = 0o2000000
 export function spawnDetached(
   file: string,
   args: readonly string[],
-  { stderr, env = process.env }: { readonly stderr?: number; readonly env?: NodeJS.ProcessEnv } = {},
+  {
+    stdin,
+    stderr,
+    env = process.env,
+  }: { readonly stdin?: 'pipe'; readonly stderr?: number; readonly env?: NodeJS.ProcessEnv } = {},
 ): ChildProcess {
-  const stdio: ('ignore' | number)[] = ['ignore', 'ignore', stderr ?? 'ignore']
+  const stdio: ('ignore' | 'pipe' | number)[] = [stdin ?? 'ignore', 'ignore', stderr ?? 'ignore']
   const inheritable = listInheritableDescriptors()
   // Node cannot close a descriptor in the child, but it can replace one.
   const nothing = inheritable.length === 0 ? undefined : openSync('/dev/null', 'r')

@@ -1,11 +1,11 @@
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type ControlClient, createControlClient } from '@askee/client'
 import { systemTimers } from '@askee/core'
-import { afterAll, describe, expect, it } from 'vitest'
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { monitorAgent } from '../src/agent/monitor.ts'
 import type { AgentStatus } from '../src/agent/status.ts'
 
@@ -97,7 +97,11 @@ it('DSK-1 notifies its listener when it reconnects to a restarted agent', async 
 it('DSK-4 restarts a crashing agent after each delay, and then gives up', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'askee-crashing-'))
   const client = createControlClient(join(folder, 'control.sock'))
-  const agent = monitorAgent(client, { command: ['false'], dataDirectory: folder, options: [] }, [1, 1])
+  const agent = monitorAgent(
+    client,
+    { command: ['false'], dataDirectory: folder, options: [] },
+    { restartDelays: [1, 1] },
+  )
   const restarts: boolean[] = []
   await new Promise<void>((resolve) =>
     agent.onChange((status) => {
@@ -109,6 +113,28 @@ it('DSK-4 restarts a crashing agent after each delay, and then gives up', async 
   agent.close()
   rmSync(folder, { recursive: true })
   expect(restarts).toEqual([true, true, false])
+})
+
+it.each([
+  ['restarts a crashed agent', true, { agent: 'gone', why: null, willRestart: true }],
+  ['does not start a stopped agent', false, { agent: 'stopped' }],
+])('DSK-4 %s after a crash of the app, on Windows too', async (_name, hasSocketFile, expected) => {
+  const folder = mkdtempSync(join(tmpdir(), 'askee-adopted-'))
+  if (hasSocketFile) writeFileSync(join(folder, 'control.sock'), '')
+  const client = createControlClient(join(folder, 'control.sock'))
+  const platform = vi.spyOn(process, 'platform', 'get').mockReturnValue('win32')
+  const agent = monitorAgent(
+    client,
+    { command: ['false'], dataDirectory: folder, options: [] },
+    { shouldStart: false },
+  )
+  onTestFinished(() => {
+    platform.mockRestore()
+    agent.close()
+    rmSync(folder, { recursive: true })
+  })
+  await expect.poll(() => agent.status().agent).not.toBe('starting')
+  expect(agent.status()).toMatchObject(expected)
 })
 
 describe('the agent process', () => {

@@ -25,3 +25,8 @@ export function locateAskeeCommand(resources: string, named = process.env.ASKEE_
   const bundled = locateBundledCommand(resources)
   return existsSync(bundled[1]) ? bundled : ['askee']
 }
+
+/** Returns the Node executable of an installed app. The Debian package `askee` installs it beside the app's folder. */
+export function locateInstalledNode(resources: string): string {
+  return locateBundledCommand(process.platform === 'linux' ? join(resources, '../..') : resources)[0]
+}

@@ -36,11 +36,11 @@ export interface AgentMonitor {
   close(): void
 }
 
-/** Monitors the agent, starts it if it is not running, and restarts it after a crash. */
+/** Monitors the agent, and restarts it after a crash. With `shouldStart`, it also starts an agent that is not running at first. */
 export function monitorAgent(
   client: ControlClient,
   program: AgentLaunchSettings,
-  restartDelays = RESTART_DELAYS_MS,
+  { restartDelays = RESTART_DELAYS_MS, shouldStart = true } = {},
 ): AgentMonitor {
   let status: AgentStatus = { agent: 'starting' }
   let notify: (status: AgentStatus) => void = () => undefined
@@ -133,14 +133,13 @@ export function monitorAgent(
       } catch {
         // The agent is unreachable, or its response was cut off.
       }
-      if (isFirst) start()
+      if (isFirst && shouldStart) start()
       isFirst = false
       const mayStillAnswer = isChild && systemClock.monotonic() - lastSeenAt < TIMEOUT_MS
       if (!mayStillAnswer && (status.agent === 'answers' || status.agent === 'starting')) {
-        // For an agent that is not our child, a removed socket indicates a clean exit.
-        const hasSocketFile = process.platform !== 'win32'
-        isStopRequested ||= hasSocketFile && !existsSync(join(program.dataDirectory, 'control.sock'))
-        handleExit(null, hasSocketFile && !isChild)
+        // For an agent that is not our child, a removed socket file indicates a clean exit.
+        isStopRequested ||= !existsSync(join(program.dataDirectory, 'control.sock'))
+        handleExit(null, !isChild)
       }
       await systemTimers.sleep(status.agent === 'starting' ? START_PERIOD_MS : RETRY_PERIOD_MS)
     }
