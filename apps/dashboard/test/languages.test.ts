@@ -30,6 +30,11 @@ describe('the language files', () => {
     expect(keys).toEqual([...new Set(keys)])
   })
 
+  it('DSK-5 call the program Askee, not "agent", on the volunteers’ screens', () => {
+    const areas = AREAS.filter(({ name }) => name !== 'researcher')
+    expect(flatten(readCatalog(areas, 'en')).filter(([, message]) => /\bagent/i.test(message))).toEqual([])
+  })
+
   it.each(Object.keys(LANGUAGES))(
     'DSK-5 in %s have valid messages with the English arguments',
     (language) => {
