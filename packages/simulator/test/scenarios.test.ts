@@ -155,6 +155,15 @@ describe('the real requester and workers on virtual time', () => {
     await run([], Array(5).fill(2 * MINUTE), options)
   })
 
+  it('CMP-15 prefer an idle newcomer to volunteers that have withheld a result', async () => {
+    const withholders = times(2, { slots: 1, cheats: ['withholder'] }).map((one) => ({ ...one, joinsAt: 0 }))
+    const volunteers = [{ ...FAST, joinsAt: MINUTE / 2 }, ...withholders]
+    for (const seed of [1, 2, 3, 4]) {
+      const { leases } = await run([], [2 * MINUTE], { seed, f: 0, tick: 20 * SECOND, volunteers })
+      expect(leases).toBeLessThanOrEqual(volunteers.length)
+    }
+  })
+
   it('CMP-15 offer ever fewer leases to volunteers that refuse them all', async () => {
     const refusers = times(5, { slots: 1, cheats: ['refuser'] })
     const { leases } = await run([FAST, ...refusers], Array(6).fill(30 * SECOND), { f: 0 })

@@ -251,8 +251,9 @@ export function assignReplicas(ctx: StepContext, pool: Pool, task: OpenTask, cou
       const sameOperator = operators.has(node.operator) ? 8 : 0
       // One person may control all unknown nodes.
       const bothUnknown = hasUnknownNode && pool.isUnknown(node) ? 4 : 0
-      // A backup goes to a node that has shown that it finishes tasks, even if that node is busy.
-      const unproven = isBackup && !node.verified ? 1 : 0
+      // A backup goes to a node that has shown that it finishes tasks, even if that node is busy. A withholder must show
+      // that too, because the router takes its quick commitments for results.
+      const unproven = (isBackup || node.isSecretive) && !node.verified ? 1 : 0
       return (
         sameOperator +
         bothUnknown +

@@ -27,8 +27,6 @@ export interface VerificationPolicy {
   evaluate?(ctx: StepContext, task: OpenTask): void
   /** Called when the lease's result was verified and credited. */
   onConfirmed?(ctx: StepContext, lease: LeaseRecord): void
-  /** Called when a lease is lost after its node has committed to a result. */
-  onWithheld?(ctx: StepContext, lease: LeaseRecord): void
 }
 
 /** Decides which of a task's results is correct: by majority, with the requester as referee, or with a checker. */

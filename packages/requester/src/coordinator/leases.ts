@@ -107,7 +107,7 @@ export function handleLostLease(
   const isNewLoss = !lease.away
   if (blame === 'away' && task?.status === 'open') setAway(ctx, task, lease, reason === 'frozen')
   else {
-    if (lease.commitment !== null) ctx.verification.onWithheld?.(ctx, lease)
+    if (lease.commitment !== null && node !== undefined) updateNode(ctx, node, { isSecretive: true })
     if (task?.status === 'open' && classifyFailure(reason) === undefined)
       recordLostWork(ctx, (lease.progress?.cpuTime ?? 0) - (task.checkpoints.agreed?.cpuTime ?? 0))
     removeLease(ctx, lease, reason)

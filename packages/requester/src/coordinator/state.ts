@@ -301,7 +301,7 @@ export interface NodeRecord {
   readonly singles?: number
   /** The highest value of `singles` at which a spot check was drawn. */
   readonly lastCheckedSingle?: number
-  /** Set if the node failed to reveal a result, or to respond to a dispute, in this adaptive campaign. */
+  /** Set if the node failed to reveal a result, or to respond to a dispute, in this campaign. */
   readonly isSecretive?: true
   /** Number of assigned, uncommitted leases. */
   readonly inFlight: number

@@ -26,7 +26,7 @@ import { requestReveal } from '../reveals.ts'
 import type { CoordinatorConfig, CoordinatorState, LeaseRecord } from '../state.ts'
 import { soleLeaseOf } from '../task.ts'
 import type { AdaptiveSettings } from '../types.ts'
-import { updateNode, updateTask } from '../updates.ts'
+import { updateTask } from '../updates.ts'
 import { countMissingReplicas, holdersOf } from '../votes.ts'
 import { limitUntrustedNodes } from './untrusted-nodes.ts'
 import { createVotingPolicy, planReplicas } from './voting.ts'
@@ -52,7 +52,6 @@ export function createAdaptivePolicy(config: CoordinatorConfig): VerificationPol
       else if (next !== 'wait') requestReveal(ctx, next)
     },
     onConfirmed: confirmEarlierResults,
-    onWithheld: markWithholder,
   }
 }
 
@@ -90,7 +89,10 @@ function assign(ctx: StepContext, event: EventOf<'assign'>, limit: number): void
   })
 }
 
-/** Nodes whose result may be accepted without a second replica. */
+/**
+ * Nodes whose result may be accepted without a second replica. A node that has withheld a result is not among them, because a
+ * cheater could notice a spot check by the late reveal request, and disconnect to avoid being caught.
+ */
 function trustedNodes(
   { nodes, referee }: CoordinatorState,
   { trusted = new Set() }: EventOf<'assign'>,
@@ -164,13 +166,4 @@ function confirmEarlierResults(ctx: StepContext, right: LeaseRecord): void {
     soleLeaseOf(ctx.state.tasks[lease.task]) === lease.id &&
     hasLaterConfirmations(ctx.state, lease, REQUIRED_CONFIRMATIONS)
   acceptUnreplicatedResults(ctx, ctx.state.leases.ofNode(right.node).filter(isConfirmed))
-}
-
-/**
- * Marks a node that committed to a result but never revealed it. From then on, the node's tasks are always replicated.
- * Otherwise a cheater could notice a spot check by the late reveal request, and disconnect to avoid being caught.
- */
-function markWithholder(ctx: StepContext, lease: LeaseRecord): void {
-  const node = ctx.state.nodes[lease.node]
-  if (node !== undefined) updateNode(ctx, node, { isSecretive: true })
 }
