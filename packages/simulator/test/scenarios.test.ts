@@ -107,6 +107,12 @@ describe('the real requester and workers on virtual time', () => {
     })
   })
 
+  it('CMP-15 end a crashing task although liars have used up the referee’s budget', async () => {
+    const scenario = drawScenario(330_776_182)
+    expect(scenario.jobs[0]?.tasks.some(({ crashes }) => crashes)).toBe(true)
+    expect((await runScenario(scenario)).world.violation?.message).toBeUndefined()
+  })
+
   it('CMP-2 keep their timeouts after the requester’s clock was an hour ahead', async () => {
     const jump = {
       kind: 'clock-jump',

@@ -17,7 +17,7 @@ import {
 } from './failures.ts'
 import { isLate, isOverdue } from './lateness.ts'
 import { isReconnecting } from './outages.ts'
-import { planDisputeRun, startRefereeRun } from './referee.ts'
+import { planFailureRun, startRefereeRun } from './referee.ts'
 import type { CoordinatorState, NodeRecord } from './state.ts'
 import type { OpenTask } from './task.ts'
 import { leasesOf } from './votes.ts'
@@ -40,8 +40,7 @@ function isFailureEstablished(ctx: StepContext, task: OpenTask, { code }: TaskFa
   if (isConfirmedByReferee(task) && !mayStillSucceed(ctx, task)) return true
   if (task.stuckSince === null && !isDelayed && drawnFailureLead(state, task) < DRAWS_FOR_REFEREE)
     return false
-  const run =
-    isVolunteerLimitCode(code) || task.reference !== null ? undefined : planDisputeRun(state, task.index)
+  const run = isVolunteerLimitCode(code) || task.reference !== null ? undefined : planFailureRun(state, task)
   if (run !== undefined) startRefereeRun(ctx, run)
   if (state.referee.running?.task === task.index) return false
   // Tasks queue for the referee until it has seen the program fail. It could not run them all.

@@ -1,8 +1,9 @@
 import type { Milliseconds } from '@askee/core'
 import type { StepContext } from './context.ts'
 import type { EventOf } from './events.ts'
-import { isConfirmedByReferee } from './failures.ts'
+import { hasCredibleFailure, isConfirmedByReferee } from './failures.ts'
 import type { CoordinatorState } from './state.ts'
+import type { TaskRecord } from './task.ts'
 import type { RefereeRun } from './types.ts'
 import { updateReferee, updateTask, updateTaskPart } from './updates.ts'
 
@@ -46,10 +47,21 @@ export function planTimeLimitedRun(state: CoordinatorState, task: number): Refer
   return refereeBudget(state) > 0 && timeLimit > 0 ? { task, timeLimit } : undefined
 }
 
-/** Plans a referee run to settle a dispute or check a failure; undefined if the budget is used up or the referee failed at this task. */
+/** Plans a referee run to settle a dispute; undefined if the budget is used up or the referee failed at this task. */
 export function planDisputeRun(state: CoordinatorState, task: number): RefereeRun | undefined {
   if (state.tasks[task]?.review.hasRefereeFailed) return undefined
   return canAffordDispute(state) ? { task } : planTimeLimitedRun(state, task)
+}
+
+/**
+ * Plans a referee run to check a failure. A campaign's first credible failure is checked even if disputes have used up the budget,
+ * because its task would otherwise wait for every slow or absent volunteer.
+ */
+export function planFailureRun(state: CoordinatorState, task: TaskRecord): RefereeRun | undefined {
+  const { lastFailureReport, failures } = state.referee
+  const isFirst = lastFailureReport === undefined && !failures && !task.review.hasRefereeFailed
+  if (isFirst && refereeBudget(state) > 0 && hasCredibleFailure(state, task)) return { task: task.index }
+  return planDisputeRun(state, task.index)
 }
 
 /** Starts a run unless the referee is busy. */
