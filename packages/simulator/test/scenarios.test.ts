@@ -170,6 +170,28 @@ describe('the real requester and workers on virtual time', () => {
     }
   })
 
+  it('CMP-14 do not multiply queued audits because cheaters are idle', async () => {
+    const cheaters = [
+      ...times(2, { slots: 1, cheats: ['colluder'] }),
+      { slots: 1, cheats: ['refuser'] } as const,
+    ]
+    const tasks = Array.from({ length: 48 }, (_, id) => ({
+      id,
+      cpuTime: HOUR,
+      memoryBytes: 20 * MIB,
+      crashes: false,
+    }))
+    const jobs = [{ at: 0, tasks, timeLimit: 8 * HOUR, f: 1, assurance: 'audited' }] as const
+    // After collusion, a result needs three computations.
+    await run([...times(8, FAST), ...cheaters], [], {
+      seed: 2,
+      jobs,
+      tick: 20 * MINUTE,
+      deadline: 48 * HOUR,
+      maxWork: 3.8,
+    })
+  })
+
   it('CMP-15 offer ever fewer leases to volunteers that refuse them all', async () => {
     const refusers = times(5, { slots: 1, cheats: ['refuser'] })
     const { leases } = await run([FAST, ...refusers], Array(6).fill(30 * SECOND), { f: 0 })

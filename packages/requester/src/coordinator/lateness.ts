@@ -90,6 +90,15 @@ export function isOverdue({ state: { config }, now }: StepContext, lease: LeaseR
   return now - startOf(lease) > OVERDUE_FACTOR * config.wallTime + wait
 }
 
+/** Whether the lease only waits its turn on a node whose running replicas are all on time. */
+export function isInMovingQueue(ctx: StepContext, lease: LeaseRecord): boolean {
+  if (!isRecallable(ctx, lease)) return false
+  const running = ctx.state.leases
+    .ofNode(lease.node)
+    .filter(({ stage, isWaiting }) => stage === 'live' && !isWaiting)
+  return running.length > 0 && !running.some((one) => isLate(ctx, one))
+}
+
 /** Whether the node is computing a late replica. Its free slots are then no use for a backup. */
 export function isLagging(ctx: StepContext, node: NodeId): boolean {
   return ctx.state.leases.ofNode(node).some((lease) => lease.stage === 'live' && isLate(ctx, lease))

@@ -43,7 +43,8 @@ export function rebalance(ctx: StepContext, event: EventOf<'assign'>): void {
     nodes.map((node) => [node.id, freeSlotsOf(node)] as const).filter(([, free]) => free > 0),
   )
   if (idle.size > 0) {
-    employIdleNodes(ctx, idle, event.busy)
+    const isSaturated = nodes.filter(({ inFlight, slots }) => inFlight > slots).length > nodes.length / 2
+    employIdleNodes(ctx, idle, event.busy, isSaturated)
     verification.assign(ctx, { ...event, entropy: `${event.entropy}/idle` })
   }
   const perSlot = fairLeasesPerSlot(state, nodes, slotsOf)
@@ -64,8 +65,16 @@ function recallExcess(ctx: StepContext, node: NodeRecord, share: number): void {
     recallLease(ctx, lease)
 }
 
-/** Frees work in the order of what it wastes: leases that have not started, those of absent nodes, and then late ones. */
-function employIdleNodes(ctx: StepContext, idle: FreeSlots, busy: NodeFilter | undefined): void {
+/**
+ * Frees work in the order of what it wastes: leases that have not started, those of absent nodes, and then late ones.
+ * @param isSaturated whether most nodes have leases waiting
+ */
+function employIdleNodes(
+  ctx: StepContext,
+  idle: FreeSlots,
+  busy: NodeFilter | undefined,
+  isSaturated: boolean,
+): void {
   const { state } = ctx
   const isEnding = state.nextFresh === state.config.count
   // While tasks are unassigned, a node is idle only because its earlier results await other replicas.
@@ -97,9 +106,12 @@ function employIdleNodes(ctx: StepContext, idle: FreeSlots, busy: NodeFilter | u
   const started = leases.filter(
     (lease) => lease.stage === 'live' && (lease.isDrawn || !isRecallable(ctx, lease)),
   )
+  // Nodes that refuse or invent every result are always idle, and a drawn backup would only lengthen another node's queue.
+  const unproven: NodeFilter = { has: (id) => isSaturated && !state.nodes[id]?.verified }
   for (const task of [...new Set(started.map(({ task }) => task))].flatMap(openTask)) {
     if (isEnding) drawAuditEarly(ctx, task)
-    backUpLateReplicas(ctx, task, () => takeSlot(task))
+    const isDrawn = leasesOf(state, task).some((lease) => lease.isDrawn)
+    backUpLateReplicas(ctx, task, () => takeSlot(task, isDrawn ? unproven : undefined))
   }
 }
 

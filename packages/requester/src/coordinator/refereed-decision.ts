@@ -5,7 +5,7 @@ import type { StepContext } from './context.ts'
 import { startDispute } from './disputes.ts'
 import { describeConflictingQuorums, describeMissingEngine, meetsEnginePolicy } from './engines.ts'
 import { MAX_ATTEMPTS_PER_NODE } from './failures.ts'
-import { isLagging, isLate } from './lateness.ts'
+import { isInMovingQueue, isLagging, isLate } from './lateness.ts'
 import { areAllReadmitted } from './notices.ts'
 import { hasOwnVote } from './own-nodes.ts'
 import { isEligibleForCampaign, isEligibleForTask, type NodeFilter, someNodeMatches } from './pool.ts'
@@ -236,7 +236,10 @@ function confirm(ctx: StepContext, open: Evaluation, votes: readonly LeaseRecord
   if (!task.needsAuditor || isAudited) return accepted
   if (stages.committed.length + stages.asked.length > 0) return WAITING
   const isEnding = state.nextFresh === state.config.count
-  if (stages.live.some((lease) => !lease.isReplaced && !(isEnding && isLate(ctx, lease)))) {
+  // A queued audit gets a backup only for an idle node. Otherwise long queues would make ever more audits.
+  const isStalled = (lease: LeaseRecord): boolean =>
+    isEnding && isLate(ctx, lease) && !isInMovingQueue(ctx, lease)
+  if (stages.live.some((lease) => !lease.isReplaced && !isStalled(lease))) {
     requestReplicas(ctx, task, 0)
     return WAITING
   }
