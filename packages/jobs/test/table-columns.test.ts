@@ -63,7 +63,7 @@ it.each([
   ['how,n\nmin,1\nmax,3\nmean,2\n', '{how}', 'min max mean', /line 4: the row looks like a total/],
   ['id,dose\nA,(none)\nB,5\n', '{1}', 'A B', /line 2: the row looks like the units/],
   ['id,n\nA,1\nRio de Janeiro,\n', '{id}', 'A Rio de Janeiro', /line 3: the row looks like a note/],
-  ['id,2019\nA,1\nB,2\n', '{1}', 'A B', /starts with the value 2019/],
+  ['id,2019\nA,1\nB,2\n', '{1}', 'A B', /starts with the value 2019.*does not run/],
   ['id,n\nA,1\n---,---\n', '{#}', '1 2', /line 3: the row looks like a separator/],
   ['id,rna\nA,messenger\nB,total\n', '{rna}', 'messenger total', /^$/],
 ])('CMP-11 at most warns about the unused columns of %j with %s', async (table, word, expected, warning) => {

@@ -1,7 +1,7 @@
 /** Compares a task's output with that of native runs. */
 import type { ProgramOutput } from '@askee/wasi'
 import type { NativeOutput } from './native-run.ts'
-import { type Agreement, judgeFloats, NOISE_RANGE, TOLERANCES, worstOf } from './rules.ts'
+import { type Agreement, areClose, judgeFloats, NOISE_RANGE, TOLERANCES, worstOf } from './rules.ts'
 import { findTimes } from './times.ts'
 
 const { relative: RELATIVE_TOLERANCE, noise: MAX_NOISE } = TOLERANCES[8]
@@ -156,7 +156,7 @@ export function judgeLines(a: string, b: string): Agreement {
   return worstOf(left.map((part, i) => (i % 2 === 0 ? 'same' : judgePrinted(part, right[i] ?? ''))))
 }
 
-/** Like {@link judgeFloats}, but allows for the digits that printing has dropped. */
+/** Like {@link judgeFloats}, but allows for the digits that printing has dropped, and for no noise outside the usual range. */
 function judgePrinted(a: string, b: string): Agreement {
   const [x, y] = [Number(a), Number(b)]
   if (a === b || (x === 0 && y === 0)) return 'same'
@@ -164,8 +164,13 @@ function judgePrinted(a: string, b: string): Agreement {
   const size = Math.max(Math.abs(x), Math.abs(y))
   const unit = Math.min(lastDigitUnit(a), lastDigitUnit(b))
   if (size >= unit * 10 ** (MIN_ROUNDED_DIGITS - 1) && Math.abs(x - y) <= 1.5 * unit) return 'same'
-  const agreement = judgeFloats([x, 0], [y, 0])
-  return agreement === 'doubtful' && [a, b].every(isMultipleOfLastBit) ? 'same' : agreement
+  if (areClose([x, 0], [y, 0], RELATIVE_TOLERANCE)) return 'same'
+  if (![x, y].every(isInNoiseRange)) return 'different'
+  return judgeFloats([x, 0], [y, 0]) === 'same' || [a, b].every(isMultipleOfLastBit) ? 'same' : 'doubtful'
+}
+
+function isInNoiseRange(x: number): boolean {
+  return x === 0 || (Math.abs(x) > MAX_NOISE / NOISE_RANGE && Math.abs(x) < MAX_NOISE)
 }
 
 /** Whether the number is a multiple of the last bit of a double near 1. */

@@ -286,7 +286,7 @@ function checkHeader(
   if (value !== undefined) {
     const problem = `${escapeTerminalText(params)} starts with the value ${escapeTerminalText(value)}: add a first line with the names of the columns, or use --no-header`
     if (refused !== undefined) throw usageError(problem)
-    emit(warning('table-header', problem))
+    emit(warning('table-header', `${problem}. Its first line does not run as a task`))
   }
   emit(
     note(
