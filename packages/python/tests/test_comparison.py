@@ -102,9 +102,13 @@ class NativeRun(unittest.TestCase):
         script = """
             object.__setattr__(askee._runtime.find_runtime(None), "sampling", None)
             results = askee.map(abs, [-1], local=True)
-            print(results.values(), results.comparison["summary"])
+            print(results.values(), results.comparison["summary"], end=" ")
+            try:
+                askee.map(abs, [-1], local=True, compare="error").values()
+            except askee.AskeeError as error:
+                print(error.code)
         """
-        self.assertRegex(run(script)[0], r"\[1\] Not compared.*too old.*update Askee")
+        self.assertRegex(run(script)[0], r"\[1\] Not compared.*too old.*update Askee.*askee/older-agent")
 
     @unittest.skipUnless((sys.platform, platform.machine()) == ("linux", "x86_64"), "needs glibc's switch for FMA")
     def test_fused_multiply_add_is_named_if_the_native_run_agrees_without_it(self):

@@ -116,8 +116,9 @@ class Calls:
         self._shipment.seed = job.seed
         batches = self._batches(items, self._batch_size(len(items)))
         self._names = {name for batch in batches for name in batch.parcel.names}
+        sampled = job.comparison.select(items[0].call[0], len(items), self._runtime.sampling)
         self._send(batches, splits=0)
-        if sampled := job.comparison.select(items[0].call[0], len(items), self._runtime.sampling):
+        if sampled:
             parcel = self._shipment.pack({items[at].index: items[at].call for at in sampled})
             self._sample = Sample(job.comparison, parcel, self._shared_files(parcel.values), self._shipment.classes)
 

@@ -21,7 +21,7 @@ from typing import Any
 from ._answers import printable, read_answers
 from ._campaign import Result
 from ._difference import Difference, judge, likely_cause
-from ._errors import ResultDiffers, ResultDiffersWarning
+from ._errors import AskeeError, ResultDiffers, ResultDiffersWarning
 from ._files import Files
 from ._guest_main import ANSWER_FILE
 from ._request import Options
@@ -60,6 +60,8 @@ class Comparison:
         self._groups[key] += 1
         if self.options.compare == "off" or self._obstacle or self._groups[key] < self._next_group.get(key, 1):
             return []
+        if sampling is None and self.options.compare == "error":
+            raise AskeeError("askee/older-agent", f"compare='error' cannot compare the results, because {_TOO_OLD}")
         if sampling is None:
             logging.getLogger("askee").warning("The results are not compared with your own Python, because %s", _TOO_OLD)
         if sampling is None or self.seconds_left <= 0:
