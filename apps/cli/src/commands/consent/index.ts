@@ -196,6 +196,10 @@ function createConsentSuspendCommand(): Command {
       const consent = await withDelayNote(createClient(options).suspend(id, options.reason))
       if (options.json === true) return printJson(consent)
       printToStdout(`suspended (consent ${consent.id})`)
+      for (const other of await createClient(options).consents('given')) {
+        if (other.id !== consent.id && other.requester === consent.requester && other.phase === 'suspended')
+          printHint(`Also suspended for this project. To undo that: askee consent resume ${other.id}`)
+      }
       printHint(
         'Its tasks were stopped and run again after askee consent resume, unless others finish them first. Campaigns without other volunteers wait until their deadline or the end of this consent.',
       )
