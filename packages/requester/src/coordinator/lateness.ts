@@ -95,7 +95,7 @@ export function isInMovingQueue(ctx: StepContext, lease: LeaseRecord): boolean {
   if (!isRecallable(ctx, lease)) return false
   const running = ctx.state.leases
     .ofNode(lease.node)
-    .filter(({ stage, isWaiting }) => stage === 'live' && !isWaiting)
+    .filter(({ stage, isWaiting, startedAt }) => stage === 'live' && (!isWaiting || startedAt !== undefined))
   return running.length > 0 && !running.some((one) => isLate(ctx, one))
 }
 
