@@ -54,7 +54,7 @@ export function createControlServer(
     registerRoutes(server, handlers?.(components as never) ?? {}, routes)
 
   // A named pipe leaves no trace of a crash, so on Windows an empty file takes the socket's place.
-  const marker = join(components.paths.directory, 'control.sock')
+  const marker = process.platform === 'win32' ? join(components.paths.directory, 'control.sock') : socket
   const warn = (error: unknown): void =>
     components.logger.warn({ error: errorText(error) }, 'the crash marker could not be updated')
 
@@ -70,8 +70,7 @@ export function createControlServer(
     async stop() {
       await browserServer.stop()
       // Removed first, because a disconnected client checks for the socket to distinguish a clean stop from a crash.
-      if (server.server.listening)
-        await rm(process.platform === 'win32' ? marker : socket, { force: true }).catch(warn)
+      if (server.server.listening) await rm(marker, { force: true }).catch(warn)
       await server.close()
     },
   }
