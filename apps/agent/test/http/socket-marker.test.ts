@@ -9,8 +9,8 @@ import { systemEnvironment } from '../../src/runtime/environment.ts'
 it('DSK-4 leaves a file in place of the socket on Windows until it stops cleanly', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'askee-marker-'))
   const paths = agentPaths(folder, join(folder, 'pipe'))
-  const server = createControlServer({ ...systemEnvironment, paths } as never, paths.socket, [])
   const platform = vi.spyOn(process, 'platform', 'get').mockReturnValue('win32')
+  const server = createControlServer({ ...systemEnvironment, paths } as never, paths.socket, [])
   onTestFinished(() => {
     platform.mockRestore()
     rmSync(folder, { recursive: true })
