@@ -2,12 +2,12 @@ import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { flushCompileCache } from 'node:module'
 import { isIP } from 'node:net'
 import { fileURLToPath } from 'node:url'
-import { setFlagsFromString } from 'node:v8'
 import type { Agent, AgentInit } from '@askee/agent'
 import { AskeeError } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { EXIT_CODES, usageError } from '../exit.ts'
+import { followAgentLoad, tuneGarbageCollection } from '../garbage-collection.ts'
 import { printHint } from '../terminal/hints.ts'
 import {
   ignoreStdoutFailures,
@@ -146,30 +146,6 @@ export function isUnattended({ unattended }: { unattended?: boolean }, variable 
   return unattended === true || !/^(?:|0|no|off|false)$/i.test(variable.trim())
 }
 
-/**
- * Tunes V8's garbage collector for large inputs and results, which are buffers outside the heap.
- *
- * The young generation is kept at 1 MiB, so that the cheap minor GC runs often and frees those buffers early. This halves the
- * CPU time spent on a 1 MiB result and reduces memory use. The heap growth factor is raised, because a full GC would otherwise
- * run after every 7 MiB transferred.
- */
-function tuneGarbageCollection(): void {
-  setFlagsFromString('--semi-space-growth-factor=1')
-  setFlagsFromString('--heap-growing-percent=200')
-}
-
-/** From this number of peers on, an agent's memory is mostly its heap. */
-const CROWD_PEERS = 200
-
-/** Lowers the heap growth factor once the agent serves a crowd, because a large heap must not triple between full GCs. */
-function tuneGarbageCollectionForCrowd({ mesh }: Agent): void {
-  const unsubscribe = mesh.onPeer(() => {
-    if (mesh.peers().length < CROWD_PEERS) return
-    unsubscribe()
-    setFlagsFromString('--heap-growing-percent=40')
-  })
-}
-
 /** The website that `askee serve` puts in front of its agent. */
 interface Website {
   readonly domain: string
@@ -227,7 +203,7 @@ export async function runAgent(options: AgentCommandOptions, website?: Website):
     await agent.stop().catch(() => undefined)
     return rethrowAndExit(error)
   })
-  tuneGarbageCollectionForCrowd(agent)
+  followAgentLoad(agent)
   // Node writes its compile cache only at exit, but agents that start beside this one can use it now.
   flushCompileCache()
   for (const problem of agent.listenProblems ?? [])
