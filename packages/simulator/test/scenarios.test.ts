@@ -96,6 +96,17 @@ describe('the real requester and workers on virtual time', () => {
     })
   })
 
+  it('CMP-15 end a job’s only task that fails, although a liar has answered it and no node has a record', async () => {
+    const volunteers = [{ slots: 1, cheats: ['liar'] } as const, ...times(4, FAST)].map((one, index) => ({
+      ...one,
+      joinsAt: index === 0 ? 0 : MINUTE,
+    }))
+    const faults = [{ kind: 'kill', machine: 1, at: 2 * MINUTE, duration: Number.POSITIVE_INFINITY }] as const
+    const options = { volunteers, faults, tick: 20 * SECOND, timeLimit: 8 * MINUTE }
+    const { reports } = await run([], [10 * HOUR], options)
+    expect(reports[0]?.failure?.cause).toBe('time')
+  })
+
   it('CMP-15 end a failing task that liars have answered without waiting for a slow volunteer', async () => {
     const liars = times(2, { slots: 1, cheats: ['liar'] }).map((liar) => ({ ...liar, joinsAt: 0 }))
     const honest = [...times(3, FAST), SLOW].map((one) => ({ ...one, joinsAt: MINUTE }))

@@ -57,9 +57,7 @@ function mayStillSucceed(ctx: StepContext, task: OpenTask): boolean {
   if (answers.some(({ stage }) => stage === 'asked')) return true
   if (answers.length === 0 || (isReportedFailing(state, task) && areReplicasLate(ctx, task))) return false
   // A small pool runs out of attempts before it has passed the task on often.
-  const isExhausted =
-    isPassedOnOften(task) || now - (task.stuckSince ?? now) >= state.config.policy.misfitGrace
-  return !isExhausted || !hasCredibleFailure(state, task)
+  return !isPassedOnOften(task) && now - (task.stuckSince ?? now) < state.config.policy.misfitGrace
 }
 
 function isPassedOnOften({ replicas, wanted }: OpenTask): boolean {
@@ -111,7 +109,11 @@ function hasWaitedForVolunteers(ctx: StepContext, task: OpenTask): boolean {
 function awaitsBetterWitness({ state, now }: StepContext, task: OpenTask): boolean {
   const failures = task.attempts.failures ?? {}
   if (Object.keys(failures).some((id) => state.nodes[id as NodeId]?.verified)) return false
-  const holders = new Set(leasesOf(state, task).flatMap(({ node, progress }) => (progress ? [node] : [])))
+  // A node that has answered can add nothing.
+  const begun = leasesOf(state, task).filter(
+    ({ progress, stage, away }) => progress && (stage === 'live' || away),
+  )
+  const holders = new Set(begun.map(({ node }) => node))
   return [...state.absent, ...holders].some((id) => {
     const { accused, consentExpires = 0, verified } = state.nodes[id] ?? {}
     return !accused && consentExpires > now && !(id in failures) && (verified || holders.has(id))
