@@ -124,6 +124,24 @@ describe('the real requester and workers on virtual time', () => {
     expect((await runScenario(scenario)).world.violation?.message).toBeUndefined()
   })
 
+  it('CMP-15 end a failing task without waiting for a volunteer that was removed', async () => {
+    const scenario = drawScenario(1_602_999_245)
+    expect(scenario.admission?.outsiders.some(({ kind }) => kind === 'removed')).toBe(true)
+    expect((await runScenario(scenario)).world.violation?.message).toBeUndefined()
+  })
+
+  it('CMP-14 back up a slow volunteer that has resumed from a checkpoint', async () => {
+    const volunteers = [
+      { ...FAST, joinsAt: 0 },
+      { ...SLOW, joinsAt: MINUTE },
+      { ...FAST, joinsAt: 3 * HOUR },
+    ]
+    const faults = [
+      { kind: 'shutdown', machine: 0, at: 2 * HOUR, duration: Number.POSITIVE_INFINITY },
+    ] as const
+    await run([], [3 * HOUR], { f: 0, volunteers, faults, tick: MINUTE, deadline: 5 * HOUR })
+  })
+
   it('CMP-2 keep their timeouts after the requester’s clock was an hour ahead', async () => {
     const jump = {
       kind: 'clock-jump',

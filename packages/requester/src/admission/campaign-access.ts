@@ -3,9 +3,6 @@ import type { AdmissionMode } from '../api.ts'
 import type { Campaign } from '../campaign.ts'
 import type { AdmissionRegistry } from './registry.ts'
 
-/** The loss reason for the leases of a node that is no longer admitted. As with an ended consent, the node is not at fault. */
-export const NOT_ADMITTED = 'consent/not-admitted'
-
 export function modeOf(admission: AdmissionRegistry, { state }: Campaign): AdmissionMode {
   return state.config.admission ?? admission.mode
 }

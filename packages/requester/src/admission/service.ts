@@ -8,9 +8,10 @@ import { decode, encode, errorText, type NodeId, type Timestamp } from '@askee/c
 import type { Campaign } from '../campaign.ts'
 import type { CampaignRegistry } from '../campaigns.ts'
 import type { RequesterContext } from '../context.ts'
+import { NOT_ADMITTED } from '../coordinator/blame.ts'
 import { heartbeatInterval } from '../coordinator/liveness.ts'
 import { retryDelayOf } from '../init.ts'
-import { isAdmitted, isPrivate, NOT_ADMITTED } from './campaign-access.ts'
+import { isAdmitted, isPrivate } from './campaign-access.ts'
 
 /** Offers are spread over the heartbeat interval of a pool of this fraction of the connected peers. */
 const SPREAD_FRACTION = 1 / 2

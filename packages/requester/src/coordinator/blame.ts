@@ -15,6 +15,9 @@ import {
  */
 export type LeaseLossCategory = 'failure' | 'strike' | 'rest' | 'misfit' | 'away' | 'none'
 
+/** The loss reason for the leases of a node that is no longer admitted. As with an ended consent, the node is not at fault. */
+export const NOT_ADMITTED = 'consent/not-admitted'
+
 /** Loss reasons and worker error codes for which the worker is at fault. */
 const FAILURES: ReadonlySet<string> = new Set([
   // Sent heartbeats until the lease expired, but never committed.

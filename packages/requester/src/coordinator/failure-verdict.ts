@@ -18,7 +18,7 @@ import {
 import { isLate, isOverdue } from './lateness.ts'
 import { isReconnecting } from './outages.ts'
 import { planFailureRun, startRefereeRun } from './referee.ts'
-import type { CoordinatorState, NodeRecord } from './state.ts'
+import type { CoordinatorState } from './state.ts'
 import type { OpenTask } from './task.ts'
 import { leasesOf } from './votes.ts'
 
@@ -92,11 +92,10 @@ function hasWaitedForVolunteers(ctx: StepContext, task: OpenTask): boolean {
   const present = exhausted.flatMap((id) => (state.present.has(id) ? (state.nodes[id]?.operator ?? []) : []))
   const owners = new Set(present).size
   const tolerated = owners >= 2 * f + 3 ? owners - 1 : 0
-  const mayReturn = state.absent.values().filter((id) => {
-    const { accused, consentExpires } = state.nodes[id] as NodeRecord
-    return !accused && consentExpires > now && !isExhausted(id) && misfits[id] === undefined
-  })
-  if (!mayReturn.drop(tolerated).next().done) return false
+  const awaited = state.absent
+    .values()
+    .filter((id) => mayReturn(ctx, id) && !isExhausted(id) && misfits[id] === undefined)
+  if (!awaited.drop(tolerated).next().done) return false
   if (exhausted.length > 0 && leases.length === 0) return true
   if (waited < policy.misfitGrace) return false
   // Another volunteer may well succeed, and waiting for one costs nothing while other tasks run.
@@ -106,7 +105,8 @@ function hasWaitedForVolunteers(ctx: StepContext, task: OpenTask): boolean {
 }
 
 /** Whether only nodes without a record have failed at the task, while a node that has one, or has begun the task, may return. */
-function awaitsBetterWitness({ state, now }: StepContext, task: OpenTask): boolean {
+function awaitsBetterWitness(ctx: StepContext, task: OpenTask): boolean {
+  const { state } = ctx
   const failures = task.attempts.failures ?? {}
   if (Object.keys(failures).some((id) => state.nodes[id as NodeId]?.verified)) return false
   // A node that has answered can add nothing.
@@ -114,10 +114,14 @@ function awaitsBetterWitness({ state, now }: StepContext, task: OpenTask): boole
     ({ progress, stage, away }) => progress && (stage === 'live' || away),
   )
   const holders = new Set(begun.map(({ node }) => node))
-  return [...state.absent, ...holders].some((id) => {
-    const { accused, consentExpires = 0, verified } = state.nodes[id] ?? {}
-    return !accused && consentExpires > now && !(id in failures) && (verified || holders.has(id))
-  })
+  return [...state.absent, ...holders].some(
+    (id) => mayReturn(ctx, id) && !(id in failures) && (state.nodes[id]?.verified || holders.has(id)),
+  )
+}
+
+function mayReturn({ state, now }: StepContext, id: NodeId): boolean {
+  const node = state.nodes[id]
+  return node !== undefined && !node.accused && !node.isExpelled && node.consentExpires > now
 }
 
 /** Whether the referee computed the last task that was reported as failing, and none of these nodes has a record since. */

@@ -1,7 +1,7 @@
 import { computeResultCommitment } from '@askee/compute-protocol/result'
 import { fromHex, type LeaseId } from '@askee/core'
 import { reviewBacklog } from './backlog.ts'
-import { hasConsentEnded } from './blame.ts'
+import { hasConsentEnded, NOT_ADMITTED } from './blame.ts'
 import { recordCheckerVerdict } from './checks.ts'
 import type { StepContext } from './context.ts'
 import { cancelStraggler, dropUncommittedLeases, evaluateTask, handleBrokenCommitment } from './decision.ts'
@@ -219,6 +219,7 @@ function departed(ctx: StepContext, event: EventOf<'departed'>): void {
   if (node === undefined) return
   updateNode(ctx, node, { present: false, paused: undefined })
   if (hasConsentEnded(event.reason)) updateNode(ctx, node, { unconsented: true })
+  if (event.reason === NOT_ADMITTED) updateNode(ctx, node, { isExpelled: true })
   dropUncommittedLeases(ctx, event.node, event.reason)
 }
 

@@ -35,8 +35,16 @@ export function registerOffer(ctx: StepContext, event: EventOf<'offered'>): void
   const window = known && Math.max(1, known.window + slots - known.slots)
   if (event.replaces !== null) evictNode(ctx, event.replaces)
   // An offer replaces the node's terms and presence, but not its conduct.
-  const { features, deadline, isStopped, cramped, paused, unconsented, ...conduct }: Partial<NodeRecord> =
-    known ?? {}
+  const {
+    features,
+    deadline,
+    isStopped,
+    cramped,
+    paused,
+    unconsented,
+    isExpelled,
+    ...conduct
+  }: Partial<NodeRecord> = known ?? {}
   const node: NodeRecord = {
     ...conduct,
     id: event.node,

@@ -320,6 +320,8 @@ export interface NodeRecord {
   readonly paused?: true
   /** Set if the node is absent because its consent has ended. */
   readonly unconsented?: true
+  /** Set if the node is absent because the campaign no longer admits it. */
+  readonly isExpelled?: true
 }
 
 export interface AccusationRecord {
