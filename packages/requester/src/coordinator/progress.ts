@@ -27,7 +27,9 @@ export function recordProgress(ctx: StepContext, event: EventOf<'advanced'>): vo
   const { cpuTime, fuel } = event
   const { wallTime } = ctx.state.config
   // The first report may include the time of the checkpoint that the replica resumed from.
-  const gained = Math.min(wallTime, Math.max(0, cpuTime - (lease.progress?.cpuTime ?? 0)))
+  const saved = ctx.state.tasks[lease.task]?.checkpoints.agreed?.cpuTime ?? 0
+  const before = lease.progress?.cpuTime ?? (cpuTime > saved ? saved : 0)
+  const gained = Math.min(wallTime, Math.max(0, cpuTime - before))
   const spent = (lease.progress?.spent ?? 0) + gained
   updateLease(ctx, lease, {
     progress: { cpuTime, fuel, spent, since: lease.progress?.since ?? ctx.now, at: ctx.now },
