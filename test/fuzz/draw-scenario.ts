@@ -1,7 +1,7 @@
 import type { AssuranceMode } from '@askee/compute'
 import type { Milliseconds } from '@askee/core'
 import { GIB, HOUR, MIB, MINUTE, SECOND } from '@askee/core/units'
-import { type Cheat, CLAIM_CHEATS } from '../../packages/simulator/src/mesh/cheating.ts'
+import { type Cheat, CLAIM_CHEATS, RENAMING_CHEATS } from '../../packages/simulator/src/mesh/cheating.ts'
 import type { Fault, Scenario } from '../../packages/simulator/src/mesh/scenario.ts'
 import { SeededRandom } from '../../packages/simulator/src/random.ts'
 import { drawAdmission } from './draw-admission.ts'
@@ -116,7 +116,9 @@ function drawProject(random: SeededRandom, profile: Profile): Omit<Scenario, 'se
   // A liar's many identities can use up the referee's budget. A clear majority then needs the votes of slow volunteers.
   const needsSlowVotes =
     others.some(({ cpuPercent }) => cpuPercent === 1) &&
-    cheaters.some(({ cheats = [] }) => cheats.includes('renamer') && cheats.some((one) => LIES.includes(one)))
+    cheaters.some(({ cheats = [] }) =>
+      [RENAMING_CHEATS, LIES].every((kinds) => cheats.some((one) => kinds.includes(one))),
+    )
   const duration = estimateDuration(jobs, steady)
   const faults = drawFaults(random, volunteers, duration, scale)
   const isEnding = (fault: Fault): boolean => Number.isFinite(fault.duration)

@@ -27,6 +27,8 @@ export const CLAIM_CHEATS = [
   ...(['refuser', 'withholder', 'plotter', 'poisoner', 'renamer'] as const),
 ] as const
 export type Cheat = FaultKind | (typeof CLAIM_CHEATS)[number]
+/** The cheats whose machine returns under a new identity after an accusation. */
+export const RENAMING_CHEATS: readonly Cheat[] = ['coalition', 'returner', 'renamer']
 
 const FALSE_FAULTS: readonly FaultCode[] = [
   'fault/wall-time',

@@ -3,7 +3,7 @@ import { type ConsentRegistry, type ConsentTerms, createConsentInventory } from 
 import { INVITATION_LIFETIME_MS, INVITATION_LIMITS } from '@askee/consent/terms'
 import type { Milliseconds, NodeId } from '@askee/core'
 import { DAY, GIB, MINUTE, SECOND } from '@askee/core/units'
-import { type Cheat, Cheater } from './cheating.ts'
+import { type Cheat, Cheater, RENAMING_CHEATS } from './cheating.ts'
 import { type Agent, type AgentParts, Computer } from './computer.ts'
 import { FUEL_PER_MILLISECOND } from './program.ts'
 import { PURPOSE, type SimulatedRequester } from './requester.ts'
@@ -98,7 +98,7 @@ export class SimulatedVolunteer extends Computer<Worker> {
 
   /** Called when the requester accuses this machine's current identity. */
   onAccused(node: NodeId): void {
-    if (!this.cheater?.has('coalition', 'returner', 'renamer')) return
+    if (!this.cheater?.has(...RENAMING_CHEATS)) return
     this.world.time.after(RETURN_DELAY, () => this.identity.id === node && this.reinstall())
   }
 
