@@ -27,8 +27,9 @@ export function recordProgress(ctx: StepContext, event: EventOf<'advanced'>): vo
   const { cpuTime, fuel } = event
   const { wallTime } = ctx.state.config
   // The first report may include the time of the checkpoint that the replica resumed from.
-  const saved = ctx.state.tasks[lease.task]?.checkpoints.agreed?.cpuTime ?? 0
-  const before = lease.progress?.cpuTime ?? (cpuTime > saved ? saved : 0)
+  const mayHaveResumed = ctx.state.tasks[lease.task]?.checkpoints.agreed
+  const inherited = mayHaveResumed ? Math.max(0, cpuTime - (ctx.now - lease.issued)) : 0
+  const before = lease.progress?.cpuTime ?? inherited
   const gained = Math.min(wallTime, Math.max(0, cpuTime - before))
   const spent = (lease.progress?.spent ?? 0) + gained
   updateLease(ctx, lease, {
