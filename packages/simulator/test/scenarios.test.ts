@@ -119,7 +119,7 @@ describe('the real requester and workers on virtual time', () => {
   })
 
   it('CMP-15 end a crashing task although liars have used up the referee’s budget', async () => {
-    const scenario = drawScenario(330_776_182)
+    const scenario = { ...drawScenario(330_776_182), deadline: HOUR }
     expect(scenario.jobs[0]?.tasks.some(({ crashes }) => crashes)).toBe(true)
     expect((await runScenario(scenario)).world.violation?.message).toBeUndefined()
   })

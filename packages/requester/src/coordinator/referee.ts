@@ -58,8 +58,7 @@ export function planDisputeRun(state: CoordinatorState, task: number): RefereeRu
  * because its task would otherwise wait for every slow or absent volunteer.
  */
 export function planFailureRun(state: CoordinatorState, task: TaskRecord): RefereeRun | undefined {
-  const { lastFailureReport, failures } = state.referee
-  const isFirst = lastFailureReport === undefined && !failures && !task.review.hasRefereeFailed
+  const isFirst = !state.referee.hasCheckedFailure && !task.review.hasRefereeFailed
   if (isFirst && refereeBudget(state) > 0 && hasCredibleFailure(state, task)) return { task: task.index }
   return planDisputeRun(state, task.index)
 }
@@ -80,6 +79,8 @@ export function recordRefereeRun(ctx: StepContext, event: EventOf<'refereed'>): 
   const task = state.tasks[index]
   if (running?.task !== index || task === undefined) return false
   updateReferee(ctx, { running: undefined })
+  if (running.timeLimit === undefined && hasCredibleFailure(state, task))
+    updateReferee(ctx, { hasCheckedFailure: true })
   if (failure !== undefined)
     updateTaskPart(ctx, task, 'review', { hasRefereeFailed: true, refereeFailure: failure })
   if (reference !== null || isConfirmedByReferee(task)) {

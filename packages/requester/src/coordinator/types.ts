@@ -83,6 +83,8 @@ export interface RefereeState {
   readonly hasDelegatedAudit?: true
   /** What the referee found when it last ran a task that volunteers had reported as failing. */
   readonly lastFailureReport?: 'confirmed' | 'refuted'
+  /** Set once the referee has run a task that more than f nodes with a record had failed at. */
+  readonly hasCheckedFailure?: true
 }
 
 export interface RefereeRun {
