@@ -1,6 +1,7 @@
 import type { LeaseId, NodeId } from '@askee/core'
 import { DAY, HOUR, MINUTE } from '@askee/core/units'
 import { describe, expect, it } from 'vitest'
+import { NOT_ADMITTED } from '../src/coordinator/blame.ts'
 import { computeVerificationStats } from '../src/coordinator/confidence.ts'
 import { summarizeTaskFailure } from '../src/coordinator/failures.ts'
 import { AdversarialCampaign, type Conduct, LONG_TASKS, REFEREED, repeat } from './support/adversary.ts'
@@ -39,6 +40,52 @@ describe('false reports of failure', () => {
     for (const conduct of repeat(5, { fails: { code: 'fault/host-memory' }, lifetime: 30 * MINUTE }))
       campaign.add(conduct)
     expect(campaign.run(DAY).reasons).toEqual([])
+  })
+
+  it('CMP-15 end no task once the researcher has removed their senders', () => {
+    const volunteers = [{ fails: { code: 'fault/host-memory' } }]
+    const campaign = new AdversarialCampaign({ config: { f: 0 }, volunteers, taskTime: HOUR, step: 1000 })
+    campaign.run(3000).remove('n0' as NodeId, NOT_ADMITTED)
+    expect(summarizeTaskFailure(campaign.task())?.cause).toBe('memory')
+    expect(campaign.run(10 * MINUTE).reasons).toEqual([])
+  })
+
+  it('CMP-15 end no task that a node with a record has answered, although the referee is too slow for it', () => {
+    const volunteers = [{ share: 2 }, { share: 0.5 }]
+    const campaign = new AdversarialCampaign({ config: { ...REFEREED, count: 1 }, volunteers, ...LONG_TASKS })
+    const { state } = campaign.run(1.5 * HOUR)
+    const code = 'fault/wall-time'
+    Object.assign(state.nodes['n0' as NodeId] ?? {}, { verified: 1 })
+    const { attempts, review } = campaign.task()
+    Object.assign(campaign.task(), {
+      replicas: 20,
+      attempts: { ...attempts, failures: { cheater: { code } } },
+      review: { ...review, hasRefereeFailed: true, refereeFailure: code },
+    })
+    expect(campaign.run(DAY).task().status).toBe('accepted')
+  })
+})
+
+describe('a task that only newcomers have failed at', () => {
+  const FAILS = { fails: { code: 'fault/host-memory' } }
+
+  it('CMP-15 waits three days at most for a newcomer that reported progress and left', () => {
+    const campaign = new AdversarialCampaign({
+      config: { f: 0 },
+      volunteers: [{ hoards: true }],
+      ...LONG_TASKS,
+    })
+    campaign.run(HOUR).remove('n0' as NodeId, 'disconnected')
+    campaign.add(FAILS)
+    expect(campaign.run(2 * DAY).reasons).toEqual([])
+    expect(campaign.run(4 * DAY).reasons).toHaveLength(1)
+  })
+
+  it('CMP-15 waits less than a day for a node with a record that has revoked its consent', () => {
+    const campaign = new AdversarialCampaign({ config: { f: 0, count: 2 }, volunteers: [{}], ...LONG_TASKS })
+    campaign.run(3 * HOUR).remove('n0' as NodeId, 'consent/revoked')
+    campaign.add(FAILS)
+    expect(campaign.run(DAY).reasons).toHaveLength(1)
   })
 })
 

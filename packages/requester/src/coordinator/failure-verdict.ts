@@ -1,7 +1,7 @@
 /** Decides when reports of failures end a task (CMP-15). A report proves nothing by itself, because any node can send one. */
 
 import { isVolunteerLimitCode } from '@askee/compute-protocol/failure-codes'
-import type { NodeId } from '@askee/core'
+import type { Milliseconds, NodeId } from '@askee/core'
 import type { StepContext } from './context.ts'
 import { markUndecidable } from './decision.ts'
 import {
@@ -16,6 +16,7 @@ import {
   type TaskFailure,
 } from './failures.ts'
 import { isLate, isOverdue } from './lateness.ts'
+import { MAX_RESERVATION } from './leases.ts'
 import { isReconnecting } from './outages.ts'
 import { planFailureRun, startRefereeRun } from './referee.ts'
 import type { CoordinatorState } from './state.ts'
@@ -56,6 +57,8 @@ function mayStillSucceed(ctx: StepContext, task: OpenTask): boolean {
   )
   if (answers.some(({ stage }) => stage === 'asked')) return true
   if (answers.length === 0 || (isReportedFailing(state, task) && areReplicasLate(ctx, task))) return false
+  // Reports of new identities must not outweigh the answer of a node with a record.
+  if (!hasCredibleFailure(state, task) && answers.some(({ node }) => state.nodes[node]?.verified)) return true
   // A small pool runs out of attempts before it has passed the task on often.
   return !isPassedOnOften(task) && now - (task.stuckSince ?? now) < state.config.policy.misfitGrace
 }
@@ -81,12 +84,14 @@ function hasWaitedForVolunteers(ctx: StepContext, task: OpenTask): boolean {
   const { tried, misfits, failures } = task.attempts
   const waited = now - (task.stuckSince ?? now)
   if (task.stuckSince === null || waited < policy.failureGrace) return false
-  if (waited >= policy.absenceGrace) return !awaitsBetterWitness(ctx, task)
+  const reporters = Object.keys(failures ?? {}) as NodeId[]
+  if (reporters.every((id) => state.nodes[id]?.isExpelled)) return false
+  if (waited >= policy.absenceGrace) return !awaitsBetterWitness(ctx, task, waited)
   const leases = leasesOf(state, task).filter(
     (lease) => lease.stage !== 'live' || lease.away || !isOverdue(ctx, lease),
   )
   const isExhausted = (node: NodeId): boolean => (tried[node]?.failures ?? 0) >= MAX_ATTEMPTS_PER_NODE
-  const exhausted = (Object.keys(failures ?? {}) as NodeId[]).filter(isExhausted)
+  const exhausted = reporters.filter(isExhausted)
   if (leases.some(({ away }) => away) || (exhausted.length > 0 && areRefuted(state, exhausted))) return false
   // A majority of 2f+3 or more owners need not wait for the absent rest.
   const present = exhausted.flatMap((id) => (state.present.has(id) ? (state.nodes[id]?.operator ?? []) : []))
@@ -105,17 +110,17 @@ function hasWaitedForVolunteers(ctx: StepContext, task: OpenTask): boolean {
 }
 
 /** Whether only nodes without a record have failed at the task, while a node that has one, or has begun the task, may return. */
-function awaitsBetterWitness(ctx: StepContext, task: OpenTask): boolean {
+function awaitsBetterWitness(ctx: StepContext, task: OpenTask, waited: Milliseconds): boolean {
   const { state } = ctx
   const failures = task.attempts.failures ?? {}
   if (Object.keys(failures).some((id) => state.nodes[id as NodeId]?.verified)) return false
-  // A node that has answered can add nothing.
+  // Progress is only a claim, so it is awaited for a limited time. A node that has answered can add nothing.
   const begun = leasesOf(state, task).filter(
-    ({ progress, stage, away }) => progress && (stage === 'live' || away),
+    ({ progress, stage, away }) => progress && (stage === 'live' || away) && waited < MAX_RESERVATION,
   )
-  const holders = new Set(begun.map(({ node }) => node))
-  return [...state.absent, ...holders].some(
-    (id) => mayReturn(ctx, id) && !(id in failures) && (state.nodes[id]?.verified || holders.has(id)),
+  const proven = [...state.absent].filter((id) => state.nodes[id]?.verified)
+  return [...proven, ...begun.map(({ node }) => node)].some(
+    (id) => mayReturn(ctx, id) && !state.nodes[id]?.unconsented && !(id in failures),
   )
 }
 

@@ -21,7 +21,7 @@ import { putEntry, putLease, updateLease, updateNode, updateTask, updateTaskPart
 /** How long a task waits at most for an unreachable or frozen node before the task is also assigned to another node. */
 const MAX_ABSENCE_WAIT: Milliseconds = 600_000
 /** How long it waits for a node with a buffer while all others are busy. Most machines are back within a day or a weekend. */
-const MAX_RESERVATION: Milliseconds = 3 * DAY
+export const MAX_RESERVATION: Milliseconds = 3 * DAY
 /** Once a task has probably failed, refusals use up a node's attempts too. Otherwise that node could keep it open for ever. */
 const ATTEMPTS_PER_REFUSAL = 1 / 2
 
