@@ -1,53 +1,70 @@
-/**
- * `npm run fuzz:mesh`: runs the product's requester and workers through random scenarios, and checks their invariants (M-27).
- * - `--seeds N` (default 1,000) from `--from SEED` (default: a fresh one), in `--jobs N` processes (default: one for each CPU)
- * - `--profile NAME` skips the seeds of other kinds of scenario
- * - `--keep-going` does not stop at the first failure
- * - `--put-back FAULT` runs with one of the known faults, which the fuzzer must find
- * - `--replay SEED` prints one scenario and all its events
- */
+/** `npm run fuzz:mesh`: runs the product's requester and workers through random scenarios, and checks their invariants (M-27). */
 import { fork } from 'node:child_process'
 import { randomInt } from 'node:crypto'
 import { on } from 'node:events'
 import { availableParallelism } from 'node:os'
 import { inspect, parseArgs } from 'node:util'
 import { BoundCheck } from './bound-check.ts'
-import { putBack } from './known-faults.ts'
+import { KNOWN_FAULTS, putBack } from './known-faults.ts'
 import type { SeedResult } from './run-seed.ts'
 
 const PROGRESS_SEEDS = 250
+const USAGE = `Usage: npm run fuzz:mesh -- [options]
+  --seeds N         how many seeds to run (default: 1000)
+  --from SEED       the first seed (default: a fresh one)
+  --jobs N          processes (default: one for each CPU)
+  --profile NAME    skip the seeds of other kinds of scenario
+  --keep-going      do not stop at the first failure
+  --replay SEED     print one scenario and all its events
+  --put-back FAULT  run with a known fault, which the fuzzer must find: ${Object.keys(KNOWN_FAULTS).join(', ')}`
 
-const { values } = parseArgs({
-  options: {
-    seeds: { type: 'string', default: '1000' },
-    from: { type: 'string', default: `${randomInt(2 ** 31)}` },
-    jobs: { type: 'string', default: `${availableParallelism()}` },
-    profile: { type: 'string' },
-    replay: { type: 'string' },
-    'put-back': { type: 'string' },
-    'keep-going': { type: 'boolean', default: false },
-  },
-})
-
+const values = parseOptions()
+if (values.help) {
+  console.log(USAGE)
+  process.exit(0)
+}
+if (values['put-back'] !== undefined && !Object.hasOwn(KNOWN_FAULTS, values['put-back']))
+  refuse(`--put-back: there is no fault ${values['put-back']}`)
 const fault = values['put-back'] === undefined ? [] : ['--put-back', values['put-back']]
 if (values['put-back'] !== undefined) putBack(values['put-back'])
 // The product is loaded only now, with the fault.
 const { runSeed } = await import('./run-seed.ts')
 const { drawScenario, PROFILES } = await import('./draw-scenario.ts')
-if (values.profile !== undefined && !Object.hasOwn(PROFILES, values.profile)) {
-  console.error(`--profile: expected one of ${Object.keys(PROFILES).join(', ')}, received ${values.profile}`)
-  process.exit(2)
-}
+if (values.profile !== undefined && !Object.hasOwn(PROFILES, values.profile))
+  refuse(`--profile: expected one of ${Object.keys(PROFILES).join(', ')}, received ${values.profile}`)
 
 if (process.send !== undefined) await serveSeeds()
 else if (values.replay !== undefined) await replay(wholeNumber('replay', 0))
 else await fuzz(wholeNumber('from', 0), wholeNumber('seeds', 1), wholeNumber('jobs', 1))
 
+function parseOptions() {
+  try {
+    return parseArgs({
+      options: {
+        seeds: { type: 'string', default: '1000' },
+        from: { type: 'string', default: `${randomInt(2 ** 31)}` },
+        jobs: { type: 'string', default: `${availableParallelism()}` },
+        profile: { type: 'string' },
+        replay: { type: 'string' },
+        'put-back': { type: 'string' },
+        help: { type: 'boolean' },
+        'keep-going': { type: 'boolean', default: false },
+      },
+    }).values
+  } catch (error) {
+    refuse((error as Error).message)
+  }
+}
+
+function refuse(message: string): never {
+  console.error(`${message}\n\n${USAGE}`)
+  process.exit(2)
+}
+
 function wholeNumber(name: 'seeds' | 'from' | 'jobs' | 'replay', min: number): number {
   const value = /^\d+$/.test(values[name] ?? '') ? Number(values[name]) : -1
   if (value >= min && value < 2 ** 32) return value
-  console.error(`--${name}: expected a whole number from ${min} to ${2 ** 32 - 1}, received ${values[name]}`)
-  process.exit(2)
+  refuse(`--${name}: expected a whole number from ${min} to ${2 ** 32 - 1}, received ${values[name]}`)
 }
 
 async function serveSeeds(): Promise<void> {
