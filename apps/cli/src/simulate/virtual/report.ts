@@ -29,8 +29,12 @@ export function formatVirtualReport(report: VirtualReport): string {
     `${formatCount(nodes, 'virtual node')}, ${faulty} faulty, f = ${f}, ${assurance}${report.referee === false ? ' without a referee' : ''}, seed ${seed}, ${hours} h`,
     projectsLine(report),
     connectionsLine(report),
-    `${formatCount(report.revocations, 'consent')} revoked; the requester knew after ${known.p50} ms in the median, 99 % after ${known.p99} ms`,
-    `a revocation is known to every node after ${spread.p50} ms in the median, ${spread.p99} ms at the 99th percentile`,
+    ...(report.revocations === 0
+      ? []
+      : [
+          `${formatCount(report.revocations, 'consent')} revoked; the requester knew after ${known.p50} ms in the median, 99 % after ${known.p99} ms`,
+          `a revocation is known to every node after ${spread.p50} ms in the median, ${spread.p99} ms at the 99th percentile`,
+        ]),
     formatTrafficLine(report.traffic),
     ...(report.donated
       ? [
