@@ -124,6 +124,17 @@ describe('messages while waiting for a campaign', () => {
     )
   })
 
+  it('CMP-18 count a task once after a later campaign has taken it over', () => {
+    const base = { volunteers: { ...NOBODY, ready: 1 }, provisional: 0, refused: 0 }
+    const campaigns = [
+      { ...base, state: 'cancelled', tasks: 6, accepted: 1, undecided: 5, outcomes: { tasks: 1, failed: 0 } },
+      { ...base, state: 'running', tasks: 5, accepted: 0, undecided: 0 },
+    ]
+    expect(createProgressFormatter()(campaigns as CampaignSummaryView[], 0)).toBe(
+      '1 volunteer, 1 of 6 tasks decided',
+    )
+  })
+
   it('CLI-1 use the singular or plural to match each count', () => {
     expect([0, 1, 2].map((n) => formatCount(n, 'node'))).toEqual(['0 nodes', '1 node', '2 nodes'])
     expect(formatCount(2, 'reply', 'replies')).toBe('2 replies')

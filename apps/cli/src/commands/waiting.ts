@@ -151,8 +151,10 @@ export function createProgressFormatter(): ProgressFormatter {
       campaigns.reduce((total, campaign) => total + (of(campaign) ?? 0), 0)
     const maxOf = (of: (campaign: CampaignSummaryView) => number | undefined): number =>
       Math.max(0, ...campaigns.map((campaign) => of(campaign) ?? 0))
-    const tasks = sum((c) => c.tasks)
-    const decided = sum((c) => c.accepted + c.undecided)
+    // A later campaign may have taken over tasks of an ended one.
+    const takenOver = sum((c) => (c.state === 'running' ? 0 : c.tasks - (c.outcomes?.tasks ?? c.tasks)))
+    const tasks = sum((c) => c.tasks) - takenOver
+    const decided = sum((c) => c.accepted + c.undecided) - takenOver
     const provisional = sum((c) => c.provisional)
     // Most provisional results need no more work, only the checks of later ones.
     const found = decided + provisional
