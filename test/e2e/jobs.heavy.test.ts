@@ -166,6 +166,12 @@ it('CMP-18 --retry-failed runs an edited row again, and the replaced result can 
   expect(outputs.map((name) => read(`edit-all/${name}`)).sort()).toEqual(['a', 'c', 'd'])
 })
 
+it('CMP-18 the table and the summary call a task failed that exceeded its time limit', async () => {
+  const { stderr } = await run('endless', 'a,l1', '--time', '1s')
+  expect(read('endless/results.csv')).toContain('l1,failed,,,,the task exceeded its time limit')
+  expect(stderr).toContain('1 failed without output')
+})
+
 it('OPS-4 a changed command keeps the results of a deleted job, and does not list them as its own', async () => {
   await run('only', 'a,c')
   await command('campaigns', 'delete', 'only')

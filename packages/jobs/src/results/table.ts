@@ -19,6 +19,8 @@ export interface ResultsTableRow {
   readonly name: string
   /** The task's record entry; undefined if the task was not submitted. */
   readonly entry: Pick<RunRecordEntry, 'failure' | 'cpuTimeMs'> | undefined
+  /** Why volunteers could not finish the task, which then has no output. */
+  readonly abortReason?: string | undefined
 }
 
 /** Whether the file is an unmodified `results.csv` that a run generated. */
@@ -47,10 +49,12 @@ export function writeResultsTable(
     ...parameters,
     ...['status', 'exit_code', 'cpu_seconds', 'output', 'error'].map(own),
   ]
-  const lines = rows.map(({ job, name, entry }) => [
+  const lines = rows.map(({ job, name, entry, abortReason }) => [
     ...(hasInputs ? [toTaskPath(job.input.path ?? '', root)] : []),
     ...job.cells.map(({ text }) => text),
-    ...outcomeCells(name.replaceAll(sep, '/'), entry, okExit),
+    ...(abortReason === undefined
+      ? outcomeCells(name.replaceAll(sep, '/'), entry, okExit)
+      : ['failed', '', '', '', abortReason]),
   ])
   const text = [header, ...lines].map((cells) => `${cells.map(csvCell).join(',')}\n`).join('')
   // Excel reads UTF-8 only after a byte order mark.

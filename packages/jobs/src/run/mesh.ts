@@ -77,7 +77,11 @@ export async function runOnMesh(
   const tasks = await buildPlannedTasks(jobs, invocation, plan, record, outputDir, context.emit)
   const run = new MeshRun(client, plan, record, tasks, context.emit)
   const writeTable = (folder: string): void => {
-    const rows = tasks.map((task) => ({ ...task, entry: run.entryOf(task) }))
+    const rows = tasks.map((task) => ({
+      ...task,
+      entry: run.entryOf(task),
+      abortReason: run.aborted.get(task.name),
+    }))
     writeResultsTable(folder, invocation.parameters, rows, okExit, context)
   }
   await run.resume()
@@ -125,6 +129,8 @@ class MeshRun {
   #confidence: string | undefined
   /** Maps the name of each result that was modified on disk to a description of the change. Such a result is not overwritten. */
   readonly changed = new Map<string, string>()
+  /** The tasks that failed at the volunteers without returning anything, and why. */
+  readonly aborted = new Map<string, string>()
 
   constructor(
     client: ControlClient,
@@ -385,6 +391,8 @@ class MeshRun {
       if ([...names.values()].every((name) => this.#record.entries.get(name)?.failure !== undefined)) continue
       const overview = await retryAcrossAgentRestarts(client, () => client.overview(id), this.#emit)
       const own = overview.tasks.filter(({ index }) => names.has(index))
+      for (const { index, failure } of own)
+        if (failure) this.aborted.set(names.get(index) ?? '', failure.message)
       const nameOf = (index: number): string => escapeTerminalText(names.get(index) ?? '')
       for (const line of formatUndecidedReasons(own, awaited.context, nameOf))
         this.#emit(note('undecided', line.trim()))
@@ -456,6 +464,7 @@ class MeshRun {
         `${failed.length} failed${where && ' (see NAME.failed, and NAME.err if there was error output)'}`,
       )
     if (changed > 0) counts.push(`${changed} changed (delete NAME.out, and the same command restores it)`)
+    if (this.aborted.size > 0) counts.push(`${this.aborted.size} failed without output`)
     if (undecided > 0) counts.push('the same command retries the others')
     const isAcceptable = await this.#plan.nativeCheck.conclude()
     if (this.#confidence !== undefined) this.#emit(note('confidence', this.#confidence))
