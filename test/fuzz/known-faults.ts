@@ -28,7 +28,7 @@ export const KNOWN_FAULTS: Readonly<Record<string, readonly Edit[]>> = {
       'requestReplicas(ctx, task, 0)\n    return WAITING',
       'return WAITING',
     ],
-    [`${COORDINATOR}/refereed-decision.ts`, '!lease.isReplaced && !(isEnding && isLate(ctx, lease))', 'true'],
+    [`${COORDINATOR}/refereed-decision.ts`, '!lease.isReplaced && !isStalled(lease)', 'true'],
   ],
   'slow-backups': [
     [`${COORDINATOR}/lateness.ts`, 'return ctx.state.leases.ofNode(node).some(', 'return [].some('],
