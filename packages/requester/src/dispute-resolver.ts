@@ -236,23 +236,26 @@ export class DisputeResolver {
     const askedAt = clock.monotonic()
     let lastResponse = askedAt
     let reason = 'no-trace'
+    const backOff = async (): Promise<void> => {
+      const now = clock.monotonic()
+      const pause = Math.min((now - askedAt) * POLL_FRACTION, party.until - now - retryDelay)
+      await timers.sleep(Math.max(0, Math.floor(pause)), signal)
+      lastResponse = clock.monotonic()
+    }
     while (clock.monotonic() < party.until && campaign.state.leases.get(lease.id) !== undefined) {
       try {
         const options = { signal, timeout, maxResponseBytes }
         const response = await mesh.request(lease.node, COMPUTE_PROTOCOL_IDS.trace, body, options)
         const answer = decode(response, traceResponseSchema, maxResponseBytes)
         if (answer.document !== null) return verifyAnswer(answer.document, answer.state, lease.node, question)
-        const now = clock.monotonic()
-        const pause = Math.min((now - askedAt) * POLL_FRACTION, party.until - now - retryDelay)
-        await timers.sleep(Math.max(0, Math.floor(pause)), signal)
-        lastResponse = clock.monotonic()
+        await backOff()
       } catch (error) {
         signal.throwIfAborted()
         reason = refusalCodeOf(error)
         // No node is at fault; more replicas decide the task.
         if (reason === 'compute/large-state') throw error
         const isBusy = reason === 'compute/busy'
-        if (isBusy) lastResponse = clock.monotonic()
+        if (isBusy) await backOff()
         const isTransient = isBusy || reason.startsWith('mesh/')
         if (!isTransient || clock.monotonic() - lastResponse >= retryFor) break
       }
