@@ -11,7 +11,7 @@ const REACTION_TICKS = 30
 /** A requester waits this long at most for a node without a buffer. After a few more results, a slot must have been free. */
 const MAX_ABSENCE_WAIT: Milliseconds = 10 * MINUTE
 const MAX_OVERTAKING_RESULTS = 3
-/** After its own sleep, a requester waits this long for the nodes that lose their connection. */
+/** After its own sleep, restart or clock jump, a requester waits this long for the nodes that lose their connection. */
 const RECONNECT_TICKS = 62
 const BUFFER_TIME: Milliseconds = 16 * HOUR
 
@@ -43,7 +43,9 @@ export class ProjectChecks {
   /** Called before a machine leaves that has said that it would not return. */
   onAbandoned({ agent }: SimulatedVolunteer): void {
     const { elapsed, tick } = this.#requester.world
-    if (elapsed - this.#stalledAt < RECONNECT_TICKS * tick) return
+    const { changedAt } = this.#requester.faults
+    if (elapsed - Math.max(this.#stalledAt, changedAt || Number.NEGATIVE_INFINITY) < RECONNECT_TICKS * tick)
+      return
     // Behind full buffers, a task also waits if the requester has given up on its machine.
     const work = this.#requester.jobs
       .flatMap(({ tasks }) => tasks)
