@@ -142,6 +142,18 @@ describe('the real requester and workers on virtual time', () => {
     await run([], [3 * HOUR], { f: 0, volunteers, faults, tick: MINUTE, deadline: 5 * HOUR })
   })
 
+  it('CMP-14 back up no replica that is as quick as the others, when all machines are overloaded', async () => {
+    const scenario = drawScenario(307_495_064)
+    expect(scenario.profile).toBe('overload')
+    expect((await runScenario(scenario)).world.violation?.message).toBeUndefined()
+  })
+
+  it('CMP-15 ask a busy party of a dispute ever more rarely', async () => {
+    const scenario = drawScenario(307_495_659)
+    expect(scenario.volunteers.some(({ cheats }) => cheats?.includes('poisoner'))).toBe(true)
+    expect((await runScenario(scenario)).world.violation?.message).toBeUndefined()
+  })
+
   it('CMP-2 keep their timeouts after the requester’s clock was an hour ahead', async () => {
     const jump = {
       kind: 'clock-jump',

@@ -69,19 +69,24 @@ export function isLate(ctx: StepContext, lease: LeaseRecord): boolean {
   if (scaled > MIN_STARVATION) return spent < MIN_CPU_SHARE * elapsed
   // The time before the first report may have been a download, and the next report may be delayed.
   const running = Math.min(scaled, at - since)
-  return (
-    typicalTurnaround(state) === undefined && running > MIN_LATENESS && spent < MIN_EARLY_CPU_SHARE * running
-  )
+  if (typicalTurnaround(state) !== undefined || running <= MIN_LATENESS) return false
+  // If the task's other replicas took about as long, all machines are short of CPU.
+  return spent < MIN_EARLY_CPU_SHARE * running && elapsed > LATE_FACTOR * (quickestAnswer(leases) ?? 0)
+}
+
+function quickestAnswer(leases: Leases): Milliseconds | undefined {
+  const answers = leases.filter(({ commitment }) => commitment !== null).map(turnaroundOf)
+  return answers.length === 0 ? undefined : Math.min(...answers)
 }
 
 /** The typical turnaround, or the time of the quickest answer among a task's leases if that is longer. */
 function expectedTurnaround(state: CoordinatorState, leases: Leases): Milliseconds {
   const longest = (OVERDUE_FACTOR / LATE_FACTOR) * state.config.wallTime
-  const answers = leases.filter(({ commitment }) => commitment !== null).map(turnaroundOf)
+  const quickest = quickestAnswer(leases)
   const typical = typicalTurnaround(state)
-  if (answers.length === 0) return Math.min(longest, typical ?? longest)
+  if (quickest === undefined) return Math.min(longest, typical ?? longest)
   // Until a task has been accepted, a quick answer may be invented.
-  return Math.min(longest, Math.max(typical ?? MIN_STARVATION, Math.min(...answers)))
+  return Math.min(longest, Math.max(typical ?? MIN_STARVATION, quickest))
 }
 
 /** Whether the lease is so old that it no longer keeps a task open that all other nodes failed at. */
