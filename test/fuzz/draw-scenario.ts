@@ -113,12 +113,11 @@ function drawProject(random: SeededRandom, profile: Profile): Omit<Scenario, 'se
     hasStallers ? { ...job, timeLimit: shortLimit } : job,
   )
   const stalledTime = hasStallers ? 4 * shortLimit * cheaters.length : 0
-  // A liar's many identities can use up the referee's budget. A clear majority then needs the votes of slow volunteers.
+  // More than f lying identities can use up the referee's budget. A clear majority then needs the votes of slow volunteers.
+  const liars = cheaters.filter(({ cheats }) => cheats?.some((one) => LIES.includes(one)))
   const needsSlowVotes =
     others.some(({ cpuPercent }) => cpuPercent === 1) &&
-    cheaters.some(({ cheats = [] }) =>
-      [RENAMING_CHEATS, LIES].every((kinds) => cheats.some((one) => kinds.includes(one))),
-    )
+    (liars.length > f || liars.some(({ cheats }) => cheats?.some((one) => RENAMING_CHEATS.includes(one))))
   const duration = estimateDuration(jobs, steady)
   const faults = drawFaults(random, volunteers, duration, scale)
   const isEnding = (fault: Fault): boolean => Number.isFinite(fault.duration)
@@ -130,10 +129,7 @@ function drawProject(random: SeededRandom, profile: Profile): Omit<Scenario, 'se
     tasks.some((task) => task.crashes || task.cpuTime > timeLimit),
   )
   // If liars have used up the referee's budget, a failure stays unproven, and its task waits for the volunteers that have left.
-  const awaitsAbsent =
-    hasFailures &&
-    others.some(({ isTab }) => isTab) &&
-    cheaters.some(({ cheats }) => cheats?.some((one) => LIES.includes(one)))
+  const awaitsAbsent = hasFailures && others.some(({ isTab }) => isTab) && liars.length > 0
   return {
     tick: scale.tick,
     jobs,
