@@ -154,6 +154,12 @@ describe('the real requester and workers on virtual time', () => {
     expect((await runScenario(scenario)).world.violation?.message).toBeUndefined()
   })
 
+  it('CMP-15 end a disputed task that only a withholder is left for', async () => {
+    const scenario = drawScenario(1_435_338_018)
+    expect(scenario.volunteers.some(({ cheats }) => cheats?.includes('withholder'))).toBe(true)
+    expect((await runScenario(scenario)).world.violation?.message).toBeUndefined()
+  })
+
   it('CMP-2 keep their timeouts after the requester’s clock was an hour ahead', async () => {
     const jump = {
       kind: 'clock-jump',

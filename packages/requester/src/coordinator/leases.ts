@@ -17,12 +17,13 @@ import { backOffAfterFailure, backOffBusyNode, penalizeNode } from './pool.ts'
 import type { LeaseRecord, NodeRecord, SettlementRecord } from './state.ts'
 import type { TaskRecord } from './task.ts'
 import { putEntry, putLease, updateLease, updateNode, updateTask, updateTaskPart } from './updates.ts'
+import { groupVotes, leasesOf } from './votes.ts'
 
 /** How long a task waits at most for an unreachable or frozen node before the task is also assigned to another node. */
 const MAX_ABSENCE_WAIT: Milliseconds = 600_000
 /** How long it waits for a node with a buffer while all others are busy. Most machines are back within a day or a weekend. */
 export const MAX_RESERVATION: Milliseconds = 3 * DAY
-/** Once a task has probably failed, refusals use up a node's attempts too. Otherwise that node could keep it open for ever. */
+/** Once a task is in doubt, refusals use up a node's attempts too. Otherwise that node could keep it open for ever. */
 const ATTEMPTS_PER_REFUSAL = 1 / 2
 
 /** Creates a lease, and emits its assignment to the node. */
@@ -115,7 +116,7 @@ export function handleLostLease(
   if (task !== undefined) recordFailure(ctx, task, lease, reason)
   if (task !== undefined && blame === 'failure')
     backOffAfterFailure(ctx, task, lease, attemptsUsedByFailure(reason))
-  else if (task !== undefined && isRefusal(lease, cause, blame) && hasCredibleFailure(ctx.state, task))
+  else if (task !== undefined && isRefusal(lease, cause, blame) && isInDoubt(ctx, task))
     backOffAfterFailure(ctx, task, lease, ATTEMPTS_PER_REFUSAL)
   if (node !== undefined) {
     if (task !== undefined && blame === 'misfit') {
@@ -145,6 +146,11 @@ export function handleLostLease(
 /** Whether the node gave the lease up by itself, without reporting a failure. */
 function isRefusal({ recalledAt }: LeaseRecord, cause: string, blame: LeaseLossCategory): boolean {
   return (blame === 'rest' && recalledAt === undefined) || (blame === 'none' && cause.startsWith('consent/'))
+}
+
+/** Whether the task has probably failed, or has differing answers. */
+function isInDoubt({ state }: StepContext, task: TaskRecord): boolean {
+  return hasCredibleFailure(state, task) || groupVotes(leasesOf(state, task)).length > 1
 }
 
 function setAway(ctx: StepContext, task: TaskRecord, lease: LeaseRecord, isFrozen: boolean): void {
