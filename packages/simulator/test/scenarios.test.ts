@@ -160,6 +160,12 @@ describe('the real requester and workers on virtual time', () => {
     expect((await runScenario(scenario)).world.violation?.message).toBeUndefined()
   })
 
+  it('CMP-14 replace the lost replicas of a task that the referee has audited early', async () => {
+    const scenario = drawScenario(1_406_129_327)
+    expect(scenario.jobs[0]?.refereeBudget).toBe(100)
+    expect((await runScenario(scenario)).world.violation?.message).toBeUndefined()
+  })
+
   it('CMP-2 keep their timeouts after the requester’s clock was an hour ahead', async () => {
     const jump = {
       kind: 'clock-jump',

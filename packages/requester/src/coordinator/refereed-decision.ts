@@ -143,8 +143,10 @@ function followReference(ctx: StepContext, open: Evaluation, reference: RefereeR
   const { config } = ctx.state
   const { revealed } = open.stages
   // An audit needs an answer to compare with.
-  if (open.task.review.isDrawnEarly && revealed.length === 0 && outstandingLeases(open.stages).length > 0)
+  if (open.task.review.isDrawnEarly && revealed.length === 0 && outstandingLeases(open.stages).length > 0) {
+    requestReplicas(ctx, open.task, 0)
     return WAITING
+  }
   const winners = revealed.filter(({ vote }) => isSameVote(vote, reference.vote))
   if (meetsEnginePolicy(config, [...winners, reference])) return { kind: 'accepted', winners }
   const [others = []] = groupVotes(revealed.filter(({ engine }) => engine !== reference.engine))
