@@ -86,7 +86,8 @@ export class OutputStore {
     try {
       this.#journal.catalog.recordExitCode(campaign, digest, bytes)
       const release = await storeAndPinBlock(files, bytes, () => files.put(bytes, digest))
-      this.#refused.delete(campaign)
+      // Another output may have been refused for its size meanwhile.
+      if (this.#refused.get(campaign)?.problem !== undefined) this.#refused.delete(campaign)
       return { attachments: { files: [digest] }, release }
     } catch (cause) {
       this.#refused.set(campaign, { bytes: bytes.byteLength, problem: toStorageProblem(cause) })
