@@ -81,11 +81,11 @@ describe('a task that only newcomers have failed at', () => {
     expect(campaign.run(4 * DAY).reasons).toHaveLength(1)
   })
 
-  it('CMP-15 waits less than a day for a node with a record that has revoked its consent', () => {
+  it('CMP-15 waits for a node with a record that has revoked its consent, which it may grant again', () => {
     const campaign = new AdversarialCampaign({ config: { f: 0, count: 2 }, volunteers: [{}], ...LONG_TASKS })
     campaign.run(3 * HOUR).remove('n0' as NodeId, 'consent/revoked')
     campaign.add(FAILS)
-    expect(campaign.run(DAY).reasons).toHaveLength(1)
+    expect(campaign.run(DAY).reasons).toEqual([])
   })
 })
 

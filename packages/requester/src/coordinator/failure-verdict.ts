@@ -119,9 +119,7 @@ function awaitsBetterWitness(ctx: StepContext, task: OpenTask, waited: Milliseco
     ({ progress, stage, away }) => progress && (stage === 'live' || away) && waited < MAX_RESERVATION,
   )
   const proven = [...state.absent].filter((id) => state.nodes[id]?.verified)
-  return [...proven, ...begun.map(({ node }) => node)].some(
-    (id) => mayReturn(ctx, id) && !state.nodes[id]?.unconsented && !(id in failures),
-  )
+  return [...proven, ...begun.map(({ node }) => node)].some((id) => mayReturn(ctx, id) && !(id in failures))
 }
 
 function mayReturn({ state, now }: StepContext, id: NodeId): boolean {
