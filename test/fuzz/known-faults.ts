@@ -31,7 +31,7 @@ export const KNOWN_FAULTS: Readonly<Record<string, readonly Edit[]>> = {
     [`${COORDINATOR}/refereed-decision.ts`, '!lease.isReplaced && !isStalled(lease)', 'true'],
   ],
   'slow-backups': [
-    [`${COORDINATOR}/lateness.ts`, 'return ctx.state.leases.ofNode(node).some(', 'return [].some('],
+    [`${COORDINATOR}/lateness.ts`, 'return late.length > 0 &&', 'return false &&'],
     [`${COORDINATOR}/slots.ts`, 'slots <= usual + verified ||', 'true ||'],
     [`${COORDINATOR}/assignment.ts`, 'const stalled = countStalled(ctx.state, task)', 'const stalled = 0'],
     [

@@ -181,6 +181,22 @@ describe('claims of slots and CPU time', () => {
 describe('an audit by a volunteer', () => {
   const scenario = { config: { ...REFEREED, count: 300 }, ...LONG_TASKS }
 
+  it('CMP-14 does not keep its node from replacing an absent one, while it waits in a moving queue', () => {
+    const campaign = new AdversarialCampaign({
+      config: { f: 0, count: 100 },
+      volunteers: repeat(2),
+      ...LONG_TASKS,
+    })
+    const { leases, tasks } = campaign.run(5 * HOUR).state
+    const audit = leases.ofNode('n0' as NodeId).findLast(({ isWaiting }) => isWaiting)
+    Object.assign(audit ?? {}, { isDrawn: true, issued: campaign.now - 5 * HOUR })
+    const [absent] = leases.ofNode('n1' as NodeId)
+    campaign.remove('n1' as NodeId, 'disconnected')
+    Object.assign(absent ?? {}, { awaitedUntil: campaign.now })
+    expect(tasks[absent?.task ?? -1]?.replicas).toBe(1)
+    expect(campaign.run(7 * HOUR).state.tasks[absent?.task ?? -1]?.replicas).toBe(2)
+  })
+
   it('CMP-15 does not lower the bound if its first auditor gave no answer', () => {
     const { state } = new AdversarialCampaign({ ...scenario, volunteers: repeat(20, { slots: 2 }) }).run(
       7 * DAY,

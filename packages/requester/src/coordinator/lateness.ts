@@ -97,14 +97,18 @@ export function isOverdue({ state: { config }, now }: StepContext, lease: LeaseR
 
 /** Whether the lease only waits its turn on a node whose running replicas are all on time. */
 export function isInMovingQueue(ctx: StepContext, lease: LeaseRecord): boolean {
-  if (!isRecallable(ctx, lease)) return false
+  return isRecallable(ctx, lease) && isQueueMoving(ctx, lease.node)
+}
+
+function isQueueMoving(ctx: StepContext, node: NodeId): boolean {
   const running = ctx.state.leases
-    .ofNode(lease.node)
+    .ofNode(node)
     .filter(({ stage, isWaiting, startedAt }) => stage === 'live' && (!isWaiting || startedAt !== undefined))
   return running.length > 0 && !running.some((one) => isLate(ctx, one))
 }
 
-/** Whether the node is computing a late replica. Its free slots are then no use for a backup. */
+/** Whether the node has a late replica that does not just wait its turn. The node is then no use for a backup. */
 export function isLagging(ctx: StepContext, node: NodeId): boolean {
-  return ctx.state.leases.ofNode(node).some((lease) => lease.stage === 'live' && isLate(ctx, lease))
+  const late = ctx.state.leases.ofNode(node).filter((lease) => lease.stage === 'live' && isLate(ctx, lease))
+  return late.length > 0 && !(late.every((lease) => isRecallable(ctx, lease)) && isQueueMoving(ctx, node))
 }
