@@ -8,9 +8,8 @@ import type { SimulatedVolunteer } from './volunteer.ts'
 /** The time in which a requester must react, besides some ticks. It covers a node's longest backoff, and a replica's becoming late. */
 const REACTION_TIME: Milliseconds = 2 * MINUTE
 const REACTION_TICKS = 30
-/** A requester waits this long at most for a node without a buffer. After a few more results, a slot must have been free. */
+/** A requester waits this long at most for a node without a buffer. */
 const MAX_ABSENCE_WAIT: Milliseconds = 10 * MINUTE
-const MAX_OVERTAKING_RESULTS = 3
 /** After its own sleep, restart or clock jump, a requester waits this long for the nodes that lose their connection. */
 const RECONNECT_TICKS = 62
 const BUFFER_TIME: Milliseconds = 16 * HOUR
@@ -27,8 +26,8 @@ export class ProjectChecks {
   readonly #assigned = new Set<number>()
   /** The tasks that were accepted in the agent's earlier runs, and in its current one. */
   readonly #accepted = new Set<number>()
-  /** The tasks of machines that can never return, with the number of other results since they were due elsewhere. */
-  readonly #abandoned = new Map<number, { readonly due: Milliseconds; results: number }>()
+  /** The tasks of machines that can never return, with the new tasks that honest nodes got since they were due elsewhere. */
+  readonly #abandoned = new Map<number, { readonly due: Milliseconds; readonly overtaking: Set<number> }>()
   readonly #idleSince = new Map<SimulatedVolunteer, Milliseconds>()
   readonly #checkedJobs = new Set<Job>()
   #checkedAgent: unknown
@@ -55,7 +54,7 @@ export class ProjectChecks {
       if (this.#requester.jobs.every(({ f }) => f === 0) && this.#holders(task.id) === 1)
         this.#abandoned.set(task.id, {
           due: elapsed + Math.min(MAX_ABSENCE_WAIT, task.cpuTime) + 2 * tick,
-          results: 0,
+          overtaking: new Set(),
         })
     }
   }
@@ -85,10 +84,18 @@ export class ProjectChecks {
   #onEvent(event: CampaignEvent, task: SimulatedTask | undefined): void {
     if (event.type === 'accused') this.#checkAccusation(event.accusation.node, event.campaign)
     if (task === undefined) return
-    if (event.type === 'assigned') this.#assigned.add(task.id)
+    if (event.type === 'assigned') this.#onAssigned(task.id, event.node)
     if (event.type === 'accepted') this.#accepted.add(task.id)
     if (event.type !== 'lease-lost') this.#abandoned.delete(task.id)
-    if (event.type === 'accepted') this.#checkAbandonedTasks()
+    if (event.type === 'accepted') this.#checkAbandonedTasks(task.id)
+  }
+
+  #onAssigned(task: number, node: NodeId): void {
+    if (this.#assigned.has(task)) return
+    this.#assigned.add(task)
+    const { volunteers, world } = this.#requester
+    if (volunteers.get(node)?.cheater !== undefined) return
+    for (const { due, overtaking } of this.#abandoned.values()) if (world.elapsed >= due) overtaking.add(task)
   }
 
   /** Without a referee, more than f colluders outvote an honest node. */
@@ -163,12 +170,9 @@ export class ProjectChecks {
     }
   }
 
-  /** A task must not wait for a machine that cannot return, while other tasks are computed. */
-  #checkAbandonedTasks(): void {
-    const { world } = this.#requester
-    for (const [task, abandoned] of this.#abandoned) {
-      if (world.elapsed >= abandoned.due && ++abandoned.results > MAX_OVERTAKING_RESULTS)
-        world.violated(`task ${task} waits for a closed tab`)
-    }
+  /** A task must not wait for a machine that cannot return, while a new task is assigned and finished. Older ones may go first. */
+  #checkAbandonedTasks(accepted: number): void {
+    for (const [task, { overtaking }] of this.#abandoned)
+      if (overtaking.has(accepted)) this.#requester.world.violated(`task ${task} waits for a closed tab`)
   }
 }

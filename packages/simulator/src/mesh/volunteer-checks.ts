@@ -16,6 +16,7 @@ const SUSPEND_CPU_TIME: Milliseconds = SECOND
 const STORE_DELAY: Milliseconds = 30 * SECOND
 /** How long slots may be idle, or memory overcommitted, before the worker has reacted, in ticks. */
 const REACTION_TICKS = 5
+const IDLE_SLOT = 'leaves a slot idle although a waiting task fits it'
 
 export interface VolunteerLimits {
   readonly slots: number
@@ -70,6 +71,8 @@ export class VolunteerChecks {
       this.#violated(`gives a task more than ${cpuPercent} % of a CPU`)
     if ((limits.processBytes ?? Number.POSITIVE_INFINITY) > INVITATION_LIMITS.ramMbMax * MIB)
       this.#violated('gives a task more memory than its consent allows')
+    // Successive polls may each fall between two tasks.
+    if (this.#since.has(IDLE_SLOT) && !this.#hasIdleSlot()) this.#since.delete(IDLE_SLOT)
     if (this.#finished.size === 0 || run.isReplay) return
     const finished = this.#leasesOf(run).map(({ lease }) => this.#finished.get(lease))
     const isSafe = (one: (typeof finished)[number]): boolean =>
@@ -110,16 +113,24 @@ export class VolunteerChecks {
       this.#since.clear()
       return
     }
-    const { slots, memoryBytes = Number.POSITIVE_INFINITY } = this.#limits
-    const { runs } = agent.sandbox
-    const used = runs.values().reduce((sum, { task }) => sum + task.memoryBytes, 0)
-    const fits = ({ state, task }: WorkerStatus['leases'][number]): boolean =>
-      state === 'queued' && (runs.size === 0 || used + (this.#taskOf(task)?.memoryBytes ?? 0) <= memoryBytes)
-    this.#mustNotLast('exceeds its memory limit', runs.size > 1 && used > memoryBytes)
-    this.#mustNotLast(
-      'leaves a slot idle although a waiting task fits it',
-      canDownload && runs.size < slots && agent.service.status().leases.some(fits),
-    )
+    this.#mustNotLast('exceeds its memory limit', agent.sandbox.runs.size > 1 && this.#freeMemory() < 0)
+    this.#mustNotLast(IDLE_SLOT, canDownload && this.#hasIdleSlot())
+  }
+
+  #freeMemory(): number {
+    const runs = [...(this.#machine.agent?.sandbox.runs ?? [])]
+    const { memoryBytes = Number.POSITIVE_INFINITY } = this.#limits
+    return runs.reduce((free, { task }) => free - task.memoryBytes, memoryBytes)
+  }
+
+  /** Whether a slot is free, and a waiting task fits it. */
+  #hasIdleSlot(): boolean {
+    const { agent } = this.#machine
+    if (agent === undefined || agent.sandbox.runs.size >= this.#limits.slots) return false
+    const free = agent.sandbox.runs.size === 0 ? Number.POSITIVE_INFINITY : this.#freeMemory()
+    return agent.service
+      .status()
+      .leases.some(({ state, task }) => state === 'queued' && (this.#taskOf(task)?.memoryBytes ?? 0) <= free)
   }
 
   #mustNotLast(what: string, holds: boolean): void {
