@@ -14,7 +14,7 @@ import type {
 import type { Campaign } from './campaign.ts'
 import { countRejectedResults } from './coordinator/checks.ts'
 import { computeVerificationStats } from './coordinator/confidence.ts'
-import { summarizeTaskFailure } from './coordinator/failures.ts'
+import { failureToReport } from './coordinator/failures.ts'
 import { assuranceLevelOf } from './coordinator/policies/index.ts'
 import { furthestReplicaProgress } from './coordinator/progress.ts'
 import { isProvisional } from './coordinator/provisional.ts'
@@ -33,9 +33,9 @@ export function buildCampaignSummary(
   { signed, state, submitted, turnedAway }: CampaignReportInput,
   now: Timestamp,
 ): CampaignSummary {
-  const failing = state.tasks.filter(({ attempts, status }) => attempts.failures && status !== 'accepted')
+  const failing = state.tasks.filter((task) => task.attempts.failures && failureToReport(state, task))
   const failed = failing.filter(({ outcome }) => outcome !== null).length
-  const failure = failing[0] && summarizeTaskFailure(failing[0])
+  const failure = failing[0] && failureToReport(state, failing[0])
   const [progress] = Object.keys(state.active)
     .flatMap((index) => taskProgress(state, state.tasks[Number(index)] as TaskRecord) ?? [])
     .sort((a, b) => b.cpuTimeMs - a.cpuTimeMs)
@@ -132,7 +132,7 @@ export function buildTaskOverview(
 ): TaskOverview {
   const { outcome } = task
   const undecided = hasBegun(campaign.state, task) ? 'running' : 'pending'
-  const failure = summarizeTaskFailure(task)
+  const failure = failureToReport(campaign.state, task)
   const progress = taskProgress(campaign.state, task)
   return {
     id: taskIdOf(campaign.signed.id, index),

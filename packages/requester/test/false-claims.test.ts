@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { NOT_ADMITTED } from '../src/coordinator/blame.ts'
 import { computeVerificationStats } from '../src/coordinator/confidence.ts'
 import { summarizeTaskFailure } from '../src/coordinator/failures.ts'
+import { buildCampaignSummary } from '../src/report.ts'
 import { AdversarialCampaign, type Conduct, LONG_TASKS, REFEREED, repeat } from './support/adversary.ts'
 
 const ARBITERS = [
@@ -48,6 +49,19 @@ describe('false reports of failure', () => {
     campaign.run(3000).remove('n0' as NodeId, NOT_ADMITTED)
     expect(summarizeTaskFailure(campaign.task())?.cause).toBe('memory')
     expect(campaign.run(10 * MINUTE).reasons).toEqual([])
+  })
+
+  it.for([
+    { verified: 0, failed: undefined },
+    { verified: 1, failed: 1 },
+  ])('CMP-15 count after a cancellation only from a node with a record: %o', ({ verified, failed }) => {
+    const volunteers = [{ fails: { code: 'fault/host-memory' } }]
+    const campaign = new AdversarialCampaign({ config: { f: 0 }, volunteers, taskTime: HOUR, step: 1000 })
+    const { state } = campaign.run(3000)
+    Object.assign(state.nodes['n0' as NodeId] ?? {}, { verified })
+    campaign.feed({ type: 'cancelled', reason: 'a wrong input' })
+    const summary = buildCampaignSummary({ state, signed: { manifest: {} } } as never, campaign.now)
+    expect([summary.failed, summary.failure?.volunteers]).toEqual([failed, failed])
   })
 
   it('CMP-15 end no task that a node with a record has answered, although the referee is too slow for it', () => {

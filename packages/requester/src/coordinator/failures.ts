@@ -5,7 +5,7 @@ import {
 } from '@askee/compute-protocol/failure-codes'
 import type { Milliseconds, NodeId } from '@askee/core'
 import type { StepContext } from './context.ts'
-import type { CoordinatorState, LeaseRecord } from './state.ts'
+import { CANCELLED_REASON, type CoordinatorState, DEADLINE_PASSED_REASON, type LeaseRecord } from './state.ts'
 import type { FailureRecord, TaskRecord } from './task.ts'
 import { updateTaskPart } from './updates.ts'
 import { leasesOf } from './votes.ts'
@@ -127,6 +127,14 @@ export function summarizeTaskFailure({
   const message = cause === 'module' || cause === 'engine' ? `${MESSAGES[cause]} (${code})` : MESSAGES[cause]
   const time = cpuTime !== undefined && { cpuTimeMs: cpuTime }
   return { cause, code, message, ...time, volunteers: all.length }
+}
+
+/** The failure to show for a task. One that a cancellation or the deadline has ended did not fail on unproven reports alone. */
+export function failureToReport(state: CoordinatorState, task: TaskRecord): TaskFailure | undefined {
+  const reason = task.outcome?.kind === 'undecidable' ? task.outcome.reason : ''
+  const isCutShort = reason.startsWith(CANCELLED_REASON) || reason.startsWith(DEADLINE_PASSED_REASON)
+  const isUnproven = isCutShort && !hasCredibleFailure(state, task) && !isConfirmedByReferee(task)
+  return isUnproven ? undefined : summarizeTaskFailure(task)
 }
 
 /** Formats a failure as the reason why its task is undecidable. */

@@ -181,6 +181,8 @@ export const DEFAULT_COORDINATOR_POLICY: CoordinatorPolicy = {
 
 /** Why a task is undecidable when its campaign has expired. A description of missing volunteers may be appended to this text. */
 export const DEADLINE_PASSED_REASON = 'the deadline passed'
+/** The start of the same reason in a cancelled campaign. */
+export const CANCELLED_REASON = 'cancelled by its requester'
 
 /** A lease is `live` until its worker commits to a result, and `asked` once the worker has been asked to reveal it. */
 type LeaseStage = 'live' | 'committed' | 'asked' | 'revealed'

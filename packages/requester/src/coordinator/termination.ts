@@ -4,7 +4,7 @@ import { settleLease } from './leases.ts'
 import { acceptUnreplicatedResults, findConfirmedUnreplicatedLeases, isProvisional } from './provisional.ts'
 import { reopenSuspectResults } from './review.ts'
 import { describeVolunteerShortage } from './shortage.ts'
-import { DEADLINE_PASSED_REASON } from './state.ts'
+import { CANCELLED_REASON, DEADLINE_PASSED_REASON } from './state.ts'
 import type { OpenTask } from './task.ts'
 import { updateCampaign } from './updates.ts'
 
@@ -23,7 +23,7 @@ export function cancelCampaign(ctx: StepContext, reason: string): void {
   const { state } = ctx
   if (state.phase !== 'running' || state.open === 0) return
   updateCampaign(ctx, { cancelled: reason })
-  endAll(ctx, () => `cancelled by its requester: ${reason}`)
+  endAll(ctx, () => `${CANCELLED_REASON}: ${reason}`)
 }
 
 function endAll(ctx: StepContext, reasonOf: (task: OpenTask) => string): void {
