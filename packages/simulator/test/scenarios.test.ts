@@ -196,6 +196,14 @@ describe('the real requester and workers on virtual time', () => {
     expect(reports[0]?.state).toBe('accepted')
   })
 
+  it('CMP-13 do not run a task again after a restart, if it finished while the disk was full', async () => {
+    const faults = [
+      { kind: 'full-disk', machine: 0, at: 4 * MINUTE, duration: 2 * MINUTE },
+      { kind: 'shutdown', machine: 0, at: 8 * MINUTE, duration: MINUTE },
+    ] as const
+    await run([{ slots: 2 }], [5 * MINUTE, 15 * MINUTE], { f: 0, tick: 20 * SECOND, faults })
+  })
+
   it('CMP-2 replace a volunteer that left while the requester’s disk was full', async () => {
     const faults = [
       { kind: 'full-disk', machine: 'requester', at: 3 * SECOND, duration: MINUTE },

@@ -24,6 +24,7 @@ import {
   errorText,
   type Fuel,
   isErrorCode,
+  type LeaseId,
   type Milliseconds,
 } from '@askee/core'
 import { type Checkpoint, MIN_SPOOLED_BYTES, type SpooledCheckpoint } from '@askee/sandbox'
@@ -32,7 +33,6 @@ import { CheckpointStore, type StoredCheckpoint } from './checkpoint-store.ts'
 import type { WorkerContext } from './context.ts'
 import type { Permit } from './gated-work.ts'
 import type { LeaseData } from './lease-data.ts'
-import type { Ledger } from './ledger.ts'
 import type { LostWorkReporter } from './lost-work.ts'
 import type { WorkerLease } from './state.ts'
 import { CHECKPOINT_RETENTION, MIN_LEASE_LEFT } from './timing.ts'
@@ -90,6 +90,8 @@ export class SavedTaskStore {
   readonly #entries = new Map<string, Entry>()
   /** Reference count of each block. Tasks of one module often share chunks. */
   readonly #references = new Map<Digest, number>()
+  /** The records that the ledger has not stored yet, in order. Null deletes one. */
+  readonly #unwritten = new Map<LeaseId, SavedTask | null>()
 
   constructor(context: Context) {
     this.#context = context
@@ -144,6 +146,7 @@ export class SavedTaskStore {
       const index = encodeChunkIndex(stored.chunks)
       const record = { ...about, ...progress, checkpoint: stored.index, index }
       ledger()?.saveTask(id, encode(record))
+      this.#unwritten.delete(id)
       this.#replace(keyOf(lease), { record, stored })
       return stored
     } catch (error) {
@@ -212,10 +215,8 @@ export class SavedTaskStore {
     if (entry === undefined || entry.record.lease === id || entry.record.consent !== consent) return
     const { expires: _, lease: previous, ...record } = entry.record
     entry.record = { ...record, lease: id }
-    this.#write((ledger) => {
-      ledger.saveTask(id, encode(entry.record))
-      ledger.forgetTask(previous)
-    })
+    this.#write(id, entry.record)
+    this.#write(previous, null)
   }
 
   /** Unpins the checkpoint of an ended lease, but keeps it for a while in case the task is assigned again. */
@@ -225,7 +226,7 @@ export class SavedTaskStore {
     entry.stored?.release('keep')
     entry.stored = null
     entry.record = { ...entry.record, expires: this.#context.clock.now() + CHECKPOINT_RETENTION }
-    this.#write((ledger) => ledger.saveTask(entry.record.lease, encode(entry.record)))
+    this.#write(entry.record.lease, entry.record)
   }
 
   forget(task: Task): void {
@@ -235,6 +236,7 @@ export class SavedTaskStore {
   /** Deletes the checkpoints of ended consents, and those whose retention period has passed, unless their task is `live`. */
   prune(hasEnded: (consent: string) => boolean, live: ReadonlyMap<string, unknown>): void {
     const now = this.#context.clock.now()
+    this.#flush()
     for (const [key, { record }] of this.#entries) {
       const isExpired = record.expires !== undefined && now >= record.expires && !live.has(key)
       if (isExpired || hasEnded(record.consent)) this.#replace(key, undefined)
@@ -243,6 +245,8 @@ export class SavedTaskStore {
 
   /** Unpins all checkpoints when the worker stops. They stay on disk. */
   clear(): void {
+    this.#flush()
+    this.#unwritten.clear()
     for (const { stored } of this.#entries.values()) stored?.release('keep')
     this.#entries.clear()
     this.#references.clear()
@@ -258,7 +262,7 @@ export class SavedTaskStore {
     if (previous === undefined) return
     const { record, stored } = previous
     this.#countReferences(record, -1)
-    if (record.lease !== next?.record.lease) this.#write((ledger) => ledger.forgetTask(record.lease))
+    if (record.lease !== next?.record.lease) this.#write(record.lease, null)
     if (stored !== null) stored.release('delete')
     else {
       for (const digest of blocksOf(record)) {
@@ -275,14 +279,26 @@ export class SavedTaskStore {
     }
   }
 
-  /** Updates the ledger. Errors are logged, not thrown: a stale record is harmless, so a full disk must not fail the task. */
-  #write(change: (ledger: Ledger) => void): void {
+  /** Updates the ledger. Errors are logged, not thrown, because a full disk must not fail the task. */
+  #write(lease: LeaseId, record: SavedTask | null): void {
+    this.#unwritten.set(lease, record)
+    const error = this.#flush()
+    if (error !== undefined)
+      this.#context.logger.warn({ error }, 'the record of a checkpoint could not be updated')
+  }
+
+  /** Returns the error if a write fails. It is retried, because a stale record would revive its lease after a restart. */
+  #flush(): string | undefined {
     const ledger = this.#context.ledger()
-    const { logger } = this.#context
     try {
-      if (ledger !== null) change(ledger)
+      for (const [lease, record] of this.#unwritten) {
+        if (record === null) ledger?.forgetTask(lease)
+        else ledger?.saveTask(lease, encode(record))
+        this.#unwritten.delete(lease)
+      }
+      return undefined
     } catch (error) {
-      logger.warn({ error: errorText(error) }, 'the record of a checkpoint could not be updated')
+      return errorText(error)
     }
   }
 }
