@@ -118,6 +118,19 @@ describe('the real requester and workers on virtual time', () => {
     })
   })
 
+  it.for([
+    ['is slow', SLOW],
+    ['ignores the time limit', { slots: 1, cheats: ['silent'] }],
+  ] as const)(
+    'CMP-15 soon end a job’s only task that crashes, although a volunteer %s',
+    async ([, other]) => {
+      const tasks = [{ id: 0, cpuTime: 2 * MINUTE, memoryBytes: MIB, crashes: true }]
+      const jobs = [{ at: 0, tasks, timeLimit: 8 * MINUTE, f: 0, assurance: 'strict' }] as const
+      const { reports } = await run([FAST, other], [], { jobs, tick: 20 * SECOND, deadline: 40 * MINUTE })
+      expect(reports[0]?.failure?.code).toBe('fault/child-died')
+    },
+  )
+
   it('CMP-15 end a crashing task although liars have used up the referee’s budget', async () => {
     const scenario = { ...drawScenario(330_776_182), deadline: HOUR }
     expect(scenario.jobs[0]?.tasks.some(({ crashes }) => crashes)).toBe(true)

@@ -8,6 +8,7 @@ import {
   describeFailure,
   drawnFailureLead,
   hasCredibleFailure,
+  isBeforeFirstResult,
   isConfirmedByReferee,
   isFailingByDraws,
   isReportedFailing,
@@ -67,9 +68,10 @@ function isPassedOnOften({ replicas, wanted }: OpenTask): boolean {
   return replicas - wanted >= REPLACEMENTS_FOR_REFEREE
 }
 
-/** Whether volunteers will not decide the task soon: it has been passed on often, or it has credibly failed and its replicas are late. */
+/** Whether volunteers will not decide the task soon: it has been passed on often, or it may well fail and its replicas are late. */
 function isHeldUp(ctx: StepContext, task: OpenTask): boolean {
-  return isPassedOnOften(task) || (hasCredibleFailure(ctx.state, task) && areReplicasLate(ctx, task))
+  if (isPassedOnOften(task)) return true
+  return areReplicasLate(ctx, task) && (hasCredibleFailure(ctx.state, task) || isBeforeFirstResult(ctx.state))
 }
 
 function areReplicasLate(ctx: StepContext, task: OpenTask): boolean {

@@ -49,6 +49,11 @@ export function isFailurePlausible({ state, now }: StepContext, lease: LeaseReco
   return classifyFailure(code) !== 'time' || now - lease.issued >= state.config.wallTime / 2
 }
 
+/** Whether the replica has used twice the task's time limit. That margin allows for work that is repeated after a crash. */
+export function isFarOverTimeLimit({ config }: CoordinatorState, { progress }: LeaseRecord): boolean {
+  return (progress?.spent ?? 0) > 2 * config.wallTime
+}
+
 /** Records a task failure that a worker reported, for the campaign report and for deciding when to give up. */
 export function recordFailure(ctx: StepContext, task: TaskRecord, lease: LeaseRecord, code: string): void {
   if (classifyFailure(code) === undefined) return
@@ -98,9 +103,13 @@ export function isFailingByDraws(state: CoordinatorState, task: TaskRecord): boo
   if (isConfirmedByReferee(task)) return true
   // If one node has completed the task, a second may too.
   if (leasesOf(state, task).some(({ stage }) => stage !== 'live')) return false
-  // Only new identities may be online. Before the first result, no node has a record.
-  if (hasCredibleFailure(state, task)) return true
-  return state.referee.computed === 0 && Object.keys(state.credit).length === 0
+  // Only new identities may be online.
+  return hasCredibleFailure(state, task) || isBeforeFirstResult(state)
+}
+
+/** Whether the campaign has no result yet, so that no node can have a record. */
+export function isBeforeFirstResult({ referee, credit }: CoordinatorState): boolean {
+  return referee.computed === 0 && Object.keys(credit).length === 0
 }
 
 /** Whether the task failed on the requester's machine in the way that a volunteer reported. */

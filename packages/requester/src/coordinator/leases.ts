@@ -8,6 +8,7 @@ import {
   attemptsUsedByFailure,
   hasCredibleFailure,
   isFailurePlausible,
+  isFarOverTimeLimit,
   recordEmptyDraw,
   recordFailure,
 } from './failures.ts'
@@ -114,8 +115,10 @@ export function handleLostLease(
     removeLease(ctx, lease, reason)
   }
   if (task !== undefined) recordFailure(ctx, task, lease, reason)
+  // A node that has ignored the time limit would only hold up the task again.
+  const failure = isFarOverTimeLimit(ctx.state, lease) ? 'fault/wall-time' : reason
   if (task !== undefined && blame === 'failure')
-    backOffAfterFailure(ctx, task, lease, attemptsUsedByFailure(reason))
+    backOffAfterFailure(ctx, task, lease, attemptsUsedByFailure(failure))
   else if (task !== undefined && isRefusal(lease, cause, blame) && isInDoubt(ctx, task))
     backOffAfterFailure(ctx, task, lease, ATTEMPTS_PER_REFUSAL)
   if (node !== undefined) {

@@ -2,6 +2,7 @@ import type { Milliseconds } from '@askee/core'
 import { enableBuffer } from './buffers.ts'
 import type { StepContext } from './context.ts'
 import type { EventOf } from './events.ts'
+import { isFarOverTimeLimit } from './failures.ts'
 import { findLeaseHeldBy, settleLease } from './leases.ts'
 import { supportsLongTasks } from './older-peers.ts'
 import type { CoordinatorState, LeaseRecord } from './state.ts'
@@ -17,10 +18,7 @@ const MAX_DISCARDED_TIME: Milliseconds = 600_000
 /** It is never cancelled once the task has lost this many leases. A node could otherwise leave and return for ever. */
 const MAX_DISCARDED_LEASES = 8
 
-/**
- * Records a replica's progress, extends its lease and restarts the campaign's stall timeout. Nothing is extended once the
- * replica has used twice the task's time limit. That margin allows for work that is repeated after a crash.
- */
+/** Records a replica's progress. Unless it is far over its time limit, extends its lease and the campaign's stall timeout. */
 export function recordProgress(ctx: StepContext, event: EventOf<'advanced'>): void {
   const lease = findLeaseHeldBy(ctx, event.lease, event.node)
   if (lease?.stage !== 'live') return
@@ -38,7 +36,7 @@ export function recordProgress(ctx: StepContext, event: EventOf<'advanced'>): vo
   markStarted(ctx, lease, cpuTime)
   const node = ctx.state.nodes[lease.node]
   if (node !== undefined) enableBuffer(ctx, node, cpuTime)
-  if (gained === 0 || spent > 2 * wallTime) return
+  if (gained === 0 || isFarOverTimeLimit(ctx.state, lease)) return
   ctx.effects.push({ type: 'renew', lease: lease.id, by: gained * MAX_THROTTLING })
   restartStallTimeout(ctx)
 }
