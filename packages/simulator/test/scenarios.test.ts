@@ -217,6 +217,13 @@ describe('the real requester and workers on virtual time', () => {
     await run([{ slots: 2 }], [5 * MINUTE, 15 * MINUTE], { f: 0, tick: 20 * SECOND, faults })
   })
 
+  it('CMP-4 report a task that fails just after its volunteer has woken up', async () => {
+    const tasks = [{ id: 0, cpuTime: 2 * MINUTE, memoryBytes: MIB, crashes: true }]
+    const sleep = { kind: 'sleep', machine: 0, at: MINUTE, duration: HOUR, beforeTaskEnd: 100 } as const
+    const jobs = [{ at: 0, tasks, timeLimit: 8 * MINUTE, f: 0, assurance: 'strict' }] as const
+    await run([FAST], [], { tick: 20 * SECOND, jobs, faults: [sleep], deadline: HOUR + 6 * MINUTE })
+  })
+
   it('CMP-2 replace a volunteer that left while the requester’s disk was full', async () => {
     const faults = [
       { kind: 'full-disk', machine: 'requester', at: 3 * SECOND, duration: MINUTE },

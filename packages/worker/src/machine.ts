@@ -113,10 +113,10 @@ const HANDLERS: { readonly [Type in WorkerEvent['type']]: Handler<Type> } = {
     state.allowedWork = 'nothing'
     for (const lease of state.live.values()) requeue(lease, now, effects)
   },
-  recalled(state, { from, leases }, effects) {
+  recalled(state, { from, leases, now }, effects) {
     for (const lease of leasesOf(state, leases)) {
       if (lease.requester === from && lease.startOrder === null && isUnfinished(lease))
-        fail(state, lease, 'compute/queued', effects)
+        fail(state, lease, 'compute/queued', now, effects)
     }
   },
   prioritized(state, { from, priorities }) {
@@ -125,8 +125,8 @@ const HANDLERS: { readonly [Type in WorkerEvent['type']]: Handler<Type> } = {
       if (share !== undefined) share.priority = priority
     }
   },
-  'consent-ended'(state, { leases, code }, effects) {
-    for (const lease of leasesOf(state, leases)) fail(state, lease, code, effects)
+  'consent-ended'(state, { leases, code, now }, effects) {
+    for (const lease of leasesOf(state, leases)) fail(state, lease, code, now, effects)
   },
   shown(state, { leases, document }) {
     for (const lease of leasesOf(state, leases))
@@ -201,7 +201,7 @@ function enforceAllowedWork(state: WorkerState, now: number, effects: WorkerEffe
   if (state.allowedWork === 'all') return
   for (const lease of leasesOf(state, selectLeasesToEnd(state.allowedWork, state.live.values()))) {
     if (isRetained(state, lease, now)) requeue(lease, now, effects)
-    else fail(state, lease, WORKER_PAUSED_CODE, effects)
+    else fail(state, lease, WORKER_PAUSED_CODE, now, effects)
   }
 }
 
@@ -241,10 +241,16 @@ function failed(state: WorkerState, event: Of<'failed'>, effects: WorkerEffect[]
   if (isActive(lease) && event.code.startsWith('mesh/') && state.unreachable.has(lease.requester)) {
     requeue(lease, event.now, effects)
     move(lease, { stage: 'blocked' }, event.now)
-  } else fail(state, lease, event.code, effects)
+  } else fail(state, lease, event.code, event.now, effects)
 }
 
-function fail(state: WorkerState, lease: WorkerLease, code: string, effects: WorkerEffect[]): void {
+function fail(
+  state: WorkerState,
+  lease: WorkerLease,
+  code: string,
+  now: Timestamp,
+  effects: WorkerEffect[],
+): void {
   // A refusal by the owner or a long wait in the queue does not count as a task failure.
   const isExcused =
     code.startsWith('consent/') ||
@@ -253,8 +259,8 @@ function fail(state: WorkerState, lease: WorkerLease, code: string, effects: Wor
   if (!isExcused) state.failed++
   removeLease(state, lease)
   const { id, campaign, requester, consent, expires } = lease
-  // The failure report may be delivered shortly after the lease has expired.
-  const until = expires + state.config.leaseSlack
+  // The report may be delivered shortly after the lease has expired. Just after a sleep, that time has not been moved yet.
+  const until = Math.max(expires, now) + state.config.leaseSlack
   effects.push({ type: 'report', lease: id, campaign, requester, consent, code, until })
   effects.push({ type: 'forget', lease: id, reason: code })
 }
@@ -312,7 +318,7 @@ function sweep(state: WorkerState, event: Of<'sweep'>, effects: WorkerEffect[]):
   for (const lease of [...state.leases.values()]) {
     if (!isCommitted(lease)) {
       const code = expiryOf(state, lease, event.now)
-      if (code !== null) fail(state, lease, code, effects)
+      if (code !== null) fail(state, lease, code, event.now, effects)
     } else if (event.now >= lease.expires + state.config.retention) {
       drop(state, lease, 'expired', effects)
     }
