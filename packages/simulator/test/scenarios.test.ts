@@ -76,6 +76,12 @@ describe('the real requester and workers on virtual time', () => {
     expect(reports[2]?.failure?.cause).toBe('time')
   })
 
+  it('CMP-15 end such a task although a replica waits behind a slow volunteer’s other task', async () => {
+    const scenario = { ...drawScenario(1_587_785_489), deadline: HOUR }
+    expect(scenario.volunteers.filter(({ cpuPercent }) => cpuPercent === 1)).toHaveLength(3)
+    expect((await runScenario(scenario)).world.violation?.message).toBeUndefined()
+  })
+
   it('CMP-15 end such a task although some volunteers refuse every lease', async () => {
     const refusers = times(5, { slots: 1, cheats: ['refuser'] })
     const { reports } = await run([FAST, ...refusers], [HOUR], {
@@ -171,6 +177,33 @@ describe('the real requester and workers on virtual time', () => {
     const scenario = drawScenario(1_435_338_018)
     expect(scenario.volunteers.some(({ cheats }) => cheats?.includes('withholder'))).toBe(true)
     expect((await runScenario(scenario)).world.violation?.message).toBeUndefined()
+  })
+
+  it('CMP-15 end a disputed task that only ever new identities take, and never return', async () => {
+    const scenario = drawScenario(1_435_338_018)
+    const staller = { slots: 1, cheats: ['silent', 'renamer'], joinsAt: 400 * SECOND } as const
+    const { world, jobs } = await runScenario({ ...scenario, volunteers: [...scenario.volunteers, staller] })
+    expect(world.violation?.message).toBeUndefined()
+    expect(jobs[0]?.end?.report.tasks.map(({ reason }) => reason).join()).toContain('do not all agree')
+  })
+
+  it('CMP-15 give up an audit that only such identities take', async () => {
+    const tasks = Array.from({ length: 12 }, (_, id) => ({
+      id,
+      cpuTime: SECOND,
+      memoryBytes: MIB,
+      crashes: false,
+    }))
+    const job = {
+      at: 0,
+      tasks,
+      timeLimit: 8 * SECOND,
+      f: 0,
+      assurance: 'audited',
+      refereeBudget: 100,
+    } as const
+    const stallers = times(3, { slots: 4, cheats: ['silent', 'renamer'] })
+    await run([{ slots: 4 }, ...stallers], [], { jobs: [job], deadline: 10 * MINUTE })
   })
 
   it('CMP-14 replace the lost replicas of a task that the referee has audited early', async () => {

@@ -16,11 +16,11 @@ import {
   summarizeTaskFailure,
   type TaskFailure,
 } from './failures.ts'
-import { isLate, isOverdue } from './lateness.ts'
+import { isLagging, isLate, isOverdue } from './lateness.ts'
 import { MAX_RESERVATION } from './leases.ts'
 import { isReconnecting } from './outages.ts'
 import { planFailureRun, startRefereeRun } from './referee.ts'
-import type { CoordinatorState } from './state.ts'
+import type { CoordinatorState, LeaseRecord } from './state.ts'
 import type { OpenTask } from './task.ts'
 import { leasesOf } from './votes.ts'
 
@@ -74,9 +74,12 @@ function isHeldUp(ctx: StepContext, task: OpenTask): boolean {
   return areReplicasLate(ctx, task) && (hasCredibleFailure(ctx.state, task) || isBeforeFirstResult(ctx.state))
 }
 
+/** Whether each of the task's unfinished replicas is late, or waits behind a late one. */
 function areReplicasLate(ctx: StepContext, task: OpenTask): boolean {
   const unfinished = leasesOf(ctx.state, task).filter(({ stage }) => stage === 'live')
-  return unfinished.length > 0 && unfinished.every((lease) => isLate(ctx, lease))
+  const isSlow = (lease: LeaseRecord): boolean =>
+    isLate(ctx, lease) || (lease.isWaiting === true && isLagging(ctx, lease.node))
+  return unfinished.length > 0 && unfinished.every(isSlow)
 }
 
 /** Whether no volunteer has been eligible for the task during its grace period. */

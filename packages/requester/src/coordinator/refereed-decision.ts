@@ -14,7 +14,7 @@ import { planDisputeRun, planTimeLimitedRun, refereeBudget, startRefereeRun } fr
 import { maxReplicas, requestReplicas } from './replicas.ts'
 import { hasAvailableNode, requestReveal } from './reveals.ts'
 import { recordCollusion } from './review.ts'
-import type { CoordinatorState, LeaseRecord } from './state.ts'
+import type { CoordinatorState, LeaseRecord, NodeRecord } from './state.ts'
 import type { OpenTask } from './task.ts'
 import type { RefereeResult, RefereeRun } from './types.ts'
 import { updateLease, updateTask, updateTaskPart } from './updates.ts'
@@ -25,6 +25,7 @@ import {
   type Leases,
   type LeasesByStage,
   leasesByStage,
+  leasesOf,
   longestTimeToCommit,
   outstandingLeases,
   startOf,
@@ -163,7 +164,7 @@ function settleDispute(
   leading: Leases,
   second: Leases,
 ): RefereedTaskAction {
-  const { state, now } = ctx
+  const { state } = ctx
   const { config } = state
   const { task, stages } = open
   // Bisection costs the requester one step and yields a proof for others, but both volunteers compute the task again.
@@ -180,12 +181,23 @@ function settleDispute(
   const isClear = leading.length > config.f && leading.length - second.length >= margin
   if (isClear && meetsEnginePolicy(config, leading)) return { kind: 'accepted', winners: leading }
   requireAuditor(ctx, open)
-  const isHopeless = task.stuckSince !== null && now - task.stuckSince >= config.policy.misfitGrace
-  if (!isHopeless && addReplica(ctx, open)) return WAITING
+  if (mayGetMoreVotes(ctx, open) && addReplica(ctx, open)) return WAITING
   const cause = isUnable
     ? 'this computer could not run the task'
     : "the referee's budget is used up (--referee-budget)"
   return { kind: 'undecidable', reason: `${stages.revealed.length} answers do not all agree, and ${cause}` }
+}
+
+/** Whether a disputed task is worth waiting for. Once its draws are used up, only a node with a record is awaited. */
+function mayGetMoreVotes(ctx: StepContext, { task, stages }: Evaluation): boolean {
+  const { state, now } = ctx
+  if (task.stuckSince !== null) return now - task.stuckSince < state.config.policy.misfitGrace
+  if (hasDrawsLeft(ctx, task) || outstandingLeases(stages).length > 0) return true
+  return someNodeMatches(ctx, (node) => Boolean(node.verified) && isCandidate(ctx, task, node))
+}
+
+function isCandidate({ state, now }: StepContext, task: OpenTask, node: NodeRecord): boolean {
+  return isEligibleForCampaign(state, node, now) && isEligibleForTask(state, task, node.id)
 }
 
 /**
@@ -254,18 +266,9 @@ function confirm(ctx: StepContext, open: Evaluation, votes: readonly LeaseRecord
   const isOptional = isEnding && !task.review.isRecomputed && !mustRecomputeResult(state, votes)
   const isBlocked: NodeFilter = ({ id, inFlight, window, isBehind }) =>
     isOptional && (isBehind === true || (inFlight > window && isLagging(ctx, id)))
-  const hasCandidate = someNodeMatches(
-    ctx,
-    (node) =>
-      isEligibleForCampaign(state, node, ctx.now) &&
-      isEligibleForTask(state, task, node.id) &&
-      !isBlocked(node),
-  )
+  const hasCandidate = someNodeMatches(ctx, (node) => isCandidate(ctx, task, node) && !isBlocked(node))
   const wanted = votes.length + 1
-  // The only candidate may refuse every lease. Leases that were lost before the audit do not count, or it would queue for the referee.
-  const { missedDraws = 0, failedDraws = 0 } = task.attempts
-  const hasAttempts = missedDraws + failedDraws < MAX_ATTEMPTS_PER_NODE * maxReplicas(ctx)
-  if (hasCandidate && wanted <= maxReplicas(ctx) && hasAttempts) {
+  if (hasCandidate && wanted <= maxReplicas(ctx) && hasDrawsLeft(ctx, task)) {
     requestReplicas(ctx, task, wanted)
     return WAITING
   }
@@ -276,6 +279,16 @@ function confirm(ctx: StepContext, open: Evaluation, votes: readonly LeaseRecord
   const reason =
     'a project that you follow has quarantined all volunteers that computed it (askee trust notices)'
   return isUnsupported ? { kind: 'undecidable', reason } : accepted
+}
+
+/**
+ * Whether to draw another auditor. The only candidates may refuse every lease, or stall under ever new identities, which costs
+ * more time. Leases that were lost before the audit do not count, or it would queue for the referee.
+ */
+function hasDrawsLeft(ctx: StepContext, task: OpenTask): boolean {
+  const { missedDraws = 0, failedDraws = 0 } = task.attempts
+  const stalled = leasesOf(ctx.state, task).filter((one) => one.isDrawn && (one.away || one.isReplaced))
+  return (missedDraws + failedDraws) / MAX_ATTEMPTS_PER_NODE + stalled.length < maxReplicas(ctx)
 }
 
 function awaitRefereeRun(ctx: StepContext, run: RefereeRun): RefereedTaskAction {
