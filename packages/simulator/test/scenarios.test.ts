@@ -206,6 +206,12 @@ describe('the real requester and workers on virtual time', () => {
     await run([{ slots: 4 }, ...stallers], [], { jobs: [job], deadline: 10 * MINUTE })
   })
 
+  it('CMP-14 give new tasks to untrusted volunteers whose answers wait for slow auditors', async () => {
+    const scenario = drawScenario(839_676_470)
+    expect(scenario.jobs[0]?.assurance).toBe('adaptive')
+    expect((await runScenario(scenario)).world.violation?.message).toBeUndefined()
+  })
+
   it('CMP-14 replace the lost replicas of a task that the referee has audited early', async () => {
     const scenario = drawScenario(1_406_129_327)
     expect(scenario.jobs[0]?.refereeBudget).toBe(100)

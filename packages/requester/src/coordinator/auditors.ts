@@ -3,6 +3,7 @@ import { fullBufferSize } from './buffers.ts'
 import type { StepContext } from './context.ts'
 import { excludedEngine, isEngineAllowed } from './engines.ts'
 import type { SeededIdGenerator } from './entropy.ts'
+import { isAnswerStale } from './lateness.ts'
 import { canTakeTaskNow, type NodeFilter } from './pool.ts'
 import type { CoordinatorState, NodeRecord } from './state.ts'
 import type { OpenTask } from './task.ts'
@@ -91,10 +92,11 @@ export function shouldDeferLastReplica(
 }
 
 /** Returns the newcomers that have too many unconfirmed results to be given new tasks. */
-export function findOverloadedNewcomers({ leases }: CoordinatorState, newcomers: NodeRecord[]): Set<NodeId> {
+export function findOverloadedNewcomers(ctx: StepContext, newcomers: NodeRecord[]): Set<NodeId> {
   const overloaded = newcomers.filter(({ id, slots, bufferLimit }) => {
-    const unconfirmed = leases
+    const unconfirmed = ctx.state.leases
       .ofNode(id)
+      .filter((lease) => !isAnswerStale(ctx, lease))
       .filter(
         ({ stage, issued, committedAt }) =>
           stage !== 'live' && (bufferLimit === undefined || committedAt - issued < SLOW_RESULT),

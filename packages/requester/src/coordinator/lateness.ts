@@ -89,6 +89,12 @@ function expectedTurnaround(state: CoordinatorState, leases: Leases): Millisecon
   return Math.min(longest, Math.max(typical ?? MIN_STARVATION, quickest))
 }
 
+/** Whether the lease's answer has waited so long for other replicas that it must no longer keep its node from new tasks. */
+export function isAnswerStale({ state, now }: StepContext, { stage, committedAt }: LeaseRecord): boolean {
+  const typical = typicalTurnaround(state) ?? Number.POSITIVE_INFINITY
+  return stage !== 'live' && now - committedAt > Math.max(MIN_LATENESS, LATE_FACTOR * typical)
+}
+
 /** Whether the lease is so old that it no longer keeps a task open that all other nodes failed at. */
 export function isOverdue({ state: { config }, now }: StepContext, lease: LeaseRecord): boolean {
   const wait = lease.isWaiting ? config.policy.absenceGrace : config.policy.misfitGrace

@@ -121,7 +121,7 @@ function allowUnreplicatedTasks(
   const unconfirmed = new Set<NodeId>()
   for (const lease of singles)
     if (lease.stage === 'revealed' && !hasLaterConfirmations(state, lease)) unconfirmed.add(lease.node)
-  const rules = limitUntrustedNodes(state, isQualified)
+  const rules = limitUntrustedNodes(ctx, isQualified)
   pool.rules = {
     ...rules,
     // The replica's result can also confirm the node's earlier unreplicated results.

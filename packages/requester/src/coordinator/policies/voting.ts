@@ -50,7 +50,7 @@ export function createVotingPolicy(config: CoordinatorConfig, plan: Verification
 /** In a large campaign, holds back each task's last replica, and removes newcomers with many unconfirmed results from the pool. */
 function startStaggered(ctx: StepContext, pool: Pool): TaskStarter {
   if (!shouldDeferLastReplica(ctx.state, pool.available)) return startTogether(ctx, pool)
-  const overloaded = findOverloadedNewcomers(ctx.state, pool.withCapacity.filter(pool.isUnknown))
+  const overloaded = findOverloadedNewcomers(ctx, pool.withCapacity.filter(pool.isUnknown))
   pool.withCapacity = pool.withCapacity.filter(({ id }) => !overloaded.has(id))
   // A long task's last replica would be released before any answer, and could not be buffered until then.
   const { computed, cpuTime } = ctx.state.referee
