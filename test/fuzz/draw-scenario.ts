@@ -113,7 +113,7 @@ function drawProject(random: SeededRandom, profile: Profile): Omit<Scenario, 'se
     hasStallers ? { ...job, timeLimit: shortLimit } : job,
   )
   const stalledTime = hasStallers ? 4 * shortLimit * cheaters.length : 0
-  // More than f lying identities can use up the referee's budget. A clear majority then needs the votes of slow volunteers.
+  // More than f lying identities can use up the referee's budget. A clear majority then needs slow volunteers' votes on each task.
   const liars = cheaters.filter(({ cheats }) => cheats?.some((one) => LIES.includes(one)))
   const needsSlowVotes =
     others.some(({ cpuPercent }) => cpuPercent === 1) &&
@@ -139,7 +139,7 @@ function drawProject(random: SeededRandom, profile: Profile): Omit<Scenario, 'se
       calmAt +
       stalledTime +
       (awaitsAbsent ? 12 * HOUR : 0) +
-      (needsSlowVotes ? 2 * 100 * scale.cpuTime : 0) +
+      (needsSlowVotes ? (1 + jobs.flatMap(({ tasks }) => tasks).length) * 100 * scale.cpuTime : 0) +
       (hasFailures ? 8 : 4) * duration +
       (hasFailures ? 45 : 15) * MINUTE +
       20 * scale.tick,
