@@ -90,7 +90,7 @@ export class SavedTaskStore {
   readonly #entries = new Map<string, Entry>()
   /** Reference count of each block. Tasks of one module often share chunks. */
   readonly #references = new Map<Digest, number>()
-  /** The records that the ledger has not stored yet, in order. Null deletes one. */
+  /** The records that the ledger has refused. Null deletes one. A stale record would revive its lease after a restart. */
   readonly #unwritten = new Map<LeaseId, SavedTask | null>()
 
   constructor(context: Context) {
@@ -215,8 +215,7 @@ export class SavedTaskStore {
     if (entry === undefined || entry.record.lease === id || entry.record.consent !== consent) return
     const { expires: _, lease: previous, ...record } = entry.record
     entry.record = { ...record, lease: id }
-    this.#write(id, entry.record)
-    this.#write(previous, null)
+    if (this.#write(id, entry.record)) this.#write(previous, null)
   }
 
   /** Unpins the checkpoint of an ended lease, but keeps it for a while in case the task is assigned again. */
@@ -236,7 +235,7 @@ export class SavedTaskStore {
   /** Deletes the checkpoints of ended consents, and those whose retention period has passed, unless their task is `live`. */
   prune(hasEnded: (consent: string) => boolean, live: ReadonlyMap<string, unknown>): void {
     const now = this.#context.clock.now()
-    this.#flush()
+    this.#retryWrites()
     for (const [key, { record }] of this.#entries) {
       const isExpired = record.expires !== undefined && now >= record.expires && !live.has(key)
       if (isExpired || hasEnded(record.consent)) this.#replace(key, undefined)
@@ -245,7 +244,7 @@ export class SavedTaskStore {
 
   /** Unpins all checkpoints when the worker stops. They stay on disk. */
   clear(): void {
-    this.#flush()
+    this.#retryWrites()
     this.#unwritten.clear()
     for (const { stored } of this.#entries.values()) stored?.release('keep')
     this.#entries.clear()
@@ -279,27 +278,24 @@ export class SavedTaskStore {
     }
   }
 
-  /** Updates the ledger. Errors are logged, not thrown, because a full disk must not fail the task. */
-  #write(lease: LeaseId, record: SavedTask | null): void {
-    this.#unwritten.set(lease, record)
-    const error = this.#flush()
-    if (error !== undefined)
-      this.#context.logger.warn({ error }, 'the record of a checkpoint could not be updated')
+  /** Updates the ledger, and returns whether that worked. A full disk must not fail the task, so errors are only logged. */
+  #write(lease: LeaseId, record: SavedTask | null): boolean {
+    const { ledger, logger } = this.#context
+    try {
+      if (record === null) ledger()?.forgetTask(lease)
+      else ledger()?.saveTask(lease, encode(record))
+      this.#unwritten.delete(lease)
+      return true
+    } catch (error) {
+      if (!this.#unwritten.has(lease))
+        logger.warn({ error: errorText(error) }, 'the record of a checkpoint could not be updated')
+      this.#unwritten.set(lease, record)
+      return false
+    }
   }
 
-  /** Returns the error if a write fails. It is retried, because a stale record would revive its lease after a restart. */
-  #flush(): string | undefined {
-    const ledger = this.#context.ledger()
-    try {
-      for (const [lease, record] of this.#unwritten) {
-        if (record === null) ledger?.forgetTask(lease)
-        else ledger?.saveTask(lease, encode(record))
-        this.#unwritten.delete(lease)
-      }
-      return undefined
-    } catch (error) {
-      return errorText(error)
-    }
+  #retryWrites(): void {
+    for (const [lease, record] of this.#unwritten) this.#write(lease, record)
   }
 }
 
