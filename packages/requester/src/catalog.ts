@@ -1,6 +1,7 @@
 import type { CampaignId, Digest, Timestamp } from '@askee/core'
 import type { Database } from '@askee/store'
 import type { CampaignAnnotation, JobLabels, TaskNames, TaskOutcomes } from './api.ts'
+import { failureToReport } from './coordinator/failures.ts'
 import type { CoordinatorState } from './coordinator/state.ts'
 import type { TaskRecord } from './coordinator/task.ts'
 
@@ -100,8 +101,13 @@ export class JobCatalog {
   }
 }
 
-export function hasTaskFailed({ job, exitCodes }: CatalogEntry, { outcome, attempts }: TaskRecord): boolean {
-  if (outcome?.kind !== 'accepted') return outcome !== null && attempts.failures !== null
+export function hasTaskFailed(
+  { job, exitCodes }: CatalogEntry,
+  state: CoordinatorState,
+  task: TaskRecord,
+): boolean {
+  const { outcome } = task
+  if (outcome?.kind !== 'accepted') return outcome !== null && failureToReport(state, task) !== undefined
   const code = job?.format === 'task' ? undefined : exitCodes.get(outcome.vote.output)
   return outcome.vote.trap !== null || (code !== undefined && !job?.okExit?.includes(code))
 }
@@ -112,7 +118,7 @@ export function countOutcomes(entry: CatalogEntry, state: CoordinatorState): Tas
     if (entry.replaced.has(task.index)) continue
     counts.tasks++
     if (task.status === 'accepted') counts.outputs++
-    if (hasTaskFailed(entry, task)) counts.failed++
+    if (hasTaskFailed(entry, state, task)) counts.failed++
     else if (task.status === 'accepted') counts.succeeded++
   }
   return counts

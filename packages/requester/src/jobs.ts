@@ -96,7 +96,7 @@ export class JobQueue {
     const entry = journal.catalog.get(id)
     const isFailure = (effect: CoordinatorEffect): boolean =>
       (effect.type === 'accepted' || effect.type === 'undecidable') &&
-      hasTaskFailed(entry, state.tasks[effect.task] as TaskRecord)
+      hasTaskFailed(entry, state, state.tasks[effect.task] as TaskRecord)
     if (!entry.job?.maxFailures || !effects.some(isFailure)) return
     const parts = this.campaignsOf(entry.job.id ?? id).filter((one) => one.state !== 'cancelled')
     const failed = parts.reduce((sum, { outcomes }) => sum + (outcomes?.failed ?? 0), 0)
