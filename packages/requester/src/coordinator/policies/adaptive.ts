@@ -11,6 +11,7 @@ import {
 import type { StepContext, VerificationPolicy } from '../context.ts'
 import { evaluateTask } from '../decision.ts'
 import type { EventOf } from '../events.ts'
+import { isAnswerStale } from '../lateness.ts'
 import {
   acceptUnreplicatedResults,
   hasLaterConfirmations,
@@ -121,7 +122,8 @@ function allowUnreplicatedTasks(
   const unconfirmed = new Set<NodeId>()
   for (const lease of singles)
     if (lease.stage === 'revealed' && !hasLaterConfirmations(state, lease)) unconfirmed.add(lease.node)
-  const rules = limitUntrustedNodes(ctx, isQualified)
+  const recent = state.leases.values().filter((lease) => !isAnswerStale(ctx, lease))
+  const rules = limitUntrustedNodes(recent, isQualified)
   pool.rules = {
     ...rules,
     // The replica's result can also confirm the node's earlier unreplicated results.

@@ -21,7 +21,7 @@ function assign(ctx: StepContext, event: EventOf<'assign'>): void {
   if (pool === null) return
   // A node with a result that passed the checker may have more tasks at a time.
   const isTrusted = (node: NodeId): boolean => event.trusted?.has(node) || Object.hasOwn(state.credit, node)
-  pool.rules = { ...limitUntrustedNodes(ctx, isTrusted), suspects: findSuspectNodes(state) }
+  pool.rules = { ...limitUntrustedNodes(state.leases.values(), isTrusted), suspects: findSuspectNodes(state) }
   assignRetries(ctx, pool)
   if (!isCheckerRejectingAll(state)) assignNewTasks(ctx, pool, startTogether(ctx, pool))
 }

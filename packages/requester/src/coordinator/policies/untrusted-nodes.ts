@@ -1,7 +1,6 @@
 import type { NodeId } from '@askee/core'
 import type { PlacementRules } from '../assignment.ts'
-import type { StepContext } from '../context.ts'
-import { isAnswerStale } from '../lateness.ts'
+import type { LeaseRecord } from '../state.ts'
 
 /**
  * An untrusted node gets no new task while it has this many undecided ones. Fabricating results is fast, so a cheating node
@@ -10,10 +9,13 @@ import { isAnswerStale } from '../lateness.ts'
 const MAX_UNTRUSTED_TASKS = 3
 
 /** Returns the rules that limit the undecided tasks of each untrusted node during one round. */
-export function limitUntrustedNodes(ctx: StepContext, isTrusted: (node: NodeId) => boolean): PlacementRules {
+export function limitUntrustedNodes(
+  leases: Iterable<LeaseRecord>,
+  isTrusted: (node: NodeId) => boolean,
+): PlacementRules {
   const undecided = new Map<NodeId, number>()
   const onLeased = (node: NodeId): void => void undecided.set(node, (undecided.get(node) ?? 0) + 1)
-  for (const lease of ctx.state.leases.values()) if (!isAnswerStale(ctx, lease)) onLeased(lease.node)
+  for (const { node } of leases) onLeased(node)
   const mayStart = (node: NodeId): boolean =>
     isTrusted(node) || (undecided.get(node) ?? 0) < MAX_UNTRUSTED_TASKS
   return { suspects: new Set(), mayStart, voterCost: (node) => (mayStart(node) ? 1 : 2), onLeased }
