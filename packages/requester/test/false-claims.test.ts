@@ -1,6 +1,7 @@
 import type { LeaseId, NodeId } from '@askee/core'
 import { DAY, HOUR, MINUTE } from '@askee/core/units'
 import { describe, expect, it } from 'vitest'
+import { countOutcomes } from '../src/catalog.ts'
 import { NOT_ADMITTED } from '../src/coordinator/blame.ts'
 import { computeVerificationStats } from '../src/coordinator/confidence.ts'
 import { summarizeTaskFailure } from '../src/coordinator/failures.ts'
@@ -62,6 +63,16 @@ describe('false reports of failure', () => {
     campaign.feed({ type: 'cancelled', reason: 'a wrong input' })
     const summary = buildCampaignSummary({ state, signed: { manifest: {} } } as never, campaign.now)
     expect([summary.failed, summary.failure?.volunteers]).toEqual([failed, failed])
+    expect(countOutcomes({ exitCodes: new Map(), replaced: new Set() }, state).failed).toBe(failed ?? 0)
+  })
+
+  it('CMP-15 end no task that slow volunteers compute, although the referee lacks the memory for it', () => {
+    const code = 'fault/host-memory'
+    const volunteers = [{ fails: { code } }, ...repeat(2, { share: 0.15 })]
+    const scenario = { config: { ...REFEREED, count: 1 }, volunteers, taskTime: HOUR, step: MINUTE }
+    expect(new AdversarialCampaign({ ...scenario, refereeFailure: code }).run(DAY).task().status).toBe(
+      'accepted',
+    )
   })
 
   it('CMP-15 end no task that a node with a record has answered, although the referee is too slow for it', () => {
@@ -189,6 +200,25 @@ describe('claims of slots and CPU time', () => {
   it('CMP-15 count no more CPU time than the lease is old', () => {
     const campaign = new AdversarialCampaign({ config: { f: 0 }, volunteers: [{ share: 40 }], ...LONG_TASKS })
     expect(campaign.run(HOUR).state.taskTime).toBe(LONG_TASKS.step)
+  })
+})
+
+describe('a dispute that the referee cannot settle', () => {
+  it('CMP-15 is decided although ten honest newcomers take it and leave', () => {
+    const scenario = { config: { ...REFEREED, count: 1 }, taskTime: 20 * MINUTE, step: MINUTE }
+    const campaign = new AdversarialCampaign({
+      ...scenario,
+      volunteers: [{}, { lies: true }],
+      refereeFailure: 'fault/host-memory',
+    })
+    campaign.run(21 * MINUTE)
+    for (const conduct of repeat(12)) campaign.add(conduct)
+    for (let left = 10; left > 0 && campaign.state.phase === 'running'; ) {
+      const { leases } = campaign.run(campaign.elapsed + MINUTE).state
+      const auditor = leases.values().find(({ isAuditor, away }) => isAuditor && !away)
+      if (auditor !== undefined && left-- > 0) campaign.remove(auditor.node, 'disconnected')
+    }
+    expect(campaign.run(DAY).task()).toMatchObject({ status: 'accepted', replicas: 13 })
   })
 })
 

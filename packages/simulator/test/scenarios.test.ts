@@ -182,7 +182,11 @@ describe('the real requester and workers on virtual time', () => {
   it('CMP-15 end a disputed task that only ever new identities take, and never return', async () => {
     const scenario = drawScenario(1_435_338_018)
     const staller = { slots: 1, cheats: ['silent', 'renamer'], joinsAt: 400 * SECOND } as const
-    const { world, jobs } = await runScenario({ ...scenario, volunteers: [...scenario.volunteers, staller] })
+    const { world, jobs } = await runScenario({
+      ...scenario,
+      volunteers: [...scenario.volunteers, staller],
+      deadline: 16 * HOUR,
+    })
     expect(world.violation?.message).toBeUndefined()
     expect(jobs[0]?.end?.report.tasks.map(({ reason }) => reason).join()).toContain('do not all agree')
   })

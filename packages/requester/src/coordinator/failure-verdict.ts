@@ -1,6 +1,6 @@
 /** Decides when reports of failures end a task (CMP-15). A report proves nothing by itself, because any node can send one. */
 
-import { isVolunteerLimitCode } from '@askee/compute-protocol/failure-codes'
+import { type FailureCause, isVolunteerLimitCode } from '@askee/compute-protocol/failure-codes'
 import type { Milliseconds, NodeId } from '@askee/core'
 import type { StepContext } from './context.ts'
 import { markUndecidable } from './decision.ts'
@@ -16,7 +16,7 @@ import {
   summarizeTaskFailure,
   type TaskFailure,
 } from './failures.ts'
-import { isLagging, isLate, isOverdue } from './lateness.ts'
+import { isInStalledQueue, isLate, isOverdue } from './lateness.ts'
 import { MAX_RESERVATION } from './leases.ts'
 import { isReconnecting } from './outages.ts'
 import { planFailureRun, startRefereeRun } from './referee.ts'
@@ -36,9 +36,9 @@ export function reviewFailures(ctx: StepContext, task: OpenTask): void {
   if (isFailureEstablished(ctx, task, failure)) markUndecidable(ctx, task, describeFailure(failure))
 }
 
-function isFailureEstablished(ctx: StepContext, task: OpenTask, { code }: TaskFailure): boolean {
+function isFailureEstablished(ctx: StepContext, task: OpenTask, { code, cause }: TaskFailure): boolean {
   const { state } = ctx
-  const isDelayed = isHeldUp(ctx, task)
+  const isDelayed = isHeldUp(ctx, task, cause)
   if (isConfirmedByReferee(task) && !mayStillSucceed(ctx, task)) return true
   if (task.stuckSince === null && !isDelayed && drawnFailureLead(state, task) < DRAWS_FOR_REFEREE)
     return false
@@ -69,16 +69,18 @@ function isPassedOnOften({ replicas, wanted }: OpenTask): boolean {
 }
 
 /** Whether volunteers will not decide the task soon: it has been passed on often, or it may well fail and its replicas are late. */
-function isHeldUp(ctx: StepContext, task: OpenTask): boolean {
+function isHeldUp(ctx: StepContext, task: OpenTask, cause: FailureCause): boolean {
   if (isPassedOnOften(task)) return true
-  return areReplicasLate(ctx, task) && (hasCredibleFailure(ctx.state, task) || isBeforeFirstResult(ctx.state))
+  // The referee may lack the time or memory that slow volunteers have, so it could confirm a false report of that.
+  const isCrash = cause === 'engine' || cause === 'module'
+  const isLikely = hasCredibleFailure(ctx.state, task) || (isCrash && isBeforeFirstResult(ctx.state))
+  return isLikely && areReplicasLate(ctx, task)
 }
 
-/** Whether each of the task's unfinished replicas is late, or waits behind a late one. */
+/** Whether each of the task's unfinished replicas is late, or waits behind late ones. */
 function areReplicasLate(ctx: StepContext, task: OpenTask): boolean {
   const unfinished = leasesOf(ctx.state, task).filter(({ stage }) => stage === 'live')
-  const isSlow = (lease: LeaseRecord): boolean =>
-    isLate(ctx, lease) || (lease.isWaiting === true && isLagging(ctx, lease.node))
+  const isSlow = (lease: LeaseRecord): boolean => isLate(ctx, lease) || isInStalledQueue(ctx, lease)
   return unfinished.length > 0 && unfinished.every(isSlow)
 }
 

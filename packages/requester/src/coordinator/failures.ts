@@ -108,8 +108,8 @@ export function isFailingByDraws(state: CoordinatorState, task: TaskRecord): boo
 }
 
 /** Whether the campaign has no result yet, so that no node can have a record. */
-export function isBeforeFirstResult({ referee, credit }: CoordinatorState): boolean {
-  return referee.computed === 0 && Object.keys(credit).length === 0
+export function isBeforeFirstResult({ turnarounds, referee, credit }: CoordinatorState): boolean {
+  return turnarounds === undefined && referee.computed === 0 && Object.keys(credit).length === 0
 }
 
 /** Whether the task failed on the requester's machine in the way that a volunteer reported. */

@@ -106,11 +106,21 @@ export function isInMovingQueue(ctx: StepContext, lease: LeaseRecord): boolean {
   return isRecallable(ctx, lease) && isQueueMoving(ctx, lease.node)
 }
 
+/** Whether the lease waits on a node whose running replicas are all late. */
+export function isInStalledQueue(ctx: StepContext, { isWaiting, node }: LeaseRecord): boolean {
+  const running = isWaiting ? runningOn(ctx, node) : []
+  return running.length > 0 && running.every((one) => isLate(ctx, one))
+}
+
 function isQueueMoving(ctx: StepContext, node: NodeId): boolean {
-  const running = ctx.state.leases
+  const running = runningOn(ctx, node)
+  return running.length > 0 && !running.some((one) => isLate(ctx, one))
+}
+
+function runningOn({ state }: StepContext, node: NodeId): LeaseRecord[] {
+  return state.leases
     .ofNode(node)
     .filter(({ stage, isWaiting, startedAt }) => stage === 'live' && (!isWaiting || startedAt !== undefined))
-  return running.length > 0 && !running.some((one) => isLate(ctx, one))
 }
 
 /** Whether the node has a late replica that does not just wait its turn. The node is then no use for a backup. */

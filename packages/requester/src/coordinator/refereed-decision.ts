@@ -192,7 +192,8 @@ function settleDispute(
 function mayGetMoreVotes(ctx: StepContext, { task, stages }: Evaluation): boolean {
   const { state, now } = ctx
   if (task.stuckSince !== null) return now - task.stuckSince < state.config.policy.misfitGrace
-  if (hasDrawsLeft(ctx, task) || outstandingLeases(stages).length > 0) return true
+  // Honest volunteers leave too, and giving up costs a result, so a dispute gets more draws than an audit.
+  if (hasDrawsLeft(ctx, task, 1) || outstandingLeases(stages).length > 0) return true
   return someNodeMatches(ctx, (node) => Boolean(node.verified) && isCandidate(ctx, task, node))
 }
 
@@ -268,7 +269,7 @@ function confirm(ctx: StepContext, open: Evaluation, votes: readonly LeaseRecord
     isOptional && (isBehind === true || (inFlight > window && isLagging(ctx, id)))
   const hasCandidate = someNodeMatches(ctx, (node) => isCandidate(ctx, task, node) && !isBlocked(node))
   const wanted = votes.length + 1
-  if (hasCandidate && wanted <= maxReplicas(ctx) && hasDrawsLeft(ctx, task)) {
+  if (hasCandidate && wanted <= maxReplicas(ctx) && hasDrawsLeft(ctx, task, MAX_ATTEMPTS_PER_NODE)) {
     requestReplicas(ctx, task, wanted)
     return WAITING
   }
@@ -282,13 +283,14 @@ function confirm(ctx: StepContext, open: Evaluation, votes: readonly LeaseRecord
 }
 
 /**
- * Whether to draw another auditor. The only candidates may refuse every lease, or stall under ever new identities, which costs
- * more time. Leases that were lost before the audit do not count, or it would queue for the referee.
+ * Whether to draw another auditor. The only candidates may refuse every lease, or stall under ever new identities. Leases that
+ * were lost before the audit do not count, or it would queue for the referee.
+ * @param stallCost how many refusals a late or absent auditor counts as
  */
-function hasDrawsLeft(ctx: StepContext, task: OpenTask): boolean {
+function hasDrawsLeft(ctx: StepContext, task: OpenTask, stallCost: number): boolean {
   const { missedDraws = 0, failedDraws = 0 } = task.attempts
-  const stalled = leasesOf(ctx.state, task).filter((one) => one.isDrawn && (one.away || one.isReplaced))
-  return (missedDraws + failedDraws) / MAX_ATTEMPTS_PER_NODE + stalled.length < maxReplicas(ctx)
+  const stalled = leasesOf(ctx.state, task).filter((one) => one.isAuditor && (one.away || one.isReplaced))
+  return missedDraws + failedDraws + stallCost * stalled.length < MAX_ATTEMPTS_PER_NODE * maxReplicas(ctx)
 }
 
 function awaitRefereeRun(ctx: StepContext, run: RefereeRun): RefereedTaskAction {

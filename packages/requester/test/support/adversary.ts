@@ -19,6 +19,8 @@ export interface Conduct {
   readonly flaps?: true
   /** Commits at once and never reveals. */
   readonly withholds?: true
+  /** Gives a wrong result. */
+  readonly lies?: true
   /** Comes back under a new identity after this long. */
   readonly lifetime?: Milliseconds
 }
@@ -30,6 +32,8 @@ export interface Scenario {
   readonly step: Milliseconds
   /** The error code with which a task fails on every honest machine. */
   readonly failureOf?: (task: number) => string | undefined
+  /** The error code with which every task fails on the requester's machine alone. */
+  readonly refereeFailure?: string
 }
 
 export const REFEREED = { assurance: 'audited', referee: { secret: 'secret', share: 0.03 } }
@@ -110,7 +114,7 @@ export class AdversarialCampaign extends CoordinatorDriver {
   }
 
   #work(node: NodeId, conduct: Conduct): void {
-    const { slots = 1, share = 1, fails, hoards, flaps, withholds } = conduct
+    const { slots = 1, share = 1, fails, hoards, flaps, withholds, lies } = conduct
     const leases = this.state.leases.ofNode(node).filter(({ stage }) => stage === 'live')
     const hasStarted = ({ id }: LeaseRecord): number => Number(this.#startedAt.has(id))
     let busy = 0
@@ -131,7 +135,7 @@ export class AdversarialCampaign extends CoordinatorDriver {
       if (flaps) this.#lose(lease, 'frozen')
       if (hoards || cpuTime < needed) busy++
       else if (failure !== undefined) this.#lose(lease, failure)
-      else this.commit({ lease: id, node, task }, 'right')
+      else this.commit({ lease: id, node, task }, lies ? 'wrong' : 'right')
     }
   }
 
@@ -148,7 +152,7 @@ export class AdversarialCampaign extends CoordinatorDriver {
     const cpuTime = Math.min(timeLimit, this.#timeOf(task))
     if (this.now - this.#refereeStart < cpuTime) return
     const isWhole = cpuTime === this.#timeOf(task)
-    const failure = isWhole ? this.#scenario.failureOf?.(task) : undefined
+    const failure = isWhole ? (this.#scenario.refereeFailure ?? this.#scenario.failureOf?.(task)) : undefined
     const reference = isWhole && !failure ? ({ vote: CORRECT_VOTE, engine: 'v8' } as const) : null
     this.feed({ type: 'refereed', task, cpuTime, reference, ...(failure && { failure }) })
   }
@@ -160,7 +164,8 @@ export class AdversarialCampaign extends CoordinatorDriver {
       const lease = this.state.leases.get(effect.lease)
       const conduct = this.#volunteers.get(effect.node)?.conduct
       if (lease === undefined || conduct === undefined || conduct.hoards || conduct.withholds) continue
-      if (effect.type === 'reveal') this.reveal({ ...lease, lease: lease.id }, 'right')
+      if (effect.type === 'reveal')
+        this.reveal({ ...lease, lease: lease.id }, conduct.lies ? 'wrong' : 'right')
       else if (!this.#startedAt.has(lease.id)) this.#lose(lease, 'compute/queued')
     }
   }
