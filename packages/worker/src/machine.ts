@@ -1,5 +1,5 @@
 import { taskIdOf } from '@askee/compute-protocol/task-id'
-import type { Fuel, LeaseId } from '@askee/core'
+import type { Fuel, LeaseId, Timestamp } from '@askee/core'
 import { isRetained, selectLeasesToEnd, WORKER_PAUSED_CODE } from './admitted.ts'
 import { acceptAssignment } from './assignment.ts'
 import {
