@@ -167,6 +167,12 @@ describe('the real requester and workers on virtual time', () => {
     expect((await runScenario(scenario)).world.violation?.message).toBeUndefined()
   })
 
+  it('CMP-14 give no backup to a machine that has just been as short of CPU', async () => {
+    const scenario = drawScenario(1_788_640_463)
+    expect(scenario.profile).toBe('overload')
+    expect((await runScenario(scenario)).world.violation?.message).toBeUndefined()
+  })
+
   it('CMP-15 ask a busy party of a dispute ever more rarely', async () => {
     const scenario = drawScenario(307_495_659)
     expect(scenario.volunteers.some(({ cheats }) => cheats?.includes('poisoner'))).toBe(true)

@@ -125,6 +125,17 @@ function runningOn({ state }: StepContext, node: NodeId): LeaseRecord[] {
 
 /** Whether the node has a late replica that does not just wait its turn. The node is then no use for a backup. */
 export function isLagging(ctx: StepContext, node: NodeId): boolean {
-  const late = ctx.state.leases.ofNode(node).filter((lease) => lease.stage === 'live' && isLate(ctx, lease))
+  const leases = ctx.state.leases.ofNode(node)
+  if (typicalTurnaround(ctx.state) === undefined && leases.some((lease) => wasJustStarved(ctx, lease)))
+    return true
+  const late = leases.filter((lease) => lease.stage === 'live' && isLate(ctx, lease))
   return late.length > 0 && !(late.every((lease) => isRecallable(ctx, lease)) && isQueueMoving(ctx, node))
+}
+
+/** Whether the lease has only just been answered, after running on so little of a CPU that it would have counted as late. */
+function wasJustStarved({ now }: StepContext, { stage, progress, committedAt }: LeaseRecord): boolean {
+  if (stage === 'live' || progress === undefined) return false
+  const { spent = 0, since = now, at = since } = progress
+  const running = at - since
+  return running > MIN_LATENESS && spent < MIN_EARLY_CPU_SHARE * running && now - committedAt < running
 }
