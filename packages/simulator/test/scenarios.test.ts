@@ -185,6 +185,12 @@ describe('the real requester and workers on virtual time', () => {
     expect((await runScenario(scenario)).world.violation?.message).toBeUndefined()
   })
 
+  it('CMP-15 soon give up an audit whose result is always withheld with an excuse', async () => {
+    const scenario = drawScenario(1_788_639_180)
+    expect(scenario.volunteers.some(({ cheats }) => cheats?.includes('withholder'))).toBe(true)
+    expect((await runScenario(scenario)).world.violation?.message).toBeUndefined()
+  })
+
   it('CMP-15 end a disputed task that only ever new identities take, and never return', async () => {
     const scenario = drawScenario(1_435_338_018)
     const staller = { slots: 1, cheats: ['silent', 'renamer'], joinsAt: 400 * SECOND } as const

@@ -24,7 +24,7 @@ import { groupVotes, leasesOf } from './votes.ts'
 const MAX_ABSENCE_WAIT: Milliseconds = 600_000
 /** How long it waits for a node with a buffer while all others are busy. Most machines are back within a day or a weekend. */
 export const MAX_RESERVATION: Milliseconds = 3 * DAY
-/** Once a task is in doubt, refusals use up a node's attempts too. Otherwise that node could keep it open for ever. */
+/** Once a task is in doubt or a node has committed, refusals use up a node's attempts too. Otherwise that node could keep it open for ever. */
 const ATTEMPTS_PER_REFUSAL = 1 / 2
 
 /** Creates a lease, and emits its assignment to the node. */
@@ -114,13 +114,11 @@ export function handleLostLease(
       recordLostWork(ctx, (lease.progress?.cpuTime ?? 0) - (task.checkpoints.agreed?.cpuTime ?? 0))
     removeLease(ctx, lease, reason)
   }
-  if (task !== undefined) recordFailure(ctx, task, lease, reason)
-  // A node that has ignored the time limit would only hold up the task again.
-  const failure = isFarOverTimeLimit(ctx.state, lease) ? 'fault/wall-time' : reason
-  if (task !== undefined && blame === 'failure')
-    backOffAfterFailure(ctx, task, lease, attemptsUsedByFailure(failure))
-  else if (task !== undefined && isRefusal(lease, cause, blame) && isInDoubt(ctx, task))
-    backOffAfterFailure(ctx, task, lease, ATTEMPTS_PER_REFUSAL)
+  if (task !== undefined) {
+    recordFailure(ctx, task, lease, reason)
+    const attempts = attemptsUsedByLoss(ctx, task, lease, reason, blame)
+    if (attempts > 0) backOffAfterFailure(ctx, task, lease, attempts)
+  }
   if (node !== undefined) {
     if (task !== undefined && blame === 'misfit') {
       updateTaskPart(ctx, task, 'attempts', {
@@ -144,6 +142,23 @@ export function handleLostLease(
   }
   if (!isNewLoss) return
   ctx.effects.push({ type: 'lease-lost', task: lease.task, node: lease.node, lease: lease.id, reason })
+}
+
+/** How many of its node's attempts at the task a lost lease uses up. */
+function attemptsUsedByLoss(
+  ctx: StepContext,
+  task: TaskRecord,
+  lease: LeaseRecord,
+  reason: string,
+  blame: LeaseLossCategory,
+): number {
+  // A node that has ignored the time limit would only hold up the task again.
+  if (blame === 'failure')
+    return attemptsUsedByFailure(isFarOverTimeLimit(ctx.state, lease) ? 'fault/wall-time' : reason)
+  const hasCommitted = lease.commitment !== null
+  // An excuse for not revealing a result costs as much time as no response.
+  if (blame === 'rest' && hasCommitted) return 1
+  return isRefusal(lease, reason, blame) && (hasCommitted || isInDoubt(ctx, task)) ? ATTEMPTS_PER_REFUSAL : 0
 }
 
 /** Whether the node gave the lease up by itself, without reporting a failure. */
