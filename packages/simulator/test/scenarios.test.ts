@@ -185,6 +185,12 @@ describe('the real requester and workers on virtual time', () => {
     expect((await runScenario(scenario)).world.violation?.message).toBeUndefined()
   })
 
+  it('CMP-15 let three volunteers outvote the only liar, although it has used up the referee’s budget', async () => {
+    const scenario = drawScenario(1_479_821_135)
+    expect(scenario.volunteers.filter(({ cheats }) => cheats?.includes('liar'))).toHaveLength(1)
+    expect((await runScenario(scenario)).world.violation?.message).toBeUndefined()
+  })
+
   it('CMP-15 soon give up an audit whose result is always withheld with an excuse', async () => {
     const scenario = drawScenario(1_788_639_180)
     expect(scenario.volunteers.some(({ cheats }) => cheats?.includes('withholder'))).toBe(true)
@@ -200,7 +206,7 @@ describe('the real requester and workers on virtual time', () => {
       deadline: 16 * HOUR,
     })
     expect(world.violation?.message).toBeUndefined()
-    expect(jobs[0]?.end?.report.tasks.map(({ reason }) => reason).join()).toContain('do not all agree')
+    expect(jobs[0]?.end?.report.tasks.some(({ replicas }) => replicas > 30)).toBe(true)
   })
 
   it('CMP-15 give up an audit that only such identities take', async () => {

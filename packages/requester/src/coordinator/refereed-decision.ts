@@ -177,11 +177,13 @@ function settleDispute(
   if (run !== undefined) return awaitRefereeRun(ctx, run)
   // Colluders can exhaust the budget, so a bare majority is not enough then. They cannot make the requester's machine fail.
   const isUnable = task.review.hasRefereeFailed || (state.referee.failures ?? 0) > state.referee.computed
-  const margin = isUnable ? 1 : config.f + 2
+  const isFinal = !mayGetMoreVotes(ctx, open)
+  // Once all have voted, 2f+1 honest volunteers must prevail over f liars.
+  const margin = isUnable ? 1 : isFinal ? Math.max(2, config.f + 1) : config.f + 2
   const isClear = leading.length > config.f && leading.length - second.length >= margin
   if (isClear && meetsEnginePolicy(config, leading)) return { kind: 'accepted', winners: leading }
   requireAuditor(ctx, open)
-  if (mayGetMoreVotes(ctx, open) && addReplica(ctx, open)) return WAITING
+  if (!isFinal && addReplica(ctx, open)) return WAITING
   const cause = isUnable
     ? 'this computer could not run the task'
     : "the referee's budget is used up (--referee-budget)"
