@@ -285,6 +285,12 @@ describe('the real requester and workers on virtual time', () => {
     await run([FAST], [], { tick: 20 * SECOND, jobs, faults: [sleep], deadline: HOUR + 6 * MINUTE })
   })
 
+  it('CMP-2 end the leases that an idle volunteer never received, although it repeats its offers', async () => {
+    const scenario = drawScenario(1_882_281_362)
+    expect(scenario.faults.map(({ kind }) => kind)).toContain('shutdown')
+    expect((await runScenario(scenario)).world.violation?.message).toBeUndefined()
+  })
+
   it('CMP-2 replace a volunteer that left while the requester’s disk was full', async () => {
     const faults = [
       { kind: 'full-disk', machine: 'requester', at: 3 * SECOND, duration: MINUTE },

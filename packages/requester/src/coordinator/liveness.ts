@@ -5,6 +5,8 @@ interface WatchedLease {
   readonly node: NodeId
   lastSeen: number
   expires: number
+  /** When the node first came back after `lastSeen`. An earlier value is obsolete. */
+  returnedAt?: number
   /**
    * - `sending`: the assignment has no response yet, and is repeated until it has one
    * - `unknown`: the assignment failed or preceded a restart, so the worker may never have received it
@@ -265,6 +267,7 @@ export function extendTimeoutsAfterSleep(state: LivenessState, span: Millisecond
   for (const lease of state.leases.values()) {
     lease.lastSeen = later(lease.lastSeen)
     lease.expires += span
+    if (lease.returnedAt !== undefined) lease.returnedAt = later(lease.returnedAt)
   }
 }
 
@@ -311,6 +314,8 @@ function isForgotten(state: LivenessState, lease: WatchedLease, now: number): bo
   const timeout = timeoutOf(state, node) + (delivery === 'sending' ? ALLOWANCE.max * state.silence : 0)
   const contact = state.nodes.get(node)
   if (contact === undefined) return false
-  // A node that came back is given time for its first heartbeat; one without leases sends none.
-  return contact.since > last ? now - contact.since >= timeout : contact.last - last >= timeout
+  if (contact.since <= last) return contact.last - last >= timeout
+  // A node that came back is given time for its first heartbeat. One without leases sends none, and its offers gain no time.
+  if (lease.returnedAt === undefined || lease.returnedAt <= last) lease.returnedAt = contact.since
+  return now - lease.returnedAt >= timeout
 }
