@@ -309,6 +309,12 @@ describe('the real requester and workers on virtual time', () => {
     await run([], Array(5).fill(2 * MINUTE), options)
   })
 
+  it('CMP-15 end no task that one volunteer has completed because another claims a lower limit', async () => {
+    const scenario = drawScenario(409_115_899)
+    expect(scenario.volunteers.some(({ cheats }) => cheats?.includes('refuser'))).toBe(true)
+    expect((await runScenario(scenario)).world.violation?.message).toBeUndefined()
+  })
+
   it('CMP-15 prefer an idle newcomer to volunteers that have withheld a result', async () => {
     const withholders = times(2, { slots: 1, cheats: ['withholder'] }).map((one) => ({ ...one, joinsAt: 0 }))
     const volunteers = [{ ...FAST, joinsAt: MINUTE / 2 }, ...withholders]

@@ -38,6 +38,8 @@ export function reviewFailures(ctx: StepContext, task: OpenTask): void {
 
 function isFailureEstablished(ctx: StepContext, task: OpenTask, { code, cause }: TaskFailure): boolean {
   const { state } = ctx
+  // The task fits some volunteer's limits, so it only lacks more such volunteers.
+  if (isVolunteerLimitCode(code) && leasesOf(state, task).some(({ stage }) => stage !== 'live')) return false
   const isDelayed = isHeldUp(ctx, task, cause)
   if (isConfirmedByReferee(task) && !mayStillSucceed(ctx, task)) return true
   if (task.stuckSince === null && !isDelayed && drawnFailureLead(state, task) < DRAWS_FOR_REFEREE)
