@@ -315,6 +315,21 @@ describe('the real requester and workers on virtual time', () => {
     expect((await runScenario(scenario)).world.violation?.message).toBeUndefined()
   })
 
+  it('CMP-15 wait a day for an absent newcomer, after the referee has refuted the only volunteer left', async () => {
+    const volunteers = [
+      { ...FAST, joinsAt: 0 },
+      { slots: 1, cheats: ['false-failure'], joinsAt: HOUR },
+    ] as const
+    const faults = [{ kind: 'shutdown', machine: 0, at: HOUR, duration: 24 * HOUR }] as const
+    await run([], Array(8).fill(2 * HOUR), {
+      f: 0,
+      volunteers,
+      faults,
+      tick: 20 * MINUTE,
+      deadline: 60 * HOUR,
+    })
+  })
+
   it('CMP-15 prefer an idle newcomer to volunteers that have withheld a result', async () => {
     const withholders = times(2, { slots: 1, cheats: ['withholder'] }).map((one) => ({ ...one, joinsAt: 0 }))
     const volunteers = [{ ...FAST, joinsAt: MINUTE / 2 }, ...withholders]

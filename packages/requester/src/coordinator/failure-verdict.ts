@@ -118,17 +118,19 @@ function hasWaitedForVolunteers(ctx: StepContext, task: OpenTask): boolean {
     .some(({ stage, away, task: index }) => stage === 'live' && !away && index !== task.index)
 }
 
-/** Whether only nodes without a record have failed at the task, while a node that has one, or has begun the task, may return. */
+/** Whether only nodes without a record have failed at the task, while a more credible one may return. */
 function awaitsBetterWitness(ctx: StepContext, task: OpenTask, waited: Milliseconds): boolean {
   const { state } = ctx
   const failures = task.attempts.failures ?? {}
-  if (Object.keys(failures).some((id) => state.nodes[id as NodeId]?.verified)) return false
+  const reporters = Object.keys(failures) as NodeId[]
+  if (reporters.some((id) => state.nodes[id]?.verified)) return false
   // Progress is only a claim, so it is awaited for a limited time. A node that has answered can add nothing.
   const begun = leasesOf(state, task).filter(
     ({ progress, stage, away }) => progress && (stage === 'live' || away) && waited < MAX_RESERVATION,
   )
-  const proven = [...state.absent].filter((id) => state.nodes[id]?.verified)
-  return [...proven, ...begun.map(({ node }) => node)].some((id) => mayReturn(ctx, id) && !(id in failures))
+  const awaitsAll = areRefuted(state, reporters) && waited < MAX_RESERVATION
+  const absent = [...state.absent].filter((id) => awaitsAll || state.nodes[id]?.verified)
+  return [...absent, ...begun.map(({ node }) => node)].some((id) => mayReturn(ctx, id) && !(id in failures))
 }
 
 function mayReturn({ state, now }: StepContext, id: NodeId): boolean {
