@@ -119,7 +119,7 @@ describe('a proof of a broken commitment', () => {
 
   it.each([
     ['for another task', [entry(1, first.bytes)]],
-    ['twice, with two inputs', [first, entry(1, Uint8Array.of(2))]],
+    ['twice, with two inputs', [entry(2, first.bytes), entry(1, Uint8Array.of(2))]],
   ])('TRU-3 cannot be made against an honest node by assigning a lease again %s', async (_, again) => {
     const { id, consent, worker } = await cluster.volunteer()
     const mesh = await cluster.node(cluster.requesterIdentity)

@@ -291,6 +291,12 @@ describe('the real requester and workers on virtual time', () => {
     expect((await runScenario(scenario)).world.violation?.message).toBeUndefined()
   })
 
+  it('CMP-13 do not run a finished task again for a delayed copy of its assignment', async () => {
+    const scenario = drawScenario(391_082_974)
+    expect(scenario.faults.map(({ kind }) => kind)).toContain('partition')
+    expect((await runScenario(scenario)).world.violation?.message).toBeUndefined()
+  })
+
   it('CMP-2 replace a volunteer that left while the requester’s disk was full', async () => {
     const faults = [
       { kind: 'full-disk', machine: 'requester', at: 3 * SECOND, duration: MINUTE },

@@ -15,11 +15,17 @@ export function acceptLeases(
   signed: SignedManifest,
   { consent, leases: assigned }: AssignmentMessage,
 ): AssignmentResponse {
-  const { clock, leases, leaseData, storage, consents, isPaused, supports } = context
+  const { clock, leases, leaseData, endedLeases, storage, consents, isPaused, supports } = context
   const { manifest, id: campaign } = signed
   // Only a lease's first entry counts. Otherwise a refused entry could supply the data of an accepted one.
   const firstIndex = new Map(assigned.map(({ lease }, i) => [lease, i] as const).reverse())
-  const firstEntries = assigned.flatMap((entry, i) => (firstIndex.get(entry.lease) === i ? [entry] : []))
+  const { firstEntries = [], finished = [] } = Object.groupBy(
+    assigned.flatMap((entry, i) => (firstIndex.get(entry.lease) === i ? [entry] : [])),
+    (entry) =>
+      endedLeases.isFinished(entry.lease, campaign, entry) && !leases.get(entry.lease)
+        ? 'finished'
+        : 'firstEntries',
+  )
   const now = clock.now()
   const outputBytes = reservedOutputBytes(manifest)
   const disk = { each: storage.resultBytes(outputBytes), room: storage.room(consent) }
@@ -65,7 +71,8 @@ export function acceptLeases(
   leases.runEffects(effects)
   if (supports(from, 'work-buffer'))
     leases.step({ type: 'renewable', now, leases: [...accepted], isBuffered: true })
-  return { accepted: [...accepted], refused: [...(answer?.refused ?? [])] }
+  const repeated = finished.map(({ lease }) => ({ lease, code: 'compute/duplicate' }))
+  return { accepted: [...accepted], refused: [...(answer?.refused ?? []), ...repeated] }
 }
 
 /** Marks leases as renewable or buffered. An assignment may arrive before the response that lists the requester's features. */

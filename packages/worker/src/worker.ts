@@ -353,6 +353,7 @@ class VolunteerWorker implements Worker {
       storage.withdraw(effect.lease)
       this.#traces.forget(effect.lease)
       if (data === undefined) return
+      if (data.result !== null) endedLeases.addFinished(effect.lease, data.signed.id, data)
       endRun(this.#context, effect.lease, data, effect.reason)
       this.#outboxes.cancel(data.signed.id, data.consent, effect.lease)
     }
