@@ -138,7 +138,7 @@ export function summarizeTaskFailure({
   return { cause, code, message, ...time, volunteers: all.length }
 }
 
-/** The failure to show for a task. One that a cancellation or the deadline has ended did not fail on unproven reports alone. */
+/** The failure to show for a task. After a cancellation or the deadline, unproven reports are omitted. */
 export function failureToReport(state: CoordinatorState, task: TaskRecord): TaskFailure | undefined {
   const reason = task.outcome?.kind === 'undecidable' ? task.outcome.reason : ''
   const isCutShort = reason.startsWith(CANCELLED_REASON) || reason.startsWith(DEADLINE_PASSED_REASON)

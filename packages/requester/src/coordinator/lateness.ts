@@ -89,7 +89,7 @@ function expectedTurnaround(state: CoordinatorState, leases: Leases): Millisecon
   return Math.min(longest, Math.max(typical ?? MIN_STARVATION, quickest))
 }
 
-/** Whether the lease's answer has waited so long for other replicas that it must no longer keep its node from new tasks. */
+/** Whether the lease's result has waited so long for other replicas that it no longer counts against its node's task limit. */
 export function isAnswerStale({ state, now }: StepContext, { stage, committedAt }: LeaseRecord): boolean {
   const typical = typicalTurnaround(state) ?? Number.POSITIVE_INFINITY
   return stage !== 'live' && now - committedAt > Math.max(MIN_LATENESS, LATE_FACTOR * typical)
@@ -123,7 +123,7 @@ function runningOn({ state }: StepContext, node: NodeId): LeaseRecord[] {
     .filter(({ stage, isWaiting, startedAt }) => stage === 'live' && (!isWaiting || startedAt !== undefined))
 }
 
-/** Whether the node has a late replica that does not just wait its turn. The node is then no use for a backup. */
+/** Whether the node is too slow for a backup: it has a late replica outside a moving queue, or was just short of CPU. */
 export function isLagging(ctx: StepContext, node: NodeId): boolean {
   const leases = ctx.state.leases.ofNode(node)
   if (typicalTurnaround(ctx.state) === undefined && leases.some((lease) => wasJustStarved(ctx, lease)))

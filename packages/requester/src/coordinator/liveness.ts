@@ -5,7 +5,7 @@ interface WatchedLease {
   readonly node: NodeId
   lastSeen: number
   expires: number
-  /** When the node first came back after `lastSeen`. An earlier value is obsolete. */
+  /** When the node first came back after `lastSeen`. A value before `lastSeen` is obsolete. */
   returnedAt?: number
   /**
    * - `sending`: the assignment has no response yet, and is repeated until it has one

@@ -181,7 +181,7 @@ export const DEFAULT_COORDINATOR_POLICY: CoordinatorPolicy = {
 
 /** Why a task is undecidable when its campaign has expired. A description of missing volunteers may be appended to this text. */
 export const DEADLINE_PASSED_REASON = 'the deadline passed'
-/** The start of the same reason in a cancelled campaign. */
+/** Why a task is undecidable when its campaign was cancelled. The requester's own reason is appended. */
 export const CANCELLED_REASON = 'cancelled by its requester'
 
 /** A lease is `live` until its worker commits to a result, and `asked` once the worker has been asked to reveal it. */
