@@ -183,8 +183,10 @@ export class CoordinatorLoop {
   }
 
   #logWriteError(cause: unknown): void {
+    const isRepeated = String(cause) === String(this.writeError)
     this.writeError = cause
-    this.#components.logger.error({ error: String(cause) }, 'the journal could not be written')
+    if (!isRepeated)
+      this.#components.logger.error({ error: String(cause) }, 'the journal could not be written')
   }
 
   #step(campaign: Campaign, turn: CooperativeYield): Stepped {

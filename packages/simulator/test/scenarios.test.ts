@@ -305,6 +305,20 @@ describe('the real requester and workers on virtual time', () => {
     await run([FAST, FAST], [20 * SECOND, 20 * SECOND], { f: 0, faults, deadline: 3 * MINUTE })
   })
 
+  it('log a requester’s full disk once, not at every attempt to write', async () => {
+    const tasks = [{ id: 0, cpuTime: 20 * SECOND, memoryBytes: 20 * MIB, crashes: false }]
+    const events: string[] = []
+    const scenario: Scenario = {
+      seed: 1,
+      jobs: [{ at: 0, tasks, timeLimit: HOUR, f: 0, assurance: 'strict' }],
+      volunteers: [{ ...FAST, joinsAt: 0 }],
+      faults: [{ kind: 'full-disk', machine: 'requester', at: 3 * SECOND, duration: MINUTE }],
+      deadline: HOUR,
+    }
+    await runScenario(scenario, { onEvent: (line) => events.push(line) })
+    expect(events.filter((line) => line.includes('the journal could not be written'))).toHaveLength(1)
+  })
+
   it('CMP-15 end no task while only new identities are online, after the referee has refuted them', async () => {
     const liars = times(15, { slots: 1, cheats: ['patient-failure'] }).map((liar) => ({
       ...liar,
