@@ -7,6 +7,7 @@ import { computeVerificationStats } from '../src/coordinator/confidence.ts'
 import { summarizeTaskFailure } from '../src/coordinator/failures.ts'
 import { buildCampaignSummary } from '../src/report.ts'
 import { AdversarialCampaign, type Conduct, LONG_TASKS, REFEREED, repeat } from './support/adversary.ts'
+import { CORRECT_VOTE } from './support/refereed.ts'
 
 const ARBITERS = [
   { arbiter: 'a referee', config: REFEREED },
@@ -111,6 +112,41 @@ describe('a task that only newcomers have failed at', () => {
     campaign.run(3 * HOUR).remove('n0' as NodeId, 'consent/revoked')
     campaign.add(FAILS)
     expect(campaign.run(DAY).reasons).toEqual([])
+  })
+})
+
+describe('a task that exceeds the limits of all honest volunteers', () => {
+  it('CMP-15 waits three days at most for others, after a newcomer has invented an answer', () => {
+    const volunteers = [{ lies: true } as const, ...repeat(3, { fails: { code: 'consent/task-memory' } })]
+    const campaign = new AdversarialCampaign({ config: { ...REFEREED, count: 1 }, volunteers, ...LONG_TASKS })
+    expect(campaign.run(2 * DAY).reasons).toEqual([])
+    expect(campaign.run(4 * DAY).reasons).toEqual([
+      expect.stringContaining('more memory than its volunteers'),
+    ])
+  })
+})
+
+describe('a dispute that the referee has no budget for', () => {
+  function outvoteHonestVolunteer() {
+    const config = { ...REFEREED, assurance: 'strict', count: 1 }
+    const volunteers = [{}, ...repeat(2, { lies: true })]
+    const campaign = new AdversarialCampaign({ config, volunteers, taskTime: 10 * MINUTE, step: MINUTE })
+    Object.assign(campaign.state.referee, { computed: 5, cpuTime: DAY })
+    campaign.run(2 * MINUTE).add({ lies: true })
+    campaign.add({})
+    Object.assign(campaign.state.nodes['n4' as NodeId] ?? {}, { verified: 1 })
+    campaign.remove('n4' as NodeId, 'disconnected')
+    return campaign
+  }
+
+  it('CMP-15 is not won by three colluders during a night in which an honest volunteer is offline', () => {
+    const campaign = outvoteHonestVolunteer().run(10 * HOUR)
+    for (const conduct of repeat(5)) campaign.add(conduct)
+    expect(campaign.run(DAY).task().outcome).toMatchObject({ kind: 'accepted', vote: CORRECT_VOTE })
+  })
+
+  it('CMP-15 ends if that volunteer does not return', () => {
+    expect(outvoteHonestVolunteer().run(13 * HOUR).state.phase).toBe('finished')
   })
 })
 

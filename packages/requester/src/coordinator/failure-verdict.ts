@@ -19,6 +19,7 @@ import {
 import { isInStalledQueue, isLate, isOverdue } from './lateness.ts'
 import { MAX_RESERVATION } from './leases.ts'
 import { isReconnecting } from './outages.ts'
+import { mayReturn } from './pool.ts'
 import { planFailureRun, startRefereeRun } from './referee.ts'
 import type { CoordinatorState, LeaseRecord } from './state.ts'
 import type { OpenTask } from './task.ts'
@@ -37,9 +38,10 @@ export function reviewFailures(ctx: StepContext, task: OpenTask): void {
 }
 
 function isFailureEstablished(ctx: StepContext, task: OpenTask, { code, cause }: TaskFailure): boolean {
-  const { state } = ctx
-  // The task fits some volunteer's limits, so it only lacks more such volunteers.
-  if (isVolunteerLimitCode(code) && leasesOf(state, task).some(({ stage }) => stage !== 'live')) return false
+  const { state, now } = ctx
+  // The task may only lack more volunteers whose limits it fits. The answer may be invented, so the wait is limited.
+  const mayFit = isVolunteerLimitCode(code) && leasesOf(state, task).some(({ stage }) => stage !== 'live')
+  if (mayFit && now - (task.stuckSince ?? now) < MAX_RESERVATION) return false
   const isDelayed = isHeldUp(ctx, task, cause)
   if (isConfirmedByReferee(task) && !mayStillSucceed(ctx, task)) return true
   if (task.stuckSince === null && !isDelayed && drawnFailureLead(state, task) < DRAWS_FOR_REFEREE)
@@ -131,11 +133,6 @@ function awaitsBetterWitness(ctx: StepContext, task: OpenTask, waited: Milliseco
   const awaitsAll = areRefuted(state, reporters) && waited < MAX_RESERVATION
   const absent = [...state.absent].filter((id) => awaitsAll || state.nodes[id]?.verified)
   return [...absent, ...begun.map(({ node }) => node)].some((id) => mayReturn(ctx, id) && !(id in failures))
-}
-
-function mayReturn({ state, now }: StepContext, id: NodeId): boolean {
-  const node = state.nodes[id]
-  return node !== undefined && !node.accused && !node.isExpelled && node.consentExpires > now
 }
 
 /** Whether the referee computed the last task that was reported as failing, and none of these nodes has a record since. */

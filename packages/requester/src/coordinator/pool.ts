@@ -114,6 +114,12 @@ export function isEligibleForCampaign(state: CoordinatorState, node: NodeRecord,
   )
 }
 
+/** Whether an absent node could work for this campaign again. */
+export function mayReturn({ state, now }: StepContext, id: NodeId): boolean {
+  const node = state.nodes[id]
+  return node !== undefined && !node.accused && !node.isExpelled && node.consentExpires > now
+}
+
 export function isNodeAvailable(state: CoordinatorState, node: NodeRecord, now: Timestamp): boolean {
   return isEligibleForCampaign(state, node, now) && now >= node.backoffUntil && !node.isBehind
 }

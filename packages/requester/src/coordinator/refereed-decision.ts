@@ -1,6 +1,7 @@
-import type { Milliseconds } from '@askee/core'
+import type { Milliseconds, NodeId } from '@askee/core'
 import { decideAudit, isSuspiciouslyFast, mustRecomputeResult } from './audits.ts'
 import { tallyCredibleVotes } from './backlog.ts'
+import { keepsWaitingLeases } from './buffers.ts'
 import type { StepContext } from './context.ts'
 import { startDispute } from './disputes.ts'
 import { describeConflictingQuorums, describeMissingEngine, meetsEnginePolicy } from './engines.ts'
@@ -8,7 +9,13 @@ import { MAX_ATTEMPTS_PER_NODE } from './failures.ts'
 import { isInMovingQueue, isLagging, isLate } from './lateness.ts'
 import { areAllReadmitted } from './notices.ts'
 import { hasOwnVote } from './own-nodes.ts'
-import { isEligibleForCampaign, isEligibleForTask, type NodeFilter, someNodeMatches } from './pool.ts'
+import {
+  isEligibleForCampaign,
+  isEligibleForTask,
+  mayReturn,
+  type NodeFilter,
+  someNodeMatches,
+} from './pool.ts'
 import { probeVoters } from './probes.ts'
 import { planDisputeRun, planTimeLimitedRun, refereeBudget, startRefereeRun } from './referee.ts'
 import { maxReplicas, requestReplicas } from './replicas.ts'
@@ -178,7 +185,7 @@ function settleDispute(
   // Colluders can exhaust the budget, so a bare majority is not enough then. They cannot make the requester's machine fail.
   const isUnable = task.review.hasRefereeFailed || (state.referee.failures ?? 0) > state.referee.computed
   const isFinal = !mayGetMoreVotes(ctx, open)
-  // Once all have voted, 2f+1 honest volunteers must prevail over f liars.
+  // If no more votes will come, 2f+1 honest volunteers must prevail over f liars.
   const margin = isUnable ? 1 : isFinal ? Math.max(2, config.f + 1) : config.f + 2
   const isClear = leading.length > config.f && leading.length - second.length >= margin
   if (isClear && meetsEnginePolicy(config, leading)) return { kind: 'accepted', winners: leading }
@@ -193,7 +200,15 @@ function settleDispute(
 /** Whether a disputed task is worth waiting for. Once its draws are used up, only a node with a record is awaited. */
 function mayGetMoreVotes(ctx: StepContext, { task, stages }: Evaluation): boolean {
   const { state, now } = ctx
-  if (task.stuckSince !== null) return now - task.stuckSince < state.config.policy.misfitGrace
+  const { misfitGrace, absenceGrace } = state.config.policy
+  // Colluders that stay online must not win while the honest majority is asleep. A tab has no buffer, and does not return.
+  const isAwaited = (id: NodeId): boolean =>
+    Boolean(state.nodes[id]?.verified) &&
+    keepsWaitingLeases(state.nodes[id]) &&
+    mayReturn(ctx, id) &&
+    isEligibleForTask(state, task, id)
+  if (task.stuckSince !== null)
+    return now - task.stuckSince < (state.absent.values().some(isAwaited) ? absenceGrace : misfitGrace)
   // Honest volunteers leave too, and giving up costs a result, so a dispute gets more draws than an audit.
   if (hasDrawsLeft(ctx, task, 1) || outstandingLeases(stages).length > 0) return true
   return someNodeMatches(ctx, (node) => Boolean(node.verified) && isCandidate(ctx, task, node))
