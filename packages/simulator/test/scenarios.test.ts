@@ -42,6 +42,11 @@ describe('the real requester and workers on virtual time', () => {
     await run([FAST, FAST, SLOW], Array(12).fill(2 * MINUTE), { tick: 20 * SECOND, deadline: 50 * MINUTE })
   })
 
+  it('CMP-14 give the last tasks to a large machine that is far ahead of three small ones', async () => {
+    const volunteers = [{ slots: 4, speed: 1.5 }, ...times(3, FAST)]
+    await run(volunteers, Array(20).fill(2 * HOUR), { seed: 2, tick: 10 * MINUTE, deadline: 30 * HOUR })
+  })
+
   it('CMP-14 move tasks to a fast volunteer although slow ones took them all first', async () => {
     const slow = times(3, { ...SLOW, slots: 6 }).map((one) => ({ ...one, joinsAt: 0 }))
     const volunteers = [...slow, { ...FAST, joinsAt: 5 * SECOND }]

@@ -72,7 +72,8 @@ export function fairLeasesPerSlot(
   let slots = 0
   for (const node of nodes) {
     work += node.inFlight
-    slots += slotsOf(node)
+    // A new task needs several nodes, so one that is still idle gets work only if the others take more.
+    if (node.inFlight > 0 || state.nextFresh === state.config.count) slots += slotsOf(node)
   }
   return Math.min(work, slots + MAX_BUFFERED_LEASES) / Math.max(1, slots)
 }
