@@ -129,5 +129,6 @@ async function fuzz(from: number, count: number, jobs: number): Promise<void> {
   console.log(`\n${total.campaigns} campaigns, ${rate} for each CPU minute`)
   console.log(`${bounds}`)
   console.log(`${Math.max(0, total.seeds - total.failed)} passed, ${total.failed} failed`)
+  if (fault.length > 0 && total.failed === 0) console.log(`these seeds did not find ${values['put-back']}`)
   process.exitCode = total.failed === 0 && total.seeds === count ? 0 : 1
 }
