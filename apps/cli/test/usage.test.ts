@@ -86,3 +86,20 @@ describe('a simulation that is interrupted', () => {
     expect(createInterruptedError([], 50).message).toMatch(/after 0 of 50 /)
   })
 })
+
+it('SIM-2 a virtual simulation warns if too few nodes are honest', () => {
+  const args = [
+    'simulate',
+    '--virtual',
+    '--nodes',
+    '3',
+    '--faulty',
+    '2',
+    '--faults',
+    'slow',
+    '--hours',
+    '0.01',
+  ]
+  const { stderr } = spawnSync(process.execPath, [MAIN, ...args], { encoding: 'utf8' })
+  expect(stderr).toContain('only 1 of 3 nodes are honest')
+})

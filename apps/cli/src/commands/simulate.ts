@@ -77,7 +77,7 @@ interface SimulateOptions extends LimitOptions, RefereeOptions, JsonOption {
 
 export function createSimulateCommand(): Command {
   const tolerated = createFaultToleranceOption()
-  tolerated.description += ' (default: the number of faulty nodes, at least 1)'
+  tolerated.description += ' (default: the number of faulty nodes, at least 1; with --virtual 1)'
   const simulating = new Command('simulate')
     .description('start real agents on this machine, let some of them cheat, and check every accepted result')
     .option(
@@ -215,6 +215,8 @@ async function runVirtual(given: SimulateOptions, command: Command): Promise<voi
   const { simulateVirtually } = await import('../simulate/virtual/run.ts')
   const { formatVirtualReport } = await import('../simulate/virtual/report.ts')
   const options = parseVirtualMeshOptions({ nodes: DEFAULT_VIRTUAL_NODES, hours: DEFAULT_HOURS, ...given })
+  const shortage = honestNodeShortageWarning(options)
+  if (shortage !== null) printNote(shortage)
   printResult(given, await simulateVirtually(options), formatVirtualReport)
 }
 
