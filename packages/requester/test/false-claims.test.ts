@@ -3,8 +3,10 @@ import { DAY, HOUR, MINUTE } from '@askee/core/units'
 import { describe, expect, it } from 'vitest'
 import { countOutcomes } from '../src/catalog.ts'
 import { NOT_ADMITTED } from '../src/coordinator/blame.ts'
+import { fairLeasesPerSlot } from '../src/coordinator/buffers.ts'
 import { computeVerificationStats } from '../src/coordinator/confidence.ts'
 import { summarizeTaskFailure } from '../src/coordinator/failures.ts'
+import type { NodeRecord } from '../src/coordinator/state.ts'
 import { buildCampaignSummary } from '../src/report.ts'
 import { AdversarialCampaign, type Conduct, LONG_TASKS, REFEREED, repeat } from './support/adversary.ts'
 import { CORRECT_VOTE } from './support/refereed.ts'
@@ -113,6 +115,14 @@ describe('a task that only newcomers have failed at', () => {
     campaign.add(FAILS)
     expect(campaign.run(DAY).reasons).toEqual([])
   })
+})
+
+it('CMP-15 an idle node enlarges the buffers of others only if it has a record', () => {
+  const { state } = new AdversarialCampaign({ config: { count: 10 }, volunteers: repeat(2), ...LONG_TASKS })
+  const [busy, idle] = Object.values(state.nodes) as [NodeRecord, NodeRecord]
+  const shareBeside = (node: NodeRecord) =>
+    fairLeasesPerSlot(state, [{ ...busy, inFlight: 1 }, node], () => 1)
+  expect(shareBeside({ ...idle, verified: 1 })).toBe(2 * shareBeside(idle))
 })
 
 describe('a task that exceeds the limits of all honest volunteers', () => {

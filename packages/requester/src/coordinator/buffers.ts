@@ -73,7 +73,8 @@ export function fairLeasesPerSlot(
   for (const node of nodes) {
     work += node.inFlight
     // A new task needs several nodes, so one that is still idle gets work only if the others take more.
-    if (node.inFlight > 0 || state.nextFresh === state.config.count) slots += slotsOf(node)
+    // A node that invents its results is always idle, so this takes a record.
+    if (node.inFlight > 0 || !node.verified || state.nextFresh === state.config.count) slots += slotsOf(node)
   }
   return Math.min(work, slots + MAX_BUFFERED_LEASES) / Math.max(1, slots)
 }
