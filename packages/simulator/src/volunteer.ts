@@ -168,9 +168,11 @@ export class Volunteer implements WorkerHost {
     const { now, random } = this.#world
     this.isOn = true
     this.#session++
-    this.#schedule(onlineDuration(random), EVENT_KINDS.switched)
-    const untilToggle = this.admitted === 'frozen' ? ownerActiveDuration : timeUntilOwnerActive
-    this.#schedule(untilToggle(random), EVENT_KINDS.person)
+    if (this.fault === null) {
+      this.#schedule(onlineDuration(random), EVENT_KINDS.switched)
+      const untilToggle = this.admitted === 'frozen' ? ownerActiveDuration : timeUntilOwnerActive
+      this.#schedule(untilToggle(random), EVENT_KINDS.person)
+    }
     if (this.#asleepSince !== null) this.#work?.wake(now - this.#asleepSince)
     else if (this.longRunner !== null) {
       this.#work = new SimulatedWorker(this.#world, this, this.#init.requester)
@@ -181,11 +183,12 @@ export class Volunteer implements WorkerHost {
     for (const envelope of this.#unsent.splice(0)) this.returned(envelope)
   }
 
-  /** Starts the volunteer. Whether its machine is on depends on the local hour. */
+  /** Starts the volunteer. Whether its machine is on depends on the local hour, but a faulty one always is. */
   begin(): void {
     const { random } = this.#world
     const { zone } = this.#init
-    if (random.happens(zone === null ? 0.5 : 0.7 * relativeActivityInTimeZone(0, zone))) this.#switchOn()
+    const chance = zone === null ? 0.5 : 0.7 * relativeActivityInTimeZone(0, zone)
+    if (this.fault !== null || random.happens(chance)) this.#switchOn()
     else this.#schedule(offlineDuration(random, 0, zone), EVENT_KINDS.switched)
   }
 

@@ -16,13 +16,13 @@ describe('the light model at a small size', () => {
   // The two draw different machines from a seed, and liars multiply that difference, so the test compares means.
   it.for<[string, Partial<MeshInit>, number[]]>([
     ['honest volunteers', {}, [1]],
-    ['liars', { faulty: 4, faults: ['liar', 'colluder'], assurance: 'strict' }, [1, 2, 3, 4]],
+    ['liars', { faulty: 4, faults: ['liar', 'colluder'], assurance: 'strict' }, [1, 2, 3, 4, 5, 6, 7, 8]],
   ])(
     'SIM-2 SIM-3 matches the real requester and workers, with %s',
     { timeout: 300_000 },
     async ([, changes, seeds]) => {
       const init = { ...MESH, ...changes }
-      const light = seeds.map((seed) => simulateMesh({ ...init, seed }))
+      const light = Array.from({ length: 32 }, (_, i) => simulateMesh({ ...init, seed: i + 1 }))
       const real = []
       for (const seed of seeds) real.push(await simulateRealMesh({ ...init, seed }))
       for (const report of [...light, ...real]) {

@@ -44,7 +44,11 @@ const MESH: MeshInit = {
 describe('a virtual mesh with a bug injected into the product', () => {
   it.each([
     ['votes', 'CMP-3 accepting f equal results', /1 nodes were enough for a wrong result/],
-    ['kill', 'CON-5 not killing a revoked task', /a task runs at n\d+ under a consent that is revoked/],
+    [
+      'kill',
+      'CON-5 not killing a revoked task',
+      /a task runs at n\d+ under a consent that is (revoked|expired)/,
+    ],
     ['journal', 'CMP-2 not journaling results', /after a restart .* has lost the result/],
     ['stall', "CMP-12 ignoring the referee's result", /there is no progress/],
   ])('SIM-2 detects the bug "%s" (%s)', (rule, _, violation) => {
