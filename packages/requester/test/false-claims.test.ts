@@ -125,6 +125,16 @@ it('CMP-15 an idle node enlarges the buffers of others only if it has a record',
   expect(shareBeside({ ...idle, verified: 1 })).toBe(2 * shareBeside(idle))
 })
 
+it('CMP-15 a required audit does not wait for a node that never finishes an earlier task', () => {
+  const config = { ...REFEREED, assurance: 'strict', count: 8 }
+  const volunteers = [...repeat(2), { hoards: true } as const]
+  const campaign = new AdversarialCampaign({ config, volunteers, taskTime: MINUTE, step: 10_000 })
+  const { state } = campaign.run(4 * MINUTE)
+  expect([state.phase, state.nodes['n2' as NodeId]?.isBehind]).toEqual(['running', true])
+  Object.assign(state.nodes['n0' as NodeId] ?? {}, { isDoubted: true })
+  expect([campaign.run(HOUR).state.phase, campaign.reasons]).toEqual(['finished', []])
+})
+
 describe('a task that exceeds the limits of all honest volunteers', () => {
   it('CMP-15 waits three days at most for others, after a newcomer has invented an answer', () => {
     const volunteers = [{ lies: true } as const, ...repeat(3, { fails: { code: 'consent/task-memory' } })]

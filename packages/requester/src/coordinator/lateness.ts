@@ -112,6 +112,13 @@ export function isInStalledQueue(ctx: StepContext, { isWaiting, node }: LeaseRec
   return running.length > 0 && running.every((one) => isLate(ctx, one))
 }
 
+/** Whether all of the node's unfinished replicas would be late as audits, which count their time in the queue. */
+export function hasStalled(ctx: StepContext, node: NodeId): boolean {
+  return ctx.state.leases
+    .ofNode(node)
+    .every((lease) => lease.stage !== 'live' || isLate(ctx, { ...lease, isDrawn: true }))
+}
+
 function isQueueMoving(ctx: StepContext, node: NodeId): boolean {
   const running = runningOn(ctx, node)
   return running.length > 0 && !running.some((one) => isLate(ctx, one))

@@ -6,7 +6,7 @@ import type { StepContext } from './context.ts'
 import { startDispute } from './disputes.ts'
 import { describeConflictingQuorums, describeMissingEngine, meetsEnginePolicy } from './engines.ts'
 import { MAX_ATTEMPTS_PER_NODE } from './failures.ts'
-import { isInMovingQueue, isLagging, isLate } from './lateness.ts'
+import { hasStalled, isInMovingQueue, isLagging, isLate } from './lateness.ts'
 import { areAllReadmitted } from './notices.ts'
 import { hasOwnVote } from './own-nodes.ts'
 import {
@@ -282,8 +282,11 @@ function confirm(ctx: StepContext, open: Evaluation, votes: readonly LeaseRecord
   if (takeover) return awaitRefereeRun(ctx, takeover)
   // A random audit is not worth waiting behind a late replica. The bound counts only the audits that were done.
   const isOptional = isEnding && !task.review.isRecomputed && !mustRecomputeResult(state, votes)
+  // A required one waits for a node that is behind, unless that node has stalled.
   const isBlocked: NodeFilter = ({ id, inFlight, window, isBehind }) =>
-    isOptional && (isBehind === true || (inFlight > window && isLagging(ctx, id)))
+    isOptional
+      ? isBehind === true || (inFlight > window && isLagging(ctx, id))
+      : isEnding && isBehind === true && hasStalled(ctx, id)
   const hasCandidate = someNodeMatches(ctx, (node) => isCandidate(ctx, task, node) && !isBlocked(node))
   const wanted = votes.length + 1
   if (hasCandidate && wanted <= maxReplicas(ctx) && hasDrawsLeft(ctx, task, MAX_ATTEMPTS_PER_NODE)) {
