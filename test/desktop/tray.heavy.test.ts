@@ -251,6 +251,8 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
     await notified('expired-notification')
     machine.run('dunstctl', 'action')
     await shows('has expired', 'expired')
+    // With the earlier warning, two notifications may be open, and the lower one would take the click.
+    machine.run('dunstctl', 'close-all')
     await click('Keep helping until')
     await waitForCondition('the new consent', async () => (await counting()).length === 1)
     await closePrompt()
