@@ -73,7 +73,7 @@ export function fairLeasesPerSlot(
   for (const node of nodes) {
     work += node.inFlight
     // A new task needs several nodes, so one that is still idle gets work only if the others take more.
-    // A node that invents its results is always idle, so this takes a record.
+    // It must have verified results, because a node that fabricates results is always idle.
     if (node.inFlight > 0 || !node.verified || state.nextFresh === state.config.count) slots += slotsOf(node)
   }
   return Math.min(work, slots + MAX_BUFFERED_LEASES) / Math.max(1, slots)

@@ -89,7 +89,7 @@ function expectedTurnaround(state: CoordinatorState, leases: Leases): Millisecon
   return Math.min(longest, Math.max(typical ?? MIN_STARVATION, quickest))
 }
 
-/** Whether the lease's result has waited so long for other replicas that it no longer counts against its node's task limit. */
+/** Whether the lease's result has been unconfirmed for so long that it no longer blocks new assignments to its node. */
 export function isAnswerStale({ state, now }: StepContext, { stage, committedAt }: LeaseRecord): boolean {
   const typical = typicalTurnaround(state) ?? Number.POSITIVE_INFINITY
   return stage !== 'live' && now - committedAt > Math.max(MIN_LATENESS, LATE_FACTOR * typical)
@@ -112,7 +112,7 @@ export function isInStalledQueue(ctx: StepContext, { isWaiting, node }: LeaseRec
   return running.length > 0 && running.every((one) => isLate(ctx, one))
 }
 
-/** Whether all of the node's unfinished replicas would be late as audits, which count their time in the queue. */
+/** Whether all of the node's unfinished replicas are late, if their time in its queue counts too. */
 export function hasStalled(ctx: StepContext, node: NodeId): boolean {
   return ctx.state.leases
     .ofNode(node)

@@ -282,7 +282,7 @@ function confirm(ctx: StepContext, open: Evaluation, votes: readonly LeaseRecord
   if (takeover) return awaitRefereeRun(ctx, takeover)
   // A random audit is not worth waiting behind a late replica. The bound counts only the audits that were done.
   const isOptional = isEnding && !task.review.isRecomputed && !mustRecomputeResult(state, votes)
-  // A required one waits for a node that is behind, unless that node has stalled.
+  // A required audit waits for a node that is behind, unless that node has stalled.
   const isBlocked: NodeFilter = ({ id, inFlight, window, isBehind }) =>
     isOptional
       ? isBehind === true || (inFlight > window && isLagging(ctx, id))
