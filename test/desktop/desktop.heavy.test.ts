@@ -8,6 +8,7 @@ import { AgentMeshFixture, waitForCondition } from '../e2e/mesh.ts'
 import { submitLongCampaign } from './campaign.ts'
 import { desktopTestSkipReason, obtainTestElectron } from './electron.ts'
 import { DesktopTestMachine } from './machine.ts'
+import { TrayMenuDriver } from './menu.ts'
 import { AppPageDriver } from './page.ts'
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))
@@ -58,6 +59,7 @@ describe.skipIf(missing !== undefined)(`the app${missing === undefined ? '' : `:
       '/usr/lib/systemd/user/askee.service',
     )
 
+    const menu = new TrayMenuDriver(machine, '/usr/lib/askee-desktop/resources')
     const requester = await mesh.start('requester')
     const { link } = await requester.client.createInvitation({
       purpose: PURPOSE,
@@ -104,26 +106,14 @@ describe.skipIf(missing !== undefined)(`the app${missing === undefined ? '' : `:
     await waitForCondition('the sentence', async () => (await page.text()).includes('Prime School'))
     machine.screenshot('installed-working')
 
-    // From the bottom: Quit, Settings, four ways to open, and Who may use this computer ▸ Prime School ▸ End this consent.
-    await machine.choose(...Array(7).fill('Up'), 'Right', 'Right', 'Down', 'Return')
+    await menu.choose(['Who may use', 'Prime School', 'End this consent'])
     await state('unused')
     await page.press('Open Askee')
     await waitForCondition('the window', async () => /Nobody may use/.test(await page.text()))
 
     const [agent = ''] = machine.run('pgrep', '-f', 'askee.js agent --data /root').trim().split('\n')
     machine.run('kill', '-KILL', agent)
-    await waitForCondition(
-      'the end is seen',
-      async () =>
-        !(await client.state().then(
-          () => true,
-          () => false,
-        )),
-    )
-    await new Promise((resolve) => setTimeout(resolve, 2000))
-    machine.screenshot('installed-ended')
-    // "Start it again" is the first menu item.
-    await machine.choose('Down', 'Return')
+    await menu.choose(['Start it again'], 'installed-ended')
     await state('unused')
     // The agent now has another port, and the open window is redirected to it.
     await waitForCondition('the window at the new agent', async () =>

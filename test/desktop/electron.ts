@@ -55,6 +55,7 @@ const PROGRAMS = [
   'trayer',
   'dunst',
   'xdotool',
+  'xprop',
   'import',
   'dpkg-deb',
   'unshare',

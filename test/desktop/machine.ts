@@ -51,18 +51,6 @@ export class DesktopTestMachine {
     })
   }
 
-  /** Opens the menu of the only tray icon and selects an item with the given keys. */
-  async choose(...keys: readonly string[]): Promise<void> {
-    // The app updates its menu shortly after the agent's state changes, and that closes an open menu.
-    await settle(2000)
-    this.#x('mousemove', '12', '16', 'click', '3')
-    await settle()
-    for (const key of keys) {
-      this.#x('key', key)
-      await settle()
-    }
-  }
-
   /** Returns the ids of the test machine's processes whose command line matches, lowest first. */
   findProcesses(pattern: string): string[] {
     const { stdout } = spawnSync('nsenter', this.#inside(['pgrep', '-f', pattern]), { encoding: 'utf8' })
@@ -96,13 +84,4 @@ export class DesktopTestMachine {
       .filter((line) => /^(?:DBUS_|DISPLAY=|HOME=|LANG=|PATH=)/.test(line))
     return ['--target', session, '--mount', '--pid', '--root', 'env', '--chdir=/', ...environment, ...command]
   }
-
-  #x(...args: readonly string[]): void {
-    execFileSync('xdotool', args, { env: { ...process.env, DISPLAY } })
-  }
-}
-
-/** Waits for a menu to appear, because the menu ignores key presses until then. */
-function settle(milliseconds = 400): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, milliseconds))
 }

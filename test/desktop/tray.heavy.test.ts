@@ -11,6 +11,7 @@ import { AgentMeshFixture, type InProcessAgent, waitForCondition } from '../e2e/
 import { submitLongCampaign } from './campaign.ts'
 import { desktopTestSkipReason, obtainTestElectron } from './electron.ts'
 import { DesktopTestMachine } from './machine.ts'
+import { TrayMenuDriver } from './menu.ts'
 import { AppPageDriver } from './page.ts'
 
 const PORT = 20_000 + (process.pid % 10_000)
@@ -21,6 +22,7 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
   const mesh = new AgentMeshFixture()
   const page = new AppPageDriver(PORT)
   let machine: DesktopTestMachine
+  let menu: TrayMenuDriver
   let requester: InProcessAgent
   let campaign: string
   let hasFailed = false
@@ -111,6 +113,7 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
       picture,
     })
     await machine.waitUntilReady()
+    menu = new TrayMenuDriver(machine, path('app/resources'))
   })
   // Each step builds on the one before it.
   beforeEach(({ skip, onTestFailed }) => {
@@ -130,17 +133,15 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
     campaign = await submitLongCampaign(requester, PURPOSE)
     start(path('app/askee-desktop'), '--hidden')
     await reaches('unused')
-    await machine.choose('Down', 'Return')
+    await menu.choose(['on the screen'])
     await shows('Askee sees no invitation', 'no-code')
     await closePrompt()
 
     writeFileSync(path('code.png'), renderQrPng(code))
     machine.start('display', '-geometry', '+700+200', path('code.png'))
     machine.run('xdotool', 'search', '--sync', '--onlyvisible', '--name', 'code.png')
-    await machine.choose('Down')
-    machine.screenshot('first-menu')
     const scannedAt = performance.now()
-    machine.run('xdotool', 'key', 'Return')
+    await menu.choose(['on the screen'], 'first-menu')
     await waitForCondition('Agree', async () => (await page.locate('Agree')) !== undefined)
     machine.screenshot('review')
     expect(await live()).toEqual([])
@@ -158,15 +159,11 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
   })
 
   it('DSK-1 pauses, resumes and switches to Quiet', async () => {
-    // Pause ▸ 15 minutes.
-    await machine.choose('Down', 'Right')
-    machine.screenshot('tray')
-    machine.run('xdotool', 'key', 'Return')
+    await menu.choose(['Pause', '15 minutes'], 'tray')
     await reaches('paused')
-    // Resume, Only when plugged in, Quiet.
-    await machine.choose('Down', 'Down', 'Down', 'Return')
+    await menu.choose(['Quiet'])
     await waitForCondition('Quiet', async () => (await client().rules()).quiet === true)
-    await machine.choose('Down', 'Return')
+    await menu.choose(['Resume'])
     await reaches('waiting')
   })
 
@@ -174,9 +171,7 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
     const { id } = await invite('Reef Atlas', { purpose: 'Mapping coral reefs' })
     await requester.client.sendInvitation({ to: (await client().openInbox()).code, invitation: id })
     await notified('invited')
-    await machine.choose('Down')
-    machine.screenshot('asking')
-    machine.run('xdotool', 'key', 'Return')
+    await menu.choose(['Review'], 'asking')
     await shows('“Reef Atlas” asks', 'review-inbox')
     await click('Try it for 10 minutes')
     await shows('Time left', 'trial')
@@ -201,8 +196,7 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
   it('DSK-4 scans a code with the camera, keeps the terms in view beside a long name, and declines', async () => {
     const { code } = await invite('<b>W</b>'.repeat(12), { purpose: 'Wide words '.repeat(40).trim() })
     writeQrCodeVideo(path('camera.y4m'), code, { module: 5, degrees: 12, noise: 35 })
-    // From the bottom: Quit, Settings, Open Askee, Open a link, the camera.
-    await machine.choose('Up', 'Up', 'Up', 'Up', 'Up', 'Return')
+    await menu.choose(['with the camera'])
     await shows('<b>W</b>', 'long-name')
     await closePrompt('Decline')
     expect((await client().inbox()).waiting).toEqual([])
@@ -223,8 +217,7 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
   })
 
   it('DSK-1 leaves no process of the app behind when its icon is hidden', async () => {
-    // Settings ▸ Hide this icon.
-    await machine.choose('Up', 'Up', 'Right', 'Up', 'Return')
+    await menu.choose(['Settings', 'Hide this icon'])
     await appEnds()
     expect(await state()).toBeDefined()
   })
@@ -269,11 +262,11 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
       'the new app',
       async () => appProcesses().length > 1 && !appProcesses().includes(before),
     )
-    await waitForCondition('the end of both', async () => {
-      // The new icon may not be there yet.
-      await machine.choose('Up', 'Return')
-      return appProcesses().length + agentProcesses().length === 0
-    })
+    await menu.choose(['Quit'])
+    await waitForCondition(
+      'the end of both',
+      async () => appProcesses().length + agentProcesses().length === 0,
+    )
     expect(existsSync(path('home/.config/autostart/askee.desktop'))).toBe(true)
   })
 
