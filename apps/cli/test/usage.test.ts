@@ -103,3 +103,15 @@ it('SIM-2 a virtual simulation warns if too few nodes are honest', () => {
   const { stderr } = spawnSync(process.execPath, [MAIN, ...args], { encoding: 'utf8' })
   expect(stderr).toContain('only 1 of 3 nodes are honest')
 })
+
+it.each([
+  ['--scenario day --seed 2 --nodes 3', ['--nodes has no effect with --scenario day']],
+  ['--virtual --nodes 3 --hours 0.01 --faults slow', ['--faults has no effect without --faulty']],
+  ['--virtual --nodes 4 --hours 0.01 --faults slow --faulty 1', []],
+])('warns of the options that simulate %s ignores', (args, warnings) => {
+  const { status, stderr } = spawnSync(process.execPath, [MAIN, 'simulate', ...args.split(' ')], {
+    encoding: 'utf8',
+  })
+  expect(stderr.match(/(?<=warning: ).*/g) ?? []).toEqual(warnings)
+  expect(status).toBe(0)
+})

@@ -42,8 +42,13 @@ const MAX_HOURS = 168
 /** Options that cannot be combined with `--virtual`. */
 const REAL_ONLY = ['workload', 'module', 'input', 'scenario', 'engines', 'executor', 'rounds', 'live']
 
-/** Options that `--scenario design` accepts. */
-const DESIGN_OPTIONS = ['scenario', 'executor', 'json', 'live']
+/** The options that each scenario reads, besides `--scenario` and `--json`. */
+const SCENARIO_OPTIONS = {
+  design: ['executor', 'live'],
+  revoke: ['nodes', 'rounds', 'seed', 'executor'],
+  day: ['seed'],
+  impostor: ['seed'],
+}
 
 /** Default number of rounds of `--scenario revoke`; each takes a few seconds. */
 const REVOCATIONS = 50
@@ -69,7 +74,7 @@ interface SimulateOptions extends LimitOptions, RefereeOptions, JsonOption {
   executor: ExecutorPolicy
   engines: EnginePolicy
   designByDefault?: boolean
-  scenario?: 'design' | 'revoke' | 'day' | 'impostor'
+  scenario?: keyof typeof SCENARIO_OPTIONS
   assurance: AssuranceMode
   rounds?: number
   live?: boolean
@@ -159,6 +164,10 @@ export function createSimulateCommand(): Command {
 }
 
 async function run(given: SimulateOptions, command: Command): Promise<void> {
+  const typed = command.options.filter(
+    (option) => !option.hidden && command.getOptionValueSource(option.attributeName()) === 'cli',
+  )
+  warnOfIgnoredOptions(given, typed)
   if (given.scenario === 'day') return runDay(given)
   if (given.scenario === 'impostor') return runImpostors(given)
   if (given.virtual === true) return runVirtual(given, command)
@@ -172,9 +181,6 @@ async function run(given: SimulateOptions, command: Command): Promise<void> {
   process.once('SIGINT', onSignal).once('SIGTERM', onSignal)
   stdoutFailureSignal.addEventListener('abort', () => interrupted.abort(stdoutFailureSignal.reason))
   if (given.scenario === 'revoke') return runRevocations(given, interrupted.signal)
-  const typed = command.options.filter(
-    (option) => !option.hidden && command.getOptionValueSource(option.attributeName()) === 'cli',
-  )
   if (given.scenario === 'design' || (given.designByDefault === true && typed.length === 0))
     return runDesign(given, typed, interrupted.signal)
   const limit = createLimitOptions().find(
@@ -201,6 +207,21 @@ async function run(given: SimulateOptions, command: Command): Promise<void> {
   process.exitCode = isSimulationCorrect(report) ? EXIT_CODES.ok : EXIT_CODES.failure
 }
 
+function findUnusedOptions(scenario: keyof typeof SCENARIO_OPTIONS, typed: readonly Option[]): Option[] {
+  const used = ['scenario', 'json', ...SCENARIO_OPTIONS[scenario]]
+  return typed.filter((option) => !used.includes(option.attributeName()))
+}
+
+/** These are not errors, because released versions accepted them. */
+function warnOfIgnoredOptions({ scenario, faults, faulty }: SimulateOptions, typed: readonly Option[]): void {
+  if (scenario === undefined) {
+    if (faults !== undefined && faulty === 0) printNote('warning: --faults has no effect without --faulty')
+  } else if (scenario !== 'design') {
+    for (const { long } of findUnusedOptions(scenario, typed))
+      printNote(`warning: ${long} has no effect with --scenario ${scenario}`)
+  }
+}
+
 function countOrPercent(text: string): FaultyNodesOption {
   const [, percent] = /^(\d{1,3})%$/.exec(text) ?? []
   if (percent === undefined) return createIntegerParser(0, MAX_NODES)(text)
@@ -225,7 +246,7 @@ async function runDesign(
   typed: readonly Option[],
   signal: AbortSignal,
 ): Promise<void> {
-  const other = typed.find((option) => !DESIGN_OPTIONS.includes(option.attributeName()))
+  const [other] = findUnusedOptions('design', typed)
   if (other !== undefined) throw usageError(`${other.long} cannot be combined with --scenario design`)
   const { simulateDesign } = await import('../simulate/design/scenario.ts')
   const { DESIGN_INTRODUCTION, formatConclusion, formatStep } = await import('../simulate/design/report.ts')
