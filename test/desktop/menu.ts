@@ -36,7 +36,7 @@ const recorder = (file: string): string => `{
 /**
  * Operates the app's tray menu with the real pointer and keyboard.
  *
- * X11 does not tell what a menu contains, so a script in the app reports its menus.
+ * X11 does not expose a menu's items, so the driver injects a script into the app that writes them to a file.
  */
 export class TrayMenuDriver {
   readonly #machine: DesktopTestMachine
@@ -55,7 +55,7 @@ export class TrayMenuDriver {
   /**
    * Waits until the menu has an item, and chooses it.
    *
-   * @param labels a part of the item's label, after those of the submenus that lead to it
+   * @param labels the path to the item, such as `['Pause', '15 minutes']`. Each entry matches a substring of a label.
    */
   async choose(labels: readonly string[], screenshot?: string): Promise<void> {
     const isChosen = (): boolean => existsSync(`${this.#file}.chosen`)
@@ -102,7 +102,7 @@ function findKeys(items: readonly Item[], labels: readonly string[]): string[] |
   for (const label of labels) {
     const index = level.findIndex((item) => item.label.includes(label))
     if (index < 0) return undefined
-    // Both keys select the first item.
+    // Down selects the first item of the menu, and Right the first item of a submenu.
     keys.push(level === items ? 'Down' : 'Right', ...Array<string>(index).fill('Down'))
     level = level[index]?.items ?? []
   }

@@ -212,7 +212,7 @@ function findUnusedOptions(scenario: keyof typeof SCENARIO_OPTIONS, typed: reado
   return typed.filter((option) => !used.includes(option.attributeName()))
 }
 
-/** These are not errors, because released versions accepted them. */
+/** Ignored options cause a warning and not an error, because released versions accepted them. */
 function warnOfIgnoredOptions({ scenario, faults, faulty }: SimulateOptions, typed: readonly Option[]): void {
   if (scenario === undefined) {
     if (faults !== undefined && faulty === 0) printNote('warning: --faults has no effect without --faulty')

@@ -89,7 +89,7 @@ function expectedTurnaround(state: CoordinatorState, leases: Leases): Millisecon
   return Math.min(longest, Math.max(typical ?? MIN_STARVATION, quickest))
 }
 
-/** Whether the lease's result has been unconfirmed for so long that it no longer blocks new assignments to its node. */
+/** Whether the lease's result is still unverified after so long that its node may be assigned new tasks again. */
 export function isAnswerStale({ state, now }: StepContext, { stage, committedAt }: LeaseRecord): boolean {
   const typical = typicalTurnaround(state) ?? Number.POSITIVE_INFINITY
   return stage !== 'live' && now - committedAt > Math.max(MIN_LATENESS, LATE_FACTOR * typical)
