@@ -47,14 +47,15 @@ export async function bundleWithPlugins(
   const build = await rolldown({
     input: Object.fromEntries(Object.entries(programs).map(([name, path]) => [name, join(ROOT, path)])),
     platform: 'node',
-    plugins: [httpShim(), ...plugins],
+    plugins: [httpShim(), omitUnused(), ...plugins],
     logLevel: 'warn',
   })
   const { output } = await build.generate({
     format: 'esm',
     keepNames: true,
     // Stripping whitespace and comments makes the bundle a quarter smaller, which speeds up every start.
-    minify: { compress: false, mangle: false, codegen: true },
+    // V8 keeps each source text in memory, with two bytes a character if a single one is outside Latin-1.
+    minify: { compress: false, mangle: false, codegen: { removeWhitespace: true, asciiOnly: true } },
     // Without a package.json nearby, Node would parse a .js file twice to detect its module type.
     entryFileNames: '[name].mjs',
     chunkFileNames: '[name]-[hash].mjs',
@@ -82,6 +83,18 @@ function httpShim(): Plugin {
       filter: { id: /^\0http$/ },
       handler: () =>
         `const http = process.getBuiltinModule('node:http')\nexport default http\nexport const { ${names.join(', ')} } = http`,
+    },
+  }
+}
+
+/** Leaves out Fastify's schema compilers and its test client. The agent parses with zod, and never loads them. */
+function omitUnused(): Plugin {
+  return {
+    name: 'omit unused',
+    load: {
+      filter: { id: /[\\/](?:ajv-compiler|fast-json-stringify-compiler|light-my-request)[\\/]index\.js$/ },
+      handler: () =>
+        "module.exports = () => { throw new Error('scripts/bundling.ts omits this part of Fastify') }",
     },
   }
 }

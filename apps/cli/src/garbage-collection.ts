@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import type { Agent } from '@askee/agent'
@@ -8,6 +9,16 @@ const CROWD_PEERS = 200
 const SETTLE_MS = 1000
 /** A campaign's end causes a full GC only after this much growth, so that many short campaigns share one pause. */
 const MIN_GROWTH = 1.2
+const IDLE_CHECK_MS = 10_000
+/** An agent is idle while it uses less than this share of one CPU. */
+const IDLE_CPU_SHARE = 0.02
+/** An idle agent is compacted again after it has grown by this much. */
+const COMPACTION_STEP_BYTES = 4 * 2 ** 20
+/** Compacting a larger heap would pause the agent for too long. */
+const MAX_COMPACTED_BYTES = 128 * 2 ** 20
+
+type GarbageCollector = (options?: { type: 'major'; flavor: 'last-resort' }) => void
+let collector: GarbageCollector | undefined
 
 /**
  * Tunes V8's garbage collector for large inputs and results, which are buffers outside the heap.
@@ -19,12 +30,15 @@ const MIN_GROWTH = 1.2
 export function tuneGarbageCollection(): void {
   setFlagsFromString('--semi-space-growth-factor=1')
   setFlagsFromString('--heap-growing-percent=200')
+  // Otherwise a function that once ran often keeps its bytecode and machine code for good.
+  setFlagsFromString('--flush-baseline-code')
 }
 
 /** Limits the memory that the raised growth factor costs a running agent. */
 export function followAgentLoad(agent: Agent): void {
   lowerGrowthForCrowd(agent)
   collectAfterCampaigns(agent)
+  compactWhileIdle()
 }
 
 /** A large heap must not triple between full GCs. */
@@ -40,12 +54,10 @@ function lowerGrowthForCrowd({ mesh }: Agent): void {
 function collectAfterCampaigns({ requester }: Agent): void {
   let liveBytes = usedBytes()
   let isScheduled = false
-  let gc: (() => void) | undefined
   const collect = (): void => {
     isScheduled = false
     if (usedBytes() < MIN_GROWTH * liveBytes) return
-    gc ??= exposeGarbageCollector()
-    gc()
+    collectGarbage()
     liveBytes = usedBytes()
   }
   requester.onEvent(({ type }) => {
@@ -55,10 +67,35 @@ function collectAfterCampaigns({ requester }: Agent): void {
   })
 }
 
-/** The flag affects only the contexts that are created after it. */
-function exposeGarbageCollector(): () => void {
-  setFlagsFromString('--expose-gc')
-  return runInNewContext('gc')
+/** Returns to the system what the start or the last tasks needed. Neither V8 nor glibc does that in a process that only waits. */
+function compactWhileIdle(): void {
+  let cpu = process.cpuUsage()
+  let compactedBytes = 0
+  const check = async (): Promise<void> => {
+    const { user, system } = process.cpuUsage(cpu)
+    cpu = process.cpuUsage()
+    const isIdle = (user + system) / 1000 < IDLE_CPU_SHARE * IDLE_CHECK_MS
+    const hasGrown = process.memoryUsage.rss() > compactedBytes + COMPACTION_STEP_BYTES
+    if (!isIdle || !hasGrown || usedBytes() > MAX_COMPACTED_BYTES) return
+    const { releaseFreeMemory } = await import('@askee/profile/system')
+    // Most bytecode ran only once, during the start. V8 compiles the rest again on demand.
+    setFlagsFromString('--stress-flush-code')
+    collectGarbage({ type: 'major', flavor: 'last-resort' })
+    setFlagsFromString('--no-stress-flush-code')
+    // V8 frees the rest on other threads.
+    await sleep(SETTLE_MS, undefined, { ref: false })
+    releaseFreeMemory()
+    compactedBytes = process.memoryUsage.rss()
+  }
+  // The import fails while a package manager replaces the program's files.
+  setInterval(() => check().catch(() => undefined), IDLE_CHECK_MS).unref()
+}
+
+function collectGarbage(...options: Parameters<GarbageCollector>): void {
+  // The flag affects only the contexts that are created after it.
+  if (collector === undefined) setFlagsFromString('--expose-gc')
+  collector ??= runInNewContext('gc') as GarbageCollector
+  collector(...options)
 }
 
 function usedBytes(): number {

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import { AskeeError, errorText, toFileError } from '@askee/core'
-import { CommanderError } from 'commander'
+import { type Command, CommanderError } from 'commander'
 import { isJsonOutputRequested } from './arguments.ts'
 import { runCompiler } from './commands/cc.ts'
 import { EXIT_CODES, exitCodeForError } from './exit.ts'
@@ -24,14 +24,23 @@ async function main(argv: string[]): Promise<void> {
   })
   try {
     if (await runCompiler(argv.slice(2))) return
-    // Imported lazily, because a build starts the compiler once for each file.
-    const { createProgram } = await import('./program.ts')
-    await createProgram().parseAsync(argv)
+    await (await loadProgram(argv[2])).parseAsync(argv)
   } catch (thrown) {
     if (thrown instanceof CommanderError) reportUsage(thrown, argv)
     else if (!stdoutFailureSignal.aborted || thrown !== stdoutFailureSignal.reason)
       reportError(toFileError(thrown) ?? thrown, argv)
   }
+}
+
+/**
+ * Imports the commands lazily: a build starts the compiler once for each file, and an agent would hold the code of all other
+ * commands for as long as it runs.
+ */
+async function loadProgram(command: string | undefined): Promise<Command> {
+  if (command !== 'agent') return (await import('./program.ts')).createProgram()
+  const { createRootCommand } = await import('./root-command.ts')
+  const { createAgentCommand } = await import('./commands/agent.ts')
+  return createRootCommand((program) => program.addCommand(createAgentCommand()))
 }
 
 /**

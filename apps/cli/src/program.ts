@@ -1,5 +1,4 @@
-import { AGENT_VERSION } from '@askee/agent/version'
-import { Command } from 'commander'
+import type { Command } from 'commander'
 import { createAgentCommand } from './commands/agent.ts'
 import { createAnnounceCommand } from './commands/announce.ts'
 import { auditCommand } from './commands/audit/index.ts'
@@ -45,15 +44,15 @@ import {
   createWhyCommand,
 } from './commands/work-state.ts'
 import { createHelpCommand } from './help.ts'
-import { normalizePathArguments } from './paths.ts'
 import { addHostOptions } from './remote/host.ts'
-import { withNpxPrefix } from './terminal/hints.ts'
+import { createRootCommand } from './root-command.ts'
 
 /** The `askee` command. Heavy packages are loaded by the command that needs them. */
 export function createProgram(): Command {
-  const program = new Command('askee')
-    .description('volunteer computing that asks first')
-    .version(AGENT_VERSION)
+  return createRootCommand(addCommands)
+}
+
+function addCommands(program: Command): void {
   const groups = {
     'For everybody:': [
       createAgentCommand(),
@@ -111,13 +110,4 @@ export function createProgram(): Command {
   for (const command of [createDialStdioCommand(), createTunnelCommand(), createCompareValuesCommand()])
     program.addCommand(command, { hidden: true })
   addHostOptions(program)
-  prepare(program, 'askee')
-  program.hook('preAction', (_program, command) => normalizePathArguments(command))
-  return program
-}
-
-/** Configures a command and its subcommands to throw instead of exiting, and to suggest `--help` after a usage error. */
-function prepare(command: Command, path: string): void {
-  command.exitOverride().showHelpAfterError(withNpxPrefix(`(${path} --help shows how it is used)`))
-  for (const inner of command.commands) prepare(inner, `${path} ${inner.name()}`)
 }

@@ -10,7 +10,6 @@ import { AGENT_VERSION } from '../version.ts'
 import { createBrowserServer } from './browser-server.ts'
 import type { Uses } from './components.ts'
 import { sendProblemResponse, toHttpErrorCode } from './errors.ts'
-import { createOpenApiDocument } from './openapi.ts'
 import { registerRoutes } from './register-routes.ts'
 
 /** The default size limit of a JSON request body. */
@@ -25,7 +24,13 @@ export function createControlServer(
   socket: string,
   features: readonly AgentFeature[],
 ): Startable {
-  const server = fastify({ logger: false, bodyLimit: MAX_JSON_BYTES, forceCloseConnections: true })
+  const server = fastify({
+    logger: false,
+    bodyLimit: MAX_JSON_BYTES,
+    forceCloseConnections: true,
+    // Fastify would otherwise load its JSON Schema compilers, which take several MiB.
+    schemaController: { compilersFactory: { buildValidator: refuseSchemas, buildSerializer: refuseSchemas } },
+  })
   server.setErrorHandler((error, request, reply) => {
     const code = toHttpErrorCode(error)
     // Messages can quote the request, including purposes and names. Only an unexpected error's message is logged, because
@@ -47,11 +52,10 @@ export function createControlServer(
     if (use !== undefined) components.keyUsage.used(use)
   })
   registerRoutes(server, {
-    openApi: () => (openApi ??= createOpenApiDocument(AGENT_VERSION)),
+    openApi: async () => (openApi ??= (await import('./openapi.ts')).createOpenApiDocument(AGENT_VERSION)),
     openWindow: async ({ body }) => ({ url: await browserServer.invite(body.isSeen) }),
   })
-  for (const { routes, handlers } of features)
-    registerRoutes(server, handlers?.(components as never) ?? {}, routes)
+  for (const feature of features) registerRoutes(server, createHandlers(feature, components), feature.routes)
 
   // A named pipe leaves no trace of a crash, so on Windows an empty file takes the socket's place.
   const marker = process.platform === 'win32' ? join(components.paths.directory, 'control.sock') : socket
@@ -74,6 +78,22 @@ export function createControlServer(
       await server.close()
     },
   }
+}
+
+function createHandlers({ routes = {}, handlers, loadHandlers }: AgentFeature, components: unknown): object {
+  if (loadHandlers === undefined) return handlers?.(components as never) ?? {}
+  let loaded: Promise<Record<string, (...args: never[]) => unknown>> | undefined
+  const defer =
+    (name: string) =>
+    async (...args: never[]): Promise<unknown> => {
+      loaded ??= loadHandlers().then((create) => create(components as never))
+      return (await loaded)[name]?.(...args)
+    }
+  return Object.fromEntries(Object.keys(routes).map((name) => [name, defer(name)]))
+}
+
+function refuseSchemas(): never {
+  throw new Error('routes declare their formats in the route tables of @askee/client')
 }
 
 /**

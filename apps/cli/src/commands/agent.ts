@@ -24,7 +24,6 @@ import {
   PASSPHRASE_FILE_HELP,
   toDeviceKeyChoice,
 } from './device-key.ts'
-import { readFileArgument } from './files.ts'
 import {
   createDecimalParser,
   createExecutorOption,
@@ -301,6 +300,8 @@ async function loadNetworkConfig(options: NetworkOptions): Promise<Pick<AgentIni
 }
 
 async function readPem(path: string): Promise<string> {
+  // Imported lazily, because it brings all of the researcher's package for jobs.
+  const { readFileArgument } = await import('./files.ts')
   return Buffer.from(await readFileArgument(path)).toString()
 }
 

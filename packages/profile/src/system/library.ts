@@ -14,7 +14,7 @@ export type LibraryLoader = (path: string) => SystemLibrary
  * @throws if the library is missing, or koffi has no build for this system
  */
 export const loadLibrary: LibraryLoader = (path) => {
-  // Loaded on first use, because Linux does not need it.
+  // Loaded on first use, because most processes never need it.
   const koffi: typeof import('koffi') = createRequire(import.meta.url)('koffi')
   return koffi.load(path)
 }

@@ -1,7 +1,6 @@
 import { domainRoutes } from '@askee/client'
 import { defineFeature } from '../../runtime/feature.ts'
 import { invitationsFeature } from '../invitations/feature.ts'
-import { createDomainHandlers } from './routes.ts'
 import { openDomainPoller } from './service.ts'
 
 /** A daily check of watched domains for new invitations. */
@@ -12,5 +11,5 @@ export const domainsFeature = defineFeature({
   }),
   services: ({ domainWatch }) => [domainWatch],
   routes: domainRoutes,
-  handlers: createDomainHandlers,
+  loadHandlers: async () => (await import('./routes.ts')).createDomainHandlers,
 })

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path'
 import type { JobSummaryView } from '@askee/client'
 import { AskeeError, errorText, type Startable, toHex } from '@askee/core'
 import type { AgentContext } from '../../runtime/context.ts'
-import { DashboardJob, JOB_STATE_FILE, type JobComponents } from './job.ts'
+import type { DashboardJob, JobComponents } from './job.ts'
 
 /** Drafts (jobs that were never started) of this age are deleted when the next job is created. A restart deletes all drafts. */
 const DRAFT_LIFETIME_MS = 24 * 3_600_000
@@ -26,6 +26,8 @@ export class JobService implements Startable {
   /** Loads the jobs and resumes those that were running. Call it after the control server has started. */
   async start(): Promise<void> {
     if (!existsSync(this.#root)) return
+    // Imported on first use, because a volunteer has no jobs.
+    const { DashboardJob, JOB_STATE_FILE } = await import('./job.ts')
     for (const id of await readdir(this.#root)) {
       const path = join(this.#root, id)
       if (this.#jobs.has(id) || !/^[0-9a-f]{16}$/.test(id)) continue
@@ -45,6 +47,7 @@ export class JobService implements Startable {
 
   /** @returns the ID of a new draft */
   async create(): Promise<string> {
+    const { DashboardJob } = await import('./job.ts')
     const { clock, random } = this.#context
     for (const [id, job] of this.#jobs) {
       const { state, created } = await job.summary()

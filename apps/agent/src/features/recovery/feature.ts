@@ -2,7 +2,6 @@ import { recoveryRoutes } from '@askee/client'
 import { openBackupHosting, openBackupService } from '@askee/recovery/node'
 import { defineFeature } from '../../runtime/feature.ts'
 import { computeFeature } from '../compute/feature.ts'
-import { createRecoveryHandlers } from './routes.ts'
 
 /** This node's backups, and those that it stores for others. */
 export const recoveryFeature = defineFeature({
@@ -16,5 +15,5 @@ export const recoveryFeature = defineFeature({
   },
   services: ({ backupHosting, backups }) => [backupHosting, backups],
   routes: recoveryRoutes,
-  handlers: createRecoveryHandlers,
+  loadHandlers: async () => (await import('./routes.ts')).createRecoveryHandlers,
 })
