@@ -34,6 +34,8 @@ export type CoordinatorEvent = { readonly now: Timestamp } & Readonly<
       deadline?: Timestamp
       /** The node's consecutive failures in other campaigns; absent if its last task succeeded. */
       failures?: FailureStreak
+      /** Earlier identities of the same member. The node gets no task that one of them has answered. */
+      predecessors?: readonly NodeId[]
       /** The departed node whose record is evicted to make room for this one. Null unless the campaign is at its node limit. */
       replaces: NodeId | null
     }
@@ -53,6 +55,8 @@ export type CoordinatorEvent = { readonly now: Timestamp } & Readonly<
   | { type: 'lost'; losses: List<{ lease: LeaseId; node: NodeId; reason: string }> }
   /** The node left or its consent ended. It gets no work until it offers again. */
   | { type: 'departed'; node: NodeId; reason: string }
+  /** The node's exclusion has ended. Its earlier results are computed again, and it gets work. */
+  | { type: 'readmitted'; node: NodeId }
   /** The node still holds these leases, which had been marked as away. */
   | { type: 'returned'; node: NodeId; leases: readonly LeaseId[] }
   /** A heartbeat showed that leases now wait for a slot or have got one, or that their node has paused or continued. */

@@ -61,6 +61,7 @@ const HANDLERS: { [Type in CoordinatorEvent['type']]: (ctx: StepContext, event: 
   downloaded: restartStallTimeout,
   lost,
   departed,
+  readmitted: () => {},
   settled,
   saved,
   advanced: recordProgress,
