@@ -62,6 +62,10 @@ export class MockAgent {
   })
   /** Extra lines that are appended to every campaign's result stream, such as corrections. */
   later: object[] = []
+  /** The tasks of each campaign whose results are in doubt. While there are any, the campaigns run. */
+  reopened: number[] = []
+  /** The highest `f` that the results satisfy. */
+  tolerates = 0
   #socket = ''
   readonly #blocks = new Map<string, Buffer>()
   readonly #stalled = new Set<number>()
@@ -112,8 +116,18 @@ export class MockAgent {
     if (route === 'invitations') return this.#invitations()
     if (action === 'cancel') return this.#cancel(Number(id?.[0]))
     if (action === 'annotate') return ''
+    if (action === 'overview') return this.#overview(Number(id?.[0]))
     if (request.method === 'POST') return this.#submit(JSON.parse(body.toString()), request)
     return id === undefined ? this.requests.map((_, i) => this.#summary(i)) : this.#results(Number(id[0]))
+  }
+
+  #overview(index: number): unknown {
+    const tasks = (this.requests[index]?.inputs ?? []).map((_, task) => ({
+      ...(emptyValue(campaignOverviewSchema.shape.tasks.element) as object),
+      index: task,
+      result: this.reopened.includes(task) ? null : { output: '0'.repeat(64), trap: null, fuel: '1' },
+    }))
+    return { ...(emptyValue(campaignOverviewSchema) as object), tasks }
   }
 
   #cancel(index: number): unknown {
@@ -171,7 +185,7 @@ export class MockAgent {
   }
 
   #summary(index: number): unknown {
-    const state = this.#stalled.has(index) ? 'running' : 'finished'
+    const state = this.#stalled.has(index) || this.reopened.length > 0 ? 'running' : 'finished'
     const { inputs, idempotencyKey, admission, job } = this.requests[index] as CampaignSubmission
     const counts = { submitted: 0, tasks: inputs.length, accepted: 0, undecided: 0 }
     return {
@@ -201,6 +215,7 @@ export class MockAgent {
         index,
         trap,
         cpuTimeMs: 1500,
+        tolerates: this.tolerates,
         digest: digestOf(output),
         output: Buffer.from(output).toString('base64'),
       }

@@ -165,6 +165,40 @@ it('CMP-9 result files are updated when a campaign corrects or withdraws a resul
   expect([results()['a.out'], agent.requests.map(({ inputs }) => inputs.length)]).toEqual(['right', [2, 1]])
 })
 
+describe('a result that is in doubt', () => {
+  it('CMP-20 leaves the folder, and a repeated command waits for its recomputation', async () => {
+    const { run, agent, results } = await inFolder({ a: '1', b: '2' })
+    await run('--each a b --output-dir out')
+    const onCancel = vi.fn()
+    Object.assign(agent, { reopened: [1], isStalled: true, onCancel })
+    await expect(run('--each a b --output-dir out')).rejects.toThrow('interrupted')
+    expect([Object.keys(results()), agent.requests.length, onCancel.mock.calls]).toEqual([['a.out'], 1, []])
+  })
+
+  it('CMP-20 leaves the folder even if the command is about another task', async () => {
+    const { run, agent, results } = await inFolder({ a: '1', b: '2' })
+    await run('--each a b --output-dir out')
+    agent.reopened = [1]
+    const { notes } = await run('--each a --output-dir out')
+    expect([Object.keys(results()), notes]).toEqual([['a.out'], expect.stringContaining('withdrew b: ')])
+  })
+})
+
+it.for([
+  { before: '--f 2', after: '--f 1', tolerates: 0, campaigns: 1 },
+  { before: '--f 1', after: '--assurance adaptive', tolerates: 0, campaigns: 1 },
+  { before: '--engines diverse', after: '--f 1', tolerates: 0, campaigns: 1 },
+  { before: '--f 1', after: '--f 2', tolerates: 10, campaigns: 1 },
+  { before: '--f 1', after: '--f 2', tolerates: 1, campaigns: 2 },
+  { before: '--assurance adaptive', after: '--f 1', tolerates: 0, campaigns: 2 },
+  { before: '--f 2', after: '--engines diverse', tolerates: 10, campaigns: 2 },
+])('CMP-20 a change of verification keeps only the results that satisfy it: %o', async (one) => {
+  const { run, agent, results } = await inFolder({ a: '1' })
+  agent.tolerates = one.tolerates
+  for (const options of [one.before, one.after]) await run(`--each a --output-dir out ${options}`)
+  expect([agent.requests.length, results()]).toEqual([one.campaigns, { 'a.out': '1' }])
+})
+
 describe('a run with parameters', () => {
   it('CMP-9 treats duplicate rows as separate tasks with different random seeds', async () => {
     const { run, write, inputs, results } = await inFolder({ 't.csv': 'id,k\na,1\na,1\n' })

@@ -37,7 +37,7 @@ export const MAX_CAMPAIGN_DURATION = 90 * 24 * HOUR
 
 const MAX_TASKS = 100_000
 /** Largest allowed `f`, which gives 21 replicas per task. The extra protection of more replicas would not justify their cost. */
-const MAX_F = 10
+export const MAX_F = 10
 const MAX_PURPOSE_LENGTH = 2000
 
 const common = {

@@ -1,4 +1,4 @@
-import { enginePolicyOf } from '@askee/compute-protocol/manifest'
+import { enginePolicyOf, MAX_F } from '@askee/compute-protocol/manifest'
 import { taskIdOf } from '@askee/compute-protocol/task-id'
 import type { CampaignId, Digest, Fuel, NodeId, Timestamp } from '@askee/core'
 import type {
@@ -19,7 +19,7 @@ import { assuranceLevelOf } from './coordinator/policies/index.ts'
 import { furthestReplicaProgress } from './coordinator/progress.ts'
 import { isProvisional } from './coordinator/provisional.ts'
 import type { AccusationRecord, CoordinatorState } from './coordinator/state.ts'
-import type { TaskRecord } from './coordinator/task.ts'
+import type { AcceptedTask, TaskRecord } from './coordinator/task.ts'
 import type { Vote } from './coordinator/types.ts'
 import { countVolunteers } from './coordinator/volunteers.ts'
 import type { Journal } from './journal.ts'
@@ -35,6 +35,7 @@ export function buildCampaignSummary(
 ): CampaignSummary {
   const failing = state.tasks.filter((task) => task.attempts.failures && failureToReport(state, task))
   const failed = failing.filter(({ outcome }) => outcome !== null).length
+  const doubted = state.tasks.filter((task) => task.status === 'open' && task.delivered !== null).length
   const failure = failing[0] && failureToReport(state, failing[0])
   const [progress] = Object.keys(state.active)
     .flatMap((index) => taskProgress(state, state.tasks[Number(index)] as TaskRecord) ?? [])
@@ -52,6 +53,7 @@ export function buildCampaignSummary(
     refused: countRejectedResults(state),
     undecided: state.tasks.filter((task) => task.outcome?.kind === 'undecidable').length,
     ...buildQueueEntry(state),
+    ...(doubted > 0 && { doubted }),
     ...(failed > 0 && { failed }),
     ...(failure && { failure }),
     ...(progress && { progress }),
@@ -146,10 +148,17 @@ export function buildTaskOverview(
     reason: outcome?.kind === 'undecidable' ? outcome.reason : null,
     ...(failure && { failure }),
     ...(progress && { progress }),
+    ...(task.status === 'accepted' && { tolerates: countToleratedLiars(task) }),
     ...(outcome?.kind === 'accepted' && task.review.isCorrected && { corrected: true }),
     ...(task.status === 'undecidable' && task.isWithdrawn && { withdrawn: true }),
     ...(task.cpuTime !== null && { cpuTimeMs: task.cpuTime }),
   }
+}
+
+/** How many lying volunteers could not have produced the result. A resumed vote covers only a part of the task. */
+function countToleratedLiars({ reference, outcome, witnesses }: AcceptedTask): number {
+  if (reference !== null || outcome.own) return MAX_F
+  return outcome.contested ? 0 : Math.max(0, witnesses.filter(({ isResumed }) => !isResumed).length - 1)
 }
 
 function taskProgress(state: CoordinatorState, task: TaskRecord): TaskProgress | undefined {

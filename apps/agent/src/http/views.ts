@@ -48,6 +48,7 @@ export function toTaskOverviewView(task: TaskOverview): CampaignOverviewView['ta
     ...(task.failure && { failure: task.failure }),
     ...(task.progress && { progress: task.progress }),
     ...(task.cpuTimeMs !== undefined && { cpuTimeMs: task.cpuTimeMs }),
+    ...(task.tolerates !== undefined && { tolerates: task.tolerates }),
     ...(task.corrected && { corrected: true }),
     ...(task.withdrawn && { withdrawn: true }),
     result: task.result && { ...task.result, fuel: task.result.fuel.toString() },

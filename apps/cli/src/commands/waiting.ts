@@ -167,6 +167,7 @@ export function createProgressFormatter(): ProgressFormatter {
     const unconsented = maxOf((c) => c.volunteers.unconsented)
     const failed = sum((c) => c.outcomes?.failed ?? c.failed)
     const refused = sum((c) => c.refused)
+    const doubted = sum((c) => c.doubted)
     const longest = Math.floor(maxOf((c) => c.progress?.cpuTimeMs) / 1000) * 1000
     const causes = campaigns
       .filter(({ state }) => state === 'running')
@@ -179,6 +180,7 @@ export function createProgressFormatter(): ProgressFormatter {
       unconsented > 0 && `${unconsented} more whose consent has ended`,
       `${decided} of ${formatCount(tasks, 'task')} decided`,
       failed > 0 && `${failed} failed`,
+      doubted > 0 && `${formatCount(doubted, 'earlier result')} in doubt (see askee volunteers)`,
       provisional > 0 && `${provisional} provisional`,
       refused > 0 && `${formatCount(refused, 'answer')} not right`,
       longest > 0 && `longest task at ${formatDuration(longest)} of CPU time`,

@@ -122,7 +122,8 @@ export function selectRepresentativeCampaign({ campaigns }: CampaignsWithTasks):
 }
 
 /** How many volunteers must be ready for a task to be decided. */
-export function requiredVolunteerCount({ f, assurance }: CompactCampaignView): number {
+export function requiredVolunteerCount({ f, assurance, volunteers }: CompactCampaignView): number {
+  if (volunteers.own) return 1
   return { strict: 2 * f + 1, audited: f + 1, adaptive: f + 1, checked: 1 }[assurance]
 }
 

@@ -164,6 +164,8 @@ export const taskSchema = z.object({
   progress: taskProgressSchema.optional(),
   /** Reported CPU time of the accepted result. Omitted if under a second or if the volunteer's version is too old. */
   cpuTimeMs: z.number().optional(),
+  /** The highest `f` that the result satisfies: one less than its votes, or 10 if this node or an own machine computed it. */
+  tolerates: z.number().int().optional(),
   /** Set if the result replaced a wrong one that had been accepted. */
   corrected: z.literal(true).optional(),
   /** Set if a previously accepted result was withdrawn, leaving the task `undecidable`. */
@@ -233,6 +235,8 @@ const campaignSummarySchema = z.object({
   /** The number of results that the checker rejected, among tasks that have no accepted result. */
   refused: z.number().int().default(0),
   undecided: z.number().int(),
+  /** How many results were accepted, and are now in doubt and computed again. Omitted if 0. */
+  doubted: z.number().int().optional(),
   /** How many of the `undecided` tasks ended with a failure. Omitted if 0. */
   failed: z.number().int().optional(),
   /** The failure of the first task that failed on any volunteer, even if that task may still succeed on another. */
@@ -278,6 +282,7 @@ export const resultStreamLineSchema = z.discriminatedUnion('type', [
     fuel: z.string().optional(),
     cpuTimeMs: taskSchema.shape.cpuTimeMs,
     corrected: taskSchema.shape.corrected,
+    tolerates: taskSchema.shape.tolerates,
   }),
   z.object({
     type: z.literal('undecidable'),

@@ -42,8 +42,10 @@ export interface PlannedTask extends TaskInput {
   readonly row?: string | undefined
   readonly insteadOf?: string | undefined
   readonly key: string
-  /** Whether a record entry has the same program, arguments, input and assurance as this task. */
+  /** Whether a record entry has the same program, arguments and input as this task, and at least its verification. */
   readonly isTaskOf: (entry: RunRecordEntry) => boolean
+  /** Whether an entry differs from this task only in its verification options. */
+  readonly isVerifiedOtherwise: (entry: RunRecordEntry) => boolean
 }
 
 /** Builds the tasks of a run by reading each input and assigning its result name. */
@@ -79,7 +81,7 @@ export async function buildPlannedTasks(
       if (length <= MAX_INLINE_INPUT_BYTES) cachedBytes += length
       const content =
         length <= MAX_INLINE_INPUT_BYTES && cachedBytes <= MAX_INLINE_TOTAL_BYTES ? bytes : readAgain
-      const { key, isTaskOf } = keysOfInput(digest)
+      const { key, isTaskOf, isVerifiedOtherwise } = keysOfInput(digest)
       let legacy: TaskKeys | undefined
       const isLegacyTaskOf = (entry: RunRecordEntry): boolean => {
         if (legacyFiles === undefined || !isLegacy(entry)) return false
@@ -94,7 +96,7 @@ export async function buildPlannedTasks(
           : undefined
       const matches = (entry: RunRecordEntry): boolean =>
         isTaskOf(entry) || isLegacyTaskOf(entry) || entry.key === reseeded?.key
-      return { job, sourceDigest, digest, length, content, key, isTaskOf: matches }
+      return { job, sourceDigest, digest, length, content, key, isTaskOf: matches, isVerifiedOtherwise }
     }),
   )
   if (outputDir === undefined) {
@@ -166,7 +168,8 @@ function namingPathOf({ input, label }: JobDefinition, directory: string): strin
   return label === '' ? input.path : `${input.path},${label}`
 }
 
-type TaskKeys = Pick<PlannedTask, 'key' | 'isTaskOf'>
+type TaskKeys = Pick<PlannedTask, 'key' | 'isTaskOf' | 'isVerifiedOtherwise'>
+type Verification = NonNullable<RunRecordEntry['verification']>
 
 /**
  * Returns a function that computes a task's key, the digest that decides whether an existing result can be reused. Limits are
@@ -174,25 +177,41 @@ type TaskKeys = Pick<PlannedTask, 'key' | 'isTaskOf'>
  * accepts the keys of earlier versions, which included the limits.
  */
 function keyMaker({ task, checker, options }: TaskPlan): (digest: string) => TaskKeys {
-  const { f, engines, prove } = options
-  // `strict` was the default before `audited`, and its results must stay.
-  const assurance = options.assurance === 'audited' ? 'strict' : options.assurance
-  const assured = [f, engines, assurance, checker && digestOf(checker), prove].filter(
-    (part) => part !== undefined,
-  )
+  const checks = [checker && digestOf(checker), options.prove].filter((part) => part !== undefined)
   const names = ['fuel', 'outputKb', 'memoryMb'] as const
   const legacyLimits = [
     names.map((name) => options[name] ?? DEFAULT_LIMIT_OPTIONS[name]),
     names.map((name) => DEFAULT_LIMIT_OPTIONS[name]),
   ]
-  const hash = (...parts: unknown[]): string =>
-    digestOf(Buffer.from([task.source, ...parts, ...assured].join()))
+  // `strict` was the default before `audited`, and its results must stay.
+  const hash = ({ f, engines, assurance }: Verification, ...parts: unknown[]): string =>
+    digestOf(
+      Buffer.from(
+        [task.source, ...parts, f, engines, assurance === 'audited' ? 'strict' : assurance, ...checks].join(),
+      ),
+    )
   return (digest) => {
-    const key = hash(digest)
+    const key = hash(options, digest)
+    const isVerifiedOtherwise = (entry: RunRecordEntry): boolean =>
+      entry.key !== key && entry.verification !== undefined && entry.key === hash(entry.verification, digest)
     const isTaskOf = (entry: RunRecordEntry): boolean =>
-      entry.key === key || legacyLimits.some((limits) => entry.key === hash(digest, ...limits))
-    return { key, isTaskOf }
+      entry.key === key ||
+      (satisfiesVerification(entry, options) && isVerifiedOtherwise(entry)) ||
+      legacyLimits.some((limits) => entry.key === hash(options, digest, ...limits))
+    return { key, isTaskOf, isVerifiedOtherwise }
   }
+}
+
+/** Whether the entry's result was, or will be, verified at least as well as these options require. */
+function satisfiesVerification(
+  { verification, tolerates = 0 }: RunRecordEntry,
+  wanted: Verification,
+): boolean {
+  if (verification === undefined || (wanted.engines === 'diverse' && verification.engines !== 'diverse'))
+    return false
+  const promised =
+    verification.assurance === 'adaptive' && wanted.assurance !== 'adaptive' ? 0 : verification.f
+  return Math.max(promised, tolerates) >= wanted.f
 }
 
 /** Whether an unfinished or failed task must be resubmitted because the user has changed its limits. */

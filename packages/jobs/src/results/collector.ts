@@ -1,16 +1,15 @@
 import { buffer } from 'node:stream/consumers'
 import type { ControlClient } from '@askee/client'
 import { digestOf, errorCode } from '@askee/core'
-import { escapeTerminalText } from '@askee/core/text'
 import type { PreparedTask } from '@askee/wasi'
 import { type AcceptedResult, collectCampaignResults, type OutputChunks } from '../campaign/collect.ts'
-import { type Emit, note } from '../events.ts'
+import type { Emit } from '../events.ts'
 import type { RunOptions } from '../options.ts'
+import { discardResult } from './doubt.ts'
 import {
   decodeOutcome,
   describeFailure,
   ignoreAcceptedExitCode,
-  removeOutput,
   type TaskOutcome,
   writeOutcome,
 } from './outputs.ts'
@@ -58,7 +57,7 @@ export class ResultCollector {
       return isDue ? [name, entry] : undefined
     }
     const take = async (result: AcceptedResult, pieces: OutputChunks): Promise<void> => {
-      const { index, cpuTimeMs } = result
+      const { index, cpuTimeMs, tolerates } = result
       const corrected = result.corrected && result.digest
       if (entryFor(index, corrected) === undefined) return
       const ending = await this.#decode(result, pieces)
@@ -66,34 +65,25 @@ export class ResultCollector {
       this.#record.refresh()
       const [name, entry] = entryFor(index, corrected) ?? []
       if (name === undefined || entry === undefined) return
-      if (entry.failure !== undefined) this.#discard(name, entry, 'corrected')
+      if (entry.failure !== undefined) this.#discard(name, 'corrected')
       const failure = typeof ending === 'string' ? ending : this.#store(name, ending)
       if (failure === 'out-of-fuel') this.outOfFuelAfter ??= cpuTimeMs
       const output = typeof ending === 'string' ? undefined : ending.output
       const written = output && { stdout: digestOf(output.stdout), hasFiles: output.files.length > 0 }
-      this.#record.save([[name, { ...entry, failure, cpuTimeMs, corrected, written }]])
+      this.#record.save([[name, { ...entry, failure, cpuTimeMs, corrected, tolerates, written }]])
       this.#plan.onResult?.(name)
     }
     const withdraw = (index: number): void => {
       const [name, entry] = entryFor(index, '') ?? []
       if (name === undefined || entry?.failure === undefined) return
-      this.#discard(name, entry, 'withdrew')
+      this.#discard(name, 'withdrew')
     }
     await collectCampaignResults(client, campaign, take, { withdraw })
   }
 
-  #discard(name: string, entry: RunRecordEntry, verb: 'corrected' | 'withdrew'): void {
-    const { outputDir } = this.#plan.options
-    if (outputDir !== undefined) removeOutput(outputDir, name)
-    // Recorded at once. After a kill, the replacement would otherwise look like a result that the user has changed.
-    this.#record.save([[name, { ...entry, failure: undefined, written: undefined }]])
+  #discard(name: string, verb: 'corrected' | 'withdrew'): void {
+    discardResult(this.#record, this.#plan.options.outputDir, name, verb, this.#emit)
     this.endings.delete(name)
-    this.#emit(
-      note(
-        'revised-result',
-        `${verb} ${escapeTerminalText(name)}: the earlier result came from a volunteer that was caught lying`,
-      ),
-    )
   }
 
   /** Decodes a task's output. Returns an error message if the output is malformed. */

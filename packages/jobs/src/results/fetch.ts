@@ -108,14 +108,21 @@ function namesInFolder({ campaign: { id }, names, isNamed }: JobPart, record: Ru
   )
 }
 
-/** Marks the ended campaigns whose results the record has in full, so that they may be deleted. */
-export async function confirmFetched(client: ControlClient, record: RunRecord): Promise<void> {
+/**
+ * Marks the ended campaigns whose results the record has in full, so that they may be deleted.
+ * @param listed the campaigns as they were when the folder was last compared with them. Default: as they are now.
+ */
+export async function confirmFetched(
+  client: ControlClient,
+  record: RunRecord,
+  listed?: readonly CampaignSummaryView[],
+): Promise<void> {
   const written = Map.groupBy(
     record.entries.values().filter(({ failure }) => failure !== undefined),
     ({ campaign }) => campaign,
   )
   try {
-    for (const job of groupJobs(await client.campaigns())) {
+    for (const job of groupJobs(listed ?? (await client.campaigns()))) {
       if (!job.campaigns.some(({ id }) => written.has(id))) continue
       const isDone = job.succeeded + job.failed === job.tasks
       for (const { id, state, fetched, outcomes, accepted } of job.campaigns) {

@@ -22,6 +22,10 @@ const entrySchema = z.object({
   insteadOf: z.string().optional(),
   /** The digest of everything that determines the result: the program, its input and the verification options. */
   key: z.string(),
+  /** The verification options in `key`. Earlier versions did not record them. */
+  verification: z.object({ f: z.number(), engines: z.string(), assurance: z.string() }).optional(),
+  /** The highest `--f` that the result satisfies. */
+  tolerates: z.number().optional(),
   /** Whether the task saw the files of `--files` at their relative paths. Earlier versions used their base names. */
   keepsPaths: z.boolean().optional(),
   /** The ID of the task's campaign; empty until the task is submitted. */

@@ -35,21 +35,20 @@ import {
 } from '../planning/tasks.ts'
 import { adviseOnAbsolutePaths } from '../results/absolute-paths.ts'
 import { ResultCollector } from '../results/collector.ts'
+import { withdrawDoubtedResults } from '../results/doubt.ts'
 import { confirmFetched } from '../results/fetch.ts'
 import {
   createFileSaver,
   detectResultChange,
   emitOutput,
-  hasOutput,
   ignoreAcceptedExitCode,
-  moveOutputToFailed,
-  restoreOutputFromFailed,
   suggestOkExitOption,
 } from '../results/outputs.ts'
 import { RunRecord, type RunRecordEntry } from '../results/record.ts'
 import { isResultsTable, writeResultsTable } from '../results/table.ts'
 import { adoptCampaigns, type Batch, findPendingBatches, splitIntoBatches } from './batches.ts'
 import { FolderJob } from './folder-job.ts'
+import { reconcileEntry } from './reconcile.ts'
 
 export interface MeshRunPlan extends CampaignPlan {
   /** The path of the program or script. */
@@ -99,9 +98,10 @@ export async function runOnMesh(
   plan.nativeCheck.start(jobs)
   for (const task of tasks) run.compare(task)
   await run.wait()
+  const campaigns = await run.withdrawDoubted()
   if (outputDir !== undefined) writeTable(outputDir)
   const isSuccess = await run.conclude()
-  if (outputDir !== undefined && !plan.options.isStaging) await confirmFetched(client, record)
+  if (outputDir !== undefined && !plan.options.isStaging) await confirmFetched(client, record, campaigns)
   return isSuccess
 }
 
@@ -176,7 +176,9 @@ class MeshRun {
   async resume(): Promise<void> {
     const { outputDir, okExit, retryFailed } = this.#plan.options
     if (outputDir !== undefined) {
-      this.#record.save(this.#tasks.flatMap((task) => this.#reconcile(task, outputDir)))
+      this.#record.save(
+        this.#tasks.flatMap((task) => reconcileEntry(task, this.entryOf(task), outputDir, okExit)),
+      )
       for (const task of this.#tasks) {
         const { failure, written } = this.entryOf(task) ?? {}
         if (failure === undefined) assertNoConflictingUserPath(outputDir, task.name)
@@ -186,10 +188,10 @@ class MeshRun {
         if (change) this.changed.set(task.name, change)
       }
     }
-    let listed = await this.#client.campaigns()
+    let listed = await this.withdrawDoubted()
     adoptCampaigns(this.#record, listed)
     await this.#job.open(listed)
-    if (await this.#cancelObsolete()) listed = await this.#client.campaigns()
+    if (await this.#cancelObsolete()) listed = await this.withdrawDoubted()
     const campaigns = new Map(listed.map((campaign) => [campaign.id, campaign]))
     this.#stored = campaigns
     /** The IDs of earlier campaigns that are still computing a task of this run. */
@@ -206,10 +208,10 @@ class MeshRun {
       const names = this.#awaited.get(entry.campaign) ?? new Map<number, string>()
       this.#awaited.set(entry.campaign, names.set(entry.index, task.name))
     }
-    for (const { id, state, tasks, accepted, undecided } of campaigns.values()) {
+    for (const { id, state, tasks, accepted, undecided, doubted } of campaigns.values()) {
       const names = this.#awaited.get(id)
-      const isOnlyAuditing = accepted + undecided === tasks
-      if (names === undefined || (state === 'running' && (needed.has(id) || isOnlyAuditing))) continue
+      const isChecking = accepted + undecided === tasks || doubted !== undefined
+      if (names === undefined || (state === 'running' && (needed.has(id) || isChecking))) continue
       if (state !== 'running') await this.#collector.follow(this.#client, id, names)
       this.#awaited.delete(id)
     }
@@ -233,6 +235,15 @@ class MeshRun {
     this.#pending = findPendingBatches(this.#unsent, currentEntryOf, listed)
   }
 
+  /** Deletes the folder's results that are in doubt, also those of other runs' tasks. Returns the campaigns as they were before. */
+  async withdrawDoubted(): Promise<CampaignSummaryView[]> {
+    const listed = await this.#client.campaigns()
+    const ids = listed.filter(({ fetched }) => !fetched).map(({ id }) => id)
+    const folder = { record: this.#record, outputDir: this.#plan.options.outputDir }
+    if (folder.outputDir !== undefined) await withdrawDoubtedResults(this.#client, ids, folder, this.#emit)
+    return listed
+  }
+
   /** Whether the task's entry is from another program, input or options. */
   #isOutdated(task: PlannedTask): boolean {
     const entry = this.#record.entries.get(task.name)
@@ -240,12 +251,17 @@ class MeshRun {
   }
 
   /**
-   * Cancels the campaigns that admit other volunteers than this run does. With `retryFailed`, it also cancels those that only
-   * run the program from before its fix, so that their results are final.
+   * Cancels the campaigns that admit other volunteers than this run does, or verify its tasks otherwise. With `retryFailed`, it
+   * also cancels those that only run the program from before its fix, so that their results are final.
    */
   async #cancelObsolete(): Promise<boolean> {
     const { admit, retryFailed } = this.#plan.options
-    if (admit === undefined && !retryFailed) return false
+    const verifiedOtherwise = new Set(
+      this.#tasks.flatMap((task) => {
+        const entry = this.#record.entries.get(task.name)
+        return entry !== undefined && task.isVerifiedOtherwise(entry) ? entry.campaign : []
+      }),
+    )
     const outdated = new Set(this.#tasks.filter((task) => this.#isOutdated(task)).map(({ name }) => name))
     const needed = new Set(
       this.#record.entries
@@ -257,7 +273,9 @@ class MeshRun {
     const stale = new Set(outdated.values().map((name) => this.#record.entries.get(name)?.campaign))
     const obsolete = this.#job.running.filter(
       ({ id, admission }) =>
-        (admit && admit !== admission) || (retryFailed && stale.has(id) && !needed.has(id)),
+        (admit && admit !== admission) ||
+        verifiedOtherwise.has(id) ||
+        (retryFailed && stale.has(id) && !needed.has(id)),
     )
     for (const { id, held = false } of obsolete) {
       this.#plan.assertMaySubmit()
@@ -265,35 +283,6 @@ class MeshRun {
       await this.#job.cancel(id)
     }
     return obsolete.length > 0
-  }
-
-  /** Updates a task's entry in the run record to match the files in the output folder. Returns the entry if it has changed. */
-  #reconcile(task: PlannedTask, outputDir: string): [string, RunRecordEntry][] {
-    const { name, source, sourceDigest, row } = task
-    const entry = this.entryOf(task)
-    if (entry === undefined) return []
-    const { failure, ...unfinished } = entry
-    if (typeof failure === 'string') {
-      const hasResult = existsSync(join(outputDir, `${name}.out`))
-      if (ignoreAcceptedExitCode(failure, this.#plan.options.okExit) === null) {
-        if (!hasResult) restoreOutputFromFailed(outputDir, name)
-      } else if (hasResult && entry.limits !== undefined) {
-        // `--ok-exit` has changed. Earlier versions, which recorded no limits, stored every output as a result: it stays.
-        assertNoConflictingUserPath(outputDir, name)
-        moveOutputToFailed(outputDir, name)
-      }
-    }
-    // A key of version 0.1.0 that depends on the other rows is replaced by one that does not.
-    const current = {
-      source,
-      sourceDigest,
-      row,
-      key: task.job.legacyRepeat > 0 && task.isTaskOf(entry) ? task.key : entry.key,
-    }
-    // A deleted result is fetched again.
-    if (failure !== undefined && !hasOutput(outputDir, name)) return [[name, { ...unfinished, ...current }]]
-    const isCurrent = entry.source === source && entry.sourceDigest === sourceDigest && entry.row === row
-    return isCurrent ? [] : [[name, { ...entry, ...current }]]
   }
 
   /** Submits the unsent tasks. `assertUnchanged` throws if a shared file has changed since its digest was computed. */
@@ -344,6 +333,7 @@ class MeshRun {
     const common = {
       limits: { fuel: Number(limits.fuel), memoryBytes, outputBytes, wallTime },
       keepsPaths: true,
+      verification: { f: options.f, engines: options.engines, assurance: options.assurance },
     }
     const entries = (
       state: Pick<RunRecordEntry, 'campaign' | 'idempotencyKey'>,

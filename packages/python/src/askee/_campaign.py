@@ -269,9 +269,10 @@ class Campaign(Iterator[Result], Queued):
         if campaign.get("held"):
             yield f"Campaign {self.id[:12]} is held. To continue: release(), or askee campaigns release {self.id[:12]}"
             return
-        if volunteers["ready"] < self._needed and volunteers.get("unconsented"):
+        is_short = volunteers["ready"] < self._needed and not volunteers.get("own")
+        if is_short and volunteers.get("unconsented"):
             yield f"The consent of {volunteers['unconsented']} of your volunteers has ended. They can renew it, or accept a new invitation"
-        if volunteers["ready"] < self._needed and campaign["accepted"] == 0:
+        if is_short and campaign["accepted"] == 0:
             paused = f" {volunteers['paused']} more are paused." if volunteers.get("paused") else ""
             agreed = f"{volunteers['ready']} volunteers have agreed to {campaign['purpose']!r} so far"
             yield f"{agreed}; {self._needed} are needed.{paused} Still waiting"

@@ -206,6 +206,8 @@ export interface TaskReport {
   readonly progress?: TaskProgress
   /** CPU time of the accepted result, if a volunteer reported it. */
   readonly cpuTimeMs?: Milliseconds
+  /** The highest `f` that the result satisfies. Absent without a result. */
+  readonly tolerates?: number
   /** Set if the result replaced a wrong one that had been accepted. */
   readonly corrected?: true
   /** Set if the task's accepted result was withdrawn and the task ended as undecidable. */
@@ -302,6 +304,8 @@ export interface CampaignSummary
   /** Number of results that the checker rejected, among tasks that have no accepted result. */
   readonly refused: number
   readonly undecided: number
+  /** Number of results that were accepted, and are now in doubt and computed again. Absent when 0. */
+  readonly doubted?: number
   /** Number of tasks that ended without a result after failing on a volunteer. Absent when 0. */
   readonly failed?: number
   /** The failure of the first task that has failed on a volunteer, even if that task may still be retried. */

@@ -70,7 +70,7 @@ async function* streamResults(
 async function resultOf(
   requester: Requester,
   id: CampaignId,
-  { index, result, reason, failure, cpuTimeMs, corrected, withdrawn }: TaskOverview,
+  { index, result, reason, failure, cpuTimeMs, corrected, withdrawn, tolerates = 0 }: TaskOverview,
 ): Promise<ResultStreamLineView> {
   if (result === null) {
     const details = { ...(failure && { failure }), ...(withdrawn && { withdrawn }) }
@@ -80,7 +80,7 @@ async function resultOf(
   const isSmall = ((await requester.outputSize(id, digest)) ?? 0) <= MAX_INLINE_OUTPUT_BYTES
   const output = isSmall ? base64((await requester.output(id, digest)) ?? new Uint8Array()) : null
   const details = { ...(cpuTimeMs !== undefined && { cpuTimeMs }), ...(corrected && { corrected }) }
-  return { type: 'accepted', index, trap, digest, output, fuel: `${result.fuel}`, ...details }
+  return { type: 'accepted', index, trap, digest, output, fuel: `${result.fuel}`, tolerates, ...details }
 }
 
 /** Streams a campaign as JSON, because a large one exceeds the maximum string length and would block the event loop. */

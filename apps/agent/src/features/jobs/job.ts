@@ -37,7 +37,7 @@ type Stored = z.output<typeof storedSchema>
 export interface JobComponents {
   /** The agent's control socket. */
   readonly socket: string
-  readonly requester: Pick<Requester, 'list' | 'cancel' | 'delete'>
+  readonly requester: Pick<Requester, 'list' | 'cancel' | 'delete' | 'overview'>
   readonly logger: Logger
 }
 
@@ -147,6 +147,19 @@ export class DashboardJob {
     await this.suspend()
     if (this.#stored.state === 'running') this.#save({ state: 'ended' })
     await this.#cancelCampaigns()
+    if (this.#record.campaigns.size === 0) return
+    // The run has stopped collecting, so it cannot learn which results the cancellation has withdrawn.
+    const { withdrawDoubtedResults } = await import('@askee/jobs/doubt')
+    const { requester } = this.#components
+    const ids = (await this.#storedCampaigns()).map(({ id }) => id)
+    const outputDir = join(this.folder.path, 'results')
+    const folder = { record: new RunRecord(outputDir), outputDir }
+    await withdrawDoubtedResults(
+      { overview: (id) => requester.overview(id as CampaignId) },
+      ids,
+      folder,
+      () => {},
+    )
   }
 
   async delete(): Promise<void> {

@@ -17,6 +17,7 @@ it.skipIf(process.platform === 'win32')(
         agent.requests.map(
           ({ idempotencyKey }) => ({ id: 'new', state: 'running', idempotencyKey }) as CampaignSummary,
         ),
+      overview: async () => ({ tasks: [] }) as never,
       delete: async () => {},
       cancel: async (id: string) => void cancelled.push(id),
     }
