@@ -5,6 +5,7 @@ import os
 import pathlib
 import sys
 import tempfile
+import time
 import unittest
 import warnings
 
@@ -48,6 +49,15 @@ class Sandbox(unittest.TestCase):
         self.assertEqual(np.unique(whole.values()).size, 9)
         self.assertEqual([one.files for one in whole], [{"work/out": text} for text in (b"0", b"1", b"2")])
         self.assertEqual((whole.comparison["compared"], whole.comparison["differing"]), (3, 0))
+
+    def test_each_item_has_its_own_start_time_and_process_id(self):
+        def start(item):
+            found = time.time_ns(), os.getpid()
+            time.sleep(item % 2)
+            return found
+
+        times, pids = zip(*askee.map(start, range(6), batch_size=3, local=True, compare="off").values())
+        self.assertEqual((len(set(times)), len(set(pids))), (6, 6))
 
     def test_a_snapshot_has_the_imports_and_changes_no_result(self):
         def draw(item):

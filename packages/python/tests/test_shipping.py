@@ -24,7 +24,7 @@ class PlainRuntime(_runtime.Runtime):
             subprocess.run([sys.executable, "-BSE", _runtime.SCRIPT], cwd=folder, input=stdin, env={"SANDBOX": "1"}, check=True)
             return {file.relative_to(folder).as_posix(): file.read_bytes() for file in folder.rglob("*") if file.is_file()}, "no answer"
 
-modules = frozenset("collections copyreg dataclasses enum functools itertools math operator random os sys xml datetime decimal pathlib time uuid warnings builtins".split())
+modules = frozenset("collections copyreg dataclasses enum fractions functools itertools math operator random os sys xml datetime decimal pathlib time uuid warnings builtins".split())
 _runtime._runtimes[None] = PlainRuntime([], [], {}, modules, {}, sampling={"positions": [0, 1, 0.5], "groupFactor": 2})
 """
 
@@ -42,6 +42,60 @@ def run(script, **files):
 
 
 class Shipping(unittest.TestCase):
+    def test_members_that_were_assigned_or_deleted_later_behave_as_they_do_here(self):
+        script = """
+            import collections, dataclasses, functools, math, fractions, helper
+            def doubled(function):
+                @functools.wraps(function)
+                def wrapper(*args): return 2 * function(*args)
+                return wrapper
+            class Base:
+                def gone(self): return "base"
+                def inherited(self): return 1
+            @functools.total_ordering
+            @dataclasses.dataclass
+            class Model(Base):
+                size: int = 1
+                def __lt__(self, other): return self.size < other.size
+                def rate(self, by=1): return 1
+                def alias(self): return 1
+                def other(self): return 3
+                def wrapped(self): return 1
+                @doubled
+                def twice(self): return 1
+                @doubled
+                def kept(self): return Model().size
+                def gone(self): return "model"
+                def __call__(self): return 1
+                @staticmethod
+                def static(x): return 1
+                @property
+                def value(self): return 1
+            Pair = collections.namedtuple("Pair", "a b")
+            def rate(self, by=5): return by
+            Model.rate, Model.alias, Model.wrapped, Model.twice = rate, Model.other, doubled(Model.wrapped), doubled(Model.twice)
+            Model.__call__, Model.static, Model.value = lambda self: 6, staticmethod(math.sqrt), property(lambda self: 7)
+            Model.inherited = Pair.total = helper.Imported.rate = helper.Hidden.rate = fractions.Fraction.conjugate = rate
+            del Model.gone
+            Fraction = fractions.Fraction
+            def work(_):
+                one = Model()
+                own = one.rate(), one.alias(), one.wrapped(), one.twice(), one.kept(), one.gone(), one(), one.static(4), one.value
+                return *own, one.inherited(), one >= one, Pair(1, 2).total(), helper.Imported().rate(), helper.use(), Fraction(1).conjugate()
+            print(askee.map(work, [0], local=True, compare="off").values()[0], work(0), sep="\\n")
+        """
+        helper = "class Imported:\n def rate(self): return 1\nclass Hidden:\n def rate(self): return 1\ndef use(): return Hidden().rate()"
+        remote, native = run(script, helper=helper)
+        self.assertEqual(remote, native)
+
+    def test_a_seed_from_whole_seconds_causes_a_warning(self):
+        script = """
+            import random, time, warnings
+            warnings.showwarning = lambda message, *_: print(message)
+            askee.map(lambda _: random.Random(int(time.time())).random(), [0], local=True, compare="off").values()
+        """
+        self.assertIn("takes a seed from the clock", run(script)[0])
+
     def test_a_function_is_sent_with_its_helpers_constants_classes_and_modules(self):
         script = """
             import collections, dataclasses, enum, functools, xml.dom.minidom, helper

@@ -46,10 +46,11 @@ def make_function(location: tuple[Any, ...], owner: str | None, free: list[str],
     """
     statement = _parse(*location)
     name = getattr(statement, "name", "<lambda>")
-    # Without `global`, a recursive function would find its own name in the wrapper.
-    declaration = f"global {name}" if name.isidentifier() and name not in free else "pass"
-    outer: Any = ast.parse(f"def _({', '.join(free)}):\n {f'class {owner}: pass' if owner else declaration}")
-    (outer.body[0].body[0] if owner else outer.body[0]).body.append(statement)
+    # Without `global`, a function would find its own name or that of its class in the wrapper.
+    bound = owner or name
+    declaration = f"global {bound}" if bound.isidentifier() and bound not in free else "pass"
+    outer: Any = ast.parse(f"def _({', '.join(free)}):\n {declaration}\n {f'class {owner}: pass' if owner else ''}")
+    (outer.body[0].body[1] if owner else outer.body[0]).body.append(statement)
     code = compile(outer, location[1], "exec", dont_inherit=True)
     for wanted in ("_", *([owner] if owner else []), name):
         inner = [one for one in code.co_consts if isinstance(one, types.CodeType)]
@@ -85,8 +86,10 @@ def make_class(text: str, filename: str, line: int, scope: dict[str, Any], used:
 
 
 def fill_class(kind: type, state: tuple[Any, ...]) -> None:
-    scope, used, key, values, defaults = state
+    scope, used, key, values, defaults, deleted = state
     scope.update(used)
+    for name in vars(kind).keys() & deleted:
+        delattr(kind, name)
     for name, value in values.items():
         setattr(kind, name, value)
     for name, given in defaults.items():
@@ -101,6 +104,12 @@ def fill_class(kind: type, state: tuple[Any, ...]) -> None:
     definitions.append(kind)
 
 
+def patch_classes(_: type, patches: list[tuple[type, dict[str, Any]]]) -> None:
+    for kind, members in patches:
+        for name, value in members.items():
+            setattr(kind, name, value)
+
+
 def make_module(name: str, submodules: list[str]) -> Any:
     import importlib
 
@@ -111,7 +120,10 @@ def make_module(name: str, submodules: list[str]) -> Any:
 
 
 def module_value(module: str, name: str) -> Any:
-    return getattr(make_module(module, []), name)
+    value = make_module(module, [])
+    for part in name.split("."):
+        value = getattr(value, part)
+    return value
 
 
 def make_cached(function: Any, options: dict[str, Any]) -> Any:

@@ -30,6 +30,8 @@ MAX_WARNINGS = 100
 _MAX_GENERATORS = 16
 #: The sandbox's descriptors after the standard streams and the root folder.
 _FILE_DESCRIPTORS = range(4, 1024)
+#: The interval between the start times of consecutive calls, and the process id of the first call.
+_SECONDS_PER_CALL, _FIRST_PID = 0.001, 1000
 
 
 class SharedState(Exception):
@@ -59,6 +61,12 @@ def main() -> None:
     sys.exit(code)
 
 
+def _advance_clock(seconds: float, nanoseconds: int = 0) -> None:
+    """The sandbox's clock starts in the year 2000, and runs in whole microseconds. Sleeping advances it, and takes no time."""
+    time.sleep(max(0, seconds - time.time()))
+    time.sleep((nanoseconds - time.time_ns()) % 1000 / 1e9)
+
+
 def _unpack_matplotlib_data(module: Any) -> None:
     """Matplotlib looks for its fonts and settings beside its `__file__`, but the default runtime has them in a nested archive."""
     import zipfile
@@ -79,10 +87,9 @@ class Batch:
     """The calls of one task. Each of them starts from the state that the initializer left."""
 
     def __init__(self, pickled: bytes, seed_offset: int = 0) -> None:
-        now, seed, self._indexes, body = pickle.loads(pickled)
+        self._now, self._first_index, seed, self._indexes, body = pickle.loads(pickled)
         if sys.platform == "wasi":
-            # The sandbox's clock starts in the year 2000. Sleeping advances it, and takes no time.
-            time.sleep(max(0, now - time.time()))
+            _advance_clock(self._now)
         self._entropy = Entropy(seed + seed_offset)
         self._modules: list[Any] = []
         self._own: list[str] = []
@@ -178,6 +185,12 @@ class Batch:
                     reseed(generator, self._named[id(generator)][2] << 64 | index)
                 self._started[id(generator)] = generator, fingerprint(generator)
 
+    def _start_process(self, index: int) -> None:
+        """Gives a call its own start time and process id, because both are common seeds and all tasks would have the same."""
+        # The fraction of a microsecond sets the call apart even if an earlier one has slept past its start time.
+        _advance_clock(self._now + (index - self._first_index + 1) * _SECONDS_PER_CALL, index % 1000)
+        vars(os).update(getpid=lambda: _FIRST_PID + index)
+
     def _answer(self, index: int, call: Any) -> tuple[Any, ...]:
         """
         Runs a call, and returns (outcome, stdout, stderr, warnings, the fingerprints of the generators that it drew from).
@@ -193,6 +206,8 @@ class Batch:
                 self._index = index
                 self._start_generators(index, passed)
                 self._entropy.start(index)
+                if sys.platform == "wasi":
+                    self._start_process(index)
                 outcome: Any = _encode(function(*args, **kwargs))
             except BaseException as error:
                 outcome = describe(error)

@@ -26,6 +26,8 @@ _COMPILED = (".so", ".pyd", ".dylib", ".dll")
 _AUTOMATIC = ("dask",)
 #: Functions that use the local time zone, unless they get more than this number of arguments.
 _LOCAL_TIME = {"now": 0, "today": 0, "astimezone": 0, "fromtimestamp": 1, "localtime": 1, "mktime": 1, "ctime": 1}
+#: Functions and keywords that take a seed.
+_SEEDING = ("seed", "default_rng", "Random", "RandomState", "SeedSequence", "random_state")
 
 
 class Modules:
@@ -79,6 +81,8 @@ class Modules:
     def require_imports(self, tree: ast.AST, user: str, is_optional: bool = False) -> None:
         if (time.timezone or time.daylight) and not is_optional and (call := _local_time_call(tree)):
             warnings.warn(f"{user} calls {call}(), but the volunteers' time zone is UTC. Name yours, as in datetime.now(ZoneInfo(...))", stacklevel=2)
+        if not is_optional and _seeds_from_seconds(tree):
+            warnings.warn(f"{user} takes a seed from the clock, which shows the same second for many items. Derive it from the item", stacklevel=2)
         for name, may_be_missing in _imports(tree, is_optional):
             self.require(name, user, may_be_missing)
 
@@ -170,6 +174,18 @@ def _local_time_call(tree: ast.AST) -> str | None:
             if len(node.args) + len(node.keywords) <= _LOCAL_TIME.get(name, -1):
                 return name
     return None
+
+
+def _seeds_from_seconds(tree: ast.AST) -> bool:
+    """Whether the code seeds a generator, and rounds the time to whole seconds."""
+    calls = [node for node in ast.walk(tree) if isinstance(node, ast.Call)]
+    rounded = [call.args[0] for call in calls if _called(call) in ("int", "round") and len(call.args) == 1]
+    is_seeding = any(_called(call) in _SEEDING or any(one.arg in _SEEDING for one in call.keywords) for call in calls)
+    return is_seeding and any(isinstance(one, ast.Call) and _called(one) in ("time", "timestamp") for one in rounded)
+
+
+def _called(call: ast.Call) -> str:
+    return str(getattr(call.func, "attr", getattr(call.func, "id", "")))
 
 
 def _roots_of(top: str) -> list[Path]:

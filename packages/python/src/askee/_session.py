@@ -13,6 +13,7 @@ import types
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any
 
+from ._members import patched_members
 from ._source import codes_in
 
 #: The name of a module, a path of attributes from the module, and the value at that path.
@@ -72,6 +73,10 @@ def _module_values(
             for key, one in getattr(value, "__dict__", {}).items():
                 if key in names and not key.startswith("__") and _is_portable(one):
                     yield (name, key), one
+    # The module's own code may use a class that the sent code never names.
+    for name, value in vars(module).items():
+        if isinstance(value, type) and value.__module__ != "__main__":
+            yield from (((name, key), one) for key, one in patched_members(value).items())
 
 
 def _holds_settings(kind: type, own: set[str]) -> bool:

@@ -28,6 +28,7 @@ from . import _codec, _guest
 from ._errors import AskeeError, ResultDiffersWarning
 from ._guest_random import GLOBAL_GENERATORS, is_generator
 from ._guest_state import CACHED_FUNCTION
+from ._members import changed_members, deleted_members, patched_members
 from ._modules import Modules
 from ._session import Assignment, assignments, closure_of, formula_names
 from ._source import class_source, codes_in, function_source, global_names
@@ -62,6 +63,7 @@ class Shipment:
         self.seed = 0
         self._initializer = initializer
         self._now = time.time()
+        self._first_index: int | None = None
         self._assignments: dict[Any, tuple[list[Assignment], set[str]]] = {}
         #: The settings of `decimal` belong to a thread, so the submitting thread supplies them.
         self.precision: dict[str, Any] = {}
@@ -76,7 +78,9 @@ class Shipment:
     def pack(self, calls: Mapping[int, Call]) -> Parcel:
         """Pickles the calls of one task, by index. Raises `askee/missing-module`, `askee/no-source` or `askee/cannot-send`."""
         body, pickler = self._pickle(list(calls.values()))
-        pickled = pickle.dumps((self._now, self.seed, list(calls), body), 4)
+        if self._first_index is None:
+            self._first_index = min(calls)
+        pickled = pickle.dumps((self._now, self._first_index, self.seed, list(calls), body), 4)
         digest = hashlib.sha256(repr((self.seed, list(calls))).encode() + body).hexdigest()
         return Parcel(pickled, frozenset(pickler.values), frozenset(calls), frozenset(pickler.mentioned), digest)
 
@@ -168,6 +172,12 @@ class _Pickler(pickle.Pickler):
         for module, name in GLOBAL_GENERATORS:
             if module in sys.modules and value is getattr(sys.modules[module], name, None):
                 return _guest.module_value, (module, name)
+        if type(value) in (staticmethod, classmethod):
+            return type(value), (value.__func__,)
+        if type(value) is property:
+            return property, (value.fget, value.fset, value.fdel, value.__doc__)
+        if type(value) is functools.cached_property:
+            return functools.cached_property, (value.func,), {"attrname": value.attrname}
         if isinstance(value, pathlib.Path):
             return _guest.make_path, (value.as_posix(),)
         return self._data(value) if _is_table(value) else NotImplemented
@@ -194,6 +204,9 @@ class _Pickler(pickle.Pickler):
         if module == "builtins" or _is_importable(value):
             self._modules.require(module, value.__qualname__)
             self.mentioned.update(value.__qualname__.split("."))
+            bases = [base for base in value.__mro__ if _is_importable(base)] if is_class else []
+            if patches := [(base, members) for base in bases if (members := patched_members(base))]:
+                return _guest.module_value, (module, value.__qualname__), patches, None, None, _guest.patch_classes
             return NotImplemented
         if not is_class and hasattr(value, "dispatch") and getattr(value, "__globals__", None) is vars(functools):
             return functools.singledispatch, (value.__wrapped__,), dict(value.registry), None, None, _guest.fill_dispatcher
@@ -220,7 +233,7 @@ class _Pickler(pickle.Pickler):
         source = class_source(kind, scope)
         if source is None and issubclass(kind, tuple) and hasattr(kind, "_fields"):
             make = functools.partial(collections.namedtuple, defaults=list(kind._field_defaults.values()))
-            return make, (kind.__name__, kind._fields), ({}, {}, self._shipment.allow(kind), {}, {}), None, None, _guest.fill_class
+            return make, (kind.__name__, kind._fields), ({}, {}, self._shipment.allow(kind), patched_members(kind), {}, []), None, None, _guest.fill_class
         if source is None:
             text = f"volunteers need the source text of the class {kind.__qualname__}: define it in a file or a notebook"
             raise AskeeError("askee/no-source", text)
@@ -236,7 +249,12 @@ class _Pickler(pickle.Pickler):
         # A class of a function must not change the globals of its module.
         shared = self._scope(scope) if "<locals>" not in kind.__qualname__ else {"__name__": "__main__"}
         args = source.text, source.filename, source.line, shared, now, flags
-        state = shared, later, self._shipment.allow(kind), *_class_state(kind)
+        values, defaults = _class_state(kind)
+        # A trial must not start further trials, which would never end for a method that uses its class.
+        can_send = self._shipment.can_send if self._calls is not None else lambda _: False
+        changed = changed_members(kind, source.node, self._modules.own, can_send)
+        defaults = {name: one for name, one in defaults.items() if name not in changed}
+        state = shared, later, self._shipment.allow(kind), {**values, **changed}, defaults, deleted_members(kind, source.node)
         return _guest.make_class, args, state, None, None, _guest.fill_class
 
     def _scope(self, scope: dict[str, Any]) -> dict[str, Any]:

@@ -55,9 +55,15 @@ def function_source(code: CodeType, scope: dict[str, Any]) -> Source:
     raise AskeeError("askee/no-source", f"volunteers need the source text of the function {code.co_name}, but {why}")
 
 
+def has_source(code: CodeType, scope: dict[str, Any]) -> bool:
+    return (code.co_name, code.co_firstlineno) in _definitions(_text_of(code.co_filename, scope))
+
+
 def class_source(kind: type, scope: dict[str, Any]) -> Source | None:
     """Finds the newest `class` statement of `kind`: in the files of its methods, then its module, then the notebook's cells."""
-    methods = [one.__code__ for one in vars(kind).values() if hasattr(one, "__code__")]
+    # A method that was assigned later may be in a file or cell that has another class of this name.
+    members = [one for one in vars(kind).values() if hasattr(one, "__code__")]
+    methods = [one.__code__ for one in members if getattr(one, "__qualname__", "").startswith(f"{kind.__qualname__}.")]
     cells = [name for name in reversed(list(linecache.cache)) if "ipykernel" in name or name.startswith("<")]
     for filename in (*(code.co_filename for code in methods), _file_of(scope) or "<string>", *cells):
         text = _text_of(filename, scope)
