@@ -79,12 +79,17 @@ describe('a task run', () => {
   function start(
     executor: Executor,
     time: VirtualTime,
-    { localSpent = 0, remote = null as object | null } = {},
+    {
+      localSpent = 0,
+      remote = null as object | null,
+      upgraded = undefined as Promise<object> | undefined,
+    } = {},
   ) {
     const downloaded = { checkpoint: new Uint8Array(), fuel: 0n, spent: 0, inherited: 50_000 }
     const components = {
       ...supervision(time),
       intervalOf: () => 0,
+      modules: { get: () => upgraded },
       init: {
         checkpointFuel: 10n * STEP_FUEL,
         checkpointPeriod: 12 * STEP_CPU_TIME_MS,
@@ -109,7 +114,11 @@ describe('a task run', () => {
     }
     const [data, run] = [{ saved: remote }, createRun()]
     const task = { permit: { manifest: { resources: RESOURCES } }, run, data, memoryBytes: 65_536 }
-    return { ended: new TaskRun(components as never, task as never).run(() => {}) }
+    return {
+      ended: new TaskRun(components as never, { ...task, isProvisional: upgraded && true } as never).run(
+        () => {},
+      ),
+    }
   }
 
   it.each([
@@ -129,6 +138,21 @@ describe('a task run', () => {
       expect(executor.starts).toEqual(starts)
     },
   )
+
+  it('CMP-21 restarts a long task of a provisional module once the module has checkpoints', async () => {
+    const time = new VirtualTime()
+    const executor = new SteppingExecutor(9, { allowed: 7 })
+    const [upgraded, bytes] = [Promise.withResolvers<object>(), new Uint8Array(1)]
+    const { ended } = start(executor, time, { upgraded: upgraded.promise })
+    await time.until(() => executor.step === 7)
+    await time.advance(5000)
+    expect(executor.starts).toEqual([0])
+    upgraded.resolve({ bytes })
+    await time.until(() => executor.starts.length === 2)
+    executor.advanceTo(9)
+    expect((await ended).outcome.kind).toBe('completed')
+    expect(executor.requests[1]?.module).toBe(bytes)
+  })
 
   it('WSM-7 does not keep a checkpoint in memory while the task continues from it', async () => {
     setFlagsFromString('--expose-gc')

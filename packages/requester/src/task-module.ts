@@ -2,7 +2,7 @@ import { readMemoryGuardLimit } from '@askee/compute-protocol/memory-guard'
 import { MAX_MODULE_BYTES } from '@askee/compute-protocol/names'
 import { storeAndPinBlock } from '@askee/compute-protocol/pinned-block'
 import { AskeeError, type BlockStore, BoundedMap, type Digest, digestOf } from '@askee/core'
-import { type AdmittedModuleInfo, instrumentInThread } from '@askee/wasm'
+import { type AdmittedModuleInfo, checkInterface, instrumentInThread, LARGE_MODULE_BYTES } from '@askee/wasm'
 import type { CampaignRequest } from './api.ts'
 
 /** What a campaign needs to know about its module. */
@@ -35,7 +35,11 @@ export async function validateTaskModule(
     const text = `the module: expected at most ${MAX_MODULE_BYTES} bytes, received ${byteLength}`
     throw new AskeeError('compute/spec', text)
   }
-  const { admission } = await instrumentInThread(bytes, { abi: 'askee', maxMemoryBytes: memoryBytes })
+  // Checking a large module's code takes seconds, and `prepareTask` has done it. Volunteers check it again in any case.
+  const admission =
+    byteLength >= LARGE_MODULE_BYTES
+      ? checkInterface(bytes, memoryBytes)
+      : (await instrumentInThread(bytes, { abi: 'askee', maxMemoryBytes: memoryBytes })).admission
   // Current nodes would run it with the guard's memory and released ones with the campaign's, and get different results.
   const guardedBytes = readMemoryGuardLimit(bytes)
   if ((guardedBytes ?? 0) > memoryBytes) {

@@ -2,6 +2,7 @@ import { AskeeError, type Digest, digestOf } from '@askee/core'
 import {
   type AdmittedModuleInfo,
   checkAdmissible,
+  checkInterface,
   lowerModule,
   surveyModule,
   WASM_ERROR_CODES,
@@ -21,6 +22,8 @@ export interface PrepareOptions {
   readonly shared?: boolean
   /** `deep` gives eight times the default stack budget, which WASI programs always get. Older nodes reject such tasks. */
   readonly stack?: 'usual' | 'deep'
+  /** Skips the check of the function bodies, for a pinned module that is known to pass. Every node still checks them. */
+  readonly isKnownAdmissible?: boolean
 }
 
 export interface PreparedTask {
@@ -47,7 +50,13 @@ export interface PreparedTask {
  */
 export async function prepareTask(
   compiled: Uint8Array,
-  { memoryBytes, input = 'plain', shared = false, stack = 'usual' }: PrepareOptions,
+  {
+    memoryBytes,
+    input = 'plain',
+    shared = false,
+    stack = 'usual',
+    isKnownAdmissible = false,
+  }: PrepareOptions,
 ): Promise<PreparedTask> {
   const bytes = withoutLauncher(compiled)
   const survey = surveyModule(bytes)
@@ -57,7 +66,7 @@ export async function prepareTask(
     const limits = { maxMemoryBytes: memoryBytes }
     const linked = isProgram ? await linkAdapter(bytes, memoryBytes, input, shared) : undefined
     let module = linked?.module ?? withMemoryMaximum(lowerIfNeeded(bytes), memoryBytes)
-    let admission = checkAdmissible(module, limits)
+    let admission = isKnownAdmissible ? checkInterface(module, memoryBytes) : checkAdmissible(module, limits)
     if (stack === 'deep' && !admission.deepStack) {
       module = withDeepStack(module)
       admission = checkAdmissible(module, limits)

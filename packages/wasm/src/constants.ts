@@ -4,6 +4,9 @@ export const INSTRUMENTATION_PASS_VERSION = 1
 /** Increment this whenever the bytes that `instrument` produces change, so that cached instrumented modules are not reused. */
 export const INSTRUMENTATION_CACHE_VERSION = 3
 
+/** From this size on, a module is usually a language runtime, and each pass over its code takes seconds. */
+export const LARGE_MODULE_BYTES = 16 * 1024 * 1024
+
 /** Exported i64 global with the remaining fuel. If it is negative when execution ends, the trap is `out-of-fuel`. */
 export const FUEL_COUNTER_EXPORT = 'askee_fuel'
 /**

@@ -55,6 +55,14 @@ export function checkAdmissible(bytes: Uint8Array, options: InstrumentationOptio
 }
 
 /**
+ * The part of {@link checkAdmissible} that does not read function bodies, for a module whose code is checked elsewhere.
+ * @throws AskeeError `wasm/*`
+ */
+export function checkInterface(bytes: Uint8Array, maxMemoryBytes: number): AdmittedModuleInfo {
+  return admitModule(withinMemory(decodeModule(bytes), maxMemoryBytes), 'askee')
+}
+
+/**
  * Adds fuel metering, a stack limit and NaN canonicalization to a module, as specified in docs/reference/determinism.md. The
  * output is deterministic and within the sizes of `ADMISSION_LIMITS`.
  *

@@ -44,7 +44,8 @@ export async function executeLease(
   await prefetcher.settled(permit, manifest.module)
   // CON-1: the consent may end while the task waits or fetches, so it is checked before each step.
   signal.throwIfAborted()
-  const module = await context.modules.get(permit, signal)
+  const isResuming = data.saved !== null || context.saved.positionOf(lease).fuel > 0n
+  const module = await context.modules.get(permit, signal, isResuming)
   signal.throwIfAborted()
   await prefetcher.settled(permit, data.input)
   const input = await inputOf(gated, permit, data, signal)
@@ -94,7 +95,7 @@ export async function prepareReplay(
   const { manifest } = held.signed
   const { signal } = run
   const permit = permitOf(held)
-  const module = await context.modules.get(permit, signal)
+  const module = await context.modules.get(permit, signal, true)
   const isConverted = module.entry === 'run'
   if (isConverted && !surveyModule(module.bytes).exports.includes('step'))
     throw new AskeeError('wasm/missing-export', 'only a module with checkpoints has a trace')

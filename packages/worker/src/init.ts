@@ -49,7 +49,7 @@ export interface WorkerInit {
   readonly progressPeriod?: Milliseconds
   /** The age at which a buffered lease is retained, and any other waiting lease is handed back. Default 30 s. */
   readonly queueTimeout?: Milliseconds
-  /** Maximum number of cached instrumented modules (default 16). `moduleBytes` limits their total size (default 128 MiB). */
+  /** Maximum number of cached instrumented modules (default 16). `moduleBytes` limits their total size (default 96 MiB). */
   readonly modules?: number
   readonly moduleBytes?: number
 }
@@ -68,7 +68,7 @@ export function resolveWorkerInit(init: WorkerInit): Required<WorkerInit> {
     requesterReputation: () => 0,
     checkpointFuel: 2n ** 40n,
     modules: 16,
-    moduleBytes: 128 * 1024 ** 2,
+    moduleBytes: 96 * 1024 ** 2,
     ...DEFAULT_TIMES,
     ...init,
   }

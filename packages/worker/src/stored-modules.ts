@@ -22,6 +22,8 @@ export interface InstrumentedModule {
   readonly memoryBytes: number
   /** The entry point of the original module. Instrumentation may have converted `run` to `step`. */
   readonly entry: 'run' | 'step'
+  /** Set if the module has no checkpoints only because no task has needed them yet. */
+  readonly isProvisional?: true | undefined
 }
 
 type Context = Pick<WorkerContext, 'gated' | 'logger' | 'ledger'>
@@ -31,6 +33,7 @@ const recordSchema = z.strictObject({
   digest: digestField,
   memoryBytes: z.number().int().nonnegative(),
   entry: z.enum(['run', 'step']),
+  isProvisional: z.literal(true).optional(),
 })
 
 /**
@@ -75,8 +78,9 @@ export class InstrumentedModuleStore {
     try {
       for (let at = 0; at < bytes.byteLength; at += MAX_CHUNK_BYTES) {
         const chunk = bytes.subarray(at, at + MAX_CHUNK_BYTES)
-        releases.push(await gated.keep(permit, null, chunk))
-        chunks.push({ digest: digestOf(chunk), bytes: chunk.byteLength })
+        const digest = digestOf(chunk)
+        releases.push(await gated.keep(permit, null, chunk, digest))
+        chunks.push({ digest, bytes: chunk.byteLength })
       }
       ledger()?.saveModule(rowOf(key), encode({ ...rest, index: encodeChunkIndex(chunks) }))
     } catch (error) {

@@ -3,7 +3,7 @@ import {
   VOLUNTEER_MEMORY_LIMIT_CODE,
   VOLUNTEER_TIME_LIMIT_CODE,
 } from '@askee/compute-protocol/failure-codes'
-import { AskeeError, type Fuel, type Milliseconds } from '@askee/core'
+import { AskeeError, errorText, type Fuel, type Milliseconds } from '@askee/core'
 import type {
   Checkpoint,
   ExecutionOutcome,
@@ -16,6 +16,7 @@ import { planNextCheckpoint, shouldReportCheckpoint } from './checkpoint-policy.
 import type { StoredCheckpoint } from './checkpoint-store.ts'
 import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
 import type { LeaseData } from './lease-data.ts'
+import type { ModuleCache } from './module-cache.ts'
 import type { Run } from './run.ts'
 import type { SavedTaskStore, TaskSnapshot } from './saved-tasks.ts'
 import type { InstrumentedModule } from './stored-modules.ts'
@@ -31,9 +32,10 @@ import { MAX_PACED_PERIOD, MAX_PROGRESS_PERIOD, TASK_POLL_PERIOD } from './timin
 export interface TaskRunContext extends SupervisionContext {
   readonly saved: SavedTaskStore
   readonly exchange: CheckpointExchange
+  readonly modules: Pick<ModuleCache, 'get'>
 }
 
-export interface RunnableTask extends Pick<InstrumentedModule, 'bytes' | 'memoryBytes'> {
+export interface RunnableTask extends Pick<InstrumentedModule, 'bytes' | 'memoryBytes' | 'isProvisional'> {
   /** Cache key of the module's compiled code; null if the compiled code is not cached. */
   readonly digest: InstrumentedModule['digest'] | null
   readonly permit: Permit
@@ -55,12 +57,14 @@ interface Segment {
 /** Runs one lease's task to its end: resumes it from a checkpoint, saves it regularly, and reports its progress. */
 export class TaskRun {
   readonly #context: TaskRunContext
-  readonly #task: RunnableTask
+  #task: RunnableTask
   readonly #started: Milliseconds
   #reportedAt: Milliseconds
   #progress: TaskSnapshot | undefined
   #fuel = 0n as Fuel
   #spooledBytes = 0
+  /** Aborts the preparation of a module with checkpoints. Set once that has begun. */
+  #upgrade: AbortController | undefined
   /** The newest spooled checkpoint. The run holds a reference, because it resumes from it even if it could not be recorded. */
   #spooled: Promise<StoredCheckpoint | undefined> | undefined
 
@@ -95,6 +99,7 @@ export class TaskRun {
         return { ...ended, cpuTime, isResumed: (this.#progress?.inherited ?? null) !== null }
       }
     } finally {
+      this.#upgrade?.abort()
       exchange.withdraw(lease.id)
       await this.#spooled?.then((stored) => stored?.release('delete'))
     }
@@ -103,10 +108,11 @@ export class TaskRun {
   /** Runs the task up to its next checkpoint. Returns its outcome, or undefined if it has not finished. */
   async #advance(onStart: () => void): Promise<TaskProcessOutcome | undefined> {
     const { saved, exchange, lostWork } = this.#context
-    const { permit, run } = this.#task
+    const { permit, run, isProvisional } = this.#task
     const { lease, signal } = run
     signal.throwIfAborted()
     const { outcome, spent } = await this.#runSegment(onStart)
+    if (outcome.kind === 'killed' && isProvisional && !this.#task.isProvisional) return undefined
     if (outcome.kind === 'checkpointed') {
       await this.#save(outcome, spent)
       // The process may be waiting to continue, with all the task's memory.
@@ -207,6 +213,7 @@ export class TaskRun {
       const current = gated.limitsOf(permit)
       // Limits that the owner has lowered meanwhile apply from the next process on.
       const isNarrowed = current.cpuTime < limits.cpuTime || current.processBytes < limits.processBytes
+      if (this.#task.isProvisional && cpuTime >= checkpointPeriod / 2) this.#restartWithCheckpoints(execution)
       const isDue = cpuTime >= period
       const shouldSave = isDue && canSave(this.#context, permit.consent, peakMemoryBytes)
       if (isDue && !shouldSave)
@@ -252,6 +259,26 @@ export class TaskRun {
     } finally {
       stopPolling()
     }
+  }
+
+  /**
+   * Restarts the task once its module has checkpoints. The task runs on meanwhile, because it may finish first, and because its
+   * progress reports renew the lease.
+   */
+  #restartWithCheckpoints(execution: RunningTaskHandle): void {
+    if (this.#upgrade !== undefined) return
+    const { modules, logger } = this.#context
+    const { permit, run } = this.#task
+    this.#upgrade = new AbortController()
+    const signal = AbortSignal.any([run.signal, this.#upgrade.signal])
+    const restart = async (): Promise<void> => {
+      const module = await modules.get(permit, signal, true)
+      this.#task = { ...this.#task, ...module, isProvisional: undefined }
+      await execution.kill('its module has checkpoints now')
+    }
+    restart().catch((error: unknown) => {
+      if (!signal.aborted) logger.warn({ error: errorText(error) }, 'a task runs on without checkpoints')
+    })
   }
 
   #spool(parts: AsyncIterable<Uint8Array>, bytes: number): Promise<StoredCheckpoint | Checkpoint> {

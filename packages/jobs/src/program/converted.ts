@@ -4,7 +4,7 @@ import { readdir, readFile, rm, utimes, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { deserialize, serialize } from 'node:v8'
-import { digestOf, systemClock } from '@askee/core'
+import { type Digest, digestOf, systemClock } from '@askee/core'
 import { ensureCachedFolder, toolchainCachePath } from '@askee/toolchain/cache'
 import { type Emit, note } from '../events.ts'
 
@@ -14,10 +14,20 @@ const PREFIX = 'converted-'
 /** Maximum number of converted modules in the cache. Each takes about as much disk space as the original module. */
 const MAX_ENTRIES = 4
 
+/** Hashing a large module takes most of a second, so each is hashed only once. */
+export const moduleDigests = new WeakMap<Uint8Array, Digest>()
+
+export function digestOfModule(module: Uint8Array): Digest {
+  const digest = moduleDigests.get(module) ?? digestOf(module)
+  moduleDigests.set(module, digest)
+  return digest
+}
+
 /**
  * Runs `convert` on a module. For a large module, such as an interpreter, the result is cached on disk.
  * @param options everything besides the module that the result depends on
  * @param purpose the end of the progress message "Preparing the program …", such as "as a task"
+ * @param identity stands for the module's content. Default: its digest
  */
 export async function convertModuleWithCache<T>(
   module: Uint8Array,
@@ -25,16 +35,19 @@ export async function convertModuleWithCache<T>(
   purpose: string,
   convert: () => T | Promise<T>,
   emit: Emit,
+  identity?: string,
 ): Promise<T> {
   if (module.byteLength < LARGE_MODULE_THRESHOLD_BYTES) return convert()
-  const key = createHash('sha256').update(JSON.stringify([digestOf(module), options, purpose, codeStamp()]))
+  const key = createHash('sha256').update(
+    JSON.stringify([identity ?? digestOfModule(module), options, purpose, codeStamp()]),
+  )
   let fresh: T | undefined
   try {
     const folder = await ensureCachedFolder(PREFIX + key.digest('hex').slice(0, 32), async (scratch) => {
       emit(
         note(
           'preparing',
-          `Preparing the program ${purpose}. This takes up to a minute, and happens only once.`,
+          `Preparing the program ${purpose}. This takes some seconds, and happens only once.`,
         ),
       )
       fresh = await convert()

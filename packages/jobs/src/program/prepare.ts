@@ -1,7 +1,8 @@
 import { escapeTerminalText } from '@askee/core/text'
 import type { PreparedTask, PrepareOptions } from '@askee/wasi'
 import { type Emit, warning } from '../events.ts'
-import { convertModuleWithCache } from './converted.ts'
+import { convertModuleWithCache, digestOfModule, moduleDigests } from './converted.ts'
+import { isDefaultRuntime } from './python-runtime.ts'
 import { readModule } from './read.ts'
 
 /**
@@ -27,13 +28,14 @@ export async function prepareModule(
   emit: Emit,
 ): Promise<PreparedTask> {
   const { prepareTask } = await import('@askee/wasi')
-  const task = await convertModuleWithCache(
-    module,
-    options,
-    'as a task',
-    () => prepareTask(module, options),
-    emit,
-  )
+  const isPinned = isDefaultRuntime(path)
+  const convert = async () => {
+    const task = await prepareTask(module, { ...options, isKnownAdmissible: isPinned })
+    return { task, digest: digestOfModule(task.module) }
+  }
+  const identity = isPinned ? path : undefined
+  const { task, digest } = await convertModuleWithCache(module, options, 'as a task', convert, emit, identity)
+  moduleDigests.set(task.module, digest)
   for (const text of task.warnings) emit(warning('module', `${escapeTerminalText(path)}: ${text}`))
   return task
 }

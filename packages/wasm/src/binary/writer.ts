@@ -37,7 +37,9 @@ export class ByteWriter {
 
   bytes(source: ArrayLike<number>): this {
     this.#reserve(source.length)
-    this.#bytes.set(source, this.#length)
+    if (source.length > 16) this.#bytes.set(source, this.#length)
+    else
+      for (let index = 0; index < source.length; index++) this.#bytes[this.#length + index] = source[index]!
     this.#length += source.length
     return this
   }

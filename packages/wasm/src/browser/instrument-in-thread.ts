@@ -1,7 +1,8 @@
 /** The variant of `../thread/instrument-in-thread.ts` for browsers. */
 import { AskeeError } from '@askee/core'
 import type { InstrumentationResult } from '../pass.ts'
-import type { InstrumentationReply, InstrumentationThreadOptions } from '../thread/instrument-in-thread.ts'
+import type { InstrumentationThreadOptions } from '../thread/instrument-in-thread.ts'
+import type { InstrumentationReply } from '../thread/start-thread.ts'
 
 type StartWorker = (
   onMessage: (reply: InstrumentationReply) => void,

@@ -44,6 +44,7 @@ const [AT, KIND, A, B, C, FIELDS] = [0, 1, 2, 3, 4, 5]
  */
 export class EditList {
   #fields = new Int32Array(1024 * FIELDS)
+  #moves = new Int32Array(0)
   length = 0
   /** For each loop, the index of its enclosing loop, or −1. */
   readonly loopParent: number[] = []
@@ -103,16 +104,18 @@ export class EditList {
    * units are moved into any one charge. A short loop is then charged once per iteration instead of at every `if`.
    */
   chargeInAdvance(limit: number): void {
-    const taken = new Map<number, number>()
-    const movedTo = new Map<number, number>()
+    // For each edit: the units that it has taken, and 1 + the edit that it was moved to.
+    if (this.#moves.length < 2 * this.length) this.#moves = new Int32Array(this.#fields.length)
+    const moves = this.#moves.fill(0, 0, 2 * this.length)
     for (let index = 1; index < this.length; index++) {
       if (this.kind(index) !== EDIT_KIND.charge) continue
       const cost = this.a(index)
-      const root = movedTo.get(this.c(index)) ?? this.c(index)
-      const sum = (taken.get(root) ?? 0) + cost
+      const earlier = this.c(index)
+      const root = (moves[2 * earlier + 1] || earlier + 1) - 1
+      const sum = moves[2 * root]! + cost
       if (sum > limit) continue
-      taken.set(root, sum)
-      movedTo.set(index, root)
+      moves[2 * root] = sum
+      moves[2 * index + 1] = root + 1
       this.addCost(root, cost)
       this.addCost(index, -cost)
     }

@@ -34,7 +34,7 @@ export function writeInstrumentedModule(
   code: Uint8Array,
   resumable: ResumableAdditions | null,
 ): Uint8Array {
-  const out = new ByteWriter(module.bytes.byteLength + code.byteLength + 1024).bytes(MODULE_HEADER)
+  const out = new ByteWriter().bytes(MODULE_HEADER)
   /** Copies a section of the original module and appends the `added` entries. An empty section is left out. */
   const copy = <T>(
     id: number,
@@ -66,11 +66,15 @@ export function writeInstrumentedModule(
   if (bodies > 0) {
     const count = new ByteWriter(8).u32(bodies).view()
     out.u8(SECTION_ID.code).u32(count.byteLength + code.byteLength)
-    out.bytes(count).bytes(code)
+    out.bytes(count)
   }
+  const head = out.view().slice()
+  out.clear()
   copy(SECTION_ID.data)
-  checkInstrumentedSize(out.length, maxInstrumentedBytes(module, plan), module.bytes.byteLength)
-  return out.view().slice()
+  const length = head.byteLength + code.byteLength + out.length
+  checkInstrumentedSize(length, maxInstrumentedBytes(module, plan), module.bytes.byteLength)
+  // The code can take hundreds of megabytes, so it is copied only once.
+  return new ByteWriter(length).bytes(head).bytes(code).bytes(out.view()).view()
 }
 
 /** Re-encodes the memory section, because the pass may have lowered the maximum. Writes nothing if the memory is imported. */

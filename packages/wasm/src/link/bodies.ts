@@ -2,7 +2,9 @@ import { ByteReader } from '../binary/reader.ts'
 import { ByteWriter } from '../binary/writer.ts'
 import { OP } from '../instrument/sequences.ts'
 import type { Module } from '../module/model.ts'
-import { walkBody } from './instructions.ts'
+import { createOpcodeFilter, walkBody } from './instructions.ts'
+
+const REMAPPED = createOpcodeFilter(OP.call, OP.globalGet, OP.globalSet, OP.memorySize, OP.memoryGrow)
 
 /** How indices in function bodies are remapped when linking. */
 interface IndexMapping {
@@ -29,14 +31,18 @@ export function writeRemappedBodies(
       copied = reader.pos
       return true
     }
-    walkBody(reader, (opcode, offset) => {
-      if (opcode === OP.call) return replace(offset, opcode, call(reader.u32()))
-      if (opcode === OP.globalGet || opcode === OP.globalSet)
-        return replace(offset, opcode, global(reader.u32()))
-      if (memory === null || (opcode !== OP.memorySize && opcode !== OP.memoryGrow)) return false
-      reader.u32()
-      return replace(offset, OP.call, opcode === OP.memorySize ? memory.size : memory.grow)
-    })
+    walkBody(
+      reader,
+      (opcode, offset) => {
+        if (opcode === OP.call) return replace(offset, opcode, call(reader.u32()))
+        if (opcode === OP.globalGet || opcode === OP.globalSet)
+          return replace(offset, opcode, global(reader.u32()))
+        if (memory === null || (opcode !== OP.memorySize && opcode !== OP.memoryGrow)) return false
+        reader.u32()
+        return replace(offset, OP.call, opcode === OP.memorySize ? memory.size : memory.grow)
+      },
+      REMAPPED,
+    )
     code.sized(out.range(bytes, copied, end).view())
   }
 }

@@ -10,21 +10,53 @@ export type InstructionVisitor = (opcode: number, offset: number) => boolean
  * Iterates over the instructions of a function body, which starts with its local declarations, without validating them.
  * @throws AskeeError `wasm/*` for instructions that no task may contain
  */
-export function walkBody(reader: ByteReader, visit: InstructionVisitor): void {
+export function walkBody(reader: ByteReader, visit: InstructionVisitor, filter?: OpcodeFilter): void {
   for (let groups = reader.u32(); groups > 0; groups--) {
     reader.u32()
     reader.u8()
   }
-  walkInstructions(reader, visit)
+  walkInstructions(reader, visit, filter)
 }
 
 /** Like {@link walkBody}, for a reader that is already past the local declarations. */
-export function walkInstructions(reader: ByteReader, visit: InstructionVisitor): void {
+export function walkInstructions(reader: ByteReader, visit: InstructionVisitor, filter?: OpcodeFilter): void {
   while (!reader.atEnd) {
+    if (filter !== undefined) skipUnwanted(reader, filter)
     const offset = reader.pos
     const opcode = reader.u8()
     if (!visit(opcode, offset)) skipImmediates(reader, opcode, offset)
   }
+}
+
+/** For each opcode that a walk may skip, the number of its LEB128 immediates; otherwise −1. */
+export type OpcodeFilter = Int8Array
+
+/** Creates a filter with which a walk visits the `wanted` instructions, and skips most others without a call. */
+export function createOpcodeFilter(...wanted: number[]): OpcodeFilter {
+  return Int8Array.from({ length: 256 }, (_, opcode) => {
+    if (wanted.includes(opcode)) return -1
+    if ((opcode >= 0x45 && opcode <= 0xc4) || NO_IMMEDIATE[opcode]) return 0
+    if (opcode >= OP.i32Load && opcode <= 0x3e) return 2
+    const isVariable = opcode >= OP.localGet && opcode <= OP.globalSet
+    const isBlock = opcode >= OP.block && opcode <= OP.if
+    return isVariable || isBlock || ONE_INDEX[opcode] || opcode === OP.i32Const || opcode === OP.i64Const
+      ? 1
+      : -1
+  })
+}
+
+/** Advances to the next instruction that needs a visit, or to the last one. Admission checks the skipped numbers later. */
+function skipUnwanted(reader: ByteReader, filter: OpcodeFilter): void {
+  const { bytes, end } = reader
+  let start = reader.pos
+  for (let next = start; next < end; ) {
+    start = next
+    let immediates = filter[bytes[next++]!]!
+    // An access that names its memory has a third immediate.
+    if (immediates < 0 || (immediates === 2 && bytes[next] === 0x40)) break
+    for (; immediates > 0; immediates--) while (bytes[next++]! >= 0x80);
+  }
+  reader.pos = start
 }
 
 /** Returns a table by opcode in which the entries of `opcodes` are true. */

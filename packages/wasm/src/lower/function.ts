@@ -4,7 +4,7 @@ import { refuseMissing, refuseModule } from '../errors.ts'
 import { EMPTY_BLOCK_TYPE, OP } from '../instrument/sequences.ts'
 import { emitZeros } from '../instrument/words.ts'
 import { ADMISSION_LIMITS as LIMITS } from '../limits.ts'
-import { walkInstructions } from '../link/instructions.ts'
+import { createOpcodeFilter, walkInstructions } from '../link/instructions.ts'
 import { type Module, NO_TYPES, typeOfFunction } from '../module/model.ts'
 import { I64 } from '../opcodes/types.ts'
 import type { PendingException } from './exception.ts'
@@ -17,6 +17,8 @@ import {
   skipExtensionImmediates,
 } from './instructions.ts'
 import type { ThrowingCalls } from './throwing.ts'
+
+const CONTROLS = createOpcodeFilter(OP.block, OP.loop, OP.if, OP.end, OP.br, OP.brIf, OP.call)
 
 export interface LoweringContext {
   readonly module: Module
@@ -82,7 +84,7 @@ export class FunctionLowerer {
       this.#open(OP.block, this.#context.blockType(NO_TYPES, results))
     }
     this.#pushPlainScope(mayThrow ? 1 : -1)
-    walkInstructions(reader, this.#visit)
+    walkInstructions(reader, this.#visit, CONTROLS)
     if (this.#scopes.length > 0) refuseModule('wasm/malformed', end, 'function without its end')
     if (mayThrow) {
       emitZeros(code.u8(OP.return).u8(OP.end), results)

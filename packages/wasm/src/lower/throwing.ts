@@ -1,8 +1,10 @@
 import { ByteReader } from '../binary/reader.ts'
 import { OP } from '../instrument/sequences.ts'
-import { walkInstructions } from '../link/instructions.ts'
+import { createOpcodeFilter, walkInstructions } from '../link/instructions.ts'
 import { type Module, signatureKey } from '../module/model.ts'
 import { EXTENSION_OP, readLocalGroups, skipExtensionImmediates } from './instructions.ts'
+
+const CALLS = createOpcodeFilter(OP.call, OP.block, OP.loop, OP.if)
 
 /** The calls after which an exception or an exit can be pending. */
 export interface ThrowingCalls {
@@ -42,18 +44,22 @@ export function findThrowingCalls(
     if (boundaries?.has(own)) return
     const reader = new ByteReader(module.bytes, start, end)
     readLocalGroups(reader)
-    walkInstructions(reader, (opcode) => {
-      if (opcode === OP.call) addCall(own, reader.u32())
-      else if (opcode === OP.callIndirect) {
-        addCall(own, nodeOfType[reader.u32()])
-        reader.u32()
-      } else {
-        const isThrow = opcode === EXTENSION_OP.throw || opcode === EXTENSION_OP.throwRef
-        if (isThrow && open.at(-1) !== own) open.push(own)
-        return skipExtensionImmediates(reader, opcode)
-      }
-      return true
-    })
+    walkInstructions(
+      reader,
+      (opcode) => {
+        if (opcode === OP.call) addCall(own, reader.u32())
+        else if (opcode === OP.callIndirect) {
+          addCall(own, nodeOfType[reader.u32()])
+          reader.u32()
+        } else {
+          const isThrow = opcode === EXTENSION_OP.throw || opcode === EXTENSION_OP.throwRef
+          if (isThrow && open.at(-1) !== own) open.push(own)
+          return skipExtensionImmediates(reader, opcode)
+        }
+        return true
+      },
+      CALLS,
+    )
   })
   const throws = new Uint8Array(callers.length)
   for (let next = open.pop(); next !== undefined; next = open.pop()) {

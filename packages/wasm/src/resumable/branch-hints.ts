@@ -1,9 +1,10 @@
 import { ByteReader } from '../binary/reader.ts'
 import { ByteWriter } from '../binary/writer.ts'
 import { OP } from '../instrument/sequences.ts'
-import { walkBody } from '../link/instructions.ts'
+import { createOpcodeFilter, walkBody } from '../link/instructions.ts'
 
 const SECTION_NAME = 'metadata.code.branch_hint'
+const IFS = createOpcodeFilter(OP.if)
 
 /**
  * Encodes the custom section with branch hints. Each `if` whose arm begins with `nop` is marked as unlikely, so that V8
@@ -39,15 +40,19 @@ export function replaceBranchHints(section: Uint8Array, bodies: ReadonlyMap<numb
 function hintsOf(body: Uint8Array): Uint8Array {
   const offsets: number[] = []
   const reader = new ByteReader(body)
-  walkBody(reader, (opcode, offset) => {
-    if (opcode === OP.if && body[offset + 2] === OP.nop) offsets.push(offset)
-    // An access to the frame memory has one more immediate, its index.
-    const isVector = opcode === 0xfd && body[offset + 1]! <= 11
-    const isAccess = isVector || (opcode >= OP.i32Load && opcode <= 0x3e)
-    if (!isAccess || body[offset + (isVector ? 2 : 1)] !== 0x40) return false
-    for (let immediates = isVector ? 4 : 3; immediates > 0; immediates--) reader.u32()
-    return true
-  })
+  walkBody(
+    reader,
+    (opcode, offset) => {
+      if (opcode === OP.if && body[offset + 2] === OP.nop) offsets.push(offset)
+      // An access to the frame memory has one more immediate, its index.
+      const isVector = opcode === 0xfd && body[offset + 1]! <= 11
+      const isAccess = isVector || (opcode >= OP.i32Load && opcode <= 0x3e)
+      if (!isAccess || body[offset + (isVector ? 2 : 1)] !== 0x40) return false
+      for (let immediates = isVector ? 4 : 3; immediates > 0; immediates--) reader.u32()
+      return true
+    },
+    IFS,
+  )
   const out = new ByteWriter(8 + 5 * offsets.length).u32(offsets.length)
   for (const offset of offsets) out.u32(offset).u8(1).u8(0)
   return out.view()

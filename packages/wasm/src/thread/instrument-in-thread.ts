@@ -1,19 +1,15 @@
-import { Worker } from 'node:worker_threads'
 import { AskeeError, errorText, type Milliseconds, systemTimers, type Timers } from '@askee/core'
-import type { WasmError } from '../errors.ts'
+import { LARGE_MODULE_BYTES } from '../constants.ts'
 import { ADMISSION_LIMITS } from '../limits.ts'
 import { type InstrumentationOptions, type InstrumentationResult, instrument } from '../pass.ts'
-
-/** The worker's reply. Errors lose their class between threads, so an admission error is sent as its fields. */
-export type InstrumentationReply = InstrumentationResult | Pick<WasmError, 'code' | 'message' | 'details'>
+import { startProcess } from './start-process.ts'
+import { type InstrumentationReply, startThread } from './start-thread.ts'
 
 /** Modules up to this size are instrumented on the calling thread, which is about as fast as starting a worker. */
 const IN_PLACE_BYTES = 256 * 1024
 /** Default timeout per MiB of module. An idle CPU needs under a second; the rest is margin for slow or busy machines. */
 const TIME_PER_MIB: Milliseconds = 15_000
 const MIN_TIME: Milliseconds = 120_000
-/** Heap limits of the worker. No admissible module needs half of them. `ADMISSION_LIMITS` bounds the byte buffers. */
-const RESOURCES = { maxOldGenerationSizeMb: 512, maxYoungGenerationSizeMb: 64, stackSizeMb: 4 } as const
 
 export interface InstrumentationThreadOptions extends InstrumentationOptions {
   /** Default: the system's timers. */
@@ -24,8 +20,8 @@ export interface InstrumentationThreadOptions extends InstrumentationOptions {
 
 /**
  * Like {@link instrument}, without blocking the event loop: modules above 256 KiB are instrumented in a worker thread with
- * memory and time limits. `bytes` is copied, not transferred. Each call starts one thread, so the caller must limit
- * concurrency.
+ * memory and time limits, and large modules in a process. `bytes` is copied, not transferred. Each call starts one thread or
+ * process, so the caller must limit concurrency.
  *
  * @param signal aborting it terminates the thread and rejects the promise with the abort reason
  * @throws AskeeError `wasm/*` as {@link instrument} does. `fault/pass-time` and `fault/pass-thread` mean that this machine
@@ -42,23 +38,17 @@ export async function instrumentInThread(
   // An oversized module is rejected by its length, before it is copied.
   if (bytes.byteLength <= IN_PLACE_BYTES || bytes.byteLength > ADMISSION_LIMITS.moduleBytes)
     return instrument(bytes, pass)
-  const copy = bytes.slice()
+  const running =
+    bytes.byteLength < LARGE_MODULE_BYTES
+      ? startThread(new Uint8Array(bytes), pass)
+      : startProcess(bytes, pass)
   const { promise, resolve, reject } = Promise.withResolvers<InstrumentationReply>()
-  const thread = new Worker(new URL('./main.ts', import.meta.url), {
-    workerData: { bytes: copy, options: pass },
-    transferList: [copy.buffer],
-    resourceLimits: RESOURCES,
-    execArgv: [],
-    env: {},
-  })
   const abort = (): void => reject(signal?.reason)
   const cancelTimer = timers.after(timeLimit, () => {
     reject(new AskeeError('fault/pass-time', `instrumenting a module took longer than ${timeLimit} ms`))
   })
   signal?.addEventListener('abort', abort, { once: true })
-  thread.once('message', resolve)
-  thread.once('error', (error) => reject(threadFault(errorText(error), error)))
-  thread.once('exit', (code) => reject(threadFault(`it ended with code ${code} and no answer`)))
+  running.reply.then(resolve, (error: unknown) => reject(threadFault(errorText(error), error)))
   try {
     const reply = await promise
     if ('bytes' in reply) return reply
@@ -66,7 +56,7 @@ export async function instrumentInThread(
   } finally {
     cancelTimer()
     signal?.removeEventListener('abort', abort)
-    await thread.terminate()
+    await running.stop()
   }
 }
 

@@ -5,7 +5,7 @@
 import { parentPort, workerData } from 'node:worker_threads'
 import { isAdmissionError } from '../errors.ts'
 import { type InstrumentationOptions, instrument } from '../pass.ts'
-import type { InstrumentationReply } from './instrument-in-thread.ts'
+import type { InstrumentationReply } from './start-thread.ts'
 
 const { bytes, options } = workerData as { bytes: Uint8Array; options: InstrumentationOptions }
 try {

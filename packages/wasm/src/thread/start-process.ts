@@ -1,0 +1,48 @@
+import { spawn } from 'node:child_process'
+import { fileURLToPath } from 'node:url'
+import type { InstrumentationOptions } from '../pass.ts'
+import type { InstrumentationReply, RunningPass } from './start-thread.ts'
+
+/** Instruments a module in a process of the lowest priority. The caller's memory grows only by the result. */
+export function startProcess(bytes: Uint8Array, options: InstrumentationOptions): RunningPass {
+  const program = fileURLToPath(new URL('./process.ts', import.meta.url))
+  const child = spawn(process.execPath, [program, String(bytes.byteLength), JSON.stringify(options)], {
+    env: {},
+    stdio: ['pipe', 'pipe', 'ignore'],
+    windowsHide: true,
+  })
+  const ended = new Promise<string>((resolve) => {
+    child.once('error', ({ message }) => resolve(message))
+    child.once('exit', (code, signal) => resolve(`it ended with ${signal ?? `code ${code}`} and no answer`))
+  })
+  child.stdin.on('error', () => undefined).write(bytes)
+  return {
+    reply: readReply(child.stdout).then(async (reply) => reply ?? Promise.reject(new Error(await ended))),
+    stop() {
+      child.kill('SIGKILL')
+      return ended
+    },
+  }
+}
+
+/** Parses the output of process.ts. Returns undefined if it is incomplete. */
+async function readReply(output: AsyncIterable<Buffer>): Promise<InstrumentationReply | undefined> {
+  let head = Buffer.alloc(0)
+  let reply: (InstrumentationReply & { bytes: Uint8Array }) | undefined
+  let filled = 0
+  for await (let chunk of output) {
+    if (reply === undefined) {
+      head = Buffer.concat([head, chunk])
+      const end = head.indexOf('\n')
+      if (end < 0) continue
+      const { length, ...fields } = JSON.parse(head.toString('utf8', 0, end))
+      if ('code' in fields) return fields
+      reply = { ...fields, bytes: new Uint8Array(length) } as NonNullable<typeof reply>
+      chunk = head.subarray(end + 1)
+    }
+    reply.bytes.set(chunk, filled)
+    filled += chunk.byteLength
+    if (filled === reply.bytes.byteLength) return reply
+  }
+  return undefined
+}

@@ -1,0 +1,46 @@
+import { type Digest, digestOf, silentLogger } from '@askee/core'
+import { LARGE_MODULE_BYTES, surveyModule } from '@askee/wasm'
+import { ModuleBuilder } from '@askee/wasm/testing'
+import { expect, it } from 'vitest'
+import { openLedger } from '../src/ledger.ts'
+import { ModuleCache } from '../src/module-cache.ts'
+
+/** Builds a task that is large because of its data, so that its passes are quick. */
+function buildLargeTask(): Uint8Array {
+  const builder = new ModuleBuilder().memory(300, 300).exportMemory()
+  const code = builder.exportFunction('run', builder.func([], [], [], [])).bytes()
+  const leb = (value: number): number[] =>
+    [0, 7, 14, 21].map((by) => ((value >> by) & 127) | (by < 21 ? 128 : 0))
+  const segment = [1, 0, 0x41, 0, 0x0b, ...leb(LARGE_MODULE_BYTES)]
+  const head = Uint8Array.of(11, ...leb(segment.length + LARGE_MODULE_BYTES), ...segment)
+  return Buffer.concat([code, head, new Uint8Array(LARGE_MODULE_BYTES)])
+}
+
+it('CMP-21 adds checkpoints to a large module once a task needs them, and prepares each form once', async () => {
+  const [task, disk, ledger] = [buildLargeTask(), new Map<Digest, Uint8Array>(), openLedger(':memory:')]
+  let downloads = 0
+  const gated = {
+    fetch: async () => ++downloads && task,
+    keep: async (_permit: unknown, _lease: unknown, block: Uint8Array) =>
+      disk.set(digestOf(block), block) && (() => {}),
+    kept: async (_permit: unknown, digest: Digest) => disk.get(digest),
+  }
+  const context = {
+    gated,
+    logger: silentLogger,
+    ledger: () => ledger,
+    init: { modules: 4, moduleBytes: 2 ** 30 },
+  }
+  const permit = { consent: 'c', manifest: { module: 'm', resources: { memoryBytes: 2 ** 25 } } } as never
+  const hasCheckpoints = async (cache: ModuleCache, isNeeded: boolean): Promise<boolean> => {
+    const { bytes, isProvisional } = await cache.get(permit, new AbortController().signal, isNeeded)
+    expect(surveyModule(bytes).exports.includes('step')).toBe(!isProvisional)
+    return !isProvisional
+  }
+  const restart = (): ModuleCache => new ModuleCache(context as never)
+  expect([await hasCheckpoints(restart(), false), downloads]).toEqual([false, 1])
+  const cache = restart()
+  expect([await hasCheckpoints(cache, false), downloads]).toEqual([false, 1])
+  expect([await hasCheckpoints(cache, true), await hasCheckpoints(cache, false)]).toEqual([true, true])
+  expect([await hasCheckpoints(restart(), false), downloads]).toEqual([true, 2])
+}, 120_000)
