@@ -104,7 +104,7 @@ export class MockAgent {
     const [, , route, id, action] = (request.url ?? '').split(/[/?]/)
     if (route === 'status') return this.#status()
     if (route === 'runs') return this.#run(id, body)
-    if (route === 'blocks') {
+    if (route === 'blocks' || route === 'inputs') {
       this.#blocks.set(digestOf(body), body)
       return { digest: digestOf(body) }
     }

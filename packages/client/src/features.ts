@@ -20,6 +20,8 @@ export const AGENT_FEATURES = [
   'jobs',
   /** `/v1/admission`, private invitations, and `admission` in a campaign. */
   'admission',
+  /** `POST /v1/inputs`. */
+  'inputs',
 ] as const
 export type AgentFeature = (typeof AGENT_FEATURES)[number]
 

@@ -6,6 +6,6 @@
 
 export * from './deprecated.ts'
 export { computeImageLayout, type ImageFile, type ImageLayout } from './image.ts'
-export { encodeProgramInput, type ProgramFile, type ProgramInput } from './input.ts'
+export { encodeProgramInput, encodeProgramInputParts, type ProgramFile, type ProgramInput } from './input.ts'
 export { decodeProgramOutput, isProgramOutput, type ProgramOutput } from './output.ts'
 export { type PreparedTask, type PrepareOptions, prepareTask } from './prepare.ts'

@@ -37,7 +37,25 @@ interface Entry {
  *
  * @throws AskeeError `wasi/input` for strings that contain NUL and for paths that lead outside the program's working directory
  */
-export function encodeProgramInput({ args, env = {}, stdin, files = [], seed }: ProgramInput): Uint8Array {
+export function encodeProgramInput(input: ProgramInput): Uint8Array {
+  const parts = encodeProgramInputParts(input)
+  const out = new Uint8Array(parts.reduce((sum, part) => sum + part.byteLength, 0))
+  let at = 0
+  for (const part of parts) {
+    out.set(part, at)
+    at += part.byteLength
+  }
+  return out
+}
+
+/** Like {@link encodeProgramInput}, but returns the input in pieces, and copies no file's content. */
+export function encodeProgramInputParts({
+  args,
+  env = {},
+  stdin,
+  files = [],
+  seed,
+}: ProgramInput): Uint8Array[] {
   const entries = entriesOf(files)
   const argumentTexts = zeroEnded(args)
   const environment = Object.entries(env).map(([name, value]) => `${name}=${value}`)
@@ -48,11 +66,11 @@ export function encodeProgramInput({ args, env = {}, stdin, files = [], seed }: 
   const headBytes = textsAt + texts.reduce((sum, text) => sum + text.byteLength, 0)
   const contents = [stdin ?? new Uint8Array(), ...entries.map(({ content }) => content ?? new Uint8Array())]
 
-  const out = new Uint8Array(headBytes + contents.reduce((sum, content) => sum + content.byteLength, 0))
+  const out = new Uint8Array(headBytes)
   const view = new DataView(out.buffer)
   let at = textsAt
   const place = (bytes: Uint8Array): number => {
-    out.set(bytes, at)
+    if (at < headBytes) out.set(bytes, at)
     at += bytes.byteLength
     return at - bytes.byteLength
   }
@@ -72,7 +90,7 @@ export function encodeProgramInput({ args, env = {}, stdin, files = [], seed }: 
     const where = [namePlaces[index] ?? 0, name.byteLength, kind, contentPlaces[index] ?? 0]
     numbers(HEAD_BYTES + index * ENTRY_BYTES, parent, ...where, content?.byteLength ?? 0)
   })
-  return out
+  return [out, ...contents]
 }
 
 /** Whether a relative path stays inside its base directory on every operating system. */

@@ -311,6 +311,14 @@ export const campaignRoutes = {
     client: (send) => (digest: string, length: number, pieces: AsyncIterable<Uint8Array>) =>
       send({ params: { digest }, body: { length, pieces } }),
   }),
+  /** @throws AskeeError `blocks/full` */
+  sendInput: post('/v1/inputs', {
+    summary: 'Stores a streamed block, and returns its SHA-256 digest',
+    body: 'stream',
+    response: z.object({ digest: z.string() }),
+    client: (send) => async (length: number, pieces: AsyncIterable<Uint8Array>) =>
+      (await send({ body: { length, pieces } })).digest,
+  }),
   blockSize: get('/v1/blocks/:digest/size', {
     summary: 'The size of a stored block, or null if it must be sent',
     response: z.object({ bytes: z.number().nullable() }),

@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto'
 import { createReadStream, readFileSync, type Stats, statSync } from 'node:fs'
+import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
-import type { CampaignSubmission, ControlClient } from '@askee/client'
+import { type CampaignSubmission, type ControlClient, hasAgentFeature } from '@askee/client'
 import { AskeeError, digestOf } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import { MIB } from '@askee/core/units'
@@ -26,6 +27,20 @@ export interface TaskInput {
   /** The input's bytes or, if they are not kept in memory, a function that reads them from the file again. */
   readonly content: Uint8Array | (() => AsyncIterable<Uint8Array>)
 }
+
+/** Stores an input that consists of these pieces in the agent, and returns its digest. */
+export type InputUploader = (parts: readonly Uint8Array[]) => Promise<string>
+
+/** An input that is read only when it is sent. */
+export interface DeferredInput {
+  /** Empty until the input has been read. */
+  readonly digest: string
+  readonly length: number
+  /** Reads and sends the input, and sets `digest`. */
+  upload(send: InputUploader): Promise<void>
+}
+
+export type CampaignInput = TaskInput | DeferredInput
 
 export function inputFromBytes(content: Uint8Array): TaskInput {
   return { digest: digestOf(content), length: content.byteLength, content }
@@ -118,30 +133,36 @@ export function createFileChangedError(path: string): AskeeError {
  */
 export async function sendInputs(
   client: ControlClient,
-  inputs: readonly TaskInput[],
+  inputs: readonly CampaignInput[],
   emit: Emit,
   inlineBytes = MAX_INLINE_TOTAL_BYTES,
 ): Promise<CampaignSubmission['inputs']> {
-  const listed: CampaignSubmission['inputs'] = []
-  const uploads = new Map<string, TaskInput>()
+  const inline = new Map<number, { base64: string }>()
+  const uploads = new Map<unknown, CampaignInput>()
   let remainingBytes = inlineBytes
-  for (const input of inputs) {
-    const { digest, length, content } = input
-    if (length <= Math.min(MAX_INLINE_INPUT_BYTES, remainingBytes)) {
+  for (const [i, input] of inputs.entries()) {
+    if ('content' in input && input.length <= Math.min(MAX_INLINE_INPUT_BYTES, remainingBytes)) {
+      const { length, content } = input
       remainingBytes -= length
       const bytes = typeof content === 'function' ? await buffer(content()) : Buffer.from(content)
-      listed.push({ base64: bytes.toString('base64') })
-    } else {
-      uploads.set(digest, input)
-      listed.push(digest)
-    }
+      inline.set(i, { base64: bytes.toString('base64') })
+    } else uploads.set(input.digest || input, input)
   }
   await upload(client, [...uploads.values()], emit)
-  return listed
+  return inputs.map(({ digest }, i) => inline.get(i) ?? digest)
 }
 
-async function upload(client: ControlClient, inputs: readonly TaskInput[], emit: Emit): Promise<void> {
+async function upload(client: ControlClient, inputs: readonly CampaignInput[], emit: Emit): Promise<void> {
   await assertInputsFitStorage(client, inputs)
+  const canHash =
+    inputs.some((one) => 'upload' in one) && hasAgentFeature(await client.status(undefined, 0), 'inputs')
+  const send: InputUploader = async (parts) => {
+    const length = parts.reduce((sum, part) => sum + part.byteLength, 0)
+    if (canHash) return client.sendInput(length, Readable.from(parts))
+    const digest = parts.reduce((hash, part) => hash.update(part), createHash('sha256')).digest('hex')
+    await client.sendBlock(digest, length, Readable.from(parts))
+    return digest
+  }
   // Each upload may hold its whole input in memory.
   const parallel = inputs.some(({ length }) => length > MAX_INPUT_BYTES / PARALLEL_UPLOADS)
     ? 2
@@ -151,7 +172,9 @@ async function upload(client: ControlClient, inputs: readonly TaskInput[], emit:
     const drain = async (): Promise<void> => {
       for (const [i, input] of queue) {
         progress({ step: 'send-inputs', done: i, total: inputs.length })
-        await client.sendBlock(input.digest, input.length, piecesOf(input))
+        await ('upload' in input
+          ? input.upload(send)
+          : client.sendBlock(input.digest, input.length, piecesOf(input)))
       }
     }
     // After a failure, emptying the queue stops the other uploads.
@@ -166,12 +189,12 @@ async function* piecesOf({ content }: TaskInput): AsyncGenerator<Uint8Array> {
 /** @throws AskeeError `cli/usage` if the inputs are larger than the agent's storage */
 export async function assertInputsFitStorage(
   client: ControlClient,
-  inputs: readonly TaskInput[],
+  inputs: readonly CampaignInput[],
 ): Promise<void> {
   if (inputs.length === 0) return
-  const { maxBytes } = (await client.status()).storage
+  const { maxBytes } = (await client.status(undefined, 0)).storage
   let bytes = 0
-  for (const length of new Map(inputs.map(({ digest, length }) => [digest, length])).values())
+  for (const length of new Map(inputs.map((input) => [input.digest || input, input.length])).values())
     bytes += Math.ceil(length / DISK_BLOCK_BYTES) * DISK_BLOCK_BYTES
   if (bytes <= maxBytes) return
   throw usageError(

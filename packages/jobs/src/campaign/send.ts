@@ -14,9 +14,10 @@ import type { PreparedTask } from '@askee/wasi'
 import { usageError } from '../errors.ts'
 import { type AwaitedCampaigns, type Emit, withProgress } from '../events.ts'
 import { type CampaignOptions, selectAssuranceLevel } from '../options.ts'
+import { digestOfModule } from '../program/converted.ts'
 import { readAndPrepareModule } from '../program/prepare.ts'
 import { listAudienceNotes } from './audience.ts'
-import { inputFromBytes, LEGACY_MAX_INLINE_TOTAL_BYTES, sendInputs, type TaskInput } from './inputs.ts'
+import { type CampaignInput, LEGACY_MAX_INLINE_TOTAL_BYTES, sendInputs } from './inputs.ts'
 import { DEFAULT_MEMORY_AND_TIME, type MemoryAndTimeLimits, readExplicitLimits } from './limits.ts'
 import { retryAcrossAgentRestarts } from './restarts.ts'
 import type { CampaignTerms } from './terms.ts'
@@ -99,7 +100,7 @@ export interface SendOptions {
 export async function sendCampaign(
   client: ControlClient,
   plan: CampaignDraft,
-  inputs: readonly TaskInput[],
+  inputs: readonly CampaignInput[],
   emit: Emit,
   { status: known, idempotencyKey = createIdempotencyKey(), part, ...others }: SendOptions = {},
 ): Promise<string> {
@@ -114,7 +115,7 @@ export async function sendCampaign(
 export async function submitCampaign(
   client: ControlClient,
   plan: CampaignDraft,
-  inputs: readonly TaskInput[],
+  inputs: readonly CampaignInput[],
   emit: Emit,
   { status, idempotencyKey, beforeSubmit, part }: SendOptions & { readonly status: NodeStatusView },
 ): Promise<string> {
@@ -185,7 +186,7 @@ function currentOwner(): JobLabelsView {
 /** Stores a module in the agent, and returns the module's digest. A large module is uploaded only if the agent lacks it. */
 export async function sendModule(client: ControlClient, module: Uint8Array, emit: Emit): Promise<string> {
   if (module.byteLength <= SMALL_MODULE_BYTES) return client.putBlock(module)
-  const input = inputFromBytes(module)
+  const input = { digest: digestOfModule(module), length: module.byteLength, content: module }
   if ((await client.blockSize(input.digest)) === null) await sendInputs(client, [input], emit)
   return input.digest
 }

@@ -143,8 +143,14 @@ export class TaskCommandBuilder {
    * Builds the arguments, environment, files and standard input of one task.
    * @param bytes the content of the job's input
    * @param common the files of `--files` that are embedded in each task's input
+   * @param digest the digest of `bytes`, if the caller has it
    */
-  programInput(job: JobDefinition, bytes: Uint8Array, common = this.common.inline): ProgramInput {
+  programInput(
+    job: JobDefinition,
+    bytes: Uint8Array,
+    common = this.common.inline,
+    digest?: string,
+  ): ProgramInput {
     const { args, env, isPiped, inputPaths, attached } = this.commandOf(job)
     const { path: source, isFolder } = job.input
     const { root, emit } = this.#init.context
@@ -162,9 +168,13 @@ export class TaskCommandBuilder {
       ...(isFolder === true ? [] : inputPaths.map((path) => ({ path, bytes }))),
       ...brought.map(({ path, source: from }) => ({ path, bytes: createInputReader(from)() })),
     ]
-    const seed = createHash('sha256').update(bytes)
-    if (job.cells.length > 0) seed.update(identifyValues(job))
-    if (isFolder === true) for (const file of own) seed.update(file.bytes)
+    const hashInput = (): Uint8Array => {
+      const hash = createHash('sha256').update(bytes)
+      if (job.cells.length > 0) hash.update(identifyValues(job))
+      if (isFolder === true) for (const file of own) hash.update(file.bytes)
+      return hash.digest()
+    }
+    const isDigestSeed = digest !== undefined && job.cells.length === 0 && isFolder !== true
     const files = [...new Map([...own, ...common].map((file) => [file.path, file])).values()]
     const { program } = this.#init
     return {
@@ -172,7 +182,7 @@ export class TaskCommandBuilder {
       env: { ...program.env, ...env },
       files,
       ...(isPiped && { stdin: bytes }),
-      seed: seed.digest(),
+      seed: isDigestSeed ? Buffer.from(digest, 'hex') : hashInput(),
     }
   }
 

@@ -3,10 +3,11 @@ import { dirname, join, relative, resolve } from 'node:path'
 import { digestOf, renameWithRetrySync, systemClock } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import {
+  type CampaignInput,
   createFileChangedError,
+  type InputUploader,
   MAX_INLINE_INPUT_BYTES,
   MAX_INLINE_TOTAL_BYTES,
-  type TaskInput,
 } from '../campaign/inputs.ts'
 import { DEFAULT_LIMIT_OPTIONS, readExplicitLimits } from '../campaign/limits.ts'
 import type { CampaignPlan } from '../campaign/send.ts'
@@ -26,14 +27,17 @@ import { existingResultPaths, findConflictingUserPath, removeOutput } from '../r
 import type { RunRecord, RunRecordEntry } from '../results/record.ts'
 import type { JobDefinition } from './combinations.ts'
 import { createInputEncoder, identifyValues, type TaskCommandBuilder } from './invocation.ts'
+import { createLargeInputFinder, type LargeInput } from './large-input.ts'
 
 /** The result name that is used for a run without input files. */
 const UNNAMED = 'output'
+/** Each campaign uploads the shared files again, so a job with more of them is not split to start sooner. */
+const MAX_RESENT_SHARED_BYTES = 256 * 1024 * 1024
 
 type TaskPlan = Pick<CampaignPlan, 'task' | 'checker' | 'shared'> & { readonly options: RunOptions }
 
-/** One task of a run. */
-export interface PlannedTask extends TaskInput {
+/** One task of a run. While its `digest` is empty, so are `sourceDigest` and `key`. */
+export type PlannedTask = CampaignInput & {
   readonly job: JobDefinition
   readonly name: string
   /** The input's path, relative to the output folder. The next four fields are described in {@link RunRecordEntry}. */
@@ -48,7 +52,10 @@ export interface PlannedTask extends TaskInput {
   readonly isVerifiedOtherwise: (entry: RunRecordEntry) => boolean
 }
 
-/** Builds the tasks of a run by reading each input and assigning its result name. */
+/**
+ * Builds the tasks of a run by reading each input and assigning its result name. Without earlier results to compare them with,
+ * large inputs are not read until they are sent.
+ */
 export async function buildPlannedTasks(
   jobs: readonly JobDefinition[],
   invocation: TaskCommandBuilder,
@@ -65,10 +72,30 @@ export async function buildPlannedTasks(
   const isLegacy = ({ key, keepsPaths }: RunRecordEntry): boolean => key !== '' && keepsPaths !== true
   const hasHistory = record.entries.values().some(isLegacy) && invocation.parameters.length === 0
   const legacyFiles = hasHistory ? invocation.common.legacyInline() : undefined
+  const findLarge = await createLargeInputFinder(plan.task.kind, invocation)
+  const mayDefer = record.entries.size === 0 && (plan.shared?.size ?? 0) <= MAX_RESENT_SHARED_BYTES
+  const planLarge = (job: JobDefinition, large: LargeInput) => {
+    const digests = mayDefer ? { sourceDigest: '', digest: '' } : large.identify()
+    const keys = mayDefer
+      ? { key: '', isTaskOf: () => false, isVerifiedOtherwise: () => false }
+      : keysOfInput(digests.digest)
+    return {
+      job,
+      length: large.length,
+      ...digests,
+      ...keys,
+      async upload(send: InputUploader): Promise<void> {
+        const sent = await large.upload(send)
+        Object.assign(this, sent, keysOfInput(sent.digest))
+      },
+    }
+  }
   let cachedBytes = 0
   const tasks = await withProgress(emit, async (progress) =>
     jobs.map((job, i) => {
       progress({ step: 'read-inputs', done: i, total: jobs.length })
+      const large = legacyFiles === undefined ? findLarge(job) : undefined
+      if (large !== undefined) return planLarge(job, large)
       const source = job.input.read()
       const bytes = encode(job, source)
       const [digest, length] = [digestOf(bytes), bytes.byteLength]

@@ -1,4 +1,3 @@
-import { buffer } from 'node:stream/consumers'
 import type { ControlClient } from '@askee/client'
 import { digestOf, errorCode } from '@askee/core'
 import type { PreparedTask } from '@askee/wasi'
@@ -88,7 +87,7 @@ export class ResultCollector {
 
   /** Decodes a task's output. Returns an error message if the output is malformed. */
   async #decode(result: AcceptedResult, pieces: OutputChunks): Promise<TaskOutcome | string> {
-    const output = await buffer(pieces)
+    const output = Buffer.concat(await Array.fromAsync(pieces))
     try {
       return await decodeOutcome(this.#plan.task.kind, { output, trap: result.trap })
     } catch (error) {

@@ -3,6 +3,7 @@
  * A later run adopts the campaign that has this key, or sends the batch again with the same key.
  */
 import type { CampaignSummaryView } from '@askee/client'
+import { MIB } from '@askee/core/units'
 import { MAX_INLINE_INPUT_BYTES, MAX_INLINE_TOTAL_BYTES } from '../campaign/inputs.ts'
 import { createIdempotencyKey, MAX_CAMPAIGN_TASKS } from '../campaign/send.ts'
 import type { PlannedTask } from '../planning/tasks.ts'
@@ -48,19 +49,31 @@ export function findPendingBatches(
   )
 }
 
+/** If a job has more unread input than this, its first tasks get a campaign of their own, and run while the others are sent. */
+const MIN_PIPELINED_BYTES = 128 * MIB
+/** The unread input of such a first campaign, and the factor by which each further campaign is larger. */
+const FIRST_BATCH_BYTES = 32 * MIB
+const BATCH_GROWTH = 6
+
 /** Splits tasks into new batches that respect a campaign's limits on task count and inline input size. */
 export function splitIntoBatches(tasks: readonly PlannedTask[]): Batch[] {
+  const unreadBytesOf = ({ digest, length }: PlannedTask): number => (digest === '' ? length : 0)
+  const isPipelined = tasks.reduce((sum, task) => sum + unreadBytesOf(task), 0) > MIN_PIPELINED_BYTES
   const batches: PlannedTask[][] = []
   let remainingBytes = 0
+  let remainingUnread = 0
   for (const task of tasks) {
     const inline = Buffer.byteLength(task.name) + (task.length <= MAX_INLINE_INPUT_BYTES ? task.length : 0)
     const last = batches.at(-1)
-    if (last !== undefined && last.length < MAX_CAMPAIGN_TASKS && inline <= remainingBytes) last.push(task)
+    const fits = inline <= remainingBytes && remainingUnread > 0
+    if (last !== undefined && last.length < MAX_CAMPAIGN_TASKS && fits) last.push(task)
     else {
+      remainingUnread = isPipelined ? FIRST_BATCH_BYTES * BATCH_GROWTH ** batches.length : Infinity
       batches.push([task])
       remainingBytes = MAX_INLINE_TOTAL_BYTES
     }
     remainingBytes -= inline
+    remainingUnread -= unreadBytesOf(task)
   }
   return batches.map((batch) => ({ idempotencyKey: createIdempotencyKey(), tasks: batch }))
 }

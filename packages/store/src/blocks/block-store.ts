@@ -40,6 +40,8 @@ export interface ReservableBlockStore extends BlockStore {
    * @returns how much more could be reserved. It is negative if the pinned blocks and `bytes` exceed the limit
    */
   reserve(bytes: number): number
+  /** Like `put`, for a block in pieces whose digest the caller has computed. */
+  putPieces(pieces: readonly Uint8Array[], digest: Digest): Promise<Digest>
 }
 
 /**
@@ -134,12 +136,14 @@ export async function createBlockStore(
   async function verify(block: Block, entry: IndexEntry, bytes?: Uint8Array): Promise<boolean> {
     const { name, digest } = block
     try {
-      const hash = createHash('sha256')
-      await read(block, 0, entry.length, (piece, at) => {
-        hash.update(piece)
+      // An encrypted file that was written or checked since the start authenticates its digest, which is far faster than hashing.
+      const hash = sealing !== undefined && entry.verified !== undefined ? undefined : createHash('sha256')
+      const length = await read(block, 0, entry.length, (piece, at) => {
+        hash?.update(piece)
         bytes?.set(piece, at)
       })
-      if (hash.digest('hex') !== digest) throw new AskeeError('blocks/damaged', 'it holds other bytes')
+      if (length !== entry.length || (hash !== undefined && hash.digest('hex') !== digest))
+        throw new AskeeError('blocks/damaged', 'it holds other bytes')
       return true
     } catch (error) {
       await exclusive.run(async () => {
@@ -240,6 +244,18 @@ export async function createBlockStore(
     return result
   }
 
+  async function putPieces(pieces: readonly Uint8Array[], digest: Digest): Promise<Digest> {
+    const block = blockOf(digest)
+    const queue = block.name.charAt(0)
+    const length = pieces.reduce((sum, piece) => sum + piece.byteLength, 0)
+    const stored = (lastPuts.get(queue) ?? lastRemoval).then(async () => {
+      if (!(await isIntact(block))) await store(block, length, pieces)
+    })
+    lastPuts.set(queue, settled(stored))
+    await stored
+    return digest
+  }
+
   function reportDamaged(name: string, cause: unknown): void {
     const text = `is damaged and was dropped: ${errorText(cause)}. It is fetched again when it is needed.`
     onDamaged?.(pathError('blocks/damaged', files.path(name), text, { cause }))
@@ -278,16 +294,8 @@ export async function createBlockStore(
       const length = await settled(read(block, offset, range.byteLength, (piece, at) => range.set(piece, at)))
       return length === range.byteLength ? range : undefined
     },
-    async put(bytes, digest = digestOf(bytes)) {
-      const block = blockOf(digest)
-      const queue = block.name.charAt(0)
-      const stored = (lastPuts.get(queue) ?? lastRemoval).then(async () => {
-        if (!(await isIntact(block))) await store(block, bytes.byteLength, [bytes])
-      })
-      lastPuts.set(queue, settled(stored))
-      await stored
-      return digest
-    },
+    put: async (bytes, digest = digestOf(bytes)) => putPieces([bytes], digest),
+    putPieces,
     async receive(digest, length, pieces) {
       const block = blockOf(digest)
       // Not queued with the puts: a slow sender must not delay other writers.

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto'
 import { Readable } from 'node:stream'
 import {
   type CampaignSummaryView,
@@ -54,6 +55,19 @@ export function createCampaignHandlers(
         throw new AskeeError('control/bad-request', text)
       }
       await blocks.receive(params.digest, length, body)
+    },
+    sendInput: async ({ headers, body }) => {
+      if (body === undefined || !(Number(headers['content-length']) <= MAX_STREAM_BYTES)) {
+        const text = `expected application/octet-stream and its length, at most ${MAX_STREAM_BYTES} bytes`
+        throw new AskeeError('control/bad-request', text)
+      }
+      // A block's encryption depends on its digest, so the pieces wait in memory until that is known.
+      const [hash, pieces] = [createHash('sha256'), [] as Uint8Array[]]
+      for await (const piece of body) {
+        hash.update(piece)
+        pieces.push(piece)
+      }
+      return { digest: await blocks.putPieces(pieces, hash.digest('hex') as Digest) }
     },
     blockSize: async ({ params: { digest } }) => {
       // Reading counts as a use, so the block is not the next to be evicted. It also detects damage.

@@ -1,0 +1,65 @@
+import { createHash } from 'node:crypto'
+import { truncateSync } from 'node:fs'
+import { digestOf } from '@askee/core'
+import { encodeProgramInput } from '@askee/wasi'
+import { describe, expect, it, vi } from 'vitest'
+import { encodeProgramOutput } from './mock-agent.ts'
+import { createResearcherFixture } from './run-command.ts'
+
+vi.mock('../src/terminal/output.ts', async (original) => ({
+  ...(await original<object>()),
+  printNote: vi.fn(),
+  printToStdout: vi.fn(),
+}))
+
+const MIB = 2 ** 20
+
+/** Creates files that begin with their names, and an agent that answers with an input's first letter. */
+async function createFixture(names: readonly string[], bytes: number) {
+  const fixture = await createResearcherFixture(Object.fromEntries(names.map((name) => [name, name])))
+  for (const name of names) truncateSync(fixture.at(name), bytes)
+  fixture.agent.answer = (stdin) => ({ output: encodeProgramOutput(stdin.charAt(0)) })
+  return fixture
+}
+
+describe('large input files', () => {
+  it.each([true, false])('CMP-21 keep their encoding and seed (the agent hashes: %s)', async (canHash) => {
+    const { agent, run } = await createFixture(['a'], MIB)
+    agent.isOlder = !canHash
+    await run(['a'])
+    const stdin = Buffer.alloc(MIB).fill('a', 0, 1)
+    const seed = createHash('sha256').update(stdin).digest()
+    expect(agent.requests[0]?.inputs).toEqual([digestOf(encodeProgramInput({ args: ['p'], stdin, seed }))])
+  })
+
+  it('CMP-21 are sent again only if they have changed', async () => {
+    const { agent, run, write, results } = await createFixture(['a', 'b'], MIB)
+    await run(['a', 'b'])
+    await run(['a', 'b'])
+    write('b', 'c'.repeat(MIB))
+    await run(['a', 'b'])
+    expect(agent.requests.map(({ taskNames }) => taskNames)).toEqual([['a', 'b'], ['b']])
+    expect(results()).toMatchObject({ 'a.out': 'a', 'b.out': 'c' })
+  })
+
+  it('CMP-21 are read after the first task has been submitted', async () => {
+    const { agent, run, write, results } = await createFixture(['a', 'b'], 65 * MIB)
+    agent.onSubmit = () => {
+      if (agent.requests.length === 0) write('b', 'c'.repeat(MIB))
+      return undefined
+    }
+    expect(await run(['a', 'b'])).toMatchObject({ code: 0 })
+    expect(agent.requests.map(({ job }) => job?.id)).toEqual([undefined, '0'.repeat(64)])
+    expect(results()).toMatchObject({ 'a.out': 'a', 'b.out': 'c' })
+  })
+
+  it('CMP-21 must not change between two attempts to submit them', async () => {
+    const { agent, run, write } = await createFixture(['a'], MIB)
+    agent.onSubmit = (create) => {
+      create()
+      write('a', 'c'.repeat(MIB))
+      return 'cut'
+    }
+    await expect(run(['a'])).rejects.toThrow('was changed while it was sent')
+  })
+})
