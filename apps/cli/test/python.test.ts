@@ -43,6 +43,7 @@ describe.skipIf(!hasPython || process.platform === 'win32')('askee.map', () => {
     ['runs calls as a process pool would', 'test_pool'],
     ["compares results with the researcher's own Python", 'test_comparison'],
     ["caches a snapshot of a job's imports", 'test_snapshot'],
+    ['makes repeated rounds of calls cheaper', 'test_rounds'],
   ])('WSM-8 %s', { timeout: 300_000 }, async (_, file) => {
     const options = { cwd: `${PYTHONPATH}/../tests`, env: { PATH: process.env.PATH, PYTHONPATH } }
     const { stderr } = await promisify(execFile)('python3', ['-B', '-m', 'unittest', file], options)

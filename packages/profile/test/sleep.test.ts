@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { silentLogger, systemTimers, type Timers } from '@askee/core'
-import { overrideMethods } from '@askee/core/testing'
+import { overrideMethods, VirtualTime } from '@askee/core/testing'
 import { Message, sessionBus } from '@jellybrick/dbus-next'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { isInstalled, simulateSystemdUserUnit } from '../../freezer/test/support/compositors.ts'
@@ -38,6 +38,22 @@ it('GOV-8 keeps the machine awake only while that is wanted and it is on mains p
   set(false)
   await expect.poll(state).toBe('off')
   expect(lock.release).toHaveBeenCalledTimes(2)
+})
+
+it('CMP-21 keeps one lock for campaigns that follow each other', async () => {
+  const [timers, lock] = [new VirtualTime(), { acquire: vi.fn(async () => true), release: vi.fn() }]
+  const { set } = createSleepInhibitor(
+    { timers, logger: silentLogger, lock, battery: () => 'mains' },
+    'tests',
+  )
+  for (let round = 0; round < 3; round++) {
+    set(true)
+    set(false, 1000)
+    await timers.advance(900)
+  }
+  expect([lock.acquire.mock.calls.length, lock.release.mock.calls.length]).toEqual([1, 0])
+  await timers.advance(100)
+  expect(lock.release).toHaveBeenCalledTimes(1)
 })
 
 it('GOV-8 keeps Windows awake until the last lock is released, and lets its display turn off', async () => {

@@ -69,7 +69,7 @@ class Sandbox(unittest.TestCase):
             sys.unflushed.write("text")
             return is_preloaded, numbers, list({"a", "b", "c"})
 
-        fast, slow = (next(askee.map(draw, [0], snapshot=wanted, local=True, compare="off")) for wanted in (True, False))
+        fast, slow = (next(askee.map(draw, [0, 1], batch_size=1, snapshot=wanted, local=True, compare="off")) for wanted in (True, False))
         self.assertEqual((fast.value[0], slow.value[0]), (True, False))
         self.assertEqual(fast.value[1:], slow.value[1:])
         self.assertEqual(fast.files, {"unflushed": b"text"})

@@ -59,6 +59,10 @@ class Snapshots(unittest.TestCase):
             _snapshot._is_usable.clear()
             self.assertEqual((self.find().read_bytes() == whole, self.sandbox.call_count), (True, runs))
 
+    def test_a_single_task_gets_a_snapshot_only_if_its_imports_were_used_before(self):
+        found = [_snapshot.snapshot_files(self.runtime, ["numpy"], [], {}, may_skip=True) for _ in range(3)]
+        self.assertEqual(([bool(one) for one in found], self.sandbox.call_count), ([False, True, True], 1))
+
     def test_a_failure_is_reported_once(self):
         self.sandbox.return_value = {}, "no space left"
         with self.assertLogs("askee") as logs:

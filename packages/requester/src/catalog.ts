@@ -1,4 +1,4 @@
-import type { CampaignId, Digest, Timestamp } from '@askee/core'
+import { BoundedMap, type CampaignId, type Digest, type Timestamp } from '@askee/core'
 import type { Database } from '@askee/store'
 import type { CampaignAnnotation, JobLabels, TaskNames, TaskOutcomes } from './api.ts'
 import { failureToReport } from './coordinator/failures.ts'
@@ -8,6 +8,7 @@ import type { TaskRecord } from './coordinator/task.ts'
 /** The output of a WASI program ends with this record header and its exit code. See `decodeProgramOutput`. */
 const EXIT_HEADER = [0, 4, 0, 0, 0]
 export const EXIT_RECORD_BYTES = EXIT_HEADER.length + 4
+const MAX_CACHED_NAMES = 16
 
 interface CatalogEntry {
   readonly job?: JobLabels
@@ -22,6 +23,8 @@ interface CatalogEntry {
 export class JobCatalog {
   readonly #database: Database
   readonly #cache = new Map<CampaignId, CatalogEntry>()
+  /** The names of small campaigns. Each round of an optimizer is a campaign, and is compared with all earlier ones of its job. */
+  readonly #fewNames = new BoundedMap<CampaignId, TaskNames>(100_000)
 
   constructor(database: Database) {
     this.#database = database
@@ -50,12 +53,14 @@ export class JobCatalog {
       if (fetched !== undefined) write('UPDATE campaigns SET fetched = ? WHERE id = ?', Number(fetched))
       if (taskNames) write('INSERT OR REPLACE INTO task_names (names, campaign) VALUES (?, ?)', taskNames)
     })()
+    if (taskNames) this.#fewNames.delete(id)
     this.evict(id)
   }
 
   /** Marks the campaign's tasks that have one of these names as replaced. Returns whether there were any. */
   replaceTasks(id: CampaignId, names: ReadonlySet<string | null>): boolean {
-    const own = this.taskNames(id) ?? []
+    const own = this.#fewNames.get(id) ?? this.taskNames(id) ?? []
+    if (own.length <= MAX_CACHED_NAMES) this.#fewNames.set(id, own)
     if (!own.some((name) => name !== null && names.has(name))) return false
     this.annotate(id, { taskNames: own.map((name) => (names.has(name) ? null : name)) })
     return true

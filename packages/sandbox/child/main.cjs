@@ -6,7 +6,7 @@
  */
 const pipes = require('./pipes.cjs')
 const { createHost, trapOf } = require('./host.cjs')
-const { configureEngine, start, writeUsage } = require('./platform.cjs')
+const { configureEngine, releaseTask, start, writeUsage } = require('./platform.cjs')
 const { restoreState, writeState } = require('./state.cjs')
 
 const PROGRESS_PERIOD_MS = 100
@@ -138,7 +138,7 @@ function trapCode(error, exports) {
   return trap
 }
 
-/** @returns whether it ended with a result */
+/** @returns the bytes that the task has used, or null if it ended without a result */
 async function runTask(load) {
   const input = pipes.read('input')
   const next = pipes.readHeader()
@@ -162,7 +162,7 @@ async function runTask(load) {
     pipes.listen()
     while (await drive(exports, run, task)) {
       if (!writeState(exports, host, run.fuelUsed())) continue
-      if (!(await pipes.isNextPossible())) return false
+      if (!(await pipes.isNextPossible())) return null
       task.stopAt = readGo()
       // A checkpoint does not identify the shared data, so it may be another image from now on.
       host.forgetSharedData()
@@ -173,14 +173,19 @@ async function runTask(load) {
     error = caught
   }
   sendResult(run, host, trapCode(error, exports))
-  return true
+  return host
+    .output()
+    .reduce((sum, piece) => sum + piece.length, input.length + (exports?.memory.buffer.byteLength ?? 0))
 }
 
 async function main() {
   await start()
   const load = readLoad()
   try {
-    while ((await runTask(load)) && (await pipes.isNextPossible()));
+    for (let used = await runTask(load); used !== null; used = await runTask(load)) {
+      releaseTask(used)
+      if (!(await pipes.isNextPossible())) break
+    }
   } catch (error) {
     const code = error instanceof Fault ? error.code : FAULTS.engine
     const text = Buffer.from(String(error instanceof Fault ? error.message : error)).subarray(

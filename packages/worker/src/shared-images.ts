@@ -14,9 +14,20 @@ import type { Permit } from './gated-work.ts'
 import { type ImageContext, ImageDownload } from './image-download.ts'
 import { IMAGE_LINGER } from './timing.ts'
 
+interface LoadedImage {
+  readonly content: string
+  readonly reader: SharedImageReader
+  readonly chunks: readonly Digest[]
+  readonly pinned: ReadonlySet<Digest>
+}
+
 interface OpenImage {
+  /** The consent and the campaign for which the image was opened. */
+  readonly key: string
   readonly consent: string
-  readonly data: Promise<SharedImageReader>
+  /** Set once the image is complete. Later campaigns with the same content then use it too. */
+  loaded?: LoadedImage
+  data: Promise<SharedImageReader>
   /** Ends the download and releases the chunks. */
   readonly closing: AbortController
   users: number
@@ -50,7 +61,7 @@ export class SharedImageCache {
     if (ref === undefined) return work(undefined)
     signal.throwIfAborted()
     const key = `${permit.consent}/${permit.campaign}`
-    const image = this.#open.get(key) ?? this.#start(key, permit, ref)
+    const image = this.#open.get(key) ?? this.#reuse(permit, ref) ?? this.#start(key, permit, ref)
     image.cancelClose()
     image.users++
     const aborted = Promise.withResolvers<never>()
@@ -63,7 +74,7 @@ export class SharedImageCache {
       const { timers, isPaused } = this.#context
       if (--image.users === 0 && !image.closing.signal.aborted) {
         image.cancelClose = timers.after(isPaused() ? 0 : IMAGE_LINGER, () => {
-          this.#close(key, image)
+          this.#close(image)
           if (this.#open.size === 0) this.#resident.release()
         })
       }
@@ -76,8 +87,7 @@ export class SharedImageCache {
    */
   close(consents?: readonly string[]): void {
     this.#resident.release()
-    for (const [key, image] of this.#open)
-      if (consents?.includes(image.consent) ?? true) this.#close(key, image)
+    for (const image of this.#open.values()) if (consents?.includes(image.consent) ?? true) this.#close(image)
   }
 
   /** Resolves when all downloads have stopped writing. Call `close` first. */
@@ -85,25 +95,39 @@ export class SharedImageCache {
     await Promise.all(this.#loads)
   }
 
-  #close(key: string, image: OpenImage): void {
-    if (this.#open.get(key) === image) this.#open.delete(key)
+  /** An optimizer submits a campaign for each step, and pinning all chunks again would take longer than a short task. */
+  #reuse(permit: Permit, ref: ImageRef): OpenImage | undefined {
+    const content = contentKeyOf(permit, ref)
+    const image = this.#open.values().find(({ loaded }) => loaded?.content === content)
+    if (image?.loaded === undefined) return undefined
+    const { chunks, pinned, reader } = image.loaded
+    this.#context.swarm.seed(permit, chunks, pinned)
+    image.data = Promise.resolve(this.#resident.open(content, reader))
+    return image
+  }
+
+  #close(image: OpenImage): void {
+    if (this.#open.get(image.key) === image) this.#open.delete(image.key)
     image.cancelClose()
     image.closing.abort(new AskeeError('compute/dropped', 'the shared data is no longer needed'))
   }
 
   #start(key: string, permit: Permit, ref: ImageRef): OpenImage {
     // The new image may need their disk space.
-    for (const [other, idle] of this.#open) if (idle.users === 0) this.#close(other, idle)
+    for (const idle of this.#open.values()) if (idle.users === 0) this.#close(idle)
     const closing = new AbortController()
-    const data = this.#load(permit, ref, closing.signal)
-    const image = { consent: permit.consent, data, closing, users: 0, cancelClose: (): void => {} }
+    const data = this.#load(permit, ref, closing.signal).then((loaded) => {
+      image.loaded = loaded
+      return this.#resident.open(loaded.content, loaded.reader)
+    })
+    const image: OpenImage = { key, consent: permit.consent, data, closing, users: 0, cancelClose: () => {} }
     this.#open.set(key, image)
-    const load = data.catch(() => this.#close(key, image)).finally(() => this.#loads.delete(load))
+    const load = data.catch(() => this.#close(image)).finally(() => this.#loads.delete(load))
     this.#loads.add(load)
     return image
   }
 
-  async #load(permit: Permit, ref: ImageRef, signal: AbortSignal): Promise<SharedImageReader> {
+  async #load(permit: Permit, ref: ImageRef, signal: AbortSignal): Promise<LoadedImage> {
     const { gated, swarm } = this.#context
     const releases: (() => void)[] = []
     const pinned = new Set<Digest>()
@@ -141,6 +165,10 @@ export class SharedImageCache {
       const chunk = await gated.fetch(permit, digest, { maxBytes: IMAGE_CHUNK_BYTES, signal })
       return chunk.slice(offset, offset + length)
     })
-    return this.#resident.open(`${permit.consent}/${ref.digest}/${ref.bytes}`, reader)
+    return { reader, content: contentKeyOf(permit, ref), chunks, pinned }
   }
+}
+
+function contentKeyOf({ consent }: Permit, { digest, bytes }: ImageRef): string {
+  return `${consent}/${digest}/${bytes}`
 }

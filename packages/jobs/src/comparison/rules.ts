@@ -4,7 +4,7 @@ export const SAMPLING = {
   /** The sampled tasks, as fractions of the job. Overflows are likeliest at an end of a sweep. */
   positions: [0, 1, 0.5],
   /** Of calls that arrive in groups, the groups whose number is a power of this are sampled. */
-  groupFactor: 2,
+  groupFactor: 4,
 } as const
 
 /** By the bytes of a float: the relative tolerance, and the largest noise that cancellation leaves where the exact result is 0. */

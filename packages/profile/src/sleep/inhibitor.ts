@@ -23,8 +23,11 @@ export interface SleepInhibitorComponents {
 
 /** Prevents idle sleep while the machine is on mains power. The screen still turns off. */
 export interface SleepInhibitor {
-  /** Sets whether the machine should stay awake. Idempotent, and never throws. */
-  set(isWanted: boolean): void
+  /**
+   * Sets whether the machine should stay awake. Idempotent, and never throws.
+   * @param linger delays the release, because taking the lock again can start a process
+   */
+  set(isWanted: boolean, linger?: Milliseconds): void
   state(): SleepInhibitorState
 }
 
@@ -35,6 +38,7 @@ export function createSleepInhibitor(components: SleepInhibitorComponents, reaso
     components
   let state: SleepInhibitorState = 'off'
   let stopChecks: (() => void) | undefined
+  let cancelRelease = (): void => {}
   /** Updates run one at a time, so that a release cannot overtake its acquisition. */
   let updating = Promise.resolve()
 
@@ -53,15 +57,19 @@ export function createSleepInhibitor(components: SleepInhibitorComponents, reaso
     })
   }
 
-  return {
-    set(isWanted) {
-      if (isWanted === (stopChecks !== undefined)) return
-      stopChecks?.()
-      stopChecks = isWanted ? timers.every(CHECK_PERIOD, update) : undefined
-      update()
-    },
-    state: () => state,
+  function set(isWanted: boolean, linger = 0): void {
+    cancelRelease()
+    if (isWanted === (stopChecks !== undefined)) return
+    if (!isWanted && linger > 0) {
+      cancelRelease = timers.after(linger, () => set(false))
+      return
+    }
+    stopChecks?.()
+    stopChecks = isWanted ? timers.every(CHECK_PERIOD, update) : undefined
+    update()
   }
+
+  return { set, state: () => state }
 }
 
 function createSystemLock(timers: Timers, reason: string): SleepLock {

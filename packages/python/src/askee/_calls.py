@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import collections
+import contextlib
 import math
 import threading
 from collections.abc import Iterable, Iterator, Sequence
@@ -16,6 +17,7 @@ from ._errors import AskeeError
 from ._files import Files, user_files
 from ._guest import get_precision
 from ._guest_main import ANSWER_FILE, CALL_RAISED, RUN_SEPARATELY
+from ._history import history_of, remember
 from ._interrupts import reporting_interrupts
 from ._modules import Modules
 from ._progress import Progress
@@ -31,6 +33,8 @@ _BATCH_BYTES = 16 * 1024 * 1024
 _TASKS_PER_VOLUNTEER = 4
 #: A batch that crashes or exceeds a limit is sent again in this many parts, at most twice.
 _PARTS, _MAX_SPLITS = 8, 2
+#: Calls that were merged into few tasks, because the last round was short, are spread out again if they take this long.
+_MERGED_SECONDS = 10.0
 
 
 @dataclass(frozen=True)
@@ -58,6 +62,9 @@ class _Round:
     failed: list[_Batch] = field(default_factory=list)
     #: The items that are sent again with a task each, because they share state that cannot be reset.
     separate: list[Item] = field(default_factory=list)
+    #: Cancels the campaign of merged calls that turn out to be long.
+    timer: threading.Timer | None = None
+    is_overdue: bool = False
 
 
 class Job:
@@ -109,15 +116,25 @@ class Calls:
         self._shipment = Shipment(modules, None if options.initializer is None else (options.initializer, tuple(options.initargs)))
         self._shipment.precision = job.precision
         self._rounds: collections.deque[_Round] = collections.deque()
+        self._count, self._fuel = len(items), 0
         if not items:
             return
         if job.seed is None:
             job.seed = self._shipment.derive_seed([item.call for item in (items if is_whole_job else items[:1])])
         self._shipment.seed = job.seed
-        batches = self._batches(items, self._batch_size(len(items)))
+        self._function = items[0].call[0]
+        self._history = history_of(self._function)
+        self._size = size = self._batch_size(len(items))
+        if options.batch_size is None and not options.local:
+            size = max(size, math.ceil(len(items) / self._history.useful_tasks(len(items))))
+        batches = self._batches(items, size)
+        # A snapshot is part of the work that an idempotency key stands for, so it must not depend on earlier runs.
+        self._may_skip_snapshot = len(batches) == 1 and options.idempotency_key is None
         self._names = {name for batch in batches for name in batch.parcel.names}
-        sampled = job.comparison.select(items[0].call[0], len(items), self._runtime.sampling)
+        sampled = job.comparison.select(self._function, self._history, len(items), self._runtime.sampling)
         self._send(batches, splits=0)
+        if size > self._size:
+            self._limit_duration(self._rounds[0], self.campaigns[0])
         if sampled:
             parcel = self._shipment.pack({items[at].index: items[at].call for at in sampled})
             self._sample = Sample(job.comparison, parcel, self._shared_files(parcel.values), self._shipment.classes)
@@ -135,10 +152,32 @@ class Calls:
             if self._sample is not None:
                 self._sample.finish()
                 self._sample = None
+            self._record_history()
             return None
         results = [self._job.check_streams(self._sample.check(one) if self._sample else one) for one in self._unchecked]
         self._unchecked = None
         return results
+
+    def _record_history(self) -> None:
+        if self._count:
+            is_measured = self._fuel > 0 and len(self.campaigns) == 1
+            self._history.fuel_per_call = self._fuel / self._count if is_measured else None
+            self._history.has_differed |= any(self._job.comparison.outcomes.values())
+            remember(self._function, self._history)
+
+    def _limit_duration(self, merged: _Round, campaign: Campaign) -> None:
+        def cancel() -> None:
+            with contextlib.suppress(AskeeError):
+                # A campaign that has all its results may still be auditing them.
+                if campaign._has_open_tasks():
+                    merged.is_overdue = True
+                    campaign.cancel("its calls take longer than in the last round, and are sent again in more tasks")
+
+        merged.timer = threading.Timer(_MERGED_SECONDS, cancel)
+        merged.timer.daemon = True
+        # Early releases of Python 3.12 start no thread once the script has ended.
+        with contextlib.suppress(RuntimeError):
+            merged.timer.start()
 
     def _receive(self) -> list[Result] | None:
         if not self._rounds:
@@ -153,9 +192,12 @@ class Calls:
         current.campaign.progress = self.progress
         task = current.campaign.next_update()
         if task is None:
-            parts = [part for one in current.failed for part in self._batches(one.items, math.ceil(len(one.items) / _PARTS))]
+            if current.timer is not None:
+                current.timer.cancel()
+            sizes = (self._size if current.is_overdue else math.ceil(len(one.items) / _PARTS) for one in current.failed)
+            parts = [part for one, size in zip(current.failed, sizes) for part in self._batches(one.items, size)]
             if parts:
-                self._send(parts, current.splits + 1)
+                self._send(parts, current.splits + (not current.is_overdue))
             if self._is_cancelled:
                 self._rounds.popleft()
                 return [Result(item.index, item.value, error="cancelled", _is_own_failure=False) for item in current.separate]
@@ -166,9 +208,11 @@ class Calls:
             self._rounds.popleft()
             return []
         batch = current.batches[task.index]
+        self._fuel += task._fuel
         if task.error is None or (task._exit_code == CALL_RAISED and ANSWER_FILE in task.files):
             return self._results(batch, task.files)
-        if len(batch.items) > 1 and current.splits < _MAX_SPLITS and task._is_own_failure and not self._is_cancelled:
+        may_split = len(batch.items) > 1 and current.splits < _MAX_SPLITS and task._is_own_failure
+        if (may_split or current.is_overdue) and not self._is_cancelled:
             current.failed.append(batch)
             return []
         return _failures(batch, task.error, task._is_own_failure)
@@ -225,7 +269,7 @@ class Calls:
         files = self._shared_files(values)
         if not self._options.snapshot:
             return files
-        return {**files, **snapshot_files(self._runtime, self._shipment.modules.imports, self._names, files)}
+        return {**files, **snapshot_files(self._runtime, self._shipment.modules.imports, self._names, files, self._may_skip_snapshot)}
 
     def _send(self, batches: list[_Batch], splits: int) -> None:
         submitter, runtime = self._submitter, self._runtime

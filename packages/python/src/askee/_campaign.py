@@ -55,6 +55,7 @@ class Result:
     #: Identifies the states of the random generators that the call received and drew from.
     _streams: frozenset[int] = field(default=frozenset(), repr=False, compare=False)
     _exit_code: int | None = field(default=None, repr=False, compare=False)
+    _fuel: int = field(default=0, repr=False, compare=False)
 
     def __repr__(self) -> str:
         if self._value:
@@ -174,6 +175,9 @@ class Campaign(Iterator[Result], Queued):
         """Cancels the remaining work. Results that were already accepted are kept."""
         _interrupts.cancel(self.id, self._agent, reason)
 
+    def _has_open_tasks(self) -> bool:
+        return any(task["result"] is None for task in self._agent.ask("GET", f"/v1/campaigns/{self.id}/overview")["tasks"])
+
     def _schedule(self, change: dict[str, int]) -> None:
         try:
             self._agent.ask("POST", f"/v1/campaigns/{self.id}/schedule", change)
@@ -225,7 +229,7 @@ class Campaign(Iterator[Result], Queued):
             # With f = 0 a single volunteer can send anything. That must not cost the other results.
             return Result(index, given, error=str(malformed))
         error = _exit_text(ending) if trap is None else self._advice[trap]
-        return Result(index, given, ending.stdout, ending.stderr, ending.files, error, _exit_code=ending.exit_code)
+        return Result(index, given, ending.stdout, ending.stderr, ending.files, error, _exit_code=ending.exit_code, _fuel=int(line.get("fuel", 0)))
 
     def _report(self, done: threading.Event) -> None:
         """Until `done` is set, logs the campaign's progress, its failures and any shortage of volunteers."""

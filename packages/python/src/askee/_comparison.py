@@ -24,6 +24,7 @@ from ._difference import Difference, judge, likely_cause
 from ._errors import AskeeError, ResultDiffers, ResultDiffersWarning
 from ._files import Files
 from ._guest_main import ANSWER_FILE
+from ._history import History, key_of
 from ._request import Options
 from ._runtime import CODE_FOLDER, staged
 from ._shipping import Parcel
@@ -33,6 +34,8 @@ _MAX_COPIED_BYTES = 2**30
 _CHILD = "import sys; sys.path[:] = sys.argv[3:]; from askee._native_main import main; main(int(sys.argv[1]), float(sys.argv[2]))"
 _FMA = "rounding by fused multiply-add (FMA) in this machine's math library. Without FMA, your own Python agrees with the sandbox"
 _TOO_OLD = "the askee command is too old for that: update Askee"
+#: This many `map` calls or executors in a row are all sampled, because they may be no loop but try different inputs.
+_SAMPLED_JOBS = 3
 _SHORT = reprlib.Repr()
 _SHORT.maxstring = _SHORT.maxother = 160
 
@@ -51,12 +54,13 @@ class Comparison:
         self.doubt = ""
         #: Why groups of calls were not sampled.
         self._obstacle = ""
+        self._is_repetition = False
         self._groups: collections.Counter[Any] = collections.Counter()
         self._next_group: dict[Any, int] = {}
 
-    def select(self, function: Any, count: int, sampling: Mapping[str, Any] | None) -> list[int]:
+    def select(self, function: Any, history: History, count: int, sampling: Mapping[str, Any] | None) -> list[int]:
         """Returns the positions of the calls of a group that the command's `sampling` selects."""
-        key = getattr(function, "__code__", type(function))
+        key = key_of(function)
         self._groups[key] += 1
         if self.options.compare == "off" or self._obstacle or self._groups[key] < self._next_group.get(key, 1):
             return []
@@ -68,6 +72,12 @@ class Comparison:
             self._obstacle = "compare_seconds= is used up" if sampling else _TOO_OLD
             return []
         self._next_group[key] = self._groups[key] * sampling["groupFactor"]
+        if self._groups[key] == 1:
+            history.jobs += 1
+            is_due = history.jobs <= _SAMPLED_JOBS or history.jobs in (sampling["groupFactor"] ** power for power in range(32))
+            if not (is_due or history.has_differed or self.options.compare == "error"):
+                self._is_repetition = True
+                return []
         return [int(at * (count - 1) + 0.5) for at in sampling["positions"]]
 
     def report(self, total: int) -> dict[str, Any]:
@@ -79,6 +89,7 @@ class Comparison:
             summary += f" That is fewer items than planned: {why}." if why else ""
         else:
             default = "the comparison is switched off" if self.options.compare == "off" else "no sampled item has a result"
+            default = "earlier rounds of this function were compared" if self._is_repetition else default
             summary = f"Not compared with your own Python: {why or default}."
         return {"compared": compared, "differing": differing, "summary": summary}
 

@@ -46,13 +46,14 @@ _lock = threading.Lock()
 _is_usable: dict[Path, bool] = {}
 
 
-def snapshot_files(runtime: Runtime, imports: Iterable[str], names: Iterable[str], files: Files) -> Files:
+def snapshot_files(runtime: Runtime, imports: Iterable[str], names: Iterable[str], files: Files, may_skip: bool = False) -> Files:
     """
     Returns the file that makes tasks start from a snapshot, or none if they must start without one.
 
     :param imports: the modules that the job imports
     :param names: the names that its code uses
     :param files: its other files
+    :param may_skip: whether a single task needs it. Making a snapshot costs more than that task's imports, so it waits for the next
     """
     sent = {path.split("/")[1].removesuffix(".py") for path in files if path.startswith(f"{CODE_FOLDER}/")}
     # A module in the snapshot would hide one of the same name that is sent.
@@ -66,6 +67,8 @@ def snapshot_files(runtime: Runtime, imports: Iterable[str], names: Iterable[str
         if _is_usable.get(path) is False:
             return {}
         try:
+            if may_skip and not path.exists() and _is_first_use(path):
+                return {}
             if not (path.exists() and (path in _is_usable or _is_intact(path.read_bytes()))):
                 packages = ", ".join(name for name in modules if "." not in name) or "its standard library"
                 print(f"Preparing a snapshot of Python with {packages}. This happens once for each set of imports.", file=sys.stderr)
@@ -77,6 +80,15 @@ def snapshot_files(runtime: Runtime, imports: Iterable[str], names: Iterable[str
             _LOG.warning("Tasks start more slowly, because no snapshot of their imports could be made: %s", error)
             _is_usable[path] = False
     return {SNAPSHOT_FILE: path} if _is_usable[path] else {}
+
+
+def _is_first_use(path: Path) -> bool:
+    marker = path.with_suffix(".used")
+    if marker.exists():
+        return False
+    path.parent.mkdir(parents=True, exist_ok=True)
+    marker.touch()
+    return True
 
 
 def _may_configure_imports(names: Iterable[str], files: Files) -> bool:

@@ -38,3 +38,6 @@ export function configureEngine(module: Uint8Array, maxPages: number): void {
 
 /** Browsers report no resource usage. The node estimates it. */
 export function writeUsage(): void {}
+
+/** A browser collects its garbage by itself. */
+export function releaseTask(): void {}

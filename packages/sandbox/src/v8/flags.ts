@@ -24,7 +24,8 @@ export function runnerFlags(folder: string, more: readonly string[]): string[] {
   return [
     '--no-warnings',
     '--disable-proto=delete',
-    '--max-old-space-size=64',
+    // V8 runs a full GC whenever memories and buffers grow by half of this. The runner's own heap stays at a few MiB.
+    '--max-old-space-size=1024',
     `--stack-size=${V8_STACK_KB}`,
     ...COMPILER_FLAGS,
     '--permission',

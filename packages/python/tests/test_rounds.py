@@ -1,0 +1,69 @@
+"""Tests repeated rounds of calls, as in an optimizer's loop."""
+
+import textwrap
+import unittest
+
+from test_pool import run
+
+#: Stands in for the agent. It runs each task in the stand-in for the sandbox, and prints the sizes of the campaigns.
+AGENT = """
+    import threading, types
+    from askee import _calls, _campaign, _runtime
+    state = types.SimpleNamespace(fuel=1, stalls=False)
+
+    class Submitter:
+        plan = {"maxTasks": 100, "replicas": 1, "memoryMb": 1}
+        agent = types.SimpleNamespace(ask=lambda *_: {"peers": [1]}, control=None)
+        def __init__(self, options): pass
+        def content(self, content): return content
+        def submit(self, *_, tasks, **fields):
+            print(len(tasks))
+            return tasks
+
+    class Campaign:
+        id = "id"
+        def __init__(self, agent, tasks, *_, **options):
+            self.tasks, self.cancelled = list(enumerate(tasks)), threading.Event()
+            self.stalls, state.stalls = state.stalls, False
+        def _has_open_tasks(self): return self.stalls
+        def cancel(self, reason): self.cancelled.set()
+        def next_update(self):
+            if not self.tasks: return None
+            index, task = self.tasks.pop()
+            if self.stalls and self.cancelled.wait():
+                return _campaign.Result(index, None, error="cancelled", _is_own_failure=False)
+            made, _ = _runtime._runtimes[None].run_locally({}, task["stdin"], [])
+            return _campaign.Result(index, None, files=made, _fuel=state.fuel)
+
+    _calls.Submitter, _calls.Campaign = Submitter, Campaign
+    plain.PlainRuntime.store = lambda *_: {"module": "", "shared": ""}
+    def double(x): return 2 * x
+    def round(**options): assert askee.map(double, range(8), compare="off", **options).values() == list(range(0, 16, 2))
+"""
+
+
+def campaign_sizes(script):
+    return [int(line) for line in run(textwrap.dedent(AGENT) + script)]
+
+
+class Rounds(unittest.TestCase):
+    def test_short_calls_are_merged_into_one_task_from_the_second_round_on(self):
+        self.assertEqual(campaign_sizes("round(); round(); round(batch_size=4)"), [4, 1, 2])
+
+    def test_long_calls_stay_spread_out(self):
+        self.assertEqual(campaign_sizes("state.fuel = 10**10; round(); round()"), [4, 4])
+
+    def test_merged_calls_that_take_long_are_spread_out_again(self):
+        self.assertEqual(campaign_sizes("round(); state.stalls, _calls._MERGED_SECONDS = True, 0; round()"), [4, 1, 4])
+
+    def test_a_loop_is_compared_ever_more_rarely_unless_a_result_differs(self):
+        script = """
+            def compared(function, **options):
+                results = askee.map(function, [0], local=True, **options)
+                results.values()
+                return results.comparison["compared"]
+            same = lambda x: x
+            print([compared(same) for _ in range(5)], compared(same, compare="error"))
+            print([compared(lambda x: "SANDBOX" in os.environ) for _ in range(5)])
+        """
+        self.assertEqual(run(script), ["[1, 1, 1, 1, 0] 1", "[1, 1, 1, 1, 1]"])
