@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 
 /** The unit of CPU time in `/proc/PID/stat`: 10 ms on every Linux that Node supports. */
 const TICK_MS = 10
+const SAMPLING_PERIOD_MS = 250
 
 /** User and system CPU time, in milliseconds. */
 export interface CpuTime {
@@ -17,9 +18,7 @@ interface ProcessStat extends CpuTime {
 
 /** Returns the CPU time that a process has used so far. */
 export function readProcessCpuTime(pid: number): CpuTime {
-  const all = readdirSync('/proc').flatMap((name) =>
-    /^\d+$/.test(name) ? (readStat(Number(name)) ?? []) : [],
-  )
+  const all = readAllStats()
   const children = Map.groupBy(all, ({ parent }) => parent)
   const livingDescendants = (parent: number): number =>
     (children.get(parent) ?? []).reduce(
@@ -28,6 +27,56 @@ export function readProcessCpuTime(pid: number): CpuTime {
     )
   const root = all.find((process) => process.pid === pid)
   return { own: root?.own ?? 0, descendants: (root?.descendants ?? 0) + livingDescendants(pid) }
+}
+
+/**
+ * Measures the CPU time of some process trees, and of this process's children that end meanwhile. It samples the trees,
+ * because the time of a sandbox that is killed is never added to its parent's.
+ */
+export class CpuTimeMeter {
+  readonly #roots: readonly number[]
+  /** The own time of each process that was ever seen in a tree, by root. */
+  readonly #seen = new Map<number, Map<number, number>>()
+  readonly #timer = setInterval(() => this.#sample(), SAMPLING_PERIOD_MS)
+  readonly #start: (readonly [number, number])[]
+
+  constructor(roots: readonly number[]) {
+    this.#roots = roots
+    this.#start = this.#sample()
+  }
+
+  /** Milliseconds since the construction. */
+  read(): number {
+    const increases = this.#sample().map((now, root) => now.map((time, i) => time - this.#start[root]![i]!))
+    return increases.reduce((sum, both) => sum + Math.max(...both), 0)
+  }
+
+  [Symbol.dispose](): void {
+    clearInterval(this.#timer)
+  }
+
+  /** Returns two lower bounds for each tree: with the children that were reaped, and with those that were seen. */
+  #sample(): (readonly [number, number])[] {
+    const all = readAllStats()
+    const children = Map.groupBy(all, ({ parent }) => parent)
+    const treeOf = (one: ProcessStat): ProcessStat[] => [
+      one,
+      ...(children.get(one.pid) ?? []).flatMap(treeOf),
+    ]
+    const trees = this.#roots.map((root) => {
+      const tree = all.filter(({ pid }) => pid === root).flatMap(treeOf)
+      const seen = this.#seen.get(root) ?? new Map<number, number>()
+      for (const { pid, own } of tree) this.#seen.set(root, seen.set(pid, own))
+      const reaped = tree.reduce((sum, { own, descendants }) => sum + own + descendants, 0)
+      return [reaped, seen.values().reduce((sum, own) => sum + own, 0)] as const
+    })
+    const commands = readStat(process.pid)?.descendants ?? 0
+    return [...trees, [commands, commands]]
+  }
+}
+
+function readAllStats(): ProcessStat[] {
+  return readdirSync('/proc').flatMap((name) => (/^\d+$/.test(name) ? (readStat(Number(name)) ?? []) : []))
 }
 
 /** Formats the CPU time used between two readings, per task. */

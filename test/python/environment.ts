@@ -24,15 +24,19 @@ export class PythonEnvironment {
     symlinkSync(at('requester'), at('home/askee'))
   }
 
-  /** Starts Python with one BLAS thread. */
-  start(...args: readonly string[]) {
-    const env = {
+  /** The environment variables of its processes, which have one BLAS thread. */
+  get variables(): NodeJS.ProcessEnv {
+    return {
       ...process.env,
       PYTHONDONTWRITEBYTECODE: undefined,
       ASKEE_COMMAND: ASKEE_BIN_PATH,
       XDG_DATA_HOME: join(this.#directory, 'home'),
       OPENBLAS_NUM_THREADS: '1',
     }
+  }
+
+  start(...args: readonly string[]) {
+    const env = this.variables
     return spawn(join(this.#directory, 'venv/bin/python'), args, { cwd: this.#directory, env })
   }
 
