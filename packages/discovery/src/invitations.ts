@@ -44,7 +44,7 @@ const LIMITS: ProtocolLimits = {
 }
 /** Maximum number of this node's own invitations. The oldest is evicted. */
 const MAX_OWN = 256
-/** Maximum number of bootstrap addresses from other nodes' invitations that are still to be dialed. */
+/** Maximum number of bootstrap addresses from other nodes' invitations that are stored. */
 const MAX_PENDING_PEERS = 64
 /** Maximum number of secrets of other nodes' invitations. */
 const MAX_SECRETS = 256
@@ -88,8 +88,13 @@ export interface InvitationServiceComponents {
   readonly timers: Timers
   readonly logger: Logger
   readonly memory: { read(): InvitationsState | undefined; write(all: InvitationsState): void }
-  /** Returns the user's decision on an invitation. Its bootstrap peers are dialed only while the decision is `yes`. */
-  readonly answerTo: (invitation: string) => 'none' | 'yes' | 'no'
+  /**
+   * Returns the user's decision on an invitation. Its bootstrap peers are dialed only while the decision is `yes`. `lapsed` is a
+   * consent that has expired, but can be renewed.
+   */
+  readonly answerTo: (invitation: string) => 'none' | 'yes' | 'lapsed' | 'no'
+  /** Whether this node is connected to the requester of an invitation. Default: whether the address has answered. */
+  readonly isReached?: (invitation: string) => boolean
   /** Whether the operator declared that peers can reach this node directly. */
   readonly isDeclaredReachable?: boolean
   /** Downloads an invitation page. Tests pass a fake here. */
@@ -125,6 +130,8 @@ interface LinkOptions {
   readonly includesPrivate?: boolean
   /** Whether the project is not open to anyone, so that its links get version 2. */
   readonly isRestricted?: boolean
+  /** Includes invitations that have expired or were withdrawn, because the consents to them last longer. */
+  readonly includesEnded?: boolean
 }
 
 /** Issues this node's invitations and opens those of other nodes. */
@@ -160,11 +167,13 @@ export interface InvitationService extends Startable {
   open(link: string, signal?: AbortSignal): Promise<Opened>
   /** Stores the bootstrap peers of an invitation, to be dialed once the user has accepted it, and its secret. */
   remember(invitation: string, peers: readonly string[], until: Timestamp, secret?: string): void
+  /** Copies the bootstrap peers and secrets of a consent to the one that continues it. */
+  inherit(invitation: string, from: string): void
   /** The remembered secrets of private invitations, oldest first. */
   secrets(): readonly { readonly invitation: string; readonly secret: string }[]
-  /** The remembered bootstrap peers of an invitation that were not reached yet. */
+  /** The remembered bootstrap peers of an invitation. */
   peersOf(invitation: string): string[]
-  /** Dials the bootstrap peers of accepted invitations. Unreachable peers are retried every minute. */
+  /** Dials the bootstrap peers of accepted invitations. They are dialed again every minute while the requester is not connected. */
   meet(): Promise<void>
 }
 
@@ -178,8 +187,13 @@ export function createInvitationService(components: InvitationServiceComponents)
     state = { ...state, ...change }
     memory.write(state)
   }
-  const unexpired = (now = clock.now()) => state.own.filter(({ until }) => now < until)
-  const offered = () => unexpired().filter(({ isWithdrawn }) => isWithdrawn !== true)
+  const isOpen = ({ until, isWithdrawn }: InvitationsState['own'][number]): boolean =>
+    clock.now() < until && isWithdrawn !== true
+  const offered = () => state.own.filter(isOpen)
+  const isAgreed = ({ invitation }: { readonly invitation: string }): boolean =>
+    ['yes', 'lapsed'].includes(answerTo(invitation))
+  /** The stored addresses that have answered since the start. */
+  const met = new WeakSet<InvitationsState['awaited'][number]>()
   const directRoute = components.isDeclaredReachable === true ? 'declared' : 'direct'
 
   const withLinks = (
@@ -265,8 +279,8 @@ export function createInvitationService(components: InvitationServiceComponents)
   }
 
   /**
-   * Dials the bootstrap peers of accepted invitations. One that answers leaves the list, since the peer store keeps it. A relay
-   * with a private address stays while the consent lasts, because after a restart the mesh dials no such address by itself.
+   * Dials the bootstrap peers of accepted invitations. They stay in the list while the consent lasts: the peer store may evict
+   * them, and after a restart the mesh dials no private address or DNS name by itself.
    */
   const meet = async (): Promise<void> => {
     const { signal } = abort
@@ -274,15 +288,15 @@ export function createInvitationService(components: InvitationServiceComponents)
     for (const one of state.awaited) {
       if (signal.aborted) return
       const answer = answerTo(one.invitation)
-      const stays =
-        answer === 'yes' &&
-        getRelayId(one.address) !== undefined &&
-        getAddressScope(one.address) === 'network'
-      if (answer === 'no' || (!stays && one.until <= clock.now())) settled.add(one)
-      if (answer !== 'yes' || settled.has(one)) continue
+      if (answer === 'no' || (answer === 'none' && one.until <= clock.now())) settled.add(one)
+      if (answer !== 'yes') continue
+      // This node may need the relay to be reached itself.
+      const isNeededRelay =
+        getRelayId(one.address) !== undefined && (!met.has(one) || getAddressScope(one.address) === 'network')
+      if ((components.isReached?.(one.invitation) ?? met.has(one)) && !isNeededRelay) continue
       try {
         await mesh.dial(one.address, signal)
-        if (!stays) settled.add(one)
+        met.add(one)
       } catch (error) {
         const { address } = one
         logger.debug({ address, error: errorText(error) }, 'a peer of an invitation does not answer yet')
@@ -295,6 +309,22 @@ export function createInvitationService(components: InvitationServiceComponents)
       const text = 'the list of awaited peers could not be saved; they are dialed again after a restart'
       logger.warn({ error: errorText(error) }, text)
     }
+  }
+
+  const remember: InvitationService['remember'] = (invitation, peers, until, secret) => {
+    if (secret !== undefined) {
+      const others = (state.secrets ?? []).filter(
+        (one) =>
+          answerTo(one.invitation) !== 'no' && (one.invitation !== invitation || one.secret !== secret),
+      )
+      persist({ secrets: append(others, [{ invitation, secret }], MAX_SECRETS, isAgreed) })
+    }
+    const known = peersOf(invitation)
+    const fresh = peers
+      .slice(0, MAX_LINK_BOOTSTRAP_PEERS)
+      .filter((address) => !known.includes(address) && !address.endsWith(mesh.self))
+      .map((address) => ({ address, until, invitation }))
+    if (fresh.length > 0) persist({ awaited: append(state.awaited, fresh, MAX_PENDING_PEERS, isAgreed) })
   }
 
   return {
@@ -320,11 +350,11 @@ export function createInvitationService(components: InvitationServiceComponents)
       const one = { id, manifest, until, created: clock.now(), ...(secret && { secret }) }
       // Build the links first, so that an invitation without a usable address is not stored.
       const shown = withLinks(one)
-      persist({ own: [...unexpired(), one].slice(-MAX_OWN) })
+      persist({ own: append(state.own, [one], MAX_OWN, ({ until }) => clock.now() < until) })
       return shown
     },
     own: (which) =>
-      offered()
+      (which?.includesEnded ? state.own : offered())
         .filter(({ secret }) => secret === undefined || which?.includesPrivate)
         .map((one) => withLinks(one, which))
         .reverse(),
@@ -370,24 +400,22 @@ export function createInvitationService(components: InvitationServiceComponents)
       return { ...opened, ...(link.secret && { secret: link.secret }) }
     },
     secrets: () => state.secrets ?? [],
-    remember(invitation, peers, until, secret) {
-      if (secret !== undefined) {
-        const others = (state.secrets ?? []).filter(
-          (one) =>
-            answerTo(one.invitation) !== 'no' && (one.invitation !== invitation || one.secret !== secret),
-        )
-        persist({ secrets: [...others, { invitation, secret }].slice(-MAX_SECRETS) })
-      }
-      const known = peersOf(invitation)
-      const fresh = peers
-        .slice(0, MAX_LINK_BOOTSTRAP_PEERS)
-        .filter((address) => !known.includes(address) && !address.endsWith(mesh.self))
-        .map((address) => ({ address, until, invitation }))
-      if (fresh.length > 0) persist({ awaited: [...state.awaited, ...fresh].slice(-MAX_PENDING_PEERS) })
+    remember,
+    inherit(invitation, from) {
+      remember(invitation, peersOf(from), clock.now())
+      for (const one of state.secrets ?? [])
+        if (one.invitation === from) remember(invitation, [], 0, one.secret)
     },
     peersOf,
     meet,
   }
+}
+
+/** Appends to a bounded list. It evicts the oldest entries that are not needed, and only then the oldest of all. */
+function append<T>(list: readonly T[], added: readonly T[], max: number, isNeeded: (one: T) => boolean): T[] {
+  const excess = list.length + added.length - max
+  const evicted = new Set(excess > 0 ? list.filter((one) => !isNeeded(one)).slice(0, excess) : [])
+  return [...list.filter((one) => !evicted.has(one)), ...added].slice(-max)
 }
 
 function notFetched(error: unknown): Error {

@@ -13,13 +13,26 @@ export function ConsentsScreen(): JSX.Element {
   const { value, error } = useAgentQuery((agent) => agent.consents('all'))
   const act = useActionRunner()
   if (value === undefined) return <Loading error={error} />
-  const live = value.filter((consent) => consent.live || consent.phase === 'suspended')
+  // One row for each project, whose End ends all its consents. The newest stands for them.
+  const inForce = value.filter((consent) => consent.live || consent.phase === 'suspended')
+  const projects = new Map(
+    inForce
+      .toSorted((a, b) => Number(a.live) - Number(b.live) || a.changed - b.changed)
+      .map((consent) => [consent.requester, consent]),
+  )
+  const live = [...projects.values()].map((consent) => {
+    const own = inForce.filter(
+      ({ requester, live }) => requester === consent.requester && live === consent.live,
+    )
+    const purpose = [...new Set(own.map((one) => one.purpose))].join('; ')
+    return { ...consent, purpose, expires: Math.max(...own.map(({ expires }) => expires)) }
+  })
   const open = value.filter(isAwaitingConsentDecision)
-  const over = value.filter((consent) => !live.includes(consent) && !open.includes(consent))
+  const over = value.filter((consent) => !projects.has(consent.requester) && !open.includes(consent))
   return (
     <>
       <Headline
-        say={messages.consents.say(value.filter((consent) => consent.live).length)}
+        say={messages.consents.say(live.filter((consent) => consent.live).length)}
         because={live.length === 0 ? messages.consents.none : messages.consents.because}
       />
       <div class="acts">

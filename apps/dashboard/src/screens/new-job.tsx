@@ -47,7 +47,7 @@ export function NewJobScreen(): JSX.Element {
   const [form, setForm] = useState(lastForm)
   const [status, setStatus] = useState('')
   const [outcome, setOutcome] = useState<Outcome>()
-  const invitations = useAgentQuery((agent) => agent.invitations())
+  const invitations = useAgentQuery((agent) => agent.invitations('terms'))
   const act = useActionRunner()
   const cancel = useRef<AbortController | undefined>(undefined)
   useEffect(() => () => cancel.current?.abort(), [])

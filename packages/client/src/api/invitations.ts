@@ -143,7 +143,10 @@ export const invitationRoutes = {
   /** Lists this node's invitations, newest first. */
   invitations: get('/v1/invitations', {
     summary: "This node's invitations that are still valid",
+    /** With `terms`, the last invitation is returned if none is valid, because the consents to it last longer. */
+    query: z.object({ which: z.literal('terms').optional().catch(undefined) }),
     response: z.array(ownInvitationSchema),
+    client: (send) => (which?: 'terms') => send({ query: { which } }),
   }),
   /** @throws AskeeError `invitation/unknown` */
   withdrawInvitation: post('/v1/invitations/:id/withdraw', {

@@ -1,6 +1,6 @@
 import { toHex } from '@askee/core'
 import { consentError } from '../errors.ts'
-import { applyChoicesToTerms, diffTerms, intersectTerms } from '../intersect.ts'
+import { applyChoicesToTerms, assertTermsWithin, diffTerms, intersectTerms } from '../intersect.ts'
 import type { ConsentTerms } from '../terms.ts'
 import { grantConsent, renewConsent } from '../token/grant.ts'
 import { type Consent, getGrantedTerms, getTokenIds, toConsentEntry } from './consents.ts'
@@ -21,8 +21,13 @@ import {
 const MAX_OPEN = 64
 /** How long the owner has to grant an invitation that they created themselves with `propose`. */
 const PROPOSAL_LIFETIME_MS = 24 * 3_600_000
+/** When the invitation that `reinstate` opens expires, if a failed write prevents its grant. */
+const REINSTATEMENT_TIMEOUT_MS = 60_000
 
-type Granter = Pick<ConsentRegistry, 'invite' | 'propose' | 'review' | 'grant' | 'refuse' | 'renew'>
+type Granter = Pick<
+  ConsentRegistry,
+  'invite' | 'propose' | 'review' | 'grant' | 'refuse' | 'renew' | 'reinstate'
+>
 
 /** Creates the part of the registry that opens invitations, and reviews, grants and renews consents. */
 export function createGranter(context: RegistryContext, { act }: EffectRunner): Granter {
@@ -76,6 +81,29 @@ export function createGranter(context: RegistryContext, { act }: EffectRunner): 
     return act(consent, { type: 'Invite', now: clock.now(), asked: { manifest: digest, terms, until } })
   }
 
+  function grant(consent: Consent, textDigest: string): ConsentEntry {
+    const now = clock.now()
+    const { state, manifest, id: token } = consent
+    const terms = state.phase === 'reviewed' ? state.shown.terms : manifest.terms
+    const action = { type: 'Grant', now, textDigest, token, expires: now + terms.lifetime } as const
+    assertPossible(consent, action)
+    const index = status.freeIndex()
+    const signed = grantConsent(volunteer, {
+      id: token,
+      now,
+      subject,
+      audience: manifest.requester,
+      terms,
+      textDigest,
+      manifest: consent.digest,
+      epoch: epoch.current(),
+      status: { list: statusUri, index },
+    })
+    consent.statusIndex = index
+    epoch.presignCertificate()
+    return act(consent, { ...action, expires: signed.claims.expires }, {}, signed)
+  }
+
   return {
     invite,
 
@@ -119,27 +147,34 @@ export function createGranter(context: RegistryContext, { act }: EffectRunner): 
       const text = shownTexts.get(consent)
       const isPrevious =
         text !== undefined && listRecentWordings(text).map(digestOfConsentText).includes(accepted)
-      const textDigest = isPrevious ? digestWithoutNotices(text) : accepted
+      return grant(consent, isPrevious ? digestWithoutNotices(text) : accepted)
+    },
+
+    reinstate(id, choices = {}) {
+      const { state, text, manifest, digest, newest, id: continues } = consents.find(id)
       const now = clock.now()
-      const { state, manifest, id: token } = consent
-      const terms = state.phase === 'reviewed' ? state.shown.terms : manifest.terms
-      const action = { type: 'Grant', now, textDigest, token, expires: now + terms.lifetime } as const
-      assertPossible(consent, action)
-      const index = status.freeIndex()
-      const signed = grantConsent(volunteer, {
-        id: token,
-        now,
-        subject,
-        audience: manifest.requester,
-        terms,
-        textDigest,
-        manifest: consent.digest,
-        epoch: epoch.current(),
-        status: { list: statusUri, index },
-      })
-      consent.statusIndex = index
-      epoch.presignCertificate()
-      return act(consent, { ...action, expires: signed.claims.expires }, {}, signed)
+      const given = state.phase === 'expired' ? state.given : null
+      if (given === null || newest === null)
+        throw consentError(
+          'consent/phase',
+          `only an expired consent can be continued: this one is ${state.phase}`,
+        )
+      const later = consents
+        .ofRequester(manifest.requester)
+        .find((one) => one.digest === digest && (one.newest?.claims.notBefore ?? 0) > newest.claims.notBefore)
+      if (later !== undefined) throw consentError('consent/phase', `consent ${later.id} has replaced it`)
+      if (given.terms.maxRenewals < 1)
+        throw consentError('consent/renewals', 'it was renewed as often as was agreed: a new grant is needed')
+      const limit = { ...given.terms, maxRenewals: given.terms.maxRenewals - 1 }
+      const terms = inWholeSeconds(applyChoicesToTerms(limit, choices))
+      assertTermsWithin(terms, limit)
+      const { manifest: _, tokens: __, expires: ___, ...shown } = given
+      const initial = { state: INITIAL_CONSENT_STATE, statusIndex: null, newest: null }
+      const consent: Consent = { ...initial, id: newId(), text, manifest, digest, changed: now }
+      const asked = { manifest: digest, terms, until: now + REINSTATEMENT_TIMEOUT_MS }
+      act(consent, { type: 'Invite', now, asked }, { continues })
+      act(consent, { type: 'Review', now, shown: { ...shown, terms } }, { continues })
+      return grant(consent, given.textDigest)
     },
 
     refuse: (id, reason) => act(consents.find(id), { type: 'Refuse', now: clock.now() }, { reason }),

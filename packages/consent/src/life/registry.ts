@@ -103,6 +103,11 @@ export interface ConsentRegistry extends ConsentGate, ConsentEndNotifier, Consen
   refuse(id: string, reason: string): ConsentEntry
   /** Issues the next token, with the same or narrower terms. Wider terms need a new consent. */
   renew(id: string, choices?: ConsentChoices): ConsentEntry
+  /**
+   * Continues an expired consent with one of its renewals. Expiry is final, so this returns a new consent under the same text.
+   * @throws AskeeError `consent/phase` if the requester has been granted anything since, `consent/renewals`
+   */
+  reinstate(id: string, choices?: ConsentChoices): ConsentEntry
   suspend(id: string, reason: string): ConsentEntry
   resume(id: string): ConsentEntry
   /**

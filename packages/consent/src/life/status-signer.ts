@@ -27,8 +27,8 @@ export function createStatusSigner(
   consents: ConsentIndex,
   uri: string,
 ): StatusSigner {
-  /** Cached lists by signer. `at` is on the monotonic clock, so setting the wall clock back does not keep a list cached. */
-  const lists = new Map<NodeId, { text: string; at: Milliseconds }>()
+  /** Cached lists by signer. Both clocks count: the monotonic one stands still in sleep, and the wall clock can be set back. */
+  const lists = new Map<NodeId, { text: string; at: Milliseconds; signed: Timestamp }>()
   let delegation: { key: NodeId; text: string; from: Timestamp } | null = null
 
   function delegateTo(key: NodeId): string {
@@ -44,7 +44,7 @@ export function createStatusSigner(
   function signList(signer: Identity): string {
     const at = clock.monotonic()
     const cached = lists.get(signer.id)
-    if (cached !== undefined && at - cached.at < RESIGN_MS) return cached.text
+    if (cached !== undefined && Math.max(at - cached.at, clock.now() - cached.signed) < RESIGN_MS) return cached.text
     const statuses = new Map<number, 'invalid' | 'suspended'>()
     for (const { statusIndex, state } of consents.all()) {
       if (statusIndex === null) continue
@@ -59,7 +59,7 @@ export function createStatusSigner(
       statuses,
     }
     const text = signStatusList(signer, list)
-    lists.set(signer.id, { text, at })
+    lists.set(signer.id, { text, at, signed: list.now })
     return text
   }
 

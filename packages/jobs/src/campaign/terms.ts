@@ -21,7 +21,7 @@ export interface CampaignTermsOptions extends Partial<Omit<CampaignTerms, 'invit
 }
 
 /**
- * Determines a campaign's purpose and kind from the options, or else from the valid invitations.
+ * Determines a campaign's purpose and kind from the options, or else from the valid invitations, or else from the last one.
  * @throws AskeeError `cli/usage` if they are ambiguous
  */
 export async function resolveCampaignTerms(
@@ -30,7 +30,7 @@ export async function resolveCampaignTerms(
 ): Promise<CampaignTerms> {
   if (purpose !== undefined && id !== undefined)
     throw usageError(phrase`give ${option('purpose')} or ${option('invitation')}, not both`)
-  const valid = (await client.invitations()).filter((one) => one.id.startsWith(id ?? ''))
+  const valid = (await client.invitations('terms')).filter((one) => one.id.startsWith(id ?? ''))
   const work =
     purpose === undefined
       ? onlyWork(valid, kind, id)

@@ -129,7 +129,8 @@ async function resolve(client: ControlClient, settings: RunSettings): Promise<Re
   const options = { ...DEFAULT_RUN_OPTIONS, ...others, time: parseTime(time ?? wallSeconds) }
   // Unlike the command line, the API accepts a purpose together with an invitation.
   const { invitation = '', ...terms } = options
-  const invitations = async () => (await client.invitations()).filter(({ id }) => id.startsWith(invitation))
+  const invitations = async () =>
+    (await client.invitations('terms')).filter(({ id }) => id.startsWith(invitation))
   const work = await resolveCampaignTerms({ invitations }, options.purpose === undefined ? options : terms)
   return { work, options }
 }

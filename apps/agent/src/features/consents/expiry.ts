@@ -11,12 +11,12 @@ import { DAY } from '@askee/core/units'
 import { type DomainDiscovery, type InvitationService, refuseInvitation } from '@askee/discovery'
 import { toConsentView } from '../../http/views.ts'
 
-/** How long an expired consent is listed. It covers a holiday with the computer switched off. */
+/** How long an expired consent without renewals is listed. One with renewals is listed until the user decides. */
 const LISTED_AFTER_EXPIRY: Milliseconds = 30 * DAY
 
 export interface ExpiryComponents {
   readonly clock: Clock
-  readonly consents: Pick<ConsentRegistry, 'list' | 'show' | 'invite' | 'refuse' | 'renew'>
+  readonly consents: Pick<ConsentRegistry, 'list' | 'show' | 'invite' | 'refuse'>
   readonly invitations: Pick<InvitationService, 'open' | 'remember' | 'peersOf'>
   readonly domains: Pick<DomainDiscovery, 'invitation'>
   /** The newest token of each consent that the user has chosen to let expire. */
@@ -24,6 +24,8 @@ export interface ExpiryComponents {
   /** @param wasConfirmed whether the text calls the project's domain confirmed; default: as of the last lookup */
   review(id: string, choices: ConsentChoices, wasConfirmed?: boolean): { readonly textDigest: string }
   agree(id: string, textDigest: string): Promise<ConsentEntry>
+  /** Uses a renewal of a live or an expired consent. */
+  renew(id: string): ConsentEntry
 }
 
 /** Lists the consents that are about to lapse or have lapsed, and continues them. */
@@ -32,14 +34,10 @@ export interface ExpiryService {
   /** Returns the consent that continues this one, or an invitation to review if the project's terms have changed. */
   continue(id: string, signal?: AbortSignal): Promise<ConsentEntry>
   dismiss(id: string): void
-  /** The trials and expiring consents that this consent continues, and that still allow work. They must end with it. */
-  listPredecessors(id: string): string[]
-  /** The consents that continue this trial or expiring consent. They are revoked or suspended with it. */
-  listSuccessors(id: string): string[]
 }
 
 export function createExpiryService(components: ExpiryComponents): ExpiryService {
-  const { clock, consents, invitations, domains, review, agree } = components
+  const { clock, consents, invitations, domains, review, agree, renew } = components
   let dismissed = components.dismissed.read() ?? []
 
   const isWaiting = (entry: ConsentEntry): boolean => isWaitingInvitation(toConsentView(entry), clock.now())
@@ -59,8 +57,14 @@ export function createExpiryService(components: ExpiryComponents): ExpiryService
       const isTrial = isTrialConsent(entry)
       const isListed = entry.live
         ? isEndingSoon(entry, now)
-        : entry.phase !== 'revoked' && view.expires <= now && now < view.expires + LISTED_AFTER_EXPIRY
-      if (!isListed || dismissed.includes(entry.tokens[0] as string)) return []
+        : entry.phase !== 'revoked' &&
+          view.expires <= now &&
+          (isRenewable(entry) || now < view.expires + LISTED_AFTER_EXPIRY)
+      const hasEnded = entries.some(
+        ({ phase, manifest, changed }) =>
+          phase === 'revoked' && manifest.requester === view.requester && changed > entry.changed,
+      )
+      if (!isListed || (hasEnded && !entry.live) || dismissed.includes(entry.tokens[0] as string)) return []
       const mayContinue =
         isRenewable(entry) ||
         isStillOffered(entry, refused) ||
@@ -122,7 +126,7 @@ export function createExpiryService(components: ExpiryComponents): ExpiryService
         if (entry.live) return entry
         throw new AskeeError('consent/phase', `continue is not possible: consent ${entry.id} has replaced it`)
       }
-      if (isRenewable(entry)) return consents.renew(entry.id)
+      if (isRenewable(entry)) return renew(entry.id)
       const invitation = await findInvitation(entry, signal)
       try {
         const textDigest = matchAgreedText(entry, invitation.id)
@@ -134,29 +138,6 @@ export function createExpiryService(components: ExpiryComponents): ExpiryService
         if (errorCode(error) !== 'consent/limits') throw error
       }
       return consents.show(invitation.id)
-    },
-    listPredecessors(id) {
-      const given = consents.show(id)
-      if (!given.live) return []
-      const isContinued = (one: ConsentEntry): boolean =>
-        one.live &&
-        isSameProject(one, given) &&
-        toConsentView(one).expires < toConsentView(given).expires &&
-        isEndingSoon(one, clock.now())
-      return consents.list().flatMap((one) => (isContinued(one) ? one.id : []))
-    },
-    listSuccessors(id) {
-      const given = consents.show(id)
-      // A consent on the user's own terms is never continued, and a script may replace it before it expires.
-      const wasInvited = given.manifest.author === given.manifest.requester
-      if (!given.live || !wasInvited || !isEndingSoon(given, clock.now())) return []
-      const isSuccessor = (one: ConsentEntry): boolean =>
-        one.live &&
-        isSameProject(one, given) &&
-        one.id !== given.id &&
-        !isTrialConsent(one) &&
-        (one.claims?.notBefore ?? 0) >= (given.claims?.notBefore ?? 0)
-      return consents.list().flatMap((one) => (isSuccessor(one) ? one.id : []))
     },
     dismiss(id) {
       const newest = new Set(consents.list().map(({ tokens }) => tokens[0]))
@@ -171,11 +152,11 @@ function isGranted({ claims }: ConsentEntry): boolean {
   return claims !== null
 }
 
-function isRenewable({ live, terms }: ConsentEntry): boolean {
-  return live && terms.maxRenewals > 0
+function isRenewable({ phase, terms }: ConsentEntry): boolean {
+  return phase !== 'revoked' && phase !== 'suspended' && terms.maxRenewals > 0
 }
 
-function isEndingSoon(entry: ConsentEntry, now: number): boolean {
+export function isEndingSoon(entry: ConsentEntry, now: number): boolean {
   return isTrialConsent(entry) || isDueForRenewal({ ...toConsentView(entry), renewalsLeft: 1 }, now)
 }
 

@@ -18,6 +18,7 @@ import { openDisposableStateFile } from '../../runtime/state-files.ts'
 import { countAllowedProcessors } from '../compute/slots.ts'
 import { createExpiryService, isSameProject, isTrialConsent } from './expiry.ts'
 import { assertLimitsFitMachine, readMachineCapacity } from './machine-limits.ts'
+import { listRelated, listReplaced } from './relationship.ts'
 import { assertMinimumReputationMet, signOwnManifest, toConsentChoices, toConsentTerms } from './terms.ts'
 
 type Components = Uses<
@@ -82,6 +83,20 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
     if (phase === 'reviewed') await invitations.assertNotWithdrawn(id, signed, manifest.requester)
     assertMayGrant()
     const entry = grant(id, textDigest)
+    const [first, ...others] = listReplaced(consents.list(), entry, components.clock.now()).map(
+      (one) => one.id,
+    )
+    for (const old of first === undefined ? [] : [first, ...others]) invitations.inherit(entry.id, old)
+    void invitations.meet()
+    if (first !== undefined) await consentService.revoke(first, `consent ${entry.id} replaced it`, others)
+    return entry
+  }
+  const renew = (id: string, choices?: ConsentChoices): ConsentEntry => {
+    consents.sweep()
+    const { phase, id: old } = consents.show(id)
+    if (phase !== 'expired') return consents.renew(id, choices)
+    const entry = consents.reinstate(id, choices)
+    invitations.inherit(entry.id, old)
     void invitations.meet()
     return entry
   }
@@ -90,10 +105,9 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
     dismissed: openDisposableStateFile(components, 'dismissed-expiries', z.array(z.string())),
     review,
     agree,
+    renew,
   })
-  const listOverlapping = (id: string): string[] => [
-    ...new Set([...expiry.listPredecessors(id), ...expiry.listSuccessors(id)]),
-  ]
+  const related = (id: string): ConsentEntry[] => listRelated(consents.list(), consents.show(id))
 
   return {
     consentText: ({ body: { requester, ...terms } }) => {
@@ -131,19 +145,24 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
     renew: (request) => {
       assertMayGrant()
       const { params, body } = request
-      return toConsentView(consents.renew(params.id, checkedChoices(params.id, body)))
+      return toConsentView(renew(params.id, checkedChoices(params.id, body)))
     },
     suspend: ({ params, body }) => {
-      const overlapping = listOverlapping(params.id)
       const suspended = consents.suspend(params.id, body.reason)
-      for (const id of overlapping) consents.suspend(id, body.reason)
+      for (const one of related(params.id))
+        if (one.live && isSameProject(one, suspended)) consents.suspend(one.id, body.reason)
       return toConsentView(suspended)
     },
     resume: ({ params }) => {
       assertMayGrant()
       return toConsentView(consents.resume(params.id))
     },
-    revoke: ({ params: { id }, body }) => consentService.revoke(id, body.reason, listOverlapping(id)),
+    revoke: ({ params: { id }, body }) =>
+      consentService.revoke(
+        id,
+        body.reason,
+        related(id).map((one) => one.id),
+      ),
     revokeAll: ({ body }) => consentService.revoke('all', body.reason),
     consents: ({ query }) =>
       consents

@@ -14,14 +14,15 @@ import type { Uses } from '../../http/components.ts'
 import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
 import { toConsentView } from '../../http/views.ts'
 import { signOwnManifest } from '../consents/terms.ts'
+import { listActiveVolunteers } from '../volunteers/roster.ts'
 import { createInboxHandlers } from './inbox-routes.ts'
 import { withdrawUnlistedInvitations } from './service.ts'
 
 /** Handlers that create and open invitations. None of them grants consent. */
 export function createInvitationHandlers(
-  components: Uses<'consents' | 'domains' | 'inbox' | 'invitations' | 'mesh' | 'requester'>,
+  components: Uses<'consents' | 'domains' | 'inbox' | 'invitations' | 'mesh' | 'requester' | 'trust'>,
 ): RouteHandlers<typeof invitationRoutes> {
-  const { invitations, domains, consents, init } = components
+  const { invitations, domains, consents, init, trust, clock } = components
   const { admission } = components.requester
   const linkOptions = () => ({
     includesPrivate: true,
@@ -52,13 +53,20 @@ export function createInvitationHandlers(
       invitations.add({ id, manifest, until, ...(secret && { secret }) })
       if (limits && secret) {
         const { maxMachines = null, own: isOwn = false } = limits
-        if (admission.policy().mode === null) admission.setPolicy({ mode: 'invited' })
+        // Own machines join a public project without closing it.
+        const isPublic =
+          invitations.own().length > 0 || listActiveVolunteers(trust.volunteers, clock.now()).length > 0
+        if (admission.policy().mode === null && !(isOwn && isPublic)) admission.setPolicy({ mode: 'invited' })
         admission.addInvitation({ id, secret, until, maxMachines, isOwn })
       }
       withdrawUnlistedInvitations(admission, invitations)
       return list().find((one) => one.id === id) as OwnInvitationView
     },
-    invitations: list,
+    invitations: ({ query }) => {
+      const valid = list()
+      if (valid.length > 0 || query.which !== 'terms') return valid
+      return invitations.own({ includesPrivate: true, includesEnded: true }).slice(0, 1).map(invitationView)
+    },
     withdrawInvitation: ({ params }) => ({
       id: invitations.withdraw(params.id, (id) => admission.withdrawInvitation(id)),
     }),

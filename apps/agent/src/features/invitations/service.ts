@@ -14,13 +14,28 @@ export function openInvitationStore(
   const { clock, timers, logger, init } = base
   // If the file is damaged, the codes that were handed out stop working. New ones can be created.
   const memory = openDisposableStateFile(base, 'invitations', invitationsStateSchema)
-  const answerTo = (invitation: string): 'none' | 'yes' | 'no' => {
-    const phase = consents.list().find(({ id }) => id === invitation)?.phase
+  const find = (invitation: string) => consents.list().find(({ id }) => id === invitation)
+  const answerTo = (invitation: string): 'none' | 'yes' | 'lapsed' | 'no' => {
+    const { phase, claims, terms } = find(invitation) ?? {}
     if (phase === 'invited' || phase === 'reviewed') return 'none'
+    if (phase === 'expired' && claims && terms?.maxRenewals) return 'lapsed'
     return phase === 'granted' || phase === 'renewed' || phase === 'suspended' ? 'yes' : 'no'
   }
+  const isReached = (invitation: string): boolean => {
+    const requester = find(invitation)?.manifest.requester
+    return requester !== undefined && mesh.isConnected(requester)
+  }
   const isDeclaredReachable = init.relay === 'on' || (init.announce ?? []).length > 0
-  return createInvitationService({ mesh, clock, timers, logger, memory, answerTo, isDeclaredReachable })
+  return createInvitationService({
+    mesh,
+    clock,
+    timers,
+    logger,
+    memory,
+    answerTo,
+    isReached,
+    isDeclaredReachable,
+  })
 }
 
 /** Ends the private invitations that were evicted from the list or lost with its file, because the user cannot withdraw them. */

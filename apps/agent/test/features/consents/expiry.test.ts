@@ -123,16 +123,19 @@ describe('a trial', () => {
 
   it('DSK-4 ends and is suspended together with the consent that continues it', async () => {
     const isLive = async (id: string) => (await volunteer.consent(id)).live
-    const [ended, suspended] = [await tryOut('ended'), await tryOut('suspended')]
+    await volunteer.revokeAll('a new test')
+    const ended = await tryOut('ended')
     const { consents } = await volunteer.revoke((await volunteer.continueConsent(ended)).id, 'enough')
-    expect([await isLive(ended), await isLive(suspended)]).toEqual([false, true])
+    expect(await isLive(ended)).toBe(false)
     expect(consents).toHaveLength(2)
+    const suspended = await tryOut('suspended')
     await volunteer.suspend((await volunteer.continueConsent(suspended)).id, 'later')
     expect(await isLive(suspended)).toBe(false)
     expect(await listed('ended')).toEqual([])
   })
 
   it('CON-5 ends the consent that continues it', async () => {
+    await volunteer.revokeAll('a new test')
     const trial = await tryOut('regretted')
     const { id } = await volunteer.continueConsent(trial)
     const { consents } = await volunteer.revoke(trial, 'enough')
@@ -209,7 +212,7 @@ describe('an expiring consent', () => {
   })
 
   it('DSK-4 needs a current invitation, and a review if its text has changed', async () => {
-    const terms = { lifetimeMs: 2 * DAY, validForMs: DAY, name: 'Reef Atlas' }
+    const terms = { lifetimeMs: 2 * DAY, validForMs: DAY, maxRenewals: 0, name: 'Reef Atlas' }
     const { id } = await agree('lapsed', terms)
     skipped += 3 * DAY
     expect(await listed('lapsed')).toMatchObject([{ live: false, continuesForMs: null }])
@@ -221,9 +224,9 @@ describe('an expiring consent', () => {
   })
 
   it('DSK-4 is not continued after a withdrawal or a revocation', async () => {
-    const withdrawn = await agree('withdrawn', { lifetimeMs: DAY })
     const revoked = await agree('revoked', { lifetimeMs: DAY })
     await volunteer.revoke(revoked.id, 'enough')
+    const withdrawn = await agree('withdrawn', { lifetimeMs: DAY, maxRenewals: 0 })
     await project.withdrawInvitation(withdrawn.own)
     skipped += 2 * DAY
     expect(await listed('revoked')).toEqual([])
@@ -233,6 +236,44 @@ describe('an expiring consent', () => {
     })
     // The failed attempt leaves no invitation that the tray would announce.
     expect((await volunteer.inbox()).waiting.filter(({ purpose }) => purpose === 'withdrawn')).toEqual([])
+  })
+})
+
+describe('the relationship with a project', () => {
+  const liveIds = async () => (await volunteer.consents()).flatMap(({ id, live }) => (live ? id : []))
+
+  it('CON-9 is replaced by a narrower agreement, and extended by one for another purpose', async () => {
+    await volunteer.revokeAll('a new test')
+    await agree('twice', {})
+    const narrower = await agree('twice', {}, { ramMbMax: 256 })
+    expect(await liveIds()).toEqual([narrower.id])
+    const other = await agree('something else', {})
+    expect(await liveIds()).toEqual([narrower.id, other.id])
+  })
+
+  it('CON-9 ends as a whole, with its suspended consents and its reminders', async () => {
+    await agree('expired earlier', { lifetimeMs: DAY })
+    await volunteer.suspend((await agree('suspended earlier', {})).id, 'later')
+    skipped += 2 * DAY
+    const [first = ''] = await liveIds()
+    expect((await volunteer.revoke(first, 'enough')).consents).toHaveLength(3)
+    expect([await liveIds(), await volunteer.expiringConsents()]).toEqual([[], []])
+  })
+
+  it('CON-9 continues months after its expiry, once, and only as often as was agreed', async () => {
+    const { id } = await agree(
+      'months',
+      { lifetimeMs: DAY, validForMs: DAY, maxRenewals: 1 },
+      { ramMbMax: 256 },
+    )
+    const { textDigest } = await volunteer.consent(id)
+    skipped += 200 * DAY
+    await expect(volunteer.renew(id, { ramMbMax: 512 })).rejects.toMatchObject({ code: 'consent/widened' })
+    const next = await volunteer.continueConsent(id)
+    expect(next).toMatchObject({ live: true, renewalsLeft: 0, textDigest, limits: { ramMbMax: 256 } })
+    await expect(volunteer.renew(id, {})).rejects.toMatchObject({ code: 'consent/phase' })
+    skipped += 2 * DAY
+    await expect(volunteer.renew(next.id, {})).rejects.toMatchObject({ code: 'consent/renewals' })
   })
 })
 
