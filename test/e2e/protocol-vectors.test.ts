@@ -1,7 +1,11 @@
 import { readFileSync } from 'node:fs'
 import { COMPUTE_PROTOCOL_IDS } from '@askee/compute'
 import { describe, expect, it } from 'vitest'
-import { admissionNoticeSchema, applicationSchema } from '../../packages/compute-protocol/src/admission.ts'
+import {
+  admissionNoticeSchema,
+  applicationSchema,
+  standingApplicationSchema,
+} from '../../packages/compute-protocol/src/admission.ts'
 import { campaignStatusRequestSchema } from '../../packages/compute-protocol/src/campaign-status.ts'
 import * as imageSources from '../../packages/compute-protocol/src/image-sources.ts'
 import * as messages from '../../packages/compute-protocol/src/messages.ts'
@@ -33,6 +37,7 @@ describe('the protocol test vectors', () => {
       lostWork: messages.lostWorkReportSchema,
       campaigns: messages.campaignListRequestSchema,
       apply: applicationSchema,
+      applyForStanding: standingApplicationSchema,
       admissionNotice: admissionNoticeSchema,
       commit: messages.commitmentMessageSchema,
       reveal: messages.revealRequestSchema,

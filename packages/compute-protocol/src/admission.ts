@@ -23,6 +23,32 @@ const statusSchema = z.enum([
 /** Whether a requester admits a volunteer, or why not. */
 export type AdmissionStatus = z.output<typeof statusSchema>
 
+const standingSchema = z.strictObject({
+  status: z.enum([
+    ...statusSchema.options,
+    'retired',
+    'quarantined',
+    'isolated',
+    'suspected',
+    'reported',
+    'stopped',
+    'probation',
+  ]),
+  /** When the status ends by itself. */
+  until: z.number().int().min(0).max(8.64e15).nullable(),
+})
+/** A machine's one standing in a project. docs/researchers/volunteers.md explains each status. */
+export type Standing = z.output<typeof standingSchema>
+
+const totalsSchema = z.strictObject({
+  tasks: z.number().int().nonnegative(),
+  taskTime: z.number().int().nonnegative(),
+  /** Fuel, as a decimal string. */
+  credit: z.string().regex(/^\d{1,40}$/),
+})
+/** What a project has credited to the earlier nodes of a personality. */
+export type InheritedTotals = z.output<typeof totalsSchema>
+
 export const MAX_PRESENTED_INVITATIONS = 8
 const MAX_NAME_LENGTH = 64
 const MAX_CERTIFICATE_LENGTH = 8192
@@ -39,6 +65,21 @@ export const applicationSchema = z.strictObject({
 })
 export type Application = z.output<typeof applicationSchema>
 export const applicationResponseSchema = campaignListSchema.extend({ status: statusSchema })
+
+export const standingApplicationSchema = applicationSchema.extend({
+  v: z.literal(3),
+  /** The announcement that the volunteer's personality signed for this requester. */
+  personality: z.custom<Uint8Array>((value) => value instanceof Uint8Array).nullable(),
+  /** A random name of the volunteer's process, which distinguishes copies of one node. */
+  instance: z.string().max(32),
+  /** Whether the volunteer has stopped itself, because its data was copied or rolled back. */
+  isStopped: z.boolean(),
+})
+export type StandingApplication = z.output<typeof standingApplicationSchema>
+export const standingResponseSchema = applicationResponseSchema.extend({
+  standing: standingSchema,
+  inherited: totalsSchema.nullable(),
+})
 
 /** A requester's notice of a change in admission. */
 export const admissionNoticeSchema = z.strictObject({

@@ -38,6 +38,8 @@ export const COMPUTE_PROTOCOL_IDS = {
   campaigns: '/askee/compute/campaigns/1',
   /** Like `campaigns`, with the worker's credentials. The response includes private campaigns that admit the worker. */
   apply: '/askee/compute/campaigns/2',
+  /** Like `apply`, with the worker's personality and health. The response has its standing. */
+  applyForStanding: '/askee/compute/campaigns/3',
   /** requester → worker: a change of admission. Sent to workers that have applied or have the feature `admission`. */
   admissionNotice: '/askee/compute/admission/1',
   /** worker → requester: commitments, and leases that failed. */
@@ -125,6 +127,7 @@ export const PROTOCOL_LIMITS: Readonly<Record<keyof typeof COMPUTE_PROTOCOL_IDS,
     burst: 20,
   },
   apply: { ...OCCASIONAL, maxRequestBytes: 12 * 1024, maxResponseBytes: 144 * 1024, burst: 20 },
+  applyForStanding: { ...OCCASIONAL, maxRequestBytes: 13 * 1024, maxResponseBytes: 144 * 1024, burst: 20 },
   admissionNotice: { ...BATCHES, maxRequestBytes: 32 * 1024, maxResponseBytes: 256 },
   commit: BATCHES,
   reveal: BATCHES,

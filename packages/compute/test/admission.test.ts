@@ -263,6 +263,16 @@ describe('a node that is not admitted', () => {
     const leases = { v: 1, campaign, leases: [lease] }
     return {
       apply: { v: 2, name: null, invitations: [], certificate: null, ...application },
+      applyForStanding: {
+        v: 3,
+        personality: null,
+        instance: '',
+        isStopped: false,
+        name: null,
+        invitations: [],
+        certificate: null,
+        ...application,
+      },
       campaigns: { v: 1 },
       offer,
       featuredOffer: { ...offer, v: 2, features: [...PROTOCOL_FEATURES] },

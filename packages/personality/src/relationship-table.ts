@@ -24,8 +24,8 @@ export interface RelationshipTable {
   write(changed: Iterable<readonly [PartnerRelationship, InteractionCounts]>, now: Timestamp): void
   /** Moves a relationship and its history to another node id. */
   move(from: NodeId, to: NodeId): void
-  /** Deletes relationships with partners not seen since `before`. */
-  prune(before: Timestamp, now: Timestamp): void
+  /** Deletes relationships with partners not seen since `before`, except those in `retained`. */
+  prune(before: Timestamp, now: Timestamp, retained?: readonly NodeId[]): void
 }
 
 interface Row extends Omit<PartnerRelationship, 'counts' | 'weight' | 'announcement'> {
@@ -96,8 +96,10 @@ export function openRelationshipTable(database: Database): RelationshipTable {
       database.prepare('DELETE FROM relationships WHERE partner = ?').run(to)
       database.prepare('UPDATE relationships SET partner = ? WHERE partner = ?').run(to, from)
     }),
-    prune(before, at) {
-      const { changes } = database.prepare('DELETE FROM relationships WHERE seen < ?').run(before)
+    prune(before, at, retained = []) {
+      const remove =
+        'DELETE FROM relationships WHERE seen < ? AND partner NOT IN (SELECT value FROM json_each(?))'
+      const { changes } = database.prepare(remove).run(before, JSON.stringify(retained))
       const where = 'relationship NOT IN (SELECT number FROM relationships)'
       const reason = 'partners who were not seen for long'
       if (changes > 0) purgeRows(database, { table: 'interactions', where, parameters: [], reason, at })

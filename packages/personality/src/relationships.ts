@@ -29,10 +29,14 @@ export interface RelationshipStoreComponents {
   /** A database that was opened with `PERSONALITY_MIGRATIONS`. */
   readonly database: Database
   readonly temper: () => PenaltyScalingTraits
+  /** The partners that are not deleted, however long ago they were seen. */
+  readonly retained?: () => readonly NodeId[]
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
 }
+
+export type MoveListener = (announced: PersonalityAnnouncement, previous: PersonalityAnnouncement) => void
 
 /** The persistent records of all partners that this agent has worked with. */
 export interface RelationshipStore extends Startable {
@@ -60,6 +64,8 @@ export interface RelationshipStore extends Startable {
   use(): CacheStats
   /** Registers a listener for interactions with partners whose personality is unknown. */
   onStranger(listener: (partner: NodeId) => void): () => void
+  /** Registers a listener that is called before a relationship moves to another node. If it throws, the move is not made. */
+  onMove(listener: MoveListener): () => void
 }
 
 /** Interactions are written to disk in batches at this interval. A crash loses at most one batch. */
@@ -75,6 +81,7 @@ export function createRelationshipStore(components: RelationshipStoreComponents)
   const changed = new Map<NodeId, readonly [PartnerRelationship, InteractionCounts]>()
   const cache = new TieredCache(clock, (partner: NodeId) => changed.get(partner)?.[0] ?? table.read(partner))
   const listeners = new ListenerSet<[partner: NodeId]>()
+  const moveListeners = new Set<MoveListener>()
   let cancelWrite: (() => void) | null = null
   let cancelPruning = (): void => {}
 
@@ -124,17 +131,20 @@ export function createRelationshipStore(components: RelationshipStoreComponents)
       put(applyInteraction(before ?? newRelationship(partner, now), interaction, now, traits()), interaction)
       if (before?.personality == null) listeners.emit(partner)
     },
-    recognise({ node, personality, since, bytes }) {
+    recognise(announced) {
+      const { node, personality, since, bytes } = announced
       const now = clock.now()
       const before = flushedTable().of(personality)
+      const previous = before?.announcement && verifyAnnouncement(before.announcement)
       // Ignore a replayed older announcement.
-      if (before?.announcement != null && verifyAnnouncement(before.announcement).since > since) return
+      if (previous && previous.since > since) return
       const here = cache.get(node)
       const known = { partner: node, personality, announcement: bytes }
       if (before === undefined || before.partner === node) {
         if (here !== undefined) put({ ...here, ...known })
         return
       }
+      if (previous) for (const listener of moveListeners) listener(announced, previous)
       table.move(before.partner, node)
       cache.delete(before.partner)
       const both = here === undefined ? before : mergeRelationships(before, here, now)
@@ -153,8 +163,13 @@ export function createRelationshipStore(components: RelationshipStoreComponents)
       throw new AskeeError('personality/ambiguous-partner', `${id} matches several partners: ${partners}`)
     },
     onStranger: listeners.add,
+    onMove(listener) {
+      moveListeners.add(listener)
+      return () => moveListeners.delete(listener)
+    },
     async start() {
-      const prune = (): void => tryWrite(() => table.prune(clock.now() - RETENTION, clock.now()))
+      const prune = (): void =>
+        tryWrite(() => table.prune(clock.now() - RETENTION, clock.now(), components.retained?.()))
       prune()
       cancelPruning = timers.every(DAY, prune)
     },

@@ -19,7 +19,13 @@ const helpedJobSchema = z.object({
 })
 type HelpedJob = z.output<typeof helpedJobSchema>
 
-const contributionSchema = z.object({ tasks: z.int(), since: z.number(), jobs: z.array(helpedJobSchema) })
+const contributionSchema = z.object({
+  tasks: z.int(),
+  since: z.number(),
+  jobs: z.array(helpedJobSchema),
+  /** What the project has credited to this personality's earlier computers. */
+  inherited: z.object({ tasks: z.int(), taskTime: z.int(), credit: z.string() }).optional(),
+})
 type Contribution = z.output<typeof contributionSchema>
 export const contributionsSchema = z.array(z.tuple([z.string(), contributionSchema]))
 
@@ -50,15 +56,40 @@ export class Contributions {
   }
 
   addTask(project: string, campaign: string, purpose: string): void {
-    const { tasks = 0, since = this.#clock.now(), jobs = [] } = this.get(project) ?? {}
+    const { tasks = 0, since = this.#clock.now(), jobs = [], ...rest } = this.get(project) ?? {}
     const job = jobs.find((one) => one.campaign === campaign)
     if (job !== undefined) job.contributed++
     else {
       const title = purpose.slice(0, MAX_PURPOSE_LENGTH).toWellFormed()
       jobs.unshift({ id: campaign, campaign, purpose: title, contributed: 1, progress: null, ended: null })
     }
-    this.#projects.set(project, { tasks: tasks + 1, since, jobs: jobs.slice(0, MAX_JOBS) })
+    this.#projects.set(project, { ...rest, tasks: tasks + 1, since, jobs: jobs.slice(0, MAX_JOBS) })
     this.#isDirty = true
+  }
+
+  setInherited(project: string, inherited: Contribution['inherited']): void {
+    this.#projects.set(project, {
+      tasks: 0,
+      since: this.#clock.now(),
+      jobs: [],
+      ...this.get(project),
+      inherited,
+    })
+    this.#isDirty = true
+  }
+
+  /** Adds the inherited CPU time and credit to this computer's own. */
+  addInherited<Id extends string>(own: {
+    readonly worked: ReadonlyMap<Id, number>
+    readonly credit: ReadonlyMap<Id, bigint>
+  }): { worked: Map<Id, number>; credit: Map<Id, bigint> } {
+    const [worked, credit] = [new Map(own.worked), new Map(own.credit)]
+    for (const [project, { inherited }] of this.#projects as Iterable<[Id, Contribution]>) {
+      if (inherited === undefined) continue
+      worked.set(project, (worked.get(project) ?? 0) + inherited.taskTime)
+      credit.set(project, (credit.get(project) ?? 0n) + BigInt(inherited.credit))
+    }
+    return { worked, credit }
   }
 
   /** Records a project's response about `campaigns`, and merges those that belong to one job. */

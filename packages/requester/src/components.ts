@@ -5,6 +5,8 @@ import type { Prover } from '@askee/proofs'
 import type { Router } from '@askee/routing'
 import type { Executor } from '@askee/sandbox'
 import type { DatabaseEncryptionOptions, openDatabase } from '@askee/store'
+import type { CampaignTrustStore } from '@askee/trust'
+import type { PersonalityClaim } from './api/admission.ts'
 import type { ReputationSource } from './reputation.ts'
 
 export interface RequesterComponents {
@@ -42,12 +44,18 @@ export interface RequesterComponents {
   ) => Timestamp | undefined
   /** Nodes that get no new work even in campaigns for which they are already registered. */
   readonly stopped?: ReadonlySet<NodeId>
+  /** Why each node is excluded or on probation. Default: none is. */
+  readonly restrictions?: Pick<CampaignTrustStore, 'restriction' | 'onRestrictionChange' | 'standing'>
+  /** Nodes on probation after a repair. None of their results is accepted unchecked. */
+  readonly audited?: ReadonlySet<NodeId>
+  /** Verifies a personality's announcement, and finds its previous one. Without it, no standing moves. */
+  readonly verifyPersonality?: (announcement: Uint8Array) => [PersonalityClaim, PersonalityClaim | undefined]
   /** The effects of other requesters' zone notices. They apply only to campaigns with a referee. */
   readonly notices?: {
     /** The nodes in `stopped` that get probes, so that they can be readmitted. */
     readonly onProbation: ReadonlySet<NodeId>
-    /** Nodes that have passed their probes. While the notice lasts, a result also needs another node's vote. */
-    readonly readmitted: ReadonlySet<NodeId>
+    /** Nodes that have passed their probes, or are on probation after a repair. Another node or the referee confirms each result. */
+    readonly readmitted: Pick<ReadonlySet<NodeId>, 'has'>
     /** Nodes whose results are audited more often. */
     readonly watched: ReadonlySet<NodeId>
   }

@@ -104,6 +104,11 @@ async function handleOffer(ctx: HandlerContext, from: NodeId, offer: Offer): Pro
       'compute/needs',
       `the node lacks features that the tasks need: ${missing.join(', ')}`,
     )
+  const { predecessors } = ctx.admission.lineageOf(from)
+  if (predecessors?.some((node) => Object.hasOwn(campaign.state.nodes, node)))
+    throw new AskeeError('compute/excluded', 'an earlier node of this personality votes in this campaign')
+  if (campaign.state.nodes[from]?.accused && wasReleased(ctx, campaign, from))
+    await ctx.loop.feed(campaign, { type: 'readmitted', now: clock.now(), node: from })
   if (campaign.state.nodes[from]?.accused)
     throw new AskeeError('compute/excluded', 'the node was proven wrong in this campaign')
   const isAuditable = campaign.state.config.referee !== undefined && ctx.notices?.onProbation.has(from)
@@ -165,8 +170,15 @@ async function handleOffer(ctx: HandlerContext, from: NodeId, offer: Offer): Pro
     queue: capabilities.queue,
     features: knownFeatures(features),
     ...(failures && { failures }),
+    ...(predecessors && { predecessors }),
     replaces,
   })
+}
+
+/** Whether the node may work, and an exclusion of it has ended during the campaign. */
+function wasReleased({ restrictions }: HandlerContext, { submitted }: Campaign, node: NodeId): boolean {
+  const state = restrictions?.standing(node)
+  return state?.until === null && (state.releasedAt ?? Number.NEGATIVE_INFINITY) >= submitted
 }
 
 /** Requests and verifies the node's signed software claims (UPD-2). Throws `compute/claims` if they are not acceptable. */

@@ -18,7 +18,15 @@ const FAILURE_WINDOW: Milliseconds = 1000
 export type TrustComponents = Required<
   Pick<
     RequesterComponents,
-    'trusted' | 'familiar' | 'stopped' | 'mayWork' | 'reputation' | 'notices' | 'mayWorkAlone'
+    | 'trusted'
+    | 'familiar'
+    | 'stopped'
+    | 'mayWork'
+    | 'reputation'
+    | 'notices'
+    | 'mayWorkAlone'
+    | 'restrictions'
+    | 'audited'
   >
 >
 
@@ -27,7 +35,13 @@ export function createTrustComponents(trust: CampaignTrustStore): TrustComponent
     trusted: trust.trusted,
     familiar: trust.familiar,
     stopped: trust.stopped,
-    notices: { onProbation: trust.onProbation, readmitted: trust.readmitted, watched: trust.watched },
+    restrictions: trust,
+    audited: trust.audited,
+    notices: {
+      onProbation: trust.onProbation,
+      readmitted: { has: (node) => trust.readmitted.has(node) || trust.audited.has(node) },
+      watched: trust.watched,
+    },
     mayWorkAlone: (node, kind) => trust.bestReputation(node) >= REPUTATION_FLOORS[kind],
     mayWork: (node) => trust.mayWork(node),
     reputation: { of: (node) => reputationAboveNewcomerLevel(trust.reputation(node)) },

@@ -6,6 +6,7 @@ import type { NoticeTable } from './notices/notice-table.ts'
 import type { BindingNotice } from './probation.ts'
 import type { Proof, ProvenOffender } from './proofs/proof.ts'
 import type { ReportStore } from './reports/report-store.ts'
+import type { Restriction } from './restriction.ts'
 import type { TrustState } from './trust-state.ts'
 import type { VolunteerTable } from './volunteer-table.ts'
 
@@ -23,6 +24,17 @@ export interface TrustStore extends Startable {
   reportBehavior(node: NodeId, score: number, cause: 'behavior' | 'telemetry'): void
   /** Dismisses an impostor alarm or a behavior score. The node gets work again unless it also gave wrong results. */
   acquit(node: NodeId): void
+  /** Ends a node's exclusion, whatever its cause. Does nothing for a node that may work. */
+  readmit(node: NodeId): void
+  /** Moves a node's record to its successor, against which later findings about the node count too. Idempotent. */
+  move(from: NodeId, to: NodeId): void
+  restriction(node: NodeId): Restriction | undefined
+  /** Registers a listener for nodes whose restriction may have changed. */
+  onRestrictionChange(listener: (node: NodeId) => void): () => void
+  /** The nodes that are on probation after `readmit`. */
+  readonly audited: ReadonlySet<NodeId>
+  /** How many tasks the node has finished for this one. */
+  countFinished(node: NodeId): number
   /** Whether a proof is new, still valid, and worth storing. */
   wants(proof: Proof): boolean
   /** Isolates the node that a proof convicts. Returns false if `wants` rejects the proof. */
@@ -100,4 +112,7 @@ export type CampaignTrustStore = Pick<
   | 'readmitted'
   | 'watched'
   | 'bestReputation'
+  | 'restriction'
+  | 'onRestrictionChange'
+  | 'audited'
 >

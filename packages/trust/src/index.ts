@@ -36,6 +36,7 @@ export { createReportExchange, createReportTopicRules, type ReportExchange } fro
 export { type Report, verifyConflictingReports } from './reports/report.ts'
 export type { ReportStore } from './reports/report-store.ts'
 export * from './reputation.ts'
+export type { Restriction } from './restriction.ts'
 export { TRUST_MIGRATIONS } from './schema.ts'
 export {
   applyObservation,

@@ -28,6 +28,8 @@ export type ZoneChangeCause =
   | 'audits-passed'
   | 'behavior'
   | 'telemetry'
+  | 'readmitted'
+  | 'moved'
 
 export interface ZoneChange {
   readonly at: Timestamp
@@ -54,7 +56,10 @@ export interface NodeTable {
     changes: readonly (ZoneChange & { readonly node: NodeId })[],
     now: Timestamp,
   ): void
-  /** Deletes nodes that were not seen since `before`. Also deletes nodes known only from a proof or notice, once that has expired. */
+  /**
+   * Deletes nodes that were neither seen nor had a consent since `before`. Also deletes nodes known only from a proof or notice,
+   * once that has expired.
+   */
   prune(before: Timestamp, now: Timestamp): void
 }
 
@@ -78,7 +83,8 @@ export function openNodeTable(database: Database): NodeTable {
     'INSERT INTO changes (node, at, zone, cause, task, against) VALUES (?, ?, ?, ?, ?, ?)',
   )
   const lastRestriction = `max(ifnull(standing ->> 'until', 0), ifnull(standing ->> '$.probation.until', 0))`
-  const isExpired = `seen < ? OR (counts = '{}' AND ${lastRestriction} <= ?)`
+  const isExpired = `(seen < @before AND node NOT IN (SELECT node FROM volunteers WHERE consent_ends >= @before))
+    OR (counts = '{}' AND standing ->> 'successor' IS NULL AND ${lastRestriction} <= @now)`
   const deleteChanges = database.prepare(
     `DELETE FROM changes WHERE node IN (SELECT node FROM nodes WHERE ${isExpired})`,
   )
@@ -105,8 +111,8 @@ export function openNodeTable(database: Database): NodeTable {
         insertChange.run(node, at, zone, cause, task, against)
     }) as NodeTable['write'],
     prune: database.transaction((before: Timestamp, now: Timestamp) => {
-      deleteChanges.run(before, now)
-      deleteNodes.run(before, now)
+      deleteChanges.run({ before, now })
+      deleteNodes.run({ before, now })
     }),
   }
 }

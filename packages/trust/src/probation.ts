@@ -36,6 +36,6 @@ export function applyRestrictions(own: TrustState, now: Timestamp): TrustState {
   const { probation, demotedUntil = 0 } = own
   if (probation !== undefined && awaitsAudits(own, now))
     return { ...own, zone: 'quarantined', since: probation.at, until: probation.until }
-  const isDemoted = own.zone === 'trusted' && now < Math.max(demotedUntil, probation?.until ?? 0)
-  return isDemoted ? { ...own, zone: 'monitored' } : own
+  const isDemoted = Boolean(own.auditsLeft) || now < Math.max(demotedUntil, probation?.until ?? 0)
+  return isDemoted && own.zone === 'trusted' ? { ...own, zone: 'monitored' } : own
 }

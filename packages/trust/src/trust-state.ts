@@ -20,6 +20,12 @@ export interface TrustState {
   /** Until then, the node's behavior keeps it out of the `trusted` zone. */
   readonly demotedUntil?: Timestamp | undefined
   readonly probation?: Probation | undefined
+  /** When its last exclusion ended. */
+  readonly releasedAt?: Timestamp | undefined
+  /** How many checked results it must still give, because the researcher ended its exclusion early. */
+  readonly auditsLeft?: number | undefined
+  /** The node to which its record has moved. */
+  readonly successor?: NodeId | undefined
 }
 
 /** The effect of followed requesters' notices on one node (see `probation.ts`). */
@@ -46,7 +52,8 @@ export function mayWork({ zone }: TrustState): boolean {
 export function trustStateAt(state: TrustState, now: Timestamp): TrustState {
   if (state.until !== null) {
     if (now < state.until) return state
-    return trustStateAt({ ...state, zone: 'monitored', since: state.until, until: null }, now)
+    const since = state.until
+    return trustStateAt({ ...state, zone: 'monitored', since, until: null, releasedAt: since }, now)
   }
   const later = updateZone({ ...state, evidence: decayEvidence(state.evidence, now) }, now)
   return later.zone === state.zone ? later : { ...later, since: fadedAt(state, now) }
@@ -113,18 +120,19 @@ export function quarantineSuspectedImpostor(before: TrustState, now: Timestamp):
 }
 
 /** Lifts an impostor quarantine. The node's results alone decide its zone again. */
-export function liftImpostorQuarantine({ evidence, probation }: TrustState, now: Timestamp): TrustState {
-  return updateZone({ ...initialTrustState(now), probation, evidence: decayEvidence(evidence, now) }, now)
+export function liftImpostorQuarantine(state: TrustState, now: Timestamp): TrustState {
+  return updateZone({ ...resetAccuracy(state, now), evidence: decayEvidence(state.evidence, now) }, now)
 }
 
 /**
  * Discards a node's counts of right and wrong results, and moves the node to the `monitored` zone. This is used when a node was
  * outvoted, but the nodes that outvoted it cannot be believed either.
  */
-export function resetAccuracy({ evidence, probation }: TrustState, now: Timestamp): TrustState {
+export function resetAccuracy({ evidence, probation, auditsLeft }: TrustState, now: Timestamp): TrustState {
   return {
     ...initialTrustState(now),
     probation,
+    auditsLeft,
     evidence: { ...decayEvidence(evidence, now), accuracy: EMPTY_TALLY },
   }
 }

@@ -30,6 +30,7 @@ import { openProofTable, type ProofTable } from './proofs/proof-table.ts'
 import { combineEvidence } from './reports/aggregate.ts'
 import { openReportStore, type ReportSnapshot } from './reports/report-store.ts'
 import { reputationOf, wilsonLowerBound } from './reputation.ts'
+import { endExclusion, mergeRecords, restrictionOf } from './restriction.ts'
 import {
   applyObservation,
   initialTrustState,
@@ -62,7 +63,7 @@ const WRITE_PERIOD: Milliseconds = 1000
  * plus an allowance for clock skew.
  */
 const MAX_CAMPAIGN_DURATION: Milliseconds = 2 * DAY + 300_000
-/** How long the record of a node that is no longer seen is kept. By then its evidence has decayed to less than a millionth. */
+/** How long a node's record outlasts its last work and its consent. By then its evidence has decayed to less than a millionth. */
 export const NODE_RETENTION: Milliseconds = 90 * DAY
 
 export function createTrustStore({ database, ...components }: TrustStoreComponents): TrustStore {
@@ -107,11 +108,13 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
   const stopped = new Set<NodeId>()
   const onProbation = new Set<NodeId>()
   const readmitted = new Set<NodeId>()
+  const audited = new Set<NodeId>()
   const followed = new Set<NodeId>()
   const reputations = new Map<NodeId, number>()
   const reports = openReports(trusted, followed)
   const stopListeners = new ListenerSet<[NodeId]>()
   const exposeListeners = new ListenerSet<[NodeId]>()
+  const restrictionListeners = new ListenerSet<[NodeId]>()
   /** Records that are not yet written to disk. */
   const dirty = new Map<NodeId, KnownNode>()
   let changes: (ZoneChange & { readonly node: NodeId })[] = []
@@ -119,6 +122,12 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
   let cancelWrite: (() => void) | null = null
 
   const read = (node: NodeId): KnownNode | undefined => dirty.get(node) ?? nodes.read(node)
+
+  /** The node that has this node's record now. */
+  function holderOf(node: NodeId): NodeId {
+    const successor = read(node)?.standing.successor
+    return successor === undefined ? node : holderOf(successor)
+  }
 
   /** Whether the node has worked for this one, as opposed to being known only from a proof. */
   const hasWorked = (node: NodeId): boolean => Object.keys(read(node)?.counts ?? {}).length > 0
@@ -151,7 +160,8 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
 
   function list(): readonly KnownNode[] {
     flush()
-    return nodes.all().map((known) => ({ ...known, standing: effectiveState(known) }))
+    const all = nodes.all().map((known) => ({ ...known, standing: effectiveState(known) }))
+    return all.filter(({ standing }) => standing.successor === undefined || !mayWork(standing))
   }
 
   function wants({ node, at }: Proof): boolean {
@@ -170,9 +180,9 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
   /** Releases the nodes that `accuser` put in quarantine with its vote. Called when `accuser` is itself found faulty. */
   function pardonQuarantinedBy(accuser: NodeId): void {
     for (const known of quarantinedBy(accuser)) {
-      const standing = resetAccuracy(known.standing, clock.now())
+      const standing = { ...resetAccuracy(known.standing, clock.now()), releasedAt: clock.now() }
       recordChange(known.node, standing, 'pardoned')
-      dirty.set(known.node, { ...known, standing, word: null })
+      put({ ...known, standing, word: null })
     }
     flush()
   }
@@ -189,7 +199,7 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
   /** Changes a node's state without an observation, and logs the cause if its zone changes. */
   function amend(node: NodeId, cause: ZoneChangeCause, change: (own: TrustState) => TrustState): void {
     const before = current(node, false)
-    const standing = change(before.standing)
+    const standing = { ...change(before.standing), successor: before.standing.successor }
     const after = { ...before, standing, word: standing.zone === 'quarantined' ? before.word : null }
     if (effectiveState(after).zone !== effectiveState(before).zone)
       recordChange(node, standing, cause, clock.now())
@@ -204,9 +214,9 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
   }
 
   function isolateOffender({ node, at }: ProvenOffender, cause: ZoneChangeCause): void {
-    amend(node, cause, (own) => isolateAfterProof(own, clock.now(), at))
+    amend(holderOf(node), cause, (own) => isolateAfterProof(own, clock.now(), at))
     flush()
-    pardonQuarantinedBy(node)
+    pardonQuarantinedBy(holderOf(node))
   }
 
   function reputation(node: NodeId, reported = reports.heard().of(node)): number {
@@ -232,7 +242,10 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
 
   function updateIndexes({ node, standing: own, counts }: KnownNode): void {
     const standing = applyRestrictions(own, clock.now())
+    const wasRestricted = stopped.has(node) || audited.has(node)
     reputations.delete(node)
+    if (own.auditsLeft) audited.add(node)
+    else audited.delete(node)
     if (awaitsAudits(own, clock.now())) onProbation.add(node)
     else onProbation.delete(node)
     if (mayWork(standing) && clock.now() < (own.probation?.until ?? 0)) readmitted.add(node)
@@ -245,6 +258,8 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
       stopListeners.emit(node)
     }
     if ((counts.right ?? 0) + (counts.wrong ?? 0) >= NEWCOMER_RESULT_THRESHOLD) familiar.add(node)
+    else familiar.delete(node)
+    if (wasRestricted !== (stopped.has(node) || audited.has(node))) restrictionListeners.emit(node)
   }
 
   function reindex(known: KnownNode): void {
@@ -283,8 +298,11 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
     proofsOf: proofs.read,
     onStopped: stopListeners.add,
     onExposed: exposeListeners.add,
+    onRestrictionChange: restrictionListeners.add,
     onProbation,
     readmitted,
+    audited,
+    countFinished: (node) => read(node)?.counts.finished ?? 0,
     watched: new Set(),
     reputation,
     bestReputation: (node) =>
@@ -296,7 +314,8 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
     async start() {
       const refresh = (): void => {
         tryWrite(() => nodes.prune(clock.now() - NODE_RETENTION, clock.now()))
-        for (const index of [trusted, familiar, stopped, onProbation, readmitted, reputations]) index.clear()
+        for (const index of [trusted, familiar, stopped, onProbation, readmitted, audited, reputations])
+          index.clear()
         flush()
         for (const known of [...nodes.all(), ...dirty.values()]) reindex(known)
       }
@@ -312,15 +331,20 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
     observe(node, observation) {
       const now = clock.now()
       const before = current(node)
+      // Only a wrong result follows a node that has moved. Its lost leases are the effect of the move.
+      if (before.standing.successor !== undefined) return
       const isWaiting = observation === 'right' && before.standing.zone === 'monitored'
       const reported = isWaiting ? reports.heard().of(node).accuracy : undefined
-      const after = applyObservation(before.standing, observation, now, reported)
+      let after = applyObservation(before.standing, observation, now, reported)
+      if (after.auditsLeft && observation === 'right' && mayWork(after))
+        after = { ...after, auditsLeft: after.auditsLeft - 1 }
       const isChanged = applyRestrictions(after, now).zone !== applyRestrictions(before.standing, now).zone
       if (isChanged) recordChange(node, after, 'right-results')
       recordObservation(before, after, observation)
     },
 
-    accuse(node, fault) {
+    accuse(accused, fault) {
+      const node = holderOf(accused)
       const now = clock.now()
       const before = current(node)
       const hasQuarantined = (judge: NodeId): boolean => quarantinedBy(judge).length > 0
@@ -329,6 +353,7 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
       changes.push({ node, at: now, zone: after.zone, cause: fault.offence, task: fault.task, against })
       recordObservation({ ...before, word }, after, 'wrong')
       flush()
+      restrictionListeners.emit(node)
       if (!mayWork(after)) pardonQuarantinedBy(node)
       if (fault.isRefereed || isProvenMisbehavior(fault)) exposeListeners.emit(node)
     },
@@ -364,6 +389,30 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
       })
     },
 
+    readmit(node) {
+      if (mayWork(stateOf(node))) return
+      amend(node, 'readmitted', (own) => endExclusion(own, clock.now()))
+      flush()
+      restrictionListeners.emit(node)
+    },
+
+    move(from, to) {
+      if (read(from)?.standing.successor !== undefined) return
+      const now = clock.now()
+      const merged = mergeRecords(current(from, false), current(to, false))
+      for (const accused of quarantinedBy(from))
+        if (accused.node !== to) put({ ...(read(accused.node) ?? accused), word: to })
+      recordChange(to, merged.standing, 'moved', now)
+      put(merged)
+      put({ node: from, standing: { ...initialTrustState(now), successor: to }, counts: {}, word: null })
+      flush()
+    },
+
+    restriction(node) {
+      const known = stopped.has(node) || audited.has(node) ? read(node) : undefined
+      return known && restrictionOf(trustStateAt(known.standing, clock.now()), clock.now())
+    },
+
     setFollowed(requesters) {
       followed.clear()
       for (const requester of requesters) followed.add(requester)
@@ -373,7 +422,8 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
       }
     },
 
-    putOnProbation(node, notice) {
+    putOnProbation(named, notice) {
+      const node = holderOf(named)
       const before = read(node)?.standing.probation
       const probation = mergeProbation(before, notice)
       if (probation !== before && clock.now() < notice.until)

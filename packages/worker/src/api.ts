@@ -1,4 +1,4 @@
-import type { AdmissionStatus } from '@askee/compute-protocol/admission'
+import type { AdmissionStatus, InheritedTotals, Standing } from '@askee/compute-protocol/admission'
 import type { TaskKind } from '@askee/consent'
 import type {
   CampaignId,
@@ -30,6 +30,12 @@ export interface Worker extends Startable {
   hasUncovered(requester: NodeId): boolean
   /** Whether a connected requester admits this node. Undefined until it answers, and for requesters of earlier versions. */
   admissionOf(requester: NodeId): AdmissionStatus | undefined
+  /** This node's standing with a connected requester. Undefined until it answers. */
+  standingWith(requester: NodeId): Standing | undefined
+  /** Presents this node's credentials to its requesters now, because they have changed. */
+  presentCredentials(): void
+  /** Registers a listener for each report of what a requester has credited to this personality's earlier nodes. */
+  onInherited(listener: (requester: NodeId, totals: InheritedTotals) => void): () => void
   /** Current and allowed CPU use of all tasks together, as a percentage of all CPUs. */
   processorUse(): { readonly used: number; readonly allowed: number }
   /**

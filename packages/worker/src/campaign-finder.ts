@@ -1,17 +1,29 @@
 import { AdaptiveTimeout } from '@askee/compute-protocol/adaptive-timeout'
 import {
   type AdmissionStatus,
-  type Application,
   applicationResponseSchema,
+  type InheritedTotals,
   invitationKeyOf,
   MAX_PRESENTED_INVITATIONS,
   proveInvitation,
+  type Standing,
+  type StandingApplication,
+  standingResponseSchema,
 } from '@askee/compute-protocol/admission'
 import { campaignListSchema } from '@askee/compute-protocol/messages'
 import { COMPUTE_PROTOCOL_IDS, PROTOCOL_LIMITS } from '@askee/compute-protocol/names'
 import { refusalCodeOf } from '@askee/compute-protocol/refusal'
-import { decode, encode, errorCode, errorText, type Milliseconds, type NodeId } from '@askee/core'
+import {
+  decode,
+  encode,
+  errorCode,
+  errorText,
+  ListenerSet,
+  type Milliseconds,
+  type NodeId,
+} from '@askee/core'
 import type { z } from 'zod'
+import type { WorkerCredentials } from './components.ts'
 import type { WorkerContext } from './context.ts'
 import { retryWhileBusy } from './retry.ts'
 import { CREDENTIALS_CHECK_PERIOD, MAX_LISTING_REFRESH, MIN_LISTING_REFRESH } from './timing.ts'
@@ -21,6 +33,7 @@ interface Listing {
   readonly spread: Milliseconds
   /** Undefined for a requester of an earlier version. */
   readonly status: AdmissionStatus | undefined
+  readonly standing: Standing
   /** The application that the requester answered, as JSON. */
   readonly presented: string
   readonly refreshAfter: Milliseconds
@@ -28,13 +41,30 @@ interface Listing {
   refreshAt: Milliseconds
 }
 
-type Response = z.output<typeof campaignListSchema> & { readonly status?: AdmissionStatus }
+type Response = z.output<typeof campaignListSchema> & Partial<z.output<typeof standingResponseSchema>>
+
+/** The versions of the request, newest first. */
+const VERSIONS = [
+  { protocol: 'applyForStanding', schema: standingResponseSchema, body: (all: StandingApplication) => all },
+  {
+    protocol: 'apply',
+    schema: applicationResponseSchema,
+    body: ({ name, invitations, certificate }: StandingApplication) => ({
+      v: 2,
+      name,
+      invitations,
+      certificate,
+    }),
+  },
+  { protocol: 'campaigns', schema: campaignListSchema, body: () => ({ v: 1 }) },
+] as const
 
 /**
  * Presents this node's credentials to each connected requester that holds a consent, and asks for the campaigns that admit it.
  * A volunteer thus gets work without an announcement to all the others, and private work, which is never announced.
  */
 export class CampaignFinder {
+  readonly inherited = new ListenerSet<[requester: NodeId, totals: InheritedTotals]>()
   readonly #context: WorkerContext
   readonly #onManifest: (manifest: Uint8Array) => void
   /** Peers that are to be asked. Any connected peer may be granted a consent later. */
@@ -47,8 +77,8 @@ export class CampaignFinder {
   readonly #listed = new Map<NodeId, Listing>()
   /** Requesters that have ever responded. If one of them lacks the protocol, it is still starting. */
   readonly #capable = new Set<NodeId>()
-  /** Connected requesters that know no applications. They penalize requests for unsupported protocols. */
-  readonly #legacy = new Set<NodeId>()
+  /** The index in `VERSIONS` that each connected requester answered. It penalizes requests for unsupported protocols. */
+  readonly #versions = new Map<NodeId, number>()
   /** When to ask each starting requester again, on the monotonic clock, and the delay that led to that time. */
   readonly #retries = new Map<NodeId, { at: Milliseconds; readonly delay: Milliseconds }>()
   #credentialsCheckedAt = Number.NEGATIVE_INFINITY
@@ -63,7 +93,7 @@ export class CampaignFinder {
   }
 
   disconnected(peer: NodeId): void {
-    for (const peers of [this.#unasked, this.#listed, this.#legacy, this.#retries]) peers.delete(peer)
+    for (const peers of [this.#unasked, this.#listed, this.#versions, this.#retries]) peers.delete(peer)
   }
 
   /** Makes the next `poll` ask the requesters again. Those of earlier versions are left out, because they penalize the request. */
@@ -75,7 +105,7 @@ export class CampaignFinder {
   refresh(requester: NodeId): void {
     const { hasLiveConsent, clock, random } = this.#context
     if (!hasLiveConsent?.(requester)) return
-    this.#legacy.delete(requester)
+    this.#versions.delete(requester)
     const listing = this.#listed.get(requester)
     if (listing !== undefined && listing.spread > 0)
       listing.refreshAt = Math.min(listing.refreshAt, clock.monotonic() + random.below(listing.spread))
@@ -88,9 +118,9 @@ export class CampaignFinder {
   }
 
   /** The requester's answer to this node's current credentials, if it has given one. */
-  statusOf(requester: NodeId): AdmissionStatus | undefined {
+  answerOf(requester: NodeId): Pick<Listing, 'status' | 'standing'> | undefined {
     const listing = this.#listed.get(requester)
-    return listing === undefined || this.#isOutdated(requester, listing) ? undefined : listing.status
+    return listing === undefined || this.#isOutdated(requester, listing) ? undefined : listing
   }
 
   poll(): void {
@@ -100,7 +130,8 @@ export class CampaignFinder {
     if (checksCredentials) this.#credentialsCheckedAt = now
     this.#recent.clear()
     for (const [peer, listing] of this.#listed) {
-      if (now < listing.refreshAt && !(checksCredentials && this.#isOutdated(peer, listing))) continue
+      const isStale = checksCredentials && (this.#isOutdated(peer, listing) || this.#hasEnded(listing))
+      if (now < listing.refreshAt && !isStale) continue
       listing.refreshAt = now + MAX_LISTING_REFRESH
       this.#unasked.add(peer)
     }
@@ -117,14 +148,20 @@ export class CampaignFinder {
     return status !== undefined && presented !== JSON.stringify(this.#applicationTo(requester))
   }
 
-  #applicationTo(requester: NodeId): Application {
+  #hasEnded({ standing: { until } }: Listing): boolean {
+    return until !== null && until <= this.#context.clock.now()
+  }
+
+  #applicationTo(requester: NodeId): StandingApplication {
     const { credentials, identity } = this.#context
-    const { name = null, secrets = [], certificate = null } = credentials?.(requester) ?? {}
+    const presented: Partial<WorkerCredentials> = credentials?.(requester) ?? {}
+    const { name = null, secrets = [], certificate = null, personality = null } = presented
+    const { instance = '', isStopped = false } = presented.health ?? {}
     const invitations = secrets.slice(-MAX_PRESENTED_INVITATIONS).map((secret) => ({
       key: invitationKeyOf(secret),
       proof: proveInvitation(secret, requester, identity.id),
     }))
-    return { v: 2, name, invitations, certificate }
+    return { v: 3, name, invitations, certificate, personality, instance, isStopped }
   }
 
   /** Never rejects. */
@@ -156,38 +193,45 @@ export class CampaignFinder {
     }
   }
 
-  async #request(peer: NodeId, application: Application, timeout: Milliseconds): Promise<Response> {
+  async #request(peer: NodeId, application: StandingApplication, timeout: Milliseconds): Promise<Response> {
     const { mesh, stopping } = this.#context
     const { maxResponseBytes } = PROTOCOL_LIMITS.campaigns
     const options = { signal: stopping(), maxResponseBytes, timeout }
-    if (!this.#legacy.has(peer)) {
+    for (let index = this.#versions.get(peer) ?? 0; ; index++) {
+      const { protocol, schema, body } = VERSIONS[index] as (typeof VERSIONS)[number]
       try {
-        const body = await mesh.request(peer, COMPUTE_PROTOCOL_IDS.apply, encode(application), options)
-        return decode(body, applicationResponseSchema, maxResponseBytes)
+        const bytes = await mesh.request(
+          peer,
+          COMPUTE_PROTOCOL_IDS[protocol],
+          encode(body(application)),
+          options,
+        )
+        // Set only now, because a requester that is starting supports no version.
+        this.#versions.set(peer, index)
+        return decode(bytes, schema, maxResponseBytes)
       } catch (error) {
-        if (errorCode(error) !== 'mesh/unsupported-protocol') throw error
+        if (errorCode(error) !== 'mesh/unsupported-protocol' || index === VERSIONS.length - 1) throw error
       }
     }
-    const body = await mesh.request(peer, COMPUTE_PROTOCOL_IDS.campaigns, encode({ v: 1 }), options)
-    // Set only now, because a requester that is starting supports neither version.
-    this.#legacy.add(peer)
-    return decode(body, campaignListSchema, maxResponseBytes)
   }
 
-  #record(peer: NodeId, application: Application, { spread, status }: Response): void {
+  #record(peer: NodeId, application: StandingApplication, response: Response): void {
+    const { spread, status, standing = { status: status ?? 'admitted', until: null }, inherited } = response
     this.#capable.add(peer)
     this.#retries.delete(peer)
     const last = this.#listed.get(peer)
     const refreshAfter = last ? Math.min(MAX_LISTING_REFRESH, 2 * last.refreshAfter) : MIN_LISTING_REFRESH
     // A large pool's announcements are rare, and a refused node may miss the notice of its admission.
-    const isRefreshed = spread > 0 || (status ?? 'admitted') !== 'admitted'
+    const isRefreshed = spread > 0 || standing.status !== 'admitted'
     const refreshAt = isRefreshed ? this.#context.clock.monotonic() + refreshAfter : Number.POSITIVE_INFINITY
     this.#listed.set(peer, {
       spread,
       status,
+      standing,
       presented: JSON.stringify(application),
       refreshAfter,
       refreshAt,
     })
+    if (inherited) this.inherited.emit(peer, inherited)
   }
 }

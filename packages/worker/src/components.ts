@@ -19,6 +19,10 @@ export interface WorkerCredentials {
   readonly secrets: readonly string[]
   /** This machine's certificate chain from its fleet, in PEM. */
   readonly certificate: string | null
+  /** The announcement that this node's personality signed for the requester. */
+  readonly personality?: Uint8Array | null
+  /** A random name of this process, and whether it has stopped itself because its data was copied or rolled back. */
+  readonly health?: { readonly instance: string; readonly isStopped: boolean }
 }
 
 export interface WorkerComponents {

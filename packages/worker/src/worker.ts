@@ -1,4 +1,4 @@
-import type { AdmissionStatus } from '@askee/compute-protocol/admission'
+import type { AdmissionStatus, Standing } from '@askee/compute-protocol/admission'
 import type { Settlement } from '@askee/compute-protocol/documents'
 import { CAMPAIGN_TOPIC, CAMPAIGN_TOPIC_V2 } from '@askee/compute-protocol/topic'
 import type { EndedTokensNotice } from '@askee/consent'
@@ -247,7 +247,20 @@ class VolunteerWorker implements Worker {
   }
 
   admissionOf(requester: NodeId): AdmissionStatus | undefined {
-    return this.#finder.statusOf(requester)
+    return this.#finder.answerOf(requester)?.status
+  }
+
+  presentCredentials(): void {
+    this.#finder.repeat()
+    this.#finder.poll()
+  }
+
+  onInherited(listener: Parameters<Worker['onInherited']>[0]): () => void {
+    return this.#finder.inherited.add(listener)
+  }
+
+  standingWith(requester: NodeId): Standing | undefined {
+    return this.#finder.answerOf(requester)?.standing
   }
 
   processorUse(): { used: number; allowed: number } {

@@ -14,7 +14,13 @@ async function pollForAnHour(spreadAt: (minute: number) => number, status = 'adm
   let minute = 0
   const request = async () => {
     asked.push(minute)
-    return encode({ manifests: [], spread: spreadAt(minute), status })
+    return encode({
+      manifests: [],
+      spread: spreadAt(minute),
+      status,
+      standing: { status, until: null },
+      inherited: null,
+    })
   }
   const mesh = { isConnected: () => true, request }
   const context = { mesh, clock, init: {}, stopping: () => undefined, hasLiveConsent: () => true }
@@ -41,25 +47,35 @@ it('CMP-16 a volunteer that waits asks again, in case it missed the notice of it
   expect((await pollForAnHour(() => 0, 'waiting')).asked).toEqual([0, 2, 6, 14, 30])
 })
 
-const { apply, campaigns } = COMPUTE_PROTOCOL_IDS
+const { applyForStanding, apply, campaigns } = COMPUTE_PROTOCOL_IDS
+const ALL = [applyForStanding, apply, campaigns]
 it.each([
   [
     'a requester that restarted until it answers',
-    [true, false, false, false, false, true],
-    [apply, apply, campaigns, apply, campaigns, apply],
+    [true, false, false, false, false, false, false, true],
+    [applyForStanding, ...ALL, ...ALL, applyForStanding],
   ],
   [
-    'a requester without admission in the older protocol',
+    'a requester without standings in the older protocol',
     [false, true, false, true],
-    [apply, campaigns, apply, campaigns],
+    [applyForStanding, apply, applyForStanding, apply],
   ],
-  ['a requester without either protocol once for each connection', [], [apply, campaigns, apply, campaigns]],
+  [
+    'a requester without admission in the oldest protocol',
+    [false, false, true, false, false, true],
+    [...ALL, ...ALL],
+  ],
+  ['a requester without any protocol once for each connection', [], [...ALL, ...ALL]],
 ])('NET-7 a volunteer asks %s', async (_, answers: boolean[], expected) => {
   const clock = new VirtualTime()
   const asked: string[] = []
   const request = async (_to: NodeId, protocol: string) => {
-    if (answers[asked.push(protocol) - 1])
-      return encode({ manifests: [], spread: 0, ...(protocol === apply && { status: 'admitted' }) })
+    const status = protocol !== campaigns && { status: 'admitted' }
+    const standing = protocol === applyForStanding && {
+      standing: { ...status, until: null },
+      inherited: null,
+    }
+    if (answers[asked.push(protocol) - 1]) return encode({ manifests: [], spread: 0, ...status, ...standing })
     throw new AskeeError('mesh/unsupported-protocol', 'no handler')
   }
   const mesh = { isConnected: () => true, request }

@@ -4,6 +4,7 @@ import type { DomainDiscovery, DomainWatcher, Inbox, InvitationService } from '@
 import type { FleetMembership } from '@askee/fleet/membership'
 import type { Libp2pMesh } from '@askee/network'
 import type { PersonalityService } from '@askee/personality/node'
+import type { Contributions } from '@askee/projects'
 import type { BackupHostingService, BackupService } from '@askee/recovery/node'
 import type { Router } from '@askee/routing'
 import type { Executor } from '@askee/sandbox'
@@ -54,4 +55,5 @@ export interface SharedComponents
   readonly jobs: JobService
   readonly throughput: ThroughputLog
   readonly roster: VolunteerRoster
+  readonly contributions: Contributions
 }

@@ -1,13 +1,15 @@
-import type { AdmissionStatusView, ControlClient } from '@askee/client'
+import type { ControlClient, ParticipationView, StandingStatusView } from '@askee/client'
 import { systemClock, systemTimers } from '@askee/core'
 import { SECOND } from '@askee/core/units'
 
 const ANSWER_TIMEOUT = 15 * SECOND
 const POLL_PERIOD = 200
 
-/** Why a project gives this machine no work, by the code of the idle reason. */
+const CHECK_HARDWARE = 'Test its memory and cooling. After a repair, ask the project to readmit it.'
+
+/** Why a project restricts this machine, by the code of the idle reason. */
 export const ADMISSION_REASONS: Readonly<
-  Record<`admission/${Exclude<AdmissionStatusView, 'admitted'>}`, string>
+  Record<`admission/${Exclude<StandingStatusView, 'admitted'>}`, string>
 > = {
   'admission/waiting': 'A project has yet to approve this computer. Work starts by itself once it does.',
   'admission/invitation-needed': 'A project takes only computers with a private invitation. Ask it for one.',
@@ -18,17 +20,34 @@ export const ADMISSION_REASONS: Readonly<
   'admission/removed':
     'A project has removed this computer. A new private invitation lets it take part again.',
   'admission/blocked': 'A project has blocked this computer.',
+  'admission/retired':
+    'A project has retired this computer, because its personality was restored on another. To help as a new computer: askee leave --erase, and join again.',
+  'admission/quarantined': `A project has excluded this computer, because it gave a wrong result. ${CHECK_HARDWARE}`,
+  'admission/isolated': `A project has excluded this computer, because a result of it was proven wrong. ${CHECK_HARDWARE}`,
+  'admission/reported': `A project has excluded this computer until it passes audits, because another project found a wrong result. ${CHECK_HARDWARE}`,
+  'admission/suspected':
+    'A project has excluded this computer, because it behaves unusually or another computer seems to use its keys.',
+  'admission/stopped':
+    'A project knows that this computer has stopped. If its disk is a copy, give it an id of its own: askee leave --erase, and join again.',
+  'admission/probation':
+    'A project has readmitted this computer, and checks each of its results for a while.',
 }
 
-/** Waits for a project's answer to this machine. Returns undefined if the project cannot be reached soon. */
+/**
+ * Waits for a project's answer to this machine. Returns undefined if the project cannot be reached soon.
+ * @param isRestricted whether to wait even for a project that is not connected, because a refusal is likely
+ */
 export async function waitForAdmission(
   client: Pick<ControlClient, 'participation'>,
   requester: string,
-): Promise<AdmissionStatusView | undefined> {
+  isRestricted: boolean,
+): Promise<ParticipationView['projects'][number] | undefined> {
   const deadline = systemClock.monotonic() + ANSWER_TIMEOUT
   for (; systemClock.monotonic() < deadline; await systemTimers.sleep(POLL_PERIOD)) {
-    const answer = (await client.participation()).projects.find((one) => one.requester === requester)
-    if (answer !== undefined) return answer.status
+    // An agent of version 0.2.0 has no such route.
+    const { projects = [], asking = [] } = (await client.participation().catch(() => undefined)) ?? {}
+    const answer = projects.find((one) => one.requester === requester)
+    if (answer !== undefined || !(isRestricted || asking.includes(requester))) return answer
   }
   return undefined
 }

@@ -21,7 +21,7 @@ interface JoinOptions extends ClientOptions, ConsentTermOptions, AgreementOption
   name?: string
 }
 
-/** Matches the link of a project that is not open to anyone. */
+/** Matches the link of a project that was not open to anyone when it made the link. */
 const RESTRICTED_LINK = /askee:\/\/join\/2\//i
 const NO_ANSWER =
   'The project has not yet answered whether it admits this computer. It is asked again when it can be reached.'
@@ -52,11 +52,15 @@ async function join(invitation: string, options: JoinOptions): Promise<void> {
   await offerToStayAwake(client, options)
   const agreed = `You agreed, until ${formatLocalTime(expires)} (consent ${id}).\nWhether it works now, and why or why not: askee why\nEnd it at any time: askee consent revoke ${id.slice(0, 8)}`
   const isRestricted = RESTRICTED_LINK.test(link ?? '')
-  const admission = isRestricted ? await waitForAdmission(client, requester) : undefined
-  printResult(options, { consent: id, until: expires, admission }, makeCommandsPasteable(agreed))
-  if (!isRestricted || admission === 'admitted') return
-  printNote(admission === undefined ? NO_ANSWER : ADMISSION_REASONS[`admission/${admission}`])
-  if (admission !== undefined && admission !== 'waiting') process.exitCode = EXIT_CODES.failure
+  const answer = await waitForAdmission(client, requester, isRestricted)
+  const { status: admission, standing } = answer ?? {}
+  printResult(options, { consent: id, until: expires, admission, standing }, makeCommandsPasteable(agreed))
+  const status = standing?.status ?? admission
+  if (status === undefined && isRestricted) printNote(NO_ANSWER)
+  if (status === undefined || status === 'admitted') return
+  const end = standing?.until ? ` Until ${formatLocalTime(standing.until)}.` : ''
+  printNote(makeCommandsPasteable(ADMISSION_REASONS[`admission/${status}`] + end))
+  if (status !== 'waiting' && status !== 'probation') process.exitCode = EXIT_CODES.failure
 }
 
 /** Whether the argument is a consent ID or a prefix of one, as `askee consent list --all` shows them. */

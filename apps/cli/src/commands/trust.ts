@@ -206,6 +206,10 @@ function causeOf({ cause, task, purpose, against }: TrustChangeView): string {
       return 'you no longer follow the requester that excluded it'
     case 'audits-passed':
       return 'gave the right results for tasks that this computer had run itself'
+    case 'readmitted':
+      return 'you ended its exclusion'
+    case 'moved':
+      return 'its personality was restored here, and brought its record'
     case 'behavior':
       return "its behavior is anomalous: see 'askee monitor partners'"
     case 'telemetry':

@@ -4,6 +4,7 @@ import {
   type ControlClient,
   describeAdmission,
   type VolunteerChange,
+  type VolunteerState,
 } from '@askee/client'
 import { errorCode } from '@askee/core'
 import { Argument, type Command } from 'commander'
@@ -12,6 +13,7 @@ import { extractAgentOptions, makeCommandsPasteable, printNpxHint } from '../ter
 import { printNote, printResult } from '../terminal/output.ts'
 import { type ClientOptions, createClient, createClientCommand } from './client.ts'
 import { readFileArgument } from './files.ts'
+import { describeStanding } from './volunteers-standing.ts'
 
 const NODE_HELP = 'its id, at least 6 characters of it, or your label for it'
 
@@ -29,7 +31,7 @@ const DECISIONS: Readonly<Record<string, Decision>> = {
     done: 'is approved',
   },
   remove: {
-    description: 'stop volunteers at once, until you approve them or give them a new private invitation',
+    description: 'stop volunteers at once, until you unblock them or give them a new private invitation',
     change: { decision: 'removed' },
     done: 'is removed',
     note: 'It still has what it downloaded.',
@@ -41,9 +43,19 @@ const DECISIONS: Readonly<Record<string, Decision>> = {
     note: 'It still has what it downloaded.',
   },
   unblock: {
-    description: 'undo block, remove or approve',
+    description: 'undo the last block, remove, forget or approve',
     change: { decision: null },
-    done: 'is treated like any other',
+    done: 'has its earlier standing',
+  },
+  readmit: {
+    description: 'end a quarantine after a repair; the next results are all checked',
+    change: { readmit: true },
+    done: 'is not excluded',
+  },
+  forget: {
+    description: 'remove machines that are gone from the list, and free their places in an invitation',
+    change: { decision: 'forgotten' },
+    done: 'is forgotten',
   },
   own: {
     description: 'mark machines as your own: their results need one computation, and random audits',
@@ -73,15 +85,21 @@ export async function readAdmissionMode(
   }
 }
 
-/** Reports the volunteers that the mode leaves without work, if there are any and the agent can list them. */
+/** Reports the volunteers that their standing leaves without work, if there are any and the agent can list them. */
 export async function describeUnadmitted(
   client: Pick<ControlClient, 'volunteers'>,
 ): Promise<string | undefined> {
   const states = (await client.volunteers({ limit: 0 }).catch(() => undefined))?.totals.states
-  const count = (states?.waiting ?? 0) + (states?.['not-admitted'] ?? 0)
-  if (count === 0) return undefined
   const options = extractAgentOptions(process.argv)
-  return `Not admitted, and so without work: ${formatCount(count, 'volunteer')}. Find them with: askee volunteers${options}. Admit one with: askee volunteers approve NODE${options}`
+  const sum = (...names: VolunteerState[]): number => names.reduce((n, name) => n + (states?.[name] ?? 0), 0)
+  const [refused, excluded] = [sum('waiting', 'not-admitted'), sum('excluded', 'stopped')]
+  const notes = [
+    refused > 0 &&
+      `Not admitted, and so without work: ${formatCount(refused, 'volunteer')}. Find them with: askee volunteers${options}. Admit one with: askee volunteers approve NODE${options}`,
+    excluded > 0 &&
+      `Excluded or stopped: ${formatCount(excluded, 'volunteer')}. See why, and what to do, with: askee volunteers${options}`,
+  ]
+  return notes.filter(Boolean).join('\n') || undefined
 }
 
 /** Warns of the volunteers that a change of the mode has stopped. */
@@ -139,12 +157,21 @@ function createDecisionCommand(name: string, { description, change, done, note }
     .argument('<volunteer...>', NODE_HELP)
     .action(async (volunteers: string[], options: ClientOptions) => {
       const client = createClient(options)
-      const nodes: string[] = []
+      const changed: Awaited<ReturnType<ControlClient['changeVolunteer']>>[] = []
+      // After a decision against a machine, its standing is no news.
+      const isAgainst = note !== undefined || change.decision === 'forgotten'
+      const line = ({ node, standing, own }: (typeof changed)[number]): string => {
+        const mark = own && change.own === undefined ? ' as your own' : ''
+        return `${node} ${done}${standing === undefined || isAgainst ? '' : `; ${describeStanding(standing)}${standing.status === 'admitted' ? mark : ''}`}`
+      }
       try {
-        for (const volunteer of volunteers) nodes.push((await client.changeVolunteer(volunteer, change)).node)
+        for (const volunteer of volunteers) changed.push(await client.changeVolunteer(volunteer, change))
       } finally {
-        if (nodes.length > 0)
-          printResult(options, { nodes }, nodes.map((node) => `${node} ${done}`).join('\n'))
+        const result = {
+          nodes: changed.map(({ node }) => node),
+          standings: changed.map((one) => one.standing),
+        }
+        if (changed.length > 0) printResult(options, result, changed.map(line).join('\n'))
       }
       if (note === undefined) return
       printNote(makeCommandsPasteable(`${note} ${LOOPHOLES[(await client.admission()).mode] ?? ''}`.trim()))

@@ -18,6 +18,7 @@ import { formatUtcMinute } from '../terminal/time.ts'
 import { type ClientOptions, createClient, createClientCommand } from './client.ts'
 import { createIntegerParser } from './options.ts'
 import { createAdmissionCommands } from './volunteers-admit.ts'
+import { describeStanding } from './volunteers-standing.ts'
 
 type Options = ClientOptions &
   Pick<VolunteerQuery, 'state' | 'sort'> & { readonly offset: number; readonly limit: number }
@@ -32,10 +33,11 @@ const MEANINGS: Readonly<Record<VolunteerState, string>> = {
   'low-disk': 'its consent allows too little disk',
   'low-reputation': 'below the reputation that the campaign asks for',
   'no-claims': 'lacks the software claims that the campaign asks for',
-  excluded: 'gets no work: askee trust list',
+  excluded: 'gets no work, because its results are in doubt',
+  stopped: 'has stopped itself, because its disk was copied or reset',
   waiting: 'waits for you: askee volunteers approve NODE',
-  'not-admitted': 'has no valid private invitation or fleet certificate',
-  removed: 'gets nothing until you approve it or invite it again',
+  'not-admitted': 'no invitation or fleet certificate admits it',
+  removed: 'gets nothing until you unblock it or invite it again',
   blocked: 'gets nothing until: askee volunteers unblock NODE',
   'no-offer': 'connected, but has not offered to work on a running campaign',
   'consent-ended': 'its consent expired or was revoked',
@@ -93,7 +95,12 @@ function formatVolunteers({ totals, matches, volunteers }: VolunteerPageView, of
   const end = offset + volunteers.length
   const next = end < matches ? `; for the next page, add --offset ${end}` : ''
   const position = volunteers.length < matches ? `\n${offset + 1} to ${end} of ${matches}${next}` : ''
-  return `${summary}\n\n${table}${position}`
+  const standings = volunteers.flatMap(({ node, standing }) =>
+    standing === undefined || standing.status === 'admitted'
+      ? []
+      : `\n\n${node}: ${describeStanding(standing)}`,
+  )
+  return `${summary}\n\n${table}${position}${standings.join('')}`
 }
 
 /** The volunteer's own name comes last and in quotation marks, so that it cannot pass for the researcher's marks. */

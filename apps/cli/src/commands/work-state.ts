@@ -72,8 +72,10 @@ const REASONS: Readonly<Record<string, string>> = {
 const REMEDIES: Readonly<Record<string, string>> = {
   'consent/none': 'Open an invitation with: askee join LINK',
   'consent/expired':
-    'To go on helping, open a new invitation from the same requester. See who that was with: askee consent list',
+    'To go on helping: askee consent renew ID. With no renewal left, open a new invitation. See the ids with: askee consent list',
   'work/reputation': 'To drop that minimum, open the invitation again: askee join LINK',
+  'work/requester-away':
+    'It keeps trying. If a project has moved, open a new invitation from it: askee join LINK',
   'work/requester-isolated': 'See who with: askee trust',
   'consent/suspended': 'Resume one with: askee consent resume ID. See them with: askee consent list',
   'stop/paranoid': 'End that with: askee keys paranoid leave',
@@ -129,10 +131,11 @@ function formatMeasurement({ code, measured, threshold }: StateReasonView): stri
 }
 
 function reasonLine(reason: StateReasonView): string {
-  const { code, until } = reason
+  const { code, until, project } = reason
+  const name = project ? `"${escapeTerminalText(project)}": ` : ''
   const end = until === null || code === 'person/paused' ? '' : ` Until ${formatLocalTime(until)}.`
   const help = REMEDIES[code] === undefined ? '' : ` ${REMEDIES[code]}`
-  return `${REASONS[code] ?? `${escapeTerminalText(code)}.`}${formatMeasurement(reason)}${end}${help}`
+  return `${name}${REASONS[code] ?? `${escapeTerminalText(code)}.`}${formatMeasurement(reason)}${end}${help}`
 }
 
 const UNIT_MS: Readonly<Record<string, number>> = { s: 1000, min: 60_000, m: 60_000, h: 3_600_000, d: DAY }

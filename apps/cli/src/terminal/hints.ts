@@ -14,7 +14,7 @@ const AUTHORITY_OPTIONS = [...TOKEN_OPTIONS, '--device-passphrase-file']
 const INHERITED_OPTIONS: readonly (readonly [commands: string, options: readonly string[]])[] = [
   ['agent|discover|doctor|finish|join|leave|pause|profile|resume|serve|update|why', AGENT_OPTIONS],
   ['announce|results|runtime|status(?! --id)|submit|ui', REMOTE_OPTIONS],
-  ['volunteers(?: (?:admit|approve|block|disown|label|list|own|remove|unblock))?', REMOTE_OPTIONS],
+  ['volunteers(?: (?:admit|approve|block|disown|forget|label|list|own|readmit|remove|unblock))?', REMOTE_OPTIONS],
   [
     'invite (?:create|list|page|send|withdraw)|project (?:list|news|remove-news|set|show)|trust (?:follow|history|list|notices|proof|publish|show|unfollow)',
     REMOTE_OPTIONS,

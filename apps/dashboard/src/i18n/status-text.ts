@@ -16,9 +16,36 @@ export interface StatusText {
  * @param shown formats a requester's unverified name
  */
 export function describeWorkState(
-  { state, until, next, running, reasons }: WorkStateView,
+  work: WorkStateView,
   messages: Messages,
   shown: (name: string) => string = messages.quoted,
+): StatusText {
+  const { say, because } = describeActivity(work, messages, shown)
+  const refusal = work.reasons.find(({ code, action }) => code.startsWith('admission/') && action === 'wait')
+  if (refusal === undefined) return { say, because }
+  const standing = describeStanding(refusal, messages, shown)
+  return { say, because: `${because} ${standing}`.trim() }
+}
+
+/** Describes why a project restricts this computer, and until when. */
+export function describeStanding(
+  { code, until, project }: Pick<StateReasonView, 'code' | 'until' | 'project'>,
+  messages: Messages,
+  shown: (name: string) => string = messages.quoted,
+): string {
+  const parts = [
+    project && `${shown(project)}:`,
+    messages.reasons[code] ?? code,
+    until && messages.why.until(until),
+  ]
+  return parts.filter(Boolean).join(' ')
+}
+
+/** Like `describeWorkState`, for a screen that lists the standings itself. */
+export function describeActivity(
+  { state, until, next, running, reasons }: WorkStateView,
+  messages: Messages,
+  shown: (name: string) => string,
 ): StatusText {
   const text = messages.now
   if (state === 'paused') {
@@ -43,6 +70,7 @@ export function describeWorkState(
   }
   const [reason] = reasons
   if (reason === undefined || reason.code === 'work/none') return { say: text.idle, because: text.idleWhy }
+  if (reason.code.startsWith('admission/')) return { say: text.waiting, because: '' }
   const why = messages.reasons[reason.code] ?? reason.code
   return { say: text.waiting, because: [why, ...endOf(reason, next, messages)].join(' ') }
 }

@@ -15,7 +15,7 @@ import { LinkButton } from '../components/controls.tsx'
 import { RunningTasks } from '../components/running-tasks.tsx'
 import { Timeline } from '../components/timeline.tsx'
 import { count, messages, requesterName } from '../i18n/index.ts'
-import { describeWorkState } from '../i18n/status-text.ts'
+import { describeActivity } from '../i18n/status-text.ts'
 import { AdmissionNotices } from '../status/admission.tsx'
 import { StatusAlerts } from '../status/alerts.tsx'
 import { WorkControls } from '../status/controls.tsx'
@@ -31,7 +31,7 @@ export function StatusScreen(): JSX.Element {
   if (state.value === undefined || consents === undefined) return <Loading error={state.error ?? error} />
   const isNew = consents.every(({ textDigest }) => textDigest === null)
   const waiting = consents.filter((consent) => isWaitingInvitation(consent, Date.now()))
-  const { say, because } = describeWorkState(state.value, messages)
+  const { say, because } = describeActivity(state.value, messages, messages.quoted)
   return (
     <>
       <Headline
@@ -45,7 +45,7 @@ export function StatusScreen(): JSX.Element {
       <WorkControls work={state.value} actions={act} reload={state.reload} />
       <ErrorAlert error={act.error} />
       <NewVersionNotice />
-      <AdmissionNotices consents={consents} />
+      <AdmissionNotices reasons={state.value.reasons} />
       {waiting.length > 0 && (
         <ListSection title={messages.consents.open} class="tasks">
           {waiting.map(({ id, name, purpose }) => (

@@ -6,7 +6,7 @@ import { Caption, ErrorAlert, Headline, ListSection, Loading, Section } from '..
 import { LinkButton } from '../components/controls.tsx'
 import { type ChartInterval, DayChart } from '../components/day-chart.tsx'
 import { count, duration, messages } from '../i18n/index.ts'
-import { describeWorkState } from '../i18n/status-text.ts'
+import { describeStanding, describeWorkState } from '../i18n/status-text.ts'
 
 const ANYWAY_MS = 30 * 60_000
 
@@ -34,8 +34,8 @@ export function IdleReasonsScreen(): JSX.Element {
       <ErrorAlert error={act.error} />
       <ListSection title={messages.why.reasons} class="tasks">
         {value.reasons.map((reason) => (
-          <li key={reason.code}>
-            <Caption text={messages.reasons[reason.code] ?? reason.code} note={factsOf(reason)} />
+          <li key={`${reason.code}${reason.project}`}>
+            <Caption text={describeStanding({ ...reason, until: null }, messages)} note={factsOf(reason)} />
             <Help reason={reason} actions={act} reload={reload} />
           </li>
         ))}

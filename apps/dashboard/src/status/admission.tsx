@@ -1,25 +1,21 @@
-import { type ConsentView, MAX_MACHINE_NAME_LENGTH } from '@askee/client'
+import { MAX_MACHINE_NAME_LENGTH, type StateReasonView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { useAgentQuery, useStatus } from '../agent/connection.ts'
 import { ActionForm } from '../components/actions.tsx'
 import { TextField } from '../components/controls.tsx'
-import { messages, requesterName, shortId } from '../i18n/index.ts'
+import { messages, shortId } from '../i18n/index.ts'
+import { describeStanding } from '../i18n/status-text.ts'
 
-/** Names each project that does not admit this computer, with the reason. */
-export function AdmissionNotices({ consents }: { consents: readonly ConsentView[] }): JSX.Element {
-  const { value } = useAgentQuery((agent) => agent.participation())
-  const refusing = value?.projects.filter(({ status }) => status !== 'admitted') ?? []
-  const nameOf = (project: string): string =>
-    requesterName(consents.find(({ requester, live }) => live && requester === project)?.name ?? null)
+/** Names each project that restricts this computer, with the reason. */
+export function AdmissionNotices({ reasons }: { reasons: readonly StateReasonView[] }): JSX.Element {
+  const standings = reasons.filter(({ code }) => code.startsWith('admission/'))
   return (
     <>
-      {refusing.map(({ requester, status }, index) => (
-        <div key={requester} class="notice">
-          <p role="status">
-            <b>{nameOf(requester)}:</b> {messages.reasons[`admission/${status}`]}
-          </p>
-          {index === refusing.findIndex((one) => one.status === 'waiting') && <MachineNameForm />}
+      {standings.map((reason, index) => (
+        <div key={index} class="notice">
+          <p role="status">{describeStanding(reason, messages)}</p>
+          {reason === standings.find(({ code }) => code === 'admission/waiting') && <MachineNameForm />}
         </div>
       ))}
     </>

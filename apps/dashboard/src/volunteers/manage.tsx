@@ -10,13 +10,19 @@ import { usePolledQuery } from '../agent/polling.ts'
 import { ActionButton, ActionForm, type ActionRunner, useActionRunner } from '../components/actions.tsx'
 import { Caption, ErrorAlert, ListSection, Section } from '../components/basics.tsx'
 import { Checkbox, TextField } from '../components/controls.tsx'
-import { messages, shortId } from '../i18n/index.ts'
+import { lookUp, messages, shortId } from '../i18n/index.ts'
 
 const MAX_WAITING_ROWS = 25
 
 /** The researcher's label, or else the volunteer's own name. That is its own claim, so it is in quotation marks. */
 export function volunteerName({ label, name }: VolunteerView): string | undefined {
   return label ?? (name === undefined ? undefined : messages.quoted(name))
+}
+
+/** The reason and the end of a standing that the volunteer's state does not explain. */
+function describeStanding({ standing }: VolunteerView): string | undefined {
+  const reason = lookUp(messages.admission.standings, standing?.status ?? '')
+  return reason && standing?.until ? `${reason} ${messages.why.until(standing.until)}` : reason
 }
 
 /** The computers that wait for approval. */
@@ -64,7 +70,7 @@ export function ManageVolunteer({
     <Section title={volunteerName(volunteer) ?? text.unnamed} note={shortId(volunteer.node)}>
       <ul class="tasks">
         <li aria-live="polite">
-          <Caption text={state} note={note} />
+          <Caption text={state} note={describeStanding(volunteer) ?? note} />
           <Decisions volunteer={volunteer} actions={act} reload={reload} />
         </li>
       </ul>
@@ -100,20 +106,28 @@ export function ManageVolunteer({
 
 function Decisions(props: { volunteer: VolunteerView; actions: ActionRunner; reload(): void }): JSX.Element {
   const { volunteer, actions, reload } = props
-  const { node, admission = 'admitted' } = volunteer
+  const { node, admission = 'admitted', state } = volunteer
   const text = messages.admission
-  const button = (name: string, decision: 'approved' | 'removed' | 'blocked' | null): JSX.Element => (
+  const button = (name: string, change: VolunteerChange): JSX.Element => (
     <ActionButton
       text={name}
       label={`${name}: ${volunteerName(volunteer) ?? ''} ${shortId(node)}`}
       actions={actions}
-      act={(agent) => agent.changeVolunteer(node, { decision }).finally(reload)}
+      act={(agent) => agent.changeVolunteer(node, change).finally(reload)}
     />
   )
+  const isGone = ['offline', 'consent-ended', 'removed'].includes(state)
   return (
     <span class="decisions">
-      {admission === 'admitted' ? button(text.remove, 'removed') : button(text.approve, 'approved')}
-      {admission === 'blocked' ? button(text.unblock, null) : button(text.block, 'blocked')}
+      {state === 'excluded' && button(text.readmit, { readmit: true })}
+      {admission === 'admitted'
+        ? button(text.remove, { decision: 'removed' })
+        : button(text.approve, { decision: 'approved' })}
+      {admission === 'removed' && button(text.undo, { decision: null })}
+      {admission === 'blocked'
+        ? button(text.unblock, { decision: null })
+        : button(text.block, { decision: 'blocked' })}
+      {isGone && button(text.forget, { decision: 'forgotten' })}
     </span>
   )
 }

@@ -19,6 +19,53 @@ export const ADMISSION_STATUSES = [
 ] as const
 export type AdmissionStatusView = (typeof ADMISSION_STATUSES)[number]
 
+/** A machine's one standing in a project. docs/researchers/volunteers.md explains each. */
+const STANDING_STATUSES = [
+  ...ADMISSION_STATUSES,
+  'retired',
+  'quarantined',
+  'isolated',
+  'suspected',
+  'reported',
+  'stopped',
+  'probation',
+] as const
+export type StandingStatusView = (typeof STANDING_STATUSES)[number]
+
+const ownStandingSchema = z.object({
+  status: z.enum(STANDING_STATUSES),
+  /** When the status ends by itself. */
+  until: z.number().nullable(),
+})
+export const standingSchema = ownStandingSchema.extend({
+  /** The researcher's command that changes it, if one does. */
+  command: z.string().nullable(),
+})
+export type StandingView = z.output<typeof standingSchema>
+
+/** The subcommand of `askee volunteers` that lets a machine in each standing work. */
+const REMEDIES: Readonly<Record<StandingStatusView, string | null>> = {
+  admitted: null,
+  probation: null,
+  retired: null,
+  stopped: null,
+  waiting: 'approve',
+  'invitation-needed': 'approve',
+  'invitation-ended': 'approve',
+  'invitation-full': 'approve',
+  'fleet-only': 'approve',
+  removed: 'unblock',
+  blocked: 'unblock',
+  quarantined: 'readmit',
+  isolated: 'readmit',
+  suspected: 'readmit',
+  reported: 'readmit',
+}
+
+export function toStandingView(node: string, { status, until }: Omit<StandingView, 'command'>): StandingView {
+  return { status, until, command: REMEDIES[status] && `askee volunteers ${REMEDIES[status]} ${node}` }
+}
+
 /** The maximum length of a machine's name or label. */
 export const MAX_MACHINE_NAME_LENGTH = 64
 const nameSchema = z.string().trim().min(1).max(MAX_MACHINE_NAME_LENGTH)
@@ -46,9 +93,12 @@ export type AdmissionView = z.output<typeof admissionSchema>
 const volunteerChangeSchema = z.strictObject({
   /**
    * `approved` admits the machine in every mode. `removed` stops it until it is approved or joins with a newer private
-   * invitation. `blocked` stops it until this is changed. Null leaves the decision to the mode.
+   * invitation. `blocked` stops it until this is changed. `forgotten` also hides it, and frees its place in its invitation.
+   * Null undoes the last decision.
    */
-  decision: z.enum(['approved', 'removed', 'blocked']).nullable().exactOptional(),
+  decision: z.enum(['approved', 'removed', 'blocked', 'forgotten']).nullable().exactOptional(),
+  /** Ends an exclusion. After a wrong result, the machine is then on probation. */
+  readmit: z.literal(true).exactOptional(),
   label: nameSchema.nullable().exactOptional(),
   /** Whether the machine is the researcher's own, so that its results need no second replica. */
   own: z.boolean().exactOptional(),
@@ -59,7 +109,15 @@ const participationSchema = z.object({
   /** The name that this machine gives to the projects that it has a consent for. */
   name: z.string().nullable(),
   /** The last answer of each project that has a live consent. A project that has not answered is omitted. */
-  projects: z.array(z.object({ requester: z.string(), status: z.enum(ADMISSION_STATUSES) })),
+  projects: z.array(
+    z.object({
+      requester: z.string(),
+      status: z.enum(ADMISSION_STATUSES),
+      standing: ownStandingSchema.optional(),
+    }),
+  ),
+  /** The connected projects whose answer is awaited. Older agents omit it, and each `standing`. */
+  asking: z.array(z.string()).optional(),
 })
 export type ParticipationView = z.output<typeof participationSchema>
 
@@ -81,12 +139,18 @@ export const admissionRoutes = {
   }),
   /**
    * `:node` is a node ID, a unique part of one, or a unique label.
-   * @throws AskeeError `admission/unknown-volunteer`, `admission/ambiguous-volunteer`
+   * @throws AskeeError `admission/unknown-volunteer`, `admission/ambiguous-volunteer`, `admission/retired`
    */
   changeVolunteer: post('/v1/volunteers/:node', {
-    summary: 'Approves, removes, blocks or labels a volunteer, or marks it as this node’s own',
+    summary:
+      'Approves, removes, blocks, readmits, forgets or labels a volunteer, or marks it as this node’s own',
     body: volunteerChangeSchema,
-    response: z.object({ node: z.string() }),
+    /** The volunteer after the change. Older agents return only `node`. */
+    response: z.object({
+      node: z.string(),
+      standing: standingSchema.optional(),
+      own: z.boolean().optional(),
+    }),
   }),
   participation: get('/v1/participation', {
     summary: 'This machine’s name, and whether each project admits it',

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { get } from '../route.ts'
-import { ADMISSION_STATUSES, admissionRoutes } from './admission.ts'
+import { ADMISSION_STATUSES, admissionRoutes, standingSchema } from './admission.ts'
 import { queryInteger } from './common.ts'
 
 export * from './admission.ts'
@@ -17,6 +17,7 @@ export const VOLUNTEER_STATES = [
   'low-reputation',
   'no-claims',
   'excluded',
+  'stopped',
   'waiting',
   'not-admitted',
   'removed',
@@ -55,6 +56,8 @@ const volunteerSchema = z.object({
   label: z.string().optional(),
   /** Whether the project admits it, or why not. Older agents omit it. */
   admission: z.enum(ADMISSION_STATUSES).optional(),
+  /** Whether it gets work, why not, until when, and what changes that. Older agents omit it. */
+  standing: standingSchema.optional(),
   /** Set if the researcher approved it. */
   approved: z.literal(true).optional(),
   /** The ID of the private invitation with which it joined. */

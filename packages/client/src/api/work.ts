@@ -22,6 +22,8 @@ export const stateReasonSchema = z.object({
    * declines new ones. `work` restricts nothing: it explains why the machine works.
    */
   action: z.enum(['stop', 'freeze', 'finish', 'wait', 'work']),
+  /** For the codes `admission/*`, the name that the project claims, which is not verified. */
+  project: z.string().nullable().optional(),
 })
 export type StateReasonView = z.output<typeof stateReasonSchema>
 

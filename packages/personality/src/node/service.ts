@@ -8,7 +8,14 @@ import {
   type PersonalityView,
 } from '@askee/client'
 import type { ConsentRegistry } from '@askee/consent'
-import { AskeeError, errorText, type Milliseconds, type NodeId, type Startable } from '@askee/core'
+import {
+  AskeeError,
+  errorText,
+  getOrInsert,
+  type Milliseconds,
+  type NodeId,
+  type Startable,
+} from '@askee/core'
 import { type NodeContext, openStateFile } from '@askee/data-directory'
 import { createFragmentHolder, FRAGMENT_KINDS, MAX_STORED_FRAGMENT_BYTES } from '@askee/fragments'
 import {
@@ -18,7 +25,7 @@ import {
   splitSeedIntoShares,
 } from '@askee/keys'
 import { openDatabase } from '@askee/store'
-import { signAnnouncement } from '../announcement.ts'
+import { type PersonalityAnnouncement, signAnnouncement, verifyAnnouncement } from '../announcement.ts'
 import type { CacheStats } from '../cache.ts'
 import {
   type Continent,
@@ -34,7 +41,7 @@ import {
   type InteractionKind,
   type PartnerRelationship,
 } from '../relationship.ts'
-import { createRelationshipStore } from '../relationships.ts'
+import { createRelationshipStore, type RelationshipStore } from '../relationships.ts'
 import { PERSONALITY_MIGRATIONS } from '../schema.ts'
 import {
   createOwnPersonality,
@@ -63,6 +70,14 @@ export interface PersonalityService extends Startable {
   observe(partner: NodeId, interaction: InteractionKind): void
   /** Sets the function that reports the credit earned from each requester. Each increase counts as a `settled` interaction. */
   observeCredit(source: () => ReadonlyMap<NodeId, bigint>): void
+  /** This personality's announcement for a project, or null if the user has turned the exchange off. */
+  announcementFor(project: NodeId): Uint8Array | null
+  /**
+   * Verifies an announcement for this node, and returns it with the last one that its personality made as a partner.
+   * @throws AskeeError `codec/*`, `signature/*`, `personality/foreign`
+   */
+  verify(bytes: Uint8Array): [PersonalityAnnouncement, PersonalityAnnouncement | undefined]
+  readonly onPartnerMove: RelationshipStore['onMove']
   /** Lists partners, most recently seen first. */
   partners(): PartnerView[]
   /**
@@ -107,12 +122,14 @@ const MAX_LISTED = 1000
 
 /**
  * Opens this node's personality, or creates it at the first start.
+ * @param retained returns the partners that must still be recognized, however long ago they worked
  * @throws AskeeError `codec/*`, `keys/*`, `store/*`
  */
 export async function openPersonalityService(
   base: NodeContext,
   { audit, consents }: { readonly audit: AuditLog; readonly consents: ConsentRegistry },
   mesh: PersonalityMesh,
+  retained: () => readonly NodeId[] = () => [],
 ): Promise<PersonalityService> {
   const { clock, timers, random, logger, secrets, paths, opened } = base
   const begun = clock.monotonic()
@@ -122,7 +139,14 @@ export async function openPersonalityService(
   const first = await loadOrCreateGenesis(base)
   /** The current traits. They change when another personality is restored. */
   let traits = deriveTraits(first.seed)
-  const relationships = createRelationshipStore({ database, temper: () => traits, clock, timers, logger })
+  const relationships = createRelationshipStore({
+    database,
+    temper: () => traits,
+    retained,
+    clock,
+    timers,
+    logger,
+  })
 
   // If the settings file is damaged, store no fragments until the user allows it again.
   const stored = file.read()
@@ -136,6 +160,8 @@ export async function openPersonalityService(
   let own = fromGenesis(first)
   const loading = (clock.monotonic() - begun) / 1000
   let changes = 0
+  /** The announcement for each project. A worker compares its credentials every few seconds. */
+  const announcements = new Map<NodeId, Uint8Array>()
   /** Whether the node is a requester whose live consent permits resource monitoring. */
   const isCoordinator = (node: NodeId): boolean => {
     const granted = consents.list().filter(({ live, manifest }) => live && manifest.requester === node)
@@ -183,6 +209,7 @@ export async function openPersonalityService(
     const next = fromGenesis(genesis)
     await own.stop()
     own = next
+    announcements.clear()
     traits = next.traits
     await own.start()
   }
@@ -222,6 +249,18 @@ export async function openPersonalityService(
     observeCredit(source) {
       credit = source
     },
+    announcementFor: (to) =>
+      setting === 'off'
+        ? null
+        : getOrInsert(announcements, to, () => signAnnouncement(own.genesis, mesh.self, to)),
+    verify(bytes) {
+      const announced = verifyAnnouncement(bytes)
+      if (announced.to !== mesh.self)
+        throw new AskeeError('personality/foreign', `the announcement is for ${announced.to}`)
+      const previous = relationships.of(announced.personality)?.announcement
+      return [announced, previous ? verifyAnnouncement(previous) : undefined]
+    },
+    onPartnerMove: relationships.onMove,
     traits: () => own.traits,
     quirks: () => own.quirks,
     counts: () => ({ found: relationships.use(), changes, loading }),

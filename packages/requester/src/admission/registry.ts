@@ -1,4 +1,9 @@
-import { type Application, invitationKeyOf, proveInvitation } from '@askee/compute-protocol/admission'
+import {
+  type Application,
+  invitationKeyOf,
+  proveInvitation,
+  type StandingApplication,
+} from '@askee/compute-protocol/admission'
 import {
   AskeeError,
   BoundedMap,
@@ -10,6 +15,7 @@ import {
   type Timestamp,
   utf8,
 } from '@askee/core'
+import { DAY, HOUR } from '@askee/core/units'
 import type { Database } from '@askee/store'
 import type {
   Admission,
@@ -18,23 +24,38 @@ import type {
   AdmissionStatus,
   Member,
   MemberChange,
+  MoveHandler,
+  PersonalityClaim,
   PrivateInvitation,
+  Standing,
 } from '../api.ts'
 import type { RequesterComponents } from '../components.ts'
-import { AdmissionStore, type MemberRecord } from './store.ts'
+import { applyDecision, asApplicant, imposedStatus, type MemberRecord, mergeMembers } from './member.ts'
+import { AdmissionStore } from './store.ts'
 
 /** Any peer can apply, so applicants are held only in memory. One that is evicted applies again. */
 const MAX_APPLICANTS = 10_000
 /** Limits the records that the holders of an invitation without a limit can create. */
 const MAX_MEMBERS = 100_000
+/** How often one standing can move. Each move leaves the record of a retired node. */
+const MAX_MOVES = 32
+/** A claim from further in the future would keep a personality from ever moving again. */
+const MAX_CLOCK_SKEW = DAY
+/** How long a machine's report that it has stopped counts. The machine repeats it at least once an hour. */
+const STOP_REPORT_LIFETIME = 2 * HOUR
 
-type Components = Pick<RequesterComponents, 'clock' | 'identity' | 'logger' | 'verifyFleetCertificate'>
+type Components = Pick<
+  RequesterComponents,
+  'clock' | 'identity' | 'logger' | 'verifyFleetCertificate' | 'verifyPersonality' | 'restrictions'
+>
 
 interface Applicant {
   readonly name: string | undefined
   readonly seen: Timestamp
   /** Why the invitation that it presented did not admit it. */
   readonly refusal: 'invitation-ended' | 'invitation-full' | undefined
+  /** The process that reported that it has stopped. Another copy of the node may still work. */
+  readonly stop: { readonly instance: string; readonly at: Timestamp } | undefined
 }
 
 /** Stores the researcher's decisions and the volunteers' credentials. While it is closed, it admits no node. */
@@ -47,6 +68,7 @@ export class AdmissionRegistry implements Admission {
   )
   #store: AdmissionStore | null = null
   #fleetRoot: Digest | null = null
+  #moveOthers: MoveHandler = () => ({ tasks: 0, taskTime: 0 })
 
   /** @param runningModes returns the mode of each running campaign */
   constructor(components: Components, runningModes: () => readonly AdmissionMode[]) {
@@ -112,14 +134,14 @@ export class AdmissionRegistry implements Admission {
 
   change(node: NodeId, { decision, label, isOwn }: MemberChange): void {
     const store = this.#opened()
+    const before = this.#recordOf(node)
+    if (before.successor !== undefined)
+      throw new AskeeError(
+        'admission/retired',
+        `${node} is retired: its standing moved to ${before.successor}`,
+      )
     const record: MemberRecord = {
-      ...this.#recordOf(node),
-      ...(decision !== undefined && { decision: decision ?? undefined }),
-      ...(decision === 'removed' && {
-        invitation: undefined,
-        isOwn: undefined,
-        removedAfter: store.invitations.size,
-      }),
+      ...(decision === undefined ? before : applyDecision(before, decision, store.invitations.size)),
       ...(label !== undefined && { label: label ?? undefined }),
       ...(isOwn !== undefined && { isOwn }),
     }
@@ -128,11 +150,22 @@ export class AdmissionRegistry implements Admission {
   }
 
   /** Checks a volunteer's credentials, stores those that are valid, and returns whether it is admitted. */
-  apply(node: NodeId, { name, invitations, certificate }: Application): AdmissionStatus {
+  apply(node: NodeId, application: Application | StandingApplication): AdmissionStatus {
+    const { name, invitations, certificate } = application
     const store = this.#opened()
-    const applicant = { name: name ?? undefined, seen: this.#components.clock.now(), refusal: undefined }
+    const seen = this.#components.clock.now()
+    let stop = this.#applicants.get(node)?.stop
+    let claim: PersonalityClaim | undefined
+    if (application.v === 3) {
+      const { instance, isStopped, personality } = application
+      if (isStopped || stop?.instance === instance) stop = isStopped ? { instance, at: seen } : undefined
+      // Before the invitations, so that a restored machine takes no second place.
+      claim = personality === null ? undefined : this.#readPersonality(node, personality)
+    }
+    const applicant = { name: name ?? undefined, seen, refusal: undefined, stop }
     this.#applicants.set(node, applicant)
-    if (store.members.get(node)?.decision !== 'blocked') {
+    const { decision, successor } = store.members.get(node) ?? {}
+    if (decision !== 'blocked' && successor === undefined) {
       if (certificate !== null) this.#certify(node, certificate)
       const refusals = invitations.map((invitation) => this.#redeem(node, invitation))
       this.#applicants.set(node, { ...applicant, refusal: refusals.findLast(Boolean) })
@@ -140,26 +173,73 @@ export class AdmissionRegistry implements Admission {
       if (record !== undefined && record.name !== applicant.name)
         store.write(['member', node, { ...record, name: applicant.name }])
     }
+    if (claim !== undefined) this.#bind(claim)
     const status = this.#overallStatus(node, this.#modes())
-    if (status === 'admitted' && name === null) this.#applicants.delete(node)
+    if (status === 'admitted' && name === null && stop === undefined) this.#applicants.delete(node)
     return status
+  }
+
+  identify(claim: PersonalityClaim, previous?: PersonalityClaim): void {
+    const store = this.#opened()
+    const stored = this.#storedClaim(claim.personality)
+    const last = stored !== undefined && stored.since >= (previous?.since ?? 0) ? stored : previous
+    if (last === undefined || last.node === claim.node || claim.since <= last.since) return
+    const [from, to] = [this.#recordOf(last.node), this.#recordOf(claim.node)]
+    const predecessors = [...(to.predecessors ?? []), ...(from.predecessors ?? []), last.node]
+    if (from.successor !== undefined || predecessors.length > MAX_MOVES) return
+    if (claim.since > this.#components.clock.now() + MAX_CLOCK_SKEW) return
+    // This record is written last, so that a move that a crash interrupts is repeated.
+    const totals = this.#moveOthers(last.node, claim.node)
+    const credit = String(store.creditOf(last.node) + BigInt(from.inherited?.credit ?? 0))
+    store.writeMove(last.node, { created: from.created, successor: claim.node }, claim.node, {
+      ...mergeMembers(from, to),
+      personality: { id: claim.personality, since: claim.since },
+      predecessors: predecessors.filter((node) => node !== claim.node),
+      inherited: { ...totals, credit },
+    })
+    for (const { node } of [last, claim]) this.#listeners.emit(node)
+  }
+
+  setMoveHandler(handler: MoveHandler): void {
+    this.#moveOthers = handler
+  }
+
+  /** The nodes that had this node's standing before, and their totals. */
+  lineageOf(node: NodeId): Pick<MemberRecord, 'predecessors' | 'inherited'> {
+    return this.#store?.members.get(node) ?? {}
+  }
+
+  /** @param isStopped whether the machine has stopped itself; default: whether any copy of it reported that recently */
+  standingOf(node: NodeId, modes = this.#modes(), isStopped = this.#hasStopped(node)): Standing {
+    if (this.#store?.members.get(node)?.successor !== undefined) return { status: 'retired', until: null }
+    const status = this.#overallStatus(node, modes)
+    if (status !== 'admitted') return { status, until: null }
+    const restriction = this.#components.restrictions?.restriction(node)
+    // A copy also raises impostor alarms, which its own report explains better.
+    if (isStopped && restriction?.status !== 'quarantined' && restriction?.status !== 'isolated')
+      return { status: 'stopped', until: null }
+    if (restriction === undefined) return { status, until: null }
+    return { status: restriction.status, until: restriction.until && Math.ceil(restriction.until) }
   }
 
   members(others: Iterable<NodeId> = []): Member[] {
     const { members } = this.#opened()
     const modes = this.#modes()
-    return Array.from(new Set([...members.keys(), ...this.#applicants.keys(), ...others]), (node) => {
-      const { name, label, decision, invitation, created } = this.#recordOf(node)
+    return [...new Set([...members.keys(), ...this.#applicants.keys(), ...others])].flatMap((node) => {
+      const { name, label, decision, invitation, created, isForgotten, successor } = this.#recordOf(node)
+      if (isForgotten || successor !== undefined) return []
       const [status, isOwn] = [this.#overallStatus(node, modes), this.isOwn(node)]
       const seen = this.#applicants.get(node)?.seen ?? created
-      return { node, status, name, label, decision, invitation, isOwn, seen }
+      const standing = this.standingOf(node, modes)
+      return { node, status, standing, name, label, decision, invitation, isOwn, seen }
     })
   }
 
   statusOf(node: NodeId, mode = this.mode): AdmissionStatus {
     if (this.#store === null) return 'waiting'
     const record = this.#store.members.get(node)
-    if (record?.decision !== undefined) return record.decision === 'approved' ? 'admitted' : record.decision
+    const imposed = imposedStatus(record)
+    if (imposed !== undefined) return imposed
     switch (mode) {
       case 'anyone':
         return 'admitted'
@@ -175,7 +255,7 @@ export class AdmissionRegistry implements Admission {
 
   isOwn(node: NodeId): boolean {
     const record = this.#store?.members.get(node)
-    return !this.isDisowned(node) && (record?.isOwn ?? this.#isInFleet(record))
+    return (imposedStatus(record) ?? 'admitted') === 'admitted' && (record?.isOwn ?? this.#isInFleet(record))
   }
 
   /** Whether the researcher has decided that the node's word alone does not count. */
@@ -186,6 +266,32 @@ export class AdmissionRegistry implements Admission {
 
   onChange(listener: (node: NodeId | undefined) => void): () => void {
     return this.#listeners.add(listener)
+  }
+
+  #hasStopped(node: NodeId): boolean {
+    const at = this.#applicants.get(node)?.stop?.at
+    return at !== undefined && this.#components.clock.now() < at + STOP_REPORT_LIFETIME
+  }
+
+  /** Applies the announcement in an application. @throws AskeeError `codec/*`, `signature/*` */
+  #readPersonality(node: NodeId, announcement: Uint8Array): PersonalityClaim | undefined {
+    const [claim, previous] = this.#components.verifyPersonality?.(announcement) ?? []
+    if (claim?.node !== node) return undefined
+    this.identify(claim, previous)
+    return claim
+  }
+
+  #storedClaim(personality: NodeId): PersonalityClaim | undefined {
+    const node = this.#opened().personalities.get(personality)
+    const stored = node && this.#recordOf(node).personality
+    return node && stored?.id === personality ? { personality, node, since: stored.since } : undefined
+  }
+
+  /** Stores a member's first personality, unless another node has it. Other volunteers are recognized as partners. */
+  #bind({ node, personality: id, since }: PersonalityClaim): void {
+    const record = this.#opened().members.get(node)
+    if (record === undefined || record.personality || record.successor || this.#storedClaim(id)) return
+    this.#opened().write(['member', node, { ...record, personality: { id, since } }])
   }
 
   /** The modes that matter now: those of the running campaigns, or else the project's. */
@@ -209,18 +315,12 @@ export class AdmissionRegistry implements Admission {
     if (secret === null || clock.now() >= until) return 'invitation-ended'
     // Digests are compared, so that the time of the comparison reveals nothing about the proof.
     if (digestOf(utf8(proof)) !== digestOf(utf8(proveInvitation(secret, identity.id, node)))) return undefined
-    const record = this.#recordOf(node)
+    const record = asApplicant(this.#recordOf(node))
     // A member uses a second invitation only to become the researcher's own.
     const isNeeded = record.invitation === undefined || (isOwn && record.isOwn === undefined)
     if (!isNeeded || number <= (record.removedAfter ?? 0)) return undefined
     if (machines >= (maxMachines ?? MAX_MEMBERS)) return 'invitation-full'
-    const joined = {
-      ...record,
-      invitation: id,
-      isOwn: record.isOwn ?? (isOwn || undefined),
-      decision: record.decision === 'removed' ? undefined : record.decision,
-    }
-    store.write(['invitation', key, { ...invitation, machines: machines + 1 }], ['member', node, joined])
+    store.write(['member', node, { ...record, invitation: id, isOwn: record.isOwn ?? (isOwn || undefined) }])
     this.#listeners.emit(node)
     return undefined
   }

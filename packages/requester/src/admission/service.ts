@@ -1,4 +1,4 @@
-import { applicationSchema, signBeacon } from '@askee/compute-protocol/admission'
+import { applicationSchema, signBeacon, standingApplicationSchema } from '@askee/compute-protocol/admission'
 import type { ProtocolFeature } from '@askee/compute-protocol/features'
 import { IMAGE_TICKET_LIFETIME } from '@askee/compute-protocol/image-sources'
 import { campaignListRequestSchema, MAX_LISTED_CAMPAIGNS } from '@askee/compute-protocol/messages'
@@ -34,12 +34,18 @@ export class AdmissionService {
 
   /** Handles requests and changes until the returned function is called. */
   open(peerCount: () => number): () => void {
-    const { mesh, admission, identity, random, clock } = this.#ctx
+    const { mesh, admission, identity, random, clock, restrictions } = this.#ctx
     const listing = (manifests: Uint8Array[]) => ({
       manifests: manifests.slice(0, MAX_LISTED_CAMPAIGNS),
       spread: heartbeatInterval(peerCount() * SPREAD_FRACTION, 0),
     })
     const bytesOf = ({ signed }: Campaign): Uint8Array => signed.bytes
+    const listingFor = (node: NodeId) => {
+      if (mesh.isConnected(node)) this.#applied.add(node)
+      const open = this.#campaigns.byUrgency().filter((campaign) => isAdmitted(admission, campaign, node))
+      return listing(open.map(bytesOf))
+    }
+    const { applyForStanding: limits } = PROTOCOL_LIMITS
     const closers = [
       // Any peer may ask, because these manifests are also published by gossip.
       mesh.handle(COMPUTE_PROTOCOL_IDS.campaigns, PROTOCOL_LIMITS.campaigns, async ({ body }) => {
@@ -54,10 +60,16 @@ export class AdmissionService {
           from,
           decode(body, applicationSchema, PROTOCOL_LIMITS.apply.maxRequestBytes),
         )
-        if (mesh.isConnected(from)) this.#applied.add(from)
-        const open = this.#campaigns.byUrgency().filter((campaign) => isAdmitted(admission, campaign, from))
-        return encode({ ...listing(open.map(bytesOf)), status })
+        return encode({ ...listingFor(from), status })
       }),
+      mesh.handle(COMPUTE_PROTOCOL_IDS.applyForStanding, limits, async ({ from, body }) => {
+        const application = decode(body, standingApplicationSchema, limits.maxRequestBytes)
+        const status = admission.apply(from, application)
+        const standing = admission.standingOf(from, undefined, application.isStopped)
+        const { inherited = null } = admission.lineageOf(from)
+        return encode({ ...listingFor(from), status, standing, inherited })
+      }),
+      restrictions?.onRestrictionChange((node) => this.#askToReapply(node)) ?? (() => {}),
       mesh.onPeer((peer, state) => state === 'disconnected' && this.#applied.delete(peer)),
       admission.onChange((node) => this.#enforce(node)),
     ]
@@ -100,8 +112,11 @@ export class AdmissionService {
   #enforce(changed: NodeId | undefined): void {
     for (const campaign of this.#campaigns.running())
       this.expel(campaign, changed === undefined ? nodesOf(campaign) : [changed])
-    for (const node of changed === undefined ? this.#applied : [changed])
-      if (this.#applied.has(node)) void this.#notify(node, { v: 1, tickets: null })
+    for (const node of changed === undefined ? this.#applied : [changed]) this.#askToReapply(node)
+  }
+
+  #askToReapply(node: NodeId): void {
+    if (this.#applied.has(node)) void this.#notify(node, { v: 1, tickets: null })
   }
 
   #voidTickets(campaign: Campaign, source: NodeId, nodes: readonly NodeId[], until: Timestamp): void {

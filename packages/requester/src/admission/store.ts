@@ -1,21 +1,7 @@
-import type { Digest, NodeId, Timestamp } from '@askee/core'
+import type { Digest, NodeId } from '@askee/core'
 import type { Database } from '@askee/store'
-import type { AdmissionPolicy, MemberDecision, PrivateInvitation } from '../api.ts'
-
-export interface MemberRecord {
-  readonly created: Timestamp
-  readonly name?: string | undefined
-  readonly label?: string | undefined
-  readonly decision?: MemberDecision | undefined
-  /** The id of the invitation with which the node joined. */
-  readonly invitation?: string | undefined
-  /** The number of the newest invitation at the node's last removal. Only a later one readmits the node. */
-  readonly removedAfter?: number | undefined
-  /** The researcher's mark, which overrides membership of the fleet. */
-  readonly isOwn?: boolean | undefined
-  /** The digest of the root that certified the node, and when its certificate expires. */
-  readonly fleet?: { readonly root: Digest; readonly until: Timestamp } | undefined
-}
+import type { AdmissionPolicy, PrivateInvitation } from '../api.ts'
+import { type MemberRecord, placeOf } from './member.ts'
 
 export interface InvitationRecord extends Omit<PrivateInvitation, 'secret'> {
   /** The order of creation, from 1. Unlike a time, it is not affected by a change of the clock. */
@@ -36,6 +22,8 @@ export class AdmissionStore {
   readonly members = new Map<NodeId, MemberRecord>()
   /** By the key that volunteers present. */
   readonly invitations = new Map<Digest, InvitationRecord>()
+  /** The node that each personality was last seen on. Its record may name another personality by now. */
+  readonly personalities = new Map<NodeId, NodeId>()
   readonly #database: Database
 
   constructor(database: Database) {
@@ -49,9 +37,51 @@ export class AdmissionStore {
 
   /** Writes the rows in one durable transaction. If that fails, nothing changes. */
   write(...rows: Row[]): void {
+    this.#commit(rows)
+  }
+
+  /** Writes the records of a retired node and of its successor, and moves its count of right results. */
+  writeMove(from: NodeId, retired: MemberRecord, to: NodeId, merged: MemberRecord): void {
+    const rows: Row[] = [
+      ['member', from, retired],
+      ['member', to, merged],
+    ]
+    this.#commit(rows, () => {
+      const add = `INSERT INTO conduct (node, agreed, decided) SELECT ?, agreed, decided FROM conduct WHERE node = ?
+        ON CONFLICT (node) DO UPDATE SET agreed = agreed + excluded.agreed, decided = decided + excluded.decided`
+      this.#database.prepare(add).run(to, from)
+      this.#database.prepare('DELETE FROM conduct WHERE node = ?').run(from)
+    })
+  }
+
+  /** The fuel that the stored campaigns credit to a node. */
+  creditOf(node: NodeId): bigint {
+    const select = 'SELECT value FROM records WHERE campaign IN (SELECT id FROM campaigns) AND key = ?'
+    const values = this.#database.prepare(select).pluck().all(`credit/${node}`) as string[]
+    return values.reduce((sum, value) => sum + BigInt(JSON.parse(value)), 0n)
+  }
+
+  /** The invitations whose number of machines the rows change. */
+  #countPlaces(rows: readonly Row[]): Row[] {
+    const moves = rows.flatMap(([kind, node, record]) =>
+      kind === 'member' ? [{ left: placeOf(this.members.get(node)), taken: placeOf(record) }] : [],
+    )
+    return [...this.invitations].flatMap(([key, invitation]): Row[] => {
+      const { id, machines } = invitation
+      const change = moves.reduce(
+        (sum, { left, taken }) => sum + Number(taken === id) - Number(left === id),
+        0,
+      )
+      return change === 0 ? [] : [['invitation', key, { ...invitation, machines: machines + change }]]
+    })
+  }
+
+  #commit(changed: readonly Row[], alsoWrite?: () => void): void {
+    const rows = [...changed, ...this.#countPlaces(changed)]
     const upsert = this.#database.prepare('INSERT OR REPLACE INTO admission VALUES (?, ?, ?)')
     this.#database.transaction(() => {
       for (const [kind, key, value] of rows) upsert.run(kind, key, JSON.stringify(value))
+      alsoWrite?.()
     })()
     for (const row of rows) this.#cache(row)
   }
@@ -60,5 +90,6 @@ export class AdmissionStore {
     if (kind === 'policy') this.policy = value
     else if (kind === 'member') this.members.set(key, value)
     else this.invitations.set(key, value)
+    if (kind === 'member' && value.personality) this.personalities.set(value.personality.id, key)
   }
 }

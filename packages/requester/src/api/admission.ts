@@ -1,7 +1,12 @@
-import type { AdmissionMode, AdmissionStatus } from '@askee/compute-protocol/admission'
+import type {
+  AdmissionMode,
+  AdmissionStatus,
+  InheritedTotals,
+  Standing,
+} from '@askee/compute-protocol/admission'
 import type { NodeId, Timestamp } from '@askee/core'
 
-export type { AdmissionMode, AdmissionStatus }
+export type { AdmissionMode, AdmissionStatus, InheritedTotals, Standing }
 
 export interface AdmissionPolicy {
   /** The mode of every campaign without its own. Null, which means `anyone`, until the researcher chooses one. */
@@ -29,7 +34,8 @@ export type MemberDecision = 'approved' | 'removed' | 'blocked'
 
 /** A change to a volunteer's record. Omitted fields stay as they are. */
 export interface MemberChange {
-  readonly decision?: MemberDecision | null
+  /** `forgotten` removes the node, hides it and frees its place in its invitation. Null undoes the last decision. */
+  readonly decision?: MemberDecision | 'forgotten' | null
   readonly label?: string | null
   readonly isOwn?: boolean
 }
@@ -39,6 +45,7 @@ export interface Member {
   readonly node: NodeId
   /** Whether a running campaign admits it or, if none runs, the project. */
   readonly status: AdmissionStatus
+  readonly standing: Standing
   /** The volunteer's own name for its machine: untrusted text. */
   readonly name: string | undefined
   readonly label: string | undefined
@@ -49,6 +56,16 @@ export interface Member {
   /** When it last applied, or else when its record was created. */
   readonly seen: Timestamp
 }
+
+/** A personality's verified statement that it has run on `node` from the time `since`. */
+export interface PersonalityClaim {
+  readonly personality: NodeId
+  readonly node: NodeId
+  readonly since: Timestamp
+}
+
+/** Moves what else is stored about a node to its successor, and returns the node's totals. It may be called again after a crash. */
+export type MoveHandler = (from: NodeId, to: NodeId) => Omit<InheritedTotals, 'credit'>
 
 /** Decides who may work for a requester. Each change is on disk, and in effect, when its method returns. */
 export interface Admission {
@@ -61,7 +78,15 @@ export interface Admission {
   /** The private invitations that are neither withdrawn nor expired, with the number of machines that joined with each. */
   invitations(): (Omit<PrivateInvitation, 'secret'> & { readonly machines: number })[]
   change(node: NodeId, change: MemberChange): void
-  /** The nodes with a stored record, those that applied with a name or in vain, and `others`. */
+  /**
+   * Moves a personality's standing to the node of a claim that is newer than the known one, and retires its previous node.
+   * @param previous the last claim of that personality that is known from elsewhere
+   */
+  identify(claim: PersonalityClaim, previous?: PersonalityClaim): void
+  setMoveHandler(handler: MoveHandler): void
+  /** Derives the node's standing from admission, trust and its own report. O(1) for an unrestricted node. */
+  standingOf(node: NodeId): Standing
+  /** The nodes with a stored record, those that applied with a name or in vain, and `others`, unless retired or forgotten. */
   members(others?: Iterable<NodeId>): Member[]
   /** Whether the node may work for a campaign of this mode, by default the project's. O(1). */
   statusOf(node: NodeId, mode?: AdmissionMode): AdmissionStatus

@@ -1,8 +1,10 @@
 import { MAX_MACHINE_NAME_LENGTH } from '@askee/client'
 import type { WorkerComponents } from '@askee/compute'
 import type { ConsentRegistry } from '@askee/consent'
+import { toHex } from '@askee/core'
 import type { InvitationService } from '@askee/discovery'
 import { openOwnFleetCertificate } from '@askee/fleet/member-certificate'
+import type { PersonalityService } from '@askee/personality/node'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
 import { openDisposableStateFile } from '../../runtime/state-files.ts'
@@ -15,10 +17,18 @@ export interface MachineCredentials {
   readonly presentTo: NonNullable<WorkerComponents['credentials']>
 }
 
+export interface CredentialSources {
+  /** Holds the secrets of the private invitations that the user opened. */
+  readonly invitations: Pick<InvitationService, 'secrets'>
+  readonly personality: Pick<PersonalityService, 'announcementFor'>
+  /** Whether this node has stopped itself, because its data was copied or rolled back. */
+  readonly isStopped: () => boolean
+}
+
 export function openMachineCredentials(
   base: AgentContext,
   consents: Pick<ConsentRegistry, 'list'>,
-  invitations: Pick<InvitationService, 'secrets'>,
+  { invitations, personality, isStopped }: CredentialSources,
 ): MachineCredentials {
   const file = openDisposableStateFile(
     base,
@@ -26,6 +36,7 @@ export function openMachineCredentials(
     z.string().max(MAX_MACHINE_NAME_LENGTH).nullable(),
   )
   const certificate = openOwnFleetCertificate(base)
+  const instance = toHex(base.random.bytes(8))
   let name = file.read() ?? null
   return {
     name: () => name,
@@ -42,7 +53,13 @@ export function openMachineCredentials(
       const secrets = invitations
         .secrets()
         .flatMap(({ invitation, secret }) => (isAccepted(invitation) ? secret : []))
-      return { name, secrets, certificate: certificate() }
+      return {
+        name,
+        secrets,
+        certificate: certificate(),
+        personality: personality.announcementFor(requester),
+        health: { instance, isStopped: isStopped() },
+      }
     },
   }
 }

@@ -16,10 +16,12 @@ export const computeFeature = defineFeature({
       ...applyIsolationTiers(watch.gate(consents), [markers, sentinel], () => executor.describe().tier),
       isAwaitingWitness: () => !watch.inquiry.isAnswered(),
     }
-    const compute = createComputeService(context, stores, { ...components, gate }, context.decorators)
+    const parts = { ...components, gate, isStopped: () => watch.health.isHeld() }
+    const compute = createComputeService(context, stores, parts, context.decorators)
     components.blockAccess.delegateTo(compute)
     components.knownPeers.observe(compute.requester, stores.revocations)
     components.personality.observeCredit(() => compute.worker.status().credit)
+    watch.health.onAlarm(() => compute.worker.presentCredentials())
     return compute
   },
   // The exchange starts after the listeners for the revocations that it receives.

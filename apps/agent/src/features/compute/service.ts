@@ -15,7 +15,6 @@ import {
   type RevocationLookup,
 } from '@askee/consent'
 import type { NodeId } from '@askee/core'
-import type { InvitationService } from '@askee/discovery'
 import { verifyFleetCertificate } from '@askee/fleet/member-certificate'
 import { createFreezer, type Freezer } from '@askee/freezer'
 import type { PersonalityService } from '@askee/personality/node'
@@ -31,7 +30,7 @@ import { type ConsentService, createConsentService } from '../consents/service.t
 import type { NodeKeyService } from '../keys/service.ts'
 import type { KnownPeers } from '../network/known-peers.ts'
 import { publishTrustReports, requesterReputation } from '../trust/service.ts'
-import { type MachineCredentials, openMachineCredentials } from './credentials.ts'
+import { type CredentialSources, type MachineCredentials, openMachineCredentials } from './credentials.ts'
 import { freeDiskBytes } from './disk.ts'
 import { usableMemoryBytes } from './slots.ts'
 
@@ -47,7 +46,7 @@ export interface ComputeService {
   readonly consentService: ConsentService
 }
 
-export interface ComputeComponents extends NodeExecutors {
+export interface ComputeComponents extends NodeExecutors, CredentialSources {
   /** Provides the encrypted sessions in which requester and worker communicate. */
   readonly nodeKeys: NodeKeyService
   /** Checks each task's consent, and decides whether a task may reuse the previous task's process. */
@@ -61,11 +60,9 @@ export interface ComputeComponents extends NodeExecutors {
   /** Publishes reports on volunteers. */
   readonly reports: Pick<ReportExchange, 'news'>
   /** Records each interaction with another node. */
-  readonly personality: Pick<PersonalityService, 'observe'>
+  readonly personality: Pick<PersonalityService, 'observe' | 'announcementFor' | 'verify'>
   /** Records each node that makes a verified offer. */
   readonly knownPeers: Pick<KnownPeers, 'addVolunteer'>
-  /** Holds the secrets of the private invitations that the user opened. */
-  readonly invitations: Pick<InvitationService, 'secrets'>
 }
 
 export function createComputeService(
@@ -103,6 +100,7 @@ export function createComputeService(
       identity,
       verifyToken,
       verifyFleetCertificate,
+      verifyPersonality: (announcement) => personality.verify(announcement),
       revocations,
       blocks,
       results,
@@ -128,7 +126,7 @@ export function createComputeService(
   const observe: PersonalityService['observe'] = (node, interaction) => personality.observe(node, interaction)
   requester.onEvent(createTrustObserver({ observe, accuse: (node) => observe(node, 'wrong') }, clock))
   const reputation = (node: NodeId): number => requesterReputation(trust, node)
-  const credentials = openMachineCredentials(base, consents, components.invitations)
+  const credentials = openMachineCredentials(base, consents, components)
   const worker = createWorker(
     {
       ...ports,

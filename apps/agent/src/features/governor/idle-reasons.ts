@@ -1,3 +1,5 @@
+import type { StateReasonView } from '@askee/client'
+import type { Standing } from '@askee/compute'
 import type { ConsentEntry } from '@askee/consent'
 import type { NodeId } from '@askee/core'
 import type { ReportedReason } from '@askee/governor'
@@ -21,14 +23,37 @@ export function explainMissingConsent(entries: readonly ConsentEntry[], now: num
   return [createIdleReason(hasExpired ? 'consent/expired' : 'consent/none')]
 }
 
+/**
+ * Adds this machine's standing with each project that restricts it. Unlike other reasons for having no task, a standing is shown
+ * in every state, because users look at their computer only while they use it.
+ */
+export function addStandings(
+  reasons: readonly StateReasonView[],
+  entries: readonly ConsentEntry[],
+  standingWith: (requester: NodeId) => Standing | undefined,
+): StateReasonView[] {
+  const names = new Map(
+    entries.filter(({ live }) => live).map(({ manifest }) => [manifest.requester, manifest.name]),
+  )
+  const since = reasons[0]?.since ?? 0
+  const standings = [...names].flatMap(([requester, project]): StateReasonView[] => {
+    const { status = 'admitted', until = null } = standingWith(requester) ?? {}
+    if (status === 'admitted') return []
+    const action = status === 'probation' ? 'work' : 'wait'
+    return [{ ...createIdleReason(`admission/${status}`), source: 'work', since, until, action, project }]
+  })
+  const refusals = standings.filter(({ action }) => action === 'wait')
+  // A project that refuses this machine may well have work.
+  const others = reasons.filter(({ code }) => code !== 'work/none' || refusals.length === 0)
+  return [...others, ...refusals, ...standings.filter(({ action }) => action === 'work')]
+}
+
 /** The facts about requesters that explain why there is no work. */
 export interface RequesterStatusSource {
   isConnected(requester: NodeId): boolean
   /** Whether the requester recently announced work that no consent covers. */
   hasUncovered(requester: NodeId): boolean
   reputation(requester: NodeId): number
-  /** The requester's answer to this machine's credentials, if it has given one. */
-  admission?(requester: NodeId): string | undefined
 }
 
 /** Reports why the machine is idle although it has live consents. */
@@ -52,9 +77,6 @@ export function explainWhyNoTasks(
   }
   const connected = usable.filter(({ requester }) => requesters.isConnected(requester))
   if (connected.length === 0) return createIdleReason('work/requester-away')
-  const answers = connected.map(({ requester }) => requesters.admission?.(requester) ?? 'admitted')
-  const refusal = answers.find((answer) => answer !== 'admitted')
-  if (refusal !== undefined) return createIdleReason(`admission/${refusal}`)
   const isUncovered = connected.some(({ requester }) => requesters.hasUncovered(requester))
   return createIdleReason(isUncovered ? 'work/uncovered' : 'work/none')
 }

@@ -23,7 +23,7 @@ import type { AgentStores } from '../../runtime/stores.ts'
 import type { AuditMonitor } from '../audit/monitor.ts'
 import type { ComputeService } from '../compute/service.ts'
 import { usableMemoryBytes } from '../compute/slots.ts'
-import { createIdleReason, explainMissingConsent, explainWhyNoTasks } from './idle-reasons.ts'
+import { addStandings, createIdleReason, explainMissingConsent, explainWhyNoTasks } from './idle-reasons.ts'
 import { createRulesService, type RulesService } from './rules-service.ts'
 import { createRecentWorkDetector } from './stay-awake.ts'
 import { monthlyTrafficSchema, openTrafficLedger } from './traffic.ts'
@@ -178,7 +178,6 @@ export function createGovernorService(
       isConnected: (requester) => mesh.isConnected(requester),
       hasUncovered: (requester) => worker.hasUncovered(requester),
       reputation: requesterReputation,
-      admission: (requester) => worker.admissionOf(requester),
     })
     governor.report('work', [idleReason])
     governor.run(leases.length)
@@ -186,7 +185,7 @@ export function createGovernorService(
     return {
       ...verdict,
       next: next === null ? null : rulesService.nextAllowedTime(next),
-      reasons: [...reasons],
+      reasons: addStandings(reasons, entries, (requester) => worker.standingWith(requester)),
       running: leases.map(({ lease, campaign, requester, purpose, kind, since, wallTime, ends, consent }) => {
         const entry = entries.find(({ tokens }) => tokens.includes(consent))
         const name = entry?.manifest.name ?? null

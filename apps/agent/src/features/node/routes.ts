@@ -27,6 +27,7 @@ export function createNodeHandlers(
     | 'keyUsage'
     | 'mesh'
     | 'requester'
+    | 'contributions'
     | 'worker'
   >,
   stop: (request: 'stop' | 'restart') => void,
@@ -35,7 +36,8 @@ export function createNodeHandlers(
 
   return {
     status: async ({ query }) => {
-      const { credit, leases, worked, ...worker } = components.worker.status()
+      const own = components.worker.status()
+      const { credit, leases, worked, ...worker } = { ...own, ...components.contributions.addInherited(own) }
       return {
         version: AGENT_VERSION,
         features: [...AGENT_FEATURES],

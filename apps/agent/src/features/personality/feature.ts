@@ -7,8 +7,10 @@ import { createPersonalityHandlers } from './routes.ts'
 /** This node's traits and relationships, and their fragments in the DHT. */
 export const personalityFeature = defineFeature({
   needs: [auditLogFeature],
-  create: async (context, { stores, mesh }) => ({
-    personality: await openPersonalityService(context, stores, mesh),
+  create: async (context, { stores, mesh, trust }) => ({
+    personality: await openPersonalityService(context, stores, mesh, () =>
+      trust.volunteers.all().map(({ node }) => node),
+    ),
   }),
   services: ({ personality }) => [personality],
   routes: personalityRoutes,

@@ -45,6 +45,7 @@ export const projectsFeature = defineFeature({
         ),
     })
     worker.onCompleted((task) => projectFollower.addTask(task))
+    worker.onInherited((project, inherited) => contributions.setInherited(project, inherited))
     return { projectPublisher, projectReader, projectFollower, contributions }
   },
   services: ({ projectPublisher, projectFollower }) => [projectPublisher, projectFollower],

@@ -89,7 +89,7 @@ export function createProjectHandlers(components: ProjectComponents): RouteHandl
 
 /** Projects with a live consent come first, then those that got the most CPU time. */
 function listProjects({ consents, worker, contributions, projectReader }: ProjectComponents): ProjectView[] {
-  const { worked } = worker.status()
+  const { worked } = contributions.addInherited(worker.status())
   // A later entry replaces an earlier one, so a live consent wins, and then the latest.
   const granted = consents.list().filter(({ tokens }) => tokens.length > 0)
   const sorted = granted.toSorted((a, b) => Number(a.live) - Number(b.live) || a.changed - b.changed)
@@ -97,7 +97,7 @@ function listProjects({ consents, worker, contributions, projectReader }: Projec
   const nodes = new Set([...consentOf.keys(), ...worked.keys(), ...(contributions.projects() as NodeId[])])
   const projects = [...nodes].map((node): ProjectView => {
     const consent = consentOf.get(node)
-    const { tasks = 0, since = null, jobs = [] } = contributions.get(node) ?? {}
+    const { tasks = 0, since = null, jobs = [], inherited } = contributions.get(node) ?? {}
     return {
       node,
       name: consent?.manifest.name ?? null,
@@ -105,7 +105,7 @@ function listProjects({ consents, worker, contributions, projectReader }: Projec
       live: consent?.live ?? false,
       ...projectReader.get(node),
       jobs: jobs.map(({ campaign: _, ...job }) => job),
-      totals: { tasks, since, cpuTimeMs: worked.get(node) ?? 0 },
+      totals: { tasks: tasks + (inherited?.tasks ?? 0), since, cpuTimeMs: worked.get(node) ?? 0 },
     }
   })
   return projects.sort((a, b) => Number(b.live) - Number(a.live) || b.totals.cpuTimeMs - a.totals.cpuTimeMs)

@@ -1,9 +1,15 @@
-import type { AdmissionView, admissionRoutes, ParticipationView } from '@askee/client'
+import {
+  type AdmissionView,
+  type admissionRoutes,
+  type ParticipationView,
+  toStandingView,
+} from '@askee/client'
 import type { Requester, Worker } from '@askee/compute'
 import type { ConsentRegistry } from '@askee/consent'
-import { AskeeError, type NodeId } from '@askee/core'
+import { AskeeError, type Mesh, type NodeId } from '@askee/core'
 import { parseFleetRoot } from '@askee/fleet/member-certificate'
 import { publicKeyFromNodeId } from '@askee/keys'
+import type { TrustStore } from '@askee/trust'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 import type { MachineCredentials } from '../compute/credentials.ts'
 import type { VolunteerRoster } from './roster.ts'
@@ -11,7 +17,9 @@ import type { VolunteerRoster } from './roster.ts'
 export interface AdmissionComponents {
   readonly roster: Pick<VolunteerRoster, 'list'>
   readonly requester: Pick<Requester, 'admission'>
-  readonly worker: Pick<Worker, 'admissionOf'>
+  readonly worker: Pick<Worker, 'admissionOf' | 'standingWith'>
+  readonly trust: Pick<TrustStore, 'readmit'>
+  readonly mesh: Pick<Mesh, 'isConnected'>
   readonly consents: Pick<ConsentRegistry, 'list'>
   readonly credentials: Pick<MachineCredentials, 'name' | 'setName'>
 }
@@ -22,7 +30,7 @@ const MIN_ID_PART = 6
 export function createAdmissionHandlers(
   components: AdmissionComponents,
 ): RouteHandlers<typeof admissionRoutes> {
-  const { requester, worker, consents, credentials } = components
+  const { requester, worker, consents, credentials, trust, mesh } = components
   const view = (): AdmissionView => {
     const { mode, fleet } = requester.admission.policy()
     return { mode: mode ?? 'anyone', fleet: fleet && parseFleetRoot(fleet).fingerprint }
@@ -32,10 +40,11 @@ export function createAdmissionHandlers(
       consents.list().flatMap(({ live, manifest }) => (live ? manifest.requester : [])),
     )
     const projects = [...requesters].flatMap((node) => {
-      const status = worker.admissionOf(node)
-      return status === undefined ? [] : { requester: node, status }
+      const standing = worker.standingWith(node)
+      return standing ? { requester: node, status: worker.admissionOf(node) ?? 'admitted', standing } : []
     })
-    return { name: credentials.name(), projects }
+    const asking = [...requesters].filter((node) => mesh.isConnected(node) && !worker.standingWith(node))
+    return { name: credentials.name(), projects, asking }
   }
   return {
     admission: view,
@@ -46,10 +55,13 @@ export function createAdmissionHandlers(
       requester.admission.setPolicy({ ...(mode && { mode }), ...fleet })
       return view()
     },
-    changeVolunteer: ({ params, body: { own, ...change } }) => {
+    changeVolunteer: ({ params, body: { own, readmit, ...rest } }) => {
       const node = findVolunteer(components, params.node)
-      requester.admission.change(node, { ...change, ...(own !== undefined && { isOwn: own }) })
-      return { node }
+      const change = { ...rest, ...(own !== undefined && { isOwn: own }) }
+      if (Object.keys(change).length > 0) requester.admission.change(node, change)
+      if (readmit) trust.readmit(node)
+      const standing = toStandingView(node, requester.admission.standingOf(node))
+      return { node, standing, own: requester.admission.isOwn(node) }
     },
     participation,
     setMachineName: ({ body }) => {

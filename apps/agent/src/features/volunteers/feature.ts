@@ -6,13 +6,26 @@ import { createAdmissionHandlers } from './admission-routes.ts'
 import { createVolunteerRoster } from './roster.ts'
 import { createVolunteerHandlers } from './routes.ts'
 
-/** The roster of this node's volunteers. */
+/** The roster of this node's volunteers, and their standing. */
 export const volunteersFeature = defineFeature({
   needs: [networkFeature],
   observes: [computeFeature],
-  create: (context, { revocations, trust, requester, mesh }) => ({
-    roster: createVolunteerRoster({ ...context, revocations, table: trust.volunteers, requester, mesh }),
-  }),
+  create(context, { revocations, trust, requester, mesh, personality }) {
+    const roster = createVolunteerRoster({
+      ...context,
+      revocations,
+      table: trust.volunteers,
+      requester,
+      mesh,
+    })
+    requester.admission.setMoveHandler((from, to) => {
+      trust.move(from, to)
+      return { tasks: trust.countFinished(to), taskTime: Math.round(roster.move(from, to)) }
+    })
+    // A restored personality greets its peers before it has a consent, and so before it applies.
+    personality.onPartnerMove((announced, previous) => requester.admission.identify(announced, previous))
+    return { roster }
+  },
   services: ({ roster }) => [roster],
   routes: volunteerRoutes,
   handlers: (components) => ({

@@ -33,6 +33,8 @@ export interface Volunteer extends Readonly<VolunteerRecord> {
 export interface VolunteerRoster extends Startable {
   /** All volunteers, with their time counted up to now. */
   list(): Volunteer[]
+  /** Adds a volunteer's time to that of its successor, and returns the successor's total. */
+  move(from: NodeId, to: NodeId): Milliseconds
 }
 
 export interface VolunteerRosterComponents {
@@ -139,7 +141,8 @@ export function createVolunteerRoster(
 
   function prune(): void {
     const oldest = clock.now() - NODE_RETENTION
-    for (const entry of entries.values()) if (entry.record.lastActive < oldest) remove(entry)
+    for (const entry of entries.values())
+      if (Math.max(entry.record.lastActive, entry.record.consentEnds) < oldest) remove(entry)
   }
 
   function scheduleSave(): void {
@@ -176,6 +179,22 @@ export function createVolunteerRoster(
         const lastSeen = isConnected ? now : record.lastSeen
         return { node, slots, consent, consentEnds, lastActive, taskTime, lastSeen, isConnected, busySlots }
       })
+    },
+
+    move(from, to) {
+      const retired = entries.get(from)
+      if (retired !== undefined) {
+        update(retired)
+        remove(retired)
+        // The successor needs a consent of its own.
+        const consentEnds = Math.min(retired.record.consentEnds, clock.now())
+        const entry = entries.get(to) ?? add({ ...retired.record, node: to, taskTime: 0, consentEnds })
+        entry.record.taskTime += retired.record.taskTime
+        entry.record.lastActive = clock.now()
+        update(entry)
+        save()
+      }
+      return entries.get(to)?.record.taskTime ?? 0
     },
 
     async start() {

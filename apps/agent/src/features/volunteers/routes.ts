@@ -1,4 +1,5 @@
 import {
+  toStandingView,
   VOLUNTEER_STATES,
   type VolunteerSort,
   type VolunteerState,
@@ -6,9 +7,8 @@ import {
   type VolunteerView,
   type volunteerRoutes,
 } from '@askee/client'
-import type { AdmissionStatus, Member, Requester, VolunteerActivity } from '@askee/compute'
+import type { Member, Requester, Standing, VolunteerActivity } from '@askee/compute'
 import type { Clock, Mesh, NodeId } from '@askee/core'
-import type { TrustStore } from '@askee/trust'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 import type { VolunteerRoster } from './roster.ts'
 
@@ -17,7 +17,6 @@ interface VolunteerComponents {
   readonly requester: Pick<Requester, 'list' | 'volunteerActivities'> & {
     readonly admission: Pick<Requester['admission'], 'members'>
   }
-  readonly trust: Pick<TrustStore, 'stopped' | 'mayWork'>
   readonly mesh: Pick<Mesh, 'isConnected'>
   readonly clock: Clock
 }
@@ -36,10 +35,18 @@ const STATE_OF_ACTIVITY: Readonly<Record<VolunteerActivity, VolunteerState>> = {
   gone: 'no-offer',
 }
 
-const STATE_OF_REFUSAL: Readonly<Partial<Record<AdmissionStatus, VolunteerState>>> = {
+/** A standing that is not listed is a refusal by the admission mode. Null: the standing allows work. */
+const STATE_OF_STANDING: Readonly<Partial<Record<Standing['status'], VolunteerState | null>>> = {
+  admitted: null,
+  probation: null,
   waiting: 'waiting',
   removed: 'removed',
   blocked: 'blocked',
+  stopped: 'stopped',
+  quarantined: 'excluded',
+  isolated: 'excluded',
+  suspected: 'excluded',
+  reported: 'excluded',
 }
 
 const RANKS = new Map(VOLUNTEER_STATES.map((state, rank) => [state, rank]))
@@ -55,6 +62,7 @@ const ORDERS: Readonly<Record<VolunteerSort, (a: VolunteerView, b: VolunteerView
 /** The CPUs of volunteers in these states are not on offer. */
 const UNAVAILABLE: ReadonlySet<VolunteerState> = new Set([
   'excluded',
+  'stopped',
   'waiting',
   'not-admitted',
   'removed',
@@ -85,25 +93,24 @@ export function createVolunteerHandlers(
   }
 }
 
-function listVolunteers({ roster, requester, trust, mesh, clock }: VolunteerComponents): VolunteerView[] {
+function listVolunteers({ roster, requester, mesh, clock }: VolunteerComponents): VolunteerView[] {
   const now = clock.now()
   const states = statesInCampaigns(requester)
   const hasWork = states.size > 0 || requester.list().some(({ state }) => state === 'running')
   const records = new Map(roster.list().map((record) => [record.node, record]))
   // Nodes that were paused or refused from their first contact have no record.
   const unrecorded = states.keys().filter((node) => mesh.isConnected(node))
-  const stateOf = ({ node, status }: Member, consentEnds: number | null): VolunteerState => {
+  const stateOf = ({ node, standing }: Member, consentEnds: number | null): VolunteerState => {
     const isConnected = mesh.isConnected(node)
-    if (status !== 'admitted') return STATE_OF_REFUSAL[status] ?? 'not-admitted'
+    const imposed = STATE_OF_STANDING[standing.status]
+    if (imposed !== null) return imposed ?? 'not-admitted'
     const state = states.get(node) ?? (hasWork ? 'no-offer' : 'no-task')
     if (isConnected && state === 'working') return state
-    // `mayWork` detects an exclusion that has expired.
-    if (trust.stopped.has(node) && !trust.mayWork(node)) return 'excluded'
     if (consentEnds !== null && consentEnds <= now) return 'consent-ended'
     return isConnected ? state : 'offline'
   }
   return requester.admission.members([...records.keys(), ...unrecorded]).map((member) => {
-    const { node, status, name, label, decision, invitation, isOwn, seen } = member
+    const { node, status, standing, name, label, decision, invitation, isOwn, seen } = member
     const {
       slots = 0,
       busySlots = 0,
@@ -120,6 +127,7 @@ function listVolunteers({ roster, requester, trust, mesh, clock }: VolunteerComp
       lastSeen: mesh.isConnected(node) ? now : lastSeen,
       consentEnds,
       admission: status,
+      standing: toStandingView(node, standing),
       ...(name && { name }),
       ...(label && { label }),
       ...(invitation && { invitation }),

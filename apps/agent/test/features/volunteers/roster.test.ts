@@ -44,14 +44,17 @@ async function createFixture(capacity?: number) {
     list: () => [],
     admission: {
       members: (nodes: Iterable<NodeId> = []) =>
-        Array.from(new Set(nodes), (node) => ({ node, status: 'admitted', seen: time.now() }) as Member),
+        Array.from(new Set(nodes), (node) => {
+          const standing = trust.restriction(node) ?? { status: 'admitted', until: null }
+          return { node, status: 'admitted', standing, seen: time.now() } as Member
+        }),
     },
   }
   const revocations = { onRevoked: revoked.add.bind(revoked) }
   const roster = createVolunteerRoster({ ...ports, table, requester, mesh, revocations }, capacity)
   await roster.start()
   const server = fastify()
-  registerRoutes(server, createVolunteerHandlers({ roster, requester, trust, mesh, clock: time }))
+  registerRoutes(server, createVolunteerHandlers({ roster, requester, mesh, clock: time }))
   const consentExpires = time.now() + 200 * DAY
   const report = (node: string, load: Partial<VolunteerLoad> = {}): void => {
     const defaults = { campaign: 'a' as CampaignId, slots: 2, tasks: 0, consent: 'first', consentExpires }
@@ -118,11 +121,11 @@ describe('the volunteer roster', () => {
     expect(table.all()).toMatchObject([{ taskTime: 3 * MINUTE }, { taskTime: 0 }])
   })
 
-  it('NET-7 deletes a volunteer 90 days after its last offer, and a restarted campaign does not restore it', async () => {
+  it('CON-9 deletes a volunteer 90 days after its consent has ended, and a restarted campaign does not restore it', async () => {
     const { time, roster, table, offer, report, disconnect } = await createFixture()
     offer('anna')
     disconnect('anna')
-    await time.advance(89 * DAY)
+    await time.advance(289 * DAY)
     expect(table.all()).toHaveLength(1)
     await time.advance(3 * DAY)
     report('anna')

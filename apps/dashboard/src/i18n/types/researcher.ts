@@ -261,6 +261,7 @@ export interface ResearcherMessages {
       'not-admitted': [string, string]
       removed: [string, string]
       blocked: [string, string]
+      stopped: [string, string]
     }
     list: string
     search: string
@@ -333,6 +334,8 @@ export interface ResearcherMessages {
       'audits-passed': string
       behavior: string
       telemetry: string
+      readmitted: string
+      moved: string
     }
     against: (others: number) => string
     input: (values: { index: number; purpose: string | number }) => string
@@ -395,6 +398,7 @@ export interface ResearcherMessages {
       idle: string
       revocation: string
       fragments: string
+      standing: string
       impostor: string
     }
     mesh: string
@@ -465,6 +469,17 @@ export interface ResearcherMessages {
     labelHint: string
     saveLabel: string
     noWork: string
+    readmit: string
+    undo: string
+    forget: string
+    standings: {
+      'invitation-full': string
+      quarantined: string
+      isolated: string
+      suspected: string
+      reported: string
+      probation: string
+    }
   }
   formErrors: Record<string, string>
 }

@@ -1,0 +1,179 @@
+import { invitationKeyOf, proveInvitation } from '@askee/compute-protocol/admission'
+import { fromUtf8, type NodeId, silentLogger, utf8 } from '@askee/core'
+import { VirtualTime } from '@askee/core/testing'
+import { DAY, HOUR } from '@askee/core/units'
+import type { Identity } from '@askee/keys'
+import { openDatabase } from '@askee/store'
+import { createTrustStore, TRUST_MIGRATIONS } from '@askee/trust'
+import { describe, expect, it } from 'vitest'
+import { AdmissionRegistry } from '../src/admission/registry.ts'
+import type { MemberChange } from '../src/api.ts'
+import { JOURNAL_MIGRATIONS } from '../src/migrations.ts'
+
+const [A, B, C] = ['a', 'b', 'c'] as [NodeId, NodeId, NodeId]
+const PROJECT = 'project' as NodeId
+
+/** A project whose private invitation has one place, which A has taken as an own machine with the personality `p`. */
+function createProject() {
+  const clock = new VirtualTime()
+  const ports = { clock, timers: clock, logger: silentLogger }
+  const trust = createTrustStore({ ...ports, database: openDatabase(':memory:', TRUST_MIGRATIONS) })
+  const admission = new AdmissionRegistry(
+    {
+      ...ports,
+      identity: { id: PROJECT } as Identity,
+      restrictions: trust,
+      verifyPersonality: (bytes) => [JSON.parse(fromUtf8(bytes)), undefined],
+    },
+    () => [],
+  )
+  const database = openDatabase(':memory:', JOURNAL_MIGRATIONS)
+  admission.open(database)
+  admission.setMoveHandler((from, to) => {
+    trust.move(from, to)
+    return { tasks: trust.countFinished(to), taskTime: 0 }
+  })
+  admission.setPolicy({ mode: 'invited' })
+  admission.addInvitation({
+    id: 'lab',
+    secret: 's',
+    until: clock.now() + 30 * DAY,
+    maxMachines: 1,
+    isOwn: true,
+  })
+  const status = (node: NodeId) => admission.standingOf(node).status
+  const apply = (
+    node: NodeId,
+    { personality = node as string, since = 1, signedFor = node, ...health } = {} as Claim,
+  ) => {
+    admission.apply(node, {
+      ...{ v: 3, name: null, certificate: null, instance: 'first', isStopped: false, ...health },
+      invitations: [{ key: invitationKeyOf('s'), proof: proveInvitation('s', PROJECT, node) }],
+      personality: utf8(JSON.stringify({ personality, since, node: signedFor })),
+    })
+    return status(node)
+  }
+  const decide = (node: NodeId, ...decisions: Required<MemberChange>['decision'][]) => {
+    for (const decision of decisions) admission.change(node, { decision })
+    return status(node)
+  }
+  const lie = (node: NodeId) =>
+    trust.accuse(node, { offence: 'wrong-result', task: 'c/0' as never, judges: [], isRefereed: true })
+  apply(A, { personality: 'p' })
+  return { clock, trust, admission, database, status, apply, decide, lie }
+}
+
+type Claim = Partial<{
+  personality: string
+  since: number
+  signedFor: NodeId
+  instance: string
+  isStopped: boolean
+}>
+const RESTORED = { personality: 'p', since: 2 }
+
+describe('a decision', () => {
+  it.each(['removed', 'blocked', 'forgotten'] as const)('TRU-7 is undone after %s', (decision) => {
+    const { admission, decide } = createProject()
+    decide(A, 'approved')
+    expect([decide(A, decision), admission.isOwn(A)]).toEqual([
+      decision === 'blocked' ? decision : 'removed',
+      false,
+    ])
+    decide(A, null)
+    expect(admission.members()).toMatchObject([{ status: 'admitted', decision: 'approved', isOwn: true }])
+    expect(admission.invitations()).toMatchObject([{ machines: 1 }])
+  })
+
+  it('TRU-7 to unblock a removed machine leaves it removed', () => {
+    expect(createProject().decide(A, 'removed', 'blocked', null)).toBe('removed')
+  })
+
+  it('TRU-7 to forget a machine frees its place, which it does not take again', () => {
+    const { admission, apply, decide } = createProject()
+    expect(apply(B)).toBe('invitation-full')
+    decide(A, 'forgotten')
+    expect([apply(A), apply(B)]).toEqual(['removed', 'admitted'])
+    expect(admission.members().map(({ node }) => node)).toEqual([B])
+  })
+
+  it('TRU-7 to approve ends no quarantine, while readmitting does, until eleven results are checked', () => {
+    const { clock, trust, admission, status, decide, lie } = createProject()
+    lie(A)
+    expect(decide(A, 'approved')).toBe('quarantined')
+    expect(admission.standingOf(A).until).toBeGreaterThan(clock.now() + 6 * DAY)
+    trust.readmit(A)
+    for (let i = 0; i < 11; i++) {
+      expect([status(A), trust.mayWork(A), trust.trusted.has(A)]).toEqual(['probation', true, false])
+      trust.observe(A, 'right')
+    }
+    expect(status(A)).toBe('admitted')
+  })
+})
+
+it('TRU-7 a quarantine ends by itself, and an impostor alarm is not called a wrong result', async () => {
+  const { clock, trust, status, lie } = createProject()
+  trust.observe(A, 'right')
+  trust.suspect(A)
+  expect(status(A)).toBe('suspected')
+  lie(A)
+  await clock.advance(7 * DAY)
+  expect(status(A)).toBe('admitted')
+})
+
+it('TRU-7 a stopped copy is shown until it recovers or is gone, whatever the other copy reports', async () => {
+  const { clock, status, apply } = createProject()
+  expect(apply(A, { instance: 'copy', isStopped: true })).toBe('stopped')
+  expect(apply(A)).toBe('stopped')
+  expect(apply(A, { instance: 'copy' })).toBe('admitted')
+  apply(A, { instance: 'copy', isStopped: true })
+  await clock.advance(2 * HOUR)
+  expect(status(A)).toBe('admitted')
+})
+
+describe('a restored personality', () => {
+  it('PER-7 takes its place, label, reputation and totals, also after a restart', () => {
+    const { trust, admission, database, status, apply } = createProject()
+    admission.change(A, { label: 'bench' })
+    for (let i = 0; i < 20; i++) for (const seen of ['finished', 'right'] as const) trust.observe(A, seen)
+    const reputation = trust.reputation(A)
+    admission.open(database)
+    expect([apply(B, RESTORED), status(A), apply(A, { personality: 'p' })]).toEqual([
+      'admitted',
+      'retired',
+      'retired',
+    ])
+    expect(admission.members()).toMatchObject([{ node: B, label: 'bench', isOwn: true }])
+    expect(admission.invitations()).toMatchObject([{ machines: 1 }])
+    expect([trust.reputation(B), [...trust.trusted]]).toEqual([reputation, [B]])
+    expect(admission.lineageOf(B)).toMatchObject({ predecessors: [A], inherited: { tasks: 20 } })
+    expect(() => admission.change(A, { decision: 'approved' })).toThrow(/retired/)
+  })
+
+  it('PER-7 stays quarantined, even if its wrong result is found after two moves', () => {
+    const { apply, status, lie } = createProject()
+    apply(B, RESTORED)
+    apply(C, { personality: 'p', since: 3 })
+    lie(A)
+    expect([A, B, C].map(status)).toEqual(['retired', 'retired', 'quarantined'])
+  })
+
+  it.each([
+    ['old', A],
+    ['new', B],
+  ])('PER-7 ends neither a quarantine nor a block of its %s node', (_, node) => {
+    const { apply, decide, lie } = createProject()
+    lie(node)
+    decide(node, 'blocked')
+    expect([apply(B, RESTORED), decide(B, null)]).toEqual(['blocked', 'quarantined'])
+  })
+
+  it.each<[string, Claim]>([
+    ['is not newer', { since: 1 }],
+    ['names another node', { signedFor: C }],
+    ['is dated years ahead', { since: 1e13 }],
+  ])('PER-7 moves nothing if its announcement %s', (_, claim) => {
+    const { apply, status } = createProject()
+    expect([apply(B, { ...RESTORED, ...claim }), status(A)]).toEqual(['invitation-full', 'admitted'])
+  })
+})
