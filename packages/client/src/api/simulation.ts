@@ -40,6 +40,7 @@ export const DESIGN_STEPS = [
   'idle',
   'revocation',
   'fragments',
+  'standing',
   'impostor',
 ] as const
 

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { DESIGN_STEPS, type DesignStepView } from '@askee/client'
+import { DESIGN_STEPS, type DesignStepView, type NodeTrustView } from '@askee/client'
 import { AskeeError, errorText, type Milliseconds } from '@askee/core'
 import { chooseExecutor, type ExecutorPolicy } from '@askee/sandbox'
 import { ProgressLine } from '../../terminal/progress-line.ts'
@@ -13,6 +13,7 @@ import { showConsent, showRevocation } from './steps/consent.ts'
 import { showIdleDetection } from './steps/idle.ts'
 import { CONTINENT, showFragments, showImpostor } from './steps/personality.ts'
 import { showSandbox } from './steps/sandbox.ts'
+import { findTrust, showStanding } from './steps/standing.ts'
 import { showGossip, showVoting } from './steps/trust.ts'
 import { type Participants, Testbed } from './testbed.ts'
 
@@ -75,6 +76,7 @@ export async function simulateDesign(
       runs.push(run)
       return run
     }
+    let earned: NodeTrustView | undefined
     const shows = {
       consent: showConsent,
       voting: () => showVoting(bed, participants, compute),
@@ -82,7 +84,11 @@ export async function simulateDesign(
       sandbox: showSandbox,
       idle: showIdleDetection,
       revocation: showRevocation,
-      fragments: showFragments,
+      async fragments() {
+        earned = await findTrust(participants.project, participants.victim)
+        return showFragments(bed, participants)
+      },
+      standing: () => showStanding(bed, participants, earned),
       impostor: showImpostor,
     }
     const steps: DesignStepView[] = []

@@ -1,5 +1,6 @@
 import { evaluateWorkload, isWorkloadCorrect, type WorkloadRun } from '../../verdict.ts'
 import { check, type Machine, type Participants, type Testbed } from '../testbed.ts'
+import { findTrust } from './standing.ts'
 
 /** Lists the nodes that a project has quarantined or isolated. */
 export async function listExcluded({ client }: Machine): Promise<string[]> {
@@ -10,10 +11,10 @@ export async function listExcluded({ client }: Machine): Promise<string[]> {
 /** @param compute runs the workload on the project's volunteers */
 export async function showVoting(
   bed: Testbed,
-  { project, liar }: Participants,
+  { project, liar, victim }: Participants,
   compute: () => Promise<WorkloadRun>,
 ): Promise<string> {
-  // On a busy computer a campaign can end before the liar has offered its work.
+  // On a busy computer a campaign can end before the liar or the victim has offered to work.
   const { name, tasks, actual } = await bed.waitFor('the votes', async () => {
     const verdict = evaluateWorkload(await compute())
     const { wrongAccepted, undecided, replicasPerTask } = verdict
@@ -22,7 +23,8 @@ export async function showVoting(
       `${wrongAccepted} wrong results were accepted, and ${undecided} tasks are undecided`,
     )
     check(replicasPerTask >= 2, `a task had only ${replicasPerTask} replicas`)
-    return (await liar.client.status()).worker.completed > 0 && verdict
+    const hasEarned = ((await findTrust(project, victim))?.seen.right ?? 0) > 0
+    return hasEarned && (await liar.client.status()).worker.completed > 0 && verdict
   })
   await bed.waitFor('the quarantine of the liar', async () =>
     (await listExcluded(project)).includes(liar.node),
