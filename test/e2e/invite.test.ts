@@ -52,6 +52,8 @@ describe('askee invite and askee join', () => {
     expect(JSON.parse(joined.stdout)).toEqual({
       consent: expect.stringMatching(/^[0-9a-f]{32}$/),
       until: expect.any(Number),
+      admission: 'admitted',
+      standing: { status: 'admitted', until: null },
     })
 
     writeFileSync(path('input'), 'reef')

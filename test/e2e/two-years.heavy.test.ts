@@ -112,8 +112,8 @@ async function standingOf(machine: Machine): Promise<string | undefined> {
   return standing && describeStanding(standing)
 }
 
-/** Each task needs the votes of both volunteers. The purpose comes from the invitation, as in `askee run`. */
-async function submit(tasks = 4): Promise<string> {
+/** A strict job needs the votes of both volunteers. The purpose comes from the invitation, as in `askee run`. */
+async function submit(tasks = 4, assurance: 'strict' | 'audited' = 'strict'): Promise<string> {
   const { purpose, kind } = await resolveCampaignTerms(project(), {})
   const { id } = await project().submit({
     purpose,
@@ -122,7 +122,7 @@ async function submit(tasks = 4): Promise<string> {
     inputs: Array.from({ length: tasks }, (_, i) => ({ base64: btoa(`${day}/${i}`) })),
     resources: { fuel: '1000000', memoryBytes: 65_536, outputBytes: 1024, wallTimeMs: 60_000 },
     f: 1,
-    assurance: 'audited',
+    assurance,
     deadlineMs: HOUR,
     minReputation: 0,
   })
@@ -219,12 +219,13 @@ describe('a project and two volunteers over two years', () => {
   it('TRU-7 both see a quarantine, and the probation after the repair', async () => {
     await pass(100)
     hasBadMemory = true
-    await get('project').requester.ended((await submit()) as never)
     const faulty = get('home')
+    // The referee may end a job before the faulty machine has voted.
+    while ((await row(faulty))?.state !== 'excluded')
+      await get('project').requester.ended((await submit(40, 'audited')) as never)
     await expect.poll(() => why(faulty)).toMatch(/^"Reef Atlas": .* a wrong result. Test its memory.* Until /)
     expect(await standingOf(faulty)).toMatch(/^it gets no work until .* wrong result.* volunteers readmit /)
     const [told] = (await faulty.client.participation()).projects
-    await expect.poll(async () => (await row(faulty))?.state).toBe('excluded')
     expect(told?.standing?.until).toBeGreaterThan(Date.now() + 6 * DAY)
 
     hasBadMemory = false
