@@ -34,6 +34,7 @@ import { measureSlowdownVersusNative } from './native-ratio.ts'
 import { measureOwnMachines } from './own-machines.ts'
 import { measureDashboard } from './page.ts'
 import { measureInstrumentationOverhead } from './pass-overhead.ts'
+import { measurePeers } from './peers.ts'
 import { measureInterleavedVerification, measureRelationshipCache } from './personality.ts'
 import { measurePythonTasks } from './python.ts'
 import { measureSharedCrowd } from './shared-crowd.ts'
@@ -108,6 +109,7 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-24': [(log) => measureCrowd(log, positiveNumber('volunteers'), runs, { smoke: IS_SMOKE_RUN })],
   'M-25': [measureYield],
   'M-28': [measureOwnMachines],
+  'M-31': [measurePeers],
   'NET-7': [measureSharedCrowd, measureCrowdViews, measureCrowdRecords],
   'CMP-10': [(log) => measureLargeInputs(log, tasks)],
   'STO-1': [measureDatabaseEncryption],
