@@ -53,17 +53,17 @@ function lowerGrowthForCrowd({ mesh }: Agent): void {
 /** V8 would otherwise hold the garbage of hundreds of ended jobs, until the heap has tripled. */
 function collectAfterCampaigns({ requester }: Agent): void {
   let liveBytes = usedBytes()
-  let isScheduled = false
+  let timer: NodeJS.Timeout | undefined
   const collect = (): void => {
-    isScheduled = false
     if (usedBytes() < MIN_GROWTH * liveBytes) return
     collectGarbage()
     liveBytes = usedBytes()
   }
   requester.onEvent(({ type }) => {
-    if (type !== 'finished' || isScheduled) return
-    isScheduled = true
-    setTimeout(collect, SETTLE_MS).unref()
+    if (type !== 'finished') return
+    // An optimizer's next campaign is about to end too.
+    clearTimeout(timer)
+    timer = setTimeout(collect, SETTLE_MS).unref()
   })
 }
 

@@ -86,17 +86,17 @@ it('GOV-8 keeps the machine awake only while a campaign runs and is not held', a
   const set = vi.fn()
   const requester = await cluster.requester(':memory:', { sleepInhibitor: { set } })
   const id = await requester.submit(tagged(0, 1))
-  expect(set).toHaveBeenLastCalledWith(true)
+  expect(set).toHaveBeenLastCalledWith(true, expect.any(Number))
   for (const held of [true, false]) {
     await requester.schedule(id, { held })
-    expect(set).toHaveBeenLastCalledWith(!held)
+    expect(set).toHaveBeenLastCalledWith(!held, expect.any(Number))
   }
   await requester.cancel(id, 'enough')
-  expect(set).toHaveBeenLastCalledWith(false)
+  expect(set).toHaveBeenLastCalledWith(false, expect.any(Number))
   await expect(requester.schedule(id, { held: true })).rejects.toMatchObject({ code: 'compute/over' })
   await requester.submit(tagged(1, 1))
   await requester.stop()
-  expect(set).toHaveBeenLastCalledWith(false)
+  expect(set).toHaveBeenLastCalledWith(false, expect.any(Number))
 })
 
 it('CMP-13 reports lost progress and failed checkpoints, but no failed task', async () => {

@@ -76,7 +76,7 @@ export interface RequesterComponents {
   /** Verifies zero-knowledge proofs. Without it, campaigns cannot require proofs. */
   readonly prover?: Prover
   /** Set while some campaign is running and not held. */
-  readonly sleepInhibitor?: { set(isWanted: boolean): void }
+  readonly sleepInhibitor?: { set(isWanted: boolean, linger: number): void }
   /** Encrypts the journal. Without it, the file is plaintext. */
   readonly sealing?: DatabaseEncryptionOptions
   /** Opens the journal. Default: a database on the real disk. */

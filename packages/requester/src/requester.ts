@@ -417,8 +417,9 @@ class JournalingRequester implements Requester {
     this.#components.quota?.reserve(this.storedBytes())
   }
 
-  #updateSleepInhibitor(): void {
-    this.#components.sleepInhibitor?.set(this.#campaigns.running().some(({ state }) => !state.isHeld))
+  #updateSleepInhibitor(linger = 0): void {
+    const isWanted = this.#campaigns.running().some(({ state }) => !state.isHeld)
+    this.#components.sleepInhibitor?.set(isWanted, linger)
   }
 
   #carryOut(
@@ -469,7 +470,8 @@ class JournalingRequester implements Requester {
   #finish(campaign: Campaign): void {
     campaign.announcer?.end()
     delete campaign.announcer
-    this.#updateSleepInhibitor()
+    // An optimizer submits its next campaign within seconds.
+    this.#updateSleepInhibitor(5000)
     this.#campaignBlocks.remove(campaign)
     for (const unpin of campaign.unpin.splice(0)) unpin()
     campaign.finished.resolve()

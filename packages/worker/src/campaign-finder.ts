@@ -28,6 +28,9 @@ import type { WorkerContext } from './context.ts'
 import { retryWhileBusy } from './retry.ts'
 import { CREDENTIALS_CHECK_PERIOD, MAX_LISTING_REFRESH, MIN_LISTING_REFRESH } from './timing.ts'
 
+/** Further requests wait for the next poll, to stay within the requester's rate limit. */
+const MAX_REQUESTS_PER_POLL = 4
+
 interface Listing {
   /** The time over which the requester wants offers to be spread. */
   readonly spread: Milliseconds
@@ -71,8 +74,8 @@ export class CampaignFinder {
   readonly #unasked = new Set<NodeId>()
   /** Peers with a request in flight. */
   readonly #asking = new Set<NodeId>()
-  /** Peers that were asked since the last poll. Asking them waits for the next, to stay within their rate limit. */
-  readonly #recent = new Set<NodeId>()
+  /** How often each peer was asked since the last poll. */
+  readonly #recent = new Map<NodeId, number>()
   /** Connected peers that have responded. */
   readonly #listed = new Map<NodeId, Listing>()
   /** Requesters that have ever responded. If one of them lacks the protocol, it is still starting. */
@@ -109,7 +112,8 @@ export class CampaignFinder {
     const listing = this.#listed.get(requester)
     if (listing !== undefined && listing.spread > 0)
       listing.refreshAt = Math.min(listing.refreshAt, clock.monotonic() + random.below(listing.spread))
-    else if (this.#recent.has(requester) || this.#asking.has(requester)) this.#unasked.add(requester)
+    else if (this.#recent.get(requester) === MAX_REQUESTS_PER_POLL || this.#asking.has(requester))
+      this.#unasked.add(requester)
     else void this.#ask(requester)
   }
 
@@ -170,7 +174,7 @@ export class CampaignFinder {
     const adaptive = new AdaptiveTimeout(clock, init.requestTimeout)
     this.#unasked.delete(peer)
     this.#asking.add(peer)
-    this.#recent.add(peer)
+    this.#recent.set(peer, (this.#recent.get(peer) ?? 0) + 1)
     let isRetry = false
     try {
       await retryWhileBusy(this.#context, async () => {
