@@ -14,7 +14,10 @@ const AUTHORITY_OPTIONS = [...TOKEN_OPTIONS, '--device-passphrase-file']
 const INHERITED_OPTIONS: readonly (readonly [commands: string, options: readonly string[]])[] = [
   ['agent|discover|doctor|finish|join|leave|pause|profile|resume|serve|update|why', AGENT_OPTIONS],
   ['announce|results|runtime|status(?! --id)|submit|ui', REMOTE_OPTIONS],
-  ['volunteers(?: (?:admit|approve|block|disown|forget|label|list|own|readmit|remove|unblock))?', REMOTE_OPTIONS],
+  [
+    'volunteers(?: (?:admit|approve|block|disown|forget|label|list|own|readmit|remove|unblock))?',
+    REMOTE_OPTIONS,
+  ],
   [
     'invite (?:create|list|page|send|withdraw)|project (?:list|news|remove-news|set|show)|trust (?:follow|history|list|notices|proof|publish|show|unfollow)',
     REMOTE_OPTIONS,
@@ -47,7 +50,7 @@ const SUGGESTION = new RegExp(
 )
 
 const ANY_COMMAND = new RegExp(
-  `(?<!npx )${PROGRAM}(?=(?:agent|announce|audit|authority|campaigns|completion|consent|data|discover|doctor|finish|fleet|help|inbox|interference|invite|join|keys|leave|monitor|new|pause|personality|profile|project|recovery|results|resume|rules|run|runtime|serve|simulate|status|submit|trust|ui|update|volunteers|wasm|why)\\b)`,
+  `(?<!npx )${PROGRAM}(?=(?:agent|announce|audit|authority|campaigns|completion|consent|data|discover|doctor|finish|fleet|help|inbox|interference|invite|join|keys|leave|monitor|new|pause|personality|profile|project|recovery|results|resume|rules|run|runtime|self-test|serve|simulate|status|submit|trust|ui|update|volunteers|wasm|why)\\b)`,
   'g',
 )
 
