@@ -1,15 +1,18 @@
 import { existsSync } from 'node:fs'
-import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, rm } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { threadId } from 'node:worker_threads'
 import { renameWithRetry, systemTimers } from '@askee/core'
 
 const LOCK_POLL_MS = 200
+/** A caller that waits for a lock reports that after two seconds, and then each minute. */
+const [FIRST_NOTE_POLLS, NOTE_PERIOD_POLLS] = [10, 300]
+const SQLITE_BUSY = 5
 
-/** Names a thread of this process as the holder of a lock: the process id, followed by the id of a worker thread. */
-function holderName(thread = threadId): string {
-  return thread === 0 ? String(process.pid) : `${process.pid}.${thread}`
+/** The end of a scratch folder's name, which identifies a thread of this process. */
+function scratchSuffix(thread = threadId): string {
+  return `.partial-${process.pid}.${thread}`
 }
 
 /** The folder for downloaded tools and what is built from them. Deleting it is safe. `ASKEE_CACHE` overrides it. */
@@ -25,77 +28,65 @@ export function toolchainCachePath(env: NodeJS.ProcessEnv = process.env): string
  * Returns the cache's subfolder `name`. If it is missing, `fill` creates its content in a scratch folder that is then renamed,
  * so an interrupted attempt never looks complete. Concurrent callers, as under `make -j`, wait until the first caller has
  * filled the folder.
+ * @param note receives a line while this caller waits
  */
 export async function ensureCachedFolder(
   name: string,
   fill: (folder: string) => Promise<void>,
+  note: (text: string) => unknown = (text) => process.stderr.write(`${text}\n`),
 ): Promise<string> {
   const folder = join(toolchainCachePath(), name)
-  const lock = `${folder}.lock`
-  while (!existsSync(folder)) {
-    await mkdir(toolchainCachePath(), { recursive: true })
-    if (!(await tryLock(folder))) {
+  for (let polls = 0; !existsSync(folder); polls++) {
+    const unlock = await tryLock(name)
+    if (unlock === undefined) {
+      if (polls % NOTE_PERIOD_POLLS === FIRST_NOTE_POLLS)
+        note(`Waiting for another build, which prepares ${folder}`)
       await systemTimers.sleep(LOCK_POLL_MS)
       continue
     }
-    const scratch = `${folder}.partial-${holderName()}`
+    const scratch = folder + scratchSuffix()
     try {
       if (existsSync(folder)) break
+      await removeScratchFolders((other) => other.startsWith(`${name}.partial-`))
       await mkdir(scratch, { recursive: true })
       await fill(scratch)
       await renameWithRetry(scratch, folder)
     } catch (error) {
-      // The lock only saves work: another machine that shares the cache may have finished first.
+      // Another machine that shares the cache, but not its locks, may have finished first.
       if (!existsSync(folder)) throw error
     } finally {
-      await rm(scratch, { recursive: true, force: true })
-      await rm(lock, { force: true })
+      await rm(scratch, { recursive: true, force: true }).finally(unlock)
     }
   }
   return folder
 }
 
 /**
- * Tries to create the folder's lock file. If a process that has exited left the lock behind, removes that lock and the
- * process's partial output.
+ * Takes a file lock, which the system releases when the process or thread ends. Node offers such locks only through SQLite.
+ * Returns the function that releases it, or undefined if the lock is taken.
  */
-async function tryLock(folder: string): Promise<boolean> {
-  const path = `${folder}.lock`
+async function tryLock(name: string): Promise<(() => void) | undefined> {
+  const { DatabaseSync } = await import('node:sqlite')
+  const locks = join(toolchainCachePath(), 'locks')
+  await mkdir(locks, { recursive: true })
+  const database = new DatabaseSync(join(locks, name))
   try {
-    await writeFile(path, holderName(), { flag: 'wx' })
-    return true
+    database.exec('PRAGMA journal_mode = OFF; BEGIN IMMEDIATE')
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
+    // Any other error means that the file system has no locks. They only save work.
+    if ((error as { errcode?: number }).errcode === SQLITE_BUSY) return void database.close()
   }
-  // The holder may not have written its process id yet.
-  await systemTimers.sleep(LOCK_POLL_MS)
-  const holder = await readHolder(folder)
-  if (!isRunning(Number.parseInt(holder, 10))) await breakLock(folder, holder)
-  return false
+  return () => database.close()
 }
 
-/** Releases the locks of a terminated worker thread. Waiting callers cannot detect its end, because its process still runs. */
-export async function releaseLocksOfThread(thread: number): Promise<void> {
+/** Removes the partial output of a terminated worker thread. Its locks have ended with it. */
+export function releaseLocksOfThread(thread: number): Promise<void> {
+  return removeScratchFolders((name) => name.endsWith(scratchSuffix(thread)))
+}
+
+async function removeScratchFolders(isAbandoned: (name: string) => boolean): Promise<void> {
   const names = await readdir(toolchainCachePath()).catch(() => [])
-  for (const name of names.filter((one) => one.endsWith('.lock'))) {
-    const folder = join(toolchainCachePath(), name.slice(0, -'.lock'.length))
-    if ((await readHolder(folder)) === holderName(thread)) await breakLock(folder, holderName(thread))
-  }
-}
-
-async function readHolder(folder: string): Promise<string> {
-  return /^[\d.]*/.exec(await readFile(`${folder}.lock`, 'utf8').catch(() => ''))?.[0] ?? ''
-}
-
-async function breakLock(folder: string, holder: string): Promise<void> {
-  await rm(`${folder}.lock`, { force: true })
-  await rm(`${folder}.partial-${holder}`, { recursive: true, force: true })
-}
-
-function isRunning(pid: number): boolean {
-  try {
-    return pid > 0 && process.kill(pid, 0)
-  } catch {
-    return false
-  }
+  // A compiler that has outlived its parent may still write there.
+  for (const name of names.filter(isAbandoned))
+    await rm(join(toolchainCachePath(), name), { recursive: true, force: true }).catch(() => undefined)
 }

@@ -1,55 +1,112 @@
 /** Downloads pinned source archives, with the mirror and proxy settings of the user's package managers. */
-import { spawnSync } from 'node:child_process'
+import { execFile, spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { mkdir, readFile, rm } from 'node:fs/promises'
-import { basename, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { AskeeError } from '@askee/core'
 import { toolchainCachePath } from './cache.ts'
 import { runSetupCommand } from './zig.ts'
 
-export type PinnedSource = {
+interface PinnedArchive {
   readonly sha256: string
   /** Arguments for tar that select the files to unpack. Default: all, without the top folder. */
   readonly select?: readonly string[]
-} & (
-  | {
-      /** The archive's path below `pool/main` in Debian, such as `g/gsl/gsl_2.7.1+dfsg.orig.tar.gz`. */
-      readonly debian: string
-    }
-  | { readonly npm: { readonly name: string; readonly version: string } }
-)
+}
+
+export type PinnedSource = PinnedArchive &
+  (
+    | {
+        /** The archive's path below `pool/main` in Debian, such as `g/gsl/gsl_2.7.1+dfsg.orig.tar.gz`. */
+        readonly debian: string
+        /** The authors' own release, for systems whose apt mirror lacks that archive, or that have no apt. */
+        readonly upstream?: PinnedArchive & { readonly url: string }
+      }
+    | { readonly npm: { readonly name: string; readonly version: string } }
+  )
+
+/** One place that has a source. */
+interface Origin extends PinnedArchive {
+  readonly name: string
+  readonly description: string
+  /** Downloads the archive to `path`. Returns the reason of a failure. */
+  fetch(path: string): string | undefined | Promise<string | undefined>
+}
+
+/** Saves a URL in a file. It runs in a process of its own, because Node reads proxy and certificate settings only at its start. */
+const DOWNLOAD_SCRIPT = `const [, url, path] = process.argv
+  fetch(url, { headers: { 'accept-encoding': 'identity' } })
+    .then((response) => (response.ok ? fs.promises.writeFile(path, response.body) : Promise.reject('HTTP ' + response.status)))
+    .catch((error) => { console.log(String(error.cause?.message || error)); process.exit(1) })`
 
 /**
  * Unpacks a source archive into `folder`. An archive in the cache's folder `sources` is used instead of a download.
  * @throws AskeeError `cli/download`
  */
 export async function unpackSource(source: PinnedSource, folder: string): Promise<void> {
-  const name = 'npm' in source ? `${source.npm.name}-${source.npm.version}.tgz` : basename(source.debian)
-  const [provided, downloaded] = [join(toolchainCachePath(), 'sources', name), join(folder, name)]
+  const origins = listOrigins(source)
+  const sources = join(toolchainCachePath(), 'sources')
+  const provided = origins.filter(({ name }) => existsSync(join(sources, name)))
+  const failures: string[] = []
   await mkdir(folder, { recursive: true })
-  const archive = existsSync(provided) ? provided : downloaded
-  if (archive === downloaded) {
-    const failure = 'npm' in source ? fetchWithNpm(source.npm, folder) : fetchWithApt(source, downloaded)
-    const origin = 'npm' in source ? 'npm' : `a Debian mirror (pool/main/${source.debian})`
-    if (failure !== undefined)
-      throw new AskeeError(
-        'cli/download',
-        `cannot download ${name}: ${failure}\nGet it from ${origin}, and save it as ${provided}`,
-      )
+  for (const origin of provided.length > 0 ? provided : origins) {
+    const archive = join(provided.length > 0 ? sources : folder, origin.name)
+    const failure = provided.length > 0 ? undefined : await origin.fetch(archive)
+    const found =
+      failure === undefined
+        ? createHash('sha256')
+            .update(await readFile(archive))
+            .digest('hex')
+        : ''
+    // Every pinned archive is trusted, wherever it came from.
+    const pinned = origins.find(({ sha256 }) => sha256 === found)
+    // GNU tar takes the drive letter of a Windows path for a host name.
+    const file = provided.length > 0 ? archive : origin.name
+    if (pinned)
+      await runSetupCommand('tar', ['-xf', file, ...(pinned.select ?? ['--strip-components=1'])], folder)
+    await rm(join(folder, origin.name), { force: true })
+    if (pinned) return
+    const reason = failure ?? `expected the SHA-256 ${origin.sha256}, received ${found}`
+    failures.push(`${provided.length > 0 ? archive : origin.description}: ${reason}`)
   }
-  const found = createHash('sha256')
-    .update(await readFile(archive))
-    .digest('hex')
-  if (found !== source.sha256)
-    throw new AskeeError(
-      'cli/download',
-      `expected ${archive} to have the SHA-256 ${source.sha256}, received ${found}`,
+  const { name, description } = origins.at(-1) as Origin
+  const remedy = `Get it from ${description}, and save it as ${join(sources, name)}`
+  throw new AskeeError('cli/download', [`cannot download ${name}`, ...failures, remedy].join('\n'))
+}
+
+function listOrigins(source: PinnedSource): Origin[] {
+  if ('npm' in source) {
+    const name = `${source.npm.name}-${source.npm.version}.tgz`
+    return [{ ...source, name, description: 'npm', fetch: (path) => fetchWithNpm(source.npm, dirname(path)) }]
+  }
+  const { debian, upstream } = source
+  const description = `a Debian mirror (pool/main/${debian})`
+  const mirror: Origin = {
+    ...source,
+    name: basename(debian),
+    description,
+    fetch: (path) => fetchWithApt(source, path),
+  }
+  if (upstream === undefined) return [mirror]
+  const { url } = upstream
+  return [
+    mirror,
+    { ...upstream, name: basename(url), description: url, fetch: (path) => fetchUrl(url, path) },
+  ]
+}
+
+/** Resolves to the reason of a failure. */
+function fetchUrl(url: string, path: string): Promise<string | undefined> {
+  const env = { NODE_USE_SYSTEM_CA: '1', NODE_USE_ENV_PROXY: '1', ...process.env }
+  return new Promise((resolve) => {
+    execFile(
+      process.execPath,
+      ['--eval', DOWNLOAD_SCRIPT, url, path],
+      { env, windowsHide: true },
+      (error, stdout) =>
+        resolve(error === null ? undefined : stdout.trim() || 'the download was interrupted'),
     )
-  // GNU tar takes the drive letter of a Windows path for a host name.
-  const file = archive === downloaded ? name : archive
-  await runSetupCommand('tar', ['-xf', file, ...(source.select ?? ['--strip-components=1'])], folder)
-  await rm(downloaded, { force: true })
+  })
 }
 
 /** Returns the reason of a failure. */

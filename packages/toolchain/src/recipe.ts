@@ -62,28 +62,38 @@ export function ensureLibrary(
   zig: ZigInstallation,
   report: ToolchainOutput,
 ): Promise<string> {
-  return ensureCachedFolder(folderName(recipe), async (prefix) => {
-    const { name, version, license, duration } = recipe
-    reportProgress(
-      report,
-      `Building ${name} ${version} (license: ${license}). This happens only once, and takes ${duration}.`,
-    )
-    const start = systemClock.now()
-    const stop = systemTimers.every(PROGRESS_INTERVAL_MS, () =>
-      reportProgress(report, `Building ${name}: ${Math.round((systemClock.now() - start) / 1000)} s`),
-    )
-    try {
-      const source = join(prefix, 'source')
-      await unpackSource(recipe.source, source)
-      for (const folder of ['include', 'lib/pkgconfig'])
-        await mkdir(join(prefix, folder), { recursive: true })
-      await recipe.build({ zig, report, source, prefix, shell: (script) => runScript(name, script, prefix) })
-      await rm(source, { recursive: true })
-      await writePkgConfigFiles(recipe, prefix)
-    } finally {
-      stop()
-    }
-  })
+  return ensureCachedFolder(
+    folderName(recipe),
+    async (prefix) => {
+      const { name, version, license, duration } = recipe
+      reportProgress(
+        report,
+        `Building ${name} ${version} (license: ${license}). This happens only once, and takes ${duration}.`,
+      )
+      const start = systemClock.now()
+      const stop = systemTimers.every(PROGRESS_INTERVAL_MS, () =>
+        reportProgress(report, `Building ${name}: ${Math.round((systemClock.now() - start) / 1000)} s`),
+      )
+      try {
+        const source = join(prefix, 'source')
+        await unpackSource(recipe.source, source)
+        for (const folder of ['include', 'lib/pkgconfig'])
+          await mkdir(join(prefix, folder), { recursive: true })
+        await recipe.build({
+          zig,
+          report,
+          source,
+          prefix,
+          shell: (script) => runScript(name, script, prefix),
+        })
+        await rm(source, { recursive: true })
+        await writePkgConfigFiles(recipe, prefix)
+      } finally {
+        stop()
+      }
+    },
+    (text) => reportProgress(report, text),
+  )
 }
 
 async function runScript(name: string, script: string, prefix: string): Promise<void> {

@@ -1,4 +1,5 @@
 /** The libraries that are built on first use. */
+import { existsSync } from 'node:fs'
 import { copyFile, readFile, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { shellQuote } from '@askee/core'
@@ -46,6 +47,10 @@ export const GSL: LibraryRecipe = {
   source: {
     debian: 'g/gsl/gsl_2.7.1+dfsg.orig.tar.gz',
     sha256: 'e560d6b9c6e254e46769bbb03583c00ecafbdd51b062c55db23b3b9612868567',
+    upstream: {
+      url: 'https://ftp.gnu.org/gnu/gsl/gsl-2.7.1.tar.gz',
+      sha256: 'dcb0fbd43048832b757ff9942691a8dd70026d5da0ff85601e52687f6deeb34b',
+    },
   },
   headers: /^gsl\/gsl_\w+\.h$/,
   libraries: { gsl: ['-lgslcblas'], gslcblas: [] },
@@ -67,6 +72,10 @@ function defineFftw(suffix: '' | 'f'): LibraryRecipe {
     source: {
       debian: 'f/fftw3/fftw3_3.3.10.orig.tar.gz',
       sha256: '56c932549852cddcfafdab3820b0200c7742675be92179e59e6215b340e26467',
+      upstream: {
+        url: 'https://www.fftw.org/fftw-3.3.10.tar.gz',
+        sha256: '56c932549852cddcfafdab3820b0200c7742675be92179e59e6215b340e26467',
+      },
     },
     ...(suffix === '' && { headers: /^fftw3\.h$/ }),
     libraries: { [`fftw3${suffix}`]: [] },
@@ -92,6 +101,10 @@ const GMP: LibraryRecipe = {
   source: {
     debian: 'g/gmp/gmp_6.2.1+dfsg1.orig.tar.xz',
     sha256: '471b9e463e04362a0124f215afc5f0a4b99caedeeb62634c61bbc12988efa64c',
+    upstream: {
+      url: 'https://ftp.gnu.org/gnu/gmp/gmp-6.2.1.tar.xz',
+      sha256: 'fd4829912cddd12f84181c3451cc752be224643e87fac497b69edddadc49b4f2',
+    },
   },
   headers: /^gmp(?:xx)?\.h$/,
   libraries: { gmp: [], gmpxx: ['-lgmp'] },
@@ -115,13 +128,22 @@ const BOOST: LibraryRecipe = {
     sha256: '449afecf5ef98edc0a46826cde6af98d1fb95c2e92962fa8c9e3eb1e8a2928ec',
     // Only GNU tar needs an option for patterns.
     select: [...(process.platform === 'linux' ? ['--wildcards'] : []), 'boost/libs/*/include/boost/*'],
+    upstream: {
+      url: 'https://archives.boost.io/release/1.81.0/source/boost_1_81_0.tar.gz',
+      sha256: '205666dea9f6a7cfed87c7a6dfbeb52a2c1b9de55712c9c1a87735d7181452b6',
+      select: ['boost_1_81_0/boost'],
+    },
   },
   headers: /^boost\//,
   libraries: {},
-  build: ({ shell }) =>
-    shell(
+  // The release has all headers in one folder, and Debian's archive has a folder for each library.
+  async build({ shell, source, prefix }) {
+    const release = join(source, 'boost_1_81_0/boost')
+    if (existsSync(release)) return rename(release, join(prefix, 'include/boost'))
+    await shell(
       'for folder in boost/libs/*/include boost/libs/numeric/*/include; do cp -R $folder "$PREFIX"; done',
-    ),
+    )
+  },
 }
 
 export const RECIPES: readonly LibraryRecipe[] = [

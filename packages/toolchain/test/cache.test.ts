@@ -1,10 +1,12 @@
-import { spawnSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { Worker } from 'node:worker_threads'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { ensureCachedFolder } from '../src/cache.ts'
+import { ensureCachedFolder, releaseLocksOfThread } from '../src/cache.ts'
 import { fetchWheel } from '../src/wheel.ts'
 
 let cache = ''
@@ -33,15 +35,30 @@ describe('the cache of tools', () => {
   it('WSM-6 leaves nothing after a failed attempt', async () => {
     const failing = (folder: string) => fill(folder).then(() => Promise.reject(new Error('disk full')))
     await expect(ensureCachedFolder('tool', failing)).rejects.toThrow('disk full')
-    expect(readdirSync(cache)).toEqual([])
+    expect(readdirSync(cache)).toEqual(['locks'])
   })
 
-  it('WSM-6 fills an entry that a killed process left incomplete, and removes that process’s files', async () => {
-    const { pid } = spawnSync(process.execPath, ['--version'])
-    writeFileSync(join(cache, 'tool.lock'), String(pid))
-    mkdirSync(join(cache, `tool.partial-${pid}`))
-    await ensureCachedFolder('tool', fill)
-    expect(readdirSync(cache)).toEqual(['tool'])
+  /** A script that begins to fill the entry, reports that, and never ends. */
+  const HOLDER = `import(${JSON.stringify(new URL('../src/cache.ts', import.meta.url).href)}).then(({ ensureCachedFolder }) =>
+    ensureCachedFolder('tool', () => new Promise(() => { console.log('filling'); setInterval(() => {}, 1000) })))`
+
+  it('WSM-6 reports that it waits for another process, and takes over when that is killed', async () => {
+    const holder = spawn(process.execPath, ['--eval', HOLDER], { stdio: ['ignore', 'pipe', 'inherit'] })
+    await once(holder.stdout, 'data')
+    const note = vi.fn(() => holder.kill('SIGKILL'))
+    await ensureCachedFolder('tool', fill, note)
+    expect(note).toHaveBeenCalledExactlyOnceWith(expect.stringMatching(/^Waiting for another build.*tool$/))
+    expect(readdirSync(cache)).toEqual(['locks', 'tool'])
+  })
+
+  it('WSM-6 takes over from a terminated thread, whose process id is still in use', async () => {
+    const holder = new Worker(HOLDER, { eval: true, stdout: true })
+    const { threadId } = holder
+    await once(holder.stdout, 'data')
+    await holder.terminate()
+    await releaseLocksOfThread(threadId)
+    expect(readdirSync(cache)).toEqual(['locks'])
+    expect(readdirSync(await ensureCachedFolder('tool', fill))).toEqual(['file'])
   })
 
   it('WSM-6 explains how to install pip if a download needs pip and it is missing', async () => {

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { retargetIr } from '../src/fortran/ir.ts'
+import { assertRewritesMatch, retargetIr } from '../src/fortran/ir.ts'
 import { lapackFileOf } from '../src/fortran/lapack.ts'
 import { parseFortranCommandLine } from '../src/fortran/options.ts'
 import { checkFortranTools, runCompiler } from '../src/index.ts'
@@ -75,6 +75,16 @@ describe('askee fc', () => {
     expect(ir).toContain('declare void @f(ptr sret({ float, float }), ptr)')
     expect(ir).toContain('call void @f(ptr sret({ float, float }) %1, ptr %0)')
   })
+
+  it('WSM-10 refuses a flang whose code a rewrite does not match', () => {
+    const sample = 'target triple = "i686"\ndefine i32 @main(i32 %argc, ptr %argv, ptr %envp) {\n}\n'
+    expect(() => assertRewritesMatch(sample)).toThrow(/unexpected code for complex arguments, main, malloc/)
+  })
+
+  it.each(['@c_ = common global { i32 } zeroinitializer', '  call void @llvm.init.trampoline(ptr %t)'])(
+    'WSM-10 refuses code that a rewrite has missed: %s',
+    (line) => expect(() => retargetIr(`${line}\n`)).toThrow(`cannot adapt: ${line.trim()}`),
+  )
 
   it.each([
     ['dgesv_', 'dgesv'],

@@ -12,19 +12,23 @@ import { filesIn, REVISION, RUNTIME, resolveCompilerFlags } from '../libraries.t
 import { reportProgress, type ToolchainOutput } from '../output.ts'
 import { runSetupCommand, type ZigInstallation } from '../zig.ts'
 import { FLANG_EDITS } from './edits.ts'
-import { retargetIr } from './ir.ts'
+import { assertRewritesMatch, retargetIr } from './ir.ts'
 import { FLANG_REMEDY, findFlang } from './tools.ts'
 
 const RELEASE = '19.1.7'
+const selectRuntime = (top: string): string[] => [
+  '--strip-components=2',
+  ...['include', 'lib/Decimal', 'module', 'runtime'].map((path) => `${top}/flang/${path}`),
+]
 const FLANG_SOURCE: PinnedSource = {
   debian: `l/llvm-toolchain-19/llvm-toolchain-19_${RELEASE}.orig.tar.xz`,
   sha256: 'ae498f3bc58ae2d9f64ef5f0c035c4240152bf015a5b7738b15c22e93bdc97ce',
-  select: [
-    '--strip-components=2',
-    ...['include', 'lib/Decimal', 'module', 'runtime'].map(
-      (path) => `llvm-toolchain-19_${RELEASE}/flang/${path}`,
-    ),
-  ],
+  select: selectRuntime(`llvm-toolchain-19_${RELEASE}`),
+  upstream: {
+    url: `https://github.com/llvm/llvm-project/releases/download/llvmorg-${RELEASE}/llvm-project-${RELEASE}.src.tar.xz`,
+    sha256: '82401fea7b79d0078043f7598b835284d6650a75b93e64b6f761ea7b63097501',
+    select: selectRuntime(`llvm-project-${RELEASE}.src`),
+  },
 }
 
 /** Increase it after changing the generated code in ir.ts, or a flag in this folder, so that cached objects are replaced. */
@@ -85,7 +89,11 @@ export async function setUpFrontEnd(zig: ZigInstallation, report: ToolchainOutpu
       await cp(additions, join(folder, 'source'), { recursive: true })
       for (const [file, from, to] of FLANG_EDITS) {
         const path = join(folder, 'source', file)
-        await writeFile(path, (await readFile(path, 'utf8')).replaceAll(from, to))
+        const text = await readFile(path, 'utf8')
+        const edited = text.replaceAll(from, to)
+        if (edited === text)
+          throw new AskeeError('cli/toolchain', `expected flang's ${file} to contain ${from}`)
+        await writeFile(path, edited)
       }
       for (const name of ['bin', 'include/flang']) await mkdir(join(folder, name), { recursive: true })
       await copyFile(flang, executableIn(folder))
@@ -94,7 +102,10 @@ export async function setUpFrontEnd(zig: ZigInstallation, report: ToolchainOutpu
         const args = ['-cpp', '-fsyntax-only', '-module-dir', 'include/flang', `source/module/${name}.f90`]
         await runSetupCommand(executableIn(folder), [...TARGET, ...args], folder)
       }
+      const sample = join(folder, 'source/rewrites.f90')
+      assertRewritesMatch(await generateIr({ zig, report, folder }, sample, ['-module-dir', folder, '-O2']))
     },
+    (text) => reportProgress(report, text),
   )
   return { zig, report, folder }
 }
@@ -120,9 +131,7 @@ export async function compileFortranFile(
 ): Promise<void> {
   const { zig, report } = frontEnd
   const level = flags.findLast((flag) => /^-O\d$/.test(flag)) ?? '-O2'
-  // flang optimizes array expressions, but LLVM's passes must wait for the real target.
-  const unoptimized = ['-mllvm', '-opt-bisect-limit=0', '-ffp-contract=off', '-emit-llvm', '-o', '-']
-  const generated = await runFlang(frontEnd, [...CODE_FLAGS, ...flags, level, ...unoptimized, source])
+  const generated = await generateIr(frontEnd, source, [...flags, level])
   if (generated.includes('x86_fp80'))
     throw new AskeeError(
       'cli/toolchain',
@@ -131,6 +140,12 @@ export async function compileFortranFile(
   const ir = retargetIr(generated)
   const options = [level, '-mllvm', '-unroll-threshold=600', '-w', '-c', '-x', 'ir', '-', '-o', object]
   await runTool(zig.command, ['clang', ...(await resolveCompilerFlags(zig, false)), ...options], ir, report)
+}
+
+function generateIr(frontEnd: FrontEnd, source: string, flags: readonly string[]): Promise<string> {
+  // flang optimizes array expressions, but LLVM's passes must wait for the real target.
+  const unoptimized = ['-mllvm', '-opt-bisect-limit=0', '-ffp-contract=off', '-emit-llvm', '-o', '-']
+  return runFlang(frontEnd, [...CODE_FLAGS, ...flags, ...unoptimized, source])
 }
 
 function runTool(

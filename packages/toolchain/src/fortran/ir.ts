@@ -1,4 +1,5 @@
 /** Adapts the LLVM IR that flang 19 generates for 32-bit x86 to WebAssembly, for which flang has no target. */
+import { AskeeError } from '@askee/core'
 import { COMMON_TAG } from '../fortran.ts'
 
 /** How many active calls can each pass the same internal procedure as an argument. */
@@ -11,29 +12,70 @@ const DEFINITION = /^define .*\n[\s\S]*?^\}$/gm
 const MALLOC_ATTRIBUTES =
   'nounwind memory(inaccessiblemem: readwrite) allockind("alloc,uninitialized") "alloc-family"="malloc"'
 
-/** Replacements for library functions. runtime/fortran-flang/support.c defines those that begin with `_FortranAskee`. */
-const RENAMED_FUNCTIONS: readonly (readonly [RegExp, string])[] = [
-  [/@(malloc(?=\(i64)|__div[sd]c3\b|fe(?:enable|disable|get)except\b|fe[gs]etmode\b)/g, '@_FortranAskee_$1'],
-  [/@llvm\.set\.rounding\b/g, '@_FortranAskee_set_rounding'],
-  // `lround` returns a `long`, which has 32 bits.
-  [/@llvm\.lround\.i64\b/g, '@llvm.llround.i64'],
-  // WebAssembly has no exception flags. An undefined symbol refuses only the programs that can reach the call.
-  [/(= call i32 @_FortranAMapException\(.*\n.* = call i32 )@fetestexcept/g, '$1@ieee_get_flag'],
-]
+const replace = (pattern: RegExp, replacement: string) => (ir: string) => ir.replace(pattern, replacement)
 
-/** Returns IR for the target wasm32. */
+/** The rewrites in their order, by what they change. runtime/fortran-flang/support.c defines the names `_FortranAskee…`. */
+const REWRITES: Readonly<Record<string, (ir: string) => string>> = {
+  'the target': (ir) =>
+    ir
+      .replace(/^target (?:triple|datalayout) = .*\n/gm, '')
+      .replace(/^(attributes #\d+ = \{.*?) "target-cpu"="[^"]*"/gm, '$1 nounwind'),
+  // flang copies a complex argument itself, and omits this attribute from the call. LLVM would then delete the copy.
+  'complex arguments': replace(/\bptr byval\(\{ \w+, \w+ \}\)/g, 'ptr'),
+  // The C library calls `main` by this name, without the environment.
+  main: replace(/^define i32 @main\((.*), ptr %2\)([\s\S]*?)%2/m, 'define i32 @__main_argc_argv($1)$2null'),
+  malloc: replace(/^declare ptr @malloc\(i64\)/m, `declare noalias ptr @malloc(i64) ${MALLOC_ATTRIBUTES}`),
+  'library functions': replace(
+    /@(malloc(?=\(i64)|__div[sd]c3\b|fe(?:enable|disable|get)except\b|fe[gs]etmode\b)/g,
+    '@_FortranAskee_$1',
+  ),
+  'rounding modes': replace(/@llvm\.set\.rounding\b/g, '@_FortranAskee_set_rounding'),
+  // `lround` returns a `long`, which has 32 bits.
+  NINT: replace(/@llvm\.lround\.i64\b/g, '@llvm.llround.i64'),
+  // WebAssembly has no exception flags. An undefined symbol refuses only the programs that can reach the call.
+  'exception flags'(ir) {
+    const text = ir.replace(
+      /(= call i32 @_FortranAMapException\(.*\n.* = call i32 )@fetestexcept/g,
+      '$1@ieee_get_flag',
+    )
+    return text === ir ? ir : `${text}declare i32 @ieee_get_flag(i32)\n`
+  },
+  'procedure pointer components': padProcedurePointers,
+  'calls with complex results': callComplexInMemory,
+  'complex results': returnComplexInMemory,
+  'internal procedures as arguments': replaceTrampolines,
+  'COMMON blocks': replaceCommonSymbols,
+}
+
+/** Constructs that remain only if a rewrite has missed them. */
+const LEFTOVER = /^(?:@\S+ = common | {2}call void @llvm\.init\.trampoline).*/m
+
+/**
+ * Returns IR for the target wasm32.
+ * @throws AskeeError `cli/toolchain` if a rewrite has missed something. All volunteers would agree on the wrong result
+ */
 export function retargetIr(ir: string): string {
-  let text = ir
-    .replace(/^target (?:triple|datalayout) = .*\n/gm, '')
-    .replace(/^(attributes #\d+ = \{.*?) "target-cpu"="[^"]*"/gm, '$1 nounwind')
-    // flang copies a complex argument itself, and omits this attribute from the call. LLVM would then delete the copy.
-    .replace(/\bptr byval\(\{ \w+, \w+ \}\)/g, 'ptr')
-    // The C library calls `main` by this name, without the environment.
-    .replace(/^define i32 @main\((.*), ptr %2\)([\s\S]*?)%2/m, 'define i32 @__main_argc_argv($1)$2null')
-    .replace(/^declare ptr @malloc\(i64\)/m, `declare noalias ptr @malloc(i64) ${MALLOC_ATTRIBUTES}`)
-  for (const [pattern, replacement] of RENAMED_FUNCTIONS) text = text.replace(pattern, replacement)
-  if (text.includes('@ieee_get_flag(')) text += 'declare i32 @ieee_get_flag(i32)\n'
-  return replaceCommonSymbols(replaceTrampolines(returnComplexInMemory(padProcedurePointers(text))))
+  const text = Object.values(REWRITES).reduce((before, rewrite) => rewrite(before), ir)
+  const [leftover] = LEFTOVER.exec(text) ?? []
+  if (leftover === undefined) return text
+  throw new AskeeError(
+    'cli/toolchain',
+    `flang generated code that Askee cannot adapt: ${leftover.trim().slice(0, 200)}`,
+  )
+}
+
+/**
+ * Checks that the installed flang writes what the rewrites expect.
+ * @param sample the IR of runtime/fortran-flang/rewrites.f90, which needs every rewrite
+ * @throws AskeeError `cli/toolchain`
+ */
+export function assertRewritesMatch(sample: string): void {
+  const idle = Object.entries(REWRITES).flatMap(([name, rewrite]) =>
+    rewrite(sample) === sample ? [name] : [],
+  )
+  if (idle.length === 0) return
+  const text = `this flang generates unexpected code for ${idle.join(', ')}, so programs would be compiled wrongly. Use flang 19.1`
+  throw new AskeeError('cli/toolchain', text)
 }
 
 /**
@@ -55,32 +97,39 @@ function padProcedurePointers(ir: string): string {
   })
 }
 
+const COMPLEX_RESULT = 'ptr sret({ float, float })'
+
+function prependParameter(first: string, rest: string): string {
+  return (rest.startsWith(')') ? first : `${first}, `) + rest
+}
+
 /** x86 returns a single-precision complex number as a 64-bit integer, and WebAssembly's C functions return it in memory. */
-function returnComplexInMemory(ir: string): string {
-  const prepend = (first: string, rest: string): string =>
-    (rest.startsWith(')') ? first : `${first}, `) + rest
-  const result = 'ptr sret({ float, float })'
+function callComplexInMemory(ir: string): string {
   const call =
     /^ {2}(%\d+) = call i64 ([^(\s]+)\((.*)\n((?:.*(?:@llvm\.stacksave| = alloca i64).*\n)*) {2}store i64 \1, ptr (%\d+).*(?=\n.* = load \{ float, float \}.*\n.*@llvm\.stackrestore)/gm
-  const exit =
-    /^( {2}store \{ float, float \} .*, ptr )(%\d+)(?:,.*)?\n.* = load i64, ptr \2\b.*\n {2}ret i64 .*/gm
   const called = new Set<string>()
   return ir
     .replace(call, (_, _value, name: string, rest: string, allocation: string, buffer: string) => {
       called.add(name)
-      return `${allocation}  call void ${name}(${prepend(`${result} ${buffer}`, rest)}`
+      return `${allocation}  call void ${name}(${prependParameter(`${COMPLEX_RESULT} ${buffer}`, rest)}`
     })
     .replace(/^declare i64 ([^(\s]+)\((.*)/gm, (line, name: string, rest: string) =>
-      called.has(name) ? `declare void ${name}(${prepend(result, rest)}` : line,
+      called.has(name) ? `declare void ${name}(${prependParameter(COMPLEX_RESULT, rest)}` : line,
     )
-    .replace(DEFINITION, (code) => {
-      const changed = code.replace(exit, '$1%result\n  ret void')
-      if (changed === code) return code
-      return changed.replace(
-        /i64 (@[^(]+)\((.*)/,
-        (_, name, rest) => `void ${name}(${prepend(`${result} %result`, rest)}`,
-      )
-    })
+}
+
+/** The counterpart of {@link callComplexInMemory} in the called function. */
+function returnComplexInMemory(ir: string): string {
+  const exit =
+    /^( {2}store \{ float, float \} .*, ptr )(%\d+)(?:,.*)?\n.* = load i64, ptr \2\b.*\n {2}ret i64 .*/gm
+  return ir.replace(DEFINITION, (code) => {
+    const changed = code.replace(exit, '$1%result\n  ret void')
+    if (changed === code) return code
+    return changed.replace(
+      /i64 (@[^(]+)\((.*)/,
+      (_, name, rest) => `void ${name}(${prependParameter(`${COMPLEX_RESULT} %result`, rest)}`,
+    )
+  })
 }
 
 /**

@@ -15,6 +15,10 @@ export const LAPACK: LibraryRecipe = {
   source: {
     debian: 'l/lapack/lapack_3.11.0.orig.tar.gz',
     sha256: '4b9ba79bfd4921ca820e83979db76ab3363155709444a787979e81c22285ffa9',
+    upstream: {
+      url: 'https://github.com/Reference-LAPACK/lapack/archive/refs/tags/v3.11.0.tar.gz',
+      sha256: '4b9ba79bfd4921ca820e83979db76ab3363155709444a787979e81c22285ffa9',
+    },
   },
   headers: /^(?:cblas|lapacke?)\.h$/,
   libraries: LIBRARIES,

@@ -6,7 +6,7 @@ import { delimiter, join } from 'node:path'
 /** The major version of flang. Its code must match the pinned runtime library, and Zig's clang must be able to read it. */
 const FLANG_VERSION = 19
 
-export const FLANG_REMEDY: string = `install flang ${FLANG_VERSION} (Debian, Ubuntu: sudo apt-get install flang-${FLANG_VERSION})`
+export const FLANG_REMEDY: string = `install flang ${FLANG_VERSION} (Debian, Ubuntu: sudo apt-get install flang-${FLANG_VERSION}). No other version works, and Homebrew has only newer ones: on a Mac, build in a Debian container`
 export const F2C_REMEDY = 'install f2c (Debian, Ubuntu: sudo apt-get install f2c)'
 
 export interface FortranTool {
