@@ -1,5 +1,6 @@
 ; The Windows installer. It installs for the current user only, so it needs no administrator.
-; scripts/installer/windows.ts defines APP, OUT, VERSION, APP_ID, NODE, SCRIPT and optionally ELECTRON and COMPRESS.
+; scripts/installer/windows.ts defines APP, OUT, VERSION, APP_ID, NODE, SCRIPT and optionally ELECTRON, COMPRESS,
+; SIGN_NODE and SIGN_SCRIPT.
 
 ; Only some distributions of NSIS have the 64-bit stub. The 32-bit one works on every Windows, but not in a 64-bit Wine.
 !if /FileExists "${NSISDIR}/Stubs/lzma-amd64-unicode"
@@ -11,6 +12,10 @@
   SetCompressor /SOLID lzma
 !else
   SetCompress off
+!endif
+
+!ifdef SIGN_NODE
+  !uninstfinalize '"${SIGN_NODE}" "${SIGN_SCRIPT}" "%1"' = 0
 !endif
 
 !include FileFunc.nsh
@@ -84,7 +89,7 @@ LangString NotEnded ${LANG_GERMAN} "Deine Zustimmungen ließen sich nicht beende
 !macro RemoveApp
   SetOutPath "$TEMP"
   ${If} ${FileExists} "$INSTDIR\Askee.exe"
-    ExecWait '"$INSTDIR\Askee.exe" --quit'
+    ExecWait '"$INSTDIR\Askee.exe" --quit --keep-agent'
   ${EndIf}
   !insertmacro DeleteProgram "$INSTDIR\Askee.exe"
 !macroend

@@ -13,10 +13,10 @@ import {
   type InstallerBuildContext,
   type InstallerBuilder,
   installerOutputPath,
-  ROOT,
   runTool,
 } from './build.ts'
 import { replaceMachOUuid } from './mach-o.ts'
+import { notarizeDiskImage, signMacosApp } from './signing.ts'
 
 type PlistValue = string | boolean | readonly PlistValue[] | { readonly [key: string]: PlistValue }
 
@@ -68,11 +68,11 @@ async function pack(build: InstallerBuildContext): Promise<string[]> {
     return [`${name}.app.tar.gz`]
   }
   // Changing the fuses, the UUID and Info.plist broke Electron's signature, and Apple silicon runs no code without one.
-  const entitlements = join(ROOT, 'installers/macos/entitlements.plist')
-  runTool('codesign', '--force', '--deep', '--sign', '-', '--entitlements', entitlements, app)
+  signMacosApp(app)
   symlinkSync('/Applications', join(dirname(app), 'Applications'))
   const format = build.compress ? 'UDZO' : 'UDRO'
   await createDiskImage('-volname', 'Askee', '-format', format, '-srcfolder', dirname(app), `${name}.dmg`)
+  notarizeDiskImage(`${name}.dmg`)
   return [`${name}.dmg`]
 }
 
@@ -114,6 +114,8 @@ export async function assembleMacosAppBundle({
     for (const name of ['LICENSE', 'LICENSES.chromium.html']) cpSync(join(copy, name), join(resources, name))
   }
   addAppToResources(resources, agent)
+  mkdirSync(join(resources, 'bin'))
+  symlinkSync(join('..', locateBundledCommand('', target)[1]), join(resources, 'bin/askee'))
   writeFileSync(join(resources, 'askee.icns'), icns(readFileSync(ICON_PATH)))
   const info = plist({ ...INFO, ...(electron === undefined ? { LSUIElement: true } : ELECTRON_INFO) })
   writeFileSync(

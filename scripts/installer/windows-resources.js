@@ -1,7 +1,7 @@
 // This file is JavaScript because resedit's types would add the DOM's globals to the whole project.
 import { Data, NtExecutable, NtExecutableResource, Resource } from 'resedit'
 
-/** Replaces Electron's icon and name, which the taskbar, the Task Manager and the firewall's prompt show. */
+/** Replaces Electron's icon and name, which the taskbar and the Task Manager show. */
 export function rebrandExecutable(bytes, png, version) {
   const program = NtExecutable.from(bytes, { ignoreCert: true })
   const resources = NtExecutableResource.from(program)

@@ -1,5 +1,5 @@
 /** The Windows installer, which NSIS compiles on any system. */
-import { spawnSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
 import { locateBundledCommand } from '../../apps/desktop/src/agent/command.ts'
@@ -13,8 +13,8 @@ import {
   type InstallerBuilder,
   installerOutputPath,
   ROOT,
-  runTool,
 } from './build.ts'
+import { hasWindowsSigner, signWindowsFile, signWindowsFolder } from './signing.ts'
 import { encodeIco, rebrandExecutable } from './windows-resources.js'
 
 export const windowsBuilder: InstallerBuilder = {
@@ -42,6 +42,7 @@ async function pack(build: InstallerBuildContext): Promise<string[]> {
     relative(app, path).replaceAll(sep, '\\'),
   )
   const file = `${installerOutputPath(build)}-setup.exe`
+  const isSigned = hasWindowsSigner()
   const definitions = {
     APP: app,
     OUT: file,
@@ -51,18 +52,36 @@ async function pack(build: InstallerBuildContext): Promise<string[]> {
     SCRIPT: script,
     ...(build.electron === undefined ? {} : { ELECTRON: 1 }),
     ...(build.compress ? { COMPRESS: 1 } : {}),
+    ...(isSigned
+      ? { SIGN_NODE: process.execPath, SIGN_SCRIPT: join(ROOT, 'scripts/installer/signing.ts') }
+      : {}),
   }
   const options = Object.entries(definitions).map(([name, value]) => `-D${name}=${value}`)
-  runTool(
-    findMakensis(),
+  const flags = [
     '-V2',
     '-WX',
     '-INPUTCHARSET',
     'UTF8',
     ...options,
     join(ROOT, 'installers/windows/askee.nsi'),
-  )
+  ]
+  if (isSigned) signWindowsFolder(app)
+  else process.stderr.write('This installer is not signed, so Smart App Control blocks it.\n')
+  const env = isSigned ? { ...process.env, NSISDIR: copyNsisWithSignedPlugins(build.stage) } : process.env
+  execFileSync(findMakensis(), flags, { env, stdio: ['ignore', 2, 2] })
+  if (isSigned) signWindowsFile(file)
   return [file]
+}
+
+/** The installer unpacks NSIS's plugins and loads them, so they need signatures too. */
+function copyNsisWithSignedPlugins(stage: string): string {
+  const information = spawnSync(findMakensis(), ['-HDRINFO'], { encoding: 'utf8' }).stdout
+  const [, original] = /NSISDIR=([^,\r\n]+)/.exec(information) ?? []
+  if (original === undefined) throw new Error('makensis -HDRINFO does not name its folder')
+  const copy = join(stage, 'nsis')
+  cpSync(original, copy, { recursive: true, dereference: true })
+  signWindowsFolder(join(copy, 'Plugins'))
+  return copy
 }
 
 function findMakensis(): string {
