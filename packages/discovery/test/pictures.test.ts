@@ -54,6 +54,10 @@ function screenshot(text: string): Uint8Array {
 }
 
 describe('QR code images', () => {
+  it('DIS-4 reads a PNG with data after its end marker', () => {
+    expect(readLinkFromFile(concat(renderQrPng(LINK), utf8('\n')))).toBe(LINK)
+  })
+
   it('DIS-4 reads the link from a PNG, an SVG, a photograph and a text file', () => {
     expect(readLinkFromFile(renderQrPng(LINK))).toBe(LINK)
     expect(readLinkFromFile(utf8(renderQrSvg(LINK)))).toBe(LINK)

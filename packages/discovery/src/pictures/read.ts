@@ -86,26 +86,30 @@ function pngPixels(bytes: Uint8Array, maxPixels: number): Pixels {
   const [width, height] = [view.getUint32(16), view.getUint32(20)]
   if (width * height > maxPixels) throw tooLarge(`${width} × ${height} pixels`)
   try {
-    assertBoundedPng(bytes)
-    return PNG.sync.read(Buffer.from(bytes))
+    return PNG.sync.read(trimBoundedPng(bytes))
   } catch (cause) {
     throw broken(cause)
   }
 }
 
-/** Rejects PNG decompression bombs that pngjs would miss: a second header, or oversized interlaced data. */
-function assertBoundedPng(bytes: Uint8Array): void {
-  const png = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+/**
+ * Returns a PNG up to its end marker, because pngjs refuses appended data. Rejects the decompression bombs that pngjs would
+ * miss: a second header, or oversized interlaced data.
+ */
+function trimBoundedPng(bytes: Uint8Array): Buffer {
+  let png = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   const pixels: Uint8Array[] = []
   for (let at = 8, next = 0; at + 12 <= png.length; at = next) {
     next = at + 12 + png.readUInt32BE(at)
     const type = png.toString('latin1', at + 4, at + 8)
     if (type === 'IHDR' && at > 8) throw new Error('two headers')
     if (type === 'IDAT') pixels.push(png.subarray(at + 8, next - 4))
+    if (type === 'IEND') png = png.subarray(0, next)
   }
   const [width, height, isInterlaced] = [png.readUInt32BE(16), png.readUInt32BE(20), png[28] !== 0]
   // At most eight bytes per pixel, plus one filter byte for each row of the seven interlace passes.
   if (isInterlaced) inflateSync(Buffer.concat(pixels), { maxOutputLength: (8 * width + 4) * height + 16 })
+  return png
 }
 
 function jpegPixels(bytes: Uint8Array, maxPixels: number): Pixels {
