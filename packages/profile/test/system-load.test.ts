@@ -98,8 +98,8 @@ utun3*     1380  <Link#17>                           30     0       4000       1
 `,
     '/bin/ps': '/sbin/launchd\n/Applications/DaVinci Resolve.app/Contents/MacOS/Resolve\nffmpeg\n',
   }
-  /** The agent and one child. Each has 100,000 pages, and `ticks` in each of its four times. */
-  const createSensors = (ticks = () => 0n) =>
+  /** The agent and one child. Each has `ticks` in each of its four times. */
+  const createSensors = (ticks = () => 0n, outputs: Record<string, string> = {}) =>
     createMacosLoadSensors(
       createFakeLibraryLoader({
         mach_timebase_info: (result: Uint32Array) => result.set([125, 3]),
@@ -107,11 +107,10 @@ utun3*     1380  <Link#17>                           30     0       4000       1
           pid === process.pid ? result.fill(pid + 1) && 1 : 0,
         proc_pid_rusage(_pid: number, _version: number, result: Buffer) {
           for (const offset of [16, 24, 96, 104]) result.writeBigUInt64LE(ticks(), offset)
-          result.writeBigUInt64LE(100_000n * 16_384n, 72)
           return 0
         },
       }),
-      async (program) => OUTPUTS[program] ?? null,
+      async (program) => outputs[program] ?? OUTPUTS[program] ?? null,
     )
 
   it('GOV-2 leaves out the CPU time of our running and ended tasks', () => {
@@ -125,9 +124,21 @@ utun3*     1380  <Link#17>                           30     0       4000       1
     expect(processor()).toBe(30)
   })
 
-  it('GOV-2 counts neither the file cache nor our own memory', async () => {
+  it.each([
+    ['normal', '1', 23],
+    ['warning', '2', 90],
+    ['critical', '4', 100],
+  ])('GOV-2 follows the kernel’s memory pressure level %s', async (_, level, percent) => {
     vi.spyOn(os, 'totalmem').mockReturnValue(1_000_000 * 16_384)
-    expect(await createSensors().memory()).toBe(43)
+    expect(await createSensors(undefined, { '/usr/sbin/sysctl': `${level}\n` }).memory()).toBe(percent)
+  })
+
+  it('GOV-2 reports the traffic as unknown if an adapter receives packets but no bytes', async () => {
+    const outputs: Record<string, string> = {}
+    const { interfaces } = createSensors(undefined, outputs)
+    expect([await interfaces(), await interfaces()]).not.toContain(null)
+    outputs['/usr/sbin/netstat'] = String(OUTPUTS['/usr/sbin/netstat']).replaceAll('9000000', '9000700')
+    expect(await interfaces()).toBeNull()
   })
 
   it('GOV-2 counts each interface once', async () => {
