@@ -9,6 +9,7 @@ import {
   type InterferenceCondition,
 } from '../../../packages/scenarios/src/interference/conditions.ts'
 import {
+  chooseLeastCertain,
   judgeInterference,
   type MeasurementRound,
 } from '../../../packages/scenarios/src/interference/report.ts'
@@ -84,7 +85,8 @@ describe('interference statistics', () => {
     'GOV-6 the verdict is $verdict if the first sample after the user returns to the machine is $delay ms late',
     ({ delay, verdict }) => {
       const rounds = roundsOf(CONTROLS, { drift: 0.02 })
-      const late = rounds.map(({ returning, ...others }) => {
+      const late = rounds.map((round) => {
+        const { returning, ...others } = round as Required<MeasurementRound>
         const times = Object.entries(returning.times).map(([name, [first = 0, ...pieces]]) => [
           name,
           [first + delay, ...pieces],
@@ -119,6 +121,17 @@ describe('interference statistics', () => {
     expect(
       formatInterference({ ...report, rounds: 20, blockMs: 4000, executor: 'v8', autogroup: true }),
     ).toMatch(/FAIL: the slowdown is noticeable, /)
+  })
+
+  it('GOV-6 M-7 a slowdown is estimated although other programs disturb a fifth of the pairs', () => {
+    const disturbed = (time: number): number => time * noise(0.01) * (random.below(10) === 0 ? 3 : 1)
+    const times = (time: number): number[] => Array.from({ length: 100 }, () => disturbed(time))
+    const { low, high } = estimateSlowdown(times(10), times(10.3), random)
+    expect([low > 0.02, high < 0.04]).toEqual([true, true])
+  })
+
+  it('GOV-6 M-7 the next round goes to the workload whose baselines differ most', () => {
+    expect(chooseLeastCertain(roundsOf({ 'alone-again': 1.3 }, { only: 'memory' }))).toBe('memory')
   })
 
   it('GOV-6 the overall verdict ignores situations that cannot occur under the default rules', () => {

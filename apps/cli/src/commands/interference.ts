@@ -7,8 +7,9 @@ import { type JsonOption, printNote, printResult } from '../terminal/output.ts'
 import { alignRight, formatTable } from '../terminal/table.ts'
 import { createExecutorOption } from './options.ts'
 
-const QUICK = { rounds: 6, block: 1500, within: 165_000 }
-const FULL = { rounds: 20, block: 4000, within: 3_600_000 }
+const QUICK_MS = 150_000
+const FULL_MS = 330_000
+const ROUNDS_PER_NOTE = 20
 
 interface MeasureOptions extends JsonOption {
   readonly quick?: boolean
@@ -20,9 +21,7 @@ export function createInterferenceCommand(): Command {
     .description('find out whether the work of Askee slows down the other programs of this computer')
     .addCommand(
       new Command('measure')
-        .description(
-          'time typical foreground work with and without busy test agents; takes a quarter of an hour',
-        )
+        .description('time typical foreground work with and without busy test agents; takes six minutes')
         .option('--quick', 'finish within three minutes, with less certainty')
         .addOption(createExecutorOption())
         .option('--json', 'print one object')
@@ -35,7 +34,7 @@ async function measure(options: MeasureOptions): Promise<void> {
     throw usageError('this command must suspend processes, which it cannot do on Windows')
   const { measureInterference } = await import('@askee/scenarios/interference')
   const { scenarioLauncher } = await import('../simulate/launcher.ts')
-  const plan = options.quick === true ? QUICK : FULL
+  const within = options.quick === true ? QUICK_MS : FULL_MS
   const interrupted = new AbortController()
   const stop = (): void =>
     interrupted.abort(new AskeeError('interference/interrupted', 'interrupted; there is no verdict'))
@@ -43,9 +42,11 @@ async function measure(options: MeasureOptions): Promise<void> {
   printNote('Leave the computer alone meanwhile, and close busy programs.')
   const report = await measureInterference(
     scenarioLauncher,
-    { ...plan, executor: options.executor },
+    { within, executor: options.executor },
     interrupted.signal,
-    (round) => printNote(`${round} of ${plan.rounds} rounds`),
+    (round, left) => {
+      if (round % ROUNDS_PER_NOTE === 0) printNote(`${round} rounds, ${Math.round(left / 1000)} s left`)
+    },
   ).catch((error: unknown) => {
     // Ctrl-C also stops the agents, so any later error is reported as the interruption.
     throw interrupted.signal.aborted ? interrupted.signal.reason : error

@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process'
 import { closeSync, fdatasyncSync, openSync, readSync, rmSync, writeSync } from 'node:fs'
 import { Agent, createServer, get } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -15,6 +16,7 @@ export const FOREGROUND_WORKLOADS = [
   'memory',
   'disk',
   'network',
+  'launch',
 ] as const
 export type ForegroundWorkload = (typeof FOREGROUND_WORKLOADS)[number]
 
@@ -29,6 +31,8 @@ const WALK_STEPS = 50_000
 const PAGE = 4096
 const FILE_PAGES = 4096
 const READS = 32
+/** A small application. Its launch maps a large executable, starts threads, and loads and compiles code. */
+const APPLICATION = "for (const name of ['https', 'crypto', 'zlib', 'readline', 'stream/web']) require(name)"
 
 const nap = new Int32Array(new SharedArrayBuffer(4))
 
@@ -151,5 +155,6 @@ export async function openForegroundWorkloads(): Promise<Record<ForegroundWorklo
     memory: memory(),
     disk: disk(),
     network: await network(),
+    launch: () => timed(() => spawnSync(process.execPath, ['--eval', APPLICATION], { stdio: 'ignore' })),
   }
 }

@@ -27,15 +27,19 @@ const LIMIT = 0.05
 const P99_ALLOWANCE: Milliseconds = 4
 /** Tasks must use at least this percentage of all CPUs, or the measurement is inconclusive. */
 const MIN_TASK_CPU_PERCENT = 5
+/** Added to each workload's scatter, so that one whose first pairs happen to agree still gets more rounds. */
+const MIN_SCATTER = 0.03
 
-/** One measurement of each condition, taken in random order. */
-export type MeasurementRound = Readonly<Record<InterferenceCondition, ConditionSample>>
+/** One measurement of several conditions, taken in random order. It always includes the baseline. */
+export type MeasurementRound = Readonly<Partial<Record<InterferenceCondition, ConditionSample>>>
 
 const STATISTICS = ['median', 'p99'] as const
 
 export interface SlowdownRow extends Slowdown {
   readonly foreground: ForegroundWorkload
   readonly statistic: (typeof STATISTICS)[number]
+  /** The number of paired measurements. */
+  readonly pairs: number
   readonly verdict: InterferenceVerdict
 }
 
@@ -89,6 +93,35 @@ export function judgeInterference(
   return { verdict: reason === null ? verdict : 'inconclusive', reason, limit: LIMIT, conditions }
 }
 
+/**
+ * Returns the workload whose confidence interval is likely the widest, which gains most from another round. The choice depends
+ * only on how much the pairs scatter, not on their slowdown.
+ */
+export function chooseLeastCertain(rounds: readonly MeasurementRound[]): ForegroundWorkload {
+  const uncertainty = (foreground: ForegroundWorkload): number => {
+    const { alone, beside } = pairUp(rounds, 'alone-again', foreground)
+    const logs = alone.map((times, pair) => Math.abs(Math.log(median(beside[pair] ?? []) / median(times))))
+    return (quantile(logs, 0.75) + MIN_SCATTER) / Math.sqrt(logs.length)
+  }
+  return FOREGROUND_WORKLOADS.reduce((a, b) => (uncertainty(b) > uncertainty(a) ? b : a))
+}
+
+function median(values: readonly number[]): number {
+  return quantile(values, 0.5)
+}
+
+/** The iteration times of each round that has measured a workload under both the baseline and `condition`. */
+function pairUp(
+  rounds: readonly MeasurementRound[],
+  condition: InterferenceCondition,
+  foreground: ForegroundWorkload,
+): Record<'alone' | 'beside', (readonly number[])[]> {
+  const paired = rounds.filter((round) => round[condition]?.times[foreground] !== undefined)
+  const timesUnder = (name: InterferenceCondition) =>
+    paired.map((round) => round[name]?.times[foreground] ?? [])
+  return { alone: timesUnder('alone'), beside: timesUnder(condition) }
+}
+
 type Comparison = Omit<SlowdownRow, 'verdict'>
 
 /** The slowdown of each workload under `condition` against the baseline, for each statistic. */
@@ -97,13 +130,12 @@ function compareWithBaseline(
   condition: InterferenceCondition,
   random: Random,
 ): readonly Comparison[] {
-  const median = (values: readonly number[]): number => quantile(values, 0.5)
   return FOREGROUND_WORKLOADS.flatMap((foreground) => {
-    const alone = rounds.map((round) => round.alone.times[foreground])
-    const beside = rounds.map((round) => round[condition].times[foreground])
+    const { alone, beside } = pairUp(rounds, condition, foreground)
     return STATISTICS.map((statistic) => ({
       foreground,
       statistic,
+      pairs: alone.length,
       ...(statistic === 'p99'
         ? estimateP99Slowdown(alone, beside, random)
         : estimateSlowdown(alone.map(median), beside.map(median), random)),
@@ -120,12 +152,12 @@ function conditionReport(
 ): ConditionReport {
   const compared = condition === 'alone-again' ? noise : compareWithBaseline(rounds, condition, random)
   const rows = compared.map((row, index): SlowdownRow => {
-    const baseline = rounds.flatMap((round) => round.alone.times[row.foreground])
+    const baseline = rounds.flatMap((round) => round.alone?.times[row.foreground] ?? [])
     const limit = row.statistic === 'p99' ? Math.max(LIMIT, P99_ALLOWANCE / quantile(baseline, 0.99)) : LIMIT
     return { ...row, verdict: judgeSlowdown(row, noise[index] as Comparison, limit) }
   })
   const average = (key: 'own' | 'others'): number | null => {
-    const shares = rounds.map((round) => round[condition][key]).filter((share) => share !== null)
+    const shares = rounds.flatMap((round) => round[condition]?.[key] ?? [])
     return shares.length === 0 ? null : mean(shares)
   }
   // An inconclusive 99th percentile is ignored, because it rests on few samples.

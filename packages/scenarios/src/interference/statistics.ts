@@ -13,8 +13,8 @@ export type InterferenceVerdict = 'pass' | 'fail' | 'inconclusive'
 
 const RESAMPLES = 2000
 const TAIL_PROBABILITY = 0.025
-/** Number of comparisons behind a verdict: six workloads, two statistics and two conditions. */
-const COMPARISONS = 24
+/** Number of comparisons behind a verdict: seven workloads, two statistics and two conditions. */
+const COMPARISONS = 28
 const SLOWEST = 0.01
 
 export function quantile(values: readonly number[], share: number): number {
@@ -23,7 +23,8 @@ export function quantile(values: readonly number[], share: number): number {
 }
 
 /**
- * Estimates the slowdown by a bootstrap over paired rounds. Pairing cancels slow drift.
+ * Estimates the slowdown by a bootstrap over paired rounds. Pairing cancels slow drift, and the interquartile mean ignores the
+ * pairs in which another program disturbed one side. The 99th percentile covers rare delays.
  * @param baseline one value for each round, without load
  * @param loaded the values under load, for the same rounds
  */
@@ -34,9 +35,14 @@ export function estimateSlowdown(
 ): Slowdown {
   const logs = baseline.map((value, round) => Math.log((loaded[round] ?? Number.NaN) / value))
   const means = Array.from({ length: RESAMPLES }, () =>
-    mean(logs.map(() => logs[random.below(logs.length)] ?? Number.NaN)),
+    interquartileMean(logs.map(() => logs[random.below(logs.length)] ?? Number.NaN)),
   )
-  return slowdownFrom(mean(logs), means)
+  return slowdownFrom(interquartileMean(logs), means)
+}
+
+function interquartileMean(values: readonly number[]): number {
+  const quarter = Math.floor(values.length / 4)
+  return mean(values.toSorted((a, b) => a - b).slice(quarter, values.length - quarter))
 }
 
 /** Builds a slowdown with its confidence interval from an estimate and its bootstrap samples, all as log ratios. */

@@ -7,19 +7,17 @@ import { type CpuTicks, readCpuTicks } from '@askee/profile'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { loadModule } from '@askee/workloads'
 import type { WorkloadTimings } from '../foreground/main.ts'
-import { FOREGROUND_WORKLOADS } from '../foreground/workloads.ts'
+import type { ForegroundWorkload } from '../foreground/workloads.ts'
 import type { Fleet, FleetAgent, FleetLauncher } from '../launcher.ts'
 import type { InterferenceCondition } from './conditions.ts'
 import { SimulatedUser } from './simulated-user.ts'
 
 /** Time for caches and CPU frequencies to adapt to a new condition. */
-const SETTLE: Milliseconds = 300
+const SETTLE: Milliseconds = 100
 /** How long to wait for tasks to start or resume. If an overloaded machine takes longer, the report shows it. */
 const START_TIMEOUT: Milliseconds = 30_000
 const RESUME_TIMEOUT: Milliseconds = 2000
-const POLL: Milliseconds = 50
-/** The interval between simulated inputs of an active user. */
-const INPUT_INTERVAL: Milliseconds = 1000
+const POLL: Milliseconds = 10
 /** In the condition `returning`: the time from the end of a measurement until the rules count the user as away again. */
 const AWAY_MARGIN: Milliseconds = 200
 const NICEST = 19
@@ -54,7 +52,7 @@ function whenAwayRules(away: Milliseconds): string {
 }
 
 export interface ConditionSample {
-  readonly times: WorkloadTimings
+  readonly times: Partial<WorkloadTimings>
   /** The percentage of all CPUs used by the agent and its tasks, and by unrelated processes; null except on Linux. */
   readonly own: number | null
   readonly others: number | null
@@ -110,26 +108,27 @@ export class InterferenceTestbed {
     }
   }
 
-  /** Times the foreground workloads under one condition. */
+  /** Times one foreground workload under one condition. */
   async measure(
     condition: InterferenceCondition,
+    foreground: ForegroundWorkload,
     span: Milliseconds,
     signal: AbortSignal,
   ): Promise<ConditionSample> {
-    const end = await this.#enter(condition, signal)
+    const end = await this.#enter(condition, span, signal)
     try {
-      await sleep(SETTLE, undefined, { signal })
       // A real requester runs on another machine, so it must not use CPU time here.
       process.kill(this.#agents.requester.pid, 'SIGSTOP')
       const readTicks = (): readonly CpuTicks[] =>
         [this.#agents.volunteer.pid, this.#user.pid].map(readCpuTicks).filter((ticks) => ticks !== null)
       const before = readTicks()
-      const each = span / FOREGROUND_WORKLOADS.length
-      const times =
-        condition === 'returning'
-          ? await this.#measureReturn(each, signal)
-          : await this.#user.work({ foregrounds: FOREGROUND_WORKLOADS, span: each })
-      return { times: times as WorkloadTimings, ...cpuPercentages(before, readTicks()) }
+      if (!condition.startsWith('alone')) await sleep(SETTLE, undefined, { signal })
+      const request = { foregrounds: [foreground], span }
+      // The simulated input arrives while all tasks are running.
+      const times = await (condition === 'returning'
+        ? this.#user.workAfterInput(request)
+        : this.#user.work(request))
+      return { times, ...cpuPercentages(before, readTicks()) }
     } finally {
       await end()
     }
@@ -148,7 +147,11 @@ export class InterferenceTestbed {
   }
 
   /** Sets up a condition, and returns the function that ends it. Between conditions, all agents and tasks are suspended. */
-  async #enter(condition: InterferenceCondition, signal: AbortSignal): Promise<() => Promise<void>> {
+  async #enter(
+    condition: InterferenceCondition,
+    span: Milliseconds,
+    signal: AbortSignal,
+  ): Promise<() => Promise<void>> {
     switch (condition) {
       case 'alone':
       case 'alone-again':
@@ -160,15 +163,15 @@ export class InterferenceTestbed {
         this.#wake()
         this.#user.touch()
         await this.#agents.volunteer.client.setRules({ text: DEFAULTS })
-        const touches = setInterval(() => this.#user.touch(), INPUT_INTERVAL)
-        return () => {
-          clearInterval(touches)
-          return this.#rest()
-        }
-      }
-      case 'returning':
-        this.#wake()
         return () => this.#rest()
+      }
+      case 'returning': {
+        const away = Math.ceil(span + AWAY_MARGIN)
+        await sleep(Math.max(0, this.#user.lastInput + away - performance.now()), undefined, { signal })
+        this.#wake()
+        await this.#compute(whenAwayRules(away), signal)
+        return () => this.#rest()
+      }
       case 'computing-quiet':
       case 'computing-normal':
       case 'computing':
@@ -183,19 +186,6 @@ export class InterferenceTestbed {
         }
       }
     }
-  }
-
-  /** Times each workload right after the user returns: simulated input arrives while all tasks are running. */
-  async #measureReturn(span: Milliseconds, signal: AbortSignal): Promise<Partial<WorkloadTimings>> {
-    const away = Math.ceil(span + AWAY_MARGIN)
-    const times: Partial<WorkloadTimings>[] = []
-    for (const foreground of FOREGROUND_WORKLOADS) {
-      await sleep(Math.max(0, this.#user.lastInput + away - performance.now()), undefined, { signal })
-      await this.#compute(whenAwayRules(away), signal)
-      await sleep(SETTLE, undefined, { signal })
-      times.push(await this.#user.workAfterInput({ foregrounds: [foreground], span }))
-    }
-    return Object.assign({}, ...times) as Partial<WorkloadTimings>
   }
 
   #wake(): void {
