@@ -66,7 +66,7 @@ jobs:
       - run: npm ci
       - run: npm run installer -- ${{ matrix.system }}
 
-      - name: Install, compute with kernel containment, and remove
+      - name: Install, compute with kernel containment, run the self-test, and remove
         if: matrix.system == 'linux'
         run: |
           sudo apt-get update
@@ -74,8 +74,12 @@ jobs:
           askee doctor
           askee doctor --json | jq --exit-status '.executor | .tier == "contained" and .engine == "wasmtime"'
           askee simulate --nodes 3 --workload primes
+          sudo apt-get install --yes xvfb dbus-x11 openbox trayer dunst
+          xvfb-run --auto-servernum --server-args='-screen 0 1280x800x24' dbus-run-session -- bash -c '
+            openbox & dunst & trayer --edge top --align left --widthtype request --SetDockType false &
+            askee self-test --output reports --json > self-test.json' || true
           sudo DEBIAN_FRONTEND=noninteractive apt-get purge --yes askee askee-desktop
-      - name: Install, compute with kernel containment, and remove
+      - name: Install, compute with kernel containment, run the self-test, and remove
         if: matrix.system == 'windows'
         shell: pwsh
         run: |
@@ -86,17 +90,38 @@ jobs:
           $executor = (& $askee doctor --json | ConvertFrom-Json).executor
           if ($executor.tier -ne 'contained' -or $executor.engine -ne 'wasmtime') { throw 'wasmtime is not contained' }
           & $askee simulate --nodes 3 --workload primes
+          $PSNativeCommandUseErrorActionPreference = $false
+          & $askee self-test --output reports --json | Set-Content self-test.json
+          $global:LASTEXITCODE = 0
           Start-Process -Wait "$env:LOCALAPPDATA/Programs/Askee/Uninstall.exe" /S
           if (Test-Path "$env:LOCALAPPDATA/Programs/Askee") { throw 'Askee was not removed' }
-      - name: Verify the signature, and compute with kernel containment
+      - name: Verify the signature, install, compute with kernel containment, and run the self-test
         if: matrix.system == 'macos'
         run: |
           hdiutil attach dist/*-arm64.dmg
           codesign --verify --deep /Volumes/Askee/Askee.app
-          askee=/Volumes/Askee/Askee.app/Contents/Resources/askee/node_modules/askee/lib/apps/cli/bin/askee.js
+          cp -R /Volumes/Askee/Askee.app /Applications
+          askee=/Applications/Askee.app/Contents/Resources/bin/askee
           "$askee" doctor
           "$askee" doctor --json | jq --exit-status '.executor | .tier == "contained" and .engine == "wasmtime"'
           "$askee" simulate --nodes 3 --workload primes
+          "$askee" self-test --output reports --json > self-test.json || true
+
+      - uses: actions/upload-artifact@v5
+        if: ${{ !cancelled() }}
+        with:
+          name: self-test-${{ matrix.system }}
+          path: |
+            reports
+            self-test.json
+      - name: Judge the self-test
+        env:
+          # These checks need a permission that only a person can give. All others must pass.
+          EXCUSED: ${{ matrix.system == 'macos' && 'qr-code notification' || '' }}
+        run: |
+          test -s self-test.json
+          jq --raw-output '.checks[] | "- \(.status): \(.name): \(.detail)"' self-test.json | tee -a "$GITHUB_STEP_SUMMARY"
+          jq --exit-status '[.checks[] | select(.status != "passed") | .name] - (env.EXCUSED | split(" ")) == []' self-test.json
 
       - uses: actions/upload-artifact@v5
         with:

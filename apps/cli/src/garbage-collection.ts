@@ -75,19 +75,19 @@ function compactWhileIdle(): void {
     const { user, system } = process.cpuUsage(cpu)
     cpu = process.cpuUsage()
     const isIdle = (user + system) / 1000 < IDLE_CPU_SHARE * IDLE_CHECK_MS
-    const hasGrown = process.memoryUsage.rss() > compactedBytes + COMPACTION_STEP_BYTES
+    const hasGrown = heldBytes() > compactedBytes + COMPACTION_STEP_BYTES
     if (!isIdle || !hasGrown || usedBytes() > MAX_COMPACTED_BYTES) return
-    const { releaseFreeMemory } = await import('@askee/profile/system')
+    const { releaseIdleMemory } = await import('@askee/profile')
     // Most bytecode ran only once, during the start. V8 compiles the rest again on demand.
     setFlagsFromString('--stress-flush-code')
     collectGarbage({ type: 'major', flavor: 'last-resort' })
     setFlagsFromString('--no-stress-flush-code')
     // V8 frees the rest on other threads.
     await sleep(SETTLE_MS, undefined, { ref: false })
-    releaseFreeMemory()
-    compactedBytes = process.memoryUsage.rss()
+    releaseIdleMemory()
+    compactedBytes = heldBytes()
   }
-  // The import fails while a package manager replaces the program's files.
+  // A failure only leaves the memory in use.
   setInterval(() => check().catch(() => undefined), IDLE_CHECK_MS).unref()
 }
 
@@ -96,6 +96,11 @@ function collectGarbage(...options: Parameters<GarbageCollector>): void {
   if (collector === undefined) setFlagsFromString('--expose-gc')
   collector ??= runInNewContext('gc') as GarbageCollector
   collector(...options)
+}
+
+function heldBytes(): number {
+  const { total_physical_size: heap, external_memory: buffers } = getHeapStatistics()
+  return heap + buffers
 }
 
 function usedBytes(): number {

@@ -27,6 +27,7 @@ import { createResultsCommand } from './commands/results.ts'
 import { createRulesCommand } from './commands/rules.ts'
 import { runProgramCommand } from './commands/run.ts'
 import { createCompareValuesCommand, createRuntimeCommand } from './commands/runtime.ts'
+import { createSelfTestCommand } from './commands/self-test.ts'
 import { createServeCommand } from './commands/serve/index.ts'
 import { createSimulateCommand } from './commands/simulate.ts'
 import { createStatusCommand } from './commands/status.ts'
@@ -59,6 +60,7 @@ function addCommands(program: Command): void {
       createUiCommand(),
       createStatusCommand(),
       createDoctorCommand(),
+      createSelfTestCommand(),
       createUpdateCommand(),
       completionCommand(program),
       createHelpCommand(program),

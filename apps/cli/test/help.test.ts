@@ -21,7 +21,7 @@ function help(...words: string[]): { text: string; exitCode: number } {
 }
 
 const commandsIn = (text = ''): string[] =>
-  [...text.matchAll(/^ {2}(\w[\w+]*)/gm)].map(([, name = '']) => name)
+  [...text.matchAll(/^ {2}(\w[\w+-]*)/gm)].map(([, name = '']) => name)
 const names = createProgram().commands.map((command) => command.name())
 
 it('CLI-1 askee --help shows about a dozen commands, which all exist', () => {

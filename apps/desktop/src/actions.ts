@@ -1,5 +1,4 @@
 import type { ControlClient } from '@askee/client'
-import { systemTimers } from '@askee/core'
 import type { DesktopBridge } from '@askee/dashboard/desktop'
 import type { AgentMonitor } from './agent/monitor.ts'
 import type { TrayAction } from './tray/model.ts'
@@ -7,8 +6,6 @@ import type { AgentWindow } from './window.ts'
 
 /** How long the menu item "run anyway" overrides the user's rules. It must match the item's label. */
 const ANYWAY_MS = 30 * 60_000
-/** How long the menu takes to fade out. Until then it may cover the code on the screen. */
-const MENU_FADE_MS = 300
 
 export interface ActionComponents {
   readonly client: ControlClient
@@ -52,8 +49,8 @@ export async function performAction(components: ActionComponents, act: TrayActio
       return live || ask(id)
     }
     case 'scan': {
-      await systemTimers.sleep(MENU_FADE_MS)
       const link = await bridge.scanScreen()
+      if (link === false) return ask('no-screen')
       return ask(link === null ? 'no-code' : linkScreen(link))
     }
     case 'open':

@@ -14,6 +14,7 @@ export function serveBridge(
     settings: () => bridge.settings(),
     setSettings: (change) => bridge.setSettings(parseChange(change)),
     scanScreen: () => bridge.scanScreen(),
+    selfTest: async () => bridge.selfTest?.(),
     openWindow: (screen) => bridge.openWindow(parseScreen(screen)),
   }
   for (const [channel, handler] of Object.entries(handlers)) {

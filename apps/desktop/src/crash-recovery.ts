@@ -1,3 +1,4 @@
+import { systemClock } from '@askee/core'
 import { spawnDetached } from './spawn-detached.ts'
 
 /** The option with which the watchdog passes the number of consecutive crashes to the restarted app. */
@@ -11,11 +12,21 @@ export interface WatchdogInit {
   readonly command: readonly string[]
   /** The number of consecutive crashes before this run. */
   readonly crashes: number
+  readonly startedAt: number
 }
 
 /** Starts the process that restarts this one after a crash. Returns a function that ends it. */
-export function startWatchdog(node: string, script: string, init: WatchdogInit): () => void {
-  const child = spawnDetached(node, [script, JSON.stringify(init)], { stdin: 'pipe' })
+export function startWatchdog(
+  node: string,
+  script: string,
+  init: Omit<WatchdogInit, 'startedAt'>,
+): () => void {
+  const args = [script, JSON.stringify({ ...init, startedAt: systemClock.now() })]
+  // A shell waits in a fraction of Node's memory. Windows has none that could start Node without a console window.
+  const child =
+    process.platform === 'win32'
+      ? spawnDetached(node, args, { stdin: 'pipe' })
+      : spawnDetached('/bin/sh', ['-c', 'read -r _; exec "$0" "$@"', node, ...args], { stdin: 'pipe' })
   child.on('error', ({ message }) => process.stderr.write(`Askee cannot restart after a crash: ${message}\n`))
   return () => void (child.pid !== undefined && child.kill('SIGKILL'))
 }

@@ -6,10 +6,12 @@ export type ElectronApi = Pick<
   | 'app'
   | 'BrowserWindow'
   | 'desktopCapturer'
+  | 'dialog'
   | 'ipcMain'
   | 'Menu'
   | 'Notification'
   | 'screen'
   | 'session'
+  | 'systemPreferences'
   | 'Tray'
 > & { readonly nativeImage: typeof import('electron/common').nativeImage }

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, unlinkSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { dirname, join } from 'node:path'
 import type { App } from 'electron'
@@ -11,31 +11,39 @@ export interface LoginItem {
 
 /** The option that starts the app without its window. */
 export const START_HIDDEN_OPTION = '--hidden'
-const LAUNCH_LABEL = 'askee.login'
+const NAME = 'askee'
+
+/** Returns the file that holds a login item. Windows uses the registry instead. */
+export function locateLoginFile(name: string, platform = process.platform): string | undefined {
+  if (platform === 'darwin') return join(homedir(), `Library/LaunchAgents/${name}.login.plist`)
+  const config = process.env.XDG_CONFIG_HOME || join(homedir(), '.config')
+  return platform === 'win32' ? undefined : join(config, `autostart/${name}.desktop`)
+}
 
 /** @param command the command line that starts the app */
 export function createLoginItem(
   app: App,
   command: readonly string[],
   platform = process.platform,
+  name = NAME,
 ): LoginItem {
   // Start hidden: the window opens only when the user asks for it.
   const args = [START_HIDDEN_OPTION]
-  if (platform === 'linux') {
-    const folder = join(process.env.XDG_CONFIG_HOME || join(homedir(), '.config'), 'autostart')
-    return createFileItem(join(folder, 'askee.desktop'), formatDesktopEntry([...command, ...args]))
-  }
   // Windows finds the entry by its arguments. macOS ignores them, and reports `wasOpenedAtLogin` instead.
   const system: LoginItem = {
-    isSet: () => app.getLoginItemSettings({ args }).openAtLogin,
+    isSet() {
+      const { openAtLogin, executableWillLaunchAtLogin } = app.getLoginItemSettings({ args })
+      // The entry stays when the user switches it off in Windows' settings.
+      return openAtLogin && (platform !== 'win32' || executableWillLaunchAtLogin !== false)
+    },
     set: (isWanted) => app.setLoginItemSettings({ openAtLogin: isWanted, args }),
   }
-  if (platform !== 'darwin') return system
+  const file = locateLoginFile(name, platform)
+  if (file === undefined) return system
+  if (platform !== 'darwin') return createFileItem(file, formatDesktopEntry([...command, ...args]))
   // A login item may fail silently unless the app is notarized. A launch agent replaces the item that earlier versions set.
-  const agent = createFileItem(
-    join(homedir(), `Library/LaunchAgents/${LAUNCH_LABEL}.plist`),
-    formatLaunchAgent([...command, ...args]),
-  )
+  const agent = createFileItem(file, formatLaunchAgent(`${name}.login`, [...command, ...args]))
+  if (name !== NAME) return agent
   return {
     isSet: () => agent.isSet() || system.isSet(),
     set(isWanted) {
@@ -46,23 +54,26 @@ export function createLoginItem(
 }
 
 function createFileItem(file: string, content: string): LoginItem {
+  const read = (): string | undefined => (existsSync(file) ? readFileSync(file, 'utf8') : undefined)
   return {
-    isSet: () => existsSync(file),
+    // Linux desktops switch an entry off with one of these lines.
+    isSet: () => existsSync(file) && !/^(?:Hidden=true|X-GNOME-Autostart-enabled=false)/m.test(read() ?? ''),
     set(isWanted) {
-      if (!isWanted) return rmSync(file, { force: true })
+      if (!isWanted) return existsSync(file) ? unlinkSync(file) : undefined
       mkdirSync(dirname(file), { recursive: true })
-      writeFileSync(file, content)
+      // macOS notifies the user of each change.
+      if (read() !== content) writeFileSync(file, content)
     },
   }
 }
 
-function formatLaunchAgent(command: readonly string[]): string {
+function formatLaunchAgent(label: string, command: readonly string[]): string {
   const strings = command.map(
     (part) => `<string>${part.replace(/[&<>]/g, (c) => `&#${c.charCodeAt(0)};`)}</string>`,
   )
   return `<?xml version="1.0" encoding="UTF-8"?>
 <plist version="1.0"><dict>
-<key>Label</key><string>${LAUNCH_LABEL}</string>
+<key>Label</key><string>${label}</string>
 <key>ProgramArguments</key><array>${strings.join('')}</array>
 <key>ProcessType</key><string>Interactive</string>
 <key>RunAtLoad</key><true/>

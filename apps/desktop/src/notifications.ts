@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import type { ProjectView } from '@askee/client'
-import { DAY } from '@askee/core/units'
+import { systemTimers } from '@askee/core'
+import { DAY, MINUTE } from '@askee/core/units'
 import type { Messages } from '@askee/dashboard/i18n'
 import type { SettingsStore } from './settings.ts'
 import type { TrayAction } from './tray/model.ts'
@@ -13,6 +14,8 @@ const STORY_INTERVAL_MS = 3 * DAY
 const MAX_STORY_AGE_MS = 7 * DAY
 const MAX_STORY_LENGTH = 160
 const MAX_ANNOUNCED = 500
+/** The delay before a notice that the system did not show is sent again. */
+const RETRY_MS = 5 * MINUTE
 
 export interface Notice {
   readonly title: string
@@ -27,42 +30,61 @@ export interface Notifier {
   announceQuestions(questions: readonly Question[], messages: Messages): void
   /** Asks about starting at login, for a consent from the command line or from an earlier version. */
   askAboutLogin(messages: Messages): void
+  /** Explains the prompt of Windows' firewall, which names the agent's Node.js instead of Askee. */
+  explainFirewall(messages: Messages): void
   /** Announces at most one story: thanks for a job that has ended, or else news. */
   announceStory(projects: readonly ProjectView[], messages: Messages, now: number): void
 }
 
-export function createNotifier(settings: SettingsStore, show: (notice: Notice) => void): Notifier {
-  const isNew = ({ key }: { key: string }): boolean => !settings.get().announced.includes(hash(key))
-  const remember = (shown: readonly { key: string }[], more: { lastStoryAt?: number } = {}): void => {
-    const announced = [...settings.get().announced, ...shown.map(({ key }) => hash(key))].slice(
-      -MAX_ANNOUNCED,
-    )
-    try {
-      settings.set({ announced, ...more })
-    } catch {
-      // At worst, the notification is repeated after a restart.
+/** @param send resolves to whether the notice was shown. One that was not is sent again later */
+export function createNotifier(
+  settings: SettingsStore,
+  send: (notice: Notice) => Promise<boolean>,
+): Notifier {
+  /** The keys of the notices that are being sent, or wait for another attempt. */
+  const pending = new Set<string>()
+  const isNew = ({ key }: { key: string }): boolean =>
+    !pending.has(key) && !settings.get().announced.includes(hash(key))
+  const announce = (
+    notice: Notice,
+    about: readonly { key: string }[],
+    more: { lastStoryAt?: number } = {},
+  ): void => {
+    for (const { key } of about) pending.add(key)
+    const retry = (): void => {
+      for (const { key } of about) pending.delete(key)
     }
+    const remember = (): void => {
+      const announced = [...settings.get().announced, ...about.map(({ key }) => hash(key))]
+      settings.set({ announced: announced.slice(-MAX_ANNOUNCED), ...more })
+      retry()
+    }
+    // If the settings cannot be written, the notice is repeated after a restart.
+    send(notice)
+      .then((isShown) => (isShown ? remember() : systemTimers.after(RETRY_MS, retry)))
+      .catch(() => undefined)
+  }
+  const announceOnce = (key: string, notice: Notice): void => {
+    if (settings.get().notifications && isNew({ key })) announce(notice, [{ key }])
   }
   return {
     announceQuestions(questions, messages) {
       const fresh = questions.filter((question) => question.type !== 'trial' && isNew(question))
-      if (fresh.length === 0 || !settings.get().notifications) return
-      remember(fresh)
-      const invitation = fresh.find(({ type }) => type === 'invitation')
+      if (!settings.get().notifications) return
+      const invitations = fresh.filter(({ type }) => type === 'invitation')
       for (const question of fresh) {
-        if (question.type === 'invitation' && question !== invitation) continue
+        if (invitations.indexOf(question) > 0) continue
         const act = { type: 'prompt', screen: question.consent } as const
-        show({ title: question.text, body: explain(question, messages), act })
+        const about = question.type === 'invitation' ? invitations : [question]
+        announce({ title: question.text, body: explain(question, messages), act }, about)
       }
     },
     askAboutLogin({ tray }) {
-      const { isLoginAnswered, notifications } = settings.get()
-      const question = { key: 'login' }
-      if (isLoginAnswered || !notifications || !isNew(question)) return
-      remember([question])
       const act = { type: 'settings', change: { startAtLogin: true } } as const
-      show({ title: tray.notAtLogin, body: tray.notAtLoginWhy, act })
+      if (!settings.get().isLoginAnswered)
+        announceOnce('login', { title: tray.notAtLogin, body: tray.notAtLoginWhy, act })
     },
+    explainFirewall: ({ tray }) => announceOnce('firewall', { title: tray.firewall, body: tray.firewallWhy }),
     announceStory(projects, messages, now) {
       const { notifications, lastStoryAt } = settings.get()
       // The absolute value keeps a clock that was once set far ahead from silencing all stories.
@@ -73,8 +95,8 @@ export function createNotifier(settings: SettingsStore, show: (notice: Notice) =
       const [story] = recent
       if (story === undefined) return
       // The window shows the others, so they get no notification of their own.
-      remember(recent, { lastStoryAt: now })
-      show({ title: story.title, body: story.body, act: { type: 'open', screen: 'impact' } })
+      const act = { type: 'open', screen: 'impact' } as const
+      announce({ title: story.title, body: story.body, act }, recent, { lastStoryAt: now })
     },
   }
 }

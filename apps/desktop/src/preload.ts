@@ -8,6 +8,7 @@ const bridge: DesktopBridge = {
   settings: () => ipcRenderer.invoke('settings'),
   setSettings: (change) => ipcRenderer.invoke('setSettings', change),
   scanScreen: () => ipcRenderer.invoke('scanScreen'),
+  selfTest: () => ipcRenderer.invoke('selfTest'),
   openWindow: (screen) => ipcRenderer.invoke('openWindow', screen),
 }
 contextBridge.exposeInMainWorld('askeeDesktop', bridge)

@@ -1,15 +1,45 @@
-import type { DesktopCapturerSource, Size } from 'electron'
+import { systemTimers } from '@askee/core'
+import type { BrowserWindow, DesktopCapturerSource, Size } from 'electron'
 import { decodeQR } from 'qr/decode.js'
 import type { ElectronApi } from './electron.ts'
 
 /** How hard the QR decoder tries, and its time limit in milliseconds for each screen. */
 const EFFORT = { effort: 8, timeLimit: 3000 }
 
+/** How long a menu or window takes to fade out. Until then it may cover the code. */
+const FADE_MS = 300
+
+/**
+ * Returns the first invitation in a QR code on any screen; null if there is none, and false if macOS forbids screenshots.
+ * @param windows the app's own windows, which are hidden meanwhile
+ */
+export async function scanScreens(
+  electron: Pick<ElectronApi, 'desktopCapturer' | 'screen' | 'systemPreferences'>,
+  windows: readonly (BrowserWindow | undefined)[],
+): Promise<string | null | false> {
+  if (
+    process.platform === 'darwin' &&
+    electron.systemPreferences.getMediaAccessStatus('screen') !== 'granted'
+  ) {
+    // The attempt fails, but makes macOS ask the user and list Askee in its settings.
+    void findInvitation(electron).catch(() => undefined)
+    return false
+  }
+  const covering = windows.filter((window) => window?.isVisible() && !window.isMinimized())
+  for (const window of covering) window?.hide()
+  try {
+    await systemTimers.sleep(FADE_MS)
+    return await findInvitation(electron)
+  } finally {
+    for (const window of covering) if (!window?.isDestroyed()) window?.show()
+  }
+}
+
 /**
  * Takes one screenshot of each screen, and returns the first invitation in a QR code, or null. The screenshots stay in this
  * function. Other codes are ignored, because opening their text would contact the host that they name.
  */
-export async function scanScreens({
+async function findInvitation({
   desktopCapturer,
   screen,
 }: Pick<ElectronApi, 'desktopCapturer' | 'screen'>): Promise<string | null> {

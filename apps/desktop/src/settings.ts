@@ -10,6 +10,8 @@ export interface StoredSettings {
   readonly announced: readonly string[]
   /** When the last notification with thanks or news was shown. */
   readonly lastStoryAt: number
+  /** The language chosen in the window; empty for the system's, and null until it has been copied from there. */
+  readonly language: string | null
 }
 
 export interface SettingsStore {
@@ -20,12 +22,13 @@ export interface SettingsStore {
 
 /** Opens the settings file. A missing or damaged file, or a field of the wrong type, gives the default. */
 export function openSettings(file: string): SettingsStore {
-  const { isLoginAnswered, notifications, announced, lastStoryAt } = readObject(file)
+  const { isLoginAnswered, notifications, announced, lastStoryAt, language } = readObject(file)
   let settings: StoredSettings = {
     isLoginAnswered: isLoginAnswered === true,
     notifications: notifications !== false,
     announced: Array.isArray(announced) ? announced.map(String) : [],
     lastStoryAt: typeof lastStoryAt === 'number' ? lastStoryAt : 0,
+    language: typeof language === 'string' ? language : null,
   }
   return {
     get: () => settings,

@@ -1,33 +1,41 @@
+import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
-import { createControlClient } from '@askee/client'
+import { type ControlClient, createControlClient } from '@askee/client'
 import { errorText, systemClock, systemTimers } from '@askee/core'
 import type { DesktopBridge, DesktopSettings } from '@askee/dashboard/desktop'
+import { getMessages, type Messages, selectLanguage } from '@askee/dashboard/i18n'
 import { linkScreen, performAction } from './actions.ts'
-import { monitorAgent } from './agent/monitor.ts'
+import { type AgentMonitor, monitorAgent } from './agent/monitor.ts'
 import type { AgentLaunchSettings } from './agent/process.ts'
+import { buildApplicationMenu } from './app-menu.ts'
 import { serveBridge } from './bridge.ts'
 import { startWatchdog } from './crash-recovery.ts'
 import { findLinkArgument, isInvitationLink } from './deep-link.ts'
 import type { ElectronApi } from './electron.ts'
 import { APP_ID } from './identity.ts'
-import { createLoginItem, START_HIDDEN_OPTION } from './login-item.ts'
-import { createNotifier, type Notice } from './notifications.ts'
+import { type LoginItem, START_HIDDEN_OPTION } from './login-item.ts'
+import { createNotificationSender, type NotificationSender } from './notification-sender.ts'
+import { createNotifier } from './notifications.ts'
 import { placePrompt } from './prompt-frame.ts'
 import { scanScreens } from './scan-screen.ts'
+import { launchSelfTest } from './self-test/launch.ts'
 import { openSettings } from './settings.ts'
 import { spawnDetached } from './spawn-detached.ts'
-import { createTrayView } from './tray/icon.ts'
-import { loadMessages } from './tray/language.ts'
+import { createTrayView, type TrayView } from './tray/icon.ts'
+import { followLanguage } from './tray/language.ts'
 import { buildTrayModel, type TrayAction } from './tray/model.ts'
 import { listQuestions } from './tray/questions.ts'
 import { describeStatus } from './tray/status-text.ts'
 import { createUpgradeDetector } from './upgrade.ts'
-import { createAgentWindow, STORAGE_PARTITION } from './window.ts'
+import { type AgentWindow, createAgentWindow, STORAGE_PARTITION } from './window.ts'
 
 /** How often the app checks for thanks, news and an upgrade of its files. */
 const CHECK_PERIOD_MS = 60_000
-/** The option that ends a running app, which the Windows installer uses. The agent keeps running. */
+const STOP_RETRY_MS = 3000
+/** The option that ends a running app and its agent. */
 const QUIT = '--quit'
+/** With this further option the agent keeps running. The Windows installer stops it later. */
+const KEEP_AGENT = '--keep-agent'
 
 export interface DesktopAppInit {
   readonly program: AgentLaunchSettings
@@ -35,7 +43,7 @@ export interface DesktopAppInit {
   readonly socket: string
   /** Folder of the built app, with its preload script and tray icons. */
   readonly folder: string
-  /** The command line that starts this app, used to start it at login and to register it for invitation links. */
+  /** The command line that starts this app, used to restart it. */
   readonly self: readonly string[]
   /** Command line arguments, which may include an invitation link. */
   readonly args: readonly string[]
@@ -43,12 +51,31 @@ export interface DesktopAppInit {
   readonly crashes: number
   /** The Node executable that runs the watchdog; null in a checkout, which is not restarted after a crash. */
   readonly node: string | null
+  /** Null if the app cannot start at login. */
+  readonly atLogin: LoginItem | null
+}
+
+/** The parts of the running app, which its self-test operates. */
+export interface DesktopApp {
+  readonly client: ControlClient
+  readonly agent: AgentMonitor
+  readonly tray: TrayView
+  readonly window: AgentWindow
+  readonly prompt: AgentWindow
+  readonly bridge: DesktopBridge
+  readonly notifications: NotificationSender
+  messages(): Messages
+  perform(act: TrayAction): void
 }
 
 /** Runs the app: the tray icon, its menu and the windows. A second instance passes its link to the first. */
-export async function runDesktopApp(electron: ElectronApi, init: DesktopAppInit): Promise<void> {
-  const { app, Notification } = electron
-  if (!app.requestSingleInstanceLock() || init.args.includes(QUIT)) return app.quit()
+export async function runDesktopApp(
+  electron: ElectronApi,
+  init: DesktopAppInit,
+): Promise<DesktopApp | undefined> {
+  const { app, Menu, Notification } = electron
+  const { atLogin } = init
+  if (!app.requestSingleInstanceLock() || init.args.includes(QUIT)) return void app.quit()
   // Windows shows notifications only for an id that a shortcut in the Start menu has.
   if (process.platform === 'win32') app.setAppUserModelId(APP_ID)
   const client = createControlClient(init.socket)
@@ -68,7 +95,10 @@ export async function runDesktopApp(electron: ElectronApi, init: DesktopAppInit)
     if (current === 'gone' || current === 'stopped') agent.start()
     showIfWanted?.()
   }
+  let isExiting = false
+  /** Ends the app, but not the agent. */
   const exit = (): void => {
+    isExiting = true
     agent.close()
     app.quit()
   }
@@ -78,10 +108,19 @@ export async function runDesktopApp(electron: ElectronApi, init: DesktopAppInit)
     if (isInvitationLink(url)) openApp(url)
   })
   app.on('second-instance', (_event, argv) => {
-    if (argv.includes(QUIT)) exit()
+    if (argv.includes(KEEP_AGENT)) exit()
+    else if (argv.includes(QUIT)) app.quit()
     else if (!argv.includes(START_HIDDEN_OPTION)) openApp(findLinkArgument(argv))
   })
   app.on('activate', () => openApp(null))
+  // Cmd+Q, the Dock, the menu and signals all arrive here. Without its icon, nobody would see that the agent still works.
+  app.on('before-quit', (event) => {
+    if (isExiting || (!init.args.includes('--data') && isAgentAService())) return
+    event.preventDefault()
+    // A log-out may be ending the agent too. If the second attempt also fails, the icon stays.
+    const stopAgain = (): Promise<void> => systemTimers.sleep(STOP_RETRY_MS).then(agent.stop)
+    agent.stop().catch(stopAgain).then(exit, reportFailure)
+  })
   // The icon stays when the windows are closed.
   app.on('window-all-closed', () => undefined)
   await app.whenReady()
@@ -97,16 +136,35 @@ export async function runDesktopApp(electron: ElectronApi, init: DesktopAppInit)
     })
     app.on('before-quit', stopWatchdog)
   }
-  // On Linux the package's desktop entry registers the scheme, and this call would block on shell scripts.
-  if (process.platform !== 'linux') app.setAsDefaultProtocolClient('askee', file, first)
 
-  const { cookies } = electron.session.fromPartition(STORAGE_PARTITION)
-  let messages = await loadMessages(cookies, app.getLocale())
+  const settings = openSettings(join(app.getPath('userData'), 'settings.json'))
+  const loadMessages = (): Messages => {
+    const loaded = getMessages(selectLanguage([settings.get().language, app.getLocale()]))
+    Menu.setApplicationMenu(Menu.buildFromTemplate(buildApplicationMenu(loaded)))
+    return loaded
+  }
+  let messages = loadMessages()
+  let isFollowingLanguage = false
+  const followWindows = (): void => {
+    const isOpen = window.isOpen() || prompt.isOpen()
+    // The Dock shows the app only while it has a window.
+    if (process.platform === 'darwin') app.setActivationPolicy(isOpen ? 'regular' : 'accessory')
+    if (isFollowingLanguage || !(isOpen || settings.get().language === null)) return
+    isFollowingLanguage = true
+    followLanguage(electron.session.fromPartition(STORAGE_PARTITION), settings, () => {
+      messages = loadMessages()
+      draw()
+    })
+  }
   const tray = createTrayView(electron, join(init.folder, 'pictures'), {
-    onClick: () => openApp(null),
+    // A click only looks, so it does not start an agent that the user has stopped.
+    onClick() {
+      shouldShow = true
+      showIfWanted?.()
+    },
     onAction: perform,
   })
-  const page = { messages: () => messages, preload: join(init.folder, 'preload.js') }
+  const page = { messages: () => messages, preload: join(init.folder, 'preload.js'), onToggle: followWindows }
   const window = createAgentWindow(electron, client, { ...page, frame: () => ({ width: 1080, height: 760 }) })
   const prompt = createAgentWindow(electron, client, {
     ...page,
@@ -118,13 +176,18 @@ export async function runDesktopApp(electron: ElectronApi, init: DesktopAppInit)
     },
   })
 
-  const settings = openSettings(join(app.getPath('userData'), 'settings.json'))
-  // A checkout is started through npm, which a login item cannot do.
-  const atLogin = app.isPackaged ? createLoginItem(app, init.self) : null
+  const notifications = createNotificationSender(electron, { onAction: perform, onOutcome: draw })
+  const notifier = createNotifier(settings, notifications.send)
   const readSettings = (): DesktopSettings => {
-    const { isLoginAnswered, notifications } = settings.get()
-    return { startAtLogin: atLogin?.isSet() ?? null, isLoginAnswered, notifications }
+    const stored = settings.get()
+    return {
+      startAtLogin: atLogin?.isSet() ?? null,
+      isLoginAnswered: stored.isLoginAnswered,
+      notifications: stored.notifications,
+      isBlocked: stored.notifications && notifications.isBlocked(),
+    }
   }
+  let selfTest: ReturnType<typeof launchSelfTest> | undefined
   const bridge: DesktopBridge = {
     settings: async () => readSettings(),
     async setSettings({ startAtLogin, ...others }) {
@@ -133,23 +196,22 @@ export async function runDesktopApp(electron: ElectronApi, init: DesktopAppInit)
       draw()
       return readSettings()
     },
-    scanScreen: () => scanScreens(electron),
+    scanScreen: () => scanScreens(electron, [window.current(), prompt.current()]),
+    selfTest() {
+      // Chromium's switches, such as those for a machine without a GPU, must reach the tested app too.
+      const switches = init.args.filter((one) => /^--(?:no-sandbox|disable-|ozone-)/.test(one))
+      selfTest ??= launchSelfTest(
+        init.program.command,
+        [...init.self, ...switches],
+        app.getPath('downloads'),
+      ).finally(() => {
+        selfTest = undefined
+      })
+      return selfTest
+    },
     openWindow: (screen) => window.open(screen),
   }
   serveBridge(electron.ipcMain, (url) => window.showsPage(url) || prompt.showsPage(url), bridge)
-
-  /** The latest notifications. The references keep their click handlers alive. */
-  let shown: readonly object[] = []
-  const notify = ({ title, body, act }: Notice): void => {
-    process.stderr.write(`${title} ${body}\n`)
-    if (!Notification.isSupported()) return
-    // Notification servers on Linux read the body as markup.
-    const notification = new Notification({ title, body: body.replace(/</g, '‹').replace(/>/g, '›') })
-    if (act !== undefined) notification.on('click', () => perform(act))
-    notification.show()
-    shown = [...shown.slice(-15), notification]
-  }
-  const notifier = createNotifier(settings, notify)
 
   function draw(): void {
     // Any change to TZ, even a deletion, makes Node detect the system's time zone again.
@@ -166,8 +228,12 @@ export async function runDesktopApp(electron: ElectronApi, init: DesktopAppInit)
     performAction({ client, agent, window, prompt, bridge, exit }, act).then(
       // The monitor reports an agent that does not answer.
       () => agent.poll().catch(() => undefined),
-      (error: unknown) => notify({ title: messages.failed, body: errorText(error) }),
+      reportFailure,
     )
+  }
+
+  function reportFailure(error: unknown): void {
+    void notifications.send({ title: messages.failed, body: errorText(error) })
   }
 
   showIfWanted = () => {
@@ -180,18 +246,23 @@ export async function runDesktopApp(electron: ElectronApi, init: DesktopAppInit)
     link = null
     shouldShow = false
   }
-  cookies.on('changed', async () => {
-    messages = await loadMessages(cookies, app.getLocale())
-    draw()
-  })
+  followWindows()
+  if (process.platform === 'win32') notifier.explainFirewall(messages)
   agent.onReconnect(() => {
     for (const one of [window, prompt]) void one.follow().catch(() => undefined)
   })
   agent.onChange((status) => {
     draw()
+    // macOS asks for the permission at the first call. After a consent, the user knows what it is for.
+    if (
+      status.agent === 'answers' &&
+      status.consents.some(({ live }) => live) &&
+      settings.get().notifications
+    )
+      Notification.isSupported()
     if (status.agent === 'gone' && !status.willRestart) {
       const { say, because } = describeStatus(status, messages)
-      notify({ title: say, body: because })
+      void notifications.send({ title: say, body: because })
     }
     showIfWanted?.()
   })
@@ -215,4 +286,11 @@ export async function runDesktopApp(electron: ElectronApi, init: DesktopAppInit)
   }
   // A failed check is repeated in the next period.
   systemTimers.every(CHECK_PERIOD_MS, () => void check().catch(() => undefined))
+  return { client, agent, tray, window, prompt, bridge, notifications, perform, messages: () => messages }
+}
+
+/** Whether the user has chosen to run the agent as a systemd service, which is meant to outlive a log-out. */
+function isAgentAService(): boolean {
+  if (process.platform !== 'linux') return false
+  return spawnSync('systemctl', ['--user', '--quiet', 'is-active', 'askee'], { timeout: 3000 }).status === 0
 }

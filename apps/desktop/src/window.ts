@@ -18,6 +18,8 @@ export interface AgentWindow {
   /** Call this after the agent restarts. Reloads an open window if the agent's port has changed. */
   follow(): Promise<void>
   isOpen(): boolean
+  /** Electron's window, while it is open. */
+  current(): Window | undefined
   showsNotice(): boolean
   /** Whether this window is open and `url` belongs to the agent's page in it. */
   showsPage(url: string): boolean
@@ -30,12 +32,14 @@ export interface AgentWindowInit {
   frame(): BrowserWindowConstructorOptions
   /** Path of the script that gives the page its bridge to the app. */
   readonly preload: string
+  /** Called after the window has opened or closed. */
+  onToggle?(): void
 }
 
 export function createAgentWindow(
   { BrowserWindow, Menu }: ElectronApi,
   client: ControlClient,
-  { messages, frame, preload }: AgentWindowInit,
+  { messages, frame, preload, onToggle }: AgentWindowInit,
 ): AgentWindow {
   let window: Window | undefined
   /** The URL of the agent's page. Empty until the window has opened that page. */
@@ -50,12 +54,15 @@ export function createAgentWindow(
     created.on('closed', () => {
       window = undefined
       page = ''
+      onToggle?.()
     })
     window = created
+    onToggle?.()
     return created
   }
   return {
     isOpen: () => window !== undefined,
+    current: () => window,
     showsNotice: () => window !== undefined && page === '',
     showsPage: (url) => mayNavigate(url, page),
     say(sentence) {
@@ -128,6 +135,7 @@ function createGuardedWindow(
       contextIsolation: true,
       nodeIntegration: false,
       webSecurity: true,
+      spellcheck: false,
       ...OLD_PREFERENCES,
       partition: STORAGE_PARTITION,
       preload,

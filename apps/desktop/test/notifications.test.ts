@@ -1,6 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setImmediate } from 'node:timers/promises'
 import type { ProjectView } from '@askee/client'
 import { DAY } from '@askee/core/units'
 import { getMessages } from '@askee/dashboard/i18n'
@@ -15,7 +16,9 @@ const messages = getMessages('en')
 const NOW = 100 * DAY
 let shown: Notice[] = []
 /** Each call stands for a new start of the app. */
-const start = () => createNotifier(openSettings(file), (notice) => shown.push(notice))
+const start = () => createNotifier(openSettings(file), async (notice) => shown.push(notice) > 0)
+/** Waits until a notice that was shown has been recorded. */
+const recorded = (): Promise<void> => setImmediate()
 const invitation = (id: string): Question => ({ type: 'invitation', consent: id, text: id, key: id })
 const project = (change: object): ProjectView =>
   ({
@@ -35,7 +38,7 @@ beforeEach(() => {
 })
 afterAll(() => rmSync(folder, { recursive: true }))
 
-it('DSK-4 announces each question once, also across restarts, and stores no names', () => {
+it('DSK-4 announces each question once, also across restarts, and stores no names', async () => {
   const expiry = {
     type: 'expiry',
     consent: 'reef',
@@ -44,6 +47,7 @@ it('DSK-4 announces each question once, also across restarts, and stores no name
     continuesForMs: DAY,
   } as const
   start().announceQuestions([invitation('a'), invitation('b'), expiry], messages)
+  await recorded()
   start().announceQuestions(
     [invitation('b'), expiry, { ...expiry, text: 'expired', key: 'reef 2' }],
     messages,
@@ -53,22 +57,24 @@ it('DSK-4 announces each question once, also across restarts, and stores no name
   expect(readFileSync(file, 'utf8')).not.toContain('reef')
 })
 
-it('DSK-4 asks once about starting at login, unless the user has answered', () => {
+it('DSK-4 asks once about starting at login, unless the user has answered', async () => {
   openSettings(file).set({ isLoginAnswered: true })
   start().askAboutLogin(messages)
   expect(shown).toEqual([])
   openSettings(file).set({ isLoginAnswered: false })
   start().askAboutLogin(messages)
+  await recorded()
   start().askAboutLogin(messages)
   expect(shown).toMatchObject([{ act: { change: { startAtLogin: true } } }])
 })
 
-it('DSK-5 shows at most one story in three days, and thanks before news', () => {
+it('DSK-5 shows at most one story in three days, and thanks before news', async () => {
   const jobs = [
     { id: 'unhelped', ended: NOW, contributed: 0 },
     { id: 'helped', ended: NOW, contributed: 42 },
   ]
   start().announceStory([project({ jobs, news: [news('first', NOW)] })], messages, NOW)
+  await recorded()
   const later = [project({ jobs, news: [news('first', NOW), news('second', NOW + DAY)] })]
   start().announceStory(later, messages, NOW + 2 * DAY)
   expect(shown).toMatchObject([{ body: 'Thank you: your computer did 42 tasks of it.' }])

@@ -3,7 +3,6 @@ import { getMessages } from '@askee/dashboard/i18n'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { AgentStatus } from '../src/agent/status.ts'
-import { loadMessages } from '../src/tray/language.ts'
 import { buildTrayModel, type TrayItem, type TrayModel } from '../src/tray/model.ts'
 import { listQuestions } from '../src/tray/questions.ts'
 
@@ -81,17 +80,6 @@ describe('the tray', () => {
       { label: 'Review…', act: { type: 'prompt', screen: 'c1' } },
       { label: 'Decline', act: { type: 'decline', consent: 'c1' } },
     ])
-  })
-
-  it("DSK-1 prefers the language chosen in the window to the system's language", async () => {
-    const speaks = async (value: string | undefined, locale: string): Promise<string> => {
-      const get = async ({ name }: { name?: string }) =>
-        value !== undefined && name === 'askee.language' ? [{ name, value, sameSite: 'strict' as const }] : []
-      return (await loadMessages({ get }, locale)).tray.open
-    }
-    expect(await speaks('de', 'en-GB')).toBe(getMessages('de').tray.open)
-    expect(await speaks('en', 'de-AT')).toBe(getMessages('en').tray.open)
-    expect(await speaks(undefined, 'de-AT')).toBe(getMessages('de').tray.open)
   })
 
   it.each([

@@ -5,6 +5,21 @@ export interface DesktopSettings {
   /** Whether the user has ever chosen `startAtLogin`. Until then, a consent screen proposes it. */
   readonly isLoginAnswered: boolean
   readonly notifications: boolean
+  /** Whether the system refused the last notification. */
+  readonly isBlocked?: boolean
+}
+
+export interface SelfTestCheck {
+  readonly name: string
+  readonly status: 'passed' | 'failed' | 'unchecked'
+  readonly detail: string
+}
+
+/** The output of `askee self-test --json`. */
+export interface SelfTestReport {
+  readonly checks: readonly SelfTestCheck[]
+  /** The path of the saved report. */
+  readonly file: string
 }
 
 export interface DesktopSettingsChange {
@@ -16,8 +31,13 @@ export interface DesktopSettingsChange {
 export interface DesktopBridge {
   settings(): Promise<DesktopSettings>
   setSettings(change: DesktopSettingsChange): Promise<DesktopSettings>
-  /** Returns the invitation in a QR code on any screen, or null. The page never receives the screenshot. */
-  scanScreen(): Promise<string | null>
+  /**
+   * Returns the invitation in a QR code on any screen; null if there is none, and false if the system forbids screenshots.
+   * The page never receives the screenshot.
+   */
+  scanScreen(): Promise<string | null | false>
+  /** Runs the self-test. An older app lacks it. */
+  selfTest?(): Promise<SelfTestReport>
   /** Shows a screen, such as `consent/ID`, in the main window. */
   openWindow(screen: string): Promise<void>
 }

@@ -11,7 +11,12 @@ import { desktop } from './desktop.ts'
 import { WindowLink } from './window-link.tsx'
 
 /** Gets an invitation from a link, the camera or the screen, and then shows its terms. Opening it grants nothing. */
-export function PromptScan({ link, hasCamera }: { link?: string; hasCamera?: boolean }): JSX.Element {
+export function PromptScan(props: {
+  link?: string
+  hasCamera?: boolean
+  isForbidden?: boolean
+}): JSX.Element {
+  const { link, hasCamera, isForbidden } = props
   const text = messages.prompt
   const actions = useActionRunner()
   const [isFilming, setFilming] = useState(hasCamera === true)
@@ -27,7 +32,7 @@ export function PromptScan({ link, hasCamera }: { link?: string; hasCamera?: boo
   const scanScreen = async (): Promise<void> => {
     const found = await desktop?.scanScreen()
     if (found) await open(found)
-    else location.replace('#prompt/no-code')
+    else location.replace(found === false ? '#prompt/no-screen' : '#prompt/no-code')
   }
   useEffect(() => {
     if (link !== undefined) void open(link)
@@ -47,6 +52,8 @@ export function PromptScan({ link, hasCamera }: { link?: string; hasCamera?: boo
     <>
       {hasFailed ? (
         <Headline say={text.notOpened} />
+      ) : isForbidden ? (
+        <Headline say={text.noScreen} because={text.noScreenWhy} />
       ) : (
         <Headline say={text.noCode} because={text.noCodeWhy} />
       )}

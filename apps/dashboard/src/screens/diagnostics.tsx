@@ -10,6 +10,7 @@ import {
   Section,
   ShellCommand,
 } from '../components/basics.tsx'
+import { SelfTest } from '../components/self-test.tsx'
 import { messages } from '../i18n/index.ts'
 
 /** Shows how tasks are sandboxed on this machine. */
@@ -24,6 +25,7 @@ export function DiagnosticsScreen(): JSX.Element {
     <>
       <Headline say={text.say} because={executor.tier === 'contained' ? text.contained : text.process} />
       {executor.reason !== undefined && <RawError text={executor.reason} />}
+      <SelfTest />
       {missing.length > 0 && (
         <Section title={text.missing}>
           <Layers of={missing} />

@@ -151,6 +151,7 @@ async function openTyped(text: string): Promise<string> {
 
 async function scanScreen(): Promise<string> {
   const link = await desktop?.scanScreen()
+  if (link === false) throw new Error(messages.prompt.noScreenWhy)
   if (!link) throw new AskeeError('picture/no-code-on-screen', 'no code was found')
   return link
 }

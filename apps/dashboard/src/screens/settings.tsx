@@ -129,6 +129,7 @@ function DesktopSwitches({ actions }: { actions: ActionRunner }): JSX.Element | 
           checked={settings.notifications}
           onChange={(notifications) => change({ notifications })}
         />
+        {settings.isBlocked && <span class="quiet">{messages.tray.blocked}</span>}
       </li>
     </>
   )

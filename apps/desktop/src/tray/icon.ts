@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import type { MenuItemConstructorOptions, Point } from 'electron'
+import type { Menu, MenuItemConstructorOptions, Point } from 'electron'
 import type { ElectronApi } from '../electron.ts'
 import type { TrayAction, TrayItem, TrayModel } from './model.ts'
 
@@ -8,6 +8,9 @@ export interface TrayView {
   draw(model: TrayModel): void
   /** The icon's position, or else where the menu was last used: Linux does not report the position. */
   position(): Point | undefined
+  menu(): Menu | undefined
+  /** Whether the image of the current icon could be read. */
+  hasImage(): boolean
 }
 
 /** @param pictures the folder of the icons */
@@ -22,7 +25,10 @@ export function createTrayView(
     return image
   }
   const tray = new Tray(picture('stopped'))
-  tray.on('click', handlers.onClick)
+  // On macOS, the click that opens the menu emits this event too.
+  if (process.platform !== 'darwin') tray.on('click', handlers.onClick)
+  let menu: Menu | undefined
+  let hasImage = false
   let drawn = ''
   let lastUsedAt: Point | undefined
 
@@ -46,10 +52,15 @@ export function createTrayView(
       // Replacing the menu would close it if it is open.
       if (JSON.stringify(model) === drawn) return
       drawn = JSON.stringify(model)
-      tray.setImage(picture(model.icon))
+      const image = picture(model.icon)
+      hasImage = !image.isEmpty()
+      tray.setImage(image)
       tray.setToolTip(model.tip)
-      tray.setContextMenu(Menu.buildFromTemplate(model.items.map(menuItem)))
+      menu = Menu.buildFromTemplate(model.items.map(menuItem))
+      tray.setContextMenu(menu)
     },
+    menu: () => menu,
+    hasImage: () => hasImage,
     position() {
       const { x, y, width } = tray.getBounds()
       return width > 0 ? { x, y } : lastUsedAt

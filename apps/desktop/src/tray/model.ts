@@ -176,6 +176,7 @@ function settingItems(settings: DesktopSettings, isRunning: boolean, { tray }: M
       type: 'settings',
       change: { notifications: !notifications },
     }),
+    ...(settings.isBlocked ? [{ type: 'text', label: tray.blocked } as const] : []),
     ...(isRunning ? [item(tray.hide, { type: 'hide' })] : []),
   ]
 }

@@ -7,6 +7,8 @@ declare module 'x11' {
   }
   export interface XClient extends EventEmitter {
     QueryExtension(name: string, answer: (error: unknown, found?: { readonly present: number }) => void): void
+    InternAtom(onlyIfExists: boolean, name: string, answer: (error: unknown, atom: number) => void): void
+    GetSelectionOwner(atom: number, answer: (error: unknown, window: number) => void): void
     require(extension: 'screen-saver', answer: (error: unknown, found?: ScreenSaver) => void): void
     readonly stream?: { destroy(): void }
     terminate(): void

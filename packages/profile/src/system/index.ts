@@ -1,5 +1,5 @@
 /** System calls on Windows and macOS. This entry point is small, because the freezer's watcher process loads it. */
-import { createLazyBinding, loadLibrary } from './library.ts'
+import { loadLibrary } from './library.ts'
 import { createMacosSensors } from './macos.ts'
 import type { SystemSensors } from './sensors.ts'
 import { createWindowsSensors } from './windows.ts'
@@ -13,10 +13,3 @@ export const systemSensors: SystemSensors | null =
     : process.platform === 'darwin'
       ? createMacosSensors(loadLibrary)
       : null
-
-const mallocTrim = createLazyBinding(() => loadLibrary('libc.so.6').func('int malloc_trim(size_t)'))
-
-/** Returns glibc's free memory to the system. Other allocators do that by themselves. */
-export function releaseFreeMemory(): void {
-  if (process.platform === 'linux') mallocTrim()?.(0)
-}

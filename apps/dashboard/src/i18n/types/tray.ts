@@ -5,6 +5,8 @@ export interface TrayMessages {
     cut: string
     copy: string
     paste: string
+    menu: string
+    view: string
   }
   tray: {
     starting: string
@@ -41,6 +43,13 @@ export interface TrayMessages {
     news: (who: string | number) => string
     notAtLogin: string
     notAtLoginWhy: string
+    blocked: string
+    firewall: string
+    firewallWhy: string
+    move: string
+    moveWhy: string
+    moveNow: string
+    notNow: string
   }
   expiry: {
     trialEnds: (values: { at: number; who: string | number }) => string
@@ -86,5 +95,17 @@ export interface TrayMessages {
       others: string
       notes: string
     }
+    noScreen: string
+    noScreenWhy: string
+  }
+  selfTest: {
+    title: string
+    about: string
+    run: string
+    notice: string
+    passed: string
+    failed: string
+    unchecked: string
+    saved: (path: string | number) => string
   }
 }

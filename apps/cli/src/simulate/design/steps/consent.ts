@@ -27,7 +27,10 @@ export async function showConsent(bed: Testbed, { project, volunteers }: Partici
 }
 
 /** Revokes the consent of the task that the idle step left frozen. */
-export async function showRevocation(bed: Testbed, { follower, laptop }: Participants): Promise<string> {
+export async function showRevocation(
+  bed: Testbed,
+  { follower, laptop }: Pick<Participants, 'follower' | 'laptop'>,
+): Promise<string> {
   const frozen = await laptop.send({ type: 'sample' })
   await laptop.client.runAnyway({ forMs: 600_000 })
   await bed.waitFor(

@@ -5,11 +5,14 @@ import { check, type Participants, type Testbed } from '../testbed.ts'
 import { invite } from './consent.ts'
 
 /** The CPU time that shows that a task runs. */
-const PROGRESS: Milliseconds = 200
+const PROGRESS: Milliseconds = 50
 const MIN_FROZEN_TIME: Milliseconds = 1000
 
 /** Leaves an endless task frozen on the laptop. */
-export async function showIdleDetection(bed: Testbed, { follower, laptop }: Participants): Promise<string> {
+export async function showIdleDetection(
+  bed: Testbed,
+  { follower, laptop }: Pick<Participants, 'follower' | 'laptop'>,
+): Promise<string> {
   const { client, name } = laptop
   const isYielding = async (): Promise<boolean> =>
     (await client.state()).reasons[0]?.code === 'rules/user-active'

@@ -1,0 +1,91 @@
+import { once } from 'node:events'
+import { AskeeError } from '@askee/core'
+import { chooseExecutor } from '@askee/sandbox'
+import { invite, showRevocation } from '../simulate/design/steps/consent.ts'
+import { showIdleDetection } from '../simulate/design/steps/idle.ts'
+import { Testbed } from '../simulate/design/testbed.ts'
+import { SimulatedFleet } from '../simulate/fleet.ts'
+import { EXECUTOR_COMPONENTS } from '../simulate/simulate.ts'
+import { checkApp } from './app.ts'
+import { APP_CHECKS, type Observation, runCheck, type SelfTestCheck } from './checks.ts'
+import { checkContainment, checkSandbox } from './sandbox.ts'
+import { checkIdleSensor, checkLoadSensors, readSensors } from './sensors.ts'
+
+/** When the app's checks and all checks must have ended. The rest of two minutes is for cleaning up. */
+const APP_DEADLINE_MS = 80_000
+const DEADLINE_MS = 110_000
+
+/**
+ * Checks the real parts of this computer, and yields the outcome of each check.
+ * @param app the command line that starts the desktop app; empty if there is none
+ * @param folder an empty folder for the app's data and screenshots
+ */
+export async function* runSelfTest(
+  app: readonly string[],
+  folder: string,
+  interrupted: AbortSignal,
+): AsyncGenerator<SelfTestCheck> {
+  const ended = new AbortController()
+  const timers = [APP_DEADLINE_MS, DEADLINE_MS].map((deadline) => AbortSignal.timeout(deadline))
+  const [appSignal = interrupted, signal = interrupted] = timers.map((timer) =>
+    AbortSignal.any([interrupted, ended.signal, timer]),
+  )
+  const fleet = await SimulatedFleet.create()
+  const bed = new Testbed(fleet, 'best', signal)
+  const executor = chooseExecutor(EXECUTOR_COMPONENTS, { policy: 'best' })
+  const timeOut = async (): Promise<never> => {
+    if (!signal.aborted) await once(signal, 'abort')
+    throw new AskeeError('simulate/design', `timed out waiting for ${bed.awaited}. Is this computer busy?`)
+  }
+  const inTime = <T>(work: Promise<T>): Promise<T> =>
+    Promise.race([work, timeOut()]).catch((error: unknown) =>
+      signal.aborted ? timeOut() : Promise.reject(error),
+    )
+  const run = (name: SelfTestCheck['name'], observe: () => Promise<Observation>): Promise<SelfTestCheck> =>
+    runCheck(name, async () => (signal.aborted ? { unchecked: 'no time was left' } : inTime(observe())))
+  const launchProject = bed.launch('project', 'A')
+  const launchLaptop = bed.launch('volunteer', '1', { isInUse: true })
+  const machines = async () => ({ follower: await launchProject, laptop: await launchLaptop })
+  const invitation = launchProject.then(({ client }) =>
+    client.createInvitation({
+      name: 'Self-test',
+      purpose: 'Testing this computer',
+      kinds: ['scientific-compute'],
+    }),
+  )
+  // Each failure is reported by the check that needs the result.
+  void Promise.allSettled([launchLaptop, invitation])
+  try {
+    const code = app.length === 0 ? undefined : (await inTime(invitation).catch(() => undefined))?.code
+    const detail = app.length === 0 ? 'the desktop app is not installed' : 'no agent started'
+    if (code !== undefined) yield* checkApp(app, folder, code, appSignal)
+    else for (const name of APP_CHECKS) yield { name, status: 'unchecked', detail }
+
+    const sensors = readSensors()
+    yield await run('idle-sensor', () => sensors.then(checkIdleSensor))
+    yield await run('load-sensors', () => sensors.then(checkLoadSensors))
+    bed.awaited = 'the task'
+    const started = executor.start()
+    yield await run('sandbox', () => started.then(() => checkSandbox(executor, folder)))
+    yield await run('containment', () => started.then(() => checkContainment(executor)))
+    const freezing = await run('freezing', async () => {
+      const { follower, laptop } = await machines()
+      // Without a consent, the laptop has no reason to watch its user.
+      await invite(follower, [laptop])
+      await bed.waitFor(
+        'the rules to apply',
+        async () => (await laptop.client.state()).reasons[0]?.source === 'rules',
+      )
+      return `with a simulated user, ${await showIdleDetection(bed, { follower, laptop })}`
+    })
+    yield freezing
+    yield await run('revoking', async () =>
+      freezing.status === 'passed'
+        ? showRevocation(bed, await machines())
+        : { unchecked: 'it needs a frozen task' },
+    )
+  } finally {
+    ended.abort()
+    await Promise.all([fleet.stop(), executor.stop()])
+  }
+}
