@@ -30,6 +30,8 @@ import { CREDENTIALS_CHECK_PERIOD, MAX_LISTING_REFRESH, MIN_LISTING_REFRESH } fr
 
 /** Further requests wait for the next poll, to stay within the requester's rate limit. */
 const MAX_REQUESTS_PER_POLL = 4
+/** A requester without the protocol is either starting or old. An old one penalizes each request, so it is asked rarely. */
+const OLD_REQUESTER_RETRY_DELAY: Milliseconds = 5000
 
 interface Listing {
   /** The time over which the requester wants offers to be spread. */
@@ -82,7 +84,7 @@ export class CampaignFinder {
   readonly #capable = new Set<NodeId>()
   /** The index in `VERSIONS` that each connected requester answered. It penalizes requests for unsupported protocols. */
   readonly #versions = new Map<NodeId, number>()
-  /** When to ask each starting requester again, on the monotonic clock, and the delay that led to that time. */
+  /** When to repeat each failed request, on the monotonic clock, and the delay that led to that time. */
   readonly #retries = new Map<NodeId, { at: Milliseconds; readonly delay: Milliseconds }>()
   #credentialsCheckedAt = Number.NEGATIVE_INFINITY
 
@@ -99,9 +101,10 @@ export class CampaignFinder {
     for (const peers of [this.#unasked, this.#listed, this.#versions, this.#retries]) peers.delete(peer)
   }
 
-  /** Makes the next `poll` ask the requesters again. Those of earlier versions are left out, because they penalize the request. */
+  /** Makes the next `poll` ask the requesters again. Those that may be old are left out, because they penalize the request. */
   repeat(): void {
-    for (const peer of [...this.#listed.keys(), ...this.#retries.keys()]) this.#unasked.add(peer)
+    for (const peer of [...this.#listed.keys(), ...this.#retries.keys()])
+      if (this.#capable.has(peer)) this.#unasked.add(peer)
   }
 
   /** Asks a requester soon, because it has private work or has changed whom it admits. It is dialed if necessary. */
@@ -186,11 +189,14 @@ export class CampaignFinder {
         for (const manifest of response.manifests) this.#onManifest(manifest)
       })
     } catch (error) {
-      if (this.#capable.has(peer) && refusalCodeOf(error) === 'mesh/unsupported-protocol') {
-        const delay = 2 * (this.#retries.get(peer)?.delay ?? init.retryDelay)
+      // Without an application, the requester would never notify this node of its standing.
+      if (mesh.isConnected(peer)) {
+        const mayBeOld = !this.#capable.has(peer) && refusalCodeOf(error) === 'mesh/unsupported-protocol'
+        const last =
+          this.#retries.get(peer)?.delay ?? (mayBeOld ? OLD_REQUESTER_RETRY_DELAY : init.retryDelay)
+        const delay = Math.min(MAX_LISTING_REFRESH, 2 * last)
         this.#retries.set(peer, { at: clock.monotonic() + delay, delay })
       }
-      // Otherwise the next announcement makes up for it.
       logger.debug({ peer, error: errorText(error) }, 'the campaigns of a requester were not listed')
     } finally {
       this.#asking.delete(peer)

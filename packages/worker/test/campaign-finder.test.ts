@@ -8,12 +8,12 @@ import type { WorkerContext } from '../src/context.ts'
 const REQUESTER = 'requester' as NodeId
 
 /** Polls for an hour. Returns the minutes at which the requester was asked, and the last spread. */
-async function pollForAnHour(spreadAt: (minute: number) => number, status = 'admitted') {
+async function pollForAnHour(spreadAt: (minute: number) => number, status = 'admitted', failures = 0) {
   const clock = new VirtualTime()
   const asked: number[] = []
   let minute = 0
   const request = async () => {
-    asked.push(minute)
+    if (asked.push(minute) <= failures) throw new AskeeError('mesh/unsupported-protocol', 'still starting')
     return encode({
       manifests: [],
       spread: spreadAt(minute),
@@ -23,7 +23,14 @@ async function pollForAnHour(spreadAt: (minute: number) => number, status = 'adm
     })
   }
   const mesh = { isConnected: () => true, request }
-  const context = { mesh, clock, init: {}, stopping: () => undefined, hasLiveConsent: () => true }
+  const context = {
+    mesh,
+    clock,
+    logger: silentLogger,
+    init: {},
+    stopping: () => undefined,
+    hasLiveConsent: () => true,
+  }
   const finder = new CampaignFinder(context as unknown as WorkerContext, () => {})
   finder.connected(REQUESTER)
   for (; minute < 60; minute++) {
@@ -47,6 +54,10 @@ it('CMP-16 a volunteer that waits asks again, in case it missed the notice of it
   expect((await pollForAnHour(() => 0, 'waiting')).asked).toEqual([0, 2, 6, 14, 30])
 })
 
+it('TRU-7 a volunteer asks a requester again that was starting at their first contact', async () => {
+  expect((await pollForAnHour(() => 0, 'admitted', 3)).asked).toEqual([0, 0, 0, 1])
+})
+
 const { applyForStanding, apply, campaigns } = COMPUTE_PROTOCOL_IDS
 const ALL = [applyForStanding, apply, campaigns]
 it.each([
@@ -65,7 +76,7 @@ it.each([
     [false, false, true, false, false, true],
     [...ALL, ...ALL],
   ],
-  ['a requester without any protocol once for each connection', [], [...ALL, ...ALL]],
+  ['a requester without any protocol once in ten seconds', [], [...ALL, ...ALL]],
 ])('NET-7 a volunteer asks %s', async (_, answers: boolean[], expected) => {
   const clock = new VirtualTime()
   const asked: string[] = []
