@@ -105,8 +105,6 @@ async function handleOffer(ctx: HandlerContext, from: NodeId, offer: Offer): Pro
       `the node lacks features that the tasks need: ${missing.join(', ')}`,
     )
   const { predecessors } = ctx.admission.lineageOf(from)
-  if (predecessors?.some((node) => Object.hasOwn(campaign.state.nodes, node)))
-    throw new AskeeError('compute/excluded', 'an earlier node of this personality votes in this campaign')
   if (campaign.state.nodes[from]?.accused && wasReleased(ctx, campaign, from))
     await ctx.loop.feed(campaign, { type: 'readmitted', now: clock.now(), node: from })
   if (campaign.state.nodes[from]?.accused)

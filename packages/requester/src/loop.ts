@@ -199,10 +199,12 @@ export class CoordinatorLoop {
       documents: [] as JournalEntry['documents'][number][],
       judgements: [] as JournalEntry['judgements'][number][],
     }
+    let violation: object | undefined
     const apply = (event: CoordinatorEvent, attachments: JournalAttachments): void => {
       const result = applyCoordinatorEvent(campaign.state, event)
       campaign.latest = Math.max(campaign.latest, event.now)
       steps.publish({ event, result })
+      if (result.violation !== undefined) violation ??= { violation: result.violation, event: event.type }
       if (!result.changed) return
       for (const key of result.changes) changes.add(key)
       entry.outputs.push(...(attachments.outputs ?? []))
@@ -228,6 +230,13 @@ export class CoordinatorLoop {
     }
     if (state.phase === 'running' && pacer.shouldAssign(state, pending.length, now))
       apply(this.#assignEvent(campaign), {})
+    if (violation !== undefined && !state.isHeld) {
+      this.#components.logger.error(
+        { campaign: campaign.signed.id, ...violation },
+        'an invariant is violated, so the campaign is held',
+      )
+      apply({ type: 'scheduled', now, isHeld: true }, {})
+    }
     this.#slots.record(campaign, effects)
     reportLeasesToRouter(campaign.routes, effects, this.#components.clock.now())
     // A record that several events changed is written once.

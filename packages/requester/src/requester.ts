@@ -111,7 +111,7 @@ class JournalingRequester implements Requester {
     this.#campaigns.restoreKeys(journal.idempotencyKeys())
     const { admission } = this
     admission.open(database)
-    const own = { has: (node: NodeId) => admission.isOwn(node) && !components.audited?.has(node) }
+    const own = { has: (node: NodeId) => admission.isOwn(node) }
     const disowned = { has: (node: NodeId) => admission.isDisowned(node) }
     const loop = new CoordinatorLoop(
       { ...components, journal, log, own, disowned },

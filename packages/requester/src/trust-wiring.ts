@@ -26,7 +26,6 @@ export type TrustComponents = Required<
     | 'notices'
     | 'mayWorkAlone'
     | 'restrictions'
-    | 'audited'
   >
 >
 
@@ -36,7 +35,6 @@ export function createTrustComponents(trust: CampaignTrustStore): TrustComponent
     familiar: trust.familiar,
     stopped: trust.stopped,
     restrictions: trust,
-    audited: trust.audited,
     notices: {
       onProbation: trust.onProbation,
       readmitted: { has: (node) => trust.readmitted.has(node) || trust.audited.has(node) },

@@ -125,15 +125,17 @@ describe('a campaign with a checker', () => {
     const [first, silent] = driver.assign() as [Lease, Lease]
     driver.now += 1000
     answer(driver, first, 'right', 'right')
-    driver.sweep(1500)
-    expect(driver.assign()).toEqual([])
-    driver.sweep(1000)
-    driver.restart()
-    const [second, ...more] = driver.assign()
+    const rebalance = (after: number): Lease[] => {
+      driver.sweep(after)
+      driver.restart()
+      const effects = driver.feed({ type: 'assign', entropy: `${driver.now}`, rebalances: true })
+      return effects.filter((effect) => effect.type === 'assign')
+    }
+    expect(rebalance(29_000)).toEqual([])
+    const [second, ...more] = rebalance(1000)
     expect([second?.task, more]).toEqual([silent.task, []])
     expect(second?.node).not.toBe(silent.node)
-    driver.sweep(10_000)
-    expect(driver.assign()).toEqual([])
+    expect(rebalance(10_000)).toEqual([])
     answer(driver, second!, 'right', 'right')
     expect(driver.state).toMatchObject({ phase: 'finished', accusations: [] })
   })

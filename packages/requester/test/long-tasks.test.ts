@@ -259,7 +259,12 @@ describe('downloading a checkpoint', () => {
     expect(report(0, 'forged')).toBeUndefined()
     expect(report(1, 'right')).toBeUndefined()
     expect(report(0, 'right', { fuel: 99n })).toBeUndefined()
-    expect(report(0, 'right', { cpuTime: 1e9 })).toEqual({ index: 'right', fuel: 10n, cpuTime: 5 })
+    expect(report(0, 'right', { cpuTime: 1e9 })).toEqual({
+      index: 'right',
+      fuel: 10n,
+      cpuTime: 5,
+      authors: ['n0', 'n1'],
+    })
   })
 
   it('CMP-7 requires two nodes in a campaign with a checker, even with f = 0', () => {
@@ -268,7 +273,7 @@ describe('downloading a checkpoint', () => {
     const checkpoint = { index: 'x' as Digest, fuel: 10n, cpuTime: 5 }
     const report = (node: string) =>
       votes.add(state, { task: 0, node, engine: null } as LeaseRecord, checkpoint, 0)
-    expect([report('a'), report('b')]).toEqual([undefined, checkpoint])
+    expect([report('a'), report('b')]).toEqual([undefined, { ...checkpoint, authors: ['a', 'b'] }])
   })
 
   it('CMP-3 requires two engines in a diverse campaign', () => {

@@ -69,8 +69,9 @@ describe("the researcher's own nodes", () => {
     expect(createLab('ab', '', { count: 1000 }).run().audited).toBeLessThanOrEqual(44 + 11)
   })
 
-  it('CMP-17 are audited by the referee if there is only one', () => {
-    expect(createLab('a', '').run()).toMatchObject({ wrong: 0, audited: 15, refereed: 15 })
+  it.each([12, 24, 480])('CMP-20 are audited by the referee if there is only one (%i tasks)', (count) => {
+    const audited = count / 12
+    expect(createLab('a', '', { count }).run()).toMatchObject({ wrong: 0, audited, refereed: audited })
   })
 
   it.each(['ab', 'abc'])('CMP-17 have every result of a faulty machine computed once more (%s)', (own) => {

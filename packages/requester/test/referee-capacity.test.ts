@@ -1,9 +1,9 @@
 import type { NodeId } from '@askee/core'
 import { describe, expect, it } from 'vitest'
 import { drawAuditor } from '../src/coordinator/auditors.ts'
-import { mustRecomputeResult } from '../src/coordinator/audits.ts'
 import { computeVerificationStats } from '../src/coordinator/confidence.ts'
 import type { StepContext } from '../src/coordinator/context.ts'
+import { isResultInDoubt } from '../src/coordinator/credibility.ts'
 import { SeededIdGenerator } from '../src/coordinator/entropy.ts'
 import type { LeaseRecord } from '../src/coordinator/state.ts'
 import type { AcceptedTask, OpenTask, TaskRecord } from '../src/coordinator/task.ts'
@@ -188,7 +188,8 @@ it('CMP-5 a result of two outvoted nodes needs two auditors', () => {
     if (i < 2) Object.assign(node, { isDoubted: true })
     return { node: node.id, ...(i >= 2 && { isAuditor: true }) } as LeaseRecord
   })
-  expect([mustRecomputeResult(state, votes.slice(0, 3)), mustRecomputeResult(state, votes)]).toEqual([
+  const task = state.tasks[0] as TaskRecord
+  expect([isResultInDoubt(state, task, votes.slice(0, 3)), isResultInDoubt(state, task, votes)]).toEqual([
     true,
     false,
   ])

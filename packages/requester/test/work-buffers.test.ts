@@ -189,11 +189,11 @@ describe.for([{ type: 'slept', span: 8 * DAY }, { type: 'resumed' }] as const)(
 describe('the end of a campaign', () => {
   const audited = (share: number) => ({ f: 1, assurance: 'audited', referee: { secret: 's', share } })
 
-  it('CMP-14 backs up a replica that takes twice as long as other tasks did, from the agreed checkpoint', () => {
+  it('CMP-14 backs up a long task on a faster machine, from the agreed checkpoint', () => {
     const driver = new Driver('ab', { ...audited(0), f: 0, count: 2 }).start()
     const [slow] = driver.held('b') as [Lease]
     driver.now += HOUR
-    driver.advance(slow, HOUR)
+    driver.advance(slow, HOUR / 2)
     driver.finish(driver.held('a'))
     const checkpoint = { index: 'x' as never, fuel: '1', cpuTime: HOUR, bytes: 1 }
     driver.feed({ type: 'checkpoint-stored', task: slow.task, checkpoint })
@@ -217,13 +217,20 @@ describe('the end of a campaign', () => {
   function startAudit(): { driver: Driver; audit: Lease } {
     const driver = new Driver('ab', { ...audited(0), count: 1 }).start()
     driver.arrive('busy')
-    Object.assign(driver.state.nodes['busy' as NodeId] ?? {}, { inFlight: 1 })
     Object.assign(driver.task(), {
       needsAuditor: true,
       review: { ...driver.task().review, audit: 'volunteer' },
     })
     driver.finish([...driver.held('a'), ...driver.held('b')])
-    return { driver, audit: driver.round()[0] as Lease }
+    const audit = driver.round()[0] as Lease
+    driver.feed({
+      type: 'queue-changed',
+      node: audit.node,
+      started: [],
+      waiting: [audit.lease],
+      isPaused: false,
+    })
+    return { driver, audit }
   }
 
   it('CMP-15 leaves an audit with the busy node that was drawn, although another is idle', () => {
@@ -248,9 +255,9 @@ describe('the end of a campaign', () => {
   function runOneWave(output: string): Driver {
     const names = namesOf(250)
     const driver = new Driver(names, { ...audited(0.1), count: 100 }).start()
-    const replicas = names.flatMap((name) => driver.held(name))
-    for (const lease of replicas) driver.advance(lease, 10 * MINUTE)
-    const auditors = driver.round(10 * MINUTE)
+    const all = names.flatMap((name) => driver.held(name))
+    const auditors = all.filter(({ lease }) => driver.state.leases.get(lease)?.isAuditor)
+    const replicas = all.filter((lease) => !auditors.includes(lease))
     driver.now += HOUR
     finishRefereeRun(driver, HOUR)
     driver.finish(auditors)

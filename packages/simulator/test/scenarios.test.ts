@@ -211,7 +211,7 @@ describe('the real requester and workers on virtual time', () => {
       deadline: 16 * HOUR,
     })
     expect(world.violation?.message).toBeUndefined()
-    expect(jobs[0]?.end?.report.tasks.some(({ replicas }) => replicas > 30)).toBe(true)
+    expect(jobs[0]?.end?.report.tasks.filter(({ state }) => state !== 'accepted')).toEqual([])
   })
 
   it('CMP-15 give up an audit that only such identities take', async () => {

@@ -1,7 +1,7 @@
 /** The worker's time constants, and the relations between them. Loading this module checks the relations. */
 
 import type { Milliseconds } from '@askee/core'
-import { DAY, HOUR, MINUTE } from '@askee/core/units'
+import { assertAscendingTimes, DAY, HOUR, MINUTE } from '@askee/core/units'
 
 /** Defaults of the options that are times. `WorkerInit` describes them. */
 export const DEFAULT_TIMES = {
@@ -187,7 +187,4 @@ const ORDERINGS: Readonly<Record<string, readonly Milliseconds[]>> = {
   'access to chunks is renewed in time': [SOURCE_POLL_PERIOD + SWARM_REQUEST_TIMEOUT, CHUNK_ACCESS_LIFETIME],
 }
 
-for (const [reason, times] of Object.entries(ORDERINGS)) {
-  if (times.some((time, i) => time >= (times[i + 1] ?? Number.POSITIVE_INFINITY)))
-    throw new RangeError(`expected ascending times, so that ${reason}; got ${times.join(', ')}`)
-}
+assertAscendingTimes(ORDERINGS)

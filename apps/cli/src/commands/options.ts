@@ -109,7 +109,7 @@ export function addRefereeOptions(command: Command): Command {
   const percent = createDecimalParser(0, 100)
   const budget = new Option(
     '--referee-budget <percent>',
-    'share of the computations that the requester may do itself, to settle disagreements and audit results (default: 3)',
+    'share of the computations that the requester may do itself, to settle disagreements and audit results; checks that no volunteer can do may exceed it (default: 3)',
   )
   return command
     .addOption(budget.argParser((text) => percent(text.replace(/%$/, ''))).conflicts('referee'))

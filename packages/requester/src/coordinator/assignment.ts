@@ -1,14 +1,14 @@
 import { getOrInsert, type NodeId } from '@askee/core'
 import { drawAuditor } from './auditors.ts'
 import type { StepContext } from './context.ts'
+import { CREDIBILITY, credibilityOf, credibilityOfCheckpoint, isCredible, isOwnNode } from './credibility.ts'
 import { excludedEngine, isEngineAllowed, meetsEnginePolicy } from './engines.ts'
 import { SeededIdGenerator } from './entropy.ts'
 import type { EventOf } from './events.ts'
-import { isFailingByDraws, isReportedFailing, recordEmptyDraw } from './failures.ts'
+import { hasCredibleAnswer, isFailureEstablished, isReportedFailing, recordEmptyDraw } from './failures.ts'
 import { isLagging } from './lateness.ts'
 import { issueLease } from './leases.ts'
-import { isCredibleOwnNode } from './own-nodes.ts'
-import { canTakeTaskNow, isNodeAvailable, type NodeFilter, someNodeCanTake } from './pool.ts'
+import { canTakeTaskNow, isDraining, isNodeAvailable, type NodeFilter, someNodeCanTake } from './pool.ts'
 import { limitClaimedSlots, maxUnprovenReplicas, planCapacities } from './slots.ts'
 import type { CoordinatorState, LeaseRecord, NodeRecord } from './state.ts'
 import type { OpenTask, TaskRecord } from './task.ts'
@@ -33,8 +33,8 @@ export interface Pool {
   withCapacity: NodeRecord[]
   /** Available nodes, with or without spare capacity. */
   readonly available: readonly NodeRecord[]
-  /** Available nodes that have a record (`NodeRecord.verified`). */
-  readonly withRecord: readonly NodeRecord[]
+  readonly credible: readonly NodeRecord[]
+  readonly isDraining: boolean
   /** Whether some of the researcher's own nodes have spare capacity. */
   readonly hasOwnNodes: boolean
   /** How many leases the node may hold. */
@@ -51,7 +51,6 @@ export interface Pool {
   readonly isLagging: (node: NodeRecord) => boolean
   rules: PlacementRules
   readonly route: Assign['route']
-  readonly stopped: Assign['stopped']
 }
 
 /** A verification policy's rules for choosing nodes during one round. */
@@ -73,12 +72,12 @@ const NO_RULES: PlacementRules = { suspects: new Set(), mayStart: () => true, vo
 /** Collects the nodes for a round. Returns null if nothing can be assigned. */
 export function createPool(ctx: StepContext, event: Assign): Pool | null {
   const { state, now, verification } = ctx
-  const { entropy: seed, familiar, stopped, route, reconnecting, buffers } = event
+  const { entropy: seed, familiar, route, reconnecting, buffers } = event
   const entropy = new SeededIdGenerator(seed)
   const available = Object.values(state.nodes).filter(
-    (node) => isNodeAvailable(state, node, now) && !stopped?.has(node.id) && !reconnecting?.has(node.id),
+    (node) => isNodeAvailable(state, node, now) && !reconnecting?.has(node.id),
   )
-  const slotsOf = limitClaimedSlots(available, event.trusted)
+  const slotsOf = limitClaimedSlots(available)
   const capacityOf = planCapacities(state, available, { buffers, slotsOf, entropy })
   const withCapacity = available
     .filter((node) => node.inFlight < capacityOf(node))
@@ -90,8 +89,9 @@ export function createPool(ctx: StepContext, event: Assign): Pool | null {
   return {
     withCapacity: withCapacity.map((entry) => entry.node),
     available,
-    withRecord: available.filter(({ verified }) => verified),
-    hasOwnNodes: withCapacity.some(({ node }) => isCredibleOwnNode(node)),
+    credible: available.filter(isCredible),
+    isDraining: isDraining(state, available),
+    hasOwnNodes: withCapacity.some(({ node }) => isOwnNode(node)),
     capacityOf,
     slotsOf,
     leasesLeft: buffers ? MAX_BUFFERED_PER_ROUND : Number.POSITIVE_INFINITY,
@@ -101,7 +101,6 @@ export function createPool(ctx: StepContext, event: Assign): Pool | null {
     isLagging: ({ id }) => getOrInsert(lagging, id, () => isLagging(ctx, id)),
     rules: NO_RULES,
     route,
-    stopped,
   }
 }
 
@@ -153,7 +152,7 @@ export function assignNewTasks(ctx: StepContext, pool: Pool, starter: TaskStarte
 
 /** Fills the researcher's own nodes with new tasks, each with a single replica. */
 export function assignToOwnNodes(ctx: StepContext, pool: Pool): void {
-  const own: Pool = { ...pool, withCapacity: pool.withCapacity.filter(isCredibleOwnNode), rules: NO_RULES }
+  const own: Pool = { ...pool, withCapacity: pool.withCapacity.filter(isOwnNode), rules: NO_RULES }
   if (own.withCapacity.length === 0) return
   assignNewTasks(ctx, own, {
     requiredNodes: () => 1,
@@ -162,7 +161,7 @@ export function assignToOwnNodes(ctx: StepContext, pool: Pool): void {
       assignReplicas(ctx, own, task, 1)
     },
   })
-  pool.withCapacity = pool.withCapacity.filter((node) => !isCredibleOwnNode(node))
+  pool.withCapacity = pool.withCapacity.filter((node) => !isOwnNode(node))
   pool.leasesLeft = own.leasesLeft
 }
 
@@ -170,7 +169,7 @@ export function assignToOwnNodes(ctx: StepContext, pool: Pool): void {
 function sparesOwnNodes(ctx: StepContext, pool: Pool, task: OpenTask): boolean {
   const { config, nextFresh } = ctx.state
   if (!pool.hasOwnNodes || task.wanted <= config.f || nextFresh === config.count) return false
-  return someNodeCanTake(ctx, task, (node) => !isCredibleOwnNode(node) && !pool.isLagging(node))
+  return someNodeCanTake(ctx, task, (node) => !isOwnNode(node) && !pool.isLagging(node))
 }
 
 /** Assigns leases to the started tasks that need more replicas. */
@@ -192,11 +191,12 @@ export function assignRetries(ctx: StepContext, pool: Pool): void {
 /** Whether more replicas of a failing task would be wasted. */
 function awaitsVerdict(state: CoordinatorState, task: OpenTask): boolean {
   if (task.attempts.failures === null) return false
-  return state.referee.running?.task === task.index || isFailingByDraws(state, task)
+  if (state.referee.running?.task === task.index) return true
+  return isFailureEstablished(state, task) && !hasCredibleAnswer(state, task)
 }
 
 /** Whether the task's next replica checks what other nodes reported: a result, or that the task fails. */
-function isChecked({ state, verification }: StepContext, task: OpenTask): boolean {
+export function isChecked({ state, verification }: StepContext, task: OpenTask): boolean {
   if (task.needsAuditor || isReportedFailing(state, task)) return true
   return task.review.isSpotChecked && verification.arbiter.runsTasks
 }
@@ -205,6 +205,7 @@ function isChecked({ state, verification }: StepContext, task: OpenTask): boolea
 function followsNewcomers(state: CoordinatorState, pool: Pool, task: OpenTask): boolean {
   return (
     task.replication.kind === 'released' &&
+    !pool.isDraining &&
     task.leases.length > 0 &&
     holdersOf(state, task).every(pool.isUnknown)
   )
@@ -238,8 +239,9 @@ export function assignReplicas(ctx: StepContext, pool: Pool, task: OpenTask, cou
   const prefersOwn = pool.hasOwnNodes && task.wanted <= ctx.state.config.f
   const sparesOwn = sparesOwnNodes(ctx, pool, task)
   const fits: NodeFilter = (node) =>
-    mayBackUp(node) && !(needsProven && isUnproven(node)) && !(sparesOwn && isCredibleOwnNode(node))
+    mayBackUp(node) && !(needsProven && isUnproven(node)) && !(sparesOwn && isOwnNode(node))
   const candidates = sample(ctx, pool, task, Math.max(SAMPLE_SIZE, 2 * count), fits)
+  const topSpeed = Math.max(1, ...candidates.map(({ speed = 0 }) => speed))
   for (let given = 0; given < count; given++) {
     // An earlier replica may exist on an unreachable node.
     const isFirst = countMissingReplicas(ctx.state, task) === task.wanted
@@ -253,13 +255,13 @@ export function assignReplicas(ctx: StepContext, pool: Pool, task: OpenTask, cou
       const bothUnknown = hasUnknownNode && pool.isUnknown(node) ? 4 : 0
       // A backup goes to a node that has shown that it finishes tasks, even if that node is busy. A withholder must show
       // that too, because the router takes its quick commitments for results.
-      const unproven = (isBackup || node.isSecretive) && !node.verified ? 1 : 0
+      const unproven = (isBackup || node.isSecretive) && !isCredible(node) ? 1 : 0
       return (
         sameOperator +
         bothUnknown +
         unproven +
-        (prefersOwn && !isCredibleOwnNode(node) ? 2 : 0) +
-        schedulingCost(node, pool.capacityOf(node), route) +
+        (prefersOwn && !isOwnNode(node) ? 2 : 0) +
+        (isBackup ? backupCost(node, topSpeed) : schedulingCost(node, pool.capacityOf(node), route)) +
         (isFirst ? 0 : pool.rules.voterCost(node.id))
       )
     })
@@ -277,18 +279,19 @@ function countStalled(state: CoordinatorState, task: OpenTask): number {
 }
 
 /**
- * Limits who may replace a late or absent replica. A lagging node never may. If a node with a record could take the task, then
+ * Limits who may replace a late or absent replica. A lagging node never may. If a credible node could take the task, then
  * neither may a node that has lost its record, nor from the second time on a newcomer: new identities could pass the task on.
  */
 function filterBackups(ctx: StepContext, pool: Pool, task: OpenTask): NodeFilter {
   const stalled = countStalled(ctx.state, task)
   if (stalled === 0) return () => true
   const barred = excludedEngine(ctx.state, task)
-  const hasProven = pool.withRecord.some(
+  const hasProven = pool.credible.some(
     (node) => isEngineAllowed(node, barred) && canTakeTaskNow(ctx, task, node.id) && !pool.isLagging(node),
   )
-  const isCredible: NodeFilter = ({ verified }) => (verified === undefined ? stalled === 1 : verified > 0)
-  return (node) => (!hasProven || isCredible(node)) && !pool.isLagging(node)
+  return (node) =>
+    (!hasProven || isCredible(node) || (node.verified === undefined && stalled === 1)) &&
+    !pool.isLagging(node)
 }
 
 /** Returns the first `size` nodes that may take the task, or `size` nodes per engine if engines must be diverse. */
@@ -303,7 +306,7 @@ function sample(
   const taken = new Map<EngineName | null, number>()
   const out: NodeRecord[] = []
   // A suspect is skipped if some other node could take the task later.
-  const isOther = ({ id }: NodeRecord): boolean => !pool.rules.suspects.has(id) && !pool.stopped?.has(id)
+  const isOther = ({ id }: NodeRecord): boolean => !pool.rules.suspects.has(id)
   const mayWait = pool.rules.suspects.size > 0 && someNodeCanTake(ctx, task, isOther)
   for (const node of pool.withCapacity) {
     if (!isDiverse && out.length >= size) break
@@ -339,6 +342,11 @@ function schedulingCost(node: NodeRecord, capacity: number, route: Assign['route
   return (1 - route.worthOf(node.id, node.inFlight / node.slots)) / 2
 }
 
+/** A backup goes to the fastest node with a free slot. */
+function backupCost({ inFlight, slots, speed = 0 }: NodeRecord, topSpeed: number): number {
+  return (Number(inFlight >= slots) + 1 - speed / topSpeed) / 2
+}
+
 function lease(
   ctx: StepContext,
   pool: Pool,
@@ -352,8 +360,10 @@ function lease(
   })
   updateTask(ctx, task, { leases: [...task.leases, record.id], stuckSince: null })
   const { agreed, resumers } = task.checkpoints
-  // A forged checkpoint would make an honest node contradict the referee.
-  if (ctx.verification.arbiter.runsTasks && agreed !== null && !record.isAuditor)
+  // A node that resumes cannot be accused, because the checkpoint may be forged. So a doubted one starts from the beginning.
+  const mayResume =
+    Math.min(credibilityOf(node), credibilityOfCheckpoint(ctx.state, task)) > CREDIBILITY.doubted
+  if (ctx.verification.arbiter.runsTasks && agreed !== null && !record.isAuditor && mayResume)
     updateTaskPart(ctx, task, 'checkpoints', { resumers: [...new Set([...resumers, node.id])] })
   // Rotates the pool, so that a sample of a large pool is a fresh one for each task.
   const at = pool.withCapacity.indexOf(node)

@@ -1,6 +1,7 @@
 import type { Milliseconds, NodeId } from '@askee/core'
 import { fullBufferSize } from './buffers.ts'
 import type { StepContext } from './context.ts'
+import { CREDIBILITY, credibilityOf } from './credibility.ts'
 import { excludedEngine, isEngineAllowed } from './engines.ts'
 import type { SeededIdGenerator } from './entropy.ts'
 import { isAnswerStale } from './lateness.ts'
@@ -58,7 +59,10 @@ export function drawAuditor(
   for (let i = 0; i < Math.min(SAMPLE_SIZE, available.length); i++) {
     const node = available[(start + i) % available.length] as NodeRecord
     const isEligible = isEngineAllowed(node, barred) && canTakeTaskNow(ctx, task, node.id)
-    const isSuspect = node.isDoubted || owners.has(node.operator) || node.id in task.attempts.tried
+    const isSuspect =
+      credibilityOf(node) < CREDIBILITY.unproven ||
+      owners.has(node.operator) ||
+      node.id in task.attempts.tried
     if (isEligible && !isSuspect) eligible++
     const capacity = node.window + fullBufferSize(state, node) + AUDITOR_OVERLOAD
     if (node.inFlight >= Math.min(node.queue, capacity)) {

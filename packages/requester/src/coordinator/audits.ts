@@ -1,13 +1,13 @@
 import { hash } from 'node:crypto'
 import type { Milliseconds } from '@askee/core'
 import type { StepContext } from './context.ts'
-import { areAllReadmitted, drawExtraAudit } from './notices.ts'
-import { hasOwnVote, isDrawnForOwnAudit } from './own-nodes.ts'
-import { isEligibleForCampaign, isEligibleForTask, someNodeMatches } from './pool.ts'
+import { hasOwnVote } from './credibility.ts'
+import { drawExtraAudit } from './notices.ts'
+import { isDrawnForOwnAudit } from './own-nodes.ts'
 import { AUDIT_BUDGET_FRACTION, canAffordAudit, refereeBudget, startRefereeRun } from './referee.ts'
 import { maxReplicas, requestReplicas } from './replicas.ts'
 import type { CoordinatorState } from './state.ts'
-import type { AcceptedVoteRecord, OpenTask, TaskRecord } from './task.ts'
+import type { OpenTask, TaskRecord } from './task.ts'
 import type { RefereeSettings } from './types.ts'
 import { updateReferee, updateTask, updateTaskPart } from './updates.ts'
 import { type Leases, leasesByStage, longestTimeToCommit, startOf } from './votes.ts'
@@ -25,7 +25,7 @@ const EARLY_ANSWER: Milliseconds = 600_000
  * is accepted. Always false after the referee's first run in the campaign, which shows how long a task really takes.
  */
 export function isSuspiciouslyFast(state: CoordinatorState, task: TaskRecord, votes: Leases): boolean {
-  if (state.referee.cpuTime > 0 || refereeBudget(state) === 0 || hasOwnVote(state, votes)) return false
+  if (state.referee.cpuTime > 0 || refereeBudget(state) === 0 || hasOwnVote(state, task, votes)) return false
   const hasStraggler = state.plan.awaitsStragglers && leasesByStage(state, task).live.length > 0
   return longestTimeToCommit(votes) < (hasStraggler ? EARLY_ANSWER : QUICK_ANSWER)
 }
@@ -48,17 +48,17 @@ export function decideAudit(ctx: StepContext, task: OpenTask, votes: Leases): vo
 }
 
 /**
- * Draws the audit of a long task while its replicas still run, so that the audit does not add a task's duration to the end of
+ * Draws the audit of one of the last tasks while its replicas still run, so that the audit does not add a task's duration to the end of
  * the campaign. The probabilities are the same, and only the auditor learns of the draw.
  */
-export function drawAuditEarly(ctx: StepContext, task: OpenTask): void {
+export function drawAuditEarly(ctx: StepContext, task: OpenTask, isLast: boolean): void {
   const { review, replication, needsAuditor, reference } = task
   if (review.isSpared) return
   if (!ctx.verification.arbiter.runsTasks || review.audit !== 'undrawn' || needsAuditor || reference !== null)
     return
   if (replication.kind === 'single' || replication.kind === 'held' || task.wanted >= maxReplicas(ctx)) return
   const { live, revealed } = leasesByStage(ctx.state, task)
-  if (!live.some((lease) => lease.progress && ctx.now - startOf(lease) >= EARLY_ANSWER)) return
+  if (!live.some((lease) => lease.progress && (isLast || ctx.now - startOf(lease) >= EARLY_ANSWER))) return
   if (revealed.length > 0 && isSuspiciouslyFast(ctx.state, task, revealed)) return
   drawAudit(ctx, task, live, false)
   if (task.review.audit === 'none') updateTaskPart(ctx, task, 'review', { audit: 'undrawn', isSpared: true })
@@ -69,8 +69,11 @@ export function drawAuditEarly(ctx: StepContext, task: OpenTask): void {
 function drawAudit(ctx: StepContext, task: OpenTask, votes: Leases, isSuspicious: boolean): void {
   const { state } = ctx
   const { config, referee, plan } = state
-  if (votes.length <= config.f && hasOwnVote(state, votes)) {
-    drawOwnAudit(ctx, task, votes)
+  if (votes.length <= config.f && hasOwnVote(state, task, votes)) {
+    // Another volunteer audits an own node if there is one, because that comparison tests both machines.
+    const isDrawn = !task.needsAuditor && isDrawnForOwnAudit(state, task.index, votes)
+    updateTaskPart(ctx, task, 'review', { audit: isDrawn ? 'volunteer' : 'none', isOwnDraw: true })
+    if (isDrawn) updateTask(ctx, task, { needsAuditor: true })
     return
   }
   const { secret, share } = config.referee as RefereeSettings
@@ -80,8 +83,10 @@ function drawAudit(ctx: StepContext, task: OpenTask, votes: Leases, isSuspicious
   const isIdle = referee.running === undefined
   const isDrawn =
     canAffordAudit(state) && forReferee < AUDIT_BUDGET_FRACTION * share * Math.max(2, plan.expectedReplicas)
-  if (isIdle && (isDrawn || isSuspicious)) auditByReferee(ctx, task)
-  else if (isDrawn || forVolunteer < volunteerRate(state)) {
+  if (isIdle && (isDrawn || isSuspicious)) {
+    updateTaskPart(ctx, task, 'review', { audit: 'referee' })
+    auditByReferee(ctx, task)
+  } else if (isDrawn || forVolunteer < volunteerRate(state)) {
     if (isDrawn) updateReferee(ctx, { hasDelegatedAudit: true })
     updateTaskPart(ctx, task, 'review', { audit: 'volunteer' })
     updateTask(ctx, task, { needsAuditor: true })
@@ -89,23 +94,9 @@ function drawAudit(ctx: StepContext, task: OpenTask, votes: Leases, isSuspicious
   } else updateTaskPart(ctx, task, 'review', { audit: 'none' })
 }
 
-/** Another volunteer audits an own node if there is one, because that comparison tests both machines. */
-function drawOwnAudit(ctx: StepContext, task: OpenTask, votes: Leases): void {
-  const { state, now } = ctx
-  updateTaskPart(ctx, task, 'review', { audit: 'none', isOwnDraw: true })
-  if (task.needsAuditor || !isDrawnForOwnAudit(state, task.index, votes)) return
-  const hasAuditor = someNodeMatches(
-    ctx,
-    (node) => isEligibleForCampaign(state, node, now) && isEligibleForTask(state, task, node.id),
-  )
-  if (hasAuditor) {
-    updateTaskPart(ctx, task, 'review', { audit: 'volunteer' })
-    updateTask(ctx, task, { needsAuditor: true })
-  } else if (state.referee.running === undefined && canAffordAudit(state)) auditByReferee(ctx, task)
-}
-
-function auditByReferee(ctx: StepContext, task: OpenTask): void {
-  updateTaskPart(ctx, task, 'review', { audit: 'referee' })
+/** Starts an audit unless the referee is busy. */
+export function auditByReferee(ctx: StepContext, task: OpenTask): void {
+  if (ctx.state.referee.running !== undefined) return
   updateReferee(ctx, { audits: (ctx.state.referee.audits ?? 0) + 1 })
   startRefereeRun(ctx, { task: task.index })
 }
@@ -114,25 +105,4 @@ function volunteerRate({ config, plan, referee }: CoordinatorState): number {
   if (referee.hasConspiracy) return CONSPIRACY_RATE
   const isBelowLimit = referee.volunteerAudits + 1 <= MAX_VOLUNTEER_RATE * config.count
   return isBelowLimit ? plan.auditRate : 0
-}
-
-/**
- * Whether an accepted result must be recomputed. A result is always recomputed if a proven liar voted for it. Otherwise, it
- * stands if an own or cleared node voted for it, or a credible auditor and f other nodes that are not under suspicion. Without such
- * votes, the result is recomputed if one of its voters is under suspicion or if collusion was detected.
- */
-export function mustRecomputeResult(
-  { nodes, referee, accusations, config }: CoordinatorState,
-  witnesses: readonly AcceptedVoteRecord[],
-): boolean {
-  if (witnesses.some(({ node }) => nodes[node]?.accused)) return true
-  if (areAllReadmitted(nodes, witnesses)) return true
-  if (hasOwnVote({ nodes }, witnesses)) return false
-  // A node that resumed from a checkpoint vouches only for the part after it, and f+1 liars can forge a checkpoint.
-  const mayBeForged = referee.hasConspiracy || accusations.length > config.f
-  const undoubted = witnesses.filter(({ node }) => !nodes[node]?.isDoubted)
-  const credible = undoubted.filter(({ isResumed }) => !(isResumed && mayBeForged))
-  if (credible.some(({ node }) => nodes[node]?.isCleared)) return false
-  if (undoubted.length > config.f && credible.some(({ isAuditor }) => isAuditor)) return false
-  return referee.hasConspiracy === true || credible.length < witnesses.length
 }

@@ -1,5 +1,6 @@
 import type { Milliseconds, NodeId } from '@askee/core'
 import type { StepContext } from './context.ts'
+import { CREDIBILITY, credibilityOf } from './credibility.ts'
 import { meetsEnginePolicy } from './engines.ts'
 import { refereeBudget } from './referee.ts'
 import type { CoordinatorState, LeaseRecord } from './state.ts'
@@ -74,10 +75,10 @@ export function tallyCredibleVotes(
   { config, nodes }: CoordinatorState,
   revealed: readonly LeaseRecord[],
 ): { winners: readonly LeaseRecord[]; missing: number } {
-  const isCredible = ({ node }: LeaseRecord): boolean =>
-    nodes[node]?.hasPassedProbe === true && !nodes[node].isDoubted
+  const counts = ({ node }: LeaseRecord): boolean =>
+    nodes[node]?.hasPassedProbe === true && credibilityOf(nodes[node]) > CREDIBILITY.doubted
   const [first, second] = groupVotes(revealed)
-    .map((votes) => ({ votes, weight: votes.filter(isCredible).length }))
+    .map((votes) => ({ votes, weight: votes.filter(counts).length }))
     .sort((a, b) => b.weight - a.weight)
   const winners = first?.votes ?? []
   const missing = config.f + 2 - (first?.weight ?? 0) + (second?.weight ?? 0)

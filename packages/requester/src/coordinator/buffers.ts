@@ -3,11 +3,11 @@
 import type { Milliseconds } from '@askee/core'
 import { HOUR } from '@askee/core/units'
 import type { StepContext } from './context.ts'
+import { isCredible } from './credibility.ts'
 import type { CoordinatorState, NodeRecord } from './state.ts'
+import { BUFFER_TIME } from './timing.ts'
 import { updateCampaign, updateNode } from './updates.ts'
 
-/** The CPU time that a buffer holds for each slot: a night, with a margin for machines that are faster than most. */
-const BUFFER_TIME: Milliseconds = 16 * HOUR
 /** The assumed CPU time of a task until one has been accepted. */
 const ASSUMED_TASK_TIME: Milliseconds = 3 * HOUR
 /** The shortest tasks finish first, so their time is multiplied by this until there is a result for each node. */
@@ -73,8 +73,9 @@ export function fairLeasesPerSlot(
   for (const node of nodes) {
     work += node.inFlight
     // A new task needs several nodes, so one that is still idle gets work only if the others take more.
-    // It must have verified results, because a node that fabricates results is always idle.
-    if (node.inFlight > 0 || !node.verified || state.nextFresh === state.config.count) slots += slotsOf(node)
+    // It must be credible, because a node that fabricates results is always idle.
+    if (node.inFlight > 0 || !isCredible(node) || state.nextFresh === state.config.count)
+      slots += slotsOf(node)
   }
   return Math.min(work, slots + MAX_BUFFERED_LEASES) / Math.max(1, slots)
 }

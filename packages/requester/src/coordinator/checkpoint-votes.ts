@@ -1,6 +1,8 @@
 import type { Digest, Milliseconds, NodeId } from '@askee/core'
+import { hasOwnVote } from './credibility.ts'
 import { meetsEnginePolicy } from './engines.ts'
 import type { CoordinatorState, LeaseRecord } from './state.ts'
+import type { AgreedCheckpoint, TaskRecord } from './task.ts'
 import type { EngineName } from './types.ts'
 
 /** A checkpoint as one replica reports it. */
@@ -12,6 +14,7 @@ export interface ReportedCheckpoint {
 }
 
 interface Vote extends ReportedCheckpoint {
+  readonly node: NodeId
   readonly engine: EngineName | null
 }
 
@@ -22,7 +25,7 @@ const UPLOAD_PAUSE = 3
 
 /**
  * Decides which checkpoints the requester downloads: those that f+1 distinct nodes reported, because at least one of
- * these nodes is honest. The votes are not journaled; after a restart the replicas agree on a later checkpoint.
+ * these nodes is honest, or that an own node did. The votes are not journaled; after a restart the replicas agree on a later checkpoint.
  */
 export class CheckpointVotes {
   readonly #votes = new Map<number, Map<NodeId, Vote[]>>()
@@ -42,26 +45,32 @@ export class CheckpointVotes {
     report: ReportedCheckpoint,
     now: Milliseconds,
     isHandover = false,
-  ): ReportedCheckpoint | undefined {
-    const stored = BigInt(state.tasks[task]?.checkpoints.agreed?.fuel ?? 0)
+  ): (ReportedCheckpoint & Pick<AgreedCheckpoint, 'authors'>) | undefined {
+    const record = state.tasks[task] as TaskRecord
+    const { agreed } = record.checkpoints
+    const stored = BigInt(agreed?.fuel ?? 0)
     if (report.fuel <= stored) return undefined
     const byNode = this.#votes.get(task) ?? new Map<NodeId, Vote[]>()
     const earlier = (byNode.get(node) ?? []).filter(({ fuel }) => fuel > stored && fuel !== report.fuel)
-    this.#votes.set(task, byNode.set(node, [...earlier.slice(1 - MAX_VOTES), { ...report, engine }]))
+    this.#votes.set(task, byNode.set(node, [...earlier.slice(1 - MAX_VOTES), { ...report, node, engine }]))
 
     const equal = [...byNode].flatMap(([voter, votes]) =>
       state.nodes[voter]?.accused
         ? []
         : votes.filter(({ fuel, index }) => fuel === report.fuel && index === report.index),
     )
-    if (equal.length < state.plan.checkpointQuorum || !meetsEnginePolicy(state.config, equal))
+    const isOwn = hasOwnVote(state, record, [{ node, ...(agreed && { isResumed: true }) }])
+    if (!isOwn && (equal.length < state.plan.checkpointQuorum || !meetsEnginePolicy(state.config, equal)))
       return undefined
     if (this.#downloads.has(task) || (!isHandover && now < (this.#busyUntil.get(node) ?? now)))
       return undefined
     this.#downloads.set(task, now)
     this.#busyUntil.set(node, Number.POSITIVE_INFINITY)
+    const authors = [
+      ...new Set([...(agreed?.authors ?? []), ...(isOwn ? [node] : equal.map((vote) => vote.node))]),
+    ]
     // A liar can only lower the minimum, and nothing but the progress display depends on it.
-    return { ...report, cpuTime: Math.min(...equal.map(({ cpuTime }) => cpuTime)) }
+    return { ...report, authors, cpuTime: Math.min(...equal.map(({ cpuTime }) => cpuTime)) }
   }
 
   /** Records that a download ended, successfully or not, and starts a pause before the next download from that node. */

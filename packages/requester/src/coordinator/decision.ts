@@ -2,9 +2,9 @@ import { isVolunteerLimitCode } from '@askee/compute-protocol/failure-codes'
 import type { Digest, NodeId } from '@askee/core'
 import { recordTaskTime } from './buffers.ts'
 import type { StepContext } from './context.ts'
+import { hasOwnVote } from './credibility.ts'
 import { recordTurnarounds } from './lateness.ts'
 import { handleLostLease, settleLease } from './leases.ts'
-import { hasOwnVote } from './own-nodes.ts'
 import { clearRecord } from './pool.ts'
 import { requestReveal } from './reveals.ts'
 import { recordCorrection } from './review.ts'
@@ -58,7 +58,7 @@ export function acceptResult(
   for (const [node, { code }] of Object.entries(task.attempts.failures ?? {}))
     if (!isVolunteerLimitCode(code)) clearRecord(ctx, node as NodeId)
   for (const { node, isReplaced } of leasesOf(ctx.state, task)) if (isReplaced) clearRecord(ctx, node)
-  const isOwn = task.reference === null && hasOwnVote(ctx.state, winners)
+  const isOwn = task.reference === null && hasOwnVote(ctx.state, task, winners)
   if (task.review.isOwnDraw && task.reference === null && !isOwn)
     updateTaskPart(ctx, task, 'review', { isOwnDraw: false })
   const own = isOwn && winners.length === 1 && { own: true as const }

@@ -1,4 +1,5 @@
 import type { StepContext } from './context.ts'
+import { CREDIBILITY, credibilityOf } from './credibility.ts'
 import { settleLease } from './leases.ts'
 import type { LeaseRecord } from './state.ts'
 import { disputingLeasesOf, NO_DISPUTE, type OpenTask, type TaskRecord } from './task.ts'
@@ -27,15 +28,19 @@ export function startDispute(ctx: StepContext, task: OpenTask, revealed: Leases)
   return true
 }
 
-/**
- * Discards the votes of nodes that are proven to have cheated, and ends the disputes about those votes.
- * @param proof the node's flag that counts as proof
- */
-export function discardCheaterVotes(ctx: StepContext, task: TaskRecord, proof: 'accused' | 'isProven'): void {
+/** Discards the votes of nodes that are refuted. Without a referee, only a fraud proof refutes a vote. */
+export function discardRefutedVotes(ctx: StepContext, task: TaskRecord): void {
   for (const lease of leasesByStage(ctx.state, task).revealed) {
-    if (!ctx.state.nodes[lease.node]?.[proof]) continue
-    if (task.status === 'open' && disputingLeasesOf(task)?.includes(lease.id))
-      updateTask(ctx, task, { dispute: NO_DISPUTE })
-    settleLease(ctx, lease, 'cancelled')
+    const node = ctx.state.nodes[lease.node]
+    if (ctx.verification.arbiter.runsTasks ? credibilityOf(node) === CREDIBILITY.refuted : node?.isProven)
+      discardVote(ctx, lease)
   }
+}
+
+/** Removes an answer without credit, and ends any dispute about it. */
+export function discardVote(ctx: StepContext, lease: LeaseRecord): void {
+  const task = ctx.state.tasks[lease.task]
+  if (task?.status === 'open' && disputingLeasesOf(task)?.includes(lease.id))
+    updateTask(ctx, task, { dispute: NO_DISPUTE })
+  settleLease(ctx, lease, 'cancelled')
 }

@@ -5,6 +5,7 @@ import {
 } from '@askee/compute-protocol/failure-codes'
 import type { Milliseconds, NodeId } from '@askee/core'
 import type { StepContext } from './context.ts'
+import { establishesClaim, isCredible } from './credibility.ts'
 import { CANCELLED_REASON, type CoordinatorState, DEADLINE_PASSED_REASON, type LeaseRecord } from './state.ts'
 import type { FailureRecord, TaskRecord } from './task.ts'
 import { updateTaskPart } from './updates.ts'
@@ -81,10 +82,20 @@ export function isReportedFailing(
   return Object.values(failures).filter(({ code }) => !isVolunteerLimitCode(code)).length >= config.f + 2
 }
 
-/** Whether more than f nodes with a record have reported that the task fails. */
-export function hasCredibleFailure({ nodes, config }: CoordinatorState, { attempts }: TaskRecord): boolean {
-  const reporters = Object.keys(attempts.failures ?? {}) as NodeId[]
-  return reporters.filter((id) => nodes[id]?.verified).length > config.f
+/** Whether credible nodes have established that the task fails. A failure that may be transient must have recurred. */
+export function hasCredibleFailure(
+  state: CoordinatorState,
+  { attempts: { failures, tried } }: TaskRecord,
+): boolean {
+  const reporters = (Object.keys(failures ?? {}) as NodeId[]).filter(
+    (id) => isCredible(state.nodes[id]) && !isVolunteerLimitCode(failures?.[id]?.code ?? ''),
+  )
+  const attempts = reporters.reduce((sum, id) => sum + (tried[id]?.failures ?? 0), 0)
+  return attempts >= MAX_ATTEMPTS_PER_NODE && establishesClaim(state, reporters)
+}
+
+export function hasCredibleAnswer(state: CoordinatorState, task: TaskRecord): boolean {
+  return leasesOf(state, task).some(({ stage, node }) => stage !== 'live' && isCredible(state.nodes[node]))
 }
 
 /** How many more of the task's random draws led to a failure than to anything else so far. */
@@ -93,23 +104,19 @@ export function drawnFailureLead(state: CoordinatorState, task: TaskRecord): num
   return failedDraws - missedDraws - leasesOf(state, task).filter(({ isDrawn }) => isDrawn).length
 }
 
-/** Whether so many random nodes have failed at the task that it needs no further replica. */
-export function isFailingByDraws(state: CoordinatorState, task: TaskRecord): boolean {
+/** Whether the task needs no further replica. Before the first result no node has a record, so random draws replace them. */
+export function isFailureEstablished(state: CoordinatorState, task: TaskRecord): boolean {
+  if (hasCredibleFailure(state, task)) return true
+  const { turnarounds, referee } = state
   const failure = summarizeTaskFailure(task)
-  if (failure === undefined) return false
-  // A failure that may be transient needs as many more draws as a node has attempts.
-  const attempts = MAX_ATTEMPTS_PER_NODE / attemptsUsedByFailure(failure.code)
-  if (drawnFailureLead(state, task) < attempts * DRAWS_FOR_VERDICT) return false
-  if (isConfirmedByReferee(task)) return true
+  if (failure === undefined || turnarounds !== undefined || referee.lastFailureReport === 'refuted')
+    return false
   // If one node has completed the task, a second may too.
   if (leasesOf(state, task).some(({ stage }) => stage !== 'live')) return false
-  // Only new identities may be online.
-  return hasCredibleFailure(state, task) || isBeforeFirstResult(state)
-}
-
-/** Whether the campaign has no result yet, so that no node can have a record. */
-export function isBeforeFirstResult({ turnarounds, referee, credit }: CoordinatorState): boolean {
-  return turnarounds === undefined && referee.computed === 0 && Object.keys(credit).length === 0
+  return (
+    drawnFailureLead(state, task) * attemptsUsedByFailure(failure.code) >=
+    MAX_ATTEMPTS_PER_NODE * DRAWS_FOR_VERDICT
+  )
 }
 
 /** Whether the task failed on the requester's machine in the way that a volunteer reported. */
@@ -142,7 +149,8 @@ export function summarizeTaskFailure({
 export function failureToReport(state: CoordinatorState, task: TaskRecord): TaskFailure | undefined {
   const reason = task.outcome?.kind === 'undecidable' ? task.outcome.reason : ''
   const isCutShort = reason.startsWith(CANCELLED_REASON) || reason.startsWith(DEADLINE_PASSED_REASON)
-  const isUnproven = isCutShort && !hasCredibleFailure(state, task) && !isConfirmedByReferee(task)
+  const reporters = Object.keys(task.attempts.failures ?? {}) as NodeId[]
+  const isUnproven = isCutShort && !establishesClaim(state, reporters) && !isConfirmedByReferee(task)
   return isUnproven ? undefined : summarizeTaskFailure(task)
 }
 

@@ -1,36 +1,48 @@
-/** When a replica is late, by the requester's own clock. A node's claims can make its lease late sooner, but never later. */
+/** When a replica is late (CMP-14). Time is measured by the requester's own clock. */
 
 import type { Milliseconds, NodeId } from '@askee/core'
 import type { StepContext } from './context.ts'
 import { isReconnecting } from './outages.ts'
 import type { CoordinatorState, LeaseRecord } from './state.ts'
 import type { TaskRecord } from './task.ts'
-import { updateCampaign } from './updates.ts'
+import { MIN_LATENESS, MIN_STARVATION } from './timing.ts'
+import { updateCampaign, updateNode } from './updates.ts'
 import { type Leases, leasesOf, startOf } from './votes.ts'
 import { isRecallable } from './waiting-leases.ts'
 
-/** A replica is late once it has taken this multiple of the typical turnaround, and at least `MIN_LATENESS`. */
+/** A replica is late once it has taken this multiple of the expected time. */
 const LATE_FACTOR = 2
-const MIN_LATENESS: Milliseconds = 30_000
 /** It is also late if it has had less than this share of a CPU for `MIN_STARVATION`. */
 const MIN_CPU_SHARE = 0.2
-const MIN_STARVATION: Milliseconds = 600_000
 /** Until a campaign has an answer to compare with, less than this share for `MIN_LATENESS` is enough. */
 const MIN_EARLY_CPU_SHARE = 0.05
 /** It is overdue, and late in any case, once it has taken this multiple of the task's time limit. */
 const OVERDUE_FACTOR = 4
 const TURNAROUND_SAMPLES = 31
 
-/** Records how long these accepted answers took. */
+/** Records how long these accepted answers took, and how fast their nodes are. */
 export function recordTurnarounds(ctx: StepContext, answers: Leases): void {
-  const { turnarounds = [], slowestRight = 0 } = ctx.state
-  const times = answers.filter(({ isSettled }) => !isSettled).map(turnaroundOf)
+  const { turnarounds = [], nodes } = ctx.state
+  const fresh = answers.filter(({ isSettled }) => !isSettled)
   // The answers may have waited for the requester.
-  if (times.length === 0 || (isReconnecting(ctx) && turnarounds.length > 0)) return
+  if (fresh.length === 0 || (isReconnecting(ctx) && turnarounds.length > 0)) return
   updateCampaign(ctx, {
-    turnarounds: [...turnarounds, ...times].slice(-TURNAROUND_SAMPLES),
-    slowestRight: Math.max(slowestRight, ...times),
+    turnarounds: [...turnarounds, ...fresh.map(turnaroundOf)].slice(-TURNAROUND_SAMPLES),
   })
+  for (const lease of fresh) {
+    const node = nodes[lease.node]
+    if (node === undefined || lease.isResumed) continue
+    // A short task may have waited for most of its time, which gives only a lower bound.
+    const bound = Number(lease.vote?.fuel) / Math.max(1, lease.committedAt - lease.issued)
+    updateNode(ctx, node, { speed: Math.round(Math.max(bound, speedOf(lease) ?? node.speed ?? 0)) })
+  }
+}
+
+/** The fuel per millisecond that a replica has reported. */
+export function speedOf(lease: LeaseRecord): number | undefined {
+  const { fuel = '0', cpuTime = 0, spent = 0, at = 0 } = lease.progress ?? {}
+  const elapsed = at - startOf(lease)
+  return cpuTime > 0 && elapsed > 0 ? (Number(fuel) / cpuTime) * Math.min(1, spent / elapsed) : undefined
 }
 
 /** The time from start to commitment. For a long task it is at most the CPU time, which leaves out nights and pauses. */
@@ -51,15 +63,29 @@ export function typicalTurnaround({ turnarounds, taskTime }: CoordinatorState): 
   return median
 }
 
+/** The time within which most of the campaign's tasks end. It is infinite until one has been accepted. */
+export function usualTime(state: CoordinatorState): Milliseconds {
+  return Math.max(MIN_LATENESS, LATE_FACTOR * (typicalTurnaround(state) ?? Number.POSITIVE_INFINITY))
+}
+
+/** Whether the replica advances on a normal share of a CPU, and no answer shows that its task is shorter. */
+export function isLongRunning({ state, now }: StepContext, lease: LeaseRecord): boolean {
+  const { spent = 0, cpuTime = 0 } = lease.progress ?? {}
+  if (lease.away || spent < MIN_CPU_SHARE * (now - startOf(lease)) || cpuTime > state.config.wallTime)
+    return false
+  const task = state.tasks[lease.task]
+  return task?.status === 'open' && leasesOf(state, task).every(({ stage }) => stage === 'live')
+}
+
 export function isLate(ctx: StepContext, lease: LeaseRecord): boolean {
   const { state, now } = ctx
   if (lease.isReplaced) return true
   const elapsed = now - startOf(lease)
-  if (elapsed <= MIN_LATENESS || isReconnecting(ctx)) return false
+  if (elapsed <= MIN_LATENESS || isReconnecting(ctx) || isLongRunning(ctx, lease)) return false
   // An idle node can take over such a lease without a backup.
   if (isRecallable(ctx, lease) && !lease.isDrawn) return false
   const leases = leasesOf(state, state.tasks[lease.task] as TaskRecord)
-  // A task that is merely long looks late on every node, so its backups become ever rarer.
+  // If all machines are slow, every replica is late, so backups become ever rarer.
   const backups = leases.filter(({ isReplaced }) => isReplaced).length
   const scaled = elapsed / 2 ** Math.max(0, backups - state.config.f - 1)
   if (scaled > Math.max(MIN_LATENESS, LATE_FACTOR * expectedTurnaround(state, leases))) return true
@@ -91,8 +117,7 @@ function expectedTurnaround(state: CoordinatorState, leases: Leases): Millisecon
 
 /** Whether the lease's result is still unverified after so long that its node may be assigned new tasks again. */
 export function isAnswerStale({ state, now }: StepContext, { stage, committedAt }: LeaseRecord): boolean {
-  const typical = typicalTurnaround(state) ?? Number.POSITIVE_INFINITY
-  return stage !== 'live' && now - committedAt > Math.max(MIN_LATENESS, LATE_FACTOR * typical)
+  return stage !== 'live' && now - committedAt > usualTime(state)
 }
 
 /** Whether the lease is so old that it no longer keeps a task open that all other nodes failed at. */
@@ -101,42 +126,14 @@ export function isOverdue({ state: { config }, now }: StepContext, lease: LeaseR
   return now - startOf(lease) > OVERDUE_FACTOR * config.wallTime + wait
 }
 
-/** Whether the lease only waits its turn on a node whose running replicas are all on time. */
-export function isInMovingQueue(ctx: StepContext, lease: LeaseRecord): boolean {
-  return isRecallable(ctx, lease) && isQueueMoving(ctx, lease.node)
-}
-
-/** Whether the lease waits on a node whose running replicas are all late. */
-export function isInStalledQueue(ctx: StepContext, { isWaiting, node }: LeaseRecord): boolean {
-  const running = isWaiting ? runningOn(ctx, node) : []
-  return running.length > 0 && running.every((one) => isLate(ctx, one))
-}
-
-/** Whether all of the node's unfinished replicas are late, if their time in its queue counts too. */
-export function hasStalled(ctx: StepContext, node: NodeId): boolean {
-  return ctx.state.leases
-    .ofNode(node)
-    .every((lease) => lease.stage !== 'live' || isLate(ctx, { ...lease, isDrawn: true }))
-}
-
-function isQueueMoving(ctx: StepContext, node: NodeId): boolean {
-  const running = runningOn(ctx, node)
-  return running.length > 0 && !running.some((one) => isLate(ctx, one))
-}
-
-function runningOn({ state }: StepContext, node: NodeId): LeaseRecord[] {
-  return state.leases
-    .ofNode(node)
-    .filter(({ stage, isWaiting, startedAt }) => stage === 'live' && (!isWaiting || startedAt !== undefined))
-}
-
-/** Whether the node is too slow for a backup: it has a late replica outside a moving queue, or was just short of CPU. */
+/** Whether the node is too slow for more work. A late lease that only waits behind timely ones does not count. */
 export function isLagging(ctx: StepContext, node: NodeId): boolean {
   const leases = ctx.state.leases.ofNode(node)
   if (typicalTurnaround(ctx.state) === undefined && leases.some((lease) => wasJustStarved(ctx, lease)))
     return true
-  const late = leases.filter((lease) => lease.stage === 'live' && isLate(ctx, lease))
-  return late.length > 0 && !(late.every((lease) => isRecallable(ctx, lease)) && isQueueMoving(ctx, node))
+  const live = leases.filter(({ stage }) => stage === 'live')
+  const running = live.filter((lease) => !isRecallable(ctx, lease))
+  return (running.length > 0 ? running : live).some((lease) => isLate(ctx, lease))
 }
 
 /** Whether the lease has only just been answered, after running on so little of a CPU that it would have counted as late. */

@@ -1,12 +1,10 @@
 import { classifyFailure, isVolunteerLimitCode } from '@askee/compute-protocol/failure-codes'
-import type { LeaseId, Milliseconds, NodeId } from '@askee/core'
-import { DAY } from '@askee/core/units'
+import type { LeaseId, NodeId } from '@askee/core'
 import { classifyLeaseLoss, hasConsentEnded, isBlamelessLoss, type LeaseLossCategory } from './blame.ts'
 import { keepsWaitingLeases } from './buffers.ts'
 import type { StepContext } from './context.ts'
 import {
   attemptsUsedByFailure,
-  hasCredibleFailure,
   isFailurePlausible,
   isFarOverTimeLimit,
   recordEmptyDraw,
@@ -17,15 +15,8 @@ import { isReconnecting } from './outages.ts'
 import { backOffAfterFailure, backOffBusyNode, penalizeNode } from './pool.ts'
 import type { LeaseRecord, NodeRecord, SettlementRecord } from './state.ts'
 import type { TaskRecord } from './task.ts'
+import { MAX_ABSENCE_WAIT, MAX_RESERVATION } from './timing.ts'
 import { putEntry, putLease, updateLease, updateNode, updateTask, updateTaskPart } from './updates.ts'
-import { groupVotes, leasesOf } from './votes.ts'
-
-/** How long a task waits at most for an unreachable or frozen node before the task is also assigned to another node. */
-const MAX_ABSENCE_WAIT: Milliseconds = 600_000
-/** How long it waits for a node with a buffer while all others are busy. Most machines are back within a day or a weekend. */
-export const MAX_RESERVATION: Milliseconds = 3 * DAY
-/** Once a task is in doubt or a node has committed, refusals use up a node's attempts too. Otherwise that node could keep it open for ever. */
-const ATTEMPTS_PER_REFUSAL = 1 / 2
 
 /** Creates a lease, and emits its assignment to the node. */
 export function issueLease(
@@ -116,7 +107,7 @@ export function handleLostLease(
   }
   if (task !== undefined) {
     recordFailure(ctx, task, lease, reason)
-    const attempts = attemptsUsedByLoss(ctx, task, lease, reason, blame)
+    const attempts = attemptsUsedByLoss(ctx, lease, reason, blame)
     if (attempts > 0) backOffAfterFailure(ctx, task, lease, attempts)
   }
   if (node !== undefined) {
@@ -147,7 +138,6 @@ export function handleLostLease(
 /** How many of its node's attempts at the task a lost lease uses up. */
 function attemptsUsedByLoss(
   ctx: StepContext,
-  task: TaskRecord,
   lease: LeaseRecord,
   reason: string,
   blame: LeaseLossCategory,
@@ -155,20 +145,8 @@ function attemptsUsedByLoss(
   // A node that has ignored the time limit would only hold up the task again.
   if (blame === 'failure')
     return attemptsUsedByFailure(isFarOverTimeLimit(ctx.state, lease) ? 'fault/wall-time' : reason)
-  const hasCommitted = lease.commitment !== null
   // An excuse for not revealing a result costs as much time as no response.
-  if (blame === 'rest' && hasCommitted) return 1
-  return isRefusal(lease, reason, blame) && (hasCommitted || isInDoubt(ctx, task)) ? ATTEMPTS_PER_REFUSAL : 0
-}
-
-/** Whether the node gave the lease up by itself, without reporting a failure. */
-function isRefusal({ recalledAt }: LeaseRecord, cause: string, blame: LeaseLossCategory): boolean {
-  return (blame === 'rest' && recalledAt === undefined) || (blame === 'none' && cause.startsWith('consent/'))
-}
-
-/** Whether the task has probably failed, or has differing answers. */
-function isInDoubt({ state }: StepContext, task: TaskRecord): boolean {
-  return hasCredibleFailure(state, task) || groupVotes(leasesOf(state, task)).length > 1
+  return Number(lease.commitment !== null && (blame === 'rest' || reason.startsWith('consent/')))
 }
 
 function setAway(ctx: StepContext, task: TaskRecord, lease: LeaseRecord, isFrozen: boolean): void {

@@ -7,6 +7,7 @@ import type { StepContext } from './context.ts'
 import { cancelStraggler, dropUncommittedLeases, evaluateTask, handleBrokenCommitment } from './decision.ts'
 import { endDispute } from './dispute-outcome.ts'
 import type { CoordinatorEffect, CoordinatorEvent, EventOf } from './events.ts'
+import { findViolation } from './invariants.ts'
 import { clearAwayState, findLeaseHeldBy, handleLostLease, releaseLeaseSlot, restoreLease } from './leases.ts'
 import { recordFailedCheckpoint, recordLostWork } from './losses.ts'
 import { translatePeerEvent } from './older-peers.ts'
@@ -18,6 +19,7 @@ import { cancelSurplusReplicas, recordCheckpoint, recordProgress, restartStallTi
 import { rebalance } from './rebalance.ts'
 import { recordRefereeRun } from './referee.ts'
 import { requestReveal } from './reveals.ts'
+import { markNodes, readmitNode } from './standing.ts'
 import { type CoordinatorState, DEADLINE_PASSED_REASON, type LeaseRecord } from './state.ts'
 import { applyTimeouts } from './sweep.ts'
 import { disputingLeasesOf } from './task.ts'
@@ -34,6 +36,8 @@ export interface CoordinatorStep {
   readonly changes: ReadonlySet<StateRecordKey>
   /** Whether the event changed the state or produced an effect. */
   readonly changed: boolean
+  /** The invariant that the step has violated, which is a bug. */
+  readonly violation?: string
 }
 
 /**
@@ -48,7 +52,14 @@ export function applyCoordinatorEvent(state: CoordinatorState, event: Coordinato
   const ctx: StepContext = { state, now: event.now, effects, changes, verification }
   apply(ctx, event.type, translatePeerEvent(state, event))
   finish(ctx)
-  return { state, effects, changes, changed: changes.size > 0 || effects.length > 0 }
+  const violation = findViolation(ctx, event, changes)
+  return {
+    state,
+    effects,
+    changes,
+    changed: changes.size > 0 || effects.length > 0,
+    ...(violation && { violation }),
+  }
 }
 
 const HANDLERS: { [Type in CoordinatorEvent['type']]: (ctx: StepContext, event: EventOf<Type>) => void } = {
@@ -61,7 +72,7 @@ const HANDLERS: { [Type in CoordinatorEvent['type']]: (ctx: StepContext, event: 
   downloaded: restartStallTimeout,
   lost,
   departed,
-  readmitted: () => {},
+  readmitted: readmitNode,
   settled,
   saved,
   advanced: recordProgress,
@@ -95,6 +106,7 @@ function settled(ctx: StepContext, event: EventOf<'settled'>): void {
 
 function assign(ctx: StepContext, event: EventOf<'assign'>): void {
   if (ctx.state.phase !== 'running') return
+  markNodes(ctx, event)
   ctx.verification.arbiter.onRound?.(ctx, event)
   if (ctx.state.isHeld) return
   ctx.verification.assign(ctx, event)

@@ -4,27 +4,18 @@ import { SeededIdGenerator } from './entropy.ts'
 import type { EventOf } from './events.ts'
 import { issueLease } from './leases.ts'
 import { canTakeTaskNow, isNodeAvailable } from './pool.ts'
-import type { CoordinatorState, LeaseRecord, NodeRecord } from './state.ts'
+import type { NodeRecord } from './state.ts'
 import type { TaskRecord } from './task.ts'
-import { updateNode, updateReferee } from './updates.ts'
+import { updateReferee } from './updates.ts'
 import type { Leases } from './votes.ts'
 
 /** Zone notices cause at most one extra audit for this many started tasks, however many nodes they name. */
 const TASKS_PER_EXTRA_AUDIT = 20
 
-/** Marks the nodes that notices name, probes those on probation, and readmits those that have passed. */
-export function applyNotices(ctx: StepContext, { notices, stopped }: EventOf<'assign'>): void {
-  if (notices === undefined) return
-  for (const id of ctx.state.present) {
-    const node = ctx.state.nodes[id] as NodeRecord
-    const isWatched = notices.watched.has(id) || undefined
-    if (node.isWatched !== isWatched) updateNode(ctx, node, { isWatched })
-    const isReadmitted = notices.readmitted.has(id) || undefined
-    if (node.isReadmitted !== isReadmitted) updateNode(ctx, node, { isReadmitted })
-    if (!node.isStopped) continue
-    if (notices.onProbation.has(id)) probe(ctx, node)
-    else if (!stopped?.has(id)) updateNode(ctx, node, { isStopped: undefined })
-  }
+/** Probes the nodes that a followed requester has quarantined. */
+export function probeQuarantinedNodes(ctx: StepContext, { notices }: EventOf<'assign'>): void {
+  for (const id of notices ? ctx.state.present : [])
+    if (notices?.onProbation.has(id)) probe(ctx, ctx.state.nodes[id] as NodeRecord)
 }
 
 /** Gives the node the referee's latest task, until it has answered. Its answer is never a vote, so it cannot make a result wrong. */
@@ -39,14 +30,6 @@ function probe(ctx: StepContext, node: NodeRecord): void {
   if (!canTakeTaskNow(ctx, task, node.id)) return
   const id = new SeededIdGenerator(`${state.config.referee?.secret}/probation/${node.id}/${now}`).leaseId()
   issueLease(ctx, id, task, node, { isAuditor: true, isProbe: true })
-}
-
-/** A liar can recognize probes, so nodes that passed them may not decide a result among themselves. */
-export function areAllReadmitted(
-  nodes: CoordinatorState['nodes'],
-  voters: readonly Pick<LeaseRecord, 'node'>[],
-): boolean {
-  return voters.length > 0 && voters.every(({ node }) => nodes[node]?.isReadmitted)
 }
 
 /**

@@ -1,17 +1,14 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
 import type { StepContext } from './context.ts'
 import type { OpenTask } from './task.ts'
+import { RECONNECT_TIME } from './timing.ts'
 import { updateCampaign, updateLease, updateNode, updateTask, updateTaskPart } from './updates.ts'
-
-/** After an outage, nodes get as long to reconnect as the outage lasted, within these bounds. */
-const MIN_RECONNECT_TIME: Milliseconds = 20_000
-const MAX_RECONNECT_TIME: Milliseconds = 600_000
 
 /** Keeps the time in which the requester slept or was shut down from counting against the campaign, its tasks or its nodes. */
 export function discountOutage(ctx: StepContext, span: Milliseconds): void {
   const { state, now } = ctx
   if (state.phase !== 'running') return
-  const wait = Math.min(MAX_RECONNECT_TIME, Math.max(MIN_RECONNECT_TIME, span))
+  const wait = Math.min(RECONNECT_TIME.max, Math.max(RECONNECT_TIME.min, span))
   updateCampaign(ctx, { reconnectUntil: Math.max(state.reconnectUntil ?? 0, now + wait) })
   if (state.advancedAt !== undefined)
     updateCampaign(ctx, { advancedAt: Math.min(now, state.advancedAt + span) })

@@ -1,10 +1,8 @@
 /** The researcher's own nodes (CMP-17). One vote of such a node decides a task, and random audits look for faulty hardware. */
 
 import { sha256 } from '@askee/core'
-import type { StepContext } from './context.ts'
-import type { EventOf } from './events.ts'
-import type { CoordinatorState, LeaseRecord, NodeRecord } from './state.ts'
-import { updateNode } from './updates.ts'
+import type { Voter } from './credibility.ts'
+import type { CoordinatorState, NodeRecord } from './state.ts'
 
 /** One task in this many is audited, which keeps the cost below 1.1 computations a result. */
 const AUDIT_INTERVAL = 12
@@ -12,36 +10,6 @@ const AUDIT_INTERVAL = 12
 const COMPARISONS_FOR_RELAXED_AUDITS = 44
 /** The interval for a node that has passed them. A multiple of `AUDIT_INTERVAL`. */
 export const RELAXED_AUDIT_INTERVAL = 48
-
-type Voter = Pick<LeaseRecord, 'node' | 'isResumed'>
-
-/**
- * Marks the researcher's own nodes, if the campaign lets them work alone.
- * @returns whether the researcher has taken the mark from a node. A certificate that expires casts no doubt on earlier results.
- */
-export function markOwnNodes(ctx: StepContext, { own, disowned }: EventOf<'assign'>): boolean {
-  const { config, plan, nodes } = ctx.state
-  if (own === undefined || !plan.trustsOwnNodes || config.f === 0 || config.engines === 'diverse')
-    return false
-  let hasDisowned = false
-  for (const node of Object.values(nodes)) {
-    const isOwn = own.has(node.id) || undefined
-    if (node.isOwn === isOwn) continue
-    updateNode(ctx, node, { isOwn })
-    if (!isOwn && disowned?.has(node.id)) hasDisowned = true
-  }
-  return hasDisowned
-}
-
-/** Whether the node is the researcher's own, and not under suspicion. */
-export function isCredibleOwnNode(node: NodeRecord | undefined): boolean {
-  return node?.isOwn === true && !node.accused && !node.isDoubted
-}
-
-/** Whether one of the votes suffices alone. A node that resumed from a checkpoint of others vouches only for the part after it. */
-export function hasOwnVote({ nodes }: Pick<CoordinatorState, 'nodes'>, votes: readonly Voter[]): boolean {
-  return votes.some(({ node, isResumed }) => !isResumed && isCredibleOwnNode(nodes[node]))
-}
 
 /** Whether the node has been compared with others so often that it needs fewer audits. */
 export function hasRelaxedAudits(node: NodeRecord | undefined): boolean {

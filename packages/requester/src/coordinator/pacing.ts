@@ -1,6 +1,7 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
 import { countNodes } from './pool.ts'
 import type { CoordinatorState } from './state.ts'
+import { MAX_SWEEP_DELAY } from './timing.ts'
 
 /** A pool below this size gets an assignment round after every batch of events. */
 const MIN_PACED_NODES = 128
@@ -8,7 +9,6 @@ const MIN_PACED_NODES = 128
 const NODES_PER_EVENT = 16
 const ROUND_DELAY_PER_NODE: Milliseconds = 0.5
 const SWEEP_DELAY_PER_RECORD: Milliseconds = 1
-const MAX_SWEEP_DELAY: Milliseconds = 10_000
 const MIN_REBALANCE_DELAY: Milliseconds = 500
 
 /**

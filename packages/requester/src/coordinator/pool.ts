@@ -1,11 +1,13 @@
 import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
 import { limitBuffer } from './buffers.ts'
 import type { StepContext } from './context.ts'
+import { CREDIBILITY, credibilityOf } from './credibility.ts'
 import type { EventOf } from './events.ts'
 import { MAX_ATTEMPTS_PER_NODE } from './failures.ts'
 import type { CoordinatorPolicy, CoordinatorState, LeaseRecord, NodeRecord } from './state.ts'
 import type { TaskRecord } from './task.ts'
 import { putNode, updateCampaign, updateNode, updateTaskPart } from './updates.ts'
+import { leasesOf } from './votes.ts'
 
 export type NodeFilter = (node: NodeRecord) => boolean
 
@@ -35,16 +37,8 @@ export function registerOffer(ctx: StepContext, event: EventOf<'offered'>): void
   const window = known && Math.max(1, known.window + slots - known.slots)
   if (event.replaces !== null) evictNode(ctx, event.replaces)
   // An offer replaces the node's terms and presence, but not its conduct.
-  const {
-    features,
-    deadline,
-    isStopped,
-    cramped,
-    paused,
-    unconsented,
-    isExpelled,
-    ...conduct
-  }: Partial<NodeRecord> = known ?? {}
+  const { features, deadline, cramped, paused, unconsented, isExpelled, ...conduct }: Partial<NodeRecord> =
+    known ?? {}
   const node: NodeRecord = {
     ...conduct,
     id: event.node,
@@ -55,10 +49,11 @@ export function registerOffer(ctx: StepContext, event: EventOf<'offered'>): void
     engine: event.engine ?? null,
     ...(event.features === undefined || event.features.length === 0 ? {} : { features: event.features }),
     ...(event.deadline !== undefined && { deadline: event.deadline }),
+    ...(event.predecessors?.length && { predecessors: event.predecessors }),
     slots,
     queue,
     present: true,
-    accused: known?.accused ?? false,
+    accused: known?.accused ?? event.predecessors?.some((id) => state.nodes[id]?.accused) ?? false,
     inFlight: known?.inFlight ?? 0,
     window: Math.min(queue, window ?? (strikes === 0 ? base : 1)),
     strikes: known?.strikes ?? strikes,
@@ -90,9 +85,9 @@ export function countNodes({ present, absent }: CoordinatorState): number {
   return present.size + absent.size
 }
 
-/** Whether the node's record may be evicted: the node has left, holds no uncommitted lease and was not accused of cheating. */
+/** Whether the node's record may be evicted: the node has left, holds no uncommitted lease and is not under suspicion. */
 export function canEvictNode(node: NodeRecord): boolean {
-  return !node.present && !node.accused && !node.isDoubted && node.inFlight === 0
+  return !node.present && credibilityOf(node) > CREDIBILITY.doubted && node.inFlight === 0
 }
 
 function evictNode(ctx: StepContext, id: NodeId): void {
@@ -106,8 +101,7 @@ function evictNode(ctx: StepContext, id: NodeId): void {
 export function isEligibleForCampaign(state: CoordinatorState, node: NodeRecord, now: Timestamp): boolean {
   return (
     node.present &&
-    !node.accused &&
-    !node.isStopped &&
+    credibilityOf(node) > CREDIBILITY.refuted &&
     node.reputation >= state.config.minReputation &&
     node.consentExpires > now + Math.min(state.config.wallTime, MIN_CONSENT_LEFT) &&
     now < (node.deadline ?? Number.POSITIVE_INFINITY)
@@ -142,14 +136,15 @@ export function someNodeCanTake(ctx: StepContext, task: TaskRecord, fits: NodeFi
 }
 
 /**
- * Whether the node may get the task. The node must hold no replica of the task and must have attempts left. The task must not
+ * Whether the node may get the task. The node must hold no replica of the task, under any identity, and must have attempts left. The task must not
  * be known to exceed the limits of the node's consent.
  */
 export function isEligibleForTask(state: CoordinatorState, task: TaskRecord, node: NodeId): boolean {
   if ((task.attempts.tried[node]?.failures ?? 0) >= MAX_ATTEMPTS_PER_NODE) return false
   const misfit = task.attempts.misfits[node]
   if (misfit !== undefined && misfit === state.nodes[node]?.consent) return false
-  return !task.leases.some((lease) => state.leases.get(lease)?.node === node)
+  const predecessors = state.nodes[node]?.predecessors
+  return !leasesOf(state, task).some((lease) => lease.node === node || predecessors?.includes(lease.node))
 }
 
 /** Whether the node is eligible for the task and not backing off after failing at it. */
@@ -218,4 +213,13 @@ export function backOffBusyNode(ctx: StepContext, node: NodeRecord): void {
     window: Math.max(1, Math.floor(node.window / 2)),
     backoffUntil: Math.max(node.backoffUntil, ctx.now + delay),
   })
+}
+
+/** Whether the campaign is about to run out of work: all tasks are assigned, and most nodes have no lease waiting. */
+export function isDraining(state: CoordinatorState, nodes: readonly NodeRecord[]): boolean {
+  return state.nextFresh === state.config.count && !isSaturated(nodes)
+}
+
+export function isSaturated(nodes: readonly NodeRecord[]): boolean {
+  return nodes.filter(({ inFlight, slots }) => inFlight > slots).length > nodes.length / 2
 }

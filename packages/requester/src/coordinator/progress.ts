@@ -101,6 +101,6 @@ export function furthestReplicaProgress(
   return best && { cpuTime: best.cpuTime, fuel: best.fuel, running }
 }
 
-function fuelOf({ progress }: LeaseRecord): bigint {
+export function fuelOf({ progress }: LeaseRecord): bigint {
   return BigInt(progress?.fuel ?? 0)
 }

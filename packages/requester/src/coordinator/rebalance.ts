@@ -1,12 +1,16 @@
+import type { NodeId } from '@askee/core'
+import { isChecked } from './assignment.ts'
 import { drawAuditEarly } from './audits.ts'
-import { backUpLateReplicas } from './backups.ts'
+import { backUpSlowReplica } from './backups.ts'
 import { fairLeasesPerSlot, fullBufferSize, tasksWithinConsent } from './buffers.ts'
 import type { StepContext } from './context.ts'
+import { isCredible } from './credibility.ts'
 import { evaluateTask } from './decision.ts'
 import type { EventOf, NodeFilter } from './events.ts'
-import { isLagging, isLate } from './lateness.ts'
+import { isLagging, isLate, typicalTurnaround } from './lateness.ts'
 import { isReconnecting } from './outages.ts'
-import { canTakeTaskNow, isNodeAvailable, SPARE_LEASE_WAIT } from './pool.ts'
+import { canTakeTaskNow, isNodeAvailable, isSaturated, SPARE_LEASE_WAIT } from './pool.ts'
+import { releaseLastReplica } from './replicas.ts'
 import { limitClaimedSlots } from './slots.ts'
 import type { LeaseRecord, NodeRecord } from './state.ts'
 import type { OpenTask } from './task.ts'
@@ -28,23 +32,21 @@ type FreeSlots = ReadonlyMap<NodeRecord['id'], number>
  */
 export function rebalance(ctx: StepContext, event: EventOf<'assign'>): void {
   const { state, now, verification } = ctx
-  const { stopped, reconnecting } = event
+  const { reconnecting } = event
   const nodes = Object.values(state.nodes).filter(
     (node) =>
       isNodeAvailable(state, node, now) &&
-      !stopped?.has(node.id) &&
       !reconnecting?.has(node.id) &&
       // A node that is frozen, or has not yet listed its leases, only seems idle.
       !state.leases.ofNode(node.id).some(({ away }) => away),
   )
-  const slotsOf = limitClaimedSlots(nodes, event.trusted)
+  const slotsOf = limitClaimedSlots(nodes)
   const freeSlotsOf = (node: NodeRecord): number => Math.min(slotsOf(node), node.window) - node.inFlight
   const idle = new Map(
     nodes.map((node) => [node.id, freeSlotsOf(node)] as const).filter(([, free]) => free > 0),
   )
   if (idle.size > 0) {
-    const isSaturated = nodes.filter(({ inFlight, slots }) => inFlight > slots).length > nodes.length / 2
-    employIdleNodes(ctx, idle, event.busy, isSaturated)
+    employIdleNodes(ctx, idle, event.busy, isSaturated(nodes))
     verification.assign(ctx, { ...event, entropy: `${event.entropy}/idle` })
   }
   const perSlot = fairLeasesPerSlot(state, nodes, slotsOf)
@@ -81,6 +83,7 @@ function employIdleNodes(
   const indexes = isEnding
     ? Object.keys(state.active).map(Number)
     : [...new Set(idle.keys().flatMap((id) => state.leases.ofNode(id).map(({ task }) => task)))]
+  const isDraining = isEnding && !isSaturated
   const openTask = (index: number): OpenTask[] =>
     state.tasks[index]?.status === 'open' ? [state.tasks[index]] : []
   const takeSlot = createSlotAllocator(ctx, idle)
@@ -88,7 +91,7 @@ function employIdleNodes(
   // No slot waits for a node that has ignored a recall. Its tasks get backups instead.
   const unresponsive = new Set(leases.filter((lease) => isRecallIgnored(ctx, lease)).map(({ node }) => node))
   const movable = leases
-    .filter((lease) => isMovable(ctx, lease))
+    .filter((lease) => isMovable(ctx, lease, isDraining))
     .map((lease) => ({ lease, cost: costOfMoving(ctx, lease) }))
     .sort((a, b) => a.cost - b.cost)
   for (const { lease } of movable) {
@@ -107,27 +110,30 @@ function employIdleNodes(
     (lease) => lease.stage === 'live' && (lease.isDrawn || !isRecallable(ctx, lease)),
   )
   // Nodes that refuse or invent every result are always idle, and a drawn backup would only lengthen another node's queue.
-  const unproven: NodeFilter = { has: (id) => isSaturated && !state.nodes[id]?.verified }
+  const unproven: NodeFilter = { has: (id) => isSaturated && !isCredible(state.nodes[id]) }
   for (const task of [...new Set(started.map(({ task }) => task))].flatMap(openTask)) {
-    if (isEnding) drawAuditEarly(ctx, task)
+    if (isDraining && task.replication.kind === 'held' && takeSlot(task)) releaseLastReplica(ctx, task)
+    if (isEnding) drawAuditEarly(ctx, task, isDraining)
     const isDrawn = leasesOf(state, task).some((lease) => lease.isDrawn)
-    backUpLateReplicas(ctx, task, () => takeSlot(task, isDrawn ? unproven : undefined))
+    backUpSlowReplica(ctx, task, (minSpeed) => takeSlot(task, isDrawn ? unproven : undefined, minSpeed))
   }
 }
 
-function isMovable(ctx: StepContext, lease: LeaseRecord): boolean {
+function isMovable(ctx: StepContext, lease: LeaseRecord, isDraining = false): boolean {
   const { state, now } = ctx
   if (lease.away) {
     if (lease.awaitedUntil === undefined || isReconnecting(ctx)) return false
     // A node that returns for a moment starts a new wait, but its lease still becomes late.
     return now >= (lease.replaceableAt ?? Number.POSITIVE_INFINITY) || isLate(ctx, lease)
   }
-  if (state.tasks[lease.task]?.status !== 'open' || !isRecallable(ctx, lease)) return false
+  const task = state.tasks[lease.task]
+  if (task?.status !== 'open' || !isRecallable(ctx, lease)) return false
   const node = state.nodes[lease.node]
-  if (lease.isDrawn && node?.present) return false
+  if (lease.isDrawn && node?.present && (!isDraining || isChecked(ctx, task))) return false
   // A spare lease starts soon. On a machine that is overloaded or serves other campaigns, it would wait at any other node too.
+  const spareWait = Math.min(SPARE_LEASE_WAIT, typicalTurnaround(state) ?? SPARE_LEASE_WAIT)
   const isSpare = node?.present && node.inFlight <= node.slots + state.config.policy.prefetch
-  return now - lease.issued >= (isSpare ? SPARE_LEASE_WAIT : state.config.policy.stragglerFloor)
+  return now - lease.issued >= Math.max(state.config.policy.stragglerFloor, isSpare ? spareWait : 0)
 }
 
 /** The CPU time that another node would repeat. Among leases that have not started, those that would wait longest cost least. */
@@ -137,14 +143,17 @@ function costOfMoving({ state }: StepContext, { node: id, away, progress }: Leas
   return node.present ? -node.inFlight / node.slots : -node.queue
 }
 
-/** Returns a function that claims a free slot of a timely node that may take the task, and returns whether there was one. */
+/** Returns a function that claims a free slot of the fastest timely node that may take the task, and returns whether there was one. */
 function createSlotAllocator(
   ctx: StepContext,
   idle: FreeSlots,
-): (task: OpenTask, skipped?: NodeFilter) => boolean {
-  const free = new Map(idle.entries().filter(([id]) => !isLagging(ctx, id)))
-  return (task, skipped) => {
+): (task: OpenTask, skipped?: NodeFilter, minSpeed?: number) => boolean {
+  const speed = (id: NodeId): number => ctx.state.nodes[id]?.speed ?? 0
+  const timely = [...idle].filter(([id]) => !isLagging(ctx, id))
+  const free = new Map(timely.sort(([a], [b]) => speed(b) - speed(a)))
+  return (task, skipped, minSpeed = 0) => {
     for (const [id, slots] of free.entries().take(SAMPLE_SIZE)) {
+      if (speed(id) < minSpeed) break
       if (skipped?.has(id) || !canTakeTaskNow(ctx, task, id)) continue
       if (slots > 1) free.set(id, slots - 1)
       else free.delete(id)

@@ -33,12 +33,22 @@ export function canAffordAudit(state: CoordinatorState): boolean {
   return audits + 1 <= part * budget
 }
 
-/** Whether the referee's budget allows another dispute. Even a small budget allows f+1 disputes, since each exposes a liar. */
-function canAffordDispute(state: CoordinatorState): boolean {
-  const { computed, audits = 0, failures = 0, shortRuns = 0 } = state.referee
+/** Whether the budget allows another dispute or failure. Whatever failures have used, it allows f+1 disputes: each exposes a liar. */
+function canAffordDispute(state: CoordinatorState, isFailure: boolean): boolean {
+  const { computed, audits = 0, failures = 0, shortRuns = 0, confirmedFailures = 0 } = state.referee
   const budget = refereeBudget(state)
+  const used = computed + failures - audits - shortRuns
   const allowed = budget - Math.max(audits, Math.floor(AUDIT_BUDGET_FRACTION * budget))
-  return budget > 0 && computed + failures - audits - shortRuns < Math.max(state.config.f + 1, allowed)
+  return budget > 0 && (used < allowed || used - (isFailure ? 0 : confirmedFailures) <= state.config.f)
+}
+
+/** Whether the requester's machine has failed at the task, or at most tasks. Volunteers cannot influence this. */
+export function isRefereeUnable({ referee }: CoordinatorState, task: TaskRecord): boolean {
+  return task.review.hasRefereeFailed || (referee.failures ?? 0) > referee.computed
+}
+
+export function canRefereeRun(state: CoordinatorState, task: TaskRecord): boolean {
+  return refereeBudget(state) > 0 && !isRefereeUnable(state, task)
 }
 
 /** Plans a referee run that may use what is left of the CPU time in `MIN_ALLOWANCE`. Returns undefined if none is left. */
@@ -48,19 +58,24 @@ export function planTimeLimitedRun(state: CoordinatorState, task: number): Refer
 }
 
 /** Plans a referee run to settle a dispute; undefined if the budget is used up or the referee failed at this task. */
-export function planDisputeRun(state: CoordinatorState, task: number): RefereeRun | undefined {
+export function planDisputeRun(
+  state: CoordinatorState,
+  task: number,
+  isFailure = false,
+): RefereeRun | undefined {
   if (state.tasks[task]?.review.hasRefereeFailed) return undefined
-  return canAffordDispute(state) ? { task } : planTimeLimitedRun(state, task)
+  return canAffordDispute(state, isFailure) ? { task } : planTimeLimitedRun(state, task)
 }
 
-/**
- * Plans a referee run to check a failure. A campaign's first credible failure is checked even if disputes have used up the budget,
- * because its task would otherwise wait for every slow or absent volunteer.
- */
-export function planFailureRun(state: CoordinatorState, task: TaskRecord): RefereeRun | undefined {
-  const isFirst = !state.referee.hasCheckedFailure && !task.review.hasRefereeFailed
-  if (isFirst && refereeBudget(state) > 0 && hasCredibleFailure(state, task)) return { task: task.index }
-  return planDisputeRun(state, task.index)
+/** Plans a referee run to check a failure. The first that credible nodes establish is checked whatever the budget, like one that `isStuck`. */
+export function planFailureRun(
+  state: CoordinatorState,
+  task: TaskRecord,
+  isStuck: boolean,
+): RefereeRun | undefined {
+  const isDue = isStuck || (!state.referee.hasCheckedFailure && hasCredibleFailure(state, task))
+  if (isDue && refereeBudget(state) > 0 && !task.review.hasRefereeFailed) return { task: task.index }
+  return planDisputeRun(state, task.index, true)
 }
 
 /** Starts a run unless the referee is busy. */
@@ -87,6 +102,8 @@ export function recordRefereeRun(ctx: StepContext, event: EventOf<'refereed'>): 
     updateTask(ctx, task, { reference })
     updateReferee(ctx, { computed: referee.computed + 1 })
     if (running.timeLimit !== undefined) updateReferee(ctx, { shortRuns: (referee.shortRuns ?? 0) + 1 })
+    if (reference === null && running.timeLimit === undefined)
+      updateReferee(ctx, { confirmedFailures: (referee.confirmedFailures ?? 0) + 1 })
     if (task.attempts.failures !== null)
       updateReferee(ctx, { lastFailureReport: reference ? 'refuted' : 'confirmed' })
     updateReferee(ctx, { cpuTime: referee.cpuTime + Math.max(MIN_CHARGE, cpuTime) })

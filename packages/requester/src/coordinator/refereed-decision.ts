@@ -1,30 +1,30 @@
-import type { Milliseconds, NodeId } from '@askee/core'
-import { decideAudit, isSuspiciouslyFast, mustRecomputeResult } from './audits.ts'
+import type { Milliseconds } from '@askee/core'
+import { auditByReferee, decideAudit, isSuspiciouslyFast } from './audits.ts'
 import { tallyCredibleVotes } from './backlog.ts'
-import { keepsWaitingLeases } from './buffers.ts'
 import type { StepContext } from './context.ts'
+import { hasOwnVote, isResultInDoubt, quorumFor } from './credibility.ts'
 import { startDispute } from './disputes.ts'
 import { describeConflictingQuorums, describeMissingEngine, meetsEnginePolicy } from './engines.ts'
-import { MAX_ATTEMPTS_PER_NODE } from './failures.ts'
-import { hasStalled, isInMovingQueue, isLagging, isLate } from './lateness.ts'
-import { areAllReadmitted } from './notices.ts'
-import { hasOwnVote } from './own-nodes.ts'
-import {
-  isEligibleForCampaign,
-  isEligibleForTask,
-  mayReturn,
-  type NodeFilter,
-  someNodeMatches,
-} from './pool.ts'
+import { isLate, usualTime } from './lateness.ts'
+import { isReconnecting } from './outages.ts'
+import { hasWaitedForVolunteers, isPassedOnOften, lacksVolunteers } from './patience.ts'
 import { probeVoters } from './probes.ts'
-import { planDisputeRun, planTimeLimitedRun, refereeBudget, startRefereeRun } from './referee.ts'
-import { maxReplicas, requestReplicas } from './replicas.ts'
+import {
+  canRefereeRun,
+  isRefereeUnable,
+  planDisputeRun,
+  planTimeLimitedRun,
+  refereeBudget,
+  startRefereeRun,
+} from './referee.ts'
+import { maxReplicas, releaseLastReplica, requestReplicas } from './replicas.ts'
 import { hasAvailableNode, requestReveal } from './reveals.ts'
 import { recordCollusion } from './review.ts'
-import type { CoordinatorState, LeaseRecord, NodeRecord } from './state.ts'
+import type { CoordinatorState, LeaseRecord } from './state.ts'
 import type { OpenTask } from './task.ts'
+import { MAX_HOLD } from './timing.ts'
 import type { RefereeResult, RefereeRun } from './types.ts'
-import { updateLease, updateTask, updateTaskPart } from './updates.ts'
+import { updateTask, updateTaskPart } from './updates.ts'
 import {
   countMissingReplicas,
   groupVotes,
@@ -32,17 +32,10 @@ import {
   type Leases,
   type LeasesByStage,
   leasesByStage,
-  leasesOf,
   longestTimeToCommit,
   outstandingLeases,
   startOf,
 } from './votes.ts'
-
-/**
- * How long a task's last replica may be held back until another replica has a result. The delay is limited because a long task
- * needs f+1 running replicas to agree on its checkpoints.
- */
-export const MAX_HOLD: Milliseconds = 600_000
 
 /** Only tasks that take at least this long are disputed by comparing execution traces. Rerunning a shorter task is cheaper. */
 const MIN_BISECTED: Milliseconds = 30_000
@@ -63,8 +56,8 @@ interface Evaluation {
 }
 
 /**
- * Decides the next step for a task in a campaign with a referee. If results differ, the referee runs the task, provided that
- * its budget allows this. If f+1 results are equal, they are accepted, unless the task is chosen for an audit or the voters are
+ * Decides the next step for a task in a campaign with a referee. If results differ, the referee runs the task, or
+ * more volunteers do once its budget is used up. If f+1 results are equal, they are accepted, unless the task is chosen for an audit or the voters are
  * under suspicion.
  */
 export function nextRefereedTaskAction(
@@ -82,48 +75,37 @@ export function nextRefereedTaskAction(
     stages.revealed.length > 0 ||
     task.review.isDrawnEarly ||
     task.wanted <= config.f ||
-    hasOwnVote(ctx.state, stages.committed)
+    hasOwnVote(ctx.state, task, stages.committed)
   if (isEager) for (const lease of stages.committed) requestReveal(ctx, lease)
   recordFailedAudit(ctx, open, leading)
   if (task.reference !== null) return followReference(ctx, open, task.reference)
   if (referee.running?.task === task.index || task.dispute.kind === 'running') return WAITING
-  releaseLastReplica(ctx, open)
+  if (task.replication.kind === 'held') endHold(ctx, open)
   if (second.length > 0) return settleDispute(ctx, open, leading, second)
   const hasQuorum = leading.length > config.f || isDecidedByOwnVote(ctx, open)
   if (hasQuorum && meetsEnginePolicy(config, leading)) return confirm(ctx, open, leading)
-  // Excluding the liars may have left too few volunteers.
-  const isShorthanded = task.stuckSince !== null && leading.length > 0 && ctx.state.accusations.length > 0
-  const run = isShorthanded ? planTimeLimitedRun(ctx.state, task.index) : undefined
-  if (run !== undefined) startRefereeRun(ctx, run)
+  if (task.stuckSince === null || leading.length === 0) return { kind: 'no-quorum' }
+  // An own machine that has to prove itself may be the only one, and excluding the liars may have left too few volunteers.
+  if (leading.some(({ node }) => ctx.state.nodes[node]?.isOwn) && canRefereeRun(ctx.state, task))
+    auditByReferee(ctx, task)
+  const run = ctx.state.accusations.length > 0 && planTimeLimitedRun(ctx.state, task.index)
+  if (run) startRefereeRun(ctx, run)
   return { kind: 'no-quorum' }
 }
 
 /** Whether an own node's vote replaces the quorum. Replicas that were planned beside it may finish, so that they earn credit. */
 function isDecidedByOwnVote(ctx: StepContext, { task, stages }: Evaluation): boolean {
-  if (!hasOwnVote(ctx.state, stages.revealed)) return false
+  if (!hasOwnVote(ctx.state, task, stages.revealed)) return false
   if (task.wanted <= ctx.state.config.f || task.needsAuditor) return true
   return outstandingLeases(stages).every((lease) => lease.stage === 'live' && isLate(ctx, lease))
 }
 
-/** The number of equal votes that decide a task. */
-function quorumFor(state: CoordinatorState, votes: Leases): number {
-  return hasOwnVote(state, votes) ? 1 : state.config.f + 1
-}
-
-/** Returns the task's votes if all are equal and there are enough to accept the result. Used when a campaign ends early. */
+/** Returns the task's votes if they lack nothing but a random audit. Used when a campaign ends early. */
 export function findUnanimousQuorum(state: CoordinatorState, task: OpenTask): LeaseRecord[] | undefined {
   const [votes, other] = groupVotes(leasesByStage(state, task).revealed)
   if (votes === undefined || other !== undefined || task.reference !== null) return undefined
-  if (areAllReadmitted(state.nodes, votes)) return undefined
-  // A reopened result keeps its smaller quorum, unless that rested on an own node. Another result never inherits it.
-  const { delivered, review } = task
-  const isUnchanged =
-    delivered !== null && !review.isOwnDraw && isSameVote(votes[0]?.vote ?? null, delivered.vote)
-  const needed = Math.min(
-    quorumFor(state, votes),
-    isUnchanged ? delivered.witnesses : Number.POSITIVE_INFINITY,
-  )
-  return votes.length >= needed && meetsEnginePolicy(state.config, votes) ? votes : undefined
+  const isEnough = votes.length >= quorumFor(state, task, votes) && meetsEnginePolicy(state.config, votes)
+  return isEnough && !isResultInDoubt(state, task, votes) ? votes : undefined
 }
 
 /** Marks a task whose audit or spot check contradicted the earlier answers. Such tasks raise the bound on wrong results. */
@@ -136,14 +118,14 @@ function recordFailedAudit(ctx: StepContext, { task, stages }: Evaluation, leadi
   updateTaskPart(ctx, task, 'review', { hasFailedAudit: true })
 }
 
-function releaseLastReplica(ctx: StepContext, { task, stages }: Evaluation): void {
-  if (task.replication.kind !== 'held') return
-  const isLong = stages.live.some((lease) => !lease.isWaiting && ctx.now - startOf(lease) >= MAX_HOLD)
+/** Releases a task's last replica once another has answered, or has shown that the task is long. */
+function endHold(ctx: StepContext, { task, stages }: Evaluation): void {
+  const hold = Math.min(MAX_HOLD, usualTime(ctx.state))
+  const isLong = stages.live.some((lease) => !lease.isWaiting && ctx.now - startOf(lease) >= hold)
   if (stages.revealed.length === 0 && !isLong) return
-  updateTask(ctx, task, { replication: { kind: 'released' } })
   // A node that was away has seen who replaced it, so their answers are not independent.
   if (!isLong && task.leases.length > task.wanted) updateTask(ctx, task, { needsAuditor: true })
-  requestReplicas(ctx, task, task.wanted + 1)
+  releaseLastReplica(ctx, task)
 }
 
 /** Accepts the referee's result. A diverse campaign first needs the same result from a node with another engine. */
@@ -183,39 +165,35 @@ function settleDispute(
   if (byVolunteers !== undefined) return byVolunteers
   if (run !== undefined) return awaitRefereeRun(ctx, run)
   // Colluders can exhaust the budget, so a bare majority is not enough then. They cannot make the requester's machine fail.
-  const isUnable = task.review.hasRefereeFailed || (state.referee.failures ?? 0) > state.referee.computed
-  const isFinal = !mayGetMoreVotes(ctx, open)
-  // If no more votes will come, 2f+1 honest volunteers must prevail over f liars.
-  const margin = isUnable ? 1 : isFinal ? Math.max(2, config.f + 1) : config.f + 2
+  // If no more votes will come, 2f+1 honest volunteers must prevail over f liars. Refusals never lower the margin.
+  const isFinal = refereeBudget(state) === 0 && hasWaitedForVolunteers(ctx, task)
+  const margin = isRefereeUnable(state, task) ? 1 : isFinal ? Math.max(2, config.f + 1) : config.f + 2
   const isClear = leading.length > config.f && leading.length - second.length >= margin
   if (isClear && meetsEnginePolicy(config, leading)) return { kind: 'accepted', winners: leading }
-  requireAuditor(ctx, open)
-  if (!isFinal && addReplica(ctx, open)) return WAITING
-  const cause = isUnable
-    ? 'this computer could not run the task'
-    : "the referee's budget is used up (--referee-budget)"
-  return { kind: 'undecidable', reason: `${stages.revealed.length} answers do not all agree, and ${cause}` }
+  return seekAnotherOpinion(ctx, open, `${stages.revealed.length} answers do not all agree`)
 }
 
-/** Whether a disputed task is worth waiting for. Once its draws are used up, only a node with a record is awaited. */
-function mayGetMoreVotes(ctx: StepContext, { task, stages }: Evaluation): boolean {
-  const { state, now } = ctx
-  const { misfitGrace, absenceGrace } = state.config.policy
-  // Colluders that stay online must not win while the honest majority is asleep. A tab has no buffer, and does not return.
-  const isAwaited = (id: NodeId): boolean =>
-    Boolean(state.nodes[id]?.verified) &&
-    keepsWaitingLeases(state.nodes[id]) &&
-    mayReturn(ctx, id) &&
-    isEligibleForTask(state, task, id)
-  if (task.stuckSince !== null)
-    return now - task.stuckSince < (state.absent.values().some(isAwaited) ? absenceGrace : misfitGrace)
-  // Honest volunteers leave too, and giving up costs a result, so a dispute gets more draws than an audit.
-  if (hasDrawsLeft(ctx, task, 1) || outstandingLeases(stages).length > 0) return true
-  return someNodeMatches(ctx, (node) => Boolean(node.verified) && isCandidate(ctx, task, node))
-}
-
-function isCandidate({ state, now }: StepContext, task: OpenTask, node: NodeRecord): boolean {
-  return isEligibleForCampaign(state, node, now) && isEligibleForTask(state, task, node.id)
+/**
+ * Has one more volunteer compute the task, chosen at random. What no volunteer can check goes to the referee, whatever its budget.
+ * @param problem why the task is undecidable if that is impossible too
+ */
+function seekAnotherOpinion(
+  ctx: StepContext,
+  { task, stages }: Evaluation,
+  problem: string,
+): RefereedTaskAction {
+  if (!task.needsAuditor) updateTask(ctx, task, { needsAuditor: true })
+  const isFull = stages.revealed.length >= maxReplicas(ctx)
+  const isLacking = isFull || lacksVolunteers(ctx, task)
+  if (isLacking && isReconnecting(ctx)) return WAITING
+  if (isLacking && canRefereeRun(ctx.state, task)) auditByReferee(ctx, task)
+  else if (isFull || (isLacking && (isPassedOnOften(task) || hasWaitedForVolunteers(ctx, task)))) {
+    const cause = isRefereeUnable(ctx.state, task)
+      ? 'this computer could not run the task'
+      : "the referee's budget is used up (--referee-budget)"
+    return { kind: 'undecidable', reason: `${problem}, and ${cause}` }
+  } else addReplica(ctx, { task, stages })
+  return WAITING
 }
 
 /**
@@ -235,7 +213,7 @@ function settleByVolunteers(ctx: StepContext, open: Evaluation): RefereedTaskAct
   }
   const wanted = stages.revealed.length + missing
   if (wanted > maxReplicas(ctx) || task.stuckSince !== null) return undefined
-  requireAuditor(ctx, open)
+  updateTask(ctx, task, { needsAuditor: true })
   requestReplicas(ctx, task, wanted)
   return WAITING
 }
@@ -243,15 +221,13 @@ function settleByVolunteers(ctx: StepContext, open: Evaluation): RefereedTaskAct
 /** Accepts f+1 equal results, after waiting for the remaining replicas and for any audit. */
 function confirm(ctx: StepContext, open: Evaluation, votes: readonly LeaseRecord[]): RefereedTaskAction {
   const { state } = ctx
-  const { task, stages } = open
+  const { task } = open
   if (awaitsReplicas(ctx, open)) return WAITING
   if (state.referee.running !== undefined && isSuspiciouslyFast(state, task, votes)) return WAITING
   decideAudit(ctx, task, votes)
   if (state.referee.running?.task === task.index) return WAITING
-  if (!task.needsAuditor && mustRecomputeResult(state, votes)) {
-    updateTaskPart(ctx, task, 'review', { isRecomputed: true })
-    requireAuditor(ctx, open)
-  }
+  const isInDoubt = isResultInDoubt(state, task, votes)
+  if (isInDoubt && !task.needsAuditor) updateTaskPart(ctx, task, 'review', { isRecomputed: true })
   // A small campaign has too few audits to expose the rest of a conspiracy, so short tasks go to the referee.
   const isSmall = refereeBudget(state) <= state.config.f + 1
   const short =
@@ -260,57 +236,20 @@ function confirm(ctx: StepContext, open: Evaluation, votes: readonly LeaseRecord
     isSmall &&
     planTimeLimitedRun(state, task.index)
   if (short) return awaitRefereeRun(ctx, short)
-  const accepted = { kind: 'accepted', winners: votes } as const
+  if (isInDoubt)
+    return seekAnotherOpinion(
+      ctx,
+      open,
+      'the volunteers that agree are not credible enough (askee volunteers)',
+    )
   // An auditor that ran beside the replicas does not replace one of them.
-  const hasAllVotes = !task.review.isDrawnEarly || votes.length > quorumFor(state, votes)
-  const isAudited =
-    hasAllVotes && votes.some(({ isAuditor }) => isAuditor) && !mustRecomputeResult(state, votes)
-  if (!task.needsAuditor || isAudited) return accepted
-  if (stages.committed.length + stages.asked.length > 0) return WAITING
-  const isEnding = state.nextFresh === state.config.count
-  // A queued audit gets a backup only for an idle node. Otherwise long queues would make ever more audits.
-  const isStalled = (lease: LeaseRecord): boolean =>
-    isEnding && isLate(ctx, lease) && !isInMovingQueue(ctx, lease)
-  if (stages.live.some((lease) => !lease.isReplaced && !isStalled(lease))) {
-    requestReplicas(ctx, task, 0)
-    return WAITING
-  }
-  for (const lease of stages.live) if (!lease.isReplaced) updateLease(ctx, lease, { isReplaced: true })
-  // Each auditor that hands the task back delays it, so the referee takes a short task after a few attempts.
-  const isDelayed = task.replicas - task.leases.length >= MAX_ATTEMPTS_PER_NODE
-  const takeover = isDelayed && state.referee.running === undefined && planTimeLimitedRun(state, task.index)
-  if (takeover) return awaitRefereeRun(ctx, takeover)
-  // A random audit is not worth waiting behind a late replica. The bound counts only the audits that were done.
-  const isOptional = isEnding && !task.review.isRecomputed && !mustRecomputeResult(state, votes)
-  // A required audit waits for a node that is behind, unless that node has stalled.
-  const isBlocked: NodeFilter = ({ id, inFlight, window, isBehind }) =>
-    isOptional
-      ? isBehind === true || (inFlight > window && isLagging(ctx, id))
-      : isEnding && isBehind === true && hasStalled(ctx, id)
-  const hasCandidate = someNodeMatches(ctx, (node) => isCandidate(ctx, task, node) && !isBlocked(node))
-  const wanted = votes.length + 1
-  if (hasCandidate && wanted <= maxReplicas(ctx) && hasDrawsLeft(ctx, task, MAX_ATTEMPTS_PER_NODE)) {
-    requestReplicas(ctx, task, wanted)
-    return WAITING
-  }
-  // Every volunteer has had the task.
-  const isUnsupported = areAllReadmitted(state.nodes, votes)
-  const run = (task.review.isRecomputed || isUnsupported) && planDisputeRun(state, task.index)
-  if (run) return awaitRefereeRun(ctx, run)
-  const reason =
-    'a project that you follow has quarantined all volunteers that computed it (askee trust notices)'
-  return isUnsupported ? { kind: 'undecidable', reason } : accepted
-}
-
-/**
- * Whether to draw another auditor. The only candidates may refuse every lease, or stall under ever new identities. Leases that
- * were lost before the audit do not count, or it would queue for the referee.
- * @param stallCost how many refusals a late or absent auditor counts as
- */
-function hasDrawsLeft(ctx: StepContext, task: OpenTask, stallCost: number): boolean {
-  const { missedDraws = 0, failedDraws = 0 } = task.attempts
-  const stalled = leasesOf(ctx.state, task).filter((one) => one.isAuditor && (one.away || one.isReplaced))
-  return missedDraws + failedDraws + stallCost * stalled.length < MAX_ATTEMPTS_PER_NODE * maxReplicas(ctx)
+  const hasAllVotes = !task.review.isDrawnEarly || votes.length > quorumFor(state, task, votes)
+  const isAudited = hasAllVotes && votes.some(({ isAuditor }) => isAuditor)
+  // Without a referee, a random audit may be impossible. The bound on wrong results counts only those that were done.
+  const isImpossible = (): boolean =>
+    !canRefereeRun(state, task) && (votes.length >= maxReplicas(ctx) || lacksVolunteers(ctx, task))
+  if (!task.needsAuditor || isAudited || isImpossible()) return { kind: 'accepted', winners: votes }
+  return seekAnotherOpinion(ctx, open, 'no volunteer audited the result')
 }
 
 function awaitRefereeRun(ctx: StepContext, run: RefereeRun): RefereedTaskAction {
@@ -335,11 +274,6 @@ function awaitsReplicas(ctx: StepContext, { task, stages }: Evaluation): boolean
   }
   const timeout = Math.max(stragglerFloor, stragglerFactor * longestTimeToCommit(stages.revealed))
   return stages.live.some((lease) => now - startOf(lease) < timeout)
-}
-
-function requireAuditor(ctx: StepContext, { task }: Evaluation): void {
-  if (task.needsAuditor) return
-  updateTask(ctx, task, { needsAuditor: true })
 }
 
 /** Requests one more replica unless one is outstanding. Returns false if the task has exceeded its replica limit. */

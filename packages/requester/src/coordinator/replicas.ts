@@ -2,7 +2,7 @@ import type { StepContext } from './context.ts'
 import { findSoleQuorumEngine } from './engines.ts'
 import type { OpenTask } from './task.ts'
 import { updateTask } from './updates.ts'
-import { countMissingReplicas, groupVotes, type LeasesByStage, outstandingLeases, startOf } from './votes.ts'
+import { countMissingReplicas, groupVotes, type LeasesByStage, outstandingLeases } from './votes.ts'
 
 /** Raises the number of nodes that should compute the task, and queues the task for assignment if it now has too few. */
 export function requestReplicas(ctx: StepContext, task: OpenTask, wanted: number): void {
@@ -29,16 +29,8 @@ export function maxReplicas({ state: { config } }: StepContext): number {
   return config.policy.voteFactor * (2 * config.f + 1)
 }
 
-/**
- * Whether to give a task an extra replica near the end of the campaign, when no task is left unassigned. This is done if the
- * task waits for at most f replicas, and all of those are taking far longer than earlier tasks did.
- */
-export function needsBackupReplica({ state, now }: StepContext, stages: LeasesByStage): boolean {
-  const { live, committed, asked } = stages
-  const { config, nextFresh, slowestRight } = state
-  const { stragglerFloor, stragglerFactor } = config.policy
-  const isWaiting = live.length > 0 && live.length <= config.f && committed.length + asked.length === 0
-  if (!isWaiting || nextFresh < config.count || slowestRight === undefined) return false
-  const timeout = Math.max(stragglerFloor, stragglerFactor * slowestRight)
-  return live.every((lease) => !lease.isWaiting && now - startOf(lease) > timeout)
+/** Assigns the replica that was held back. */
+export function releaseLastReplica(ctx: StepContext, task: OpenTask): void {
+  updateTask(ctx, task, { replication: { kind: 'released' } })
+  requestReplicas(ctx, task, task.wanted + 1)
 }

@@ -1,7 +1,6 @@
 import type { NodeId } from '@askee/core'
-import { mustRecomputeResult } from './audits.ts'
 import type { StepContext } from './context.ts'
-import { hasOwnVote } from './own-nodes.ts'
+import { hasOwnVote, isResultInDoubt } from './credibility.ts'
 import type { LeaseRecord } from './state.ts'
 import { type AcceptedTask, type OpenTask, type TaskRecord, toOpen } from './task.ts'
 import type { Vote } from './types.ts'
@@ -79,14 +78,6 @@ export function markNodeSuspect(ctx: StepContext, id: NodeId): void {
   scheduleReview(ctx)
 }
 
-/** Marks a node that the requester has excluded from all campaigns. An accepted offer from the node removes the mark. */
-export function markNodeExcluded(ctx: StepContext, id: NodeId): void {
-  const node = ctx.state.nodes[id]
-  if (node === undefined || node.isStopped) return
-  updateNode(ctx, node, { isStopped: true })
-  markNodeSuspect(ctx, id)
-}
-
 /** Marks the task as corrected if the result being accepted differs from one that was accepted earlier. */
 export function recordCorrection(ctx: StepContext, task: OpenTask, vote: Vote): void {
   const { delivered } = task
@@ -128,11 +119,12 @@ export function reopenSuspectResults(ctx: StepContext, limit: number): number[] 
     if (next >= nextFresh) break
     const suspect = tasks[next++] as TaskRecord
     if (suspect.status !== 'accepted' || suspect.witnesses.length === 0) continue
-    const hasLostOwnVote = suspect.outcome.own && !hasOwnVote(ctx.state, suspect.witnesses)
-    if (!hasLostOwnVote && !mustRecomputeResult(ctx.state, suspect.witnesses)) continue
+    const isInDoubt = isResultInDoubt(ctx.state, suspect, suspect.witnesses)
+    // A result that only lacks its own vote is accepted again when that returns.
+    if (!isInDoubt && (!suspect.outcome.own || hasOwnVote(ctx.state, suspect, suspect.witnesses))) continue
     const task = reopenTask(ctx, suspect)
     updateTaskPart(ctx, task, 'review', { isRecomputed: true })
-    updateTask(ctx, task, { needsAuditor: true })
+    updateTask(ctx, task, { needsAuditor: isInDoubt })
     // The earlier auditors may be the liars.
     for (const lease of leasesByStage(ctx.state, task).revealed)
       updateLease(ctx, lease, { isAuditor: undefined })

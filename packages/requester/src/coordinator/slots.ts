@@ -10,14 +10,11 @@ const MEDIAN_FACTOR = 2
  * Returns a function that limits a node's claim of slots to what is usual among these nodes, plus one slot for each of its
  * verified results. The claim of a trusted or own node is not limited.
  */
-export function limitClaimedSlots(
-  nodes: readonly NodeRecord[],
-  trusted: ReadonlySet<NodeId> | undefined,
-): (node: NodeRecord) => number {
+export function limitClaimedSlots(nodes: readonly NodeRecord[]): (node: NodeRecord) => number {
   const median = Uint8Array.from(nodes, ({ slots }) => slots).sort()[nodes.length >> 1] ?? 0
   const usual = Math.max(MIN_BELIEVED_SLOTS, MEDIAN_FACTOR * median)
-  return ({ id, slots, isOwn, verified = 0 }) =>
-    slots <= usual + verified || isOwn || trusted?.has(id) ? slots : usual + verified
+  return ({ slots, isOwn, isTrusted, verified = 0 }) =>
+    slots <= usual + verified || isOwn || isTrusted ? slots : usual + verified
 }
 
 /** How many replicas of a task may use slots that are not believed. So such slots are used, but form no quorum of their own. */

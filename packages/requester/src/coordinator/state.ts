@@ -46,8 +46,6 @@ export interface CoordinatorState {
   readonly stuckSince: Timestamp | null
   /** Set once the checker has passed a result, which shows that the checker itself works. */
   readonly isCheckerProven?: true
-  /** The longest time that a node took to produce an accepted result. */
-  readonly slowestRight?: Milliseconds
   /** How long the latest accepted answers took from their start, by the requester's clock. Absent until there is one. */
   readonly turnarounds?: readonly Milliseconds[]
   /** When a task last advanced; missing unless the campaign has a `stallTimeout`. */
@@ -285,14 +283,20 @@ export interface NodeRecord {
   readonly lastProbe?: number
   /** Set while a zone notice names the node. */
   readonly isWatched?: true
-  /** Set while a followed requester's notice names the node, although it has passed its probes. */
+  /** Set while the node is on probation: after a repair, or while a followed requester's notice names it. */
   readonly isReadmitted?: true
   /**
    * The node's record: its credited results since others last completed a task that it failed at or was late with.
    * Absent until either has happened.
    */
   readonly verified?: number
-  /** Set while the node is excluded for misbehavior outside this campaign. Tracked only with a referee. */
+  /** Set while the requester trusts the node because of its results in all campaigns. */
+  readonly isTrusted?: true
+  /** Fuel per millisecond of the node's latest result. */
+  readonly speed?: number
+  /** Earlier identities of the same member. */
+  readonly predecessors?: readonly NodeId[]
+  /** Set while the node is excluded for misbehavior outside this campaign. */
   readonly isStopped?: true
   /** Set while the node lags: it is still computing a task that other nodes have decided. It gets no new work meanwhile. */
   readonly isBehind?: true

@@ -1,4 +1,4 @@
-import type { Milliseconds } from '@askee/core'
+import { endBackupRace } from './backups.ts'
 import type { StepContext } from './context.ts'
 import { evaluateTask } from './decision.ts'
 import type { EventOf } from './events.ts'
@@ -8,11 +8,9 @@ import { cancelSurplusReplicas, isCampaignExpired, restartStallTimeout } from '.
 import { trackStuckTask, trackUnassignedTasks } from './shortage.ts'
 import type { OpenTask } from './task.ts'
 import { expireCampaign } from './termination.ts'
+import { REPORT_TIME } from './timing.ts'
 import { updateLease } from './updates.ts'
 import { recallLease } from './waiting-leases.ts'
-
-/** The time that a returning node gets to report its progress and results, before surplus replicas are cancelled. */
-const REPORT_TIME: Milliseconds = 10_000
 
 /** Handles everything that depends on time: the deadline, overdue reveals, slow replicas and tasks without an eligible node. */
 export function applyTimeouts(ctx: StepContext, event: EventOf<'sweep'>): void {
@@ -31,6 +29,7 @@ export function applyTimeouts(ctx: StepContext, event: EventOf<'sweep'>): void {
     evaluateTask(ctx, index)
     const task = state.tasks[index]
     if (task?.status !== 'open' || task.replication.kind === 'single') continue
+    if (task.replicas > task.wanted) endBackupRace(ctx, task)
     trackStuckTask(ctx, task)
     reviewFailures(ctx, task)
   }

@@ -150,6 +150,8 @@ export interface AgreedCheckpoint {
   readonly fuel: string
   readonly cpuTime: Milliseconds
   readonly bytes: number
+  /** The nodes that reported it or an earlier checkpoint of the task. Absent in older journals. */
+  readonly authors?: readonly NodeId[]
 }
 
 export interface FailureRecord {

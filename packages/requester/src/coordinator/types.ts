@@ -83,7 +83,9 @@ export interface RefereeState {
   readonly hasDelegatedAudit?: true
   /** What the referee found when it last ran a task that volunteers had reported as failing. */
   readonly lastFailureReport?: 'confirmed' | 'refuted'
-  /** Set once the referee has run a task that more than f nodes with a record had failed at. */
+  /** Number of runs that confirmed a failure. */
+  readonly confirmedFailures?: number
+  /** Set once the referee has run a task whose failure credible nodes had established. */
   readonly hasCheckedFailure?: true
 }
 

@@ -22,7 +22,6 @@ export const CAMPAIGN_FIELDS = [
   'poolChangedAt',
   'stuckSince',
   'isCheckerProven',
-  'slowestRight',
   'turnarounds',
   'advancedAt',
   'taskTime',

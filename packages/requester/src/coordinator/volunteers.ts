@@ -1,7 +1,7 @@
 import { isVolunteerLimitCode } from '@askee/compute-protocol/failure-codes'
 import type { NodeId, Timestamp } from '@askee/core'
+import { isOwnNode } from './credibility.ts'
 import { findSharedEngine } from './engines.ts'
-import { isCredibleOwnNode } from './own-nodes.ts'
 import { isEligibleForCampaign } from './pool.ts'
 import type { CoordinatorState, NodeRecord } from './state.ts'
 import type { EngineName } from './types.ts'
@@ -70,7 +70,7 @@ export function countVolunteers(
     else if (availability === 'gone' && (node.paused || turnedAway.get(node.id) === 'paused')) detail.paused++
     if (availability === 'ready' && frozen.has(node.id)) detail.frozen++
     if (availability === 'ready' && limited.has(node.id)) detail.limited++
-    if (availability === 'ready' && isCredibleOwnNode(node)) detail.own++
+    if (availability === 'ready' && isOwnNode(node)) detail.own++
     if (node.engine === null || availability !== 'ready') continue
     engines[node.engine] = (engines[node.engine] ?? 0) + 1
   }

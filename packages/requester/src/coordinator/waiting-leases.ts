@@ -3,10 +3,8 @@ import type { StepContext } from './context.ts'
 import type { EventOf } from './events.ts'
 import { findLeaseHeldBy } from './leases.ts'
 import type { CoordinatorState, LeaseRecord } from './state.ts'
+import { RECALL_TIMEOUT } from './timing.ts'
 import { updateLease, updateNode } from './updates.ts'
-
-/** A node that has not handed back a lease this long after its recall is assumed to keep it. */
-const RECALL_TIMEOUT: Milliseconds = 30_000
 
 /** Returns the event for a heartbeat's lists of leases, or undefined if the coordinator knows their state already. */
 export function findQueueChange(

@@ -53,7 +53,8 @@ export class CoordinatorDriver {
 
   feed(event: Timeless): readonly CoordinatorEffect[] {
     const whole = { ...event, now: this.now } as CoordinatorEvent
-    const { effects, changes } = applyCoordinatorEvent(this.state, whole)
+    const { effects, changes, violation } = applyCoordinatorEvent(this.state, whole)
+    if (violation !== undefined) throw new Error(`after ${event.type}: ${violation}`)
     for (const record of serializeStateRecords(this.state, changes)) this.#journal.set(record.key, record)
     this.watch?.(whole, effects)
     return effects

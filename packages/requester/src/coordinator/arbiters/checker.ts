@@ -1,7 +1,7 @@
 import { decideByChecker, isAwaitingChecker, requestCheck } from '../checks.ts'
 import type { Arbiter, StepContext } from '../context.ts'
 import { acceptResult, creditAnswer, markUndecidable, rejectAnswer, settleAcceptedTask } from '../decision.ts'
-import { needsBackupReplica, requestReplicas } from '../replicas.ts'
+import { requestReplicas } from '../replicas.ts'
 import { requestReveal } from '../reveals.ts'
 import type { LeaseRecord } from '../state.ts'
 import type { AcceptedTask, OpenTask } from '../task.ts'
@@ -26,10 +26,7 @@ function evaluateChecked(ctx: StepContext, task: OpenTask): void {
     if (checked && !ctx.state.isCheckerProven) updateCampaign(ctx, { isCheckerProven: true })
     acceptResult(ctx, task, next.winners, checked ? { checked } : {})
   } else if (next.kind === 'undecidable') markUndecidable(ctx, task, next.reason)
-  else {
-    const backups = needsBackupReplica(ctx, stages) ? stages.live.length : 0
-    requestReplicas(ctx, task, next.wanted + backups)
-  }
+  else requestReplicas(ctx, task, next.wanted)
 }
 
 /** A task with a checker may have several correct results. */

@@ -1,6 +1,6 @@
 import type { Arbiter, StepContext } from '../context.ts'
 import { acceptResult, markUndecidable, settleAcceptedTask } from '../decision.ts'
-import { awaitOrStartDispute, discardCheaterVotes } from '../disputes.ts'
+import { awaitOrStartDispute, discardRefutedVotes } from '../disputes.ts'
 import {
   describeConflictingQuorums,
   describeMissingEngine,
@@ -29,7 +29,7 @@ export const MAJORITY_ARBITER: Arbiter = {
  */
 function evaluateVotes(ctx: StepContext, task: OpenTask): void {
   const { config } = ctx.state
-  discardCheaterVotes(ctx, task, 'isProven')
+  discardRefutedVotes(ctx, task)
   const stages = leasesByStage(ctx.state, task)
   const [leading = [], second = []] = groupVotes(stages.revealed)
   if (leading.length > config.f) {

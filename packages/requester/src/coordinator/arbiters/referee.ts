@@ -1,4 +1,5 @@
 import type { Arbiter, StepContext } from '../context.ts'
+import { CREDIBILITY, credibilityOfCheckpoint } from '../credibility.ts'
 import {
   acceptResult,
   cancelStraggler,
@@ -7,21 +8,18 @@ import {
   rejectAnswer,
   settleAcceptedTask,
 } from '../decision.ts'
-import { discardCheaterVotes } from '../disputes.ts'
+import { discardRefutedVotes } from '../disputes.ts'
 import type { EventOf } from '../events.ts'
 import { settleLease } from '../leases.ts'
-import { applyNotices } from '../notices.ts'
-import { markOwnNodes } from '../own-nodes.ts'
+import { probeQuarantinedNodes } from '../notices.ts'
 import { findUnanimousQuorum, nextRefereedTaskAction } from '../refereed-decision.ts'
 import {
-  markNodeExcluded,
   markNodeSuspect,
   recordAcceptedVote,
   recordCollusion,
   recordLie,
   reopenSuspectResults,
   reopenTask,
-  scheduleReview,
 } from '../review.ts'
 import type { LeaseRecord } from '../state.ts'
 import type { AcceptedTask, OpenTask } from '../task.ts'
@@ -47,7 +45,7 @@ export const REFEREE_ARBITER: Arbiter = {
 }
 
 function decide(ctx: StepContext, task: OpenTask): void {
-  discardCheaterVotes(ctx, task, 'accused')
+  discardRefutedVotes(ctx, task)
   const stages = leasesByStage(ctx.state, task)
   const next = nextRefereedTaskAction(ctx, task, stages)
   if (next.kind === 'accepted') {
@@ -60,7 +58,7 @@ function decide(ctx: StepContext, task: OpenTask): void {
 /** A late result that differs from an unverified one reopens the task. */
 function settle(ctx: StepContext, task: AcceptedTask): void {
   const { state } = ctx
-  discardCheaterVotes(ctx, task, 'accused')
+  discardRefutedVotes(ctx, task)
   const isUnverified = task.reference === null && !task.outcome.contested
   const differs = ({ vote }: LeaseRecord): boolean => !isSameVote(vote, task.outcome.vote)
   if (isUnverified && leasesByStage(state, task).revealed.some(differs)) {
@@ -97,24 +95,24 @@ function rejectIfProven(ctx: StepContext, task: AcceptedTask, lease: LeaseRecord
     rejectAnswer(ctx, task, lease)
     return
   }
-  markNodeSuspect(ctx, lease.node)
-  if (task.reference !== null) recordCollusion(ctx)
+  // A wrong checkpoint of own nodes shows faulty hardware, and one that is doubted already shows nothing new.
+  const source = lease.isResumed ? credibilityOfCheckpoint(ctx.state, task) : CREDIBILITY.proven
+  const authors = source === CREDIBILITY.own ? (task.checkpoints.agreed?.authors ?? []) : []
+  if (source > CREDIBILITY.doubted) for (const id of [lease.node, ...authors]) markNodeSuspect(ctx, id)
+  if (task.reference !== null && source !== CREDIBILITY.own) recordCollusion(ctx)
   settleLease(ctx, lease, 'cancelled')
 }
 
-/** A result that only awaits its audit is kept. One that rests on a liar is withdrawn. */
+/** A result that only awaits a random audit is kept. One that is in doubt is withdrawn. */
 function salvage(ctx: StepContext, task: OpenTask): void {
-  discardCheaterVotes(ctx, task, 'accused')
+  discardRefutedVotes(ctx, task)
   const votes = findUnanimousQuorum(ctx.state, task)
   if (votes !== undefined) acceptResult(ctx, task, votes)
 }
 
 function reviewAcceptedResults(ctx: StepContext, event: EventOf<'assign'>): void {
   const { present, retry } = ctx.state
-  // Another campaign may have caught a node that also worked for this one.
-  for (const node of event.stopped ?? []) markNodeExcluded(ctx, node)
-  applyNotices(ctx, event)
-  if (markOwnNodes(ctx, event)) scheduleReview(ctx)
+  probeQuarantinedNodes(ctx, event)
   const limit = Math.max(MAX_WAITING_TASKS, present.size) - retry.size
   for (const index of reopenSuspectResults(ctx, limit)) evaluateTask(ctx, index)
 }

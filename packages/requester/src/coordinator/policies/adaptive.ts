@@ -9,6 +9,7 @@ import {
   startTogether,
 } from '../assignment.ts'
 import type { StepContext, VerificationPolicy } from '../context.ts'
+import { CREDIBILITY, credibilityOf } from '../credibility.ts'
 import { evaluateTask } from '../decision.ts'
 import type { EventOf } from '../events.ts'
 import { isAnswerStale } from '../lateness.ts'
@@ -94,15 +95,11 @@ function assign(ctx: StepContext, event: EventOf<'assign'>, limit: number): void
  * Nodes whose result may be accepted without a second replica. A node that has withheld a result is not among them, because a
  * cheater could notice a spot check by the late reveal request, and disconnect to avoid being caught.
  */
-function trustedNodes(
-  { nodes, referee }: CoordinatorState,
-  { trusted = new Set() }: EventOf<'assign'>,
-): ReadonlySet<NodeId> {
-  const suspect = Object.values(nodes).filter(
-    (node) =>
-      node.isSecretive || node.isDoubted || node.accused || (referee.hasConspiracy && !node.isCleared),
-  )
-  return suspect.length === 0 ? trusted : trusted.difference(new Set(suspect.map(({ id }) => id)))
+function trustedNodes({ nodes, referee }: CoordinatorState, event: EventOf<'assign'>): ReadonlySet<NodeId> {
+  const required = referee.hasConspiracy ? CREDIBILITY.cleared : CREDIBILITY.unproven
+  const suspects = Object.values(nodes).filter((node) => node.isSecretive || credibilityOf(node) < required)
+  const { trusted = new Set() } = event
+  return suspects.length === 0 ? trusted : trusted.difference(new Set(suspects.map(({ id }) => id)))
 }
 
 /**

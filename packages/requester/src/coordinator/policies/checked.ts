@@ -3,6 +3,7 @@ import { CHECKER_ARBITER } from '../arbiters/checker.ts'
 import { assignNewTasks, assignRetries, createPool, startTogether } from '../assignment.ts'
 import { findSuspectNodes, isCheckerRejectingAll } from '../checks.ts'
 import type { StepContext, VerificationPolicy } from '../context.ts'
+import { isCredible } from '../credibility.ts'
 import type { EventOf } from '../events.ts'
 import type { CoordinatorConfig } from '../state.ts'
 import { limitUntrustedNodes } from './untrusted-nodes.ts'
@@ -20,7 +21,7 @@ function assign(ctx: StepContext, event: EventOf<'assign'>): void {
   const pool = createPool(ctx, event)
   if (pool === null) return
   // A node with a result that passed the checker may have more tasks at a time.
-  const isTrusted = (node: NodeId): boolean => event.trusted?.has(node) || Object.hasOwn(state.credit, node)
+  const isTrusted = (node: NodeId): boolean => isCredible(state.nodes[node])
   pool.rules = { ...limitUntrustedNodes(state.leases.values(), isTrusted), suspects: findSuspectNodes(state) }
   assignRetries(ctx, pool)
   if (!isCheckerRejectingAll(state)) assignNewTasks(ctx, pool, startTogether(ctx, pool))

@@ -12,8 +12,8 @@ import {
 } from '../assignment.ts'
 import { findOverloadedNewcomers, shouldDeferLastReplica } from '../auditors.ts'
 import type { StepContext, VerificationPolicy } from '../context.ts'
-import { MAX_HOLD } from '../refereed-decision.ts'
 import type { CoordinatorConfig } from '../state.ts'
+import { MAX_HOLD } from '../timing.ts'
 import type { VerificationPlan } from '../types.ts'
 import { updateTask } from '../updates.ts'
 
@@ -38,6 +38,7 @@ export function createVotingPolicy(config: CoordinatorConfig, plan: Verification
     plan,
     arbiter,
     assign(ctx, event) {
+      if (ctx.state.nextFresh === config.count && ctx.state.retry.size === 0) return
       const pool = createPool(ctx, event)
       if (pool === null) return
       assignRetries(ctx, pool)

@@ -1,0 +1,89 @@
+/** How far the coordinator believes a node. Every rule about whose claim counts is based on `credibilityOf` (CMP-15). */
+
+import type { NodeId } from '@askee/core'
+import type { CoordinatorState, LeaseRecord, NodeRecord } from './state.ts'
+import type { TaskRecord } from './task.ts'
+
+/** The levels in ascending order. */
+export const CREDIBILITY = {
+  /** Proven wrong in this campaign, or excluded from all. Its votes are discarded. */
+  refuted: 0,
+  /** May have lied, but there is no proof. Its results need an auditor. */
+  doubted: 1,
+  /** Readmitted after an exclusion. Its vote counts only beside that of a more credible node. */
+  probation: 2,
+  /** Has no record. Its vote counts, but it cannot establish anything else. */
+  unproven: 3,
+  /** Has a record in this campaign, or was trusted before it. */
+  proven: 4,
+  /** Contradicted f+1 liars alone, so it is not one of their group. */
+  cleared: 5,
+  /** Belongs to the researcher, and establishes a fact alone. */
+  own: 6,
+} as const
+
+export function credibilityOf(node: NodeRecord | undefined): number {
+  if (node === undefined) return CREDIBILITY.unproven
+  if (node.accused || node.isStopped) return CREDIBILITY.refuted
+  if (node.isDoubted) return CREDIBILITY.doubted
+  if (node.isReadmitted) return CREDIBILITY.probation
+  if (node.isOwn) return CREDIBILITY.own
+  if (node.isCleared) return CREDIBILITY.cleared
+  return (node.verified ?? node.isTrusted) ? CREDIBILITY.proven : CREDIBILITY.unproven
+}
+
+export function isCredible(node: NodeRecord | undefined): boolean {
+  return credibilityOf(node) >= CREDIBILITY.proven
+}
+
+export function isOwnNode(node: NodeRecord | undefined): boolean {
+  return credibilityOf(node) === CREDIBILITY.own
+}
+
+/** The main rule: f+1 credible nodes, or one own node, establish what they claim. The referee or an auditor checks a sample. */
+export function establishesClaim({ nodes, config }: CoordinatorState, claimants: readonly NodeId[]): boolean {
+  const credible = claimants.map((id) => nodes[id]).filter(isCredible)
+  return credible.length > config.f || credible.some(isOwnNode)
+}
+
+export type Voter = Pick<LeaseRecord, 'node' | 'isResumed' | 'isAuditor'>
+
+/** A node that resumed from a checkpoint vouches only for the part after it, and the checkpoint's authors for the rest. */
+function credibilityOfVote(state: CoordinatorState, task: TaskRecord, { node, isResumed }: Voter): number {
+  return Math.min(
+    credibilityOf(state.nodes[node]),
+    isResumed ? credibilityOfCheckpoint(state, task) : CREDIBILITY.own,
+  )
+}
+
+/** The credibility of the task's agreed checkpoint: `own`, `proven` or `doubted`. */
+export function credibilityOfCheckpoint({ nodes }: CoordinatorState, { checkpoints }: TaskRecord): number {
+  const authors = checkpoints.agreed?.authors?.map((id) => credibilityOf(nodes[id])) ?? [CREDIBILITY.proven]
+  const lowest = Math.min(...authors)
+  if (lowest === CREDIBILITY.own) return lowest
+  return lowest > CREDIBILITY.doubted ? CREDIBILITY.proven : CREDIBILITY.doubted
+}
+
+/** Whether one of the votes suffices alone. */
+export function hasOwnVote(state: CoordinatorState, task: TaskRecord, votes: readonly Voter[]): boolean {
+  return votes.some((vote) => credibilityOfVote(state, task, vote) === CREDIBILITY.own)
+}
+
+/** The number of equal votes that decide a task. */
+export function quorumFor(state: CoordinatorState, task: TaskRecord, votes: readonly Voter[]): number {
+  return hasOwnVote(state, task, votes) ? 1 : state.config.f + 1
+}
+
+/**
+ * Whether a result with these equal votes must be computed once more. It stands if an own or a cleared node voted for it, or an
+ * auditor and f others that are not doubted. Otherwise a doubted voter puts it in doubt, and so does any collusion.
+ */
+export function isResultInDoubt(state: CoordinatorState, task: TaskRecord, votes: readonly Voter[]): boolean {
+  const levels = votes.map((vote) => credibilityOfVote(state, task, vote))
+  const [lowest, highest] = [Math.min(...levels), Math.max(...levels)]
+  if (lowest === CREDIBILITY.refuted || highest <= CREDIBILITY.probation) return true
+  if (highest >= CREDIBILITY.cleared) return false
+  const undoubted = votes.filter(({ node }) => credibilityOf(state.nodes[node]) > CREDIBILITY.doubted)
+  if (undoubted.length > state.config.f && undoubted.some(({ isAuditor }) => isAuditor)) return false
+  return state.referee.hasConspiracy === true || lowest === CREDIBILITY.doubted
+}

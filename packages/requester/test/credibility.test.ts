@@ -1,0 +1,226 @@
+import type { Digest, NodeId } from '@askee/core'
+import { DAY, HOUR, MINUTE } from '@askee/core/units'
+import { describe, expect, it } from 'vitest'
+import { CheckpointVotes } from '../src/coordinator/checkpoint-votes.ts'
+import { computeVerificationStats } from '../src/coordinator/confidence.ts'
+import type { EventOf } from '../src/coordinator/events.ts'
+import { applyCoordinatorEvent } from '../src/coordinator/machine.ts'
+import type { LeaseRecord } from '../src/coordinator/state.ts'
+import { AdversarialCampaign, REFEREED, repeat } from './support/adversary.ts'
+import type { CoordinatorDriver, Lease } from './support/coordinator-driver.ts'
+import { createCommittedEvent, createRevealedEvent } from './support/lease-events.ts'
+import {
+  CORRECT_VOTE,
+  commitAndReveal,
+  createRefereedCampaign,
+  finishRefereeRun,
+} from './support/refereed.ts'
+
+const setOf = (names: string): Set<NodeId> => new Set(names) as Set<NodeId>
+
+function assign(driver: CoordinatorDriver, lists: Partial<EventOf<'assign'>> = {}): Lease[] {
+  const event = { ...lists, type: 'assign', entropy: `${driver.now++}` } as const
+  return driver.feed(event).filter((effect) => effect.type === 'assign')
+}
+
+function runToEnd(driver: CoordinatorDriver, lists: Partial<EventOf<'assign'>> = {}): void {
+  for (let round = 0; round < 500 && driver.state.phase === 'running'; round++) {
+    commitAndReveal(driver, assign(driver, lists), () => 'right')
+    driver.sweep(1000)
+    finishRefereeRun(driver)
+  }
+  const outcomes = driver.state.tasks.map(({ outcome }) => outcome)
+  expect(outcomes).toMatchObject(outcomes.map(() => ({ kind: 'accepted', vote: CORRECT_VOTE })))
+}
+
+/** Lets the lease's node report a checkpoint, and stores it if the requester would download it. */
+function saveCheckpoint(driver: CoordinatorDriver, { lease, task }: Lease): void {
+  const report = { index: 'x' as Digest, fuel: 2n, cpuTime: 1 }
+  const agreed = new CheckpointVotes().add(
+    driver.state,
+    driver.state.leases.get(lease) as LeaseRecord,
+    report,
+    0,
+  )
+  if (agreed) driver.feed({ type: 'checkpoint-stored', task, checkpoint: { ...agreed, fuel: '2', bytes: 1 } })
+}
+
+function answerResumed(driver: CoordinatorDriver, lease: Lease, output: string): void {
+  driver.feed(createCommittedEvent(lease, output))
+  const event = createRevealedEvent(lease, output) as EventOf<'revealed'>
+  driver.feed({ ...event, reveals: event.reveals.map((one) => ({ ...one, isResumed: true })) })
+}
+
+describe('failing tasks', () => {
+  it('CMP-19 end without waiting for an absent volunteer, although the referee has no budget left', () => {
+    const campaign = new AdversarialCampaign({
+      config: { ...REFEREED, count: 20, wallTime: 8 * MINUTE },
+      volunteers: repeat(4, { slots: 2 }),
+      taskTime: 2 * MINUTE,
+      step: 20_000,
+      failureOf: (task) => (task >= 12 ? 'fault/wall-time' : undefined),
+    })
+    campaign.run(5 * MINUTE).remove('n0' as NodeId, 'disconnected')
+    expect([campaign.run(HOUR).state.phase, campaign.reasons.length]).toEqual(['finished', 8])
+  })
+
+  it('CMP-19 do so too if no node has a record, because every task fails', () => {
+    const scenario = { config: { ...REFEREED, count: 8, wallTime: 8 * MINUTE }, taskTime: 0, step: 20_000 }
+    const campaign = new AdversarialCampaign({
+      ...scenario,
+      volunteers: repeat(4),
+      failureOf: () => 'fault/wall-time',
+    })
+    campaign.run(MINUTE).remove('n0' as NodeId, 'disconnected')
+    expect(campaign.run(4 * HOUR).reasons).toHaveLength(8)
+  })
+
+  it('CMP-15 are completed by the referee if credible nodes report a false failure, which ends their credibility', () => {
+    const volunteers = repeat(2, { fails: { code: 'fault/host-memory' } })
+    const campaign = new AdversarialCampaign({
+      config: { ...REFEREED, count: 6 },
+      volunteers,
+      taskTime: 5 * MINUTE,
+      step: 10_000,
+    })
+    for (const node of Object.values(campaign.state.nodes)) Object.assign(node, { verified: 5 })
+    expect([campaign.run(HOUR).reasons, campaign.task().status]).toEqual([[], 'accepted'])
+  })
+})
+
+it('CMP-15 a task that credible nodes falsely claim to be long is finished by a trial on another node', () => {
+  const config = { ...REFEREED, count: 8 }
+  const campaign = new AdversarialCampaign({
+    config,
+    volunteers: repeat(2, { hoards: true }),
+    taskTime: MINUTE,
+    step: 10_000,
+  })
+  for (const node of Object.values(campaign.state.nodes)) Object.assign(node, { verified: 5 })
+  campaign.run(MINUTE)
+  for (const conduct of repeat(3)) campaign.add(conduct)
+  expect([campaign.run(2 * HOUR).state.phase, campaign.reasons]).toEqual(['finished', []])
+})
+
+describe('a check that no volunteer can do', () => {
+  it('CMP-20 goes to the referee if it is a random audit', () => {
+    const driver = createRefereedCampaign('ab', { audited: true, count: 200 })
+    runToEnd(driver)
+    const drawn = driver.state.tasks.filter(({ review }) => review.audit === 'volunteer')
+    expect(drawn.length).toBeGreaterThan(3)
+    expect(drawn.filter(({ reference }) => reference === null)).toEqual([])
+  })
+
+  it.for([
+    { share: 0.03, status: 'accepted', refereed: 10 },
+    { share: 0, status: 'undecidable', refereed: 0 },
+  ])('CMP-20 is never skipped if the result is in doubt: %o', ({ share, status, refereed }) => {
+    const config = { ...REFEREED, referee: { secret: 's', share }, count: 10 }
+    const campaign = new AdversarialCampaign({
+      config,
+      volunteers: repeat(2),
+      taskTime: MINUTE,
+      step: MINUTE,
+    })
+    Object.assign(campaign.state.nodes['n0' as NodeId] ?? {}, { isDoubted: true })
+    expect(campaign.run(DAY).state.tasks.map((task) => task.status)).toEqual(Array(10).fill(status))
+    expect(computeVerificationStats(campaign.state)?.refereed).toBe(refereed)
+  })
+
+  it('CMP-12 is not settled by a smaller lead because new identities refuse it', () => {
+    const config = { ...REFEREED, assurance: 'strict', count: 1 }
+    const volunteers = [{}, ...repeat(2, { lies: true })]
+    const campaign = new AdversarialCampaign({ config, volunteers, taskTime: 10 * MINUTE, step: MINUTE })
+    Object.assign(campaign.state.referee, { computed: 5, cpuTime: DAY })
+    campaign.run(2 * MINUTE).add({ lies: true })
+    campaign.add({ fails: { code: 'compute/busy' }, lifetime: 2 * MINUTE })
+    expect(campaign.run(DAY).task().outcome).toMatchObject({ kind: 'accepted', vote: CORRECT_VOTE })
+  })
+})
+
+it('CMP-12 a doubted node gets no checkpoint, so that its next lie is proven', () => {
+  const driver = createRefereedCampaign('A', { f: 0, audited: true })
+  const checkpoint = { index: 'x' as Digest, fuel: '1', cpuTime: 1, bytes: 1 }
+  driver.feed({ type: 'checkpoint-stored', task: 0, checkpoint })
+  Object.assign(driver.state.nodes['A' as NodeId] ?? {}, { isDoubted: true })
+  answerResumed(driver, assign(driver)[0] as Lease, 'wrong')
+  finishRefereeRun(driver, 100)
+  expect(driver.state.accusations).toMatchObject([{ node: 'A' }])
+})
+
+describe('the checkpoint of one own machine', () => {
+  function resumeOnSecondMachine(): CoordinatorDriver {
+    const driver = createRefereedCampaign('a', { audited: true, count: 3 })
+    const own = setOf('ab')
+    const first = assign(driver, { own })[0] as Lease
+    saveCheckpoint(driver, first)
+    driver.feed({ type: 'departed', node: first.node, reason: 'consent/revoked' })
+    driver.join('b')
+    answerResumed(driver, assign(driver, { own }).find(({ task }) => task === 0) as Lease, 'right')
+    return driver
+  }
+
+  it('CMP-17 lets the next one finish the task alone', () => {
+    const task = resumeOnSecondMachine().task()
+    expect(task).toMatchObject({ outcome: { own: true }, witnesses: [{ node: 'b', isResumed: true }] })
+  })
+
+  it('CMP-17 puts that result in doubt once its author is found faulty', () => {
+    const driver = resumeOnSecondMachine()
+    assign(driver, { own: setOf('ab'), stopped: setOf('a') })
+    expect(driver.task().status).toBe('open')
+  })
+
+  it('CMP-3 is not stored for a machine that is not the researcher’s', () => {
+    const driver = createRefereedCampaign('ab', { audited: true })
+    saveCheckpoint(driver, assign(driver)[0] as Lease)
+    expect(driver.task().checkpoints.agreed).toBeNull()
+  })
+})
+
+describe("a change of a node's standing", () => {
+  it('TRU-7 lets a repaired machine finish a job alone, without any of its earlier results', () => {
+    const driver = createRefereedCampaign('a', { audited: true, count: 600 })
+    const own = setOf('a')
+    while (driver.state.nextFresh < 600) commitAndReveal(driver, assign(driver, { own }), () => 'wrong')
+    finishRefereeRun(driver)
+    driver.feed({ type: 'readmitted', node: 'a' as NodeId })
+    runToEnd(driver, { own })
+    expect(driver.state.accusations).toHaveLength(1)
+  })
+
+  it('TRU-7 has the referee check each result of a lone machine on probation', () => {
+    const driver = createRefereedCampaign('a', { audited: true, count: 5 })
+    const notices = { onProbation: setOf(''), readmitted: setOf('a'), watched: setOf('') }
+    runToEnd(driver, { own: setOf('a'), notices })
+    expect(computeVerificationStats(driver.state)?.refereed).toBe(5)
+  })
+
+  it('TRU-7 restores the results of a machine that was disowned by mistake', () => {
+    const driver = createRefereedCampaign('a', { audited: true, count: 11 })
+    const own = setOf('a')
+    commitAndReveal(driver, assign(driver, { own }))
+    assign(driver, { own: setOf(''), disowned: own })
+    expect(driver.task().status).toBe('open')
+    assign(driver, { own })
+    driver.sweep(1000)
+    expect(driver.task()).toMatchObject({ status: 'accepted', replicas: 1 })
+  })
+
+  it('PER-7 gives a restored member no second vote on a task', () => {
+    const driver = createRefereedCampaign('a', { audited: true })
+    commitAndReveal(driver, assign(driver))
+    const { id, ...terms } = driver.state.nodes['a' as NodeId] ?? ({} as never)
+    const offer = { ...terms, engine: 'v8', replaces: null } as const
+    driver.feed({ ...offer, type: 'offered', node: 'b' as NodeId, predecessors: [id] })
+    expect(assign(driver)).toEqual([])
+    driver.join('c')
+    expect(assign(driver)).toMatchObject([{ node: 'c' }])
+  })
+})
+
+it('CMP-19 a step reports a violated invariant', () => {
+  const { state, now } = createRefereedCampaign('a')
+  Object.assign(state.nodes['a' as NodeId] ?? {}, { inFlight: 1 })
+  expect(applyCoordinatorEvent(state, { type: 'sweep', now }).violation).toMatch(/count 1 leases/)
+})
