@@ -30,9 +30,9 @@ const MACHINE_FAULTS = [
   'clock-jump',
 ] as const
 const OWNER_FAULTS = ['pause', 'finish', 'freeze', 'revoke'] as const
-const ASSURANCES: readonly AssuranceMode[] = ['strict', 'audited', 'adaptive']
+export const ASSURANCES: readonly AssuranceMode[] = ['strict', 'audited', 'adaptive']
 /** The default time limit of `askee run`. */
-const TIME_LIMIT: Milliseconds = 8 * HOUR
+export const TIME_LIMIT: Milliseconds = 8 * HOUR
 const SHORT_LIMIT_FACTOR = 4
 
 /**
@@ -42,8 +42,8 @@ const SHORT_LIMIT_FACTOR = 4
  * - `overload`: honest machines that are all short of CPU, from start to end
  * - `collusion`: half of the volunteers collude, and frequent audits make the bound on wrong results low
  */
-export const PROFILES = { small: 940, backlog: 30, overload: 20, collusion: 10 } as const
-export type Profile = keyof typeof PROFILES
+const PROFILES = { small: 940, backlog: 30, overload: 20, collusion: 10 } as const
+type Profile = keyof typeof PROFILES
 const PROFILE_DRAWS = Object.entries(PROFILES).flatMap(([name, count]) =>
   Array<Profile>(count).fill(name as Profile),
 )
@@ -171,7 +171,11 @@ function drawUnsteady(random: SeededRandom, { cpuTime }: Scale, profile: Profile
 }
 
 /** Right answers are promised only while at most half of the volunteers lie. Any number may make other false claims. */
-function drawCheaters(random: SeededRandom, { cpuTime }: Scale, honest: number): Volunteer[] {
+export function drawCheaters(
+  random: SeededRandom,
+  { cpuTime }: { readonly cpuTime: Milliseconds },
+  honest: number,
+): Volunteer[] {
   const count = random.pick([0, 0, 0, 0, 1, 1, 2, 5])
   const kinds = count > honest ? CHEATS.filter((cheat) => !LIES.includes(cheat)) : CHEATS
   const draw = (): Cheat[] => Array.from({ length: 1 + random.below(3) }, () => random.pick(kinds))
@@ -231,11 +235,11 @@ function estimateDuration(jobs: readonly ScenarioJob[], steady: readonly Volunte
   return Math.ceil(times.reduce((sum, time) => sum + time, 0))
 }
 
-function drawFaults(
+export function drawFaults(
   random: SeededRandom,
   volunteers: readonly Volunteer[],
   span: Milliseconds,
-  { tick }: Scale,
+  { tick }: { readonly tick: Milliseconds },
 ): Fault[] {
   const faults: Fault[] = []
   const kinds = Array.from({ length: 1 + random.below(3) }, () =>

@@ -13,13 +13,19 @@ const FOUND_BY: Record<string, string> = {
   'load-makes-load': 'overload',
 }
 
+/** The faults that CI's 150 seeds must find. */
+const FOUND_IN_CI = ['one-vote-suffices', 'no-audits', 'one-lease-for-each-volunteer']
+
 async function fuzz(...args: readonly string[]) {
   return waitForCommandExit(spawn(process.execPath, ['test/fuzz/main.ts', ...args]))
 }
 
 describe.skipIf(releasedVersionSkipReason())('the fuzzer', () => {
   it.for(Object.keys(KNOWN_FAULTS))('SIM-3 finds the fault %s when it is put back', async (fault) => {
-    const seeds = ['--profile', FOUND_BY[fault] ?? 'small', '--from', '1', '--seeds', '500']
+    const limit = FOUND_IN_CI.includes(fault)
+      ? ['--seeds', '150']
+      : ['--profile', FOUND_BY[fault] ?? 'small', '--seeds', '500']
+    const seeds = ['--from', '1', ...limit]
     const { stdout } = await fuzz('--put-back', fault, ...seeds, '--jobs', '1')
     const [, seed = ''] = /^seed (\d+) failed/m.exec(stdout) ?? []
     expect(seed, stdout).not.toBe('')

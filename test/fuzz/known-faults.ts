@@ -4,40 +4,39 @@ type Edit = readonly [file: string, correct: string, faulty: string]
 
 const COORDINATOR = 'packages/requester/src/coordinator'
 
-/** Faults of release 0.2.0, each as edits of today's source. They are the fuzzer's controls. */
+/** Faults of release 0.2.0, and three that a review has tried, each as edits of today's source. They are the fuzzer's controls. */
 export const KNOWN_FAULTS: Readonly<Record<string, readonly Edit[]>> = {
   'false-failures': [
     [`${COORDINATOR}/failures.ts`, 'if (failures === null) return false', 'return false'],
     [`${COORDINATOR}/failures.ts`, "classifyFailure(code) !== 'time' ||", 'true ||'],
     [
       `${COORDINATOR}/failure-verdict.ts`,
-      'const isDelayed =',
-      `const failed = Object.values(task.attempts.tried).filter(({ failures }) => failures >= MAX_ATTEMPTS_PER_NODE)
+      'const isEstablished =',
+      `const failed = Object.values(task.attempts.tried).filter(({ failures }) => failures >= 4)
       if (task.leases.length === 0 && failed.length >= 2 * state.config.f + 3) return true
-      const isDelayed =`,
+      const isEstablished =`,
     ],
   ],
   'recalled-audits': [
-    [`${COORDINATOR}/rebalance.ts`, 'if (lease.isDrawn && node?.present) return false', ''],
+    [`${COORDINATOR}/rebalance.ts`, 'if (lease.isDrawn && node?.present &&', 'if (false &&'],
     [`${COORDINATOR}/arbiters/referee.ts`, '(isUnverified && lease.isAuditor)', 'false'],
     [`${COORDINATOR}/confidence.ts`, 'Math.min(2, missedDraws + failedDraws)', '0'],
   ],
   'lost-backup': [
     [
       `${COORDINATOR}/refereed-decision.ts`,
-      'requestReplicas(ctx, task, 0)\n    return WAITING',
-      'return WAITING',
+      'const isFull =',
+      'if (stages.live.length > 0) return WAITING\nconst isFull =',
     ],
-    [`${COORDINATOR}/refereed-decision.ts`, '!lease.isReplaced && !isStalled(lease)', 'true'],
   ],
   'slow-backups': [
-    [`${COORDINATOR}/lateness.ts`, 'return late.length > 0 &&', 'return false &&'],
+    [`${COORDINATOR}/lateness.ts`, 'return (running.length > 0 ?', 'return false && (running.length > 0 ?'],
     [`${COORDINATOR}/slots.ts`, 'slots <= usual + verified ||', 'true ||'],
     [`${COORDINATOR}/assignment.ts`, 'const stalled = countStalled(ctx.state, task)', 'const stalled = 0'],
     [
       `${COORDINATOR}/backups.ts`,
-      '<= 0 && takeIdleSlot()',
-      '<= 0 && live.length - running.length < 2 && takeIdleSlot()',
+      'if (slow === undefined ||',
+      'if (slow === undefined || live.length - running.length >= 2 ||',
     ],
   ],
   'load-makes-load': [
@@ -71,6 +70,25 @@ export const KNOWN_FAULTS: Readonly<Record<string, readonly Edit[]>> = {
     ],
   ],
   'closed-tab-is-awaited': [['packages/worker/src/offer-service.ts', '|| hasWorkBuffer(init)', '|| true']],
+  'one-vote-suffices': [
+    [
+      `${COORDINATOR}/refereed-decision.ts`,
+      'hasQuorum = leading.length > config.f',
+      'hasQuorum = leading.length > 0',
+    ],
+    // The fuzzer must notice it without the coordinator's own check.
+    [`${COORDINATOR}/invariants.ts`, 'return task.witnesses.length <', 'return false && 0 <'],
+  ],
+  'no-audits': [
+    [
+      `${COORDINATOR}/audits.ts`,
+      'const { config, referee, plan } = state',
+      'return\nconst { config, referee, plan } = state',
+    ],
+  ],
+  'one-lease-for-each-volunteer': [
+    [`${COORDINATOR}/slots.ts`, 'Math.max(window, buffers?.get(id) ?? 0)', '1'],
+  ],
   'job-submitted-twice': [
     ['packages/requester/src/requester.ts', 'createOnce(request.idempotencyKey', 'createOnce(undefined'],
   ],
@@ -78,7 +96,7 @@ export const KNOWN_FAULTS: Readonly<Record<string, readonly Edit[]>> = {
     ['packages/requester/src/admission/registry.ts', 'switch (mode) {', "switch ('anyone') {"],
   ],
   'removal-is-ignored': [
-    ['packages/requester/src/admission/registry.ts', "record.decision === 'approved' ?", 'true ?'],
+    ['packages/requester/src/admission/member.ts', "record?.decision === 'approved' ?", 'record?.decision ?'],
   ],
   'purpose-is-gossiped': [['packages/requester/src/announcer.ts', 'isPrivate() ?', 'false ?']],
   'any-input-is-served': [

@@ -5,6 +5,7 @@ import { on } from 'node:events'
 import { availableParallelism } from 'node:os'
 import { inspect, parseArgs } from 'node:util'
 import { BoundCheck } from './bound-check.ts'
+import { type Cost, formatCostTable } from './cost.ts'
 import { KNOWN_FAULTS, putBack } from './known-faults.ts'
 import type { SeedResult } from './run-seed.ts'
 
@@ -29,9 +30,9 @@ const fault = values['put-back'] === undefined ? [] : ['--put-back', values['put
 if (values['put-back'] !== undefined) putBack(values['put-back'])
 // The product is loaded only now, with the fault.
 const { runSeed } = await import('./run-seed.ts')
-const { drawScenario, PROFILES } = await import('./draw-scenario.ts')
-if (values.profile !== undefined && !Object.hasOwn(PROFILES, values.profile))
-  refuse(`--profile: expected one of ${Object.keys(PROFILES).join(', ')}, received ${values.profile}`)
+const { drawRun, PROFILES } = await import('./draw-run.ts')
+if (values.profile !== undefined && !PROFILES.some((name) => name === values.profile))
+  refuse(`--profile: expected one of ${PROFILES.join(', ')}, received ${values.profile}`)
 
 if (process.send !== undefined) await serveSeeds()
 else if (values.replay !== undefined) await replay(wholeNumber('replay', 0))
@@ -74,22 +75,22 @@ async function serveSeeds(): Promise<void> {
 }
 
 async function replay(seed: number): Promise<void> {
-  console.log(inspect(drawScenario(seed), { depth: null, breakLength: 140, compact: 2, maxArrayLength: 40 }))
-  const { violation, bound, eventLogHash } = await runSeed(seed, { onEvent: console.log })
-  if (bound) console.log(bound)
+  console.log(inspect(drawRun(seed), { depth: null, breakLength: 140, compact: 2, maxArrayLength: 40 }))
+  const { violation, bound, cost, eventLogHash } = await runSeed(seed, { onEvent: console.log })
+  for (const figures of [bound, cost]) if (figures) console.log(figures)
   const outcome = violation?.message ?? 'passed'
   console.log(`seed ${seed}: ${outcome}\nevent log ${eventLogHash}`)
   process.exitCode = violation ? 1 : 0
 }
 
 function* seedsFrom(first: number, profile = values.profile): Generator<number, undefined> {
-  for (let seed = first; ; seed++)
-    if (profile === undefined || drawScenario(seed).profile === profile) yield seed
+  for (let seed = first; ; seed++) if (profile === undefined || drawRun(seed).profile === profile) yield seed
 }
 
 async function fuzz(from: number, count: number, jobs: number): Promise<void> {
   console.log(`${count} seeds from ${from}`)
   const total = { seeds: 0, failed: 0, campaigns: 0, cpuTime: 0 }
+  const costs: Cost[] = []
   const bounds = new BoundCheck()
   const seeds = seedsFrom(from).take(count)
   const fail = (seed: number, text: string, replayArgs = ['--replay', seed]): void => {
@@ -97,7 +98,8 @@ async function fuzz(from: number, count: number, jobs: number): Promise<void> {
     console.log(`\nseed ${seed} failed, after ${total.seeds} seeds: ${text}`)
     console.log(`replay it: npm run fuzz:mesh -- ${[...replayArgs, ...fault].join(' ')}`)
   }
-  const add = ({ seed, campaigns, bound, violation, cpuTime }: SeedResult): void => {
+  const add = ({ seed, campaigns, bound, cost, violation, cpuTime }: SeedResult): void => {
+    if (cost) costs.push(cost)
     total.seeds++
     total.campaigns += campaigns
     total.cpuTime += cpuTime
@@ -127,7 +129,7 @@ async function fuzz(from: number, count: number, jobs: number): Promise<void> {
   await Promise.all(Array.from({ length: Math.min(jobs, count) }, work))
   const rate = Math.round((60_000 * total.campaigns) / Math.max(1, total.cpuTime))
   console.log(`\n${total.campaigns} campaigns, ${rate} for each CPU minute`)
-  console.log(`${bounds}`)
+  console.log(`${bounds}\n\n${formatCostTable(costs)}\n`)
   console.log(`${Math.max(0, total.seeds - total.failed)} passed, ${total.failed} failed`)
   if (fault.length > 0 && total.failed === 0) console.log(`these seeds did not find ${values['put-back']}`)
   process.exitCode = total.failed === 0 && total.seeds === count ? 0 : 1

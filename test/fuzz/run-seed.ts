@@ -1,6 +1,7 @@
 import { runScenario, type ScenarioOptions } from '../../packages/simulator/src/mesh/scenario.ts'
 import { type BoundSample, sampleBound } from './bound-check.ts'
-import { drawScenario } from './draw-scenario.ts'
+import { type Cost, findExcess, measureCost } from './cost.ts'
+import { drawRun } from './draw-run.ts'
 import { loadReleasedWorker } from './released-worker.ts'
 
 export interface SeedResult {
@@ -8,6 +9,8 @@ export interface SeedResult {
   readonly campaigns: number
   readonly bound: BoundSample | undefined
   readonly violation: { readonly message: string; readonly events: readonly string[] } | undefined
+  /** Undefined if the run ended with a violation. */
+  readonly cost: Cost | undefined
   readonly eventLogHash: string
   readonly cpuTime: number
 }
@@ -19,15 +22,19 @@ export async function runSeed(
 ): Promise<SeedResult> {
   const createReleasedWorker = await loadReleasedWorker()
   const usage = process.cpuUsage()
-  const scenario = drawScenario(seed)
+  const scenario = drawRun(seed)
   const result = await runScenario(scenario, { ...options, createReleasedWorker })
   const { world, jobs } = result
+  const cost = world.violation ? undefined : measureCost(scenario, result)
+  const excess = cost && findExcess(cost)
+  if (excess) world.violated(excess)
   const { user, system } = process.cpuUsage(usage)
   return {
     seed,
     campaigns: jobs.length,
     bound: scenario.profile === 'collusion' ? sampleBound(result) : undefined,
     violation: world.violation,
+    cost,
     eventLogHash: world.digest(),
     cpuTime: (user + system) / 1000,
   }

@@ -4,7 +4,7 @@ import { waitForCommandExit } from '../e2e/askee.ts'
 import { releasedVersionSkipReason } from '../e2e/released.ts'
 
 it.skipIf(releasedVersionSkipReason())(
-  'SIM-3 CMP-15 the invariants hold for a fixed set of seeds',
+  'SIM-3 CMP-15 CMP-19 the invariants and the contract on cost hold for a fixed set of seeds',
   async () => {
     const fuzzer = spawn(process.execPath, [
       'test/fuzz/main.ts',
@@ -17,5 +17,7 @@ it.skipIf(releasedVersionSkipReason())(
     ])
     const { stdout, stderr } = await waitForCommandExit(fuzzer)
     expect(stdout + stderr).toContain('\n150 passed, 0 failed')
+    // After a deliberate change, record it again with `npm run test:heavy -- test/fuzz/seeds -u`.
+    await expect(`${stdout.match(/^\|.*$/gm)?.join('\n')}\n`).toMatchFileSnapshot('cost.md')
   },
 )

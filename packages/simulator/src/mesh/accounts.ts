@@ -20,6 +20,8 @@ export interface TaskAccount {
 
 /** Counts the work in the volunteers' sandboxes, whatever their workers report. */
 export class WorkAccounts {
+  /** The CPU time that honest volunteers have given, on machines of median speed. */
+  donated: Milliseconds = 0
   readonly #tasks = new Map<number, TaskAccount>()
   readonly #stretches = new WeakMap<SimulatedRun, { from: number; to: number; cpuTime: Milliseconds }>()
 

@@ -26,7 +26,7 @@ export const CLAIM_CHEATS = [
   ...(['false-failure', 'patient-failure', 'false-cpu-time', 'false-slots', 'false-start'] as const),
   ...(['refuser', 'withholder', 'plotter', 'poisoner', 'renamer'] as const),
 ] as const
-export type Cheat = FaultKind | (typeof CLAIM_CHEATS)[number]
+export type Cheat = FaultKind | (typeof CLAIM_CHEATS)[number] | 'hog'
 /** The cheats whose machine returns under a new identity after an accusation. */
 export const RENAMING_CHEATS: readonly Cheat[] = ['coalition', 'returner', 'renamer']
 
@@ -112,6 +112,7 @@ export class Cheater {
       return { poison: SHARED_LIE }
     }
     if (isReplay) return { lie }
+    if (this.has('hog')) return { shortcut: { cpuTime: Number.POSITIVE_INFINITY }, ignoresKill: true }
     if (this.has('silent')) return { shortcut: { cpuTime: Number.POSITIVE_INFINITY } }
     if (this.has('false-failure', 'refuser')) return { shortcut: { cpuTime: 1, fault } }
     if (this.has('patient-failure'))

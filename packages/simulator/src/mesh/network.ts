@@ -1,4 +1,4 @@
-import type { Mesh, Milliseconds, NodeId } from '@askee/core'
+import { getOrInsert, type Mesh, type Milliseconds, type NodeId } from '@askee/core'
 import { MemoryMeshNode, type MemoryMeshNodeInit } from '@askee/core/testing'
 import { SECOND } from '@askee/core/units'
 import type { SimulatedProcess } from './process.ts'
@@ -24,7 +24,16 @@ interface Endpoint {
   readonly peers: Map<NodeId, Connection>
 }
 
+/** The connections of one requester's machine. */
+interface Star {
+  requester: Endpoint | undefined
+  /** The volunteers that have no connection, and those that have or are dialing one. */
+  readonly waiting: Set<Endpoint>
+  readonly connections: Map<Endpoint, Connection | 'dialing'>
+}
+
 interface Connection {
+  readonly star: Star
   readonly ends: readonly [Endpoint, Endpoint]
   /** Messages that TCP retransmits when the outage ends. */
   readonly delayed: (() => void)[]
@@ -33,7 +42,7 @@ interface Connection {
 }
 
 /**
- * The transport between one requester and its volunteers, beneath the in-memory mesh. A connection is reliable, as TCP is: an
+ * The transport between requesters and their volunteers, beneath the in-memory mesh. A connection is reliable, as TCP is: an
  * outage delays its messages, and a long one closes it. Volunteers are not connected to each other.
  */
 export class SimulatedNetwork {
@@ -46,10 +55,8 @@ export class SimulatedNetwork {
   readonly #world: World
   readonly #maxConnections: number
   readonly #endpoints = new Map<Link, Endpoint>()
-  /** The volunteers that have no connection, and those that have or are dialing one. */
-  readonly #waiting = new Set<Endpoint>()
-  readonly #connections = new Map<Endpoint, Connection | 'dialing'>()
-  #requester: Endpoint | undefined
+  readonly #volunteers = new Set<Endpoint>()
+  readonly #stars = new Map<Link, Star>()
 
   constructor(world: World, maxConnections = Number.POSITIVE_INFINITY) {
     this.#world = world
@@ -72,7 +79,7 @@ export class SimulatedNetwork {
     this.#endpoints.set(link, { node, process, link, peers })
     const request = node.request.bind(node)
     node.request = async (to, protocol, body, options) => {
-      const isRequester = this.#requester?.node === node
+      const isRequester = this.#stars.get(link)?.requester?.node === node
       this.#world.logMessage(body)
       if (isRequester) this.onMessage?.(to, protocol, body)
       const response = await request(to, protocol, body, options)
@@ -82,7 +89,7 @@ export class SimulatedNetwork {
     }
     const publish = node.publish.bind(node)
     node.publish = (topic, body) => {
-      if (this.#requester?.node === node) this.onMessage?.(undefined, topic, body)
+      if (this.#stars.get(link)?.requester?.node === node) this.onMessage?.(undefined, topic, body)
       return publish(topic, body)
     }
     const getBlock = node.getBlock.bind(node)
@@ -96,8 +103,17 @@ export class SimulatedNetwork {
 
   attach(link: Link, role: 'requester' | 'volunteer'): void {
     const endpoint = this.#endpoints.get(link) as Endpoint
-    if (role === 'requester') this.#requester = endpoint
-    else this.#waiting.add(endpoint)
+    if (role === 'requester') {
+      const create = (): Star => ({
+        requester: undefined,
+        waiting: new Set(this.#volunteers),
+        connections: new Map(),
+      })
+      getOrInsert(this.#stars, link, create).requester = endpoint
+    } else {
+      this.#volunteers.add(endpoint)
+      for (const { waiting } of this.#stars.values()) waiting.add(endpoint)
+    }
     this.update(link)
   }
 
@@ -107,8 +123,11 @@ export class SimulatedNetwork {
     if (endpoint === undefined) return
     for (const connection of this.#connectionsOf(endpoint)) this.#close(connection)
     this.#endpoints.delete(link)
-    this.#waiting.delete(endpoint)
-    if (endpoint === this.#requester) this.#requester = undefined
+    this.#volunteers.delete(endpoint)
+    for (const star of this.#stars.values()) {
+      star.waiting.delete(endpoint)
+      if (endpoint === star.requester) star.requester = undefined
+    }
   }
 
   /** Applies a change of the link's outages. */
@@ -125,40 +144,42 @@ export class SimulatedNetwork {
       connection.cancelTimeout = undefined
       for (const send of connection.delayed.splice(0)) send()
     }
-    this.#dial(endpoint === this.#requester ? this.#waiting : [endpoint])
+    for (const star of this.#stars.values())
+      this.#dial(star, endpoint === star.requester ? star.waiting : [endpoint])
   }
 
   #connectionsOf(endpoint: Endpoint): Connection[] {
-    const all =
-      endpoint === this.#requester ? [...this.#connections.values()] : [this.#connections.get(endpoint)]
+    const all = [...this.#stars.values()].flatMap(({ requester, connections }) =>
+      endpoint === requester ? [...connections.values()] : [connections.get(endpoint)],
+    )
     return all.filter((connection) => typeof connection === 'object')
   }
 
-  #dial(volunteers: Iterable<Endpoint>): void {
+  #dial(star: Star, volunteers: Iterable<Endpoint>): void {
     const { time, random, tick } = this.#world
-    if (this.#requester?.link.outages !== 0) return
+    if (star.requester?.link.outages !== 0) return
     for (const volunteer of volunteers) {
-      if (volunteer.link.outages > 0 || !this.#waiting.has(volunteer)) continue
-      if (this.#connections.size >= this.#maxConnections) {
+      if (volunteer.link.outages > 0 || !star.waiting.has(volunteer)) continue
+      if (star.connections.size >= this.#maxConnections) {
         this.refused.add(volunteer.link)
         continue
       }
-      this.#waiting.delete(volunteer)
-      this.#connections.set(volunteer, 'dialing')
-      time.after(random.below(Math.min(MAX_DIAL_TIME, 3 * tick)), () => this.#connect(volunteer))
+      star.waiting.delete(volunteer)
+      star.connections.set(volunteer, 'dialing')
+      time.after(random.below(Math.min(MAX_DIAL_TIME, 3 * tick)), () => this.#connect(star, volunteer))
     }
   }
 
-  #connect(volunteer: Endpoint): void {
-    const requester = this.#requester
+  #connect(star: Star, volunteer: Endpoint): void {
+    const { requester } = star
     if (!volunteer.process.isAlive || volunteer.link.outages > 0 || requester?.link.outages !== 0) {
-      this.#release(volunteer)
+      this.#release(star, volunteer)
       return
     }
     const ends = [requester, volunteer] as const
-    const connection: Connection = { ends, delayed: [], isOpen: true, cancelTimeout: undefined }
-    this.#connections.set(volunteer, connection)
-    this.peakConnections = Math.max(this.peakConnections, this.#connections.size)
+    const connection: Connection = { star, ends, delayed: [], isOpen: true, cancelTimeout: undefined }
+    star.connections.set(volunteer, connection)
+    this.peakConnections = Math.max(this.peakConnections, star.connections.size)
     notifyEnds(connection, (peers, peer) => peers.set(peer, connection))
   }
 
@@ -166,15 +187,15 @@ export class SimulatedNetwork {
     connection.isOpen = false
     connection.cancelTimeout?.()
     notifyEnds(connection, (peers, peer) => peers.delete(peer))
-    this.#release(connection.ends[1])
+    this.#release(connection.star, connection.ends[1])
   }
 
   /** Frees a volunteer's connection, for which it and others may be waiting. */
-  #release(volunteer: Endpoint): void {
-    const wasFull = this.#connections.size >= this.#maxConnections
-    this.#connections.delete(volunteer)
-    if (volunteer.process.isAlive) this.#waiting.add(volunteer)
-    this.#dial(wasFull ? this.#waiting : [volunteer])
+  #release(star: Star, volunteer: Endpoint): void {
+    const wasFull = star.connections.size >= this.#maxConnections
+    star.connections.delete(volunteer)
+    if (volunteer.process.isAlive) star.waiting.add(volunteer)
+    this.#dial(star, wasFull ? star.waiting : [volunteer])
   }
 
   #send(connection: Connection | undefined, to: NodeId, arrive: () => void): void {

@@ -12,6 +12,8 @@ const REACTION_TICKS = 30
 const MAX_ABSENCE_WAIT: Milliseconds = 10 * MINUTE
 /** After its own sleep, restart or clock jump, a requester waits this long for the nodes that lose their connection. */
 const RECONNECT_TICKS = 62
+const MIN_AUDIT_RATE = 0.05
+const OWN_AUDIT_INTERVAL = 12
 const BUFFER_TIME: Milliseconds = 16 * HOUR
 
 /** Whether a task can have a result, on a machine of at least half the median speed. */
@@ -23,6 +25,7 @@ export function isComputable({ crashes, cpuTime }: SimulatedTask, { timeLimit }:
 export class ProjectChecks {
   readonly #requester: SimulatedRequester
   readonly #volunteers: readonly SimulatedVolunteer[]
+  readonly #own: readonly string[]
   readonly #assigned = new Set<number>()
   /** The tasks that were accepted in the agent's earlier runs, and in its current one. */
   readonly #accepted = new Set<number>()
@@ -33,7 +36,13 @@ export class ProjectChecks {
   #checkedAgent: unknown
   #stalledAt: Milliseconds = Number.NEGATIVE_INFINITY
 
-  constructor(requester: SimulatedRequester, volunteers: readonly SimulatedVolunteer[]) {
+  /** @param own the names of the researcher's own machines */
+  constructor(
+    requester: SimulatedRequester,
+    volunteers: readonly SimulatedVolunteer[],
+    own: readonly string[] = [],
+  ) {
+    this.#own = own
     this.#requester = requester
     this.#volunteers = volunteers
     requester.events.add((event, task) => this.#onEvent(event, task))
@@ -65,8 +74,10 @@ export class ProjectChecks {
       if (job.end === undefined || this.#checkedJobs.has(job)) continue
       this.#checkedJobs.add(job)
       this.#checkEnd(job, job.end)
+      this.#checkAudits(job, job.end)
     }
-    for (const volunteer of this.#volunteers) volunteer.checks?.poll(requester.isHealthyFor(0))
+    for (const volunteer of this.#volunteers)
+      volunteer.checks?.poll(requester.projects.every((one) => one.isHealthyFor(0)))
     if (requester.agent?.process.isResponsive === false) this.#stalledAt = requester.world.elapsed
     if (!requester.isHealthyFor(0)) this.#abandoned.clear()
     else if (requester.agent !== this.#checkedAgent) this.#checkRestart()
@@ -133,11 +144,30 @@ export class ProjectChecks {
       world.violated(`${liars} liars were enough for a wrong result`)
     for (const { index, state, reason } of report.tasks) {
       const task = job.tasks[index] as SimulatedTask
-      if (state === 'accepted' || !isComputable(task, job)) continue
+      if (state === 'accepted') this.#checkVotes(job, task)
+      if (state === 'accepted' || !isComputable(task, job) || report.state === 'cancelled') continue
       // More than f liars can use up the referee's budget, and then leave a task without a clear majority.
       if (liars <= job.f || !/agree|votes/.test(reason ?? ''))
         world.violated(`task ${task.id} can be computed, but ended without a result: ${reason}`)
     }
+  }
+
+  /** A result needs f+1 computations, unless the referee, an own machine or a trusted one has computed it. */
+  #checkVotes({ f, assurance }: Job, { id }: SimulatedTask): void {
+    const { accounts, world } = this.#requester
+    const { finishedBy, isRefereed } = accounts.of(id)
+    if (isRefereed || assurance === 'adaptive' || finishedBy.length > f) return
+    if (assurance === 'strict' || !finishedBy.some((name) => this.#own.includes(name)))
+      world.violated(`task ${id} has a result after ${finishedBy.length} computations`)
+  }
+
+  /** A campaign that has finished has had its audits, unless it is so small that chance may have spared it. */
+  #checkAudits(job: Job, { report, accepted }: JobEnd): void {
+    if (report.state !== 'finished' || job.assurance !== 'audited' || !report.confidence) return
+    const rate = Math.max(MIN_AUDIT_RATE, (job.refereeBudget ?? 0) / 200)
+    const { audited, own = 0 } = report.confidence
+    if (audited === 0 && (own >= 4 * OWN_AUDIT_INTERVAL || (1 - rate) ** (accepted - own) < 1e-6))
+      this.#requester.world.violated(`none of ${accepted} results was audited`)
   }
 
   #checkIdleVolunteers(): void {

@@ -66,10 +66,12 @@ export class SimulatedRequester extends Computer<Requester> {
   declare readonly world: World
   readonly network: SimulatedNetwork
   readonly jobs: Job[] = []
-  readonly accounts = new WorkAccounts()
+  readonly accounts: WorkAccounts
+  /** The projects that share this one's volunteers, including itself. */
+  readonly projects: SimulatedRequester[]
   readonly coalition: Coalition
   /** The machine behind each identity that has been used. */
-  readonly volunteers = new Map<NodeId, KnownVolunteer>()
+  readonly volunteers: Map<NodeId, KnownVolunteer>
   readonly accused = new Set<NodeId>()
   readonly events = new ListenerSet<[CampaignEvent, SimulatedTask | undefined]>()
   /** The number of revocations, and the time until this node learned of each. */
@@ -80,10 +82,20 @@ export class SimulatedRequester extends Computer<Requester> {
   readonly #jobsByCampaign = new Map<string, Job>()
   readonly #revokedAt = new Map<string, Milliseconds>()
 
-  constructor(world: World, maxConnections?: number, trust = createMemoryTrustStore(world.time)) {
-    const network = new SimulatedNetwork(world, maxConnections)
-    super(world, network, 'requester')
+  /** @param first another project, whose volunteers also work for this one */
+  constructor(
+    world: World,
+    maxConnections?: number,
+    trust = createMemoryTrustStore(world.time),
+    first?: SimulatedRequester,
+  ) {
+    const network = first?.network ?? new SimulatedNetwork(world, maxConnections)
+    super(world, network, first ? 'second requester' : 'requester')
     this.network = network
+    this.volunteers = first?.volunteers ?? new Map()
+    this.accounts = first?.accounts ?? new WorkAccounts()
+    this.projects = first?.projects ?? []
+    this.projects.push(this)
     this.#trust = trust
     this.coalition = new Coalition((node) => this.#trust.trusted.has(node))
   }
@@ -93,6 +105,29 @@ export class SimulatedRequester extends Computer<Requester> {
     this.jobs.push(job)
     if (this.agent?.state === 'running') this.#send(this.agent, job)
     return job
+  }
+
+  /** Holds all campaigns, or cancels them. Like a researcher, it tries again until the agent has recorded the change. */
+  interrupt(kind: 'hold' | 'cancel'): () => void {
+    let isActive = true
+    const held = new Set<CampaignId>()
+    const change = ({ service }: Agent<Requester>, id: CampaignId): Promise<unknown> | undefined => {
+      if (kind === 'cancel') return isActive ? service.cancel(id, 'no longer needed') : undefined
+      if (isActive) held.add(id)
+      if (!held.has(id)) return undefined
+      const isHeld = isActive
+      return service.schedule(id, { held: isHeld }).then(() => isHeld || held.delete(id))
+    }
+    this.world.time.every(this.world.tick, () => {
+      const { agent } = this
+      agent?.process.deliver(() => {
+        for (const job of agent.state === 'running' ? this.jobs : [])
+          if (job.campaign && !job.end) change(agent, job.campaign)?.catch(() => undefined)
+      })
+    })
+    return this.fault(kind, () => {
+      isActive = false
+    })
   }
 
   taskOf(id: TaskId): SimulatedTask | undefined {

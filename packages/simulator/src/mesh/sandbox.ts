@@ -21,6 +21,8 @@ const STEP_FUEL = 2 ** 27
 export interface RunTampering {
   /** The run ends after this much CPU time, with this fault or else with a result. It makes no checkpoints. */
   readonly shortcut?: { readonly cpuTime: Milliseconds; readonly fault?: FaultCode }
+  /** Whether the process survives being killed, and so keeps its slot for ever. */
+  readonly ignoresKill?: true
   /** The lie in the run's checkpoints, which spreads to whoever resumes from them. */
   readonly poison?: number
   /** Returns the lie in the run's result, or 0. */
@@ -150,7 +152,7 @@ export class SimulatedRun implements RunningTaskHandle {
 
   async kill(reason: string): Promise<void> {
     this.#count()
-    this.#end({ kind: 'killed', reason })
+    if (!this.#tampering.ignoresKill) this.#end({ kind: 'killed', reason })
   }
 
   async checkpoint(): Promise<void> {

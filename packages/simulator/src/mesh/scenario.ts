@@ -23,7 +23,7 @@ export type Fault = {
   readonly beforeTaskEnd?: Milliseconds
 } & (
   | { readonly kind: 'kill' | 'shutdown' | 'sleep' | 'stall' | 'partition' | 'full-disk' | 'revoke' }
-  | { readonly kind: 'pause' | 'finish' | 'freeze' }
+  | { readonly kind: 'pause' | 'finish' | 'freeze' | 'hold' | 'cancel' }
   | { readonly kind: 'overload'; readonly callbackTime: Milliseconds; readonly share: number }
   | { readonly kind: 'clock-jump'; readonly offset: Milliseconds }
 )
@@ -31,6 +31,8 @@ export type Fault = {
 /** Everything that determines a run of one project. */
 export interface Scenario extends Pick<WorldInit, 'seed' | 'tick'> {
   readonly jobs: readonly (JobInit & { readonly at: Milliseconds })[]
+  /** The job of a second project, which the same volunteers work for. Its requester has no faults. */
+  readonly secondProject?: JobInit & { readonly at: Milliseconds }
   readonly volunteers: readonly (VolunteerInit & { readonly joinsAt: Milliseconds })[]
   readonly faults: readonly Fault[]
   /** The time by which every job must have ended. */
@@ -71,8 +73,18 @@ export async function runScenario(
   )
   const admission = plan && new SimulatedAdmission(requester, volunteers, plan)
   const machines = [...volunteers, ...(admission?.outsiders.keys() ?? [])]
-  const checks = new ProjectChecks(requester, volunteers)
-  requester.switchOn()
+  const checks = new ProjectChecks(
+    requester,
+    volunteers,
+    plan?.own.map((index) => `v${index}`),
+  )
+  const second = scenario.secondProject && new SimulatedRequester(world, undefined, undefined, requester)
+  const secondChecks = second && new ProjectChecks(second, volunteers)
+  for (const project of requester.projects) project.switchOn()
+  if (scenario.secondProject) {
+    const { at, ...job } = scenario.secondProject
+    time.after(at, () => second?.submit(job))
+  }
   for (const [index, { joinsAt }] of scenario.volunteers.entries())
     time.after(joinsAt, () => volunteers[index]?.switchOn())
   for (const { at, ...job } of scenario.jobs)
@@ -93,22 +105,25 @@ export async function runScenario(
   }
   time.every(POLL_TICKS * world.tick, () => {
     checks.poll()
+    secondChecks?.poll()
     admission?.poll()
   })
-  const tasks = scenario.jobs.reduce((sum, job) => sum + job.tasks.length, 0)
+  const planned = [...scenario.jobs, ...(scenario.secondProject ? [scenario.secondProject] : [])]
+  const tasks = planned.reduce((sum, job) => sum + job.tasks.length, 0)
   requester.events.add(() => {
     const allowed = MAX_MESSAGES.perTask * tasks + (MAX_MESSAGES.perTick * world.elapsed) / world.tick
     if (world.counts.messages > allowed * machines.length) world.violated('the messages do not end')
   })
-  const { jobs } = requester
-  const isDone = (): boolean => jobs.length === scenario.jobs.length && jobs.every(({ end }) => end)
+  const listJobs = (): Job[] => (second ? [...requester.jobs, ...second.jobs] : requester.jobs)
+  const isDone = (): boolean => listJobs().length === planned.length && listJobs().every(({ end }) => end)
   await guarded(world, async () => {
     if (!(await world.advance(scenario.deadline, isDone))) world.violated(describeStall(requester))
     checks.poll()
+    secondChecks?.poll()
   })
   checkWork(requester, scenario.maxWork)
-  for (const machine of [requester, ...machines]) machine.dispose()
-  return { world, requester, jobs }
+  for (const machine of [...requester.projects, ...machines]) machine.dispose()
+  return { world, requester, jobs: listJobs() }
 }
 
 /** Runs a simulation, and reports an exception that would have crashed a real agent as a violation. */
@@ -138,6 +153,10 @@ function inject(fault: Fault, machine: Computer<Service>): () => void {
       return machine.overload(fault.callbackTime, fault.share)
     case 'clock-jump':
       return machine.shiftClock(fault.offset)
+    case 'hold':
+    case 'cancel':
+      if (!(machine instanceof SimulatedRequester)) throw new TypeError(`a volunteer cannot ${fault.kind}`)
+      return machine.interrupt(fault.kind)
     default:
       if (!(machine instanceof SimulatedVolunteer)) throw new TypeError(`a requester cannot ${fault.kind}`)
       if (fault.kind === 'revoke') return machine.revoke()

@@ -61,7 +61,9 @@ export class SimulatedVolunteer extends Computer<Worker> {
     this.cheater = cheats.length > 0 ? new Cheater(cheats, this.random, requester.coalition) : undefined
     const isChecked = this.cheater === undefined && !init.isReleased
     this.checks = isChecked
-      ? new VolunteerChecks(this.world, this, init, (id) => requester.taskOf(id))
+      ? new VolunteerChecks(this.world, this, init, (id) =>
+          requester.projects.map((one) => one.taskOf(id)).find(Boolean),
+        )
       : undefined
     this.#createWorker = init.isReleased ? createReleasedWorker : createWorker
     this.#requester = requester
@@ -122,6 +124,7 @@ export class SimulatedVolunteer extends Computer<Worker> {
         this.#hasComputed = true
         checks?.onCompute(run, cpuTime)
         accounts.onCompute(run, cpuTime)
+        if (cheater === undefined) accounts.donated += cpuTime * (this.init.speed ?? 1)
       },
     }
   }
@@ -191,14 +194,16 @@ export class SimulatedVolunteer extends Computer<Worker> {
   }
 
   #updateConsent({ consents }: Agent<Worker>): void {
-    const live = consents.list().find((entry) => entry.live)
-    if (this.#revocations === 0 && live === undefined) this.#grant(consents)
-    if (this.#revocations === 0 || live === undefined) return
-    consents.revoke(live.id, 'the owner has changed their mind')
-    this.#requester.expectRevocation(live.tokens)
+    for (const { identity } of this.#revocations === 0 ? this.#requester.projects : [])
+      if (!consents.list().some(({ live, manifest }) => live && manifest.requester === identity.id))
+        this.#grant(consents, identity.id)
+    for (const { id, tokens } of this.#revocations === 0 ? [] : consents.list().filter(({ live }) => live)) {
+      consents.revoke(id, 'the owner has changed their mind')
+      this.#requester.expectRevocation(tokens)
+    }
   }
 
-  #grant(consents: ConsentRegistry): void {
+  #grant(consents: ConsentRegistry, requester: NodeId): void {
     const { minReputation, maxDurationHours, ...resources } = INVITATION_LIMITS
     const terms: ConsentTerms = {
       permissions: {
@@ -211,7 +216,7 @@ export class SimulatedVolunteer extends Computer<Worker> {
       lifetime: INVITATION_LIFETIME_MS,
       maxRenewals: 0,
     }
-    const { id } = consents.propose(this.#requester.identity.id, terms)
+    const { id } = consents.propose(requester, terms)
     consents.grant(id, consents.review(id, {}, 'contained').textDigest)
   }
 

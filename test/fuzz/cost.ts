@@ -1,0 +1,130 @@
+/** The scheduler's contract on cost (CMP-19): computations against the planned replicas, and duration against a simple schedule. */
+
+import type { Milliseconds } from '@askee/core'
+import { SECOND } from '@askee/core/units'
+import type { SimulatedTask } from '../../packages/simulator/src/mesh/program.ts'
+import type { Scenario, ScenarioResult } from '../../packages/simulator/src/mesh/scenario.ts'
+
+type Plan = Pick<Scenario, 'jobs' | 'secondProject' | 'volunteers' | 'faults'>
+type ScenarioJob = Scenario['jobs'][number]
+
+/** The highest ratios that a run may have, by the worst thing that happens in it. */
+export const COST_LIMITS = {
+  nothing: { work: 1.5, duration: 1.6 },
+  'volunteers leave': { work: 2, duration: 2 },
+  'tasks fail': { work: 3, duration: 3 },
+  faults: { work: 6, duration: 8 },
+  cheaters: { work: 12, duration: 40 },
+} as const
+
+export interface Cost {
+  readonly trouble: keyof typeof COST_LIMITS
+  readonly work: number
+  readonly duration: number
+}
+
+/** The time that the agents need to connect, announce a job and settle its last task. */
+const START_TICKS = 10
+
+/** Both references include one more computation of the longest task, because even one task may be audited. */
+export function measureCost(scenario: Scenario, { requester, jobs }: ScenarioResult): Cost {
+  const tasks = jobsOf(scenario).flatMap((job) =>
+    job.tasks.map((task) => ({ task, job, time: timeOf(task, job) })),
+  )
+  const sum = (of: (one: (typeof tasks)[number]) => number): number =>
+    tasks.reduce((total, one) => total + of(one), 0)
+  const longest = Math.max(...tasks.map(({ time }) => time))
+  const faultsEnd = Math.max(
+    0,
+    ...scenario.faults.map(({ at, duration }) => (Number.isFinite(duration) ? at + duration : 0)),
+  )
+  const simple = faultsEnd + simpleDuration(scenario) + longest + START_TICKS * (scenario.tick ?? SECOND)
+  return {
+    trouble: troubleOf(scenario),
+    work: requester.accounts.donated / (sum(({ job, time }) => plannedReplicas(job) * time) + longest),
+    duration: Math.max(...jobs.map(({ end }) => end?.at ?? 0)) / simple,
+  }
+}
+
+/** Describes the limit that a run has exceeded, if any. */
+export function findExcess({ trouble, work, duration }: Cost): string | undefined {
+  const limit = COST_LIMITS[trouble]
+  if (work > limit.work)
+    return `it took ${work.toFixed(2)} times the planned computations, more than ${limit.work}`
+  if (duration <= limit.duration) return undefined
+  return `it took ${duration.toFixed(2)} times as long as a simple schedule, more than ${limit.duration}`
+}
+
+/** The duration if each task's replicas go, in order, to the first free slots of distinct honest machines that stay. */
+export function simpleDuration(plan: Plan): Milliseconds {
+  const machines = plan.volunteers.filter((one, index) => {
+    const isLeaving = plan.faults.some(
+      ({ kind, machine, duration }) => machine === index && kind !== 'overload' && !Number.isFinite(duration),
+    )
+    return !one.cheats && !one.cpuPercent && !isLeaving
+  })
+  const largest = Math.max(
+    ...jobsOf(plan).flatMap(({ tasks }) => tasks.map(({ memoryBytes }) => memoryBytes)),
+  )
+  const share = Math.min(
+    1,
+    ...plan.faults.map((one) => (one.kind === 'overload' && !Number.isFinite(one.duration) ? one.share : 1)),
+  )
+  const slots = machines.map(({ slots, speed = 1, memoryBytes = Number.POSITIVE_INFINITY, joinsAt }) => ({
+    speed: speed * share,
+    free: Array<number>(Math.min(slots, Math.floor(memoryBytes / largest))).fill(joinsAt),
+  }))
+  let end = 0
+  for (const job of jobsOf(plan)) {
+    for (const task of job.tasks) {
+      for (const { free } of slots) free.sort((a, b) => a - b)
+      const first = slots.toSorted((a, b) => (a.free[0] ?? 0) - (b.free[0] ?? 0))
+      for (const { free, speed } of first.slice(0, plannedReplicas(job))) {
+        free[0] = Math.max(job.at, free[0] ?? 0) + Math.min(task.cpuTime / speed, job.timeLimit / share)
+        end = Math.max(end, free[0])
+      }
+    }
+  }
+  return Math.ceil(end)
+}
+
+function jobsOf({ jobs, secondProject }: Plan): readonly ScenarioJob[] {
+  return secondProject ? [...jobs, secondProject] : jobs
+}
+
+function plannedReplicas({ f, assurance }: ScenarioJob): number {
+  return assurance === 'strict' ? 2 * f + 1 : f + 1
+}
+
+function timeOf({ cpuTime }: SimulatedTask, { timeLimit }: ScenarioJob): Milliseconds {
+  return Math.min(cpuTime, timeLimit)
+}
+
+function troubleOf(scenario: Scenario): Cost['trouble'] {
+  const { volunteers, faults, admission } = scenario
+  if (volunteers.some(({ cheats }) => cheats)) return 'cheaters'
+  const hasFaults = faults.some(({ kind, duration }) => kind === 'overload' || Number.isFinite(duration))
+  if (hasFaults || admission?.outsiders.length) return 'faults'
+  if (
+    jobsOf(scenario).some(({ tasks, timeLimit }) =>
+      tasks.some((task) => task.crashes || task.cpuTime > timeLimit),
+    )
+  )
+    return 'tasks fail'
+  return faults.length > 0 ? 'volunteers leave' : 'nothing'
+}
+
+/** A Markdown table with the median, the maximum and the limit of both ratios. */
+export function formatCostTable(costs: readonly Cost[]): string {
+  const rows = Object.entries(COST_LIMITS).flatMap(([trouble, limits]) => {
+    const own = costs.filter((cost) => cost.trouble === trouble)
+    const cells = (['work', 'duration'] as const).map((ratio) => {
+      const sorted = own.map((cost) => cost[ratio]).sort((a, b) => a - b)
+      return `${sorted[sorted.length >> 1]?.toFixed(2)} | ${sorted.at(-1)?.toFixed(2)} | ${limits[ratio]}`
+    })
+    return own.length === 0 ? [] : `| ${trouble} | ${own.length} | ${cells.join(' | ')} |`
+  })
+  const head =
+    '| what happens | runs | computations: median | maximum | limit | duration: median | maximum | limit |'
+  return [head, `|${' --- |'.repeat(8)}`, ...rows].join('\n')
+}
