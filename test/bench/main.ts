@@ -37,6 +37,7 @@ import { measureInstrumentationOverhead } from './pass-overhead.ts'
 import { measurePeers } from './peers.ts'
 import { measureInterleavedVerification, measureRelationshipCache } from './personality.ts'
 import { measurePythonTasks } from './python.ts'
+import { measureRealJobs } from './real-jobs.ts'
 import { measureSharedCrowd } from './shared-crowd.ts'
 import { measureSimulator } from './simulator.ts'
 import { measureAuditLog, measureDatabaseEncryption } from './storage.ts'
@@ -109,6 +110,7 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-24': [(log) => measureCrowd(log, positiveNumber('volunteers'), runs, { smoke: IS_SMOKE_RUN })],
   'M-25': [measureYield],
   'M-28': [measureOwnMachines],
+  'M-30': [measureRealJobs],
   'M-31': [measurePeers],
   'NET-7': [measureSharedCrowd, measureCrowdViews, measureCrowdRecords],
   'CMP-10': [(log) => measureLargeInputs(log, tasks)],
