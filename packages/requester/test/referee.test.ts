@@ -172,9 +172,9 @@ describe('colluding nodes', () => {
       review: { ...driver.task().review, audit: 'volunteer' },
     })
     commitAndReveal(driver, leases)
-    for (let attempt = 0; attempt < 13; attempt++) {
+    for (let attempt = 0; attempt < 4; attempt++) {
       expect(driver.state.referee.running).toBeUndefined()
-      driver.sweep(60_000)
+      driver.sweep(30_000)
       const [lease] = driver.assign() as [Lease]
       driver.feed({ type: 'lost', losses: [{ ...lease, reason: 'compute/queued' }] })
     }

@@ -1,21 +1,15 @@
 /** How long a task waits for volunteers, before the referee takes it over or it ends without a result. */
 
-import { isVolunteerLimitCode } from '@askee/compute-protocol/failure-codes'
-import type { Milliseconds, NodeId } from '@askee/core'
 import type { StepContext } from './context.ts'
 import { isCredible } from './credibility.ts'
 import { isLagging, isLate } from './lateness.ts'
-import {
-  isEligibleForCampaign,
-  isEligibleForTask,
-  mayReturn,
-  type NodeFilter,
-  someNodeMatches,
-} from './pool.ts'
+import { type NodeFilter, isEligibleForCampaign, isEligibleForTask, isRefusing, mayReturn, someNodeMatches } from './pool.ts'
 import type { LeaseRecord } from './state.ts'
 import type { FailureRecord, OpenTask } from './task.ts'
 import { MAX_RESERVATION } from './timing.ts'
 import { leasesByStage, leasesOf } from './votes.ts'
+import { isVolunteerLimitCode } from '@askee/compute-protocol/failure-codes'
+import type { Milliseconds, NodeId } from '@askee/core'
 
 /** After this many replacements, only a replica on a credible node is awaited. Nodes could refuse or stall for ever. */
 const MAX_REPLACEMENTS = 12
@@ -37,6 +31,7 @@ export function lacksVolunteers(ctx: StepContext, task: OpenTask): boolean {
     (!isPassedOnOften(task) || isCredible(state.nodes[lease.node]))
   const isCandidate: NodeFilter = (node) =>
     (live.length === 0 || isCredible(node)) &&
+    !isRefusing(node) &&
     isEligibleForCampaign(state, node, now) &&
     isEligibleForTask(state, task, node.id) &&
     !isLagging(ctx, node.id)

@@ -201,6 +201,11 @@ export function penalizeNode(ctx: StepContext, node: NodeRecord): void {
   updateNode(ctx, node, { strikes, window: 1, backoffUntil: ctx.now + backoff(policy, strikes) })
 }
 
+/** Whether the node has lately handed back every lease. */
+export function isRefusing({ refusals = 0 }: NodeRecord): boolean {
+  return refusals >= USUAL_REFUSALS
+}
+
 /** Halves a busy node's window and backs off briefly, without a strike. The backoff grows if the node only ever refuses. */
 export function backOffBusyNode(ctx: StepContext, node: NodeRecord): void {
   limitBuffer(ctx, node, node.inFlight)
