@@ -77,7 +77,7 @@ export const KNOWN_FAULTS: Readonly<Record<string, readonly Edit[]>> = {
       'hasQuorum = leading.length > 0',
     ],
     // The fuzzer must notice it without the coordinator's own check.
-    [`${COORDINATOR}/invariants.ts`, 'return task.witnesses.length <', 'return false && 0 <'],
+    [`${COORDINATOR}/invariants.ts`, 'task.witnesses.length <= state.config.f', 'false'],
   ],
   'no-audits': [
     [

@@ -75,6 +75,30 @@ describe('failing tasks', () => {
     expect(campaign.run(4 * HOUR).reasons).toHaveLength(8)
   })
 
+  it.for(['fault/wall-time', 'fault/host-memory'])(
+    'CMP-17 are not ended by weak own machines (%s)',
+    (reason) => {
+      const driver = createRefereedCampaign('abcWX', {
+        audited: true,
+        count: 100,
+        wallTime: 1000,
+        deadline: DAY,
+      })
+      for (let round = 0; round < 2000 && driver.state.phase === 'running'; round++) {
+        const leases = assign(driver, { own: setOf('abcWX') })
+        const weak = leases.filter(({ node }) => 'WX'.includes(node))
+        commitAndReveal(
+          driver,
+          leases.filter((lease) => !weak.includes(lease)),
+        )
+        driver.feed({ type: 'lost', losses: weak.map((lease) => ({ ...lease, reason })) })
+        driver.sweep(60_000)
+        finishRefereeRun(driver)
+      }
+      expect(driver.state.tasks.filter(({ status }) => status !== 'accepted')).toEqual([])
+    },
+  )
+
   it('CMP-15 are completed by the referee if credible nodes report a false failure, which ends their credibility', () => {
     const volunteers = repeat(2, { fails: { code: 'fault/host-memory' } })
     const campaign = new AdversarialCampaign({
@@ -100,6 +124,14 @@ it('CMP-15 a task that credible nodes falsely claim to be long is finished by a 
   campaign.run(MINUTE)
   for (const conduct of repeat(3)) campaign.add(conduct)
   expect([campaign.run(2 * HOUR).state.phase, campaign.reasons]).toEqual(['finished', []])
+})
+
+it('CMP-15 reports of progress do not make a node fast', () => {
+  const driver = createRefereedCampaign('a', { f: 0 }, 0)
+  const [lease] = assign(driver) as [Lease]
+  driver.feed({ type: 'advanced', ...lease, cpuTime: 1, fuel: `${10 ** 15}` })
+  commitAndReveal(driver, [lease])
+  expect([driver.task().status, driver.state.nodes[lease.node]?.speed ?? 0]).toEqual(['accepted', 0])
 })
 
 describe('a check that no volunteer can do', () => {

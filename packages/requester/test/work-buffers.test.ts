@@ -194,6 +194,7 @@ describe('the end of a campaign', () => {
     const [slow] = driver.held('b') as [Lease]
     driver.now += HOUR
     driver.advance(slow, HOUR / 2)
+    Object.assign(driver.state.nodes['a' as NodeId] ?? {}, { speed: 1 })
     driver.finish(driver.held('a'))
     const checkpoint = { index: 'x' as never, fuel: '1', cpuTime: HOUR, bytes: 1 }
     driver.feed({ type: 'checkpoint-stored', task: slow.task, checkpoint })

@@ -13,7 +13,9 @@ import { countMissingReplicas, type Leases, leasesByStage, startOf } from './vot
 
 /** A long task gets a backup on an idle node that is at least this much faster than the running replica. */
 const MIN_SPEEDUP = 1.25
-/** It also gets one after this multiple of the usual time, to test the claim that it is long. Credible claims are tested later. */
+/** A node may be this much faster than its results have shown. */
+const MAX_SPEED_ERROR = 1.5
+/** A long task also gets a backup after this multiple of the usual time, to test the claim that it is long. Credible claims are tested later. */
 const TRIAL_AFTER = { unproven: 4, established: 16 }
 /** A backup that is no faster ends after the usual time, or after this fraction of the replica's time if that is longer. */
 const TRIAL_FRACTION = 1 / 16
@@ -82,7 +84,12 @@ export function endBackupRace(ctx: StepContext, task: OpenTask): void {
   const isFaster = (speedOf(backup) ?? 0) > Math.sqrt(MIN_SPEEDUP) * (speedOf(replaced) ?? 0)
   const trial = Math.max(usualTime(state), TRIAL_FRACTION * (now - startOf(replaced)))
   if (fuelOf(backup) > fuelOf(replaced)) {
-    if (isCredible(state.nodes[backup.node])) settleLease(ctx, replaced, 'cancelled')
+    // Progress is only a claim, so the node must also be known to be fast enough.
+    const node = state.nodes[backup.node]
+    const reach =
+      MAX_SPEED_ERROR * (node?.speed ?? 0) * (now - backup.issued) +
+      Number(task.checkpoints.agreed?.fuel ?? 0)
+    if (isCredible(node) && reach > fuelOf(replaced)) settleLease(ctx, replaced, 'cancelled')
   } else if (!isFaster && now - startOf(backup) > trial) {
     settleLease(ctx, backup, 'cancelled')
     updateLease(ctx, replaced, { isReplaced: undefined })

@@ -55,8 +55,10 @@ export function acceptResult(
     const age = Math.max(...winners.map(({ committedAt, issued }) => committedAt - issued))
     recordTaskTime(ctx, Math.min(Math.max(...times), age + (task.checkpoints.agreed?.cpuTime ?? 0)))
   }
-  for (const [node, { code }] of Object.entries(task.attempts.failures ?? {}))
-    if (!isVolunteerLimitCode(code)) clearRecord(ctx, node as NodeId)
+  for (const [id, { code }] of Object.entries(task.attempts.failures ?? {})) {
+    const node = ctx.state.nodes[id as NodeId]
+    if (node && !isVolunteerLimitCode(code)) updateNode(ctx, node, { verified: 0, hasRefutedFailure: true })
+  }
   for (const { node, isReplaced } of leasesOf(ctx.state, task)) if (isReplaced) clearRecord(ctx, node)
   const isOwn = task.reference === null && hasOwnVote(ctx.state, task, winners)
   if (task.review.isOwnDraw && task.reference === null && !isOwn)

@@ -8,15 +8,18 @@ import {
   describeFailure,
   drawnFailureLead,
   hasCredibleAnswer,
+  hasCredibleFailure,
   isConfirmedByReferee,
   isFailureEstablished,
   summarizeTaskFailure,
   type TaskFailure,
 } from './failures.ts'
+import { isLate } from './lateness.ts'
 import { isReconnecting } from './outages.ts'
 import { hasWaitedForVolunteers, isPassedOnOften, lacksVolunteers, patienceFor } from './patience.ts'
 import { planFailureRun, startRefereeRun } from './referee.ts'
 import type { OpenTask } from './task.ts'
+import { leasesByStage } from './votes.ts'
 
 /** The referee runs a task once the failures lead by this many of its random draws. */
 const DRAWS_FOR_REFEREE = 4
@@ -40,20 +43,19 @@ function isFailureFinal(ctx: StepContext, task: OpenTask, { code, cause }: TaskF
     drawnFailureLead(state, task) >= DRAWS_FOR_REFEREE ||
     ((isCrash || isPassedOnOften(task)) && lacksVolunteers(ctx, task))
   const isSampled = referee.lastFailureReport === 'confirmed'
-  // As long as reports prove true, the referee's budget does not make a task wait for absent volunteers.
-  const isStuck =
-    isSampled &&
-    !isEstablished &&
-    task.stuckSince !== null &&
-    patienceFor(ctx, task) > state.config.policy.misfitGrace
+  // Until the referee has seen the program fail, it checks every credible failure. After that, it spares tasks a long wait.
+  const isDue = isSampled
+    ? !isEstablished && task.stuckSince !== null && patienceFor(ctx, task) > state.config.policy.misfitGrace
+    : hasCredibleFailure(state, task)
   const mayRun = isSuspected && !isVolunteerLimitCode(code) && task.reference === null
-  const run = mayRun ? planFailureRun(state, task, isStuck) : undefined
-  // Once it has seen the program fail, the referee checks only the established failures that delay nothing.
-  if (run && !(isSampled && isEstablished && state.nextFresh === state.config.count))
-    startRefereeRun(ctx, run)
+  const run = mayRun ? planFailureRun(state, task, isDue) : undefined
+  // A further sample is not worth delaying the end of the campaign.
+  if (run && !(isSampled && isEstablished && state.open <= state.present.size)) startRefereeRun(ctx, run)
   if (referee.running?.task === task.index || (run && !isSampled)) return false
-  // The machines that failed may be slower than the one that answered.
-  if ((isEstablished || isConfirmedByReferee(task)) && !hasCredibleAnswer(state, task)) return true
+  // The machines that failed may be slower than one that has answered, or is about to.
+  const isRunning = leasesByStage(state, task).live.some((lease) => !lease.isWaiting && !isLate(ctx, lease))
+  if ((isConfirmedByReferee(task) || (isEstablished && !isRunning)) && !hasCredibleAnswer(state, task))
+    return true
   const reporters = Object.keys(task.attempts.failures ?? {}) as NodeId[]
   return reporters.some((id) => !state.nodes[id]?.isExpelled) && hasWaitedForVolunteers(ctx, task)
 }

@@ -7,7 +7,7 @@ import type { Milliseconds, NodeId } from '@askee/core'
 import type { StepContext } from './context.ts'
 import { establishesClaim, isCredible } from './credibility.ts'
 import { CANCELLED_REASON, type CoordinatorState, DEADLINE_PASSED_REASON, type LeaseRecord } from './state.ts'
-import type { FailureRecord, TaskRecord } from './task.ts'
+import type { FailureRecord, OpenTask, TaskRecord } from './task.ts'
 import { updateTaskPart } from './updates.ts'
 import { leasesOf } from './votes.ts'
 
@@ -82,16 +82,20 @@ export function isReportedFailing(
   return Object.values(failures).filter(({ code }) => !isVolunteerLimitCode(code)).length >= config.f + 2
 }
 
-/** Whether credible nodes have established that the task fails. A failure that may be transient must have recurred. */
-export function hasCredibleFailure(
-  state: CoordinatorState,
-  { attempts: { failures, tried } }: TaskRecord,
-): boolean {
+/**
+ * Whether credible nodes have established that the task fails. Time and memory depend on the machine, so one node never
+ * suffices. A failure that may be transient must have recurred.
+ */
+export function hasCredibleFailure({ nodes, config }: CoordinatorState, task: TaskRecord): boolean {
+  const { failures, tried } = task.attempts
   const reporters = (Object.keys(failures ?? {}) as NodeId[]).filter(
-    (id) => isCredible(state.nodes[id]) && !isVolunteerLimitCode(failures?.[id]?.code ?? ''),
+    (id) =>
+      isCredible(nodes[id]) &&
+      !nodes[id]?.hasRefutedFailure &&
+      !isVolunteerLimitCode(failures?.[id]?.code ?? ''),
   )
   const attempts = reporters.reduce((sum, id) => sum + (tried[id]?.failures ?? 0), 0)
-  return attempts >= MAX_ATTEMPTS_PER_NODE && establishesClaim(state, reporters)
+  return attempts >= MAX_ATTEMPTS_PER_NODE && reporters.length > Math.max(1, config.f)
 }
 
 export function hasCredibleAnswer(state: CoordinatorState, task: TaskRecord): boolean {
@@ -105,7 +109,8 @@ export function drawnFailureLead(state: CoordinatorState, task: TaskRecord): num
 }
 
 /** Whether the task needs no further replica. Before the first result no node has a record, so random draws replace them. */
-export function isFailureEstablished(state: CoordinatorState, task: TaskRecord): boolean {
+export function isFailureEstablished(state: CoordinatorState, task: OpenTask): boolean {
+  if (task.reference !== null || task.delivered !== null) return false
   if (hasCredibleFailure(state, task)) return true
   const { turnarounds, referee } = state
   const failure = summarizeTaskFailure(task)

@@ -1,5 +1,4 @@
 import type { StepContext } from './context.ts'
-import { quorumFor } from './credibility.ts'
 import type { CoordinatorEvent } from './events.ts'
 import type { TaskRecord } from './task.ts'
 import type { StateRecordKey } from './types.ts'
@@ -36,7 +35,10 @@ function lacksQuorum({ state, verification }: StepContext, index: number): boole
   const task = state.tasks[index]
   if (task?.status !== 'accepted' || !verification.arbiter.runsTasks || task.reference || task.soleLease)
     return false
-  return task.witnesses.length < quorumFor(state, task, task.witnesses)
+  // An own node may have been accused later in the same step.
+  return (
+    task.witnesses.length <= state.config.f && !task.witnesses.some(({ node }) => state.nodes[node]?.isOwn)
+  )
 }
 
 function checkTask({ state }: StepContext, task: TaskRecord): string | undefined {

@@ -32,9 +32,9 @@ export function recordTurnarounds(ctx: StepContext, answers: Leases): void {
   for (const lease of fresh) {
     const node = nodes[lease.node]
     if (node === undefined || lease.isResumed) continue
-    // A short task may have waited for most of its time, which gives only a lower bound.
-    const bound = Number(lease.vote?.fuel) / Math.max(1, lease.committedAt - lease.issued)
-    updateNode(ctx, node, { speed: Math.round(Math.max(bound, speedOf(lease) ?? node.speed ?? 0)) })
+    // The lease may have waited, so this is a lower bound. Unlike a report of progress, it cannot be forged.
+    const speed = Math.round(Number(lease.vote?.fuel) / Math.max(1, lease.committedAt - lease.issued))
+    if (speed > (node.speed ?? 0)) updateNode(ctx, node, { speed })
   }
 }
 

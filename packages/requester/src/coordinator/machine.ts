@@ -193,15 +193,16 @@ function refereed(ctx: StepContext, event: EventOf<'refereed'>): void {
   evaluateTask(ctx, event.task)
   for (const index of reviewBacklog(ctx, event.task)) evaluateTask(ctx, index)
   // Other tasks may be waiting for the referee, or have votes of the nodes that it has just exposed.
-  const { leases, nodes, tasks, config } = ctx.state
+  const { leases, nodes, tasks, config, referee } = ctx.state
   const voted = new Set<number>()
-  const affected = new Set<number>()
+  const waiting = new Set<number>()
   for (const { task, node, stage } of leases.values()) {
     if (stage !== 'revealed' || tasks[task]?.status !== 'open') continue
-    if (voted.has(task) || config.f === 0 || nodes[node]?.accused) affected.add(task)
+    if (voted.has(task) || config.f === 0) waiting.add(task)
+    if (nodes[node]?.accused) evaluateTask(ctx, task)
     voted.add(task)
   }
-  for (const index of [...affected].sort((a, b) => a - b)) evaluateTask(ctx, index)
+  for (const index of [...waiting].sort((a, b) => a - b)) if (!referee.running) evaluateTask(ctx, index)
 }
 
 function progressed(ctx: StepContext, event: EventOf<'progressed'>): void {

@@ -1,15 +1,23 @@
 /** How long a task waits for volunteers, before the referee takes it over or it ends without a result. */
 
+import { isVolunteerLimitCode } from '@askee/compute-protocol/failure-codes'
+import type { Milliseconds, NodeId } from '@askee/core'
 import type { StepContext } from './context.ts'
 import { isCredible } from './credibility.ts'
 import { isLagging, isLate } from './lateness.ts'
-import { type NodeFilter, isEligibleForCampaign, isEligibleForTask, isRefusing, mayReturn, someNodeMatches } from './pool.ts'
+import {
+  isEligibleForCampaign,
+  isEligibleForTask,
+  isRefusing,
+  mayReturn,
+  type NodeFilter,
+  someNodeMatches,
+} from './pool.ts'
+import { canRefereeRun } from './referee.ts'
 import type { LeaseRecord } from './state.ts'
 import type { FailureRecord, OpenTask } from './task.ts'
 import { MAX_RESERVATION } from './timing.ts'
 import { leasesByStage, leasesOf } from './votes.ts'
-import { isVolunteerLimitCode } from '@askee/compute-protocol/failure-codes'
-import type { Milliseconds, NodeId } from '@askee/core'
 
 /** After this many replacements, only a replica on a credible node is awaited. Nodes could refuse or stall for ever. */
 const MAX_REPLACEMENTS = 12
@@ -20,7 +28,7 @@ export function isPassedOnOften({ replicas, wanted }: OpenTask): boolean {
 
 /**
  * Whether volunteers will not advance the task soon: none of its replicas is on time, and no timely node could take one. To
- * replace a late replica, the node must be credible.
+ * replace a late replica, the node must be credible, unless there is no referee to fall back on.
  */
 export function lacksVolunteers(ctx: StepContext, task: OpenTask): boolean {
   const { state, now } = ctx
@@ -30,7 +38,7 @@ export function lacksVolunteers(ctx: StepContext, task: OpenTask): boolean {
     !isLagging(ctx, lease.node) &&
     (!isPassedOnOften(task) || isCredible(state.nodes[lease.node]))
   const isCandidate: NodeFilter = (node) =>
-    (live.length === 0 || isCredible(node)) &&
+    (live.length === 0 || isCredible(node) || !canRefereeRun(state, task)) &&
     !isRefusing(node) &&
     isEligibleForCampaign(state, node, now) &&
     isEligibleForTask(state, task, node.id) &&

@@ -1,7 +1,7 @@
 import type { Milliseconds } from '@askee/core'
 import type { StepContext } from './context.ts'
 import type { EventOf } from './events.ts'
-import { hasCredibleFailure, isConfirmedByReferee } from './failures.ts'
+import { isConfirmedByReferee } from './failures.ts'
 import type { CoordinatorState } from './state.ts'
 import type { TaskRecord } from './task.ts'
 import type { RefereeRun } from './types.ts'
@@ -67,13 +67,12 @@ export function planDisputeRun(
   return canAffordDispute(state, isFailure) ? { task } : planTimeLimitedRun(state, task)
 }
 
-/** Plans a referee run to check a failure. The first that credible nodes establish is checked whatever the budget, like one that `isStuck`. */
+/** Plans a referee run to check a failure. One that `isDue` needs no budget. */
 export function planFailureRun(
   state: CoordinatorState,
   task: TaskRecord,
-  isStuck: boolean,
+  isDue: boolean,
 ): RefereeRun | undefined {
-  const isDue = isStuck || (!state.referee.hasCheckedFailure && hasCredibleFailure(state, task))
   if (isDue && refereeBudget(state) > 0 && !task.review.hasRefereeFailed) return { task: task.index }
   return planDisputeRun(state, task.index, true)
 }
@@ -94,8 +93,6 @@ export function recordRefereeRun(ctx: StepContext, event: EventOf<'refereed'>): 
   const task = state.tasks[index]
   if (running?.task !== index || task === undefined) return false
   updateReferee(ctx, { running: undefined })
-  if (running.timeLimit === undefined && hasCredibleFailure(state, task))
-    updateReferee(ctx, { hasCheckedFailure: true })
   if (failure !== undefined)
     updateTaskPart(ctx, task, 'review', { hasRefereeFailed: true, refereeFailure: failure })
   if (reference !== null || isConfirmedByReferee(task)) {

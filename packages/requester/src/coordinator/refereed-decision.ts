@@ -228,14 +228,6 @@ function confirm(ctx: StepContext, open: Evaluation, votes: readonly LeaseRecord
   if (state.referee.running?.task === task.index) return WAITING
   const isInDoubt = isResultInDoubt(state, task, votes)
   if (isInDoubt && !task.needsAuditor) updateTaskPart(ctx, task, 'review', { isRecomputed: true })
-  // A small campaign has too few audits to expose the rest of a conspiracy, so short tasks go to the referee.
-  const isSmall = refereeBudget(state) <= state.config.f + 1
-  const short =
-    task.review.isRecomputed &&
-    state.referee.hasConspiracy &&
-    isSmall &&
-    planTimeLimitedRun(state, task.index)
-  if (short) return awaitRefereeRun(ctx, short)
   if (isInDoubt)
     return seekAnotherOpinion(
       ctx,

@@ -25,7 +25,7 @@ export function markNodes(ctx: StepContext, event: EventOf<'assign'>): void {
       isReadmitted: (hasReferee && notices?.readmitted.has(id)) || undefined,
     }
     if (MARKS.every((mark) => node[mark] === marks[mark])) continue
-    if (node.isStopped && !marks.isStopped) discardResultsOf(ctx, node)
+    if (hasReferee && node.isStopped && !marks.isStopped) discardResultsOf(ctx, node)
     // A certificate that merely expires casts no doubt on earlier results.
     const isDisowned = node.isOwn && !marks.isOwn && disowned?.has(id)
     if (hasReferee && (isDisowned || (marks.isStopped && !node.isStopped))) scheduleReview(ctx)

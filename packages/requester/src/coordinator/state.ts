@@ -292,8 +292,10 @@ export interface NodeRecord {
   readonly verified?: number
   /** Set while the requester trusts the node because of its results in all campaigns. */
   readonly isTrusted?: true
-  /** Fuel per millisecond of the node's latest result. */
+  /** The most fuel per millisecond, from assignment to commitment, among the node's accepted results. */
   readonly speed?: number
+  /** Set once a task was completed that the node had reported as failing. Its further reports establish nothing. */
+  readonly hasRefutedFailure?: true
   /** Earlier identities of the same member. */
   readonly predecessors?: readonly NodeId[]
   /** Set while the node is excluded for misbehavior outside this campaign. */

@@ -85,8 +85,6 @@ export interface RefereeState {
   readonly lastFailureReport?: 'confirmed' | 'refuted'
   /** Number of runs that confirmed a failure. */
   readonly confirmedFailures?: number
-  /** Set once the referee has run a task whose failure credible nodes had established. */
-  readonly hasCheckedFailure?: true
 }
 
 export interface RefereeRun {

@@ -166,7 +166,10 @@ export class ProjectChecks {
     if (report.state !== 'finished' || job.assurance !== 'audited' || !report.confidence) return
     const rate = Math.max(MIN_AUDIT_RATE, (job.refereeBudget ?? 0) / 200)
     const { audited, own = 0 } = report.confidence
-    if (audited === 0 && (own >= 4 * OWN_AUDIT_INTERVAL || (1 - rate) ** (accepted - own) < 1e-6))
+    if (
+      audited === 0 &&
+      (own >= Math.max(OWN_AUDIT_INTERVAL, job.tasks.length) || (1 - rate) ** (accepted - own) < 1e-6)
+    )
       this.#requester.world.violated(`none of ${accepted} results was audited`)
   }
 
