@@ -18,7 +18,8 @@ export function toCampaignEvent(
     case 'committed':
       return { type: 'committed', campaign, task: taskIdOf(campaign, effect.task), node: effect.node }
     case 'accepted':
-      return { type: 'accepted', campaign, task: taskIdOf(campaign, effect.task) }
+    case 'reopened':
+      return { type: effect.type, campaign, task: taskIdOf(campaign, effect.task) }
     case 'undecidable':
       return { type: 'undecidable', campaign, task: taskIdOf(campaign, effect.task), reason: effect.reason }
     case 'judged':

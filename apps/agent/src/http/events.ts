@@ -31,7 +31,9 @@ export function createEventsHandler(
   const startLog = (): EventLog => {
     const log = new EventLog(toHex(components.random.bytes(4)))
     // `agreed` is skipped because it would report each correct result a second time.
-    components.requester.onEvent((event) => event.type !== 'agreed' && log.add(eventView(event)))
+    components.requester.onEvent(
+      (event) => event.type !== 'agreed' && event.type !== 'reopened' && log.add(eventView(event)),
+    )
     components.audit.watch.onAlert((alert) => log.add({ campaign: '', ...alert }))
     return log
   }

@@ -290,6 +290,8 @@ export const resultStreamLineSchema = z.discriminatedUnion('type', [
     reason: z.string(),
     failure: taskFailureSchema.optional(),
     withdrawn: taskSchema.shape.withdrawn,
+    /** Set if an accepted result is in doubt, and the task will appear again. Sent only with `doubts=reported`. */
+    reopened: z.literal(true).optional(),
   }),
   z.object({ type: z.literal('over'), state: campaignStateSchema }),
 ])
@@ -421,10 +423,15 @@ export const campaignRoutes = {
    */
   results: get('/v1/campaigns/:id/results', {
     summary: 'Streams each result when its task is decided, until the campaign is over',
+    query: z.object({ doubts: z.literal('reported').optional() }),
     response: 'lines',
     client: (send) =>
-      async function* (id: string, signal?: AbortSignal): AsyncGenerator<ResultStreamLineView> {
-        const answer = await send({ params: { id }, signal })
+      async function* (
+        id: string,
+        signal?: AbortSignal,
+        doubts?: 'reported',
+      ): AsyncGenerator<ResultStreamLineView> {
+        const answer = await send({ params: { id }, query: { doubts }, signal })
         for await (const line of decodeLines(answer.parts())) {
           const result = resultStreamLineSchema.parse(JSON.parse(line))
           yield result

@@ -11,6 +11,8 @@ export type OutputChunks = AsyncIterable<Uint8Array>
 export interface ResultCollectionOptions {
   /** Called when a task's accepted result is withdrawn and no other result replaces it. */
   readonly withdraw?: (index: number) => void | Promise<void>
+  /** Called when an accepted result comes into doubt. `take` is called again if the task gets a result. */
+  readonly reopen?: (index: number) => void
   readonly signal?: AbortSignal | undefined
 }
 
@@ -23,17 +25,18 @@ export async function collectCampaignResults(
   client: Pick<ControlClient, 'results' | 'output'>,
   campaign: string,
   take: (result: AcceptedResult, output: OutputChunks) => Promise<void>,
-  { withdraw, signal }: ResultCollectionOptions = {},
+  { withdraw, reopen, signal }: ResultCollectionOptions = {},
 ): Promise<void> {
   async function* outputOf({ output, digest }: AcceptedResult): OutputChunks {
     yield* output === null ? await client.output(campaign, digest) : [Buffer.from(output, 'base64')]
   }
   const taking = new Map<number, Promise<void>>()
   try {
-    for await (const result of client.results(campaign, signal)) {
+    for await (const result of client.results(campaign, signal, reopen && 'reported')) {
       if (result.type === 'over') continue
       await taking.get(result.index)
       if (result.type === 'undecidable') {
+        if (result.reopened) reopen?.(result.index)
         if (result.withdrawn) await withdraw?.(result.index)
         continue
       }

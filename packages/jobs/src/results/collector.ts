@@ -4,7 +4,7 @@ import type { PreparedTask } from '@askee/wasi'
 import { type AcceptedResult, collectCampaignResults, type OutputChunks } from '../campaign/collect.ts'
 import type { Emit } from '../events.ts'
 import type { RunOptions } from '../options.ts'
-import { discardResult } from './doubt.ts'
+import { describeRevision, discardResult } from './doubt.ts'
 import {
   decodeOutcome,
   describeFailure,
@@ -64,7 +64,8 @@ export class ResultCollector {
       this.#record.refresh()
       const [name, entry] = entryFor(index, corrected) ?? []
       if (name === undefined || entry === undefined) return
-      if (entry.failure !== undefined) this.#discard(name, 'corrected')
+      this.#discard(name)
+      if (corrected && corrected !== entry.corrected) this.#emit(describeRevision('corrected', name))
       const failure = typeof ending === 'string' ? ending : this.#store(name, ending)
       if (failure === 'out-of-fuel') this.outOfFuelAfter ??= cpuTimeMs
       const output = typeof ending === 'string' ? undefined : ending.output
@@ -74,14 +75,20 @@ export class ResultCollector {
     }
     const withdraw = (index: number): void => {
       const [name, entry] = entryFor(index, '') ?? []
-      if (name === undefined || entry?.failure === undefined) return
-      this.#discard(name, 'withdrew')
+      if (name === undefined || entry === undefined) return
+      this.#discard(name)
+      this.#emit(describeRevision('withdrew', name))
     }
-    await collectCampaignResults(client, campaign, take, { withdraw })
+    // A lie can put thousands of results in doubt. Most are right, so only the progress line counts them.
+    const reopen = (index: number): void => {
+      const [name] = entryFor(index, '') ?? []
+      if (name !== undefined) this.#discard(name)
+    }
+    await collectCampaignResults(client, campaign, take, { withdraw, reopen })
   }
 
-  #discard(name: string, verb: 'corrected' | 'withdrew'): void {
-    discardResult(this.#record, this.#plan.options.outputDir, name, verb, this.#emit)
+  #discard(name: string): void {
+    discardResult(this.#record, this.#plan.options.outputDir, name)
     this.endings.delete(name)
   }
 

@@ -10,21 +10,18 @@ interface TaskState {
   readonly corrected?: true | undefined
 }
 
-/** Deletes a result, so that its task counts as unfinished. */
-export function discardResult(
-  record: RunRecord,
-  outputDir: string | undefined,
-  name: string,
-  verb: 'corrected' | 'withdrew',
-  emit: Emit,
-): void {
+/** Deletes a written result, so that its task counts as unfinished. */
+export function discardResult(record: RunRecord, outputDir: string | undefined, name: string): void {
   const entry = record.entries.get(name)
+  if (entry?.failure === undefined) return
   if (outputDir !== undefined) removeOutput(outputDir, name)
   // Recorded at once. After a kill, the replacement would otherwise look like a result that the user has changed.
-  if (entry !== undefined)
-    record.save([[name, { ...entry, failure: undefined, written: undefined, tolerates: undefined }]])
+  record.save([[name, { ...entry, failure: undefined, written: undefined, tolerates: undefined }]])
+}
+
+export function describeRevision(verb: 'corrected' | 'withdrew', name: string): ReturnType<typeof note> {
   const reason = 'the earlier result came from a computer that gave a wrong answer, or lost your trust'
-  emit(note('revised-result', `${verb} ${escapeTerminalText(name)}: ${reason}`))
+  return note('revised-result', `${verb} ${escapeTerminalText(name)}: ${reason}`)
 }
 
 /**
@@ -45,8 +42,9 @@ export async function withdrawDoubtedResults(
     const { tasks } = await agent.overview(campaign)
     for (const [name, entry] of written.get(campaign) ?? []) {
       const { result, corrected } = tasks[entry.index] ?? {}
-      if (result === null || (corrected && result?.output !== entry.corrected))
-        discardResult(record, outputDir, name, 'withdrew', emit)
+      if (result !== null && (!corrected || result?.output === entry.corrected)) continue
+      discardResult(record, outputDir, name)
+      emit(describeRevision('withdrew', name))
     }
   }
 }

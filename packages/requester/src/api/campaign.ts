@@ -281,6 +281,8 @@ export type CampaignEvent = { readonly campaign: CampaignId } & (
   | { readonly type: 'committed'; readonly task: TaskId; readonly node: NodeId }
   /** A task's result was accepted. Emitted again if the task is reopened and recomputed. */
   | { readonly type: 'accepted'; readonly task: TaskId }
+  /** An accepted result is in doubt. */
+  | { readonly type: 'reopened'; readonly task: TaskId }
   | { readonly type: 'undecidable'; readonly task: TaskId; readonly reason: string }
   /** Enough other nodes returned the same result as this node. */
   | { readonly type: 'agreed'; readonly node: NodeId; readonly isProbe?: true }

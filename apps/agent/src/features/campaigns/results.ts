@@ -11,8 +11,13 @@ import { toCampaignOverviewView, toTaskOverviewView } from '../../http/views.ts'
 const MAX_INLINE_OUTPUT_BYTES = 64 * 1024
 
 /** Streams a campaign's results as lines of JSON. Only one output is in memory at a time. */
-export function sendResultStream(reply: FastifyReply, requester: Requester, id: CampaignId): FastifyReply {
-  const results = streamResults(requester, id, createDisconnectSignal(reply))
+export function sendResultStream(
+  reply: FastifyReply,
+  requester: Requester,
+  id: CampaignId,
+  withDoubts: boolean,
+): FastifyReply {
+  const results = streamResults(requester, id, withDoubts, createDisconnectSignal(reply))
   return reply.type('application/x-ndjson').send(Readable.from(linesOf(results)))
 }
 
@@ -20,6 +25,7 @@ export function sendResultStream(reply: FastifyReply, requester: Requester, id: 
 async function* streamResults(
   requester: Requester,
   id: CampaignId,
+  withDoubts: boolean,
   signal: AbortSignal,
 ): AsyncGenerator<ResultStreamLineView> {
   // The queue stays small, because an output is read only when it is sent.
@@ -27,7 +33,11 @@ async function* streamResults(
   let end: { readonly error?: unknown } | undefined
   let wakeUp = Promise.withResolvers<void>()
   const unsubscribe = requester.onEvent((event) => {
-    if (event.campaign !== id || (event.type !== 'accepted' && event.type !== 'undecidable')) return
+    if (
+      event.campaign !== id ||
+      (event.type !== 'accepted' && event.type !== 'undecidable' && event.type !== 'reopened')
+    )
+      return
     decided.push(requester.task(id, Number(event.task.slice(id.length + 1))))
     wakeUp.resolve()
   })
@@ -44,7 +54,8 @@ async function* streamResults(
     // A task may be in both lists, be reopened before it is read, or be accepted again with the same result.
     const isNews = ({ index, result, reason }: TaskOverview): boolean => {
       const outcome = result === null ? reason : `${result.output}/${result.trap}/${result.fuel}`
-      if (outcome === null || sent.get(index) === outcome) return false
+      if (outcome === null) return withDoubts && sent.delete(index)
+      if (sent.get(index) === outcome) return false
       sent.set(index, outcome)
       return true
     }
@@ -72,6 +83,8 @@ async function resultOf(
   id: CampaignId,
   { index, result, reason, failure, cpuTimeMs, corrected, withdrawn, tolerates = 0 }: TaskOverview,
 ): Promise<ResultStreamLineView> {
+  if (result === null && reason === null)
+    return { type: 'undecidable', index, reason: 'in doubt', reopened: true }
   if (result === null) {
     const details = { ...(failure && { failure }), ...(withdrawn && { withdrawn }) }
     return { type: 'undecidable', index, reason: reason ?? '', ...details }

@@ -151,7 +151,8 @@ export function createCampaignHandlers(
       return sendCampaignJson(reply, requester, id, outputs)
     },
     overview: ({ params }, reply) => sendCampaignJson(reply, requester, requester.find(params.id), 'omitted'),
-    results: ({ params }, reply) => sendResultStream(reply, requester, requester.find(params.id)),
+    results: ({ params, query }, reply) =>
+      sendResultStream(reply, requester, requester.find(params.id), query.doubts === 'reported'),
     output: async ({ params }, reply) => {
       const [id, digest] = [requester.find(params.id), params.digest as Digest]
       const pieceAt = async (offset: number): Promise<Uint8Array> => {
