@@ -61,7 +61,7 @@ export function buildTrayModel(status: AgentStatus, context: TrayContext): TrayM
   const groups: TrayItem[][] = [
     [
       { type: 'text', label: say },
-      { type: 'text', label: because },
+      ...splitLongText(because).map((label): TrayItem => ({ type: 'text', label })),
     ],
     ...questions.slice(0, MAX_QUESTIONS).map((question) => questionItems(question, messages, now)),
     workItems(status, messages),
@@ -76,6 +76,11 @@ export function buildTrayModel(status: AgentStatus, context: TrayContext): TrayM
   const icon = iconOf(status)
   if (asked === undefined || icon === 'problem') return { icon, tip: `${say}\n${because}`, items }
   return { icon: 'asking', tip: `${asked.text}\n${say}`, items }
+}
+
+/** A menu cannot wrap a label, so a long text gets a line for each sentence. */
+function splitLongText(text: string): string[] {
+  return text.length > 120 ? text.split(/(?<=\D\.) (?=\p{Lu}|\p{Pi}|„)|(?<=。) ?(?=.)/u) : [text]
 }
 
 function iconOf(status: AgentStatus): TrayIcon {
