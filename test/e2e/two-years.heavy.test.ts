@@ -223,7 +223,9 @@ describe('a project and two volunteers over two years', () => {
     // The referee may end a job before the faulty machine has voted.
     while ((await row(faulty))?.state !== 'excluded')
       await get('project').requester.ended((await submit(40, 'audited')) as never)
-    await expect.poll(() => why(faulty)).toMatch(/^"Reef Atlas": .* a wrong result. Test its memory.* Until /)
+    await expect
+      .poll(() => why(faulty))
+      .toMatch(/^"Reef Atlas": .* a wrong result. Test its memory.* The exclusion ends/)
     expect(await standingOf(faulty)).toMatch(/^it gets no work until .* wrong result.* volunteers readmit /)
     const [told] = (await faulty.client.participation()).projects
     expect(told?.standing?.until).toBeGreaterThan(Date.now() + 6 * DAY)

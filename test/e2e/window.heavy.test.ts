@@ -72,7 +72,7 @@ describe.skipIf(!isChromiumInstalled)('the dashboard (needs Chromium at /usr/bin
     await saveScreenshot(page, 'design-running')
     await page.waitForSelector('button:text-is("Save the report")')
     await saveScreenshot(page, 'design')
-    expect(await page.textContent('h1')).toBe('All 8 steps passed.')
+    expect(await page.textContent('h1')).toBe('All 9 steps passed.')
     expect(await machine('Volunteer 2').textContent()).not.toContain('Answer is in')
     expect(await machine('Impostor of 3').textContent()).toContain('A: quarantined')
     expect(await page.locator('.mesh [data-state="dead"]').count()).toBe(4)

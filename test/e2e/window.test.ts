@@ -19,7 +19,7 @@ import {
   SCREENSHOT_DIRECTORY,
   saveScreenshot,
 } from './browser/window.ts'
-import { AgentMeshFixture, type InProcessAgent } from './mesh.ts'
+import { AgentMeshFixture, grantTestConsent, type InProcessAgent } from './mesh.ts'
 import { type CompiledTestModules, compileModules } from './modules.ts'
 
 const MINUTE = 60_000
@@ -276,8 +276,8 @@ describe.skipIf(!isChromiumInstalled)('the dashboard (needs Chromium at /usr/bin
   })
 
   it('CON-5 revokes a consent even while another revocation is in progress', async () => {
-    const ask = (purpose: string) => agreeTo({ purpose, kinds: ['scientific-compute'] })
-    const both = [await ask('Count ants.'), await ask('Count bees.')]
+    const ants = await agreeTo({ purpose: 'Count ants.', kinds: ['scientific-compute'] })
+    const both = [ants, await grantTestConsent(volunteer, volunteer, { purpose: 'Count bees.' })]
     const page = await openDashboardPage(volunteer, browser, 'consents')
     await page.waitForSelector('text=Count bees.')
     // As on a busy machine.

@@ -415,6 +415,7 @@ describe('handling of invalid messages', () => {
         'paused',
         'campaigns',
         'apply',
+        'applyForStanding',
         'assign',
         'savedAssign',
         'resumeAssign',

@@ -22,7 +22,7 @@ export async function showStanding(
   check((await findTrust(project, victim)) === undefined, `${victim.name} has its reputation on two nodes`)
 
   const shares = await liar.client.splitPersonality({ total: 5, threshold: 3 })
-  await liar.kill()
+  // A personality that has just been active cannot be restored.
   await bed.skip(2 * MINUTE)
   bed.awaited = 'a new machine to start'
   const escapee = await bed.launch('replacement', liar.label, { bootstrap: project.addresses })
