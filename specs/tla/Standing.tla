@@ -25,10 +25,10 @@ Restore(n) ==
   /\ UNCHANGED <<known, members, retired, quarantined, guilty>>
 
 Move(c) ==
-  /\ c[1] # known[1] /\ c[2] > known[2]
+  /\ c[1] # known[1] /\ c[2] > known[2] /\ c[1] \notin retired
   /\ known' = c
   /\ members' = (members \ {known[1]}) \cup {c[1]}
-  /\ retired' = (retired \cup {known[1]}) \ {c[1]}
+  /\ retired' = retired \cup {known[1]}
   /\ quarantined' = (quarantined \ {known[1]}) \cup (IF known[1] \in quarantined THEN {c[1]} ELSE {})
   /\ UNCHANGED <<claims, guilty>>
 
@@ -56,6 +56,6 @@ OnePlace == Cardinality(members) = 1
 
 NoEscape == guilty => members \subseteq quarantined
 
-\* The first node, or its thief, gets the standing back only by another restore.
-OldNodesAreRetired == known[2] = 0 => retired = {}
+\* A retired node never works again, so it cannot leave a block behind on another node.
+OldNodesAreRetired == members \cap retired = {}
 =============================================================================

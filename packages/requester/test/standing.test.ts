@@ -93,8 +93,18 @@ describe('a decision', () => {
     const { admission, apply, decide } = createProject()
     expect(apply(B)).toBe('invitation-full')
     decide(A, 'forgotten')
-    expect([apply(A), apply(B)]).toEqual(['removed', 'admitted'])
+    expect(apply(B)).toBe('admitted')
     expect(admission.members().map(({ node }) => node)).toEqual([B])
+    expect(apply(A)).toBe('removed')
+    expect(admission.members().map(({ node }) => node)).toEqual([A, B])
+  })
+
+  it('TRU-7 to forget a machine makes it a newcomer to an open project, unless it was removed', () => {
+    const { admission, apply, decide } = createProject()
+    admission.setPolicy({ mode: 'anyone' })
+    decide(A, 'forgotten')
+    decide(B, 'removed', 'forgotten')
+    expect([apply(A), admission.isOwn(A), apply(B)]).toEqual(['admitted', false, 'removed'])
   })
 
   it('TRU-7 to approve ends no quarantine, while readmitting does, until eleven results are checked', () => {
@@ -148,6 +158,25 @@ describe('a restored personality', () => {
     expect([trust.reputation(B), [...trust.trusted]]).toEqual([reputation, [B]])
     expect(admission.lineageOf(B)).toMatchObject({ predecessors: [A], inherited: { tasks: 20 } })
     expect(() => admission.change(A, { decision: 'approved' })).toThrow(/retired/)
+  })
+
+  it('PER-7 never revives a retired node', () => {
+    const { admission, apply, status } = createProject()
+    admission.change(C, { decision: 'approved' })
+    apply(C)
+    apply(B, RESTORED)
+    for (const personality of ['p', C]) expect(apply(A, { personality, since: 3 })).toBe('retired')
+    expect([B, C].map(status)).toEqual(['admitted', 'admitted'])
+  })
+
+  it('PER-7 keeps its record through an alarm about its new node', async () => {
+    const { clock, trust, apply } = createProject()
+    for (let i = 0; i < 30; i++) trust.observe(A, 'right')
+    trust.observe(B, 'finished')
+    trust.suspect(B)
+    expect(apply(B, RESTORED)).toBe('suspected')
+    await clock.advance(2 * HOUR)
+    expect(trust.standing(B).zone).toBe('trusted')
   })
 
   it('PER-7 stays quarantined, even if its wrong result is found after two moves', () => {

@@ -42,18 +42,21 @@ export function endExclusion(own: TrustState, now: Timestamp): TrustState {
   }
 }
 
-/** Merges a node's record into that of its successor. The worse of the two states applies, so a move ends no restriction. */
+/** Merges a node's record into that of its successor. The restrictions of both apply, so a move ends none. */
 export function mergeRecords(from: KnownNode, to: KnownNode): KnownNode {
   const [a, b] = [from.standing, to.standing]
-  const difference = (b.until ?? 0) - (a.until ?? 0) || b.evidence.accuracy.bad - a.evidence.accuracy.bad
-  const { standing, word } = difference > 0 ? to : from
+  const { standing, word } = (b.until ?? 0) > (a.until ?? 0) ? to : from
+  // As on one node, the successor's wrong results cancel all earlier right ones.
+  const [old, recent] = [a.evidence.accuracy, b.evidence.accuracy]
+  const accuracy = { good: recent.good + (recent.bad > 0 ? 0 : old.good), bad: old.bad + recent.bad }
   const counts = { ...from.counts }
   for (const [seen, count] of Object.entries(to.counts) as [Observation, number][])
     counts[seen] = (counts[seen] ?? 0) + count
-  const restrictions = {
+  const merged = {
+    evidence: { ...a.evidence, accuracy },
     probation: (b.probation?.until ?? 0) > (a.probation?.until ?? 0) ? b.probation : a.probation,
     demotedUntil: Math.max(a.demotedUntil ?? 0, b.demotedUntil ?? 0) || undefined,
     auditsLeft: Math.max(a.auditsLeft ?? 0, b.auditsLeft ?? 0) || undefined,
   }
-  return { node: to.node, standing: { ...standing, ...restrictions, successor: undefined }, counts, word }
+  return { node: to.node, standing: { ...standing, ...merged }, counts, word }
 }

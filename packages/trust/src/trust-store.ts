@@ -397,7 +397,7 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
     },
 
     move(from, to) {
-      if (read(from)?.standing.successor !== undefined) return
+      if ([from, to].some((node) => holderOf(node) !== node)) return
       const now = clock.now()
       const merged = mergeRecords(current(from, false), current(to, false))
       for (const accused of quarantinedBy(from))

@@ -88,6 +88,5 @@ export function mergeMembers(from: MemberRecord, to: MemberRecord): MemberRecord
     invitation: kept.invitation ?? to.invitation,
     removedAfter: Math.max(decided.removedAfter ?? 0, to.removedAfter ?? 0) || undefined,
     isOwn: to.isOwn === false ? false : (kept.isOwn ?? to.isOwn),
-    successor: undefined,
   }
 }

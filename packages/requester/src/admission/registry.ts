@@ -146,6 +146,7 @@ export class AdmissionRegistry implements Admission {
       ...(isOwn !== undefined && { isOwn }),
     }
     store.write(['member', node, record])
+    if (record.isForgotten) this.#applicants.delete(node)
     this.#listeners.emit(node)
   }
 
@@ -164,7 +165,10 @@ export class AdmissionRegistry implements Admission {
     }
     const applicant = { name: name ?? undefined, seen, refusal: undefined, stop }
     this.#applicants.set(node, applicant)
-    const { decision, successor } = store.members.get(node) ?? {}
+    const { decision, successor, isForgotten } = store.members.get(node) ?? {}
+    // An open project takes a forgotten machine that returns for a newcomer.
+    if (isForgotten && this.mode === 'anyone' && (decision ?? 'approved') === 'approved')
+      store.write(['member', node, asApplicant(this.#recordOf(node))])
     if (decision !== 'blocked' && successor === undefined) {
       if (certificate !== null) this.#certify(node, certificate)
       const refusals = invitations.map((invitation) => this.#redeem(node, invitation))
@@ -181,12 +185,11 @@ export class AdmissionRegistry implements Admission {
 
   identify(claim: PersonalityClaim, previous?: PersonalityClaim): void {
     const store = this.#opened()
-    const stored = this.#storedClaim(claim.personality)
-    const last = stored !== undefined && stored.since >= (previous?.since ?? 0) ? stored : previous
+    const last = this.#storedClaim(claim.personality) ?? previous
     if (last === undefined || last.node === claim.node || claim.since <= last.since) return
     const [from, to] = [this.#recordOf(last.node), this.#recordOf(claim.node)]
     const predecessors = [...(to.predecessors ?? []), ...(from.predecessors ?? []), last.node]
-    if (from.successor !== undefined || predecessors.length > MAX_MOVES) return
+    if ((from.successor ?? to.successor) !== undefined || predecessors.length > MAX_MOVES) return
     if (claim.since > this.#components.clock.now() + MAX_CLOCK_SKEW) return
     // This record is written last, so that a move that a crash interrupts is repeated.
     const totals = this.#moveOthers(last.node, claim.node)
@@ -194,7 +197,7 @@ export class AdmissionRegistry implements Admission {
     store.writeMove(last.node, { created: from.created, successor: claim.node }, claim.node, {
       ...mergeMembers(from, to),
       personality: { id: claim.personality, since: claim.since },
-      predecessors: predecessors.filter((node) => node !== claim.node),
+      predecessors,
       inherited: { ...totals, credit },
     })
     for (const { node } of [last, claim]) this.#listeners.emit(node)
@@ -222,12 +225,13 @@ export class AdmissionRegistry implements Admission {
     return { status: restriction.status, until: restriction.until && Math.ceil(restriction.until) }
   }
 
-  members(others: Iterable<NodeId> = []): Member[] {
+  members(others: Iterable<NodeId> = [], includesForgotten = false): Member[] {
     const { members } = this.#opened()
     const modes = this.#modes()
     return [...new Set([...members.keys(), ...this.#applicants.keys(), ...others])].flatMap((node) => {
       const { name, label, decision, invitation, created, isForgotten, successor } = this.#recordOf(node)
-      if (isForgotten || successor !== undefined) return []
+      if (successor !== undefined || (isForgotten && !includesForgotten && !this.#applicants.has(node)))
+        return []
       const [status, isOwn] = [this.#overallStatus(node, modes), this.isOwn(node)]
       const seen = this.#applicants.get(node)?.seen ?? created
       const standing = this.standingOf(node, modes)

@@ -86,8 +86,8 @@ export interface Admission {
   setMoveHandler(handler: MoveHandler): void
   /** Derives the node's standing from admission, trust and its own report. O(1) for an unrestricted node. */
   standingOf(node: NodeId): Standing
-  /** The nodes with a stored record, those that applied with a name or in vain, and `others`, unless retired or forgotten. */
-  members(others?: Iterable<NodeId>): Member[]
+  /** The nodes with a stored record, those that applied with a name or in vain, and `others`, unless retired, or forgotten and gone. */
+  members(others?: Iterable<NodeId>, includesForgotten?: boolean): Member[]
   /** Whether the node may work for a campaign of this mode, by default the project's. O(1). */
   statusOf(node: NodeId, mode?: AdmissionMode): AdmissionStatus
   /** Whether the node is the researcher's own, and is neither removed nor blocked. O(1). */

@@ -74,7 +74,7 @@ export function createAdmissionHandlers(
 /** Finds a volunteer by its ID, a label or a part of its ID. Its name does not count, because any volunteer can copy a name. */
 function findVolunteer({ requester, roster }: AdmissionComponents, text: string): NodeId {
   if (isNodeId(text)) return text
-  const members = requester.admission.members()
+  const members = requester.admission.members([], true)
   const labeled = members.filter(({ label }) => label === text)
   const byId = () =>
     [...members, ...roster.list()].filter(({ node }) => text.length >= MIN_ID_PART && node.includes(text))
