@@ -58,7 +58,7 @@ async function join(invitation: string, options: JoinOptions): Promise<void> {
   const status = standing?.status ?? admission
   if (status === undefined && isRestricted) printNote(NO_ANSWER)
   if (status === undefined || status === 'admitted') return
-  const end = standing?.until ? ` Until ${formatLocalTime(standing.until)}.` : ''
+  const end = standing?.until ? ` The exclusion ends at ${formatLocalTime(standing.until)}.` : ''
   printNote(makeCommandsPasteable(ADMISSION_REASONS[`admission/${status}`] + end))
   if (status !== 'waiting' && status !== 'probation') process.exitCode = EXIT_CODES.failure
 }

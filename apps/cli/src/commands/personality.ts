@@ -151,6 +151,9 @@ function createPersonalityRestoreCommand(): Command {
       printHint(
         'For one day the agent asks its former partners about it. askee personality shows what they remember.',
       )
+      printHint(
+        'Consent does not move. Join each project again, and it gives this computer its earlier standing.',
+      )
     })
 }
 

@@ -133,7 +133,8 @@ function formatMeasurement({ code, measured, threshold }: StateReasonView): stri
 function reasonLine(reason: StateReasonView): string {
   const { code, until, project } = reason
   const name = project ? `"${escapeTerminalText(project)}": ` : ''
-  const end = until === null || code === 'person/paused' ? '' : ` Until ${formatLocalTime(until)}.`
+  const lead = code.startsWith('admission/') ? 'The exclusion ends at' : 'Until'
+  const end = until === null || code === 'person/paused' ? '' : ` ${lead} ${formatLocalTime(until)}.`
   const help = REMEDIES[code] === undefined ? '' : ` ${REMEDIES[code]}`
   return `${name}${REASONS[code] ?? `${escapeTerminalText(code)}.`}${formatMeasurement(reason)}${end}${help}`
 }

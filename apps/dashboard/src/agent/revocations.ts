@@ -5,9 +5,9 @@ const REASON = 'ended in the window'
 /** The result of each revocation made in this window, by consent ID. The agent returns a result only once, so it is kept here. */
 const results = new Map<string, RevocationResultView>()
 
-/** Revokes a consent, which kills its tasks and deletes its data. */
+/** Revokes all consents of a project, which kills their tasks and deletes their data. */
 export async function revokeConsent(id: string): Promise<void> {
-  results.set(id, await getControlClient().revoke(id, REASON))
+  results.set(id, await getControlClient().revoke(id, REASON, true))
 }
 
 export function getRevocationResult(id: string): RevocationResultView | undefined {

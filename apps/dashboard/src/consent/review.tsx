@@ -62,6 +62,7 @@ export function InvitationConsentForm({ id, manifest }: { id: string; manifest: 
     <>
       <Introduction id={id} manifest={manifest} />
       <Origin manifest={manifest} isConfirmed={review?.domainConfirmed === true} onAsked={() => choose({})} />
+      {review?.differences != null && <p class="quiet">{text.replaces}</p>}
       {review?.differences != null && review.differences.length > 0 && (
         <TermDifferencesTable of={review.differences} />
       )}

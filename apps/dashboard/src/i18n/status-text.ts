@@ -36,7 +36,7 @@ export function describeStanding(
   const parts = [
     project && `${shown(project)}:`,
     messages.reasons[code] ?? code,
-    until && messages.why.until(until),
+    until && messages.why.excludedUntil(until),
   ]
   return parts.filter(Boolean).join(' ')
 }

@@ -58,7 +58,7 @@ function factsOf({ code, measured, threshold, since, until }: StateReasonView): 
       ? ''
       : compare({ now: shown(measured), needed: shown(threshold) }),
     messages.why.since(since),
-    until === null ? '' : messages.why.until(until),
+    until === null ? '' : messages.why[code.startsWith('admission/') ? 'excludedUntil' : 'until'](until),
   ]
     .filter((text) => text !== '')
     .join(' ')

@@ -22,7 +22,7 @@ export function volunteerName({ label, name }: VolunteerView): string | undefine
 /** The reason and the end of a standing that the volunteer's state does not explain. */
 function describeStanding({ standing }: VolunteerView): string | undefined {
   const reason = lookUp(messages.admission.standings, standing?.status ?? '')
-  return reason && standing?.until ? `${reason} ${messages.why.until(standing.until)}` : reason
+  return reason && standing?.until ? `${reason} ${messages.why.excludedUntil(standing.until)}` : reason
 }
 
 /** The computers that wait for approval. */

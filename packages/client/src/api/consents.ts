@@ -289,10 +289,12 @@ export const consentRoutes = {
     response: consentSchema,
   }),
   revoke: post('/v1/consents/:id/revoke', {
-    summary: 'Revokes a consent: stops its work and erases its data',
-    body: requestWithReasonSchema,
+    summary: 'Revokes a consent and the others of its project: stops their work and erases their data',
+    /** Without `wholeProject`, a consent on the user's own terms spares later ones of that kind. */
+    body: requestWithReasonSchema.extend({ wholeProject: z.literal(true).optional() }),
     response: revocationResultSchema,
-    client: (send) => (id: string, reason: string) => send({ params: { id }, body: { reason } }),
+    client: (send) => (id: string, reason: string, wholeProject?: true) =>
+      send({ params: { id }, body: { reason, wholeProject } }),
   }),
   revokeAll: post('/v1/consents/revoke-all', {
     summary: 'Revokes all consents',

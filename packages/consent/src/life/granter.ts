@@ -151,7 +151,7 @@ export function createGranter(context: RegistryContext, { act }: EffectRunner): 
     },
 
     reinstate(id, choices = {}) {
-      const { state, text, manifest, digest, newest, id: continues } = consents.find(id)
+      const { state, text, manifest, digest, newest, changed, id: continues } = consents.find(id)
       const now = clock.now()
       const given = state.phase === 'expired' ? state.given : null
       if (given === null || newest === null)
@@ -159,10 +159,16 @@ export function createGranter(context: RegistryContext, { act }: EffectRunner): 
           'consent/phase',
           `only an expired consent can be continued: this one is ${state.phase}`,
         )
-      const later = consents
-        .ofRequester(manifest.requester)
-        .find((one) => one.digest === digest && (one.newest?.claims.notBefore ?? 0) > newest.claims.notBefore)
-      if (later !== undefined) throw consentError('consent/phase', `consent ${later.id} has replaced it`)
+      const isLater = (one: Consent): boolean =>
+        (one.state.phase === 'revoked' && one.changed > changed) ||
+        ((one.newest?.claims.notBefore ?? 0) > newest.claims.notBefore &&
+          one.manifest.terms.purposes.some((purpose) => given.terms.purposes.includes(purpose)))
+      const later = consents.ofRequester(manifest.requester).find(isLater)
+      if (later !== undefined)
+        throw consentError(
+          'consent/phase',
+          `you have decided about this project since, in consent ${later.id}`,
+        )
       if (given.terms.maxRenewals < 1)
         throw consentError('consent/renewals', 'it was renewed as often as was agreed: a new grant is needed')
       const limit = { ...given.terms, maxRenewals: given.terms.maxRenewals - 1 }

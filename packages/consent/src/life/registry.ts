@@ -105,7 +105,8 @@ export interface ConsentRegistry extends ConsentGate, ConsentEndNotifier, Consen
   renew(id: string, choices?: ConsentChoices): ConsentEntry
   /**
    * Continues an expired consent with one of its renewals. Expiry is final, so this returns a new consent under the same text.
-   * @throws AskeeError `consent/phase` if the requester has been granted anything since, `consent/renewals`
+   * @throws AskeeError `consent/phase` if the user has since agreed to the same purpose or ended a consent of the requester,
+   *   `consent/renewals`
    */
   reinstate(id: string, choices?: ConsentChoices): ConsentEntry
   suspend(id: string, reason: string): ConsentEntry

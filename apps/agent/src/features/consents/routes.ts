@@ -30,6 +30,7 @@ type Components = Uses<
   | 'governorService'
   | 'invitations'
   | 'lookup'
+  | 'membership'
   | 'requesterReputation'
   | 'revocations'
   | 'worker'
@@ -83,10 +84,11 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
     if (phase === 'reviewed') await invitations.assertNotWithdrawn(id, signed, manifest.requester)
     assertMayGrant()
     const entry = grant(id, textDigest)
-    const [first, ...others] = listReplaced(consents.list(), entry, components.clock.now()).map(
-      (one) => one.id,
-    )
-    for (const old of first === undefined ? [] : [first, ...others]) invitations.inherit(entry.id, old)
+    // A fleet's policy would take the end of its consent for the user's refusal.
+    const isManaged = components.membership.requesters().includes(manifest.requester)
+    const replaced = isManaged ? [] : listReplaced(consents.list(), entry, components.clock.now())
+    const [first, ...others] = replaced.map((one) => one.id)
+    for (const old of replaced) invitations.inherit(entry.id, old.id)
     void invitations.meet()
     if (first !== undefined) await consentService.revoke(first, `consent ${entry.id} replaced it`, others)
     return entry
@@ -107,7 +109,8 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
     agree,
     renew,
   })
-  const related = (id: string): ConsentEntry[] => listRelated(consents.list(), consents.show(id))
+  const related = (id: string, isWhole?: boolean): ConsentEntry[] =>
+    listRelated(consents.list(), consents.show(id), isWhole)
 
   return {
     consentText: ({ body: { requester, ...terms } }) => {
@@ -161,7 +164,7 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
       consentService.revoke(
         id,
         body.reason,
-        related(id).map((one) => one.id),
+        related(id, body.wholeProject).map((one) => one.id),
       ),
     revokeAll: ({ body }) => consentService.revoke('all', body.reason),
     consents: ({ query }) =>

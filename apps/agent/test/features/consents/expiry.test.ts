@@ -260,6 +260,13 @@ describe('the relationship with a project', () => {
     expect([await liveIds(), await volunteer.expiringConsents()]).toEqual([[], []])
   })
 
+  it('CON-9 cannot regain wider terms by renewing a consent that was replaced after its expiry', async () => {
+    const { id } = await agree('wide', { lifetimeMs: DAY })
+    skipped += 2 * DAY
+    await agree('wide', {}, { ramMbMax: 256 })
+    await expect(volunteer.renew(id, {})).rejects.toMatchObject({ code: 'consent/phase' })
+  })
+
   it('CON-9 continues months after its expiry, once, and only as often as was agreed', async () => {
     const { id } = await agree(
       'months',

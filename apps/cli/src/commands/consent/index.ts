@@ -184,6 +184,12 @@ function createConsentRevokeCommand(): Command {
         id === undefined ? client.revokeAll(options.reason) : client.revoke(id, options.reason),
       )
       printResult(options, revoked, formatRevocation)
+      for (const other of await client.consents('given')) {
+        if (other.live && other.requester === revoked.consents[0]?.requester)
+          printHint(
+            `A later consent for this requester is still live. To end it: askee consent revoke ${other.id}`,
+          )
+      }
     })
 }
 

@@ -75,6 +75,7 @@ export interface JoinMessages {
     showProfile: string
     showProfileNote: string
     noProfile: string
+    replaces: string
   }
   terms: {
     term: string

@@ -85,6 +85,7 @@ export interface StatusMessages {
       hours: string
     }
     program: (now: string | number) => string
+    excludedUntil: (at: number) => string
   }
   consents: {
     none: string
