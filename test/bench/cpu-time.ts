@@ -112,3 +112,8 @@ export function readProcFile(path: string): string {
     return ''
   }
 }
+
+/** The peak resident memory of a process; 0 once it has ended. */
+export function readPeakMb(pid: number): number {
+  return Number(/^VmHWM:\s+(\d+)/m.exec(readProcFile(`${pid}/status`))?.[1] ?? 0) / 1000
+}

@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { promisify } from 'node:util'
+import type { ControlClient } from '@askee/client'
 import { ASKEE_BIN_PATH } from '../e2e/askee.ts'
 import { type AgentMeshFixture, waitForCondition } from '../e2e/mesh.ts'
 
@@ -37,7 +38,7 @@ function numbersOf({ first, count }: ProgramRuns): string[] {
   return Array.from({ length: count }, (_, i) => String(first + i))
 }
 
-export async function startAskee(mesh: AgentMeshFixture, python: string): Promise<Scheduler> {
+export async function startAskee(mesh: AgentMeshFixture, python: string): Promise<Scheduler & { readonly machine: ControlClient }> {
   const researcher = await mesh.start('requester')
   const machine = await mesh.start('machine', [], ['--unattended', '--slots', '2'])
   const terms = { purpose: 'benchmark', kinds: ['scientific-compute' as const], private: { own: true } }
@@ -47,6 +48,7 @@ export async function startAskee(mesh: AgentMeshFixture, python: string): Promis
   const run = [process.execPath, ASKEE_BIN_PATH, 'run', 'fifths.wasm', '--data', 'requester']
   return {
     name: 'Askee',
+    machine: machine.client,
     daemons: [researcher.pid, machine.pid],
     command: ({ first, count, hasInputs }) => [
       ...[...run, '--output-dir', 'out'],

@@ -1,25 +1,16 @@
-import { execFileSync, spawn } from 'node:child_process'
-import { randomBytes } from 'node:crypto'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import {
-  copyFileSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs'
+import { copyFileSync, mkdirSync, readdirSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { benchmarkSize, IS_SMOKE_RUN } from '@askee/core/testing'
 import { raiseSandboxPriority } from '../../packages/sandbox/test/support/sandbox-priority.ts'
 import { toolchainCachePath } from '../../packages/toolchain/src/cache.ts'
-import { compileNativeAndWasi } from '../../packages/wasi/test/programs/compile.ts'
 import { askee, waitForCommandExit } from '../e2e/askee.ts'
+import { assertOutputs, buildFifths, writeInputs } from '../e2e/fifths.ts'
 import { AgentMeshFixture } from '../e2e/mesh.ts'
 import { PythonEnvironment } from '../python/environment.ts'
-import { CpuTimeMeter, readProcFile } from './cpu-time.ts'
+import { CpuTimeMeter, readPeakMb } from './cpu-time.ts'
 import { type BenchmarkResult, formatFigure, type ProgressLogger } from './measure.ts'
 import {
   isInstalled,
@@ -62,8 +53,7 @@ export async function measurePeers(log: ProgressLogger): Promise<BenchmarkResult
     const results = await measurePrograms(lab, schedulers)
     if (IS_SMOKE_RUN) return results
     results.push(...(await measureFunctions(lab, schedulers.slice(0, 2))))
-    const peaks = schedulers[0]?.daemons.map((pid) => /VmHWM:\s+(\d+)/.exec(readProcFile(`${pid}/status`)))
-    const [requester, volunteer] = peaks?.map((found) => formatFigure(Number(found?.[1]) / 1000)) ?? []
+    const [requester, volunteer] = schedulers[0]?.daemons.map((pid) => formatFigure(readPeakMb(pid))) ?? []
     log(`M-31: peak memory: requester's agent ${requester} MB, volunteer's agent ${volunteer} MB`)
     return results
   } finally {
@@ -152,11 +142,7 @@ class Lab {
 
   static async create(folder: string, log: ProgressLogger): Promise<Lab> {
     const lab = new Lab(folder, log)
-    const built = compileNativeAndWasi('fifths.c')
-    if (built === undefined) throw new Error('M-31 needs clang and wasi-libc')
-    copyFileSync(built.native, join(folder, 'fifths'))
-    built.remove()
-    writeFileSync(join(folder, 'fifths.wasm'), built.wasi)
+    if (!buildFifths(folder)) throw new Error('M-31 needs clang and wasi-libc')
     copyFileSync(new URL('peers-client.py', import.meta.url), join(folder, 'peers-client.py'))
     // Neither side is charged for downloads, or for compiling its Python packages.
     await lab.run([lab.python, '-c', 'import askee, distributed.cli.dask_worker'])
@@ -203,26 +189,12 @@ class Lab {
   }
 
   async runProgram(scheduler: Scheduler, count: number, hasInputs: boolean): Promise<Cost> {
-    const at = (...names: string[]): string => join(this.#folder, ...names)
     const first = this.#nextNumber
     this.#nextNumber += count
-    for (const name of ['in', 'out']) {
-      rmSync(at(name), { recursive: true, force: true })
-      mkdirSync(at(name))
-    }
-    for (let i = 0; hasInputs && i < count; i++)
-      writeFileSync(at('in', `${first + i}`), randomBytes(INPUT_BYTES))
+    writeInputs(this.#folder, first, hasInputs ? count : 0, INPUT_BYTES)
     const command = scheduler.command({ first, count, hasInputs })
     const cost = await this.measure(scheduler, count, async () => void (await this.run(command)))
-    const outputs = readdirSync(at('out')).filter((name) => name.endsWith('.out'))
-    if (outputs.length !== count) throw new Error(`${scheduler.name}: ${outputs.length} of ${count} results`)
-    for (const name of outputs) {
-      const number = /\d+/.exec(name)?.[0] ?? ''
-      const expected = hasInputs
-        ? execFileSync(at('fifths'), ['0', at('in', number)], { maxBuffer: INPUT_BYTES })
-        : Buffer.from(`${3 * Number(number)}\n`)
-      if (!expected.equals(readFileSync(at('out', name)))) throw new Error(`${scheduler.name}: wrong ${name}`)
-    }
+    assertOutputs(this.#folder, count, hasInputs)
     return cost
   }
 

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { AgentMeshFixture, grantTestConsent, TEST_CONSENT_PURPOSE } from '../e2e/mesh.ts'
 import { PythonEnvironment } from '../python/environment.ts'
-import { readProcessCpuTime, readProcFile } from './cpu-time.ts'
+import { readPeakMb, readProcessCpuTime, readProcFile } from './cpu-time.ts'
 import { type BenchmarkResult, formatFigure, type ProgressLogger } from './measure.ts'
 import { median } from './statistics.ts'
 
@@ -65,7 +65,7 @@ export async function measurePythonTasks(log: ProgressLogger, rounds: number): P
     const sandbox = watchSandbox(volunteer.pid)
     const results = await measureCalls(time, rounds).finally(sandbox.stop)
     log(
-      `M-23: peak memory: requester's agent ${formatFigure(peakMb(requester.pid))} MB, its Python ${formatFigure(peakMb(python.pid ?? 0))} MB, volunteer's agent ${formatFigure(peakMb(volunteer.pid))} MB, its sandbox ${formatFigure(sandbox.peak())} MB`,
+      `M-23: peak memory: requester's agent ${formatFigure(readPeakMb(requester.pid))} MB, its Python ${formatFigure(readPeakMb(python.pid ?? 0))} MB, volunteer's agent ${formatFigure(readPeakMb(volunteer.pid))} MB, its sandbox ${formatFigure(sandbox.peak())} MB`,
     )
     python.stdin.end()
     return results
@@ -135,10 +135,6 @@ async function measureCalls(time: Time, rounds: number): Promise<BenchmarkResult
   ]
 }
 
-function peakMb(pid: number): number {
-  return Number(/^VmHWM:\s+(\d+)/m.exec(readProcFile(`${pid}/status`))?.[1] ?? 0) / 1000
-}
-
 /** Samples the peak memory of an agent's largest descendant. */
 function watchSandbox(agent: number): { stop(): void; peak(): number } {
   const descendants = (pid: number): number[] =>
@@ -147,7 +143,7 @@ function watchSandbox(agent: number): { stop(): void; peak(): number } {
       .flatMap((child) => [child, ...descendants(child)])
   let peak = 0
   const timer = setInterval(() => {
-    peak = Math.max(peak, ...descendants(agent).map(peakMb))
+    peak = Math.max(peak, ...descendants(agent).map(readPeakMb))
   }, 500)
   return { stop: () => clearInterval(timer), peak: () => peak }
 }
