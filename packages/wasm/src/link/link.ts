@@ -63,7 +63,7 @@ export function linkLibrary(program: Uint8Array, library: Uint8Array, plan: Link
   const indexOf = mapFunctionIndices(own, linked, kept, added, plan)
   const libraryFunction = (name: string): number => indexOf.library(exported(linked, name))
 
-  const out = new ByteWriter(own.bytes.byteLength + library.byteLength + 1024).bytes(MODULE_HEADER)
+  const out = new ByteWriter().bytes(MODULE_HEADER)
   /** Writes a section with the entries of all `modules`, followed by the encoded entries in `more`. */
   const concatenate = (id: number, modules: Module[], more: Uint8Array[] = []): void => {
     const parts = modules.map((module) => rawEntries(module, id))
@@ -110,9 +110,10 @@ export function linkLibrary(program: Uint8Array, library: Uint8Array, plan: Link
   const global = (index: number): number =>
     index === ended ? flag : own.globals.length + (index === guard ? linked.globals.length : index)
   writeRemappedBodies(code, linked, { call: indexOf.library, global, memory: null })
-  out.section(SECTION_ID.code, code.view())
+  const head = out.u8(SECTION_ID.code).u32(code.length).view().slice()
+  out.clear()
   if (own.raw.has(SECTION_ID.data)) concatenate(SECTION_ID.data, [own])
-  return out.view().slice()
+  return new ByteWriter(head.length + code.length + out.length).bytes(head).bytes(code.view()).bytes(out.view()).view()
 }
 
 /** Rewrites the program without exception instructions. `flag` is the index of the global that signals an exit or exception. */

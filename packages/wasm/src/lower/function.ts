@@ -20,6 +20,8 @@ import type { ThrowingCalls } from './throwing.ts'
 
 const CONTROLS = createOpcodeFilter(OP.block, OP.loop, OP.if, OP.end, OP.br, OP.brIf, OP.call)
 
+const NO_CATCHES: readonly CatchClause[] = []
+
 export interface LoweringContext {
   readonly module: Module
   readonly pending: PendingException
@@ -100,7 +102,7 @@ export class FunctionLowerer {
   }
 
   #pushPlainScope(handler: number): void {
-    this.#scopes.push({ label: this.#depth, handler, kind: 'plain', catches: [], saved: 0 })
+    this.#scopes.push({ label: this.#depth, handler, kind: 'plain', catches: NO_CATCHES, saved: 0 })
   }
 
   readonly #visit = (opcode: number, offset: number): boolean => {

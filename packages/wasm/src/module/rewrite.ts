@@ -32,6 +32,7 @@ export function withDeepStack(task: Uint8Array): Uint8Array {
 
 /** Removes custom sections, such as names and debug information. @throws AskeeError `wasm/malformed` */
 export function withoutCustomSections(module: Uint8Array): Uint8Array {
+  if (iterateSections(module).every(({ id }) => id !== SECTION_ID.custom)) return module
   const out = new ByteWriter(module.byteLength).range(module, 0, 8)
   for (const { id, offset, end } of iterateSections(module)) {
     if (id !== SECTION_ID.custom) out.range(module, offset, end)
