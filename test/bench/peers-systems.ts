@@ -38,7 +38,10 @@ function numbersOf({ first, count }: ProgramRuns): string[] {
   return Array.from({ length: count }, (_, i) => String(first + i))
 }
 
-export async function startAskee(mesh: AgentMeshFixture, python: string): Promise<Scheduler & { readonly machine: ControlClient }> {
+export async function startAskee(
+  mesh: AgentMeshFixture,
+  python: string,
+): Promise<Scheduler & { readonly machine: ControlClient }> {
   const researcher = await mesh.start('requester')
   const machine = await mesh.start('machine', [], ['--unattended', '--slots', '2'])
   const terms = { purpose: 'benchmark', kinds: ['scientific-compute' as const], private: { own: true } }

@@ -22,7 +22,8 @@ export function writeInputs(folder: string, first: number, count: number, bytes:
     mkdirSync(join(folder, name))
   }
   const content = randomBytes(bytes)
-  for (let i = 0; i < count; i++) writeFileSync(join(folder, 'in', `${first + i}`), randomFillSync(content, 0, 16))
+  for (let i = 0; i < count; i++)
+    writeFileSync(join(folder, 'in', `${first + i}`), randomFillSync(content, 0, 16))
 }
 
 /** Throws unless `out` has this many results, each equal to that of the native program. */

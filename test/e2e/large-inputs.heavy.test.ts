@@ -20,7 +20,10 @@ describe.skipIf(process.platform === 'win32')('a job with large inputs', { timeo
       let requester = await mesh.start('requester')
       const volunteer = await mesh.start('volunteer', requester.addresses)
       await grantTestConsent(volunteer, requester, { ramMbMax: 2048, storageGbMax: 2 })
-      await requester.client.createInvitation({ purpose: TEST_CONSENT_PURPOSE, kinds: ['scientific-compute'] })
+      await requester.client.createInvitation({
+        purpose: TEST_CONSENT_PURPOSE,
+        kinds: ['scientific-compute'],
+      })
       const start = () => {
         const words = 'run fifths.wasm --data requester --f 0 --output-dir out --each in/* -- 0 {}'.split(' ')
         const child = spawn(process.execPath, [ASKEE_BIN_PATH, ...words], { cwd: mesh.directory })

@@ -24,7 +24,7 @@ let liar: InProcessAgent
 describe('scientific Python on a mesh with a liar', { timeout: 3_600_000 }, () => {
   beforeAll(async () => {
     const packages = ['numpy', 'scipy', 'pandas', 'scikit-learn', 'dask', 'nbclient', 'ipykernel']
-    python = new PythonEnvironment(mesh.directory, [...packages, 'optuna', 'patsy'])
+    python = new PythonEnvironment(mesh.directory, [...packages, 'optuna', 'emcee', 'patsy'])
     requester = await mesh.host('requester')
     honest = await Promise.all(['a', 'b'].map((name) => mesh.start(name, requester.addresses)))
     liar = await mesh.hostLiar('liar', requester.addresses)
@@ -80,7 +80,7 @@ print([askee.map(work, [draws] * 2, batch_size=2).values() for draws in (False, 
     expect(await requester.client.campaigns()).toHaveLength(before + 3)
   })
 
-  it.each(['optuna_search', 'scipy_workers'])('WSM-8 runs the example %s', async (name) => {
+  it.each(['optuna_search', 'scipy_workers', 'emcee_sampler'])('WSM-8 runs the example %s', async (name) => {
     expect(await python.run(`package/examples/${name}.py`)).toContain('best:')
   })
 

@@ -9,7 +9,7 @@ from test_pool import run
 AGENT = """
     import threading, types
     from askee import _calls, _campaign, _runtime
-    state = types.SimpleNamespace(fuel=1, stalls=False)
+    state = types.SimpleNamespace(start=1, call=0, stalls=False)
 
     class Submitter:
         plan = {"maxTasks": 100, "replicas": 1, "memoryMb": 1}
@@ -24,7 +24,9 @@ AGENT = """
         id = "id"
         def __init__(self, agent, tasks, *_, **options):
             self.tasks, self.cancelled = list(enumerate(tasks)), threading.Event()
+            self.count = len(tasks)
             self.stalls, state.stalls = state.stalls, False
+        def __len__(self): return self.count
         def _has_open_tasks(self): return self.stalls
         def cancel(self, reason): self.cancelled.set()
         def next_update(self):
@@ -33,7 +35,7 @@ AGENT = """
             if self.stalls and self.cancelled.wait():
                 return _campaign.Result(index, None, error="cancelled", _is_own_failure=False)
             made, _ = _runtime._runtimes[None].run_locally({}, task["stdin"], [])
-            return _campaign.Result(index, None, files=made, _fuel=state.fuel)
+            return _campaign.Result(index, None, files=made, _fuel=state.start + state.call * 8 // len(self))
 
     _calls.Submitter, _calls.Campaign = Submitter, Campaign
     plain.PlainRuntime.store = lambda *_: {"module": "", "shared": ""}
@@ -51,7 +53,11 @@ class Rounds(unittest.TestCase):
         self.assertEqual(campaign_sizes("round(); round(); round(batch_size=4)"), [4, 1, 2])
 
     def test_long_calls_stay_spread_out(self):
-        self.assertEqual(campaign_sizes("state.fuel = 10**10; round(); round()"), [4, 4])
+        self.assertEqual(campaign_sizes("state.call = 10**10; round(); round()"), [4, 4])
+
+    def test_one_round_with_fewer_tasks_separates_imports_from_work(self):
+        self.assertEqual(campaign_sizes("state.start = 2 * 10**9; [round() for _ in range(4)]"), [4, 2, 1, 1])
+        self.assertEqual(campaign_sizes("state.call = 10**9; [round() for _ in range(4)]"), [4, 2, 4, 4])
 
     def test_merged_calls_that_take_long_are_spread_out_again(self):
         self.assertEqual(campaign_sizes("round(); state.stalls, _calls._MERGED_SECONDS = True, 0; round()"), [4, 1, 4])

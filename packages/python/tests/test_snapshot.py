@@ -45,6 +45,9 @@ class Snapshots(unittest.TestCase):
         self.assertEqual(self.sandbox.call_count, 1)
         self.assertNotEqual(self.find("sklearn.svm"), self.find("sklearn.tree"))
 
+    def test_a_private_module_of_a_library_is_preloaded(self):
+        self.assertIn("scipy._lib._util", _snapshot._select_modules(["scipy._lib._util"]))
+
     def test_libraries_that_the_job_may_configure_are_not_preloaded(self):
         for job in ({"names": ["environ"]}, {"files": {".askee/setup.py": b"os.environ['A'] = '1'"}}):
             self.assertEqual(self.find("scipy", **job), self.find())

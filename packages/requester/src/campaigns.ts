@@ -8,7 +8,7 @@ import type { CampaignReportInput } from './report.ts'
 
 /** The in-memory summary of a campaign that has ended and is fully settled. Its full state is in the journal. */
 interface EndedCampaign extends CampaignLookupFields {
-  readonly summary: CampaignSummary
+  summary: CampaignSummary
 }
 
 /** All campaigns of this node, in the order in which they were submitted. */
@@ -109,7 +109,11 @@ export class CampaignRegistry {
     return [...this.#all.values()].reverse().map((campaign) => {
       const summary = isEnded(campaign) ? campaign.summary : summarize(campaign)
       const idempotencyKey = this.#keys.get(summary.id)
-      return idempotencyKey === undefined ? summary : { ...summary, idempotencyKey }
+      if (idempotencyKey === undefined || summary.idempotencyKey === idempotencyKey) return summary
+      const keyed = { ...summary, idempotencyKey }
+      // An optimizer leaves thousands of ended campaigns, and each of its submissions lists them.
+      if (isEnded(campaign)) campaign.summary = keyed
+      return keyed
     })
   }
 }

@@ -1,4 +1,4 @@
-import { AskeeError, type Fuel } from '@askee/core'
+import { AskeeError, type Fuel, getOrInsert } from '@askee/core'
 import { validateAndDecodeCheckpoint } from './checkpoint.ts'
 import { type ExecutionRequest, MIN_PROCESS_BYTES } from './executor.ts'
 import { linearMemoryLimit } from './memory-limit.ts'
@@ -11,6 +11,8 @@ const MAX_MEMORY_BYTES = 65_536 * 65_536
 /** Longest delay that `setTimeout` supports. */
 const MAX_WALL_TIME = 2_147_483_647
 const MAX_FUEL = 2n ** 63n - 1n
+/** Callers use one byte array for all tasks of a module. */
+const shapes = new WeakMap<Uint8Array, ModuleMetadata>()
 
 /** The parsed module and checkpoint of a request. */
 export interface PreparedTask {
@@ -39,7 +41,7 @@ export function prepareTask(request: ExecutionRequest): PreparedTask | Fault {
   try {
     if (module.byteLength > MAX_MODULE_BYTES)
       return { code: 'fault/module', message: `expected a module of at most ${MAX_MODULE_BYTES} bytes` }
-    const shape = readModuleMetadata(module)
+    const shape = getOrInsert(shapes, module, () => readModuleMetadata(module))
     const { minimumMemoryBytes: initial, maximumMemoryBytes: declared } = shape
     if (declared > limits.memoryBytes) {
       const message = `expected a memory of at most ${limits.memoryBytes} bytes, declared ${declared}`

@@ -83,6 +83,11 @@ class Job:
         #: The registry of the warnings that were shown.
         self.warned: dict[Any, Any] = {}
         self._streams: dict[int, int] = {}
+        self._submitter: Submitter | None = None
+
+    def create_submitter(self) -> Submitter:
+        self._submitter = (self._submitter and self._submitter.for_next_round()) or Submitter(self.options)
+        return self._submitter
 
     def check_streams(self, result: Result) -> Result:
         """Adds a warning to a result whose call drew the same random numbers as another."""
@@ -107,7 +112,7 @@ class Calls:
         self._is_cancelled = False
         #: The changes of priority and hold, which later campaigns inherit.
         self._scheduled: dict[str, int] = {}
-        self._submitter = None if options.local else Submitter(options)
+        self._submitter = None if options.local else job.create_submitter()
         self._runtime = find_runtime(options.runtime)
         self._files = user_files(options.files)
         modules = Modules(self._runtime, [path.removesuffix(".py") for path in self._files if path.endswith(".py")])
@@ -160,10 +165,10 @@ class Calls:
 
     def _record_history(self) -> None:
         if self._count:
-            is_measured = self._fuel > 0 and len(self.campaigns) == 1
-            self._history.fuel_per_call = self._fuel / self._count if is_measured else None
+            self._history.record(self._count, len(self.campaigns[0]) if self.campaigns else 0, self._fuel if len(self.campaigns) == 1 else 0)
             self._history.has_differed |= any(self._job.comparison.outcomes.values())
             remember(self._function, self._history)
+            self._count = 0
 
     def _limit_duration(self, merged: _Round, campaign: Campaign) -> None:
         def cancel() -> None:
@@ -241,6 +246,8 @@ class Calls:
         plan = self._submitter.plan
         if size is None and self._options.idempotency_key is not None:
             raise AskeeError("askee/option", "idempotency_key= needs batch_size=, because the default batches depend on the connected volunteers")
+        if size is None and count == 1:
+            return 1
         if size is None:
             peers = len(self._submitter.agent.ask("GET", "/v1/status")["peers"])
             size = math.ceil(count / max(_TASKS_PER_VOLUNTEER, _TASKS_PER_VOLUNTEER * peers // plan["replicas"]))

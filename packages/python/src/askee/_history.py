@@ -11,23 +11,43 @@ from typing import Any
 
 #: After a longer pause, a function's next round counts as its first.
 _PAUSE_SECONDS = 10.0
-#: About half a second of work. Starting a task costs about as much as a shorter one computes.
+#: The least work for which a further task is started: about half a second.
 _TASK_FUEL = 1e9
+#: Tasks up to this size may consist mostly of their imports. A round with fewer tasks finds out.
+_SHORT_TASK_FUEL = 4e9
 
 
 @dataclass
 class History:
+    """Work is measured in fuel, because volunteers do not report the CPU time of every short task."""
+
     #: The number of `map` calls and executors that have used the function.
     jobs: int = 0
     #: Whether a result has differed from that of the researcher's own Python.
     has_differed: bool = False
-    #: The instructions that each call of the last round took. Volunteers do not report the CPU time of every short task.
-    fuel_per_call: float | None = None
     used_at: float = 0.0
+    #: The tasks and the fuel of the last round, each divided by its number of calls.
+    _last: tuple[float, float] | None = None
+    #: The fuel that a task uses before its first call, once two rounds with different batches have shown it.
+    _start_fuel: float | None = None
+
+    def record(self, calls: int, tasks: int, fuel: int) -> None:
+        """:param fuel: 0 for a round that did not run as planned"""
+        earlier, self._last = self._last, (tasks / calls, fuel / calls) if fuel else None
+        if earlier and self._last and earlier[0] != self._last[0]:
+            slope = (earlier[1] - self._last[1]) / (earlier[0] - self._last[0])
+            self._start_fuel = min(max(0, slope), earlier[1] / earlier[0], fuel / tasks)
 
     def useful_tasks(self, calls: int) -> int:
-        """Returns the number of tasks that are worth starting, if the calls are as short as in the last round."""
-        return calls if self.fuel_per_call is None else max(1, math.ceil(calls * self.fuel_per_call / _TASK_FUEL))
+        """Returns how many tasks would each compute for longer than they take to start, if the calls are like the last ones."""
+        if self._last is None:
+            return calls
+        tasks, fuel = (calls * one for one in self._last)
+        start = self._start_fuel or 0
+        useful = (fuel - tasks * start) / max(_TASK_FUEL, start)
+        if self._start_fuel is None and fuel / tasks < _SHORT_TASK_FUEL:
+            useful = min(useful, tasks / 2)
+        return max(1, math.ceil(useful))
 
 
 _lock = threading.Lock()

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 import contextlib
+import functools
 import importlib.metadata
 import importlib.util
 import re
@@ -23,7 +24,7 @@ from ._source import is_outdated
 
 _COMPILED = (".so", ".pyd", ".dylib", ".dll")
 #: Installed packages that are sent without being named, because their schedulers hand over their own objects.
-_AUTOMATIC = ("dask",)
+_AUTOMATIC = ("dask", "emcee")
 #: Functions that use the local time zone, unless they get more than this number of arguments.
 _LOCAL_TIME = {"now": 0, "today": 0, "astimezone": 0, "fromtimestamp": 1, "localtime": 1, "mktime": 1, "ctime": 1}
 #: Functions and keywords that take a seed.
@@ -93,7 +94,11 @@ class Modules:
         if not roots or _is_compiled(roots, needs_all=True):
             raise _missing(top, "modules=", roots)
         self._known.add(top)
-        self.files.update(_sendable(roots))
+        files = _sendable(roots)
+        self.files.update(files)
+        # Each task would otherwise import the package's libraries, which a snapshot can hold.
+        loaded = (file for path, file in files.items() if _module_name(path) in sys.modules)
+        self.imports.update(one for file in loaded for one in _imported_names(file) if one in sys.modules)
         if not any(map(_is_installed, roots)):
             self._add_local(top, roots)
         for distribution in _distributions(top):
@@ -121,7 +126,7 @@ class Modules:
         self._known.add(top)
         self.own.append(top)
         for path, file in _sendable(roots, ".py").items():
-            name = path.removesuffix(".py").removesuffix("/__init__").replace("/", ".")
+            name = _module_name(path)
             source = self.files[path] = self._read(name, file)
             # A package may have modules, such as plots or tests, that this program never loads.
             with contextlib.suppress(SyntaxError):
@@ -164,6 +169,16 @@ def _imports(node: Any, is_optional: bool, is_root: bool = True) -> Iterator[tup
     is_conditional = not is_root and isinstance(node, (ast.Try, ast.If, ast.FunctionDef, ast.AsyncFunctionDef))
     for child in ast.iter_child_nodes(node):
         yield from _imports(child, is_optional or is_conditional, is_root=False)
+
+
+@functools.lru_cache(maxsize=4096)
+def _imported_names(file: Path) -> list[str]:
+    """Returns the modules that a file imports at its top level or in a `try`. Parsing a large package would take seconds."""
+    return re.findall(r"^(?:try:\s+)?(?:from|import) (\w[\w.]*)", file.read_text("utf-8", "replace"), re.MULTILINE)
+
+
+def _module_name(path: str) -> str:
+    return path.removesuffix(".py").removesuffix("/__init__").replace("/", ".")
 
 
 def _local_time_call(tree: ast.AST) -> str | None:
@@ -226,7 +241,7 @@ def _sendable(roots: list[Path], suffix: str = "") -> dict[str, Path]:
         return files
     allowed = {root.resolve() for root in roots}
     for path, file in list(files.items()):
-        if not stays_inside(file, allowed) and path.removesuffix(".py").removesuffix("/__init__").replace("/", ".") not in sys.modules:
+        if not stays_inside(file, allowed) and _module_name(path) not in sys.modules:
             warnings.warn(f"{path!r} is not sent: it links to a file outside of its package", stacklevel=2)
             del files[path]
     return files

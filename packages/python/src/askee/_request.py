@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import contextlib
+import copy
 import datetime
 import getpass
 import hashlib
@@ -29,6 +30,8 @@ COMPARE_SECONDS = 60.0
 #: How long a submission waits for the agent to come back, which is enough for an upgrade or a reboot.
 _RESTART_SECONDS = 300.0
 _POLL_SECONDS = 0.5
+#: How long the rounds of one job reuse the agent's plan. The agent checks each submission anyway.
+_PLAN_SECONDS = 5.0
 _LOG = logging.getLogger("askee")
 
 
@@ -124,6 +127,15 @@ class Submitter:
         self._key = secrets.token_hex() if options.idempotency_key is None else options.idempotency_key
         self._inline_bytes = 0
         self._uploaded: set[str] = set()
+        self._planned_at = time.monotonic()
+
+    def for_next_round(self) -> Submitter | None:
+        """Returns an independent submitter with this one's plan, or None if the plan is too old."""
+        if time.monotonic() - self._planned_at > _PLAN_SECONDS:
+            return None
+        other = copy.copy(self)
+        other._key, other._inline_bytes, other._uploaded = secrets.token_hex(), 0, set()
+        return other
 
     def content(self, content: bytes) -> Any:
         """Returns content as the next request refers to it. Small content is inline, which is far faster than an upload."""

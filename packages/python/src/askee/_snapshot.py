@@ -107,6 +107,9 @@ def _select_modules(imports: Iterable[str]) -> list[str]:
             selected.update([parts[0], *(() if parts[0] in ("networkx", "sympy") else _WITH_NUMPY)])
         if parts[0] in _PARTS and len(parts) > 1 and parts[1][0].islower():
             selected.add(".".join(parts[: 3 if parts[2:3] == ["api"] else 2]))
+        elif parts[0] in _PARTS and len(parts) > 2 and parts[1][0] == "_":
+            # A private module, such as the one with which SciPy's optimizers wrap a function.
+            selected.add(".".join(parts[:3]))
     return sorted(selected)
 
 

@@ -113,7 +113,11 @@ export function linkLibrary(program: Uint8Array, library: Uint8Array, plan: Link
   const head = out.u8(SECTION_ID.code).u32(code.length).view().slice()
   out.clear()
   if (own.raw.has(SECTION_ID.data)) concatenate(SECTION_ID.data, [own])
-  return new ByteWriter(head.length + code.length + out.length).bytes(head).bytes(code.view()).bytes(out.view()).view()
+  return new ByteWriter(head.length + code.length + out.length)
+    .bytes(head)
+    .bytes(code.view())
+    .bytes(out.view())
+    .view()
 }
 
 /** Rewrites the program without exception instructions. `flag` is the index of the global that signals an exit or exception. */
