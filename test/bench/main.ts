@@ -17,6 +17,7 @@ import { measureCoordinatorThroughput, measureReplicasPerResult } from './coordi
 import { measureCrowd } from './crowd.ts'
 import { measureCrowdRecords, measureCrowdViews } from './crowd-views.ts'
 import { measureEnvelopeCost, measureSessionVerification, measureTokenVerification } from './cryptography.ts'
+import { measureDataFlow } from './data-flow.ts'
 import { measureDesktopApp } from './desktop.ts'
 import { measureDishonesty } from './dishonesty.ts'
 import { measureFirstSimulation } from './first-minute.ts'
@@ -114,6 +115,7 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-31': [measurePeers],
   'NET-7': [measureSharedCrowd, measureCrowdViews, measureCrowdRecords],
   'CMP-10': [(log) => measureLargeInputs(log, tasks)],
+  'CMP-21': [measureDataFlow],
   'STO-1': [measureDatabaseEncryption],
   'MSG-1': [measureEnvelopeCost],
   'CON-2': [measureTokenVerification],
