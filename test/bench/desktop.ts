@@ -7,6 +7,7 @@ import { type ControlClient, createControlClient } from '@askee/client'
 import { benchmarkSize } from '@askee/core/testing'
 import { desktopTestSkipReason, obtainTestElectron } from '../desktop/electron.ts'
 import { DesktopTestMachine } from '../desktop/machine.ts'
+import { installDebianPackages } from '../desktop/packages.ts'
 import { AppPageDriver } from '../desktop/page.ts'
 import { AgentMeshFixture, waitForCondition } from '../e2e/mesh.ts'
 import { readProcFile } from './cpu-time.ts'
@@ -20,14 +21,15 @@ const PURPOSE = 'Finding prime numbers for a school'
 /** Number of app starts that are timed. Every second one has a cold page cache. */
 const STARTS = benchmarkSize(10, 1)
 /** How long to wait after a start for the app's background work to finish. */
-const SETTLE_MS = benchmarkSize(20_000, 500)
-const IDLE_MS = benchmarkSize(60_000, 100)
+const SETTLE_MS = benchmarkSize(40_000, 500)
+const IDLE_MS = benchmarkSize(120_000, 100)
 /** Linux counts CPU time in hundredths of a second. */
 const TICK_MS = 10
 
 interface Usage {
   /** Proportional set size in MiB: shared pages are divided among the processes that use them. */
   readonly memory: number
+  readonly agentMemory: number
   /** CPU time so far, in milliseconds. */
   readonly cpuTime: number
 }
@@ -68,11 +70,14 @@ export async function measureDesktopApp(log: ProgressLogger): Promise<BenchmarkR
 
     log('M-13: an icon and nothing else …')
     const bare = await idle(new BenchApp(machine, [bareApp(machine.shared)]), 0)
-    log('M-13: icon and agent, without a window …')
-    const app = new BenchApp(machine, [APP, '--hidden'])
+    log('M-13: the installed app with one consent and one peer, without a window …')
+    await installDebianPackages(machine)
+    const app = new BenchApp(machine, ['--hidden'], 'installed')
     const startedAt = performance.now()
     await waitForCondition('the agent', () => app.isAgentReady(), 120)
-    const starting = (100 * app.usage().cpuTime) / (performance.now() - startedAt)
+    const starting = app.usage()
+    const startingPercent = (100 * starting.cpuTime) / (performance.now() - startedAt)
+    await app.agreeTo(link)
     const hidden = await idle(app, IDLE_MS)
     return [
       {
@@ -91,11 +96,22 @@ export async function measureDesktopApp(log: ProgressLogger): Promise<BenchmarkR
         what: 'memory of the app with its icon and no window, agent included',
         value: hidden.memory,
         unit: 'MB',
-        least: 350,
-        aim: 250,
+        least: 230,
+        aim: 200,
         better: 'lower',
         references: [{ what: 'the same Electron with an icon and nothing else', value: bare.memory }],
         control: { what: 'with a window open, its agent run from source', value: control.memory },
+      },
+      {
+        id: 'M-13',
+        what: 'memory of its agent',
+        value: hidden.agentMemory,
+        unit: 'MB',
+        least: 100,
+        aim: 80,
+        better: 'lower',
+        references: [],
+        control: { what: 'just after its start', value: starting.agentMemory },
       },
       {
         id: 'M-13',
@@ -106,7 +122,7 @@ export async function measureDesktopApp(log: ProgressLogger): Promise<BenchmarkR
         aim: 0.3,
         better: 'lower',
         references: [],
-        control: { what: 'while it starts', value: starting },
+        control: { what: 'while it starts', value: startingPercent },
       },
     ]
   } finally {
@@ -121,16 +137,20 @@ class BenchApp {
   readonly #client: ControlClient
   readonly page: AppPageDriver
 
-  /** @param askee the command line that starts the CLI */
-  constructor(machine: DesktopTestMachine, args: readonly string[], askee = ASKEE) {
+  /** @param askee the command line that starts the CLI, or `installed` for the app of the Debian packages */
+  constructor(
+    machine: DesktopTestMachine,
+    args: readonly string[],
+    askee: readonly string[] | 'installed' = ASKEE,
+  ) {
     const home = mkdtempSync(join(machine.shared, 'home-'))
     const port = 20_000 + Math.floor(Math.random() * 10_000)
     const environment = [
       `HOME=${home}`,
-      `ASKEE_COMMAND=${JSON.stringify(askee)}`,
+      ...(askee === 'installed' ? ['PATH=/usr/bin'] : [`ASKEE_COMMAND=${JSON.stringify(askee)}`]),
       'ASKEE_AGENT_OPTIONS=["--network","local","--no-mdns"]',
     ]
-    const electron = join(obtainTestElectron(), 'electron')
+    const electron = askee === 'installed' ? 'askee-desktop' : join(obtainTestElectron(), 'electron')
     const options = ['--no-sandbox', '--disable-gpu', `--remote-debugging-port=${port}`]
     const child = machine.start(
       'env',
@@ -153,6 +173,11 @@ class BenchApp {
     )
   }
 
+  async agreeTo(link: string): Promise<void> {
+    const { id } = await this.#client.join(link)
+    await this.#client.agree(id, (await this.#client.review(id, {})).textDigest)
+  }
+
   /** Returns the total memory and CPU time of the app's processes, including the agent. */
   usage(): Usage {
     const all = this.#processes().map((pid) => {
@@ -160,10 +185,12 @@ class BenchApp {
       const [, , , , , , , , , , , user = 0, system = 0] = (
         readProcFile(`${pid}/stat`).split(') ')[1] ?? ''
       ).split(' ')
-      return { memory: Number(memory) / 1024, cpuTime: (Number(user) + Number(system)) * TICK_MS }
+      const isAgent = readProcFile(`${pid}/cmdline`).includes('\0agent\0')
+      return { isAgent, memory: Number(memory) / 1024, cpuTime: (Number(user) + Number(system)) * TICK_MS }
     })
     return {
       memory: all.reduce((sum, { memory }) => sum + memory, 0),
+      agentMemory: all.find(({ isAgent }) => isAgent)?.memory ?? Number.NaN,
       cpuTime: all.reduce((sum, { cpuTime }) => sum + cpuTime, 0),
     }
   }
@@ -208,13 +235,13 @@ async function open(
 }
 
 /** Waits for start-up work to finish, measures the app's memory and CPU use for `duration` milliseconds, and quits the app. */
-async function idle(app: BenchApp, duration: number): Promise<{ memory: number; percent: number }> {
+async function idle(app: BenchApp, duration: number): Promise<Usage & { percent: number }> {
   await sleep(SETTLE_MS)
   const before = app.usage().cpuTime
   await sleep(duration)
-  const { memory, cpuTime } = app.usage()
+  const usage = app.usage()
   await app.end()
-  return { memory, percent: duration === 0 ? 0 : (100 * (cpuTime - before)) / duration }
+  return { ...usage, percent: duration === 0 ? 0 : (100 * (usage.cpuTime - before)) / duration }
 }
 
 /** Writes an Electron app that only shows a tray icon, and returns its folder. */

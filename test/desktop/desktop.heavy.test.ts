@@ -1,17 +1,14 @@
-import { execFileSync } from 'node:child_process'
-import { cpSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { createControlClient, type WorkStateView } from '@askee/client'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { AgentMeshFixture, waitForCondition } from '../e2e/mesh.ts'
 import { submitLongCampaign } from './campaign.ts'
-import { desktopTestSkipReason, obtainTestElectron } from './electron.ts'
+import { desktopTestSkipReason } from './electron.ts'
 import { DesktopTestMachine } from './machine.ts'
 import { TrayMenuDriver } from './menu.ts'
+import { installDebianPackages } from './packages.ts'
 import { AppPageDriver } from './page.ts'
 
-const ROOT = fileURLToPath(new URL('../../', import.meta.url))
 const PORT = 20_000 + (process.pid % 10_000)
 const PURPOSE = 'Finding prime numbers for a school'
 const APP = [
@@ -26,20 +23,9 @@ const missing = desktopTestSkipReason()
 describe.skipIf(missing !== undefined)(`the app${missing === undefined ? '' : `: ${missing}`}`, () => {
   const mesh = new AgentMeshFixture()
   let machine: DesktopTestMachine
-  let packages: string[]
-  beforeAll(() => {
-    const env = { ...process.env, ASKEE_ELECTRON: obtainTestElectron() }
-    const made = execFileSync(
-      process.execPath,
-      [join(ROOT, 'scripts/installer/main.ts'), 'linux', '--uncompressed'],
-      {
-        env,
-        encoding: 'utf8',
-        stdio: ['ignore', 'pipe', 'inherit'],
-      },
-    )
-    packages = made.trim().split('\n')
+  beforeAll(async () => {
     machine = new DesktopTestMachine()
+    await installDebianPackages(machine)
   }, 900_000)
   afterAll(async () => {
     await machine?.stop()
@@ -47,9 +33,6 @@ describe.skipIf(missing !== undefined)(`the app${missing === undefined ? '' : `:
   })
 
   it('DSK-1 DSK-2 the desktop app takes a volunteer from installation and invitation to computing and revoking', async () => {
-    for (const file of packages) cpSync(file, join(machine.shared, file.split('/').at(-1) as string))
-    await machine.waitUntilReady()
-    machine.run('bash', '-c', `dpkg --install ${machine.shared}/*.deb >&2`)
     machine.run(
       'env',
       'XDG_RUNTIME_DIR=/tmp',

@@ -1,9 +1,10 @@
 /**
- * `npm run test:windows [-- app|command|idle|native|packages [FILE…]]`: tests Askee for Windows under Wine. The default is the first four.
+ * `npm run test:windows [-- app|command|idle|native|signed|packages [FILE…]]`: tests Askee for Windows under Wine. The default is the first five.
  * - `app`: the installer and the desktop app, from installation to removal. Screenshots go to `dist/screenshots`.
  * - `command`: the README's first command, the installed command line and, if micromamba is installed, the Python client.
  * - `idle`: a busy, sending or named program stops the work, and Askee's own load does not.
  * - `native`: tasks in the warden and the runner, and renames of locked files. It needs rustup.
+ * - `signed`: the signatures of a signed installer, and `askee self-test`.
  * - `packages`: the packages' own tests, except those in `wine-gaps.ts`. The log goes to `dist/windows-packages.log`.
  *
  * After the downloads, everything runs on a virtual screen and in a network namespace that has only loopback.
@@ -17,23 +18,37 @@ import {
   prepareInstaller,
   prepareNativePrograms,
   preparePython,
+  prepareSignedInstaller,
 } from './prepare.ts'
 import { WINE_DRIVE_DIRECTORY } from './wine.ts'
 
-const TOOLS = ['wine', 'makensis', 'x86_64-w64-mingw32-gcc', 'xvfb-run', 'openbox', 'import', 'ip']
-const PACKAGES = 'wine wine64 fonts-wine nsis gcc-mingw-w64-x86-64 xvfb xauth openbox imagemagick iproute2'
+const TOOLS = [
+  'wine',
+  'makensis',
+  'x86_64-w64-mingw32-gcc',
+  'xvfb-run',
+  'openbox',
+  'import',
+  'ip',
+  'osslsigncode',
+  'sbverify',
+  '7z',
+]
+const PACKAGES =
+  'wine wine64 fonts-wine nsis gcc-mingw-w64-x86-64 xvfb xauth openbox imagemagick iproute2 osslsigncode sbsigntool p7zip-full'
 const [part, ...files] = process.argv.slice(2)
-const parts = part === undefined ? ['app', 'command', 'idle', 'native'] : [part]
+const parts = part === undefined ? ['app', 'command', 'idle', 'native', 'signed'] : [part]
 
-if (!parts.every((name) => ['app', 'command', 'idle', 'native', 'packages'].includes(name)))
-  fail(`expected app, command, idle, native or packages, received ${part}`)
+if (!parts.every((name) => ['app', 'command', 'idle', 'native', 'signed', 'packages'].includes(name)))
+  fail(`expected app, command, idle, native, signed or packages, received ${part}`)
 const missing = TOOLS.filter((name) => spawnSync('which', [name]).status !== 0)
 if (missing.length > 0) fail(`${missing.join(', ')} missing. On Debian: apt install ${PACKAGES}`)
 
 mkdirSync(WINE_DRIVE_DIRECTORY, { recursive: true, mode: 0o700 })
-prepareCheckout()
+if (part !== 'signed') prepareCheckout()
 if (parts.includes('app') || parts.includes('native')) prepareNativePrograms()
 if (parts.includes('app')) prepareInstaller()
+if (parts.includes('signed')) prepareSignedInstaller()
 if (parts.includes('command')) {
   cachePackageMetadata()
   preparePython()

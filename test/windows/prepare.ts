@@ -26,6 +26,8 @@ const ROOT = fileURLToPath(new URL('../../', import.meta.url))
 export const WINDOWS_CHECKOUT = join(WINE_DRIVE_DIRECTORY, 'my askee')
 export const NATIVE_FOLDER = join(WINE_DRIVE_DIRECTORY, 'native')
 export const INSTALLER_PATH = join(WINE_DRIVE_DIRECTORY, 'setup.exe')
+export const SIGNING_FOLDER = join(WINE_DRIVE_DIRECTORY, 'signing')
+export const SIGNED_INSTALLER_PATH = join(SIGNING_FOLDER, 'setup.exe')
 export const WINDOWS_PYTHON_EXECUTABLE = join(WINE_DRIVE_DIRECTORY, 'python/python.exe')
 
 /** Fills npm's cache with the metadata of the packed command's dependencies, so that it can be installed offline. */
@@ -66,17 +68,39 @@ export function prepareNativePrograms(): void {
 }
 
 /** Builds the installer with the test Electron and the programs of {@link prepareNativePrograms}. */
-export function prepareInstaller(): void {
-  const env = { ...process.env, ASKEE_ELECTRON: obtainTestElectron('win32'), ASKEE_NATIVE_DIR: NATIVE_FOLDER }
+export function prepareInstaller(path = INSTALLER_PATH, variables: object = {}): void {
+  const env = {
+    ...process.env,
+    ...variables,
+    ASKEE_ELECTRON: obtainTestElectron('win32'),
+    ASKEE_NATIVE_DIR: NATIVE_FOLDER,
+  }
   const args = [join(ROOT, 'scripts/installer/main.ts'), 'windows', '--uncompressed']
   const built = execFileSync(process.execPath, args, {
     env,
     encoding: 'utf8',
     stdio: ['ignore', 'pipe', 2],
   }).trim()
-  cpSync(built, INSTALLER_PATH)
+  cpSync(built, path)
   // It contains an outdated Electron, and must not be mistaken for a release.
   rmSync(built)
+}
+
+/** Builds the installer with a new certificate. */
+export function prepareSignedInstaller(): void {
+  rmSync(SIGNING_FOLDER, { recursive: true, force: true })
+  mkdirSync(SIGNING_FOLDER)
+  const run = (line: string) => execFileSync('sh', ['-c', line], { cwd: SIGNING_FOLDER, stdio: 'pipe' })
+  run(
+    'openssl req -x509 -newkey rsa:3072 -nodes -keyout key.pem -out certificate.pem -subj /CN=Test -addext extendedKeyUsage=codeSigning',
+  )
+  run(
+    'echo secret > password; openssl pkcs12 -export -inkey key.pem -in certificate.pem -passout file:password -out test.p12',
+  )
+  prepareInstaller(SIGNED_INSTALLER_PATH, {
+    ASKEE_SIGN_CERTIFICATE: join(SIGNING_FOLDER, 'test.p12'),
+    ASKEE_SIGN_PASSWORD_FILE: join(SIGNING_FOLDER, 'password'),
+  })
 }
 
 /** Copies this checkout to Wine's drive, where it looks like a fresh clone after `npm ci`. Also installs Node for Windows. */

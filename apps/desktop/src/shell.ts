@@ -102,6 +102,12 @@ export async function runDesktopApp(
     agent.close()
     app.quit()
   }
+  /** Ends the agent and the app. If a second attempt to stop the agent also fails, the icon stays. */
+  const quit = (): void => {
+    // A log-out may be ending the agent too.
+    const stopAgain = (): Promise<void> => systemTimers.sleep(STOP_RETRY_MS).then(agent.stop)
+    agent.stop().catch(stopAgain).then(exit, reportFailure)
+  }
   // macOS delivers links through this event, even before the app is ready.
   app.on('open-url', (event, url) => {
     event.preventDefault()
@@ -109,17 +115,15 @@ export async function runDesktopApp(
   })
   app.on('second-instance', (_event, argv) => {
     if (argv.includes(KEEP_AGENT)) exit()
-    else if (argv.includes(QUIT)) app.quit()
+    else if (argv.includes(QUIT)) quit()
     else if (!argv.includes(START_HIDDEN_OPTION)) openApp(findLinkArgument(argv))
   })
   app.on('activate', () => openApp(null))
-  // Cmd+Q, the Dock, the menu and signals all arrive here. Without its icon, nobody would see that the agent still works.
+  // The Dock's Quit, a log-out and signals arrive here. Without its icon, nobody would see that the agent still works.
   app.on('before-quit', (event) => {
     if (isExiting || (!init.args.includes('--data') && isAgentAService())) return
     event.preventDefault()
-    // A log-out may be ending the agent too. If the second attempt also fails, the icon stays.
-    const stopAgain = (): Promise<void> => systemTimers.sleep(STOP_RETRY_MS).then(agent.stop)
-    agent.stop().catch(stopAgain).then(exit, reportFailure)
+    quit()
   })
   // The icon stays when the windows are closed.
   app.on('window-all-closed', () => undefined)
@@ -140,7 +144,7 @@ export async function runDesktopApp(
   const settings = openSettings(join(app.getPath('userData'), 'settings.json'))
   const loadMessages = (): Messages => {
     const loaded = getMessages(selectLanguage([settings.get().language, app.getLocale()]))
-    Menu.setApplicationMenu(Menu.buildFromTemplate(buildApplicationMenu(loaded)))
+    Menu.setApplicationMenu(Menu.buildFromTemplate(buildApplicationMenu(loaded, quit)))
     return loaded
   }
   let messages = loadMessages()
@@ -157,7 +161,7 @@ export async function runDesktopApp(
     })
   }
   const tray = createTrayView(electron, join(init.folder, 'pictures'), {
-    // A click only looks, so it does not start an agent that the user has stopped.
+    // A click on the icon does not start an agent that the user has stopped.
     onClick() {
       shouldShow = true
       showIfWanted?.()
@@ -247,7 +251,7 @@ export async function runDesktopApp(
     shouldShow = false
   }
   followWindows()
-  if (process.platform === 'win32') notifier.explainFirewall(messages)
+  if (process.platform === 'win32' && init.node !== null) notifier.explainFirewall(messages)
   agent.onReconnect(() => {
     for (const one of [window, prompt]) void one.follow().catch(() => undefined)
   })

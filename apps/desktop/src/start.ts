@@ -24,6 +24,8 @@ export async function startDesktopApp(
   const program = resolveAgentLaunchSettings(process.resourcesPath, args)
   const socket = join(program.dataDirectory, 'control.sock')
   const init = { program, socket, folder, self, args, crashes }
+  // The window loads only the agent's page, which does not justify a network process. The feature has had two names.
+  app.commandLine.appendSwitch('enable-features', 'NetworkServiceInProcess,NetworkServiceInProcess2')
   // The spell checker would download dictionaries from Google.
   app.on('session-created', (session) => {
     session.setSpellCheckerEnabled?.(false)

@@ -36,6 +36,7 @@ export function createElectronStandIn(platform: NodeJS.Platform, folder: string)
 
   const app = Object.assign(new EventEmitter(), {
     isPackaged: true,
+    commandLine: { appendSwitch: vi.fn() },
     requestSingleInstanceLock: () => true,
     whenReady: async () => undefined,
     getLocale: () => 'en-GB',

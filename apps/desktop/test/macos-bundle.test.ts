@@ -13,6 +13,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { assembleMacosAppBundle, createDiskImage } from '../../../scripts/installer/macos.ts'
+import { notarizeDiskImage, signMacosApp } from '../../../scripts/installer/signing.ts'
 import { detectInstallation } from '../../cli/src/update/installation.ts'
 import { locateBundledCommand } from '../src/agent/command.ts'
 
@@ -65,7 +66,13 @@ describe.skipIf(process.platform === 'win32')('the macOS bundle, with stubs for 
 
     const resources = join(app, 'Contents/Resources')
     const [node, script] = locateBundledCommand(resources, target)
-    const expected = [node, script, join(app, 'Contents/MacOS/Askee'), join(resources, 'app/main.js')]
+    const expected = [
+      node,
+      script,
+      join(app, 'Contents/MacOS/Askee'),
+      join(resources, 'app/main.js'),
+      join(resources, 'bin/askee'),
+    ]
     expect(expected.filter((path) => !existsSync(path))).toEqual([])
     expect(existsSync(join(resources, 'default_app.asar'))).toBe(false)
     expect(detectInstallation(script).kind).toBe('app')
@@ -79,6 +86,53 @@ describe.skipIf(process.platform === 'win32')('the macOS bundle, with stubs for 
     const executable = readFileSync(join(app, 'Contents/MacOS/Askee'))
     expect(executable.subarray(0, -16)).toEqual(EXECUTABLE.subarray(0, -16))
     expect(executable.subarray(-16)).not.toEqual(EXECUTABLE.subarray(-16))
+  })
+
+  /** Replaces Apple's tools with scripts that record their arguments. Returns a function that reads those calls. */
+  const stubAppleTools = (status = 'Accepted'): (() => string[]) => {
+    const record = `#!/bin/sh\necho "$*" >> '${stage}/calls'\n`
+    write('bin/codesign', record)
+    write('bin/xcrun', `${record}test "$1" = stapler || echo '{"id":"7","status":"${status}"}'`)
+    vi.stubEnv('PATH', join(stage, 'bin'))
+      .stubEnv('ASKEE_SIGN_IDENTITY', 'Lab')
+      .stubEnv('ASKEE_NOTARY_PROFILE', 'notary')
+    return () => readFileSync(join(stage, 'calls'), 'utf8').trim().split('\n')
+  }
+
+  it('DSK-7 signs every program and library from the inside out, with the hardened runtime', () => {
+    const calls = stubAppleTools()
+    const helper = 'Contents/Frameworks/Helper.app'
+    const [library, warden] = [
+      `${FRAMEWORK}/Versions/A/Libraries/libffmpeg.dylib`,
+      'Contents/Resources/lib/askee-warden',
+    ]
+    for (const file of [library, warden, 'Contents/MacOS/Askee', `${helper}/Contents/MacOS/Helper`])
+      write(`Askee.app/${file}`, EXECUTABLE)
+    write('Askee.app/Contents/Resources/main.js', 'text')
+    signMacosApp(join(stage, 'Askee.app'))
+    const signed = calls().map((call) => call.replace(/.*Askee\.app\/?/, ''))
+    expect([signed[0], signed.slice(1, -1).sort(), signed.at(-1)]).toEqual([
+      library,
+      [FRAMEWORK, helper, warden],
+      '',
+    ])
+    for (const call of calls())
+      expect(call).toMatch(/--sign Lab --options runtime --timestamp --entitlements/)
+  })
+
+  it('DSK-7 notarizes the disk image, and attaches the ticket', () => {
+    const calls = stubAppleTools()
+    notarizeDiskImage('Askee.dmg')
+    expect(calls()).toEqual([
+      '--force --sign Lab --timestamp Askee.dmg',
+      expect.stringMatching(/^notarytool submit Askee.dmg --keychain-profile notary --wait/),
+      'stapler staple Askee.dmg',
+    ])
+  })
+
+  it('DSK-7 fails if Apple rejects the disk image', () => {
+    stubAppleTools('Invalid')
+    expect(() => notarizeDiskImage('Askee.dmg')).toThrow('ended as Invalid. See: xcrun notarytool log 7')
   })
 
   it('DSK-2 tries again when hdiutil fails', async () => {

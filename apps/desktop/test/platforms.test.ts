@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { systemTimers } from '@askee/core'
 import { MINUTE } from '@askee/core/units'
 import { getMessages } from '@askee/dashboard/i18n'
+import type { MenuItemConstructorOptions } from 'electron'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { AgentStatus } from '../src/agent/status.ts'
 import type { DesktopApp } from '../src/shell.ts'
@@ -86,11 +87,24 @@ async function settle(ms = 1000): Promise<void> {
 }
 
 describe.each(['darwin', 'win32', 'linux'] as const)('the app on a stand-in for %s', (platform) => {
-  it('DSK-7 stops the agent when the system or the menu quits the app', async () => {
+  it('DSK-7 stops the agent when the system quits the app', async () => {
     const { app, system } = await start(platform)
-    expect(system.applicationMenu[0]?.submenu).toContainEqual({ label: tray.quit, role: 'quit' })
     app.quit()
     expect(system.hasQuit).toBe(false)
+    await settle()
+    expect([agent.current.agent, system.hasQuit]).toEqual(['stopped', true])
+  })
+
+  it('DSK-7 stops the agent at Cmd+Q or Ctrl+Q', async () => {
+    const { system } = await start(platform)
+    const items = system.applicationMenu.flatMap(
+      ({ submenu }) => submenu ?? [],
+    ) as MenuItemConstructorOptions[]
+    Reflect.apply(
+      items.find(({ accelerator }) => accelerator === 'CommandOrControl+Q')?.click as never,
+      null,
+      [],
+    )
     await settle()
     expect([agent.current.agent, system.hasQuit]).toEqual(['stopped', true])
   })

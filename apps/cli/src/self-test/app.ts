@@ -67,7 +67,8 @@ export async function* checkApp(
       }
     }
     const [next = 'quit', ...skipped] = APP_CHECKS.slice(count)
-    if (end === undefined) yield { name: next, status: 'failed', detail: 'the app did not finish in time' }
+    if (end === undefined)
+      yield { name: next, status: 'failed', detail: 'the app did not finish in time. Is this computer busy?' }
     else if (next !== 'quit' || app.exitCode !== 0)
       yield {
         name: next,

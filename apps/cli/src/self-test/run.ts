@@ -11,8 +11,8 @@ import { APP_CHECKS, type Observation, runCheck, type SelfTestCheck } from './ch
 import { checkContainment, checkSandbox } from './sandbox.ts'
 import { checkIdleSensor, checkLoadSensors, readSensors } from './sensors.ts'
 
-/** When the app's checks and all checks must have ended. The rest of two minutes is for cleaning up. */
-const APP_DEADLINE_MS = 80_000
+/** When the app's checks and all checks must have ended, from the start of this process. The rest of two minutes is for cleaning up. */
+const APP_DEADLINE_MS = 90_000
 const DEADLINE_MS = 110_000
 
 /**
@@ -26,7 +26,9 @@ export async function* runSelfTest(
   interrupted: AbortSignal,
 ): AsyncGenerator<SelfTestCheck> {
   const ended = new AbortController()
-  const timers = [APP_DEADLINE_MS, DEADLINE_MS].map((deadline) => AbortSignal.timeout(deadline))
+  const timers = [APP_DEADLINE_MS, DEADLINE_MS].map((deadline) =>
+    AbortSignal.timeout(Math.max(0, Math.round(deadline - performance.now()))),
+  )
   const [appSignal = interrupted, signal = interrupted] = timers.map((timer) =>
     AbortSignal.any([interrupted, ended.signal, timer]),
   )

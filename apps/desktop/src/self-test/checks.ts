@@ -55,6 +55,8 @@ const CHECKS: Readonly<Record<string, Check>> = {
 /** Runs the checks, and then quits as the system's Quit command does. */
 export async function runSelfTest(electron: ElectronApi, desktop: DesktopApp, folder: string): Promise<void> {
   const plan: Plan = JSON.parse(readFileSync(join(folder, 'plan.json'), 'utf8'))
+  // The monitor gives up after a minute. A virus scanner can make a first start take much of that.
+  while (desktop.agent.status().agent === 'starting') await systemTimers.sleep(POLL_MS)
   for (const [name, check] of Object.entries(CHECKS)) {
     const outcome = await runCheck(check, { electron, desktop, plan }, folder)
     appendFileSync(join(folder, 'checks.jsonl'), `${JSON.stringify({ name, ...outcome })}\n`)
@@ -102,10 +104,11 @@ async function runCheck(
 
 async function checkWindow({ desktop, waitFor, screenshot }: CheckContext): ReturnType<Check> {
   const { agent, window } = desktop
-  await waitFor('the agent to start', () => agent.status().agent !== 'starting')
   const status = agent.status()
   if (status.agent !== 'answers')
-    throw new Error(`the agent did not start: ${status.agent === 'gone' ? status.why : 'it ended at once'}`)
+    throw new Error(
+      `the agent did not start: ${(status.agent === 'gone' && status.why) || 'it does not answer'}`,
+    )
   // The test must not reach beyond this computer.
   await desktop.client.lookForUpdates('never')
   await window.open('now')
