@@ -122,7 +122,8 @@ describe.skipIf(missing !== undefined)(
       const options = 'ASKEE_AGENT_OPTIONS=\'["--network","local","--no-mdns"]\''
       machine.start(...asUser(`${options} askee-desktop ${SWITCHES} --remote-debugging-port=${PORT}`))
       const page = new AppPageDriver(PORT)
-      await waitForCondition('the window', () => page.press('Diagnostics'))
+      await waitForCondition('the window', async () => (await page.text()).includes('Nobody may use'))
+      await page.evaluate("location.assign('#diagnostics')")
       await waitForCondition('the button', () => page.press('Test this computer'))
       await waitForCondition(
         'the report',
