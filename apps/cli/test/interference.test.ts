@@ -99,7 +99,7 @@ describe('interference statistics', () => {
 
   it('GOV-6 the verdict is inconclusive when repeated baseline measurements vary too much', () => {
     const nothing = { least: -0.02, low: -0.01, middle: 0, high: 0.01 }
-    const busy = { least: -0.03, low: -0.02, middle: 0, high: 0.02 }
+    const busy = { least: -0.08, low: -0.06, middle: -0.02, high: 0.02 }
     expect(judgeSlowdown(nothing, nothing, 0.05)).toBe('pass')
     expect(judgeSlowdown(nothing, busy, 0.05)).toBe('inconclusive')
     const slow = { least: 0.06, low: 0.08, middle: 0.1, high: 0.2 }

@@ -5,7 +5,6 @@ import { join } from 'node:path'
 import { systemTimers } from '@askee/core'
 import { MINUTE } from '@askee/core/units'
 import { getMessages } from '@askee/dashboard/i18n'
-import type { MenuItemConstructorOptions } from 'electron'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { AgentStatus } from '../src/agent/status.ts'
 import type { DesktopApp } from '../src/shell.ts'
@@ -97,9 +96,7 @@ describe.each(['darwin', 'win32', 'linux'] as const)('the app on a stand-in for 
 
   it('DSK-7 stops the agent at Cmd+Q or Ctrl+Q', async () => {
     const { system } = await start(platform)
-    const items = system.applicationMenu.flatMap(
-      ({ submenu }) => submenu ?? [],
-    ) as MenuItemConstructorOptions[]
+    const items = system.applicationMenu.flatMap(({ submenu }) => (Array.isArray(submenu) ? submenu : []))
     Reflect.apply(
       items.find(({ accelerator }) => accelerator === 'CommandOrControl+Q')?.click as never,
       null,

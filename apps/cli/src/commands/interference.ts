@@ -9,7 +9,7 @@ import { createExecutorOption } from './options.ts'
 
 const QUICK_MS = 150_000
 const FULL_MS = 330_000
-const ROUNDS_PER_NOTE = 20
+const ROUNDS_PER_NOTE = 35
 
 interface MeasureOptions extends JsonOption {
   readonly quick?: boolean

@@ -3,18 +3,17 @@
  * iteration. This process is started through `bin/foreground.js` and controlled over IPC. When its parent exits, this process
  * resumes any agents that the parent had suspended, and then exits too.
  */
-import { SIMULATED_INPUT_SIGNAL } from '@askee/freezer'
 import { type ForegroundWorkload, openForegroundWorkloads } from './workloads.ts'
 
 /** The duration of each iteration of each foreground workload, in milliseconds. */
 export type WorkloadTimings = Readonly<Record<ForegroundWorkload, readonly number[]>>
 
 export interface MeasurementRequest {
-  readonly foregrounds: readonly ForegroundWorkload[]
-  /** How long to run each workload, in milliseconds. */
+  readonly foreground: ForegroundWorkload
+  /** The duration of a block, in milliseconds. */
   readonly span: number
-  /** The pid of the agent's input watcher. If set, the watcher gets a signal when timing starts, which simulates user input. */
-  readonly watcherPid?: number
+  /** The blocks that are timed without a pause, each with the signal that starts it, if any. */
+  readonly blocks: readonly ({ readonly pid: number; readonly signal: NodeJS.Signals } | null)[]
 }
 
 /** A message from the parent process: the pids that it suspends between measurements, or a measurement request. */
@@ -45,18 +44,18 @@ process.once('disconnect', () => {
 })
 process.send?.('ready')
 
-async function measure(request: MeasurementRequest): Promise<Partial<WorkloadTimings>> {
-  const { foregrounds, span, watcherPid } = request
-  const times: Partial<Record<ForegroundWorkload, number[]>> = {}
-  for (const name of foregrounds) {
-    const iterate = iterations[name]
-    const warm = performance.now() + WARM_UP
-    while (performance.now() < warm) await iterate()
-    if (watcherPid !== undefined) process.kill(watcherPid, SIMULATED_INPUT_SIGNAL)
-    const end = performance.now() + span
-    const durations: number[] = []
-    while (performance.now() < end) durations.push(await iterate())
-    times[name] = durations
+/** Returns the iteration times of each block. */
+async function measure({ foreground, span, blocks }: MeasurementRequest): Promise<number[][]> {
+  const run = async (duration: number): Promise<number[]> => {
+    const times: number[] = []
+    for (const end = performance.now() + duration; performance.now() < end; )
+      times.push(await iterations[foreground]())
+    return times
   }
-  return times
+  // A launch starts cold anyway.
+  if (foreground !== 'launch') await run(WARM_UP)
+  return Array.fromAsync(blocks, (block) => {
+    if (block !== null) process.kill(block.pid, block.signal)
+    return run(span)
+  })
 }

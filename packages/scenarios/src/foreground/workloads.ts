@@ -32,7 +32,7 @@ const PAGE = 4096
 const FILE_PAGES = 4096
 const READS = 32
 /** A small application. Its launch maps a large executable, starts threads, and loads and compiles code. */
-const APPLICATION = "for (const name of ['https', 'crypto', 'zlib', 'readline', 'stream/web']) require(name)"
+const APPLICATION = "for (const name of ['crypto', 'zlib']) require(name)"
 
 const nap = new Int32Array(new SharedArrayBuffer(4))
 

@@ -26,3 +26,7 @@ export const CONDITIONS_UNDER_DEFAULT_RULES = [
   'frozen',
   'returning',
 ] as const satisfies readonly InterferenceCondition[]
+
+/** The conditions that follow each other without a pause when the user returns, in that order. */
+export const RETURN_SEQUENCE = ['returning', 'alone', 'frozen', 'alone-again'] as const
+export type SteadyCondition = Exclude<InterferenceCondition, 'returning' | 'frozen' | 'alone-again'>

@@ -3,11 +3,7 @@ import { type Milliseconds, shuffled, systemRandom } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { FOREGROUND_WORKLOADS } from '../foreground/workloads.ts'
 import type { FleetLauncher } from '../launcher.ts'
-import {
-  CONDITIONS_UNDER_DEFAULT_RULES,
-  INTERFERENCE_CONDITIONS,
-  type InterferenceCondition,
-} from './conditions.ts'
+import { INTERFERENCE_CONDITIONS, type SteadyCondition } from './conditions.ts'
 import {
   chooseLeastCertain,
   type InterferenceReport,
@@ -22,15 +18,15 @@ export interface InterferencePlan {
   readonly executor: ExecutorPolicy
 }
 
-/**
- * How long one workload is timed under one condition. A round times one workload under several conditions, within about a
- * second. Noise that lasts longer than that affects all of them alike.
- */
-const BLOCK: Milliseconds = 80
-/** The first rounds of each workload cover all conditions. Fewer give no usable confidence interval. */
+/** How long one workload is timed under one condition. Noise that lasts longer than a few blocks affects a whole round alike. */
+const BLOCK: Milliseconds = 40
+/** The rounds of each workload under the conditions that do not decide the verdict. Fewer give no usable confidence interval. */
 const SURVEY_ROUNDS = 5
-/** The later rounds cover only what the verdict needs. */
-const DECIDING_CONDITIONS = ['alone', 'alone-again', ...CONDITIONS_UNDER_DEFAULT_RULES] as const
+/** The rounds of each workload that show how much it scatters. */
+const FIRST_RETURNS = 8
+const STEADY_CONDITIONS: readonly SteadyCondition[] = INTERFERENCE_CONDITIONS.filter(
+  (name) => name !== 'returning' && name !== 'frozen' && name !== 'alone-again',
+)
 
 export interface MeasuredInterference extends InterferenceReport {
   readonly rounds: number
@@ -54,20 +50,20 @@ export async function measureInterference(
   const testbed = await InterferenceTestbed.open(launcher, executor, signal)
   try {
     const measured: MeasurementRound[] = []
-    const survey = Array.from({ length: SURVEY_ROUNDS }, () => FOREGROUND_WORKLOADS).flat()
-    while (measured.length < survey.length || performance.now() < end) {
-      const surveyed = survey[measured.length]
-      const foreground = surveyed ?? chooseLeastCertain(measured)
-      const blocks: Partial<Record<InterferenceCondition, ConditionSample>> = {}
+    const record = (round: MeasurementRound): void =>
+      onRound(measured.push(round), Math.max(0, end - performance.now()))
+    const repeat = (count: number) => Array.from({ length: count }, () => FOREGROUND_WORKLOADS).flat()
+    for (const foreground of repeat(SURVEY_ROUNDS)) {
+      const blocks: Partial<Record<SteadyCondition, ConditionSample>> = {}
       // A new random order in each round spreads drift and carry-over effects over all conditions.
-      for (const condition of shuffled(
-        surveyed ? INTERFERENCE_CONDITIONS : DECIDING_CONDITIONS,
-        systemRandom,
-      ))
+      for (const condition of shuffled(STEADY_CONDITIONS, systemRandom))
         blocks[condition] = await testbed.measure(condition, foreground, BLOCK, signal)
-      measured.push(blocks)
-      onRound(measured.length, Math.max(0, end - performance.now()))
+      record(blocks)
     }
+    for (const foreground of repeat(FIRST_RETURNS))
+      record(await testbed.measureReturn(foreground, BLOCK, signal))
+    while (performance.now() < end)
+      record(await testbed.measureReturn(chooseLeastCertain(measured), BLOCK, signal))
     const autogroup = hasAutogroup()
     return {
       ...judgeInterference(measured, autogroup, systemRandom),

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { AskeeError, type Milliseconds } from '@askee/core'
 import { SIMULATED_INPUT_SIGNAL } from '@askee/freezer'
-import type { ForegroundProcessMessage, MeasurementRequest, WorkloadTimings } from '../foreground/main.ts'
+import type { ForegroundProcessMessage, MeasurementRequest } from '../foreground/main.ts'
 
 /** How long to wait for the input watcher, which starts slowly on a busy machine. */
 const WATCHER_TIMEOUT: Milliseconds = 30_000
@@ -13,10 +13,6 @@ const POLL: Milliseconds = 200
 export class SimulatedUser {
   readonly #programs: ChildProcess
   #agent = 0
-  /** The pid of the agent's input watcher. */
-  #watcher = 0
-  /** The time of the last simulated input, on the clock of `performance.now()`. */
-  lastInput: Milliseconds = Number.NEGATIVE_INFINITY
 
   private constructor(programs: ChildProcess) {
     this.#programs = programs
@@ -41,32 +37,19 @@ export class SimulatedUser {
   async attach(agent: number, stoppedPids: readonly number[]): Promise<void> {
     this.#send({ stoppedPids })
     this.#agent = agent
-    this.#watcher = await watcherOf(agent)
+    await watcherOf(agent)
   }
 
-  touch(): void {
-    this.lastInput = performance.now()
-    try {
-      process.kill(this.#watcher, SIMULATED_INPUT_SIGNAL)
-    } catch {
-      // The watcher exited with its agent. The next request to that agent reports it.
-    }
-  }
-
-  /** Runs the foreground workloads and returns the duration of each iteration. */
-  async work(request: MeasurementRequest): Promise<Partial<WorkloadTimings>> {
+  /** Runs a foreground workload, and returns the iteration times of each block. */
+  async work(request: MeasurementRequest): Promise<number[][]> {
     const answer = messageOf(this.#programs)
     this.#send(request)
-    return (await answer) as Partial<WorkloadTimings>
+    return (await answer) as number[][]
   }
 
-  /** Like {@link work}, but simulates input at the moment when timing starts. */
-  async workAfterInput(request: MeasurementRequest): Promise<Partial<WorkloadTimings>> {
-    // The watcher exits after a while without tasks, and a new one starts with the next task.
-    this.#watcher = await watcherOf(this.#agent)
-    const times = await this.work({ ...request, watcherPid: this.#watcher })
-    this.lastInput = performance.now() - request.span
-    return times
+  /** Returns the signal that simulates input. The watcher exits after a while without tasks, and a new one starts with the next. */
+  async findInput(): Promise<{ pid: number; signal: NodeJS.Signals }> {
+    return { pid: await watcherOf(this.#agent), signal: SIMULATED_INPUT_SIGNAL }
   }
 
   stop(): void {
@@ -104,7 +87,7 @@ async function watcherOf(agent: number): Promise<number> {
           'pgrep is needed, and missing (Debian: apt install procps)',
         )
       if (performance.now() > deadline)
-        throw new AskeeError('interference/watcher', 'the input watcher is not running: no task has started')
+        throw new AskeeError('interference/watcher', 'no task has started. Is this computer busy?')
     }
     await sleep(POLL)
   }

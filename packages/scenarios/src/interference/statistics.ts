@@ -96,8 +96,8 @@ function weightedP99(rounds: readonly (readonly number[])[]): (weights: readonly
 
 /**
  * Decides whether a slowdown is within `limit`.
- * @param noise the apparent slowdown between two runs without load. If the confidence interval of this noise is wider than half
- * the limit, the verdict is never `pass`
+ * @param noise the apparent slowdown between two runs without load. Unless its confidence interval lies within the limit on
+ * both sides, the verdict is never `pass`
  */
 export function judgeSlowdown(
   { least, high }: Slowdown,
@@ -105,7 +105,7 @@ export function judgeSlowdown(
   limit: number,
 ): InterferenceVerdict {
   if (least > Math.max(limit, noise.high)) return 'fail'
-  return high < limit && noise.high - noise.low <= limit / 2 ? 'pass' : 'inconclusive'
+  return Math.max(high, noise.high, -noise.low) < limit ? 'pass' : 'inconclusive'
 }
 
 /** `fail` if any verdict fails, `pass` if all pass, and otherwise `inconclusive`. */

@@ -1,5 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { availableParallelism, setPriority } from 'node:os'
+import type { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Milliseconds } from '@askee/core'
 import type { CpuUsageProfile } from '@askee/governor/rules'
@@ -9,28 +11,28 @@ import { loadModule } from '@askee/workloads'
 import type { WorkloadTimings } from '../foreground/main.ts'
 import type { ForegroundWorkload } from '../foreground/workloads.ts'
 import type { Fleet, FleetAgent, FleetLauncher } from '../launcher.ts'
-import type { InterferenceCondition } from './conditions.ts'
+import { type InterferenceCondition, RETURN_SEQUENCE, type SteadyCondition } from './conditions.ts'
 import { SimulatedUser } from './simulated-user.ts'
 
 /** Time for caches and CPU frequencies to adapt to a new condition. */
-const SETTLE: Milliseconds = 100
+const SETTLE: Milliseconds = 40
 /** How long to wait for tasks to start or resume. If an overloaded machine takes longer, the report shows it. */
 const START_TIMEOUT: Milliseconds = 30_000
 const RESUME_TIMEOUT: Milliseconds = 2000
 const POLL: Milliseconds = 10
 /** In the condition `returning`: the time from the end of a measurement until the rules count the user as away again. */
-const AWAY_MARGIN: Milliseconds = 200
+const AWAY_MARGIN: Milliseconds = 30
+/** How long the workload `launch` may take on a quiet machine. */
+const MAX_LAUNCH: Milliseconds = 100
 const NICEST = 19
 /** Source of the busy loop that the control conditions run. It ends by itself in case it is never killed. */
-const BUSY_LOOP = 'for (const end = Date.now() + 30_000; Date.now() < end; );'
+const BUSY_LOOP = 'console.log(); for (const end = Date.now() + 30_000; Date.now() < end; );'
 /**
  * Rules that disable the network, CPU, battery and temperature limits. `FREEZE_RULES` adds a memory limit that is always
  * exceeded, so that the tasks are frozen.
  */
 const UNLIMITED_RULES = 'metered: work\nprocessor: off\nnetwork: off\nbattery: off\ntemperature: off\n'
 const FREEZE_RULES = `${UNLIMITED_RULES}memory: 0 %`
-/** An empty rules file selects the default rules. */
-const DEFAULTS = ''
 /** The start of the range in which the tasks count primes. Counting takes hours, so the tasks outlast the measurement. */
 const FIRST = 10n ** 11n
 const LAST = 10n ** 12n
@@ -65,6 +67,7 @@ export class InterferenceTestbed {
   readonly #fleet: Fleet
   readonly #user: SimulatedUser
   readonly #agents: Agents
+  #lastInput: Milliseconds = Number.NEGATIVE_INFINITY
   /** The name of the volunteer's executor. */
   readonly executor: string
 
@@ -110,28 +113,73 @@ export class InterferenceTestbed {
 
   /** Times one foreground workload under one condition. */
   async measure(
-    condition: InterferenceCondition,
+    condition: SteadyCondition,
     foreground: ForegroundWorkload,
     span: Milliseconds,
     signal: AbortSignal,
   ): Promise<ConditionSample> {
-    const end = await this.#enter(condition, span, signal)
+    const end = await this.#enter(condition, signal)
     try {
-      // A real requester runs on another machine, so it must not use CPU time here.
-      process.kill(this.#agents.requester.pid, 'SIGSTOP')
-      const readTicks = (): readonly CpuTicks[] =>
-        [this.#agents.volunteer.pid, this.#user.pid].map(readCpuTicks).filter((ticks) => ticks !== null)
-      const before = readTicks()
-      if (!condition.startsWith('alone')) await sleep(SETTLE, undefined, { signal })
-      const request = { foregrounds: [foreground], span }
-      // The simulated input arrives while all tasks are running.
-      const times = await (condition === 'returning'
-        ? this.#user.workAfterInput(request)
-        : this.#user.work(request))
-      return { times, ...cpuPercentages(before, readTicks()) }
+      const before = await this.#settle(signal)
+      const [times = []] = await this.#user.work({ foreground, span, blocks: [null] })
+      return { times: { [foreground]: times }, ...cpuPercentages(before, this.#readTicks()) }
     } finally {
       await end()
     }
+  }
+
+  /**
+   * Times one workload while the user returns: input arrives while all tasks run, and then the agent is suspended, resumed and
+   * suspended again. The workload never pauses, because a virtual CPU that has slept runs at another speed.
+   */
+  async measureReturn(
+    foreground: ForegroundWorkload,
+    span: Milliseconds,
+    signal: AbortSignal,
+  ): Promise<Record<(typeof RETURN_SEQUENCE)[number], ConditionSample>> {
+    const { pid } = this.#agents.volunteer
+    // The user must count as present until the agent has been suspended for the second time.
+    const away = RETURN_SEQUENCE.length * (foreground === 'launch' ? MAX_LAUNCH : span) + AWAY_MARGIN
+    await sleep(Math.max(0, this.#lastInput + away - performance.now()), undefined, { signal })
+    this.#wake()
+    await this.#compute(whenAwayRules(away), signal)
+    const input = await this.#user.findInput()
+    const before = await this.#settle(signal)
+    const atInput = this.#readTicks()
+    const [stop, resume] = [
+      { pid, signal: 'SIGSTOP' },
+      { pid, signal: 'SIGCONT' },
+    ] as const
+    this.#lastInput = performance.now()
+    const blocks = await this.#user.work({ foreground, span, blocks: [input, stop, resume, stop] })
+    const [computing, afterwards] = [
+      cpuPercentages(before, atInput),
+      cpuPercentages(atInput, this.#readTicks()),
+    ]
+    const [returning = [], alone = [], frozen = [], again = []] = blocks
+    const sample = (times: number[], cpu = afterwards): ConditionSample => ({
+      times: { [foreground]: times },
+      ...cpu,
+    })
+    return {
+      returning: sample(returning, computing),
+      alone: sample(alone),
+      frozen: sample(frozen),
+      'alone-again': sample(again),
+    }
+  }
+
+  /** Lets a new condition take effect, and returns the CPU ticks from before. */
+  async #settle(signal: AbortSignal): Promise<readonly CpuTicks[]> {
+    // A real requester runs on another machine, so it must not use CPU time here.
+    process.kill(this.#agents.requester.pid, 'SIGSTOP')
+    const before = this.#readTicks()
+    await sleep(SETTLE, undefined, { signal })
+    return before
+  }
+
+  #readTicks(): readonly CpuTicks[] {
+    return [this.#agents.volunteer.pid, this.#user.pid].map(readCpuTicks).filter((ticks) => ticks !== null)
   }
 
   async close(): Promise<void> {
@@ -147,31 +195,13 @@ export class InterferenceTestbed {
   }
 
   /** Sets up a condition, and returns the function that ends it. Between conditions, all agents and tasks are suspended. */
-  async #enter(
-    condition: InterferenceCondition,
-    span: Milliseconds,
-    signal: AbortSignal,
-  ): Promise<() => Promise<void>> {
+  async #enter(condition: SteadyCondition, signal: AbortSignal): Promise<() => Promise<void>> {
     switch (condition) {
       case 'alone':
-      case 'alone-again':
         return async () => undefined
       case 'idle':
         process.kill(this.#agents.idle.pid, 'SIGCONT')
         return async () => void process.kill(this.#agents.idle.pid, 'SIGSTOP')
-      case 'frozen': {
-        this.#wake()
-        this.#user.touch()
-        await this.#agents.volunteer.client.setRules({ text: DEFAULTS })
-        return () => this.#rest()
-      }
-      case 'returning': {
-        const away = Math.ceil(span + AWAY_MARGIN)
-        await sleep(Math.max(0, this.#user.lastInput + away - performance.now()), undefined, { signal })
-        this.#wake()
-        await this.#compute(whenAwayRules(away), signal)
-        return () => this.#rest()
-      }
       case 'computing-quiet':
       case 'computing-normal':
       case 'computing':
@@ -181,6 +211,7 @@ export class InterferenceTestbed {
       case 'control-normal':
       case 'control-nice': {
         const hogs = Array.from({ length: availableParallelism() }, () => startBusyLoop(condition))
+        await Promise.all(hogs.map(({ stdout }) => once(stdout as Readable, 'data', { signal })))
         return async () => {
           for (const one of hogs) one.kill('SIGKILL')
         }
@@ -215,7 +246,10 @@ export class InterferenceTestbed {
 /** Starts a process that keeps one CPU busy, at normal or at the lowest priority. */
 function startBusyLoop(condition: 'control-normal' | 'control-nice'): ChildProcess {
   const isNice = condition === 'control-nice'
-  const child = spawn(process.execPath, ['--eval', BUSY_LOOP], { stdio: 'ignore', detached: isNice })
+  const child = spawn(process.execPath, ['--eval', BUSY_LOOP], {
+    stdio: ['ignore', 'pipe', 'ignore'],
+    detached: isNice,
+  })
   if (isNice && child.pid !== undefined) setPriority(child.pid, NICEST)
   return child
 }
