@@ -8,7 +8,7 @@ import type {
   RunSubmission,
   SubmittedRunView,
 } from '@askee/client'
-import { AskeeError, systemTimers } from '@askee/core'
+import { AskeeError, getOrInsert, systemTimers } from '@askee/core'
 import { formatDuration, parseDuration } from '@askee/core/text'
 import { MIB } from '@askee/core/units'
 import type { PreparedTask, ProgramFile } from '@askee/wasi'
@@ -16,10 +16,11 @@ import { listAdvice } from '../campaign/advice.ts'
 import { resolveLimits } from '../campaign/defaults.ts'
 import {
   assertInputSize,
+  type CampaignInput,
+  type InputUploader,
   inputFromBytes,
   MAX_INLINE_INPUT_BYTES,
   MAX_INLINE_TOTAL_BYTES,
-  type TaskInput,
 } from '../campaign/inputs.ts'
 import { MAX_FUEL, MAX_MEMORY_MB, MAX_OUTPUT_KB, MAX_TASK_TIME } from '../campaign/limits.ts'
 import { planCampaign, prepareWithinLimits } from '../campaign/plan.ts'
@@ -161,40 +162,47 @@ async function encodeInputs(
   run: RunSubmission,
   kind: PreparedTask['kind'],
   readBlock: ReadBlock,
-): Promise<TaskInput[]> {
-  const { encodeProgramInput } = await import('@askee/wasi')
+): Promise<CampaignInput[]> {
+  const { encodeProgramInputParts } = await import('@askee/wasi')
   const read = async (content: Task['stdin']): Promise<Uint8Array> =>
     typeof content === 'string' ? readBlock(content) : Buffer.from(content?.base64 ?? '', 'base64')
   const readFiles = (files: Task['files'] = {}): Promise<ProgramFile[]> =>
     Promise.all(Object.entries(files).map(async ([path, content]) => ({ path, bytes: await read(content) })))
   const common = await readFiles(run.files)
-  const encode = async (task: Task): Promise<Uint8Array> => {
+  const seeds = new Map<Task, Uint8Array>()
+  const encode = async (task: Task): Promise<Uint8Array[]> => {
     const [args, stdin, own] = [task.args ?? run.args, await read(task.stdin), await readFiles(task.files)]
     const files = [...own, ...common]
     if (kind === 'task') {
-      if (args.length <= 1 && files.length === 0) return stdin
+      if (args.length <= 1 && files.length === 0) return [stdin]
       throw usageError(`${args[0]} is not a WASI program: it takes no arguments and no files`)
     }
     const clash = own.find(({ path }) => Object.hasOwn(run.files ?? {}, path))
     if (clash !== undefined) throw createDuplicatePathError(clash.path)
-    const seed =
+    const seed = getOrInsert(seeds, task, () =>
       task.seed === undefined
         ? own.reduce((hash, { bytes }) => hash.update(bytes), createHash('sha256').update(stdin)).digest()
-        : Buffer.from(task.seed, 'hex')
-    return encodeProgramInput({ args, env: run.env ?? {}, stdin, files, seed })
+        : Buffer.from(task.seed, 'hex'),
+    )
+    return encodeProgramInputParts({ args, env: run.env ?? {}, stdin, files, seed })
   }
-  const inputs: TaskInput[] = []
+  const inputs: CampaignInput[] = []
   let totalBytes = 0
   for (const [i, task] of run.tasks.entries()) {
     if ((i + 1) % INPUTS_PER_TURN === 0) await systemTimers.sleep(0)
-    const input = inputFromBytes(await encode(task))
-    assertInputSize(`input ${i}`, input.length)
-    totalBytes += input.length
+    const parts = await encode(task)
+    const length = parts.reduce((sum, part) => sum + part.byteLength, 0)
+    assertInputSize(`input ${i}`, length)
+    totalBytes += length
     // Encoding an input again when it is sent bounds the memory.
-    async function* content(): AsyncGenerator<Uint8Array> {
-      yield await encode(task)
+    const deferred = {
+      digest: '',
+      length,
+      async upload(send: InputUploader): Promise<void> {
+        this.digest = await send(await encode(task))
+      },
     }
-    inputs.push(totalBytes <= MAX_INLINE_TOTAL_BYTES ? input : { ...input, content })
+    inputs.push(totalBytes <= MAX_INLINE_TOTAL_BYTES ? inputFromBytes(Buffer.concat(parts)) : deferred)
   }
   return inputs
 }
