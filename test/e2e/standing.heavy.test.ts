@@ -71,6 +71,18 @@ it('TRU-7 a repaired machine finishes the job in which it was quarantined, with 
   expect(await row(project, machine)).toMatchObject({ own: true, standing: { status: 'admitted' } })
 }, 240_000)
 
+it('PER-7 a quarantined machine that is replaced finishes its job once it is readmitted', async () => {
+  const { project, machine, job } = await catchFaultyMachine('replace')
+  const shares = await machine.client.splitPersonality({ total: 5, threshold: 3 })
+  await machine.stop()
+  const next = await mesh.host('replace-new')
+  await next.client.restorePersonality(shares.slice(0, 3))
+  await agree(next, (await project.client.createInvitation(TERMS)).link)
+  await expect.poll(async () => (await row(project, next))?.standing?.status).toBe('quarantined')
+  await project.client.changeVolunteer(next.node, { readmit: true })
+  await expectRightResults(project, job)
+}, 240_000)
+
 it('PER-7 a replaced machine finishes the job that its old node began', async () => {
   const project = await mesh.host('move-project')
   const [old, next] = [await mesh.host('move-old'), await mesh.host('move-new')]

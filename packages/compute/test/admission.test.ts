@@ -112,13 +112,14 @@ describe('a private invitation', () => {
     await statusOf(blocked).toBe('blocked')
   })
 
-  it('CMP-17 marks its machines as the researcher’s own, until they are removed', async () => {
+  it('CMP-17 marks its machines as the researcher’s own, except while they are removed', async () => {
     const { admission } = await invitingRequester({ isOwn: true })
     const one = await join({ secrets: [SECRET] })
     await cluster.eventually(() => admission.isOwn(one.id)).toBe(true)
     admission.change(one.id, { decision: 'removed' })
-    admission.change(one.id, { decision: 'approved' })
     expect(admission.isOwn(one.id)).toBe(false)
+    admission.change(one.id, { decision: 'approved' })
+    expect(admission.isOwn(one.id)).toBe(true)
   })
 
   it('CMP-17 lets no single result stand once an own machine is removed', async () => {

@@ -105,8 +105,11 @@ async function handleOffer(ctx: HandlerContext, from: NodeId, offer: Offer): Pro
       `the node lacks features that the tasks need: ${missing.join(', ')}`,
     )
   const { predecessors } = ctx.admission.lineageOf(from)
-  if (campaign.state.nodes[from]?.accused && wasReleased(ctx, campaign, from))
-    await ctx.loop.feed(campaign, { type: 'readmitted', now: clock.now(), node: from })
+  // A node inherits the accusations of its predecessors.
+  for (const node of [...(predecessors ?? []), from]) {
+    if (campaign.state.nodes[node]?.accused && wasReleased(ctx, campaign, from))
+      await ctx.loop.feed(campaign, { type: 'readmitted', now: clock.now(), node })
+  }
   if (campaign.state.nodes[from]?.accused)
     throw new AskeeError('compute/excluded', 'the node was proven wrong in this campaign')
   const isAuditable = campaign.state.config.referee !== undefined && ctx.notices?.onProbation.has(from)

@@ -11,26 +11,27 @@ const CHECK_HARDWARE = 'Test its memory and cooling. After a repair, ask the pro
 export const ADMISSION_REASONS: Readonly<
   Record<`admission/${Exclude<StandingStatusView, 'admitted'>}`, string>
 > = {
-  'admission/waiting': 'A project has yet to approve this computer. Work starts by itself once it does.',
-  'admission/invitation-needed': 'A project takes only computers with a private invitation. Ask it for one.',
+  'admission/waiting': 'The project has yet to approve this computer. Work starts by itself once it does.',
+  'admission/invitation-needed':
+    'The project takes only computers with a private invitation. Ask it for one.',
   'admission/invitation-ended': 'The private invitation was withdrawn or has expired. Ask for a new one.',
   'admission/invitation-full':
     'The private invitation was used by as many computers as it allows. Ask for a new one.',
-  'admission/fleet-only': 'A project takes only the computers of its own fleet.',
+  'admission/fleet-only': 'The project takes only the computers of its own fleet.',
   'admission/removed':
-    'A project has removed this computer. A new private invitation lets it take part again.',
-  'admission/blocked': 'A project has blocked this computer.',
+    'The project has removed this computer. A new private invitation lets it take part again.',
+  'admission/blocked': 'The project has blocked this computer. Only its researcher can undo that.',
   'admission/retired':
-    'A project has retired this computer, because its personality was restored on another. To help as a new computer: askee leave --erase, and join again.',
-  'admission/quarantined': `A project has excluded this computer, because it gave a wrong result. ${CHECK_HARDWARE}`,
-  'admission/isolated': `A project has excluded this computer, because a result of it was proven wrong. ${CHECK_HARDWARE}`,
-  'admission/reported': `A project has excluded this computer until it passes audits, because another project found a wrong result. ${CHECK_HARDWARE}`,
+    'The project has retired this computer, because its personality was restored on another. To help as a new computer: askee leave --erase, and join again.',
+  'admission/quarantined': `The project has excluded this computer, because it gave a wrong result. ${CHECK_HARDWARE}`,
+  'admission/isolated': `The project has excluded this computer, because a result of it was proven wrong. ${CHECK_HARDWARE}`,
+  'admission/reported': `The project has excluded this computer until it passes audits, because another project found a wrong result. ${CHECK_HARDWARE}`,
   'admission/suspected':
-    'A project has excluded this computer, because it behaves unusually or another computer seems to use its keys.',
+    'The project has excluded this computer, because it behaves unusually or another computer seems to use its keys.',
   'admission/stopped':
-    'A project knows that this computer has stopped. If its disk is a copy, give it an id of its own: askee leave --erase, and join again.',
+    'The project knows that this computer has stopped. If its disk is a copy, give it an id of its own: askee leave --erase, and join again.',
   'admission/probation':
-    'A project has readmitted this computer, and checks each of its results for a while.',
+    'The project has readmitted this computer, and checks each of its results for a while.',
 }
 
 /**

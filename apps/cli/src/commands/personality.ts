@@ -194,7 +194,7 @@ function recoveryText(recovery: NonNullable<PersonalityView['recovery']>): strin
   const { outcome, observations, confidence } = recovery
   const known = `${formatCount(observations, 'interaction')} remembered, confidence ${confidence.toFixed(2)}`
   const meaning = {
-    new: 'its partners do not recognize it yet',
+    new: 'too few partners have confirmed it yet, which its standing in projects does not depend on',
     restored: 'its partners recognize it',
     hybrid: 'some of its partners recognize it',
   }

@@ -19,7 +19,7 @@ const DESCRIPTIONS: Readonly<Record<StandingStatusView, string>> = {
   suspected: 'it behaves unusually, or another machine seems to use its keys',
   reported: 'a project that you follow found a wrong result',
   stopped:
-    'it has stopped itself, because its disk was copied or reset after it had joined. On each copy run askee leave --erase, and join again. Take disk images before the agent first starts',
+    'it has stopped itself, because its disk was copied or reset after it had joined. On each copy, not here, run askee leave --erase, and join again. Take disk images before the agent first starts',
 }
 
 /** Describes a standing to the researcher: its reason, its end and the command that changes it. */
@@ -27,5 +27,6 @@ export function describeStanding({ status, until, command }: StandingView): stri
   const isWorking = status === 'admitted' || status === 'probation'
   const end = until === null ? '' : ` until ${formatUtcMinute(until)}`
   const text = isWorking ? DESCRIPTIONS[status] : `it gets no work${end}: ${DESCRIPTIONS[status]}`
-  return makeCommandsPasteable(command === null ? text : `${text}. To change that: ${command}`)
+  // The other commands are for the volunteer's machine, and must not name this one's data directory.
+  return command === null ? text : `${text}. To change that: ${makeCommandsPasteable(command)}`
 }

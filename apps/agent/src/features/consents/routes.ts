@@ -160,12 +160,13 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
       assertMayGrant()
       return toConsentView(consents.resume(params.id))
     },
-    revoke: ({ params: { id }, body }) =>
-      consentService.revoke(
-        id,
-        body.reason,
-        related(id, body.wholeProject).map((one) => one.id),
-      ),
+    revoke: ({ params: { id }, body }) => {
+      const others = related(id, body.wholeProject).map((one) => one.id)
+      // The id that an earlier agreement printed still ends the relationship.
+      const isOver = ['revoked', 'expired'].includes(consents.show(id).phase) && others.length > 0
+      const [first = id, ...rest] = isOver ? others : [id, ...others]
+      return consentService.revoke(first, body.reason, rest)
+    },
     revokeAll: ({ body }) => consentService.revoke('all', body.reason),
     consents: ({ query }) =>
       consents

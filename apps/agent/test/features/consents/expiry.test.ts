@@ -251,12 +251,20 @@ describe('the relationship with a project', () => {
     expect(await liveIds()).toEqual([narrower.id, other.id])
   })
 
+  it('CON-9 ends by the id of a consent that was replaced', async () => {
+    const first = await agree('replaced', {})
+    const second = await agree('replaced', {})
+    await volunteer.revoke(first.id, 'enough')
+    expect((await volunteer.consent(second.id)).live).toBe(false)
+  })
+
   it('CON-9 ends as a whole, with its suspended consents and its reminders', async () => {
+    await agree('live', {})
     await agree('expired earlier', { lifetimeMs: DAY })
     await volunteer.suspend((await agree('suspended earlier', {})).id, 'later')
     skipped += 2 * DAY
     const [first = ''] = await liveIds()
-    expect((await volunteer.revoke(first, 'enough')).consents).toHaveLength(3)
+    expect((await volunteer.revoke(first, 'enough')).consents).toHaveLength(2)
     expect([await liveIds(), await volunteer.expiringConsents()]).toEqual([[], []])
   })
 
