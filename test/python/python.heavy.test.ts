@@ -117,6 +117,24 @@ print([askee.map(work, [draws] * 2, batch_size=2).values() for draws in (False, 
     expect(await python.run('readme.py')).toBe(await python.run('-c', here))
   })
 
+  it('CMP-21 restarts a long task once, with checkpoints', async () => {
+    const code = `import askee
+def spin(_):
+    while True: pass
+askee.map(spin, [0], f=0, compare="off")`
+    writeFileSync(at('endless.py'), code)
+    await python.run('endless.py')
+    const [{ id = '' } = {}] = await requester.client.campaigns()
+    let longest = 0
+    const hasRestarted = async (): Promise<boolean> => {
+      const now = (await requester.client.campaigns())[0]?.progress?.cpuTimeMs ?? longest
+      longest = Math.max(longest, now)
+      return now < longest
+    }
+    await waitForCondition('the task has restarted', hasRestarted, 1800)
+    await requester.client.cancelled(id, 'enough')
+  })
+
   it('WSM-8 WSM-5 resumes a task after its volunteer has restarted', async () => {
     // The task must last for several progress reports, even on a fast machine.
     const rounds = 150_000_000

@@ -43,6 +43,8 @@ export class ModuleCache {
     const { module, resources } = permit.manifest
     // Instrumentation lowers the declared memory to the campaign's limit, so the limit is part of the key.
     const key = `${permit.consent}/${module}/${resources.memoryBytes}`
+    // A browser can throttle and stop a task only between its steps.
+    if (this.#context.executor.describe().name === 'browser') this.#upgraded.set(key, true)
     if (!this.#upgraded.has(key)) {
       const found = await this.#cache.get(key, signal, (wanted) =>
         this.#load(permit, key, !needsCheckpoints, wanted),

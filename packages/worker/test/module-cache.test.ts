@@ -37,10 +37,13 @@ it('CMP-21 adds checkpoints to a large module once a task needs them, and prepar
     expect(surveyModule(bytes).exports.includes('step')).toBe(!isProvisional)
     return !isProvisional
   }
-  const restart = (): ModuleCache => new ModuleCache(context as never)
+  const restart = (name = 'native'): ModuleCache =>
+    new ModuleCache({ ...context, executor: { describe: () => ({ name }) } } as never)
   expect([await hasCheckpoints(restart(), false), downloads]).toEqual([false, 1])
   const cache = restart()
   expect([await hasCheckpoints(cache, false), downloads]).toEqual([false, 1])
   expect([await hasCheckpoints(cache, true), await hasCheckpoints(cache, false)]).toEqual([true, true])
   expect([await hasCheckpoints(restart(), false), downloads]).toEqual([true, 2])
+  disk.clear()
+  expect(await hasCheckpoints(restart('browser'), false)).toBe(true)
 }, 120_000)
