@@ -117,3 +117,16 @@ export function readProcFile(path: string): string {
 export function readPeakMb(pid: number): number {
   return Number(/^VmHWM:\s+(\d+)/m.exec(readProcFile(`${pid}/status`))?.[1] ?? 0) / 1000
 }
+
+/** Samples the peak memory of an agent's largest descendant. */
+export function watchSandbox(agent: number): { stop(): void; peak(): number } {
+  const descendants = (pid: number): number[] =>
+    (readProcFile(`${pid}/task/${pid}/children`).match(/\d+/g) ?? [])
+      .map(Number)
+      .flatMap((child) => [child, ...descendants(child)])
+  let peak = 0
+  const timer = setInterval(() => {
+    peak = Math.max(peak, ...descendants(agent).map(readPeakMb))
+  }, 500)
+  return { stop: () => clearInterval(timer), peak: () => peak }
+}

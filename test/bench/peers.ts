@@ -10,7 +10,7 @@ import { askee, waitForCommandExit } from '../e2e/askee.ts'
 import { assertOutputs, buildFifths, writeInputs } from '../e2e/fifths.ts'
 import { AgentMeshFixture } from '../e2e/mesh.ts'
 import { PythonEnvironment } from '../python/environment.ts'
-import { CpuTimeMeter, readPeakMb } from './cpu-time.ts'
+import { CpuTimeMeter, readPeakMb, watchSandbox } from './cpu-time.ts'
 import { type BenchmarkResult, formatFigure, type ProgressLogger } from './measure.ts'
 import {
   isInstalled,
@@ -52,9 +52,22 @@ export async function measurePeers(log: ProgressLogger): Promise<BenchmarkResult
     if (isInstalled('condor_master')) schedulers.push(await startCondor(mesh.directory))
     const results = await measurePrograms(lab, schedulers)
     if (IS_SMOKE_RUN) return results
-    results.push(...(await measureFunctions(lab, schedulers.slice(0, 2))))
-    const [requester, volunteer] = schedulers[0]?.daemons.map((pid) => formatFigure(readPeakMb(pid))) ?? []
-    log(`M-31: peak memory: requester's agent ${requester} MB, volunteer's agent ${volunteer} MB`)
+    const [requester = 0, volunteer = 0] = schedulers[0]?.daemons ?? []
+    const children = watchSandbox(volunteer)
+    results.push(...(await measureFunctions(lab, schedulers.slice(0, 2)).finally(children.stop)))
+    const [agentMb, childMb] = [readPeakMb(volunteer), children.peak()]
+    log(`M-31: peak memory of the requester's agent: ${formatFigure(readPeakMb(requester))} MB`)
+    results.push({
+      id: 'M-31',
+      what: "peak memory of the volunteer's agent",
+      value: agentMb,
+      unit: 'MB',
+      least: 500,
+      aim: 300,
+      better: 'lower',
+      references: [{ what: 'its largest child process', value: childMb }],
+      control: { what: 'both together', value: agentMb + childMb },
+    })
     return results
   } finally {
     stopRaising()
@@ -92,6 +105,8 @@ async function measureFunctions(lab: Lab, schedulers: readonly Scheduler[]): Pro
   const first = await lab.compare('the first scikit-learn result', schedulers, runClient('fit'))
   const warm = await lab.compare('a warm call', schedulers, (one) => lab.callRepeatedly(one))
   const optimizer = await lab.compare('differential_evolution', schedulers, runClient('optimize'))
+  // It makes the snapshot that a lone first task does without, and appears only in the log.
+  await lab.compare('the second scikit-learn result', schedulers, runClient('fit'))
   const cold = first.get('Askee') as Cost
   const plusCold = (costs: Costs): [string, Cost] => [
     'with the preparation of the runtime',

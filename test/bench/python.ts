@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { AgentMeshFixture, grantTestConsent, TEST_CONSENT_PURPOSE } from '../e2e/mesh.ts'
 import { PythonEnvironment } from '../python/environment.ts'
-import { readPeakMb, readProcessCpuTime, readProcFile } from './cpu-time.ts'
+import { readPeakMb, readProcessCpuTime, watchSandbox } from './cpu-time.ts'
 import { type BenchmarkResult, formatFigure, type ProgressLogger } from './measure.ts'
 import { median } from './statistics.ts'
 
@@ -133,17 +133,4 @@ async function measureCalls(time: Time, rounds: number): Promise<BenchmarkResult
     latency('a call through a warm Executor, from submit to result', trivial, 1, 0.2),
     latency('the same for a call that imports scikit-learn', learn, 2, 0.5),
   ]
-}
-
-/** Samples the peak memory of an agent's largest descendant. */
-function watchSandbox(agent: number): { stop(): void; peak(): number } {
-  const descendants = (pid: number): number[] =>
-    (readProcFile(`${pid}/task/${pid}/children`).match(/\d+/g) ?? [])
-      .map(Number)
-      .flatMap((child) => [child, ...descendants(child)])
-  let peak = 0
-  const timer = setInterval(() => {
-    peak = Math.max(peak, ...descendants(agent).map(readPeakMb))
-  }, 500)
-  return { stop: () => clearInterval(timer), peak: () => peak }
 }

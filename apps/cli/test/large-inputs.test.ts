@@ -22,7 +22,7 @@ async function createFixture(names: readonly string[], bytes: number) {
   return fixture
 }
 
-describe('large input files', () => {
+describe('large input files', { timeout: 120_000 }, () => {
   it.each([true, false])('CMP-21 keep their encoding and seed (the agent hashes: %s)', async (canHash) => {
     const { agent, run } = await createFixture(['a'], MIB)
     agent.isOlder = !canHash
@@ -42,15 +42,25 @@ describe('large input files', () => {
     expect(results()).toMatchObject({ 'a.out': 'a', 'b.out': 'c' })
   })
 
-  it('CMP-21 are read after the first task has been submitted', async () => {
+  it('CMP-21 are read after the first task has been submitted, and must not change until then', async () => {
     const { agent, run, write, results } = await createFixture(['a', 'b'], 65 * MIB)
-    agent.onSubmit = () => {
-      if (agent.requests.length === 0) write('b', 'c'.repeat(MIB))
-      return undefined
-    }
+    agent.onSubmit = () => void write('b', 'c'.repeat(MIB))
+    await expect(run(['a', 'b'])).rejects.toThrow('b was changed while it was sent')
+    agent.onSubmit = () => undefined
     expect(await run(['a', 'b'])).toMatchObject({ code: 0 })
-    expect(agent.requests.map(({ job }) => job?.id)).toEqual([undefined, '0'.repeat(64)])
+    expect(agent.requests.map(({ taskNames }) => taskNames)).toEqual([['a'], ['b']])
     expect(results()).toMatchObject({ 'a.out': 'a', 'b.out': 'c' })
+  })
+
+  it('CMP-21 are not sent on once the first campaign has been cancelled', async () => {
+    const { agent, run, at } = await createFixture(['a', 'b', 'c'], MIB)
+    truncateSync(at('a'), 32 * MIB)
+    truncateSync(at('b'), 192 * MIB)
+    agent.cancelledIndex = 0
+    agent.onCancel = vi.fn()
+    expect(await run(['a', 'b', 'c'])).toMatchObject({ code: 1 })
+    expect(agent.requests.map(({ taskNames }) => taskNames)).toEqual([['a'], ['b']])
+    expect(agent.onCancel).toHaveBeenCalledOnce()
   })
 
   it('CMP-21 must not change between two attempts to submit them', async () => {

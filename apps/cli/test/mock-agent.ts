@@ -51,6 +51,8 @@ export class MockAgent {
   isIdempotent = true
   /** Called for each submission, with a function that creates its campaign. Returning `cut` drops the connection. */
   onSubmit: (create: () => void) => 'cut' | undefined | Promise<'cut' | undefined> = () => undefined
+  /** The campaign that is listed as cancelled. */
+  cancelledIndex = -1
   onCancel = (): void => {}
   /** Whether the peers accept outputs above 16 MiB. */
   largeOutputs = true
@@ -185,7 +187,8 @@ export class MockAgent {
   }
 
   #summary(index: number): unknown {
-    const state = this.#stalled.has(index) || this.reopened.length > 0 ? 'running' : 'finished'
+    const isRunning = this.#stalled.has(index) || this.reopened.length > 0
+    const state = index === this.cancelledIndex ? 'cancelled' : isRunning ? 'running' : 'finished'
     const { inputs, idempotencyKey, admission, job } = this.requests[index] as CampaignSubmission
     const counts = { submitted: 0, tasks: inputs.length, accepted: 0, undecided: 0 }
     return {

@@ -1,7 +1,8 @@
 import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
-import { AskeeError, digestOf, type Mesh } from '@askee/core'
+import { AskeeError, digestOf, type Mesh, silentLogger } from '@askee/core'
 import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { LeaseJournal } from '../../worker/src/lease-journal.ts'
 import { Cluster, createCampaignSpec, expectFinished } from './support/cluster.ts'
 import { honestTask, type TaskFunction } from './support/function-executor.ts'
 
@@ -63,6 +64,19 @@ async function startNight(size: number) {
     },
   }
 }
+
+it('CMP-9 stores no inline input under a digest that is not its own', async () => {
+  const keep = vi.fn(async () => () => {})
+  const data = { input: digestOf(Uint8Array.of(1)), bytes: Uint8Array.of(2), result: null, signed: {} }
+  const context = {
+    gated: { keep },
+    leaseData: { get: () => data },
+    ledger: () => null,
+    logger: silentLogger,
+  }
+  await new LeaseJournal(context as never).save([{ id: 'lease', consent: 'c' } as never])
+  expect(keep).not.toHaveBeenCalled()
+})
 
 it.for([
   { size: 0, first: 'volunteer' },

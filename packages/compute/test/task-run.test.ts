@@ -89,6 +89,8 @@ describe('a task run', () => {
     const components = {
       ...supervision(time),
       intervalOf: () => 0,
+      isPaused: () => false,
+      stopping: () => new AbortController().signal,
       modules: { get: () => upgraded },
       init: {
         checkpointFuel: 10n * STEP_FUEL,

@@ -27,7 +27,7 @@ AGENT = """
             self.count = len(tasks)
             self.stalls, state.stalls = state.stalls, False
         def __len__(self): return self.count
-        def _has_open_tasks(self): return self.stalls
+        def _is_computing(self): return self.stalls
         def cancel(self, reason): self.cancelled.set()
         def next_update(self):
             if not self.tasks: return None
@@ -49,18 +49,18 @@ def campaign_sizes(script):
 
 
 class Rounds(unittest.TestCase):
-    def test_short_calls_are_merged_into_one_task_from_the_second_round_on(self):
-        self.assertEqual(campaign_sizes("round(); round(); round(batch_size=4)"), [4, 1, 2])
+    def test_short_calls_are_merged_into_one_task_from_the_third_map_on(self):
+        self.assertEqual(campaign_sizes("round(); round(); round(); round(batch_size=4)"), [4, 4, 1, 2])
 
     def test_long_calls_stay_spread_out(self):
-        self.assertEqual(campaign_sizes("state.call = 10**10; round(); round()"), [4, 4])
+        self.assertEqual(campaign_sizes("state.call = 10**10; round(); round(); round()"), [4, 4, 4])
 
     def test_one_round_with_fewer_tasks_separates_imports_from_work(self):
-        self.assertEqual(campaign_sizes("state.start = 2 * 10**9; [round() for _ in range(4)]"), [4, 2, 1, 1])
-        self.assertEqual(campaign_sizes("state.call = 10**9; [round() for _ in range(4)]"), [4, 2, 4, 4])
+        self.assertEqual(campaign_sizes("state.start = 2 * 10**9; [round() for _ in range(5)]"), [4, 4, 2, 1, 1])
+        self.assertEqual(campaign_sizes("state.call = 10**9; [round() for _ in range(5)]"), [4, 4, 2, 4, 4])
 
     def test_merged_calls_that_take_long_are_spread_out_again(self):
-        self.assertEqual(campaign_sizes("round(); state.stalls, _calls._MERGED_SECONDS = True, 0; round()"), [4, 1, 4])
+        self.assertEqual(campaign_sizes("round(); round(); state.stalls, _calls._MERGED_SECONDS = True, 0; round()"), [4, 4, 1, 4])
 
     def test_a_loop_is_compared_ever_more_rarely_unless_a_result_differs(self):
         script = """
@@ -68,8 +68,9 @@ class Rounds(unittest.TestCase):
                 results = askee.map(function, [0], local=True, **options)
                 results.values()
                 return results.comparison["compared"]
-            same = lambda x: x
+            logged = lambda function: lambda x: function(x)
+            same = logged(lambda x: x)
             print([compared(same) for _ in range(5)], compared(same, compare="error"))
-            print([compared(lambda x: "SANDBOX" in os.environ) for _ in range(5)])
+            print([compared(logged(lambda x: "SANDBOX" in os.environ)) for _ in range(5)])
         """
         self.assertEqual(run(script), ["[1, 1, 1, 1, 0] 1", "[1, 1, 1, 1, 1]"])

@@ -56,6 +56,7 @@ class Shipping(unittest.TestCase):
             @dataclasses.dataclass
             class Model(Base):
                 size: int = 1
+                flag = True
                 def __lt__(self, other): return self.size < other.size
                 def rate(self, by=1): return 1
                 def alias(self): return 1
@@ -76,12 +77,12 @@ class Shipping(unittest.TestCase):
             Model.rate, Model.alias, Model.wrapped, Model.twice = rate, Model.other, doubled(Model.wrapped), doubled(Model.twice)
             Model.__call__, Model.static, Model.value = lambda self: 6, staticmethod(math.sqrt), property(lambda self: 7)
             Model.inherited = Pair.total = helper.Imported.rate = helper.Hidden.rate = fractions.Fraction.conjugate = rate
-            del Model.gone
+            del Model.gone, Model.flag
             Fraction = fractions.Fraction
             def work(_):
                 one = Model()
                 own = one.rate(), one.alias(), one.wrapped(), one.twice(), one.kept(), one.gone(), one(), one.static(4), one.value
-                return *own, one.inherited(), one >= one, Pair(1, 2).total(), helper.Imported().rate(), helper.use(), Fraction(1).conjugate()
+                return *own, hasattr(one, "flag"), one.inherited(), one >= one, Pair(1, 2).total(), helper.Imported().rate(), helper.use(), Fraction(1).conjugate()
             print(askee.map(work, [0], local=True, compare="off").values()[0], work(0), sep="\\n")
         """
         helper = "class Imported:\n def rate(self): return 1\nclass Hidden:\n def rate(self): return 1\ndef use(): return Hidden().rate()"

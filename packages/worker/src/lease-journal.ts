@@ -211,6 +211,8 @@ export class LeaseJournal {
     if (entry.version === version) return
     const [digest, bytes] = result === null ? [data.input, data.bytes] : [result.outputDigest, result.output]
     if (bytes !== null && digest !== EMPTY_DIGEST && !entry.pins.has(digest)) {
+      // The requester chose both an inline input and its digest. Storing them unchecked would let it replace another's block.
+      if (result === null && digestOf(bytes) !== digest) return
       const unpin = await gated.keep(permitOf(data), null, bytes, digest)
       // The lease may have ended or finished during the write.
       const isCurrent = this.#entries.get(lease.id) === entry && leaseData.get(lease.id)?.result === result

@@ -23,7 +23,7 @@ export class ModuleCache {
   readonly #stored: InstrumentedModuleStore
   readonly #cache: LruCache<string, InstrumentedModule>
   readonly #passes = new Semaphore(CONCURRENT_PASSES)
-  /** The keys of the provisional modules for which a task has needed checkpoints. */
+  /** The keys of the provisional modules that have been given checkpoints. */
   readonly #upgraded = new BoundedMap<string, true>(256)
 
   constructor(context: WorkerContext) {
@@ -44,15 +44,18 @@ export class ModuleCache {
     // Instrumentation lowers the declared memory to the campaign's limit, so the limit is part of the key.
     const key = `${permit.consent}/${module}/${resources.memoryBytes}`
     // A browser can throttle and stop a task only between its steps.
-    if (this.#context.executor.describe().name === 'browser') this.#upgraded.set(key, true)
+    const mayBeProvisional = !needsCheckpoints && this.#context.executor.describe().name !== 'browser'
     if (!this.#upgraded.has(key)) {
       const found = await this.#cache.get(key, signal, (wanted) =>
-        this.#load(permit, key, !needsCheckpoints, wanted),
+        this.#load(permit, key, mayBeProvisional, wanted),
       )
-      if (!(found.isProvisional && needsCheckpoints)) return found
-      this.#upgraded.set(key, true)
+      if (mayBeProvisional || !found.isProvisional) return found
     }
-    return this.#cache.get(`${key}/upgraded`, signal, (wanted) => this.#load(permit, key, false, wanted))
+    const upgraded = await this.#cache.get(`${key}/upgraded`, signal, (wanted) =>
+      this.#load(permit, key, false, wanted),
+    )
+    this.#upgraded.set(key, true)
+    return upgraded
   }
 
   /** Empties the cache. Tasks that are waiting for a module still get it. */
@@ -73,7 +76,7 @@ export class ModuleCache {
       (await this.#stored.load(permit, key)) ??
       (mayBeProvisional ? await this.#stored.load(permit, provisionalKey) : undefined)
     if (stored !== undefined) return stored
-    const fetched = await gated.fetch(permit, module, { maxBytes: MAX_MODULE_BYTES, signal })
+    let fetched = await gated.fetch(permit, module, { maxBytes: MAX_MODULE_BYTES, signal })
     // A guarded module's manifest may state less, for older nodes. The consent bounds the process either way.
     const memoryBytes = Math.max(resources.memoryBytes, readMemoryGuardLimit(fetched) ?? 0)
     const isProvisional =
@@ -82,7 +85,12 @@ export class ModuleCache {
       surveyModule(fetched).exports.includes('run')
     const options = { abi: 'askee', maxMemoryBytes: memoryBytes, checkpoints: !isProvisional } as const
     // Only instrumentation is serialized, because a requester can make a download arbitrarily slow.
-    const pass = () => instrumentInThread(fetched, options, signal)
+    const pass = () => {
+      const running = instrumentInThread(fetched, options, signal)
+      // The original can be freed before the result arrives.
+      fetched = new Uint8Array()
+      return running
+    }
     const { bytes, admission, withoutCheckpoints: reason } = await this.#passes.use(1, pass, signal)
     if (reason !== undefined) logger.warn({ module, reason }, 'tasks of this module have no checkpoints')
     const common = {

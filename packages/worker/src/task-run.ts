@@ -63,8 +63,7 @@ export class TaskRun {
   #progress: TaskSnapshot | undefined
   #fuel = 0n as Fuel
   #spooledBytes = 0
-  /** Aborts the preparation of a module with checkpoints. Set once that has begun. */
-  #upgrade: AbortController | undefined
+  #isUpgrading = false
   /** The newest spooled checkpoint. The run holds a reference, because it resumes from it even if it could not be recorded. */
   #spooled: Promise<StoredCheckpoint | undefined> | undefined
 
@@ -99,7 +98,6 @@ export class TaskRun {
         return { ...ended, cpuTime, isResumed: (this.#progress?.inherited ?? null) !== null }
       }
     } finally {
-      this.#upgrade?.abort()
       exchange.withdraw(lease.id)
       await this.#spooled?.then((stored) => stored?.release('delete'))
     }
@@ -112,7 +110,15 @@ export class TaskRun {
     const { lease, signal } = run
     signal.throwIfAborted()
     const { outcome, spent } = await this.#runSegment(onStart)
-    if (outcome.kind === 'killed' && isProvisional && !this.#task.isProvisional) return undefined
+    if (outcome.kind === 'killed' && isProvisional && !this.#task.isProvisional) {
+      lostWork.add(permit, {
+        task: lease.task,
+        kind: 'progress-lost',
+        code: 'checkpoint/unsupported',
+        cpuTime: spent,
+      })
+      return undefined
+    }
     if (outcome.kind === 'checkpointed') {
       await this.#save(outcome, spent)
       // The process may be waiting to continue, with all the task's memory.
@@ -266,13 +272,16 @@ export class TaskRun {
    * progress reports renew the lease.
    */
   #restartWithCheckpoints(execution: RunningTaskHandle): void {
-    if (this.#upgrade !== undefined) return
-    const { modules, logger } = this.#context
+    if (this.#isUpgrading) return
+    this.#isUpgrading = true
+    const { modules, logger, timers, isPaused, stopping } = this.#context
     const { permit, run } = this.#task
-    this.#upgrade = new AbortController()
-    const signal = AbortSignal.any([run.signal, this.#upgrade.signal])
+    // If the task finishes first, the work goes on for later tasks, until the worker pauses or stops.
+    const paused = new AbortController()
+    const stopPolling = timers.every(TASK_POLL_PERIOD, () => isPaused() && paused.abort())
+    const signal = AbortSignal.any([run.signal, stopping(), paused.signal])
     const restart = async (): Promise<void> => {
-      const module = await modules.get(permit, signal, true)
+      const module = await modules.get(permit, signal, true).finally(stopPolling)
       this.#task = { ...this.#task, ...module, isProvisional: undefined }
       await execution.kill('its module has checkpoints now')
     }

@@ -1,6 +1,6 @@
 /** Sends a large input file with one read, one hash and no copy in this process. The agent computes the task's digest. */
 import { createHash } from 'node:crypto'
-import { accessSync, constants } from 'node:fs'
+import { accessSync, constants, type Stats } from 'node:fs'
 import { digestOf } from '@askee/core'
 import { MIB } from '@askee/core/units'
 import type { PreparedTask } from '@askee/wasi'
@@ -26,10 +26,13 @@ export class LargeInput {
   readonly length: number
   readonly #job: JobDefinition
   readonly #encode: Encoder
+  readonly #stats: Stats
   #digests: InputDigests | undefined
 
   /** @throws AskeeError the errors of an unreadable, oversized or misnamed input */
-  constructor(job: JobDefinition, size: number, encode: Encoder) {
+  constructor(job: JobDefinition, stats: Stats, encode: Encoder) {
+    const { size } = stats
+    this.#stats = stats
     const path = job.input.path ?? ''
     this.#job = job
     this.#encode = encode
@@ -65,7 +68,10 @@ export class LargeInput {
   }
 
   #read(): { sourceDigest: string; parts: readonly Uint8Array[] } {
+    const path = this.#job.input.path ?? ''
     const source = this.#job.input.read()
+    if (source.byteLength !== this.#stats.size || tryStat(path)?.mtimeMs !== this.#stats.mtimeMs)
+      throw createFileChangedError(path)
     const sourceDigest = this.#digests?.sourceDigest ?? digestOf(source)
     return { sourceDigest, parts: this.#encode(this.#job, source, sourceDigest) }
   }
@@ -84,6 +90,6 @@ export async function createLargeInputFinder(
   return (job) => {
     const { path } = job.input
     const found = path === null || path === '/dev/stdin' || job.label !== '' ? undefined : tryStat(path)
-    return found?.isFile() && found.size >= MIN_BYTES ? new LargeInput(job, found.size, encode) : undefined
+    return found?.isFile() && found.size >= MIN_BYTES ? new LargeInput(job, found, encode) : undefined
   }
 }

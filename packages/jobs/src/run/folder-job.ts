@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { CampaignSummaryView, ControlClient, NodeStatusView } from '@askee/client'
 import { errorCode } from '@askee/core'
 import { escapeTerminalText, formatCount } from '@askee/core/text'
+import { retryAcrossAgentRestarts } from '../campaign/restarts.ts'
 import { assertAgentHasOptions, buildJobRules, type CampaignPlan } from '../campaign/send.ts'
 import { usageError } from '../errors.ts'
 import { type Emit, note, warning } from '../events.ts'
@@ -75,6 +76,20 @@ export class FolderJob {
         `${options.outputDir} was run with --admit ${admit}, which new tasks would not inherit. Repeat that option, or name another mode. Nothing was sent.`,
       ),
     )
+  }
+
+  /**
+   * Cancels the newest of this run's campaigns if the user or the failure limit has cancelled an earlier one while it was sent.
+   * @returns whether the job has been cancelled
+   */
+  async followCancellation(sent: readonly string[]): Promise<boolean> {
+    const [newest, ...earlier] = sent.toReversed()
+    if (newest === undefined || earlier.length === 0) return false
+    const listed = await retryAcrossAgentRestarts(this.#client, () => this.#client.campaigns(), this.#emit)
+    const stopped = listed.find(({ id, state }) => state === 'cancelled' && earlier.includes(id))
+    if (stopped === undefined) return false
+    await this.#client.cancelled(newest, stopped.cancelled ?? 'cancelled').catch(ignoreEnded)
+    return true
   }
 
   async cancel(id: string): Promise<void> {

@@ -303,8 +303,11 @@ class MeshRun {
     for (const id of new Set(fresh.map(({ name }) => this.#record.entries.get(name)?.campaign ?? '')))
       if (this.#stored.get(id)?.fetched) await this.#client.annotateCampaign(id, { fetched: false })
     reserveResultNames(fresh, this.#record, outputDir, this.#emit, isOnlyCopy)
-    for (const batch of [...this.#pending, ...splitIntoBatches(fresh)])
-      await this.#submit(batch, assertUnchanged)
+    const sent: string[] = []
+    for (const batch of [...this.#pending, ...splitIntoBatches(fresh)]) {
+      sent.push(await this.#submit(batch, assertUnchanged))
+      if (await this.#job.followCancellation(sent)) break
+    }
     const before = this.#tasks.length - this.#unsent.length
     if (before > 0)
       this.#emit(
@@ -327,7 +330,7 @@ class MeshRun {
     )
   }
 
-  async #submit({ idempotencyKey, tasks }: Batch, assertUnchanged: () => void): Promise<void> {
+  async #submit({ idempotencyKey, tasks }: Batch, assertUnchanged: () => void): Promise<string> {
     const { limits, options, status } = this.#plan
     const { memoryBytes, outputBytes, wallTime } = limits
     const common = {
@@ -360,6 +363,7 @@ class MeshRun {
     this.#emit(
       note('submitted', `campaign ${campaign}: ${formatCount(tasks.length, 'task')}, f = ${options.f}`),
     )
+    return campaign
   }
 
   async wait(): Promise<void> {

@@ -62,8 +62,8 @@ class _Round:
     failed: list[_Batch] = field(default_factory=list)
     #: The items that are sent again with a task each, because they share state that cannot be reset.
     separate: list[Item] = field(default_factory=list)
-    #: Cancels the campaign of merged calls that turn out to be long.
-    timer: threading.Timer | None = None
+    #: Whether its calls were merged into few tasks, and whether it was cancelled because they took long.
+    is_merged: bool = False
     is_overdue: bool = False
 
 
@@ -104,6 +104,8 @@ class Calls:
         #: The campaigns so far. Batches that fail add more.
         self.campaigns: list[Campaign] = []
         self.progress = progress
+        #: Whether the second campaign has replaced the first.
+        self.is_respread = False
         self._job = job
         self._options = options = job.options
         self._sample: Sample | None = None
@@ -127,19 +129,19 @@ class Calls:
         if job.seed is None:
             job.seed = self._shipment.derive_seed([item.call for item in (items if is_whole_job else items[:1])])
         self._shipment.seed = job.seed
-        self._function = items[0].call[0]
-        self._history = history_of(self._function)
+        self._code = self._shipment.identify(items[0].call)
+        self._history = history_of(self._code)
         self._size = size = self._batch_size(len(items))
-        if options.batch_size is None and not options.local:
+        # The second `map` call is often the real job, after a short trial.
+        if options.batch_size is None and not options.local and self._history.rounds > is_whole_job:
             size = max(size, math.ceil(len(items) / self._history.useful_tasks(len(items))))
         batches = self._batches(items, size)
         # A snapshot is part of the work that an idempotency key stands for, so it must not depend on earlier runs.
         self._may_skip_snapshot = len(batches) == 1 and options.idempotency_key is None
         self._names = {name for batch in batches for name in batch.parcel.names}
-        sampled = job.comparison.select(self._function, self._history, len(items), self._runtime.sampling)
+        sampled = job.comparison.select(items[0].call[0], self._history, len(items), self._runtime.sampling)
         self._send(batches, splits=0)
-        if size > self._size:
-            self._limit_duration(self._rounds[0], self.campaigns[0])
+        self._rounds[0].is_merged = size > self._size
         if sampled:
             parcel = self._shipment.pack({items[at].index: items[at].call for at in sampled})
             self._sample = Sample(job.comparison, parcel, self._shared_files(parcel.values), self._shipment.classes)
@@ -166,23 +168,30 @@ class Calls:
     def _record_history(self) -> None:
         if self._count:
             self._history.record(self._count, len(self.campaigns[0]) if self.campaigns else 0, self._fuel if len(self.campaigns) == 1 else 0)
-            self._history.has_differed |= any(self._job.comparison.outcomes.values())
-            remember(self._function, self._history)
+            self._history.outcomes |= set(self._job.comparison.outcomes.values())
+            remember(self._code, self._history)
             self._count = 0
 
-    def _limit_duration(self, merged: _Round, campaign: Campaign) -> None:
-        def cancel() -> None:
-            with contextlib.suppress(AskeeError):
-                # A campaign that has all its results may still be auditing them.
-                if campaign._has_open_tasks():
-                    merged.is_overdue = True
-                    campaign.cancel("its calls take longer than in the last round, and are sent again in more tasks")
+    def _next_update(self, current: _Round, campaign: Campaign) -> Result | None:
+        """Waits for a result. Cancels merged calls that take long, but only now that the caller will send them again."""
+        if not current.is_merged or current.is_overdue:
+            return campaign.next_update()
+        arrived = threading.Event()
 
-        merged.timer = threading.Timer(_MERGED_SECONDS, cancel)
-        merged.timer.daemon = True
+        def watch() -> None:
+            while not arrived.wait(_MERGED_SECONDS):
+                with contextlib.suppress(AskeeError):
+                    if campaign._is_computing() and not arrived.is_set():
+                        current.is_overdue = True
+                        return campaign.cancel("its calls take longer than in the last round, and are sent again in more tasks")
+
         # Early releases of Python 3.12 start no thread once the script has ended.
         with contextlib.suppress(RuntimeError):
-            merged.timer.start()
+            threading.Thread(target=watch, daemon=True).start()
+        try:
+            return campaign.next_update()
+        finally:
+            arrived.set()
 
     def _receive(self) -> list[Result] | None:
         if not self._rounds:
@@ -195,13 +204,12 @@ class Calls:
                 self._rounds.popleft()
             return results
         current.campaign.progress = self.progress
-        task = current.campaign.next_update()
+        task = self._next_update(current, current.campaign)
         if task is None:
-            if current.timer is not None:
-                current.timer.cancel()
             sizes = (self._size if current.is_overdue else math.ceil(len(one.items) / _PARTS) for one in current.failed)
             parts = [part for one, size in zip(current.failed, sizes) for part in self._batches(one.items, size)]
             if parts:
+                self.is_respread |= current.is_overdue
                 self._send(parts, current.splits + (not current.is_overdue))
             if self._is_cancelled:
                 self._rounds.popleft()
@@ -365,7 +373,7 @@ class Results(Iterator[Result], Queued):
     @property
     def confidence(self) -> dict[str, Any] | None:
         """See `Campaign.confidence`; its `summary` includes that of `comparison`. None with `local=True`."""
-        found = next((campaign.confidence for campaign in self._calls.campaigns), None)
+        found = next((campaign.confidence for campaign in self._calls.campaigns[self._calls.is_respread :]), None)
         return found and {**found, "summary": f"{found['summary'].rstrip('.')}. {self.comparison['summary']}"}
 
     @property

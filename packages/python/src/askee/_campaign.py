@@ -175,8 +175,10 @@ class Campaign(Iterator[Result], Queued):
         """Cancels the remaining work. Results that were already accepted are kept."""
         _interrupts.cancel(self.id, self._agent, reason)
 
-    def _has_open_tasks(self) -> bool:
-        return any(task["result"] is None for task in self._agent.ask("GET", f"/v1/campaigns/{self.id}/overview")["tasks"])
+    def _is_computing(self) -> bool:
+        """Whether a volunteer has reported progress on an unfinished task, and the campaign is not held."""
+        found: Any = next((one for one in self._agent.ask("GET", "/v1/campaigns") if one["id"] == self.id), {})
+        return found.get("state") == "running" and "progress" in found and not found.get("held")
 
     def _schedule(self, change: dict[str, int]) -> None:
         try:

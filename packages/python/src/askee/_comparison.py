@@ -24,7 +24,7 @@ from ._difference import Difference, judge, likely_cause
 from ._errors import AskeeError, ResultDiffers, ResultDiffersWarning
 from ._files import Files
 from ._guest_main import ANSWER_FILE
-from ._history import History, key_of
+from ._history import History
 from ._request import Options
 from ._runtime import CODE_FOLDER, staged
 from ._shipping import Parcel
@@ -60,7 +60,7 @@ class Comparison:
 
     def select(self, function: Any, history: History, count: int, sampling: Mapping[str, Any] | None) -> list[int]:
         """Returns the positions of the calls of a group that the command's `sampling` selects."""
-        key = key_of(function)
+        key = getattr(function, "__code__", type(function))
         self._groups[key] += 1
         if self.options.compare == "off" or self._obstacle or self._groups[key] < self._next_group.get(key, 1):
             return []
@@ -75,7 +75,7 @@ class Comparison:
         if self._groups[key] == 1:
             history.jobs += 1
             is_due = history.jobs <= _SAMPLED_JOBS or history.jobs in (sampling["groupFactor"] ** power for power in range(32))
-            if not (is_due or history.has_differed or self.options.compare == "error"):
+            if not (is_due or history.outcomes != {False} or self.options.compare == "error"):
                 self._is_repetition = True
                 return []
         return [int(at * (count - 1) + 0.5) for at in sampling["positions"]]

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import functools
 import math
 import threading
 import time
@@ -23,8 +22,10 @@ class History:
 
     #: The number of `map` calls and executors that have used the function.
     jobs: int = 0
-    #: Whether a result has differed from that of the researcher's own Python.
-    has_differed: bool = False
+    #: Whether results were compared with the researcher's own Python (True if one differed).
+    outcomes: frozenset[bool] = frozenset()
+    #: The number of rounds that have ended.
+    rounds: int = 0
     used_at: float = 0.0
     #: The tasks and the fuel of the last round, each divided by its number of calls.
     _last: tuple[float, float] | None = None
@@ -33,6 +34,7 @@ class History:
 
     def record(self, calls: int, tasks: int, fuel: int) -> None:
         """:param fuel: 0 for a round that did not run as planned"""
+        self.rounds += 1
         earlier, self._last = self._last, (tasks / calls, fuel / calls) if fuel else None
         if earlier and self._last and earlier[0] != self._last[0]:
             slope = (earlier[1] - self._last[1]) / (earlier[0] - self._last[0])
@@ -54,22 +56,16 @@ _lock = threading.Lock()
 _histories: dict[Any, History] = {}
 
 
-def key_of(function: Any) -> Any:
-    """Identifies a function, although a library may wrap it anew for each round."""
-    while isinstance(function, functools.partial):
-        function = function.func
-    return getattr(function, "__code__", type(function))
-
-
-def history_of(function: Any) -> History:
+def history_of(code: Any) -> History:
+    """:param code: the result of `Shipment.identify`"""
     with _lock:
         for key in [key for key, one in _histories.items() if time.monotonic() - one.used_at > _PAUSE_SECONDS]:
             del _histories[key]
-        return _histories.setdefault(key_of(function), History(used_at=time.monotonic()))
+        return _histories.setdefault(code, History(used_at=time.monotonic()))
 
 
-def remember(function: Any, history: History) -> None:
+def remember(code: Any, history: History) -> None:
     """Restarts the pause at the end of a round, which may have taken longer than the pause."""
     with _lock:
         history.used_at = time.monotonic()
-        _histories[key_of(function)] = history
+        _histories[code] = history

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import enum
 import functools
 import types
 from collections.abc import Callable, Collection, Iterator
@@ -37,7 +38,7 @@ def changed_members(kind: type, statement: ast.ClassDef, own: Collection[str], c
             # A wrapper may come from one of the statement's decorators, or from a later assignment.
             is_changed = len(written) < len(functions) and (not is_decorated or can_send(value))
         elif functions:
-            is_changed = not (is_decorated or _is_assigned_in(statement, name)) or can_send(value)
+            is_changed = not (is_decorated or name in _assigned_names(statement)) or can_send(value)
         else:
             # Metaclasses and class decorators add private helpers.
             is_changed = (bool(nodes) and not is_decorated) or (not name.startswith("_") and can_send(value))
@@ -47,8 +48,11 @@ def changed_members(kind: type, statement: ast.ClassDef, own: Collection[str], c
 
 
 def deleted_members(kind: type, statement: ast.ClassDef) -> list[str]:
-    """Returns the names of the methods that the statement defines and the class no longer has."""
-    names = (_mangled(node.name, statement) for node in statement.body if isinstance(node, ast.FunctionDef))
+    """Returns the names that the statement defines and the class no longer has."""
+    if issubclass(kind, (enum.Enum, tuple)):
+        return []
+    methods = [node.name for node in statement.body if isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef))]
+    names = (_mangled(name, statement) for name in (*methods, *_assigned_names(statement)))
     return [name for name in names if name not in vars(kind)]
 
 
@@ -100,6 +104,6 @@ def _is_defined_by(function: types.FunctionType, node: Any, kind: type) -> bool:
     return code.co_name == node.name and code.co_firstlineno == min(lines) and function.__qualname__ == f"{kind.__qualname__}.{node.name}"
 
 
-def _is_assigned_in(statement: ast.ClassDef, name: str) -> bool:
-    targets = (one for node in statement.body if isinstance(node, (ast.Assign, ast.AnnAssign)) for one in ast.walk(node))
-    return any(isinstance(one, ast.Name) and isinstance(one.ctx, ast.Store) and one.id == name for one in targets)
+def _assigned_names(statement: ast.ClassDef) -> list[str]:
+    nodes = (one for node in statement.body if isinstance(node, (ast.Assign, ast.AnnAssign)) for one in ast.walk(node))
+    return [one.id for one in nodes if isinstance(one, ast.Name) and isinstance(one.ctx, ast.Store)]

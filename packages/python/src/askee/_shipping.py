@@ -87,6 +87,10 @@ class Shipment:
     def derive_seed(self, calls: list[Call]) -> int:
         return int.from_bytes(hashlib.sha256(self._pickle(calls)[0]).digest()[:16], "little")
 
+    def identify(self, call: Call) -> frozenset[Any]:
+        """Identifies the code that a call runs, although a library may wrap its function anew for each round."""
+        return frozenset(self._pickle([call])[1].code)
+
     def _pickle(self, calls: list[Call]) -> tuple[bytes, _Pickler]:
         """Pickles the calls, then tuples of assignments to modules, then a list of the own modules, classes and precision."""
         file = io.BytesIO()
@@ -148,6 +152,8 @@ class _Pickler(pickle.Pickler):
         #: All names in the pickled code, including attributes.
         self.mentioned: set[str] = set()
         self.values: set[str] = set()
+        #: The pickled functions and classes.
+        self.code: set[Any] = set()
         #: The variables that were sent with functions, for messages.
         self.names: list[str] = []
         self._shipment = shipment
@@ -156,6 +162,10 @@ class _Pickler(pickle.Pickler):
         self._scopes: dict[int, dict[str, Any]] = {}
 
     def reducer_override(self, value: Any) -> Any:
+        if isinstance(value, types.FunctionType):
+            self.code.add(value.__code__)
+        elif callable(value):
+            self.code.add(id(value) if isinstance(value, type) else (type(value), str(getattr(value, "__name__", ""))))
         if isinstance(value, (types.FunctionType, type, CACHED_FUNCTION)):
             return self._definition(value)
         if isinstance(value, types.ModuleType):

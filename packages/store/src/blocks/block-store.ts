@@ -136,14 +136,12 @@ export async function createBlockStore(
   async function verify(block: Block, entry: IndexEntry, bytes?: Uint8Array): Promise<boolean> {
     const { name, digest } = block
     try {
-      // An encrypted file that was written or checked since the start authenticates its digest, which is far faster than hashing.
-      const hash = sealing !== undefined && entry.verified !== undefined ? undefined : createHash('sha256')
-      const length = await read(block, 0, entry.length, (piece, at) => {
-        hash?.update(piece)
+      const hash = createHash('sha256')
+      await read(block, 0, entry.length, (piece, at) => {
+        hash.update(piece)
         bytes?.set(piece, at)
       })
-      if (length !== entry.length || (hash !== undefined && hash.digest('hex') !== digest))
-        throw new AskeeError('blocks/damaged', 'it holds other bytes')
+      if (hash.digest('hex') !== digest) throw new AskeeError('blocks/damaged', 'it holds other bytes')
       return true
     } catch (error) {
       await exclusive.run(async () => {

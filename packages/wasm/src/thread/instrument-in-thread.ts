@@ -3,7 +3,7 @@ import { LARGE_MODULE_BYTES } from '../constants.ts'
 import { ADMISSION_LIMITS } from '../limits.ts'
 import { type InstrumentationOptions, type InstrumentationResult, instrument } from '../pass.ts'
 import { startProcess } from './start-process.ts'
-import { type InstrumentationReply, startThread } from './start-thread.ts'
+import { type InstrumentationReply, type RunningPass, startThread } from './start-thread.ts'
 
 /** Modules up to this size are instrumented on the calling thread, which is about as fast as starting a worker. */
 const IN_PLACE_BYTES = 256 * 1024
@@ -42,6 +42,16 @@ export async function instrumentInThread(
     bytes.byteLength < LARGE_MODULE_BYTES
       ? startThread(new Uint8Array(bytes), pass)
       : startProcess(bytes, pass)
+  // Not awaited, because a suspended function would keep `bytes` in memory.
+  return supervisePass(running, timers, timeLimit, signal)
+}
+
+async function supervisePass(
+  running: RunningPass,
+  timers: Timers,
+  timeLimit: Milliseconds,
+  signal: AbortSignal | undefined,
+): Promise<InstrumentationResult> {
   const { promise, resolve, reject } = Promise.withResolvers<InstrumentationReply>()
   const abort = (): void => reject(signal?.reason)
   const cancelTimer = timers.after(timeLimit, () => {
