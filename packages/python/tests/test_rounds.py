@@ -64,13 +64,13 @@ class Rounds(unittest.TestCase):
 
     def test_a_loop_is_compared_ever_more_rarely_unless_a_result_differs(self):
         script = """
-            def compared(function, **options):
-                results = askee.map(function, [0], local=True, **options)
+            def compared(function, item=0, **options):
+                results = askee.map(function, [item], local=True, **options)
                 results.values()
                 return results.comparison["compared"]
             logged = lambda function: lambda x: function(x)
             same = logged(lambda x: x)
-            print([compared(same) for _ in range(5)], compared(same, compare="error"))
+            print([compared(same) for _ in range(5)], compared(same, compare="error"), compared(same, 9), compared(same, 9), compared(same, 3))
             print([compared(logged(lambda x: "SANDBOX" in os.environ)) for _ in range(5)])
         """
-        self.assertEqual(run(script), ["[1, 1, 1, 1, 0] 1", "[1, 1, 1, 1, 1]"])
+        self.assertEqual(run(script), ["[1, 1, 1, 1, 0] 1 1 1 0", "[1, 1, 1, 1, 1]"])

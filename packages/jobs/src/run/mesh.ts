@@ -304,7 +304,12 @@ class MeshRun {
       if (this.#stored.get(id)?.fetched) await this.#client.annotateCampaign(id, { fetched: false })
     reserveResultNames(fresh, this.#record, outputDir, this.#emit, isOnlyCopy)
     const sent: string[] = []
-    for (const batch of [...this.#pending, ...splitIntoBatches(fresh)]) {
+    const batches = [...this.#pending, ...splitIntoBatches(fresh)]
+    if (batches.length > 1) {
+      const text = `${formatCount(this.#unsent.length, 'task')} go in ${batches.length} campaigns. If this command ends before the last, repeat it to send the rest.`
+      this.#emit(note('submitted', text))
+    }
+    for (const batch of batches) {
       sent.push(await this.#submit(batch, assertUnchanged))
       if (await this.#job.followCancellation(sent)) break
     }

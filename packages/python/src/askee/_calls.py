@@ -129,7 +129,7 @@ class Calls:
         if job.seed is None:
             job.seed = self._shipment.derive_seed([item.call for item in (items if is_whole_job else items[:1])])
         self._shipment.seed = job.seed
-        self._code = self._shipment.identify(items[0].call)
+        self._code, variables = self._shipment.identify(items[0].call)
         self._history = history_of(self._code)
         self._size = size = self._batch_size(len(items))
         # The second `map` call is often the real job, after a short trial.
@@ -139,7 +139,9 @@ class Calls:
         # A snapshot is part of the work that an idempotency key stands for, so it must not depend on earlier runs.
         self._may_skip_snapshot = len(batches) == 1 and options.idempotency_key is None
         self._names = {name for batch in batches for name in batch.parcel.names}
-        sampled = job.comparison.select(items[0].call[0], self._history, len(items), self._runtime.sampling)
+        arguments = [_arguments(item) for item in (items[0], items[-1])]
+        is_new = self._history.exceeds_range([*variables, *arguments[0], *arguments[1]])
+        sampled = job.comparison.select(items[0].call[0], self._history, is_new, len(items), self._runtime.sampling)
         self._send(batches, splits=0)
         self._rounds[0].is_merged = size > self._size
         if sampled:
@@ -336,6 +338,12 @@ class Calls:
             self._rounds[0].separate += batch.items
             return []
         return read_answers(made, [(item.index, item.value) for item in batch.items], self._shipment.classes)
+
+
+def _arguments(item: Item) -> list[Any]:
+    """Returns a call's arguments, with the elements of short tuples apart."""
+    values = [*item.call[1], *item.call[2].values()]
+    return [part for one in values for part in (one if isinstance(one, tuple) and len(one) < 20 else [one])]
 
 
 def _shared_values(batches: Sequence[_Batch]) -> set[str]:

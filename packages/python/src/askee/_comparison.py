@@ -58,8 +58,12 @@ class Comparison:
         self._groups: collections.Counter[Any] = collections.Counter()
         self._next_group: dict[Any, int] = {}
 
-    def select(self, function: Any, history: History, count: int, sampling: Mapping[str, Any] | None) -> list[int]:
-        """Returns the positions of the calls of a group that the command's `sampling` selects."""
+    def select(self, function: Any, history: History, is_new: bool, count: int, sampling: Mapping[str, Any] | None) -> list[int]:
+        """
+        Returns the positions of the calls of a group that the command's `sampling` selects.
+
+        :param is_new: whether the group has larger values than the function's earlier rounds
+        """
         key = getattr(function, "__code__", type(function))
         self._groups[key] += 1
         if self.options.compare == "off" or self._obstacle or self._groups[key] < self._next_group.get(key, 1):
@@ -75,7 +79,7 @@ class Comparison:
         if self._groups[key] == 1:
             history.jobs += 1
             is_due = history.jobs <= _SAMPLED_JOBS or history.jobs in (sampling["groupFactor"] ** power for power in range(32))
-            if not (is_due or history.outcomes != {False} or self.options.compare == "error"):
+            if not (is_due or is_new or history.outcomes != {False} or self.options.compare == "error"):
                 self._is_repetition = True
                 return []
         return [int(at * (count - 1) + 0.5) for at in sampling["positions"]]
@@ -89,7 +93,7 @@ class Comparison:
             summary += f" That is fewer items than planned: {why}." if why else ""
         else:
             default = "the comparison is switched off" if self.options.compare == "off" else "no sampled item has a result"
-            default = "earlier rounds of this function were compared" if self._is_repetition else default
+            default = "earlier rounds of this function, with values as large, were compared" if self._is_repetition else default
             summary = f"Not compared with your own Python: {why or default}."
         return {"compared": compared, "differing": differing, "summary": summary}
 

@@ -2,11 +2,16 @@
 
 from __future__ import annotations
 
+import itertools
 import math
+import numbers
 import threading
 import time
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import Any
+
+from ._codec import is_a
 
 #: After a longer pause, a function's next round counts as its first.
 _PAUSE_SECONDS = 10.0
@@ -31,6 +36,14 @@ class History:
     _last: tuple[float, float] | None = None
     #: The fuel that a task uses before its first call, once two rounds with different batches have shown it.
     _start_fuel: float | None = None
+    _scales: Sequence[float] = ()
+
+    def exceeds_range(self, values: Iterable[Any]) -> bool:
+        """Whether a value is larger than all earlier ones in its place, and so may be the first to overflow."""
+        scales = [_scale(value) for value in values]
+        earlier = list(self._scales) if len(self._scales) == len(scales) else [-1.0] * len(scales)
+        self._scales = list(map(max, earlier, scales))
+        return self._scales != earlier
 
     def record(self, calls: int, tasks: int, fuel: int) -> None:
         """:param fuel: 0 for a round that did not run as planned"""
@@ -50,6 +63,18 @@ class History:
         if self._start_fuel is None and fuel / tasks < _SHORT_TASK_FUEL:
             useful = min(useful, tasks / 2)
         return max(1, math.ceil(useful))
+
+
+def _scale(value: Any, depth: int = 3) -> Any:
+    """Returns the largest number or length in a value. Of a large container, only the first elements count."""
+    if isinstance(value, numbers.Real):
+        return abs(value) if value == value else 0  # noqa: PLR0124
+    if is_a(value, "numpy", "ndarray"):
+        return max(value.size, _scale(value.flat[:100].tolist()))
+    if isinstance(value, (list, tuple, set, dict, range)) and depth > 0:
+        parts = itertools.islice(value.values() if isinstance(value, dict) else value, 100)
+        return max([len(value), *(_scale(one, depth - 1) for one in parts)])
+    return len(value) if isinstance(value, (str, bytes)) or is_a(value, "pandas", "DataFrame") else 0
 
 
 _lock = threading.Lock()

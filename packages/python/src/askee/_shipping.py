@@ -87,9 +87,10 @@ class Shipment:
     def derive_seed(self, calls: list[Call]) -> int:
         return int.from_bytes(hashlib.sha256(self._pickle(calls)[0]).digest()[:16], "little")
 
-    def identify(self, call: Call) -> frozenset[Any]:
-        """Identifies the code that a call runs, although a library may wrap its function anew for each round."""
-        return frozenset(self._pickle([call])[1].code)
+    def identify(self, call: Call) -> tuple[frozenset[Any], list[Any]]:
+        """Identifies the code that a call runs, although a library may wrap it anew for each round. Also returns its variables."""
+        pickler = self._pickle([call])[1]
+        return frozenset(pickler.code), pickler.variables
 
     def _pickle(self, calls: list[Call]) -> tuple[bytes, _Pickler]:
         """Pickles the calls, then tuples of assignments to modules, then a list of the own modules, classes and precision."""
@@ -154,6 +155,8 @@ class _Pickler(pickle.Pickler):
         self.values: set[str] = set()
         #: The pickled functions and classes.
         self.code: set[Any] = set()
+        #: The values of the functions' globals and closures, and the arguments of partial functions.
+        self.variables: list[Any] = []
         #: The variables that were sent with functions, for messages.
         self.names: list[str] = []
         self._shipment = shipment
@@ -162,6 +165,8 @@ class _Pickler(pickle.Pickler):
         self._scopes: dict[int, dict[str, Any]] = {}
 
     def reducer_override(self, value: Any) -> Any:
+        if isinstance(value, functools.partial):
+            self.variables += [*value.args, *value.keywords.values()]
         if isinstance(value, types.FunctionType):
             self.code.add(value.__code__)
         elif callable(value):
@@ -230,6 +235,7 @@ class _Pickler(pickle.Pickler):
         self._modules.require_imports(source.node, function.__name__)
         attributes = {name: getattr(function, name) for name in ("__name__", "__qualname__", "__defaults__", "__kwdefaults__")}
         used = self._used(list(codes_in(code)), function.__globals__)
+        self.variables += [*used.values(), *closure_of(function).values()]
         state = used, closure_of(function), {**attributes, **vars(function)}
         owner = ["", *function.__qualname__.split(".")][-2]
         free = list(code.co_freevars)
