@@ -14,7 +14,7 @@ const ALONE = [
   'packages/sandbox/test/differential.heavy.test.ts',
   'test/chaos/kill.heavy.test.ts',
   'test/crowd/whole-agents.heavy.test.ts',
-  'test/desktop/desktop.heavy.test.ts',
+  'test/desktop/{desktop,self-test}.heavy.test.ts',
   'test/e2e/{interference,offered-share,standby}.heavy.test.ts',
   'test/native/acceptance.heavy.test.ts',
   'test/specs/specs.heavy.test.ts',
