@@ -15,7 +15,7 @@ import { countMissingReplicas, type Leases, leasesByStage, startOf } from './vot
 const MIN_SPEEDUP = 1.25
 /** A node may be this much faster than its results have shown. */
 const MAX_SPEED_ERROR = 1.5
-/** A long task also gets a backup after this multiple of the usual time, to test the claim that it is long. Credible claims are tested later. */
+/** After this multiple of the usual time, any node gets a backup, which tests the claim that the task is long. */
 const TRIAL_AFTER = { unproven: 4, established: 16 }
 /** A backup that is no faster ends after the usual time, or after this fraction of the replica's time if that is longer. */
 const TRIAL_FRACTION = 1 / 16
