@@ -1,5 +1,6 @@
 import { HOUR, MIB, MINUTE, SECOND } from '@askee/core/units'
 import { describe, expect, it } from 'vitest'
+import { drawRun } from '../../../test/fuzz/draw-run.ts'
 import { drawScenario } from '../../../test/fuzz/draw-scenario.ts'
 import { runScenario, type Scenario } from '../src/mesh/scenario.ts'
 
@@ -169,6 +170,12 @@ describe('the real requester and workers on virtual time', () => {
   it('CMP-14 back up no replica that is as quick as the others, when all machines are overloaded', async () => {
     const scenario = drawScenario(307_495_064)
     expect(scenario.profile).toBe('overload')
+    expect((await runScenario(scenario)).world.violation?.message).toBeUndefined()
+  })
+
+  it('CMP-19 keep a newcomer busy in an adaptive job while long tasks occupy all others', async () => {
+    const scenario = drawRun(900_000_238)
+    expect(scenario.jobs[0]?.assurance).toBe('adaptive')
     expect((await runScenario(scenario)).world.violation?.message).toBeUndefined()
   })
 

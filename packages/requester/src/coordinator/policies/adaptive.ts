@@ -1,11 +1,10 @@
-import type { LeaseId, NodeId } from '@askee/core'
 import {
+  type Pool,
   assignNewTasks,
   assignReplicas,
   assignRetries,
   assignToOwnNodes,
   createPool,
-  type Pool,
   startTogether,
 } from '../assignment.ts'
 import type { StepContext, VerificationPolicy } from '../context.ts'
@@ -14,10 +13,10 @@ import { evaluateTask } from '../decision.ts'
 import type { EventOf } from '../events.ts'
 import { isAnswerStale } from '../lateness.ts'
 import {
+  REQUIRED_CONFIRMATIONS,
   acceptUnreplicatedResults,
   hasLaterConfirmations,
   nextUnreplicatedResultAction,
-  REQUIRED_CONFIRMATIONS,
   recordConfirmation,
   requireQuorum,
   selectLeasesToAcceptEarly,
@@ -25,13 +24,14 @@ import {
   unreplicatedLeases,
 } from '../provisional.ts'
 import { requestReveal } from '../reveals.ts'
-import type { CoordinatorConfig, CoordinatorState, LeaseRecord } from '../state.ts'
+import type { CoordinatorConfig, CoordinatorState, LeaseRecord, NodeRecord } from '../state.ts'
 import { soleLeaseOf } from '../task.ts'
 import type { AdaptiveSettings } from '../types.ts'
 import { updateTask } from '../updates.ts'
 import { countMissingReplicas, holdersOf } from '../votes.ts'
 import { limitUntrustedNodes } from './untrusted-nodes.ts'
 import { createVotingPolicy, planReplicas } from './voting.ts'
+import type { LeaseId, NodeId } from '@askee/core'
 
 /** A trusted node computes a task alone, and is spot-checked (`provisional.ts`). Other tasks get f+1 replicas. */
 export function createAdaptivePolicy(config: CoordinatorConfig): VerificationPolicy {
@@ -78,8 +78,14 @@ function assign(ctx: StepContext, event: EventOf<'assign'>, limit: number): void
   if (event.buffers && mayWorkAlone && limit > 0)
     pool.leasesLeft = Math.min(pool.leasesLeft, limit / 2 - singles.length)
   const together = startTogether(ctx, pool)
+  // Long tasks keep its partners busy, so it runs ahead as far as an untrusted node may.
+  const isLeftIdle = ({ id, inFlight }: NodeRecord): boolean =>
+    inFlight === 0 && state.leases.ofNode(id).some((lease) => isAnswerStale(ctx, lease))
   assignNewTasks(ctx, pool, {
-    requiredNodes: (task) => (mayWorkAlone?.() ? 1 : together.requiredNodes(task)),
+    requiredNodes: (task) =>
+      mayWorkAlone?.() || (allowsSingles && pool.withCapacity.some(isLeftIdle))
+        ? 1
+        : together.requiredNodes(task),
     start(task) {
       together.start(task)
       if (ctx.verification.arbiter.runsTasks || holdersOf(state, task).some(({ id }) => trusted.has(id)))
