@@ -25,6 +25,8 @@ export interface Cost {
 
 /** The time that the agents need to connect, announce a job and settle its last task. */
 const START_TICKS = 10
+/** About how many callbacks an agent runs to receive a task and deliver its result. They take time on an overloaded machine. */
+const CALLBACKS_PER_TASK = 20
 
 /** Both references include one more computation of the longest task, because even one task may be audited. */
 export function measureCost(scenario: Scenario, { requester, jobs }: ScenarioResult): Cost {
@@ -66,10 +68,11 @@ export function simpleDuration(plan: Plan): Milliseconds {
   const largest = Math.max(
     ...jobsOf(plan).flatMap(({ tasks }) => tasks.map(({ memoryBytes }) => memoryBytes)),
   )
-  const share = Math.min(
-    1,
-    ...plan.faults.map((one) => (one.kind === 'overload' && !Number.isFinite(one.duration) ? one.share : 1)),
+  const overloads = plan.faults.flatMap((one) =>
+    one.kind === 'overload' && !Number.isFinite(one.duration) ? one : [],
   )
+  const share = Math.min(1, ...overloads.map((one) => one.share))
+  const overhead = CALLBACKS_PER_TASK * Math.max(0, ...overloads.map((one) => one.callbackTime))
   const slots = machines.map(({ slots, speed = 1, memoryBytes = Number.POSITIVE_INFINITY, joinsAt }) => ({
     speed: speed * share,
     free: Array<number>(Math.min(slots, Math.floor(memoryBytes / largest))).fill(joinsAt),
@@ -80,7 +83,8 @@ export function simpleDuration(plan: Plan): Milliseconds {
       for (const { free } of slots) free.sort((a, b) => a - b)
       const first = slots.toSorted((a, b) => (a.free[0] ?? 0) - (b.free[0] ?? 0))
       for (const { free, speed } of first.slice(0, plannedReplicas(job))) {
-        free[0] = Math.max(job.at, free[0] ?? 0) + Math.min(task.cpuTime / speed, job.timeLimit / share)
+        free[0] =
+          Math.max(job.at, free[0] ?? 0) + Math.min(task.cpuTime / speed, job.timeLimit / share) + overhead
         end = Math.max(end, free[0])
       }
     }
