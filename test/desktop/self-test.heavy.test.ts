@@ -42,7 +42,7 @@ const DAMAGES: readonly Readonly<Record<string, Damage>>[] = [
     quit: { edits: [['agent.stop().catch(stopAgain)', 'Promise.resolve()']] },
     'idle-sensor': { edits: [['client.require(`screen-saver`', 'client.require(`missing`']] },
     'load-sensors': { edits: [['`/proc/stat`', '`/proc/missing`']] },
-    sandbox: { edits: [['input([])', 'input([{path,bytes:new Uint8Array(1)}])']] },
+    sandbox: { edits: [['imports=admitImports(module)', 'imports=[]']] },
     revoking: {
       edits: [
         ['execution.kill(String(signal.reason))', 'Promise.resolve()'],

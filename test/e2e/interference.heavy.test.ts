@@ -32,8 +32,8 @@ describe.skipIf(process.platform !== 'linux')('askee interference measure --quic
     console.log(JSON.stringify({ verdict, reason, seen }))
     if (verdict === 'inconclusive') expect(reason).toEqual(expect.any(String))
     const of = (name: InterferenceCondition) => conditions.find(({ condition }) => condition === name)
-    // Tasks use no CPU while the user is present, and do while the user is away.
-    expect(of('frozen')?.own).toBeLessThan(IDLE)
+    // Tasks run only until the input, which follows a warm-up, and while the user is away.
+    expect(of('frozen')?.own).toBeLessThan(BUSY)
     // If other programs keep the machine busy, one more makes no measurable difference, and the report notes that.
     if ((of('alone-again')?.others ?? 0) >= BUSY) skip('other programs keep this machine busy')
     expect(of('returning')?.own).toBeGreaterThan(IDLE)

@@ -32,6 +32,7 @@ function roundsOf(
     spread = 0.01,
     drift = 0.3,
     own = 80 as number | null,
+    ownAfterInput = 0,
     only = undefined as ForegroundWorkload | undefined,
   } = {},
 ): MeasurementRound[] {
@@ -44,7 +45,7 @@ function roundsOf(
       const pieces = (name: ForegroundWorkload) =>
         Array.from({ length: 20 }, () => 10 * common * factor(name) * noise(spread))
       return {
-        own,
+        own: condition === 'frozen' ? ownAfterInput : own,
         others: 0,
         times: Object.fromEntries(FOREGROUND_WORKLOADS.map((name) => [name, pieces(name)])),
       }
@@ -143,6 +144,7 @@ describe('interference statistics', () => {
   it.each([
     { why: 'a control caused no slowdown', factors: { 'control-normal': 1.9 }, reason: /control-nice/ },
     { why: 'the tasks did not compute', machine: { own: 1 }, reason: /hardly any/ },
+    { why: 'the tasks were not frozen', machine: { ownAfterInput: 50 }, reason: /freezing does not work/ },
     { why: 'the machine was busy', machine: { spread: 0.9 }, reason: /too much|should have/ },
   ])(
     'GOV-6 the verdict is inconclusive, with the reason, when $why',

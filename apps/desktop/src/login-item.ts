@@ -32,9 +32,13 @@ export function createLoginItem(
   // Windows finds the entry by its arguments. macOS ignores them, and reports `wasOpenedAtLogin` instead.
   const system: LoginItem = {
     isSet() {
-      const { openAtLogin, executableWillLaunchAtLogin } = app.getLoginItemSettings({ args })
-      // The entry stays when the user switches it off in Windows' settings.
-      return openAtLogin && (platform !== 'win32' || executableWillLaunchAtLogin !== false)
+      const { openAtLogin } = app.getLoginItemSettings({ args })
+      if (platform !== 'win32' || !openAtLogin) return openAtLogin
+      // The entry stays when the user switches it off in Windows' settings. Electron cuts an unquoted path at its first space.
+      const paths = [command[0] ?? '', `"${command[0]}"`]
+      return paths.some(
+        (path) => app.getLoginItemSettings({ path, args }).executableWillLaunchAtLogin !== false,
+      )
     },
     set: (isWanted) => app.setLoginItemSettings({ openAtLogin: isWanted, args }),
   }

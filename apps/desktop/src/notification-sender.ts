@@ -3,7 +3,7 @@ import type { ElectronApi } from './electron.ts'
 import type { Notice } from './notifications.ts'
 import type { TrayAction } from './tray/model.ts'
 
-/** Linux reports no failure, so a notification that has not appeared after this time counts as not shown. */
+/** Not every failure is reported, so a notification that has not appeared after this time counts as not shown. */
 const SHOW_TIMEOUT_MS = 10_000
 
 export interface NotificationSender {

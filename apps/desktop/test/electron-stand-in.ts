@@ -48,10 +48,10 @@ export function createElectronStandIn(platform: NodeJS.Platform, folder: string)
     setActivationPolicy(policy: string) {
       system.activationPolicy = policy
     },
-    // browser_win.cc reads `openAtLogin` from the Run key alone.
-    getLoginItemSettings: () => ({
+    // browser_win.cc reads `openAtLogin` from the Run key alone, and parses the path as a command line for the other field.
+    getLoginItemSettings: ({ path = process.execPath } = {}) => ({
       openAtLogin: system.runKey.isSet,
-      executableWillLaunchAtLogin: system.runKey.isSet && !system.runKey.isDisabled,
+      executableWillLaunchAtLogin: system.runKey.isSet && !system.runKey.isDisabled && /^"|^\S+$/.test(path),
     }),
     setLoginItemSettings({ openAtLogin }: { openAtLogin: boolean }) {
       system.runKey = { isSet: openAtLogin, isDisabled: false }
@@ -123,7 +123,7 @@ export function createElectronStandIn(platform: NodeJS.Platform, folder: string)
       system.hasAskedToNotify = true
       return true
     }
-    // cocoa_notification.mm and windows_toast_notification.cc report a refusal. libnotify_notification.cc only logs it.
+    // cocoa_notification.mm and windows_toast_notification.cc report a refusal. On Linux, Electron 9 only logs it.
     show() {
       if (system.mayNotify) system.notices.push(this.#title)
       if (system.mayNotify || platform !== 'linux')

@@ -232,7 +232,7 @@ describe('the app on a stand-in for Windows', () => {
   })
 
   it('DSK-4 notices that the user has switched off its start at login', async () => {
-    const { system, desktop } = await start('win32')
+    const { system, desktop } = await start('win32', undefined, 'C:\\Users\\Ann Lee\\Askee.exe')
     expect(await desktop.bridge.setSettings({ startAtLogin: true })).toMatchObject({ startAtLogin: true })
     system.runKey.isDisabled = true
     expect(await desktop.bridge.settings()).toMatchObject({ startAtLogin: false })

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import { mkdir, readdir, rm } from 'node:fs/promises'
-import { homedir } from 'node:os'
+import { homedir, hostname } from 'node:os'
 import { join, resolve } from 'node:path'
 import { threadId } from 'node:worker_threads'
 import { renameWithRetry, systemTimers } from '@askee/core'
@@ -12,7 +12,7 @@ const SQLITE_BUSY = 5
 
 /** The end of a scratch folder's name, which identifies a thread of this process. */
 function scratchSuffix(thread = threadId): string {
-  return `.partial-${process.pid}.${thread}`
+  return `.partial-${hostname()}-${process.pid}.${thread}`
 }
 
 /** The folder for downloaded tools and what is built from them. Deleting it is safe. `ASKEE_CACHE` overrides it. */
@@ -37,8 +37,8 @@ export async function ensureCachedFolder(
 ): Promise<string> {
   const folder = join(toolchainCachePath(), name)
   for (let polls = 0; !existsSync(folder); polls++) {
-    const unlock = await tryLock(name)
-    if (unlock === undefined) {
+    const lock = await tryLock(name)
+    if (lock === undefined) {
       if (polls % NOTE_PERIOD_POLLS === FIRST_NOTE_POLLS)
         note(`Waiting for another build, which prepares ${folder}`)
       await systemTimers.sleep(LOCK_POLL_MS)
@@ -47,7 +47,9 @@ export async function ensureCachedFolder(
     const scratch = folder + scratchSuffix()
     try {
       if (existsSync(folder)) break
-      await removeScratchFolders((other) => other.startsWith(`${name}.partial-`))
+      // Only a lock of this machine shows that a folder was abandoned.
+      if (lock.isHeld)
+        await removeScratchFolders((other) => other.startsWith(`${name}.partial-${hostname()}-`))
       await mkdir(scratch, { recursive: true })
       await fill(scratch)
       await renameWithRetry(scratch, folder)
@@ -55,7 +57,7 @@ export async function ensureCachedFolder(
       // Another machine that shares the cache, but not its locks, may have finished first.
       if (!existsSync(folder)) throw error
     } finally {
-      await rm(scratch, { recursive: true, force: true }).finally(unlock)
+      await rm(scratch, { recursive: true, force: true }).finally(lock.release)
     }
   }
   return folder
@@ -63,9 +65,9 @@ export async function ensureCachedFolder(
 
 /**
  * Takes a file lock, which the system releases when the process or thread ends. Node offers such locks only through SQLite.
- * Returns the function that releases it, or undefined if the lock is taken.
+ * Returns undefined if the lock is taken.
  */
-async function tryLock(name: string): Promise<(() => void) | undefined> {
+async function tryLock(name: string): Promise<{ isHeld: boolean; release(): void } | undefined> {
   const { DatabaseSync } = await import('node:sqlite')
   const locks = join(toolchainCachePath(), 'locks')
   await mkdir(locks, { recursive: true })
@@ -76,7 +78,7 @@ async function tryLock(name: string): Promise<(() => void) | undefined> {
     // Any other error means that the file system has no locks. They only save work.
     if ((error as { errcode?: number }).errcode === SQLITE_BUSY) return void database.close()
   }
-  return () => database.close()
+  return { isHeld: database.isTransaction, release: () => database.close() }
 }
 
 /** Removes the partial output of a terminated worker thread. Its locks have ended with it. */

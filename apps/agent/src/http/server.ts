@@ -55,7 +55,8 @@ export function createControlServer(
     openApi: async () => (openApi ??= (await import('./openapi.ts')).createOpenApiDocument(AGENT_VERSION)),
     openWindow: async ({ body }) => ({ url: await browserServer.invite(body.isSeen) }),
   })
-  for (const feature of features) registerRoutes(server, createHandlers(feature, components), feature.routes)
+  for (const { routes, handlers } of features)
+    registerRoutes(server, handlers?.(components as never) ?? {}, routes)
 
   // A named pipe leaves no trace of a crash, so on Windows an empty file takes the socket's place.
   const marker = process.platform === 'win32' ? join(components.paths.directory, 'control.sock') : socket
@@ -78,18 +79,6 @@ export function createControlServer(
       await server.close()
     },
   }
-}
-
-function createHandlers({ routes = {}, handlers, loadHandlers }: AgentFeature, components: unknown): object {
-  if (loadHandlers === undefined) return handlers?.(components as never) ?? {}
-  let loaded: Promise<Record<string, (...args: never[]) => unknown>> | undefined
-  const defer =
-    (name: string) =>
-    async (...args: never[]): Promise<unknown> => {
-      loaded ??= loadHandlers().then((create) => create(components as never))
-      return (await loaded)[name]?.(...args)
-    }
-  return Object.fromEntries(Object.keys(routes).map((name) => [name, defer(name)]))
 }
 
 function refuseSchemas(): never {

@@ -10,8 +10,6 @@ interface ControlApi<Table extends RouteTable, Components> {
   /** The routes that the feature serves. A table in `@askee/client` also gives the typed client its methods. */
   readonly routes?: Table
   handlers?(components: Components): RouteHandlers<NoInfer<Table>>
-  /** Replaces `handlers` in a feature that volunteers do not use. It is called at the first request. */
-  loadHandlers?(): Promise<(components: Components) => RouteHandlers<NoInfer<Table>>>
   /** Services that call the control API. They start after its server, and stop before it. */
   clients?(components: Components): readonly Startable[]
 }

@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises'
 import { join, parse } from 'node:path'
-import type { Fuel } from '@askee/core'
+import { errorCode, type Fuel } from '@askee/core'
 import { type Executor, listIsolatingLayers } from '@askee/sandbox'
 import { decodeProgramOutput, encodeProgramInput, type ProgramFile, prepareTask } from '@askee/wasi'
 import { check } from '../simulate/design/testbed.ts'
@@ -45,7 +45,12 @@ export async function checkSandbox(executor: Executor, folder: string): Promise<
   )
   check(!(exitCode & OPENED_FILE), 'the task opened a file of this computer')
   check(!(exitCode & OPENED_SOCKET), 'the task opened a socket')
-  return 'a task opened a file that it was given, but no file of this computer and no socket'
+  // A hostile requester would omit the conversion, which answers those calls inside the task.
+  const direct = await Promise.try(() => new ReferenceRunner(executor).of(PROBE, LIMITS).run(inputs)).catch(
+    errorCode,
+  )
+  check(direct === 'wasm/unknown-import', 'a task may ask the host for files and sockets')
+  return 'a task opened only the file that it was given and no socket, and one that asked the host itself was refused'
 }
 
 /** Reports the layers that would still hold if a task broke out of its engine. The warden verifies them at each start. */

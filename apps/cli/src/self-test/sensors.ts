@@ -24,7 +24,8 @@ export async function readSensors(): Promise<MachineActivitySignals> {
 
 /** The report omits the time of the input, because it tells when the user was there. */
 export function checkIdleSensor({ input }: MachineActivitySignals): Observation {
-  if (typeof input === 'number') return 'the system reports the time of your last input'
+  if (typeof input === 'number')
+    return 'the system reports the time of your last input. No key was pressed to test it'
   check(input === 'nobody', 'your input cannot be detected, so by default nothing is computed')
   const hasScreen = process.platform !== 'linux' || process.env.DISPLAY || process.env.WAYLAND_DISPLAY
   check(!hasScreen, 'Askee sees nobody at this screen, so it would work while you are here')

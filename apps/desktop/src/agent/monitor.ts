@@ -47,6 +47,7 @@ export function monitorAgent(
   let reconnected = (): void => undefined
   /** Whether this app started the agent as its child process, and can therefore tell why the agent exits. */
   let isChild = false
+  let killChild = (): void => undefined
   let isStopRequested = false
   let isClosed = false
   /** When the agent was started or last answered. */
@@ -112,7 +113,7 @@ export function monitorAgent(
     lastSeenAt = systemClock.monotonic()
     isChild = true
     setStatus({ agent: 'starting' })
-    startAgentProcess(program, (why) => {
+    killChild = startAgentProcess(program, (why) => {
       isChild = false
       // A clean exit means that the user stopped it, from the tray, the window or the command line.
       if (why === null) isStopRequested = true
@@ -165,6 +166,8 @@ export function monitorAgent(
       cancelRestart()
       // An agent that is starting cannot be asked yet.
       while (status.agent === 'starting') await systemTimers.sleep(START_PERIOD_MS)
+      // An agent that does not answer may still run tasks, which end with it.
+      if (status.agent === 'gone' && isChild) killChild()
       if (status.agent !== 'answers') return
       isStopRequested = true
       await client.stop()

@@ -16,8 +16,12 @@ const TAIL_BYTES = 4096
 /**
  * Starts the agent as a detached process. The agent's error output overwrites `agent.log` in the data directory.
  * @param onEnd called with the log's last line, or with null after a clean exit or an empty log
+ * @returns a function that kills the agent
  */
-export function startAgentProcess(program: AgentLaunchSettings, onEnd: (why: string | null) => void): void {
+export function startAgentProcess(
+  program: AgentLaunchSettings,
+  onEnd: (why: string | null) => void,
+): () => void {
   const { command, dataDirectory, options } = program
   const [file = 'askee', ...first] = command
   mkdirSync(dataDirectory, { recursive: true, mode: 0o700 })
@@ -39,6 +43,7 @@ export function startAgentProcess(program: AgentLaunchSettings, onEnd: (why: str
       if (code === 0) end(null)
       else end(signal === null ? (readLastLine(path) ?? `exit code ${code}`) : signal)
     })
+    return () => void child.kill('SIGKILL')
   } finally {
     closeSync(log)
   }

@@ -27,10 +27,12 @@ const LIMIT = 0.05
 const P99_ALLOWANCE: Milliseconds = 4
 /** Tasks must use at least this percentage of all CPUs, or the measurement is inconclusive. */
 const MIN_TASK_CPU_PERCENT = 5
+/** The baseline relies on frozen tasks. Their CPU share also covers the warm-up before the input, so it is never zero. */
+const MAX_FROZEN_CPU_PERCENT = 20
 /** Added to each workload's scatter, so that one whose first pairs happen to agree still gets more rounds. */
 const MIN_SCATTER = 0.03
 
-/** One measurement of several conditions, taken in random order. It always includes the baseline. */
+/** One measurement of several conditions. It always includes the baseline. */
 export type MeasurementRound = Readonly<Partial<Record<InterferenceCondition, ConditionSample>>>
 
 const STATISTICS = ['median', 'p99'] as const
@@ -87,6 +89,8 @@ export function judgeInterference(
     reason = `${ineffective.map(({ condition }) => condition).join(' and ')} should have caused a slowdown, but did not, so the measurement is not reliable`
   else if (own !== null && own < MIN_TASK_CPU_PERCENT)
     reason = 'the tasks got hardly any processor time: other programs used it'
+  else if ((of(['frozen'])[0]?.own ?? 0) > MAX_FROZEN_CPU_PERCENT)
+    reason = 'the tasks kept computing after the input, so there is no baseline: freezing does not work'
   else if (verdict === 'inconclusive')
     reason =
       'the two baseline measurements differ too much: other programs are running, or the run was too short'

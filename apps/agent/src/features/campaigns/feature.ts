@@ -2,10 +2,11 @@ import { campaignRoutes, runRoutes } from '@askee/client'
 import { defineFeature } from '../../runtime/feature.ts'
 import { jobsFeature } from '../jobs/feature.ts'
 import { progressFeature } from '../progress/feature.ts'
+import { createCampaignHandlers } from './routes.ts'
 
 /** Submitting and managing campaigns, and fetching their results. */
 export const campaignsFeature = defineFeature({
   needs: [jobsFeature, progressFeature],
   routes: { ...campaignRoutes, ...runRoutes },
-  loadHandlers: async () => (await import('./routes.ts')).createCampaignHandlers,
+  handlers: createCampaignHandlers,
 })

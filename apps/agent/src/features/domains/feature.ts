@@ -1,6 +1,7 @@
 import { domainRoutes } from '@askee/client'
 import { defineFeature } from '../../runtime/feature.ts'
 import { invitationsFeature } from '../invitations/feature.ts'
+import { createDomainHandlers } from './routes.ts'
 import { openDomainPoller } from './service.ts'
 
 /** A daily check of watched domains for new invitations. */
@@ -11,5 +12,5 @@ export const domainsFeature = defineFeature({
   }),
   services: ({ domainWatch }) => [domainWatch],
   routes: domainRoutes,
-  loadHandlers: async () => (await import('./routes.ts')).createDomainHandlers,
+  handlers: createDomainHandlers,
 })

@@ -5,6 +5,7 @@ import { AGENT_VERSION } from '../../version.ts'
 import { governorFeature } from '../governor/feature.ts'
 import { invitationsFeature } from '../invitations/feature.ts'
 import { recoveryFeature } from '../recovery/feature.ts'
+import { createFleetHandlers } from './routes.ts'
 
 /** This machine's membership of a fleet, and the policy that it follows. */
 export const fleetFeature = defineFeature({
@@ -33,5 +34,5 @@ export const fleetFeature = defineFeature({
   },
   services: ({ membership }) => [membership],
   routes: fleetRoutes,
-  loadHandlers: async () => (await import('./routes.ts')).createFleetHandlers,
+  handlers: createFleetHandlers,
 })

@@ -2,6 +2,7 @@ import { recoveryRoutes } from '@askee/client'
 import { openBackupHosting, openBackupService } from '@askee/recovery/node'
 import { defineFeature } from '../../runtime/feature.ts'
 import { computeFeature } from '../compute/feature.ts'
+import { createRecoveryHandlers } from './routes.ts'
 
 /** This node's backups, and those that it stores for others. */
 export const recoveryFeature = defineFeature({
@@ -15,5 +16,5 @@ export const recoveryFeature = defineFeature({
   },
   services: ({ backupHosting, backups }) => [backupHosting, backups],
   routes: recoveryRoutes,
-  loadHandlers: async () => (await import('./routes.ts')).createRecoveryHandlers,
+  handlers: createRecoveryHandlers,
 })
