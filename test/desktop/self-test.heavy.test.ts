@@ -111,8 +111,8 @@ describe.skipIf(missing !== undefined)(
       expect(page).not.toContain(HOME)
     })
 
-    it('DSK-6 leaves nothing behind after Ctrl-C', () => {
-      const interrupt = `askee self-test -- ${SWITCHES} > >(read -r; pkill -INT -P $$ -f self-test; cat >/dev/null)`
+    it('DSK-6 leaves nothing behind after two Ctrl-C and a closed terminal', () => {
+      const interrupt = `askee self-test -- ${SWITCHES} > >(read -r; for signal in INT INT HUP; do pkill -$signal -P $$ -f '^/usr/lib/askee/.*self-test'; sleep 0.1; done; cat >/dev/null)`
       machine.run(...asUser(`rm -f *.html; ${interrupt}`))
       expect(listOwnFiles()).toBe(`${HOME}\n`)
       expect(machine.findProcesses('askee-desktop --|/usr/lib/askee/')).toEqual([])

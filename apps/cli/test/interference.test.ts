@@ -131,8 +131,9 @@ describe('interference statistics', () => {
     expect([low > 0.02, high < 0.04]).toEqual([true, true])
   })
 
-  it('GOV-6 M-7 the next round goes to the workload whose baselines differ most', () => {
-    expect(chooseLeastCertain(roundsOf({ 'alone-again': 1.3 }, { only: 'memory' }))).toBe('memory')
+  it('GOV-6 M-7 the next round goes to the workload whose pairs scatter most', () => {
+    const rounds = [1, 1.3].flatMap((factor) => roundsOf({ 'alone-again': factor }, { only: 'memory' }))
+    expect(chooseLeastCertain(rounds)).toBe('memory')
   })
 
   it('GOV-6 the overall verdict ignores situations that cannot occur under the default rules', () => {

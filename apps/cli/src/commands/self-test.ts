@@ -1,6 +1,7 @@
 import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { AskeeError } from '@askee/core'
 import { Command } from 'commander'
 import { EXIT_CODES } from '../exit.ts'
 import type { SelfTestCheck } from '../self-test/checks.ts'
@@ -11,7 +12,6 @@ import {
   printResult,
   printToStdout,
 } from '../terminal/output.ts'
-import { createStopSignal } from './agent.ts'
 import { writeFileArgument } from './files.ts'
 
 export function createSelfTestCommand(): Command {
@@ -34,19 +34,17 @@ async function selfTest(given: readonly string[], options: JsonOption & { output
   const { runSelfTest } = await import('../self-test/run.ts')
   // Options alone, such as --no-sandbox, go to the installed app.
   const installed = given[0]?.startsWith('-') === false ? [] : [locateInstalledApp()]
-  const app = [...installed, ...given]
+  const words = [...installed, ...given]
+  const app = words.every((word) => word !== undefined) ? words : []
   const file = resolve(options.output, 'askee-self-test.html')
   await mkdir(options.output, { recursive: true })
-  const interrupted = createStopSignal()
-  printNote('This takes up to two minutes. Test windows open and close by themselves; leave them alone.')
+  const interrupted = createInterruptSignal()
+  const windows = app.length === 0 ? '' : ' Test windows open and close by themselves; leave them alone.'
+  printNote(`This takes up to two minutes.${windows}`)
   const folder = await mkdtemp(join(tmpdir(), 'askee-test-'))
   const checks: SelfTestCheck[] = []
   try {
-    for await (const found of runSelfTest(
-      app.every((word) => word !== undefined) ? app : [],
-      folder,
-      interrupted,
-    )) {
+    for await (const found of runSelfTest(app, folder, interrupted)) {
       interrupted.throwIfAborted()
       const check = { ...found, detail: removePersonalData(found.detail) }
       checks.push(check)
@@ -63,4 +61,13 @@ async function selfTest(given: readonly string[], options: JsonOption & { output
     `\n${summarize(checks)}. The report is ${escapeTerminalText(file)}`,
   )
   process.exitCode = passed ? EXIT_CODES.ok : EXIT_CODES.failure
+}
+
+/** Aborts at Ctrl-C or when the terminal closes. Further signals are ignored, so that the test's agents are always stopped. */
+function createInterruptSignal(): AbortSignal {
+  const controller = new AbortController()
+  const interrupt = (): void =>
+    controller.abort(new AskeeError('cli/stopped', 'the self-test was interrupted'))
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, interrupt)
+  return controller.signal
 }

@@ -44,7 +44,7 @@ export async function renderReport(checks: readonly SelfTestCheck[], folder: str
 th,td:first-child{white-space:nowrap}.failed{color:#b00020}.unchecked{color:#666}
 img{max-width:100%;max-height:480px;margin:1.5em 1em 0 0;border:1px solid #ccc}</style>
 <h1>Askee's self-test: ${summarize(checks)}</h1>
-<p>Askee ${AGENT_VERSION} on ${type()} ${escapeHtml(release())}, ${process.arch}</p>
+<p>Askee ${AGENT_VERSION} on ${type()} ${escapeHtml(release())}, ${process.arch}, on ${new Date().toISOString().slice(0, 10)}</p>
 <table>${rows.join('\n')}</table>
 ${images.join('\n')}
 `

@@ -1,5 +1,4 @@
 import { once } from 'node:events'
-import { AskeeError } from '@askee/core'
 import { chooseExecutor } from '@askee/sandbox'
 import { invite, showRevocation } from '../simulate/design/steps/consent.ts'
 import { showIdleDetection } from '../simulate/design/steps/idle.ts'
@@ -35,38 +34,39 @@ export async function* runSelfTest(
   const fleet = await SimulatedFleet.create()
   const bed = new Testbed(fleet, 'best', signal)
   const executor = chooseExecutor(EXECUTOR_COMPONENTS, { policy: 'best' })
-  const timeOut = async (): Promise<never> => {
+  /** Running out of time shows nothing about the part, because tasks wait for all other programs. */
+  const timeOut = async (): Promise<{ unchecked: string }> => {
     if (!signal.aborted) await once(signal, 'abort')
-    throw new AskeeError('simulate/design', `timed out waiting for ${bed.awaited}. Is this computer busy?`)
+    return { unchecked: 'there was not enough time. Close busy programs, and try again' }
   }
-  const inTime = <T>(work: Promise<T>): Promise<T> =>
-    Promise.race([work, timeOut()]).catch((error: unknown) =>
+  const inTime = <T>(work: Promise<T>): Promise<T | { unchecked: string }> =>
+    Promise.race<T | { unchecked: string }>([work, timeOut()]).catch((error: unknown) =>
       signal.aborted ? timeOut() : Promise.reject(error),
     )
   const run = (name: SelfTestCheck['name'], observe: () => Promise<Observation>): Promise<SelfTestCheck> =>
-    runCheck(name, async () => (signal.aborted ? { unchecked: 'no time was left' } : inTime(observe())))
+    runCheck(name, () => (signal.aborted ? timeOut() : inTime(observe())))
   const launchProject = bed.launch('project', 'A')
   const launchLaptop = bed.launch('volunteer', '1', { isInUse: true })
   const machines = async () => ({ follower: await launchProject, laptop: await launchLaptop })
   const invitation = launchProject.then(({ client }) =>
     client.createInvitation({
       name: 'Self-test',
-      purpose: 'Testing this computer',
+      purpose: 'Testing this computer. This consent is deleted when the test ends.',
       kinds: ['scientific-compute'],
     }),
   )
   // Each failure is reported by the check that needs the result.
   void Promise.allSettled([launchLaptop, invitation])
   try {
-    const code = app.length === 0 ? undefined : (await inTime(invitation).catch(() => undefined))?.code
+    const code =
+      app.length === 0 ? undefined : await inTime(invitation.then(({ code }) => code)).catch(() => undefined)
     const detail = app.length === 0 ? 'the desktop app is not installed' : 'no agent started'
-    if (code !== undefined) yield* checkApp(app, folder, code, appSignal)
+    if (typeof code === 'string') yield* checkApp(app, folder, code, appSignal)
     else for (const name of APP_CHECKS) yield { name, status: 'unchecked', detail }
 
     const sensors = readSensors()
     yield await run('idle-sensor', () => sensors.then(checkIdleSensor))
     yield await run('load-sensors', () => sensors.then(checkLoadSensors))
-    bed.awaited = 'the task'
     const started = executor.start()
     yield await run('sandbox', () => started.then(() => checkSandbox(executor, folder)))
     yield await run('containment', () => started.then(() => checkContainment(executor)))
@@ -78,12 +78,13 @@ export async function* runSelfTest(
         'the rules to apply',
         async () => (await laptop.client.state()).reasons[0]?.source === 'rules',
       )
-      return `with a simulated user, ${await showIdleDetection(bed, { follower, laptop })}`
+      await showIdleDetection(bed, { follower, laptop })
+      return 'a task waited for a simulated user to leave, and used no CPU time after they returned'
     })
     yield freezing
     yield await run('revoking', async () =>
       freezing.status === 'passed'
-        ? showRevocation(bed, await machines())
+        ? showRevocation(bed, await machines()).then(() => 'ending a consent ended its running task')
         : { unchecked: 'it needs a frozen task' },
     )
   } finally {

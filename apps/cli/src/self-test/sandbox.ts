@@ -58,5 +58,5 @@ export function checkContainment(executor: Executor): string {
   const description = executor.describe()
   const layers = listIsolatingLayers(description)
   check(layers.length > 0, 'only the engine keeps tasks from your files. askee doctor says why')
-  return `the system confines ${description.engine} with ${layers.join(' and ')} (tier ${description.tier})`
+  return `the system keeps tasks from your files (${description.engine}, ${layers.join(', ')}; tier ${description.tier})`
 }

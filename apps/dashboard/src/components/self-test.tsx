@@ -22,9 +22,11 @@ export function SelfTest(): JSX.Element | null {
         <ActionButton class="button" text={text.run} actions={actions} act={run} />
       </div>
       <ErrorAlert error={actions.error} />
-      <p role="status">{report !== undefined && text.saved(report.file)}</p>
+      <p class={report && 'part'} role="status">
+        {report && text.saved(report.file)}
+      </p>
       {report !== undefined && (
-        <ul class="rows wide">
+        <ul class="rows wide part">
           {report.checks.map(({ name, status, detail }) => (
             <ListRow
               key={name}

@@ -10,17 +10,18 @@ export type WorkloadTimings = Readonly<Record<ForegroundWorkload, readonly numbe
 
 export interface MeasurementRequest {
   readonly foreground: ForegroundWorkload
-  /** The duration of a block, in milliseconds. */
-  readonly span: number
-  /** The blocks that are timed without a pause, each with the signal that starts it, if any. */
-  readonly blocks: readonly ({ readonly pid: number; readonly signal: NodeJS.Signals } | null)[]
+  /** The blocks that are timed without a pause: each one's duration in milliseconds, and the signal that starts it, if any. */
+  readonly blocks: readonly {
+    readonly span: number
+    readonly start?: { pid: number; signal: NodeJS.Signals }
+  }[]
 }
 
 /** A message from the parent process: the pids that it suspends between measurements, or a measurement request. */
 export type ForegroundProcessMessage = { readonly stoppedPids: readonly number[] } | MeasurementRequest
 
 /** Untimed milliseconds at the start of each workload, while caches are cold. */
-const WARM_UP = 20
+const WARM_UP = 50
 
 process.title = 'askee-foreground'
 const iterations = await openForegroundWorkloads()
@@ -45,17 +46,16 @@ process.once('disconnect', () => {
 process.send?.('ready')
 
 /** Returns the iteration times of each block. */
-async function measure({ foreground, span, blocks }: MeasurementRequest): Promise<number[][]> {
+async function measure({ foreground, blocks }: MeasurementRequest): Promise<number[][]> {
   const run = async (duration: number): Promise<number[]> => {
     const times: number[] = []
     for (const end = performance.now() + duration; performance.now() < end; )
       times.push(await iterations[foreground]())
     return times
   }
-  // A launch starts cold anyway.
-  if (foreground !== 'launch') await run(WARM_UP)
-  return Array.fromAsync(blocks, (block) => {
-    if (block !== null) process.kill(block.pid, block.signal)
+  await run(WARM_UP)
+  return Array.fromAsync(blocks, ({ span, start }) => {
+    if (start !== undefined) process.kill(start.pid, start.signal)
     return run(span)
   })
 }

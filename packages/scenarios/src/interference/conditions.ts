@@ -27,6 +27,5 @@ export const CONDITIONS_UNDER_DEFAULT_RULES = [
   'returning',
 ] as const satisfies readonly InterferenceCondition[]
 
-/** The conditions that follow each other without a pause when the user returns, in that order. */
-export const RETURN_SEQUENCE = ['returning', 'alone', 'frozen', 'alone-again'] as const
+/** The conditions that are timed by themselves. The others follow each other when the user returns. */
 export type SteadyCondition = Exclude<InterferenceCondition, 'returning' | 'frozen' | 'alone-again'>

@@ -21,9 +21,9 @@ export interface InterferencePlan {
 /** How long one workload is timed under one condition. Noise that lasts longer than a few blocks affects a whole round alike. */
 const BLOCK: Milliseconds = 40
 /** The rounds of each workload under the conditions that do not decide the verdict. Fewer give no usable confidence interval. */
-const SURVEY_ROUNDS = 5
+const SURVEY_ROUNDS = 4
 /** The rounds of each workload that show how much it scatters. */
-const FIRST_RETURNS = 8
+const FIRST_RETURNS = 12
 const STEADY_CONDITIONS: readonly SteadyCondition[] = INTERFERENCE_CONDITIONS.filter(
   (name) => name !== 'returning' && name !== 'frozen' && name !== 'alone-again',
 )

@@ -102,11 +102,13 @@ export function judgeInterference(
  * only on how much the pairs scatter, not on their slowdown.
  */
 export function chooseLeastCertain(rounds: readonly MeasurementRound[]): ForegroundWorkload {
-  const uncertainty = (foreground: ForegroundWorkload): number => {
-    const { alone, beside } = pairUp(rounds, 'alone-again', foreground)
-    const logs = alone.map((times, pair) => Math.abs(Math.log(median(beside[pair] ?? []) / median(times))))
-    return (quantile(logs, 0.75) + MIN_SCATTER) / Math.sqrt(logs.length)
+  const width = (foreground: ForegroundWorkload, condition: InterferenceCondition): number => {
+    const { alone, beside } = pairUp(rounds, condition, foreground)
+    const logs = alone.map((times, pair) => Math.log(median(beside[pair] ?? []) / median(times)))
+    return (quantile(logs, 0.8) - quantile(logs, 0.2) + MIN_SCATTER) / Math.sqrt(logs.length)
   }
+  const uncertainty = (foreground: ForegroundWorkload): number =>
+    Math.max(width(foreground, 'alone-again'), width(foreground, 'returning'))
   return FOREGROUND_WORKLOADS.reduce((a, b) => (uncertainty(b) > uncertainty(a) ? b : a))
 }
 

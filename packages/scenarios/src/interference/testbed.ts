@@ -11,7 +11,7 @@ import { loadModule } from '@askee/workloads'
 import type { WorkloadTimings } from '../foreground/main.ts'
 import type { ForegroundWorkload } from '../foreground/workloads.ts'
 import type { Fleet, FleetAgent, FleetLauncher } from '../launcher.ts'
-import { type InterferenceCondition, RETURN_SEQUENCE, type SteadyCondition } from './conditions.ts'
+import type { InterferenceCondition, SteadyCondition } from './conditions.ts'
 import { SimulatedUser } from './simulated-user.ts'
 
 /** Time for caches and CPU frequencies to adapt to a new condition. */
@@ -24,6 +24,8 @@ const POLL: Milliseconds = 10
 const AWAY_MARGIN: Milliseconds = 30
 /** How long the workload `launch` may take on a quiet machine. */
 const MAX_LAUNCH: Milliseconds = 100
+/** The time after the input that the condition `returning` covers. People notice delays from about this length. */
+const RETURN_SPAN: Milliseconds = 100
 const NICEST = 19
 /** Source of the busy loop that the control conditions run. It ends by itself in case it is never killed. */
 const BUSY_LOOP = 'console.log(); for (const end = Date.now() + 30_000; Date.now() < end; );'
@@ -121,7 +123,7 @@ export class InterferenceTestbed {
     const end = await this.#enter(condition, signal)
     try {
       const before = await this.#settle(signal)
-      const [times = []] = await this.#user.work({ foreground, span, blocks: [null] })
+      const [times = []] = await this.#user.work({ foreground, blocks: [{ span }] })
       return { times: { [foreground]: times }, ...cpuPercentages(before, this.#readTicks()) }
     } finally {
       await end()
@@ -136,10 +138,10 @@ export class InterferenceTestbed {
     foreground: ForegroundWorkload,
     span: Milliseconds,
     signal: AbortSignal,
-  ): Promise<Record<(typeof RETURN_SEQUENCE)[number], ConditionSample>> {
+  ): Promise<Record<'returning' | 'alone' | 'frozen' | 'alone-again', ConditionSample>> {
     const { pid } = this.#agents.volunteer
     // The user must count as present until the agent has been suspended for the second time.
-    const away = RETURN_SEQUENCE.length * (foreground === 'launch' ? MAX_LAUNCH : span) + AWAY_MARGIN
+    const away = RETURN_SPAN + 3 * (foreground === 'launch' ? MAX_LAUNCH : span) + AWAY_MARGIN
     await sleep(Math.max(0, this.#lastInput + away - performance.now()), undefined, { signal })
     this.#wake()
     await this.#compute(whenAwayRules(away), signal)
@@ -150,8 +152,12 @@ export class InterferenceTestbed {
       { pid, signal: 'SIGSTOP' },
       { pid, signal: 'SIGCONT' },
     ] as const
-    this.#lastInput = performance.now()
-    const blocks = await this.#user.work({ foreground, span, blocks: [input, stop, resume, stop] })
+    const later = [stop, resume, stop].map((start) => ({ span, start }))
+    const blocks = await this.#user.work({
+      foreground,
+      blocks: [{ span: RETURN_SPAN, start: input }, ...later],
+    })
+    this.#lastInput = performance.now() - RETURN_SPAN - 3 * span
     const [computing, afterwards] = [
       cpuPercentages(before, atInput),
       cpuPercentages(atInput, this.#readTicks()),
