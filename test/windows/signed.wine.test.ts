@@ -73,7 +73,7 @@ describe('the signed Windows app under Wine', () => {
     cpSync(report, join(SCREENSHOTS, 'windows-self-test.html'))
     expect(readFileSync(report, 'utf8')).not.toContain(basename(WINDOWS_HOME))
     const others = checks.filter(({ status }) => status !== 'passed').map(({ name }) => name)
-    // Wine has no AppContainer.
-    expect(others, JSON.stringify(checks, null, 1)).toEqual(['containment'])
+    // Wine reports no position for the icon, shows no notification, and has no AppContainer.
+    expect(others, JSON.stringify(checks, null, 1)).toEqual(['tray', 'notification', 'containment'])
   })
 })
