@@ -18,9 +18,43 @@ it('CMP-9 does not duplicate a result that is accepted while the stream of resul
     return overview(campaign)
   }
   const server = fastify()
-  registerRoutes(server, { results: (_, reply) => sendResultStream(reply, requester, id) })
+  registerRoutes(server, { results: (_, reply) => sendResultStream(reply, requester, id, false) })
   const { body } = await server.inject({ method: 'GET', url: `/v1/campaigns/${id}/results` })
   await server.close()
   const events = body.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line)]))
   expect(events.map(({ type, index }) => index ?? type)).toEqual([0, 1, 2, 3, 'over'])
 })
+
+it.for([
+  { withDoubts: true, lines: ['accepted', 'reopened', 'accepted', 'over'] },
+  { withDoubts: false, lines: ['accepted', 'over'] },
+])(
+  'CMP-20 the stream reports a result in doubt only to a client that asks: %o',
+  async ({ withDoubts, lines }) => {
+    const accepted = { index: 0, result: { output: 'a', trap: null, fuel: 1n }, reason: null }
+    const states = [{ ...accepted, result: null }, accepted]
+    const requester = {
+      onEvent(listener: (event: object) => void) {
+        for (const type of ['reopened', 'accepted']) listener({ type, campaign: 'c', task: 'c/0' })
+        return () => {}
+      },
+      task: () => states.shift(),
+      overview: async () => ({ tasks: [accepted] }),
+      ended: async () => {},
+      outputSize: async () => 0,
+      output: async () => new Uint8Array(),
+      list: () => [],
+    }
+    const server = fastify()
+    registerRoutes(server, {
+      results: (_, reply) => sendResultStream(reply, requester as never, 'c' as never, withDoubts),
+    })
+    const { body } = await server.inject({ method: 'GET', url: '/v1/campaigns/c/results' })
+    await server.close()
+    const events = body
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line))
+    expect(events.map(({ type, reopened }) => (reopened ? 'reopened' : type))).toEqual(lines)
+  },
+)
