@@ -40,8 +40,8 @@ export async function* runSelfTest(
     return { unchecked: 'there was not enough time. Close busy programs, and try again' }
   }
   const inTime = <T>(work: Promise<T>): Promise<T | { unchecked: string }> =>
-    Promise.race<T | { unchecked: string }>([work, timeOut()]).catch((error: unknown) =>
-      signal.aborted ? timeOut() : Promise.reject(error),
+    Promise.race<T | { unchecked: string }>([work, timeOut()]).catch<{ unchecked: string }>(
+      (error: unknown) => (signal.aborted ? timeOut() : Promise.reject(error)),
     )
   const run = (name: SelfTestCheck['name'], observe: () => Promise<Observation>): Promise<SelfTestCheck> =>
     runCheck(name, () => (signal.aborted ? timeOut() : inTime(observe())))

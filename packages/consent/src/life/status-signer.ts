@@ -44,7 +44,8 @@ export function createStatusSigner(
   function signList(signer: Identity): string {
     const at = clock.monotonic()
     const cached = lists.get(signer.id)
-    if (cached !== undefined && Math.max(at - cached.at, clock.now() - cached.signed) < RESIGN_MS) return cached.text
+    if (cached !== undefined && Math.max(at - cached.at, clock.now() - cached.signed) < RESIGN_MS)
+      return cached.text
     const statuses = new Map<number, 'invalid' | 'suspended'>()
     for (const { statusIndex, state } of consents.all()) {
       if (statusIndex === null) continue

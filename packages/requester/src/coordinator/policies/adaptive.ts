@@ -1,10 +1,11 @@
+import type { LeaseId, NodeId } from '@askee/core'
 import {
-  type Pool,
   assignNewTasks,
   assignReplicas,
   assignRetries,
   assignToOwnNodes,
   createPool,
+  type Pool,
   startTogether,
 } from '../assignment.ts'
 import type { StepContext, VerificationPolicy } from '../context.ts'
@@ -13,10 +14,10 @@ import { evaluateTask } from '../decision.ts'
 import type { EventOf } from '../events.ts'
 import { isAnswerStale } from '../lateness.ts'
 import {
-  REQUIRED_CONFIRMATIONS,
   acceptUnreplicatedResults,
   hasLaterConfirmations,
   nextUnreplicatedResultAction,
+  REQUIRED_CONFIRMATIONS,
   recordConfirmation,
   requireQuorum,
   selectLeasesToAcceptEarly,
@@ -31,7 +32,6 @@ import { updateTask } from '../updates.ts'
 import { countMissingReplicas, holdersOf } from '../votes.ts'
 import { limitUntrustedNodes } from './untrusted-nodes.ts'
 import { createVotingPolicy, planReplicas } from './voting.ts'
-import type { LeaseId, NodeId } from '@askee/core'
 
 /** A trusted node computes a task alone, and is spot-checked (`provisional.ts`). Other tasks get f+1 replicas. */
 export function createAdaptivePolicy(config: CoordinatorConfig): VerificationPolicy {
