@@ -218,7 +218,10 @@ describe('the real requester and workers on virtual time', () => {
       deadline: 16 * HOUR,
     })
     expect(world.violation?.message).toBeUndefined()
-    expect(jobs[0]?.end?.report.tasks.filter(({ state }) => state !== 'accepted')).toEqual([])
+    // The third task exceeds its time limit.
+    expect(jobs[0]?.end?.report.tasks.filter(({ state }) => state !== 'accepted')).toMatchObject([
+      { index: 2 },
+    ])
   })
 
   it('CMP-15 give up an audit that only such identities take', async () => {

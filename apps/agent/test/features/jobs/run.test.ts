@@ -16,6 +16,7 @@ import { buffer } from 'node:stream/consumers'
 import type { JobFileRole } from '@askee/client'
 import { RunRecord } from '@askee/jobs/record'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { ensureCachedFolder } from '../../../../../packages/toolchain/src/cache.ts'
 import { compileModules } from '../../../../../test/e2e/modules.ts'
 import { JobFolder } from '../../../src/features/jobs/folder.ts'
 import { runJob } from '../../../src/features/jobs/run.ts'
@@ -103,10 +104,13 @@ describe('the trial run of a job', () => {
         socket.destroy()
         server.close()
       })
-      expect(readdirSync(join(directory, 'cache'))).toContainEqual(expect.stringMatching(/\.lock$/))
+      const [name = ''] = readdirSync(join(directory, 'cache', 'locks'))
+      expect(readdirSync(join(directory, 'cache'))).toContainEqual(expect.stringContaining(`${name}.partial`))
       abort.abort()
       expect(await outcome).toMatchObject({ succeeded: false })
-      expect(readdirSync(join(directory, 'cache'))).toEqual([])
+      expect(readdirSync(join(directory, 'cache'))).toEqual(['locks'])
+      // This would wait for ever if the lock were still held.
+      await ensureCachedFolder(name, async () => {})
     },
   )
 })
