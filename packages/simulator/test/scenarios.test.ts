@@ -173,6 +173,12 @@ describe('the real requester and workers on virtual time', () => {
     expect((await runScenario(scenario)).world.violation?.message).toBeUndefined()
   })
 
+  it('CMP-19 end failing tasks whose last replicas left with their volunteers', async () => {
+    const scenario = drawRun(51_163_520)
+    expect(scenario.faults.map(({ kind }) => kind)).toEqual(['shutdown', 'shutdown'])
+    expect((await runScenario(scenario)).world.violation?.message).toBeUndefined()
+  })
+
   it('CMP-19 keep a newcomer busy in an adaptive job while long tasks occupy all others', async () => {
     const scenario = drawRun(900_000_238)
     expect(scenario.jobs[0]?.assurance).toBe('adaptive')

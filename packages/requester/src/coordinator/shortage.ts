@@ -23,9 +23,11 @@ export function trackStuckTask(ctx: StepContext, task: OpenTask): void {
     isEligibleForCampaign(state, node, now) &&
     isEngineAllowed(node, barred) &&
     isEligibleForTask(state, task, node.id)
-  const { live, asked } = leasesByStage(state, task)
-  const awaitsReferee =
-    ctx.verification.arbiter.runsTasks && live.length === 0 && countMissingReplicas(state, task) <= 0
+  const { live, asked, away } = leasesByStage(state, task)
+  // An absent node's replica counts as present for days, which must not keep a failure from being checked.
+  const hasAllReplicas =
+    countMissingReplicas(state, task) <= 0 && (task.attempts.failures === null || away.length === 0)
+  const awaitsReferee = ctx.verification.arbiter.runsTasks && live.length === 0 && hasAllReplicas
   const isRunning = live.some((lease) => task.attempts.failures === null || !isOverdue(ctx, lease))
   const hasNoCandidate =
     !isRunning && asked.length === 0 && !awaitsReferee && !someNodeMatches(ctx, couldHelp)
