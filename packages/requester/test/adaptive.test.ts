@@ -52,6 +52,26 @@ function answeredAlone(answers: number, count = 2): CoordinatorDriver {
 }
 
 describe('adaptive replication', () => {
+  it('CMP-19 fills all slots of untrusted nodes whose tasks are long', () => {
+    const driver = new CoordinatorDriver({ count: 20, adaptive: { secret: 'secret', provisional: 9 } })
+    for (const name of 'abc') {
+      const node = name as NodeId
+      const terms = {
+        consent: 'c',
+        consentExpires: Number.MAX_SAFE_INTEGER,
+        reputation: 1,
+        slots: 6,
+        queue: 6,
+      }
+      driver.feed({ type: 'offered', node, operator: node, ...terms, replaces: null })
+    }
+    const first = driver.assign()
+    expect([first.length, driver.assign().length]).toEqual([9, 0])
+    for (const { node, lease } of first)
+      driver.feed({ type: 'advanced', node, lease, cpuTime: 5000, fuel: '1' })
+    expect(driver.assign()).toHaveLength(9)
+  })
+
   it('CMP-5 accepts no wrong result from up to f cheaters, including those that start cheating only once they are trusted', () => {
     fc.assert(
       fc.property(crowds(['liar', 'colluder', 'turncoat'], [0, 5, 1000]), (init) => {

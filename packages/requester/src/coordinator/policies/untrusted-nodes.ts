@@ -4,7 +4,7 @@ import type { LeaseRecord } from '../state.ts'
 
 /**
  * An untrusted node gets no new task while it has this many undecided ones. Fabricating results is fast, so a cheating node
- * would otherwise vote on most tasks before the first is decided.
+ * would otherwise vote on most tasks before the first is decided. Tasks that run long enough to report progress do not count.
  */
 const MAX_UNTRUSTED_TASKS = 3
 
@@ -15,7 +15,7 @@ export function limitUntrustedNodes(
 ): PlacementRules {
   const undecided = new Map<NodeId, number>()
   const onLeased = (node: NodeId): void => void undecided.set(node, (undecided.get(node) ?? 0) + 1)
-  for (const { node } of leases) onLeased(node)
+  for (const { node, stage, progress } of leases) if (stage !== 'live' || !progress) onLeased(node)
   const mayStart = (node: NodeId): boolean =>
     isTrusted(node) || (undecided.get(node) ?? 0) < MAX_UNTRUSTED_TASKS
   return { suspects: new Set(), mayStart, voterCost: (node) => (mayStart(node) ? 1 : 2), onLeased }
