@@ -12,6 +12,7 @@ import type { Campaign } from './campaign.ts'
 import type { CampaignRegistry } from './campaigns.ts'
 import { countOutcomes, EXIT_RECORD_BYTES, hasTaskFailed } from './catalog.ts'
 import type { RequesterContext } from './context.ts'
+import { countVoters } from './coordinator/credibility.ts'
 import type { CoordinatorEffect } from './coordinator/events.ts'
 import type { CoordinatorState } from './coordinator/state.ts'
 import type { TaskRecord } from './coordinator/task.ts'
@@ -124,8 +125,9 @@ export class JobQueue {
 
   #stallCause(
     { id, held, volunteers, progress }: CampaignSummary,
-    { config, open }: CoordinatorState,
+    state: CoordinatorState,
   ): StallCause | undefined {
+    const { config, open, present } = state
     const { outputs, loop } = this.#ctx
     const problem = outputs.problem(id) ?? (loop.writeError ? toStorageProblem(loop.writeError) : undefined)
     if (problem !== undefined) return problem
@@ -133,8 +135,9 @@ export class JobQueue {
     if (open === 0 || progress?.running) return undefined
     const { ready, frozen = 0, paused = 0, own = 0 } = volunteers
     const needed = config.assurance === 'checked' || own > 0 ? 1 : config.f + 1
-    if (ready - frozen >= needed) return undefined
-    if (ready + paused >= needed) return 'volunteers-paused'
+    const duplicates = present.size - countVoters(state, [...present])
+    if (ready - frozen - duplicates >= needed) return undefined
+    if (ready + paused - duplicates >= needed) return 'volunteers-paused'
     return ready + paused === 0 ? 'no-volunteers' : 'few-volunteers'
   }
 }

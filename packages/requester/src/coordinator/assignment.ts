@@ -1,14 +1,28 @@
 import { getOrInsert, type NodeId } from '@askee/core'
 import { drawAuditor } from './auditors.ts'
 import type { StepContext } from './context.ts'
-import { CREDIBILITY, credibilityOf, credibilityOfCheckpoint, isCredible, isOwnNode } from './credibility.ts'
+import {
+  CREDIBILITY,
+  credibilityOf,
+  credibilityOfCheckpoint,
+  isCredible,
+  isOwnNode,
+  voterOf,
+} from './credibility.ts'
 import { excludedEngine, isEngineAllowed, meetsEnginePolicy } from './engines.ts'
 import { SeededIdGenerator } from './entropy.ts'
 import type { EventOf } from './events.ts'
 import { hasCredibleAnswer, isFailureEstablished, isReportedFailing, recordEmptyDraw } from './failures.ts'
 import { isLagging } from './lateness.ts'
-import { issueLease } from './leases.ts'
-import { canTakeTaskNow, isDraining, isNodeAvailable, type NodeFilter, someNodeCanTake } from './pool.ts'
+import { issueLease, settleLease } from './leases.ts'
+import {
+  canTakeTaskNow,
+  isDraining,
+  isEligibleForTask,
+  isNodeAvailable,
+  type NodeFilter,
+  someNodeCanTake,
+} from './pool.ts'
 import { limitClaimedSlots, maxUnprovenReplicas, planCapacities } from './slots.ts'
 import type { CoordinatorState, LeaseRecord, NodeRecord } from './state.ts'
 import type { OpenTask, TaskRecord } from './task.ts'
@@ -175,6 +189,10 @@ function sparesOwnNodes(ctx: StepContext, pool: Pool, task: OpenTask): boolean {
 /** Assigns leases to the started tasks that need more replicas. */
 export function assignRetries(ctx: StepContext, pool: Pool): void {
   const { state } = ctx
+  const voters = [...new Set(pool.withCapacity.map(({ id }) => voterOf(state, id)))]
+  // Spares a search of a large site's idle nodes for each task that the site has answered.
+  const mayFindVoter = (task: OpenTask): boolean =>
+    voters.some((voter) => !leasesOf(state, task).some(({ site, away }) => site === voter && !away))
   for (const index of state.retry) {
     if (pool.leasesLeft <= 0 || (pool.isSaturated && pool.withCapacity.length === 0)) return
     const task = state.tasks[index] as OpenTask
@@ -182,7 +200,7 @@ export function assignRetries(ctx: StepContext, pool: Pool): void {
     if (missing > 0 && ctx.now >= task.attempts.pausedUntil && !awaitsVerdict(state, task)) {
       if (isChecked(ctx, task) || followsNewcomers(state, pool, task))
         assignAuditors(ctx, pool, task, missing)
-      else if (pool.withCapacity.length > 0) assignReplicas(ctx, pool, task, missing)
+      else if (pool.withCapacity.length > 0 && mayFindVoter(task)) assignReplicas(ctx, pool, task, missing)
     }
     if (missing <= 0 || countMissingReplicas(state, task) <= 0) state.retry.delete(index)
   }
@@ -248,7 +266,8 @@ export function assignReplicas(ctx: StepContext, pool: Pool, task: OpenTask, cou
     const barred = excludedEngine(ctx.state, task)
     const route = pool.route && pool.entropy.word() % EXPLORE_ONE_IN > 0 ? pool.route : undefined
     const chosen = takeBest(candidates, (node) => {
-      if (!isEngineAllowed(node, barred)) return Number.POSITIVE_INFINITY
+      const isTaken = node.site !== undefined && !isEligibleForTask(ctx.state, task, node.id)
+      if (isTaken || !isEngineAllowed(node, barred)) return Number.POSITIVE_INFINITY
       // Either penalty for possible collusion outweighs the other costs, which sum to less than 4.
       const sameOperator = operators.has(node.operator) ? 8 : 0
       // One person may control all unknown nodes.
@@ -354,6 +373,9 @@ function lease(
   node: NodeRecord,
   flags: Pick<LeaseRecord, 'isDrawn'> = {},
 ): LeaseRecord {
+  // An unreachable node of the same site must not return with a second vote.
+  for (const other of leasesOf(ctx.state, task))
+    if (other.site === voterOf(ctx.state, node.id)) settleLease(ctx, other, 'cancelled')
   const record = issueLease(ctx, pool.entropy.leaseId(), task, node, {
     ...flags,
     ...(task.needsAuditor && { isAuditor: true }),

@@ -15,6 +15,7 @@ export interface ReportedCheckpoint {
 
 interface Vote extends ReportedCheckpoint {
   readonly node: NodeId
+  readonly voter: NodeId
   readonly engine: EngineName | null
 }
 
@@ -41,7 +42,7 @@ export class CheckpointVotes {
    */
   add(
     state: CoordinatorState,
-    { task, node, engine }: LeaseRecord,
+    { task, node, site: voter = node, engine }: LeaseRecord,
     report: ReportedCheckpoint,
     now: Milliseconds,
     isHandover = false,
@@ -52,15 +53,19 @@ export class CheckpointVotes {
     if (report.fuel <= stored) return undefined
     const byNode = this.#votes.get(task) ?? new Map<NodeId, Vote[]>()
     const earlier = (byNode.get(node) ?? []).filter(({ fuel }) => fuel > stored && fuel !== report.fuel)
-    this.#votes.set(task, byNode.set(node, [...earlier.slice(1 - MAX_VOTES), { ...report, node, engine }]))
+    this.#votes.set(
+      task,
+      byNode.set(node, [...earlier.slice(1 - MAX_VOTES), { ...report, node, voter, engine }]),
+    )
 
-    const equal = [...byNode].flatMap(([voter, votes]) =>
-      state.nodes[voter]?.accused
+    const equal = [...byNode].flatMap(([id, votes]) =>
+      state.nodes[id]?.accused
         ? []
         : votes.filter(({ fuel, index }) => fuel === report.fuel && index === report.index),
     )
     const isOwn = hasOwnVote(state, record, [{ node, ...(agreed && { isResumed: true }) }])
-    if (!isOwn && (equal.length < state.plan.checkpointQuorum || !meetsEnginePolicy(state.config, equal)))
+    const voters = new Set(equal.map((vote) => vote.voter))
+    if (!isOwn && (voters.size < state.plan.checkpointQuorum || !meetsEnginePolicy(state.config, equal)))
       return undefined
     if (this.#downloads.has(task) || (!isHandover && now < (this.#busyUntil.get(node) ?? now)))
       return undefined

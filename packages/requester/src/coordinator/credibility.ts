@@ -40,13 +40,22 @@ export function isOwnNode(node: NodeRecord | undefined): boolean {
   return credibilityOf(node) === CREDIBILITY.own
 }
 
-/** The main rule: f+1 credible nodes, or one own node, establish what they claim. The referee or an auditor checks a sample. */
-export function establishesClaim({ nodes, config }: CoordinatorState, claimants: readonly NodeId[]): boolean {
-  const credible = claimants.map((id) => nodes[id]).filter(isCredible)
-  return credible.length > config.f || credible.some(isOwnNode)
+/** The nodes of one site are one voter. Own nodes are not, because they are compared only to find faulty hardware. */
+export function voterOf(state: CoordinatorState, id: NodeId, site = state.nodes[id]?.site): NodeId {
+  return site === undefined || isOwnNode(state.nodes[id]) ? id : site
 }
 
-export type Voter = Pick<LeaseRecord, 'node' | 'isResumed' | 'isAuditor'>
+export function countVoters(state: CoordinatorState, nodes: readonly NodeId[]): number {
+  return new Set(nodes.map((id) => voterOf(state, id))).size
+}
+
+/** The main rule: f+1 credible nodes, or one own node, establish what they claim. The referee or an auditor checks a sample. */
+export function establishesClaim(state: CoordinatorState, claimants: readonly NodeId[]): boolean {
+  const credible = claimants.filter((id) => isCredible(state.nodes[id]))
+  return countVoters(state, credible) > state.config.f || credible.some((id) => isOwnNode(state.nodes[id]))
+}
+
+export type Voter = Pick<LeaseRecord, 'node' | 'site' | 'isResumed' | 'isAuditor'>
 
 /** A node that resumed from a checkpoint vouches only for the part after it, and the checkpoint's authors for the rest. */
 function credibilityOfVote(state: CoordinatorState, task: TaskRecord, { node, isResumed }: Voter): number {
@@ -83,6 +92,9 @@ export function isResultInDoubt(state: CoordinatorState, task: TaskRecord, votes
   const [lowest, highest] = [Math.min(...levels), Math.max(...levels)]
   if (lowest === CREDIBILITY.refuted || highest <= CREDIBILITY.probation) return true
   if (highest >= CREDIBILITY.cleared) return false
+  // They voted as own nodes, and have been disowned.
+  const voters = new Set(votes.map(({ node, site }) => site ?? node)).size
+  if (voters < votes.length && voters <= state.config.f) return true
   const undoubted = votes.filter(({ node }) => credibilityOf(state.nodes[node]) > CREDIBILITY.doubted)
   if (undoubted.length > state.config.f && undoubted.some(({ isAuditor }) => isAuditor)) return false
   return state.referee.hasConspiracy === true || lowest === CREDIBILITY.doubted

@@ -23,6 +23,8 @@ export type CoordinatorEvent = { readonly now: Timestamp } & Readonly<
       consent: string
       consentExpires: Timestamp
       operator: NodeId
+      /** The cluster that the node is borrowed from. All its nodes are one voter. */
+      site?: NodeId
       reputation: number
       /** The engine that the node reports. */
       engine?: EngineName

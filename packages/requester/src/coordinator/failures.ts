@@ -5,7 +5,7 @@ import {
 } from '@askee/compute-protocol/failure-codes'
 import type { Milliseconds, NodeId } from '@askee/core'
 import type { StepContext } from './context.ts'
-import { establishesClaim, isCredible } from './credibility.ts'
+import { countVoters, establishesClaim, isCredible } from './credibility.ts'
 import { CANCELLED_REASON, type CoordinatorState, DEADLINE_PASSED_REASON, type LeaseRecord } from './state.ts'
 import type { FailureRecord, OpenTask, TaskRecord } from './task.ts'
 import { updateTaskPart } from './updates.ts'
@@ -86,7 +86,8 @@ export function isReportedFailing(
  * Whether credible nodes have established that the task fails. Time and memory depend on the machine, so one node never
  * suffices. A failure that may be transient must have recurred.
  */
-export function hasCredibleFailure({ nodes, config }: CoordinatorState, task: TaskRecord): boolean {
+export function hasCredibleFailure(state: CoordinatorState, task: TaskRecord): boolean {
+  const { nodes, config } = state
   const { failures, tried } = task.attempts
   const reporters = (Object.keys(failures ?? {}) as NodeId[]).filter(
     (id) =>
@@ -95,7 +96,7 @@ export function hasCredibleFailure({ nodes, config }: CoordinatorState, task: Ta
       !isVolunteerLimitCode(failures?.[id]?.code ?? ''),
   )
   const attempts = reporters.reduce((sum, id) => sum + (tried[id]?.failures ?? 0), 0)
-  return attempts >= MAX_ATTEMPTS_PER_NODE && reporters.length > Math.max(1, config.f)
+  return attempts >= MAX_ATTEMPTS_PER_NODE && countVoters(state, reporters) > Math.max(1, config.f)
 }
 
 export function hasCredibleAnswer(state: CoordinatorState, task: TaskRecord): boolean {

@@ -27,7 +27,7 @@ export function issueLease(
   flags: Pick<LeaseRecord, 'isAuditor' | 'isDrawn' | 'isProbe'>,
 ): LeaseRecord {
   const { wallTime, policy } = ctx.state.config
-  const { consent, engine } = node
+  const { consent, engine, site } = node
   const { index } = task
   const record: LeaseRecord = {
     id,
@@ -43,6 +43,7 @@ export function issueLease(
     vote: null,
     receipt: null,
     ...flags,
+    ...(site && { site }),
     ...(node.inFlight >= node.slots && keepsWaitingLeases(node) && { isWaiting: true }),
   }
   putLease(ctx, id, record)

@@ -1,7 +1,7 @@
 import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
 import { limitBuffer } from './buffers.ts'
 import type { StepContext } from './context.ts'
-import { CREDIBILITY, credibilityOf } from './credibility.ts'
+import { CREDIBILITY, credibilityOf, voterOf } from './credibility.ts'
 import type { EventOf } from './events.ts'
 import { MAX_ATTEMPTS_PER_NODE } from './failures.ts'
 import type { CoordinatorPolicy, CoordinatorState, LeaseRecord, NodeRecord } from './state.ts'
@@ -45,6 +45,7 @@ export function registerOffer(ctx: StepContext, event: EventOf<'offered'>): void
     consent: event.consent,
     consentExpires: event.consentExpires,
     operator: event.operator,
+    ...(event.site && { site: event.site }),
     reputation: event.reputation,
     engine: event.engine ?? null,
     ...(event.features === undefined || event.features.length === 0 ? {} : { features: event.features }),
@@ -136,15 +137,19 @@ export function someNodeCanTake(ctx: StepContext, task: TaskRecord, fits: NodeFi
 }
 
 /**
- * Whether the node may get the task. The node must hold no replica of the task, under any identity, and must have attempts left. The task must not
- * be known to exceed the limits of the node's consent.
+ * Whether the node may get the task. The node must hold no replica of the task, under any identity, and must have attempts left.
+ * No reachable node of its site may hold one. The task must not be known to exceed the limits of the node's consent.
  */
 export function isEligibleForTask(state: CoordinatorState, task: TaskRecord, node: NodeId): boolean {
   if ((task.attempts.tried[node]?.failures ?? 0) >= MAX_ATTEMPTS_PER_NODE) return false
   const misfit = task.attempts.misfits[node]
   if (misfit !== undefined && misfit === state.nodes[node]?.consent) return false
   const predecessors = state.nodes[node]?.predecessors
-  return !leasesOf(state, task).some((lease) => lease.node === node || predecessors?.includes(lease.node))
+  const voter = voterOf(state, node)
+  return !leasesOf(state, task).some(
+    (lease) =>
+      lease.node === node || predecessors?.includes(lease.node) || (lease.site === voter && !lease.away),
+  )
 }
 
 /** Whether the node is eligible for the task and not backing off after failing at it. */

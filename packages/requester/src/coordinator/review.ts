@@ -30,9 +30,9 @@ export function recordAcceptedVote(
   wrong: number,
 ): void {
   const { state } = ctx
-  const { id, node, engine, receipt, isResumed, isAuditor } = lease
+  const { id, node, site, engine, receipt, isResumed, isAuditor } = lease
   if (task.reference === null) {
-    const flags = { ...(isResumed && { isResumed }), ...(isAuditor && { isAuditor }) }
+    const flags = { ...(site && { site }), ...(isResumed && { isResumed }), ...(isAuditor && { isAuditor }) }
     updateTask(ctx, task, { witnesses: [...task.witnesses, { id, node, engine, receipt, ...flags }] })
     return
   }

@@ -191,6 +191,8 @@ export interface LeaseRecord {
   readonly node: NodeId
   /** The engine that the node reported when the lease was assigned. */
   readonly engine: EngineName | null
+  /** The node's site, which must be known for longer than a short-lived node's record is kept. */
+  readonly site?: NodeId
   /** Id of the consent under which the lease was assigned. The receipt must name the same consent. */
   readonly consent: string
   readonly issued: Timestamp
@@ -256,6 +258,8 @@ export interface NodeRecord {
   readonly consentExpires: Timestamp
   /** The node's operator, who granted the consent. */
   readonly operator: NodeId
+  /** The cluster that the node is borrowed from. */
+  readonly site?: NodeId
   readonly reputation: number
   /** The engine that the node reports, if any. */
   readonly engine: EngineName | null

@@ -137,6 +137,7 @@ interface TaskReview {
 export interface AcceptedVoteRecord {
   readonly id: LeaseId
   readonly node: NodeId
+  readonly site?: NodeId
   readonly engine: EngineName | null
   readonly receipt: Digest | null
   readonly isResumed?: true

@@ -68,7 +68,7 @@ export class CoordinatorDriver {
 
   /**
    * Joins a node to the campaign by sending its offer to the coordinator. Omit `engine` to simulate an older node that does
-   * not report its engine.
+   * not report its engine. A name such as `cluster/1` belongs to a site.
    */
   join(name: string, engine?: EngineName, consent = 'c0', features: readonly ProtocolFeature[] = []): void {
     this.feed({
@@ -77,6 +77,7 @@ export class CoordinatorDriver {
       consent,
       consentExpires: this.now + 10_000_000,
       operator: `owner of ${name}` as NodeId,
+      ...(name.includes('/') && { site: name.split('/')[0] as NodeId }),
       reputation: 1,
       ...(engine === undefined ? {} : { engine }),
       features,
