@@ -50,6 +50,7 @@ describe.skipIf(process.platform === 'win32')('a job with large inputs', { timeo
 
       const { code, stderr } = await command.ended
       expect(code, stderr).toBe(0)
+      expect(stderr).toContain(`of ${INPUTS} results audited`)
       assertOutputs(mesh.directory, INPUTS)
       const campaigns = await requester.client.campaigns()
       expect(campaigns.reduce((sum, { tasks }) => sum + tasks, 0)).toBe(INPUTS)

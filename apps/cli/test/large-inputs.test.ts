@@ -1,8 +1,10 @@
 import { createHash } from 'node:crypto'
 import { truncateSync } from 'node:fs'
+import { createControlClient } from '@askee/client'
 import { digestOf } from '@askee/core'
 import { encodeProgramInput } from '@askee/wasi'
 import { describe, expect, it, vi } from 'vitest'
+import { formatCampaignTable } from '../src/commands/campaigns.ts'
 import { encodeProgramOutput } from './mock-agent.ts'
 import { createResearcherFixture } from './run-command.ts'
 
@@ -50,6 +52,31 @@ describe('large input files', { timeout: 120_000 }, () => {
     expect(await run(['a', 'b'])).toMatchObject({ code: 0 })
     expect(agent.requests.map(({ taskNames }) => taskNames)).toEqual([['a'], ['b']])
     expect(results()).toMatchObject({ 'a.out': 'a', 'b.out': 'c' })
+  })
+
+  it('CMP-21 leave a job that is listed as unsent, until a later command completes it and reports on all results', async () => {
+    const { agent, run, at } = await createFixture(['a', 'b'], 65 * MIB)
+    const counts = {
+      results: 0,
+      audited: 0,
+      lies: 0,
+      recomputed: 0,
+      wrongAtMost: 0,
+      refereed: 0,
+      refereeBudget: 0,
+    }
+    agent.confidence = { ...counts, corrected: [], summary: '' }
+    const listJob = async () => {
+      const campaigns = await createControlClient(at('control.sock')).campaigns()
+      const parts = campaigns.map((one) => ({ ...one, accepted: 1, job: { ...one.job, id: 'job' } }))
+      return formatCampaignTable(parts.reverse())
+    }
+    agent.onSubmit = () => void truncateSync(at('b'), MIB)
+    await expect(run(['a', 'b'])).rejects.toThrow('b was changed')
+    expect(await listJob()).toMatch(/job +unsent .* 1 of 2 /)
+    agent.onSubmit = () => undefined
+    expect((await run(['a', 'b'])).notes).toContain('of 2 results audited')
+    expect(await listJob()).toMatch(/job +finished .* 2 of 2 /)
   })
 
   it('CMP-21 are not sent on once the first campaign has been cancelled', async () => {

@@ -4,6 +4,7 @@ import { buffer } from 'node:stream/consumers'
 import {
   AGENT_FEATURES,
   type CampaignSubmission,
+  type ConfidenceView,
   campaignOverviewSchema,
   createControlClient,
   ROUTES,
@@ -47,6 +48,8 @@ export class MockAgent {
   invited: Partial<ConsentLimitValues> | null = {}
   /** Whether the mock refuses request fields that were added later, as an agent of Askee's first release does. */
   isOlder = false
+  /** Each campaign's report, apart from its number of results. */
+  confidence: ConfidenceView | undefined
   /** Whether the mock has idempotency keys. Without them it refuses the field, as an agent of 0.2.0 does. */
   isIdempotent = true
   /** Called for each submission, with a function that creates its campaign. Returning `cut` drops the connection. */
@@ -129,7 +132,8 @@ export class MockAgent {
       index: task,
       result: this.reopened.includes(task) ? null : { output: '0'.repeat(64), trap: null, fuel: '1' },
     }))
-    return { ...(emptyValue(campaignOverviewSchema) as object), tasks }
+    const confidence = this.confidence && { ...this.confidence, results: tasks.length }
+    return { ...(emptyValue(campaignOverviewSchema) as object), tasks, ...(confidence && { confidence }) }
   }
 
   #cancel(index: number): unknown {
@@ -199,7 +203,7 @@ export class MockAgent {
       volunteers: NO_VOLUNTEERS,
       idempotencyKey,
       admission,
-      job: { format: job?.format, outputDir: job?.outputDir },
+      job: { format: job?.format, outputDir: job?.outputDir, unsent: job?.unsent },
       ...counts,
     }
   }

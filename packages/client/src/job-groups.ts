@@ -9,6 +9,7 @@ export const JOB_STATES = [
   'undecided',
   'cancelled',
   'expired',
+  'unsent',
 ] as const
 
 /** A job in the queue: the campaigns that share a `job.id`, with each task counted once. */
@@ -20,7 +21,7 @@ export interface QueuedJob {
   readonly labels: JobLabelsView
   /** The job's name, or else its purpose. */
   readonly title: string
-  /** `failed`: it ran to its end, and some task failed. `undecided`: it ended without any result. */
+  /** `failed`: it ran to its end, and some task failed. `undecided`: it ended without any result. `unsent`: only a part was sent. */
   readonly state: (typeof JOB_STATES)[number]
   readonly cancelled: string | null
   readonly priority: number
@@ -61,9 +62,10 @@ function outcomesOf({ outcomes, tasks, accepted, failed = 0 }: CampaignSummaryVi
 function toJob(id: string, campaigns: readonly CampaignSummaryView[]): QueuedJob {
   const last = campaigns[campaigns.length - 1] as CampaignSummaryView
   const running = campaigns.filter(({ state }) => state === 'running')
+  const unsent = last.job?.unsent ?? 0
   const sum = (field: 'tasks' | 'succeeded' | 'failed'): number =>
     campaigns.reduce((total, campaign) => total + outcomesOf(campaign)[field], 0)
-  const [tasks, succeeded, failed] = [sum('tasks'), sum('succeeded'), sum('failed')]
+  const [tasks, succeeded, failed] = [sum('tasks') + unsent, sum('succeeded'), sum('failed')]
   // A cancellation no longer matters once later campaigns have taken over its unfinished tasks.
   const decisive =
     running[0] ??
@@ -71,6 +73,7 @@ function toJob(id: string, campaigns: readonly CampaignSummaryView[]): QueuedJob
     last
   let state: QueuedJob['state'] = decisive.state
   if (state === 'running' && running.every(({ held }) => held)) state = 'held'
+  else if (state === 'finished' && unsent > 0) state = 'unsent'
   else if (state === 'finished' && failed > 0) state = 'failed'
   else if (state === 'finished' && succeeded === 0) state = 'undecided'
   return {

@@ -22,7 +22,14 @@ import { PRIORITY_HELP, parsePriority } from './campaign-options.ts'
 import { type ClientOptions, createClient, createClientCommand } from './client.ts'
 import { addJobFilters, JOBS_HELP, type JobFilters, matchesFilters, selectJobs } from './job-selection.ts'
 import { printCampaign } from './results.ts'
-import { formatHold, formatStorageRemedy, formatVolunteerCounts, STALL_LABELS, shortId } from './waiting.ts'
+import {
+  formatHold,
+  formatStorageRemedy,
+  formatUnsentTasks,
+  formatVolunteerCounts,
+  STALL_LABELS,
+  shortId,
+} from './waiting.ts'
 
 export function createCampaignsCommand(): Command {
   const hold = createClientCommand('hold')
@@ -87,7 +94,9 @@ async function list(words: readonly string[], options: ClientOptions & JobFilter
   for (const line of new Set(jobs.flatMap(listProblems))) printNpxHint(line)
 }
 
-function listProblems({ id, running }: QueuedJob): string[] {
+function listProblems(job: QueuedJob): string[] {
+  const { id, running, state } = job
+  if (state === 'unsent') return [formatUnsentTasks(job)]
   return running
     .flatMap(({ held, stalled, volunteers, failure, lost }) => [
       formatStorageRemedy(stalled),

@@ -38,7 +38,7 @@ import {
 } from './job-results.ts'
 import { JOBS_HELP, type SelectedJob, selectJobs } from './job-selection.ts'
 import { OutputFolder } from './output-folder.ts'
-import { type AwaitedCampaigns, reportWhileWaiting, shortId } from './waiting.ts'
+import { type AwaitedCampaigns, formatUnsentTasks, reportWhileWaiting, shortId } from './waiting.ts'
 
 interface ResultsOptions extends ClientOptions {
   readonly outputDir?: string | undefined
@@ -117,7 +117,10 @@ async function showJob(client: ControlClient, job: SelectedJob, options: Results
   if (options.json === true && omitted.length > 0)
     printNote(`this job has more results. To print them too, add: ${omitted.join(' ')}`)
   if (outputDir !== undefined) printNote(`results are in ${escapeTerminalText(outputDir)}`)
-  if (listTasks(ended).some(({ status }) => status !== 'ok')) process.exitCode = EXIT_CODES.failure
+  const isPartial = (job.labels.unsent ?? 0) > 0
+  if (isPartial) printNote(formatUnsentTasks(job))
+  if (isPartial || listTasks(ended).some(({ status }) => status !== 'ok'))
+    process.exitCode = EXIT_CODES.failure
 }
 
 /** Adds each task's `name` and, if it has a result, its program's `error`. */

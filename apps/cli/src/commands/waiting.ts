@@ -3,6 +3,7 @@ import type {
   AdmissionModeView,
   CampaignSummaryView,
   ControlClient,
+  QueuedJob,
   StallCauseView,
   VolunteerCountsView,
 } from '@askee/client'
@@ -126,6 +127,10 @@ export function formatStorageRemedy(cause: StallCauseView | undefined): string |
     remedy &&
     `Results wait at the volunteers, because ${remedy}, or delete ended jobs: askee campaigns delete --older-than 7d${extractAgentOptions(process.argv)}. The job then continues.`
   )
+}
+
+export function formatUnsentTasks({ id, labels: { unsent = 0 } }: QueuedJob): string {
+  return `${shortId(id)} lacks ${formatCount(unsent, 'task')}. If its command has ended, repeat it to send the rest.`
 }
 
 export function formatHold(id: string): string {

@@ -22,6 +22,8 @@ export const jobLabelsSchema = z.object({
   okExit: z.array(z.int()).max(1000).exactOptional(),
   /** The job is cancelled when this many of its tasks have failed. Default 0: never. */
   maxFailures: z.int().min(0).exactOptional(),
+  /** The number of tasks that the client will send in later campaigns of the job. */
+  unsent: z.int().min(0).exactOptional(),
 })
 export type JobLabelsView = z.output<typeof jobLabelsSchema>
 

@@ -1,8 +1,14 @@
 /** Keeps the campaigns of one output folder together as one job in the agent's queue. */
 import { isDeepStrictEqual } from 'node:util'
-import type { CampaignSummaryView, ControlClient, NodeStatusView } from '@askee/client'
+import {
+  type CampaignSummaryView,
+  type ControlClient,
+  mergeConfidenceReports,
+  type NodeStatusView,
+} from '@askee/client'
 import { errorCode } from '@askee/core'
 import { escapeTerminalText, formatCount } from '@askee/core/text'
+import { formatLostWork } from '../campaign/advice.ts'
 import { retryAcrossAgentRestarts } from '../campaign/restarts.ts'
 import { assertAgentHasOptions, buildJobRules, type CampaignPlan } from '../campaign/send.ts'
 import { usageError } from '../errors.ts'
@@ -90,6 +96,17 @@ export class FolderJob {
     if (stopped === undefined) return false
     await this.#client.cancelled(newest, stopped.cancelled ?? 'cancelled').catch(ignoreEnded)
     return true
+  }
+
+  /** Reports the work that these campaigns have lost, and returns how thoroughly their results were verified. */
+  async summarize(campaigns: readonly string[]): Promise<string | undefined> {
+    // Both are informational, and the agent may have deleted an earlier campaign.
+    const overviews = await Promise.all(
+      new Set(campaigns).values().map((id) => this.#client.overview(id).catch(() => undefined)),
+    )
+    for (const line of overviews.flatMap((one) => formatLostWork(one?.lost)))
+      this.#emit(note('lost-work', line))
+    return mergeConfidenceReports(overviews.map((one) => one?.confidence))?.summary
   }
 
   async cancel(id: string): Promise<void> {

@@ -1,15 +1,10 @@
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import {
-  type CampaignSummaryView,
-  type ControlClient,
-  mergeConfidenceReports,
-  type NodeStatusView,
-} from '@askee/client'
+import type { CampaignSummaryView, ControlClient, NodeStatusView } from '@askee/client'
 import { shellQuote } from '@askee/core'
 import { escapeTerminalText, formatCount } from '@askee/core/text'
-import { adviseOnMemory, explainTraps, formatLostWork, formatUndecidedReasons } from '../campaign/advice.ts'
+import { adviseOnMemory, explainTraps, formatUndecidedReasons } from '../campaign/advice.ts'
 import { assertInputsFitStorage, MAX_INLINE_INPUT_BYTES } from '../campaign/inputs.ts'
 import { retryAcrossAgentRestarts } from '../campaign/restarts.ts'
 import {
@@ -125,8 +120,6 @@ class MeshRun {
   #unsent: PlannedTask[] = []
   /** The batches of unsent tasks that an earlier run may have sent. */
   #pending: Batch[] = []
-  /** A sentence that summarizes how thoroughly the results were verified. */
-  #confidence: string | undefined
   /** Maps the name of each result that was modified on disk to a description of the change. Such a result is not overwritten. */
   readonly changed = new Map<string, string>()
   /** The tasks that failed at the volunteers without returning anything, and why. */
@@ -309,8 +302,10 @@ class MeshRun {
       const text = `${formatCount(this.#unsent.length, 'task')} go in ${batches.length} campaigns. If this command ends before the last, repeat it to send the rest.`
       this.#emit(note('submitted', text))
     }
+    let unsent = this.#unsent.length
     for (const batch of batches) {
-      sent.push(await this.#submit(batch, assertUnchanged))
+      unsent -= batch.tasks.length
+      sent.push(await this.#submit(batch, unsent, assertUnchanged))
       if (await this.#job.followCancellation(sent)) break
     }
     const before = this.#tasks.length - this.#unsent.length
@@ -335,7 +330,11 @@ class MeshRun {
     )
   }
 
-  async #submit({ idempotencyKey, tasks }: Batch, assertUnchanged: () => void): Promise<string> {
+  async #submit(
+    { idempotencyKey, tasks }: Batch,
+    unsent: number,
+    assertUnchanged: () => void,
+  ): Promise<string> {
     const { limits, options, status } = this.#plan
     const { memoryBytes, outputBytes, wallTime } = limits
     const common = {
@@ -356,7 +355,7 @@ class MeshRun {
     }
     const { id } = this.#job
     const part = {
-      job: { format: this.#plan.task.kind, ...(id && { id }) },
+      job: { format: this.#plan.task.kind, ...(id && { id }), ...(unsent > 0 && { unsent }) },
       taskNames: tasks.map(({ name }) => name),
       ...(this.#isHeld && { held: true }),
     }
@@ -381,11 +380,6 @@ class MeshRun {
       await Promise.all(following).finally(() => this.#emit({ type: 'step-ended' }))
     }
     await retryAcrossAgentRestarts(client, followAll, this.#emit)
-    // The confidence is informational, so a failure to fetch it is ignored.
-    const overviews = await Promise.all(awaited.ids.map((id) => client.overview(id).catch(() => undefined)))
-    for (const line of overviews.flatMap((one) => formatLostWork(one?.lost)))
-      this.#emit(note('lost-work', line))
-    this.#confidence = mergeConfidenceReports(overviews.flatMap((one) => one?.confidence ?? []))?.summary
     for (const [id, names] of this.#awaited) {
       if ([...names.values()].every((name) => this.#record.entries.get(name)?.failure !== undefined)) continue
       const overview = await retryAcrossAgentRestarts(client, () => client.overview(id), this.#emit)
@@ -410,6 +404,9 @@ class MeshRun {
   async conclude(): Promise<boolean> {
     const { limits, work, options } = this.#plan
     const { endings, outOfFuelAfter, lackedMemory, firstFailure } = this.#collector
+    const confidence = await this.#job.summarize(
+      this.#tasks.flatMap((task) => this.entryOf(task)?.campaign || []),
+    )
     const saveFiles = createFileSaver(this.#emit)
     for (const { name, job } of this.#tasks) {
       const ending = endings.get(name)
@@ -466,7 +463,7 @@ class MeshRun {
     if (this.aborted.size > 0) counts.push(`${this.aborted.size} failed without output`)
     if (undecided > 0) counts.push('the same command retries the others')
     const isAcceptable = await this.#plan.nativeCheck.conclude()
-    if (this.#confidence !== undefined) this.#emit(note('confidence', this.#confidence))
+    if (confidence !== undefined) this.#emit(note('confidence', confidence))
     this.#emit(note('summary', counts.join('; ')))
     return isAcceptable && failed.length + undecided + changed === 0
   }

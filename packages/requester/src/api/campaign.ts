@@ -50,6 +50,8 @@ export interface JobLabels {
   readonly okExit?: number[]
   /** The job is cancelled when this many of its tasks have failed. Default 0: never. */
   readonly maxFailures?: number
+  /** The number of tasks that the client will send in later campaigns of the job. */
+  readonly unsent?: number
 }
 
 /** Each task's name, or null if a later campaign of the job has a task with that name, which replaces it. */

@@ -20,7 +20,7 @@ export function createJobFinder(
       listedAt = clock.monotonic()
       jobs = new Map(
         groupJobs(requester.list()).flatMap(({ id, campaigns, running, state, tasks, succeeded, failed }) => {
-          const outcome = state === 'cancelled' || state === 'expired' ? 'stopped' : 'finished'
+          const outcome = ['cancelled', 'expired', 'unsent'].includes(state) ? 'stopped' : 'finished'
           const job: Job = {
             id,
             tasks,
