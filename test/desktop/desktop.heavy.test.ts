@@ -89,7 +89,7 @@ describe.skipIf(missing !== undefined)(`the app${missing === undefined ? '' : `:
     await waitForCondition('the sentence', async () => (await page.text()).includes('Prime School'))
     machine.screenshot('installed-working')
 
-    await menu.choose(['Who may use', 'Prime School', 'End this consent'])
+    await menu.choose(['End a consent', 'Prime School'])
     await state('unused')
     await page.press('Open Askee')
     await waitForCondition('the window', async () => /Nobody may use/.test(await page.text()))

@@ -161,7 +161,7 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
   it('DSK-1 pauses, resumes and switches to Quiet', async () => {
     await menu.choose(['Pause', '15 minutes'], 'tray')
     await reaches('paused')
-    await menu.choose(['Quiet'])
+    await menu.choose(['Settings', 'Quiet'])
     await waitForCondition('Quiet', async () => (await client().rules()).quiet === true)
     await menu.choose(['Resume'])
     await reaches('waiting')
@@ -171,7 +171,7 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
     const { id } = await invite('Reef Atlas', { purpose: 'Mapping coral reefs' })
     await requester.client.sendInvitation({ to: (await client().openInbox()).code, invitation: id })
     await notified('invited')
-    await menu.choose(['Review'], 'asking')
+    await menu.choose(['asks for your', 'Review'], 'asking')
     await shows('“Reef Atlas” asks', 'review-inbox')
     await click('Try it for 10 minutes')
     await shows('Time left', 'trial')
@@ -196,7 +196,8 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
   it('DSK-4 scans a code with the camera, keeps the terms in view beside a long name, and declines', async () => {
     const { code } = await invite('<b>W</b>'.repeat(12), { purpose: 'Wide words '.repeat(40).trim() })
     writeQrCodeVideo(path('camera.y4m'), code, { module: 5, degrees: 12, noise: 35 })
-    await menu.choose(['with the camera'])
+    await menu.choose(['on the screen'])
+    await click('Scan a code with the camera')
     await shows('<b>W</b>', 'long-name')
     await closePrompt('Decline')
     expect((await client().inbox()).waiting).toEqual([])

@@ -14,6 +14,7 @@ import { findLinkArgument, isInvitationLink } from './deep-link.ts'
 import type { ElectronApi } from './electron.ts'
 import { APP_ID } from './identity.ts'
 import { type LoginItem, START_HIDDEN_OPTION } from './login-item.ts'
+import { createLoginItemRelease } from './login-release.ts'
 import { createNotificationSender, type NotificationSender } from './notification-sender.ts'
 import { createNotifier } from './notifications.ts'
 import { placePrompt } from './prompt-frame.ts'
@@ -29,7 +30,7 @@ import { describeStatus } from './tray/status-text.ts'
 import { createUpgradeDetector } from './upgrade.ts'
 import { type AgentWindow, createAgentWindow, STORAGE_PARTITION } from './window.ts'
 
-/** How often the app checks for thanks, news and an upgrade of its files. */
+/** How often the app checks for alarms, thanks, news and an upgrade of its files. */
 const CHECK_PERIOD_MS = 60_000
 const STOP_RETRY_MS = 3000
 /** The option that ends a running app and its agent. */
@@ -148,6 +149,7 @@ export async function runDesktopApp(
     return loaded
   }
   let messages = loadMessages()
+  let hasKeyAlarm = false
   let isFollowingLanguage = false
   const followWindows = (): void => {
     const isOpen = window.isOpen() || prompt.isOpen()
@@ -222,7 +224,7 @@ export async function runDesktopApp(
     if (process.env.TZ === undefined) delete process.env.TZ
     const [status, now] = [agent.status(), systemClock.now()]
     const questions = listQuestions(status, messages, now)
-    tray.draw(buildTrayModel(status, { messages, settings: readSettings(), questions, now }))
+    tray.draw(buildTrayModel(status, { messages, settings: readSettings(), questions, hasKeyAlarm, now }))
     // An invitation may be on screen in the prompt. It is announced if it is still unanswered when the prompt has closed.
     const unseen = questions.filter(({ type }) => type !== 'invitation' || !prompt.isOpen())
     notifier.announceQuestions(unseen, messages)
@@ -255,8 +257,10 @@ export async function runDesktopApp(
   agent.onReconnect(() => {
     for (const one of [window, prompt]) void one.follow().catch(() => undefined)
   })
+  const followConsents = createLoginItemRelease(client, atLogin, settings)
   agent.onChange((status) => {
     draw()
+    followConsents(status).then(draw, () => undefined)
     // macOS asks for the permission at the first call. After a consent, the user knows what it is for.
     if (
       status.agent === 'answers' &&
@@ -276,6 +280,8 @@ export async function runDesktopApp(
     draw()
     const status = agent.status()
     if (status.agent !== 'answers') return
+    hasKeyAlarm = Boolean((await client.status(undefined, 0)).keyAlarms?.length)
+    draw()
     if (atLogin?.isSet() === false && status.consents.some(({ live }) => live))
       notifier.askAboutLogin(messages)
     if (isUpgraded() && !window.isOpen() && !prompt.isOpen()) return restart()

@@ -3,6 +3,7 @@ import { getMessages } from '@askee/dashboard/i18n'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { AgentStatus } from '../src/agent/status.ts'
+import { createLoginItemRelease } from '../src/login-release.ts'
 import { buildTrayModel, type TrayItem, type TrayModel } from '../src/tray/model.ts'
 import { listQuestions } from '../src/tray/questions.ts'
 
@@ -46,15 +47,18 @@ function answers(
   }
 }
 
-function modelOf(status: AgentStatus): TrayModel {
+function modelOf(status: AgentStatus, hasKeyAlarm = false): TrayModel {
   const now = Date.now()
-  return buildTrayModel(status, { messages, settings, questions: listQuestions(status, messages, now), now })
+  const questions = listQuestions(status, messages, now)
+  return buildTrayModel(status, { messages, settings, questions, hasKeyAlarm, now })
+}
+
+function flatten(items: readonly TrayItem[]): TrayItem[] {
+  return items.flatMap((item) => (item.type === 'more' ? [item, ...flatten(item.items)] : [item]))
 }
 
 function labels(items: readonly TrayItem[]): string[] {
-  return items.flatMap((item) =>
-    item.type === 'line' ? [] : item.type === 'more' ? [item.label, ...labels(item.items)] : [item.label],
-  )
+  return flatten(items).flatMap((item) => (item.type === 'line' ? [] : [item.label]))
 }
 
 describe('the tray', () => {
@@ -75,11 +79,15 @@ describe('the tray', () => {
     ])
     expect(listQuestions(status, messages, Date.now())).toHaveLength(1)
     expect(modelOf(status).icon).toBe('asking')
-    expect(modelOf(status).items.slice(3, 6)).toMatchObject([
-      { label: '“Reef Atlas” asks for your idle computer.' },
-      { label: 'Review…', act: { type: 'prompt', screen: 'c1' } },
-      { label: 'Decline', act: { type: 'decline', consent: 'c1' } },
-    ])
+    expect(modelOf(status).items[1]).toMatchObject({
+      label: '“Reef Atlas” asks for your idle computer.',
+      items: [
+        { label: 'Review…', act: { type: 'prompt', screen: 'c1' } },
+        { label: 'Decline', act: { type: 'decline', consent: 'c1' } },
+        { type: 'line' },
+        { label: 'No consent is in force, so nothing runs.' },
+      ],
+    })
   })
 
   it.each([
@@ -126,10 +134,10 @@ describe('the tray', () => {
   })
 
   it('DSK-1 offers only the actions that are possible in the current state', () => {
-    const acts = (status: AgentStatus) => labels(modelOf(status).items)
+    const acts = (status: AgentStatus) => labels(modelOf(status).items.filter(({ type }) => type !== 'text'))
     const working = acts(answers({ state: 'working', running: [running] }, [consent]))
     expect(working).toEqual(
-      expect.arrayContaining(['15 minutes', 'after the running tasks', 'End this consent']),
+      expect.arrayContaining(['15 minutes', 'after the running tasks', 'End a consent', '“Reef Atlas”']),
     )
     expect(working).not.toContain('Resume')
     expect(acts(answers({ state: 'paused' }, [consent]))).toContain('Resume')
@@ -142,8 +150,44 @@ describe('the tray', () => {
     expect(acts(answers({ state: 'working', reasons: [anyway] }))).toContain('Keep to the rules')
   })
 
+  it('DSK-1 has the same nine rows in every state', () => {
+    const expiring = { ...consent, expires: tonight, isTrial: false, continuesForMs: 1000 }
+    const excluded = { ...inUse, code: 'admission/quarantined', source: 'work', action: 'wait' } as const
+    for (const status of [
+      answers({ state: 'working', running: [running] }, [consent]),
+      answers({ state: 'paused' }, [consent], [expiring, expiring]),
+      answers({ reasons: [excluded] }, [consent]),
+      answers({ state: 'unused' }),
+      { agent: 'starting' },
+      { agent: 'stopped' },
+    ] as const) {
+      expect(modelOf(status).items.map((item) => (item.type === 'line' ? '-' : item.label))).toEqual([
+        expect.any(String),
+        expect.stringMatching(/^.{1,80}$/),
+        '-',
+        'Pause',
+        expect.stringMatching(/^(Resume|Start Askee)$/),
+        'End a consent',
+        '-',
+        'Scan a code on the screen',
+        'Open Askee',
+        'Settings',
+        'Quit Askee',
+      ])
+    }
+  })
+
+  it('DSK-1 shows an alarm about keys before anything else, and leads to its answer', () => {
+    const { icon, items } = modelOf(answers({ state: 'working', running: [running] }, [consent]), true)
+    expect([icon, items[1]]).toMatchObject([
+      'problem',
+      { label: 'Somebody else may control this computer.', act: { type: 'open', screen: 'now' } },
+    ])
+  })
+
   it('DSK-4 shows the two rule switches, and a click reverses one', () => {
-    expect(modelOf(answers({}, [consent])).items.filter((item) => 'isChecked' in item)).toMatchObject([
+    const items = flatten(modelOf(answers({}, [consent])).items)
+    expect(items.filter((item) => item.type === 'act' && item.act.type === 'rules')).toMatchObject([
       { label: 'Only when plugged in', isChecked: false, act: { change: { pluggedInOnly: true } } },
       { label: 'Quiet', isChecked: true, act: { change: { quiet: false } } },
     ])
@@ -174,7 +218,7 @@ describe('a consent that expires', () => {
   const shown = (change: Partial<ExpiringConsentView>): string[] => {
     const expiring = { ...consent, expires: tonight, isTrial: false, continuesForMs: 1000, ...change }
     const { icon, items } = modelOf(answers({}, [], [expiring]))
-    const actions = items.flatMap((item) =>
+    const actions = flatten(items).flatMap((item) =>
       item.type === 'act' && 'consent' in item.act ? [item.act.type] : [],
     )
     return [icon, ...actions]
@@ -189,5 +233,35 @@ describe('a consent that expires', () => {
   it('DSK-4 asks for an answer to a trial only when it has ended', () => {
     expect(shown({ isTrial: true })).toEqual(['waiting', 'continue'])
     expect(shown({ isTrial: true, live: false })).toEqual(['asking', 'continue', 'dismiss'])
+  })
+})
+
+describe('starting at login', () => {
+  const isSetAfter = async (statuses: AgentStatus[], { isOpen = false, invitations = 0 } = {}) => {
+    let isSet = true
+    const follow = createLoginItemRelease(
+      {
+        inbox: async () => ({ isOpen, waiting: [], blocked: [] }),
+        invitations: async () => Array(invitations),
+      },
+      { isSet: () => isSet, set: (value) => (isSet = value) },
+      { set() {} },
+    )
+    for (const status of statuses) await follow(status)
+    return isSet
+  }
+  const [helping, ended] = [answers({}, [consent]), answers({}, [{ ...consent, live: false }])]
+
+  it('DSK-4 ends with the last consent', async () => {
+    expect(await isSetAfter([helping, ended])).toBe(false)
+  })
+
+  it('DSK-4 stays on while anything needs it, or if the user chose it without a consent', async () => {
+    const expired = { ...consent, live: false, isTrial: false, continuesForMs: 1000 }
+    expect(await isSetAfter([helping, answers({}, [], [expired])])).toBe(true)
+    expect(await isSetAfter([helping, { agent: 'stopped' }])).toBe(true)
+    expect(await isSetAfter([helping, ended], { isOpen: true })).toBe(true)
+    expect(await isSetAfter([helping, ended], { invitations: 1 })).toBe(true)
+    expect(await isSetAfter([ended, ended])).toBe(true)
   })
 })

@@ -11,7 +11,7 @@ import { PromptScan } from './scan.tsx'
 
 const LINK = 'link/'
 
-/** The small window at the tray. @param id `camera`, `no-code`, `no-screen`, `link/` and an invitation, or the ID of a consent */
+/** The small window at the tray. @param id `no-code`, `no-screen`, `link/` and an invitation, or the ID of a consent */
 export function Prompt({ id }: { id: string }): JSX.Element {
   const { kind } = useConnection()
   return (
@@ -30,7 +30,7 @@ export function Prompt({ id }: { id: string }): JSX.Element {
 function Step({ id }: { id: string }): JSX.Element {
   if (id.startsWith(LINK)) return <PromptScan link={id.slice(LINK.length)} />
   if (id === 'no-screen') return <PromptScan isForbidden />
-  if (id === 'camera' || id === 'no-code') return <PromptScan hasCamera={id === 'camera'} />
+  if (id === 'no-code') return <PromptScan />
   return <ConsentStep id={id} />
 }
 

@@ -11,15 +11,10 @@ import { desktop } from './desktop.ts'
 import { WindowLink } from './window-link.tsx'
 
 /** Gets an invitation from a link, the camera or the screen, and then shows its terms. Opening it grants nothing. */
-export function PromptScan(props: {
-  link?: string
-  hasCamera?: boolean
-  isForbidden?: boolean
-}): JSX.Element {
-  const { link, hasCamera, isForbidden } = props
+export function PromptScan({ link, isForbidden }: { link?: string; isForbidden?: boolean }): JSX.Element {
   const text = messages.prompt
   const actions = useActionRunner()
-  const [isFilming, setFilming] = useState(hasCamera === true)
+  const [isFilming, setFilming] = useState(false)
   const open = (scanned: string): Promise<void> =>
     actions.run(async (agent) => {
       setFilming(false)
@@ -47,7 +42,7 @@ export function PromptScan(props: {
     )
   }
   const hasFailed = actions.error !== undefined
-  if (!hasFailed && (link !== undefined || hasCamera)) return <Headline say={text.opening} />
+  if (!hasFailed && (link !== undefined || actions.busy)) return <Headline say={text.opening} />
   return (
     <>
       {hasFailed ? (

@@ -1,4 +1,4 @@
-import type { ConsentView, PauseRequest } from '@askee/client'
+import type { PauseRequest } from '@askee/client'
 import { MINUTE } from '@askee/core/units'
 import type { DesktopSettings, DesktopSettingsChange } from '@askee/dashboard/desktop'
 import type { Messages } from '@askee/dashboard/i18n'
@@ -37,11 +37,15 @@ export interface TrayContext {
   readonly messages: Messages
   readonly settings: DesktopSettings
   readonly questions: readonly Question[]
+  /** Whether the owner has yet to answer an alarm about the use of this computer's keys. */
+  readonly hasKeyAlarm?: boolean
   readonly now: number
 }
 
 /** How many questions the menu shows. The others follow as these are answered. */
 const MAX_QUESTIONS = 3
+/** The maximum length of a reason in the main menu. A menu cannot wrap a label. */
+const MAX_REASON_LENGTH = 80
 const LINE: TrayItem = { type: 'line' }
 
 function item(label: string, act: TrayAction): TrayItem {
@@ -52,35 +56,55 @@ function checkbox(label: string, isChecked: boolean, act: TrayAction): TrayItem 
   return { type: 'act', label, act, isChecked }
 }
 
-/** Computes the icon and menu for the agent's status. */
+function text(label: string): TrayItem {
+  return { type: 'text', label }
+}
+
+/** Without items, the row is disabled. */
+function submenu(label: string, items: readonly TrayItem[]): TrayItem {
+  return items.length === 0 ? text(label) : { type: 'more', label, items }
+}
+
+/** Computes the icon and menu for the agent's status. Every state has the same rows, so that none moves under the pointer. */
 export function buildTrayModel(status: AgentStatus, context: TrayContext): TrayModel {
-  const { messages, settings, questions, now } = context
+  const { messages, questions } = context
   const { say, because } = describeStatus(status, messages)
   const { tray } = messages
-  const isRunning = status.agent === 'answers' || status.agent === 'starting'
-  const groups: TrayItem[][] = [
-    [
-      { type: 'text', label: say },
-      ...splitLongText(because).map((label): TrayItem => ({ type: 'text', label })),
-    ],
-    ...questions.slice(0, MAX_QUESTIONS).map((question) => questionItems(question, messages, now)),
-    workItems(status, messages),
-    status.agent === 'answers' ? openItems(messages) : [],
-    [
-      { type: 'more', label: tray.settings, items: settingItems(settings, isRunning, messages) },
-      item(tray.quit, { type: 'quit' }),
-    ],
+  const isUp = status.agent === 'answers'
+  const whileUp = (label: string, act: TrayAction): TrayItem => (isUp ? item(label, act) : text(label))
+  const isAlarmed = isUp && context.hasKeyAlarm === true
+  const items = [
+    text(say),
+    isAlarmed ? item(tray.keyAlarm, { type: 'open', screen: 'now' }) : detailItem(because, context),
+    LINE,
+    submenu(messages.now.pause, pauseItems(status, messages)),
+    resumeItem(status, messages),
+    submenu(tray.end, revokeItems(status, messages)),
+    LINE,
+    // If the screen has no code, the prompt offers the camera and a link.
+    whileUp(tray.scanScreen, { type: 'scan' }),
+    whileUp(tray.open, { type: 'open', screen: 'now' }),
+    submenu(tray.settings, [...ruleItems(status, messages), ...settingItems(status, context)]),
+    item(tray.quit, { type: 'quit' }),
   ]
-  const items = groups.flatMap((group) => (group.length === 0 ? [] : [LINE, ...group])).slice(1)
+  if (isAlarmed) return { icon: 'problem', tip: `${tray.keyAlarm}\n${say}`, items }
   const asked = questions.find(({ type }) => type !== 'trial')
   const icon = iconOf(status)
   if (asked === undefined || icon === 'problem') return { icon, tip: `${say}\n${because}`, items }
   return { icon: 'asking', tip: `${asked.text}\n${say}`, items }
 }
 
-/** A menu cannot wrap a label, so a long text gets a line for each sentence. */
-function splitLongText(text: string): string[] {
-  return text.length > 120 ? text.split(/(?<=\D\.) (?=\p{Lu}|\p{Pi}|„)|(?<=。) ?(?=.)/u) : [text]
+/** The second row: the first open question, or else the reason for the state. What does not fit is in its submenu. */
+function detailItem(because: string, { questions, messages, now }: TrayContext): TrayItem {
+  const sentences = because.split(/(?<=\D\.) (?=\p{Lu}|\p{Pi}|„)|(?<=。) ?(?=.)/u)
+  if (questions[0] !== undefined) {
+    const all = questions
+      .slice(0, MAX_QUESTIONS)
+      .flatMap((one) => [...questionItems(one, messages, now), LINE])
+    return submenu(questions[0].text, [...all.slice(1), ...sentences.map(text)])
+  }
+  if (because.length <= MAX_REASON_LENGTH) return text(because)
+  return submenu(sentences[0] ?? '', sentences.slice(1).map(text))
 }
 
 function iconOf(status: AgentStatus): TrayIcon {
@@ -94,7 +118,7 @@ function iconOf(status: AgentStatus): TrayIcon {
 
 function questionItems(question: Question, { tray, expiry }: Messages, now: number): TrayItem[] {
   const { consent } = question
-  const heading: TrayItem = { type: 'text', label: question.text }
+  const heading = text(question.text)
   if (question.type === 'invitation') {
     const review = item(tray.review, { type: 'prompt', screen: consent })
     return [heading, review, item(tray.decline, { type: 'decline', consent })]
@@ -109,35 +133,22 @@ function questionItems(question: Question, { tray, expiry }: Messages, now: numb
   ]
 }
 
-function workItems(status: AgentStatus, messages: Messages): TrayItem[] {
-  const { tray, now, why } = messages
-  if (status.agent === 'starting') return []
+/** The one action that starts work in the current state. */
+function resumeItem(status: AgentStatus, { tray, now, why }: Messages): TrayItem {
+  if (status.agent === 'starting') return text(now.resume)
   if (status.agent !== 'answers')
-    return [item(status.agent === 'gone' ? tray.startAgain : tray.start, { type: 'start' })]
+    return item(status.agent === 'gone' ? tray.startAgain : tray.start, { type: 'start' })
   const { state, reasons } = status.state
-  if (state === 'unused') return []
-  const items: TrayItem[] = []
-  if (state !== 'paused') items.push({ type: 'more', label: now.pause, items: pauseItems(state, messages) })
-  if (state === 'paused' || state === 'finishing') items.push(item(now.resume, { type: 'resume' }))
-  else if (reasons.some(({ code }) => code === 'person/run-anyway'))
-    items.push(item(why.helps.obey, { type: 'resume' }))
-  else if (state === 'waiting' && reasons[0]?.source === 'rules')
-    items.push(item(why.anyway, { type: 'run-anyway' }))
-  const { quiet, pluggedInOnly } = status.switches
-  if (quiet !== undefined && pluggedInOnly !== undefined) {
-    items.push(
-      checkbox(tray.pluggedInOnly, pluggedInOnly, {
-        type: 'rules',
-        change: { pluggedInOnly: !pluggedInOnly },
-      }),
-      checkbox(tray.quiet, quiet, { type: 'rules', change: { quiet: !quiet } }),
-    )
-  }
-  const live = status.consents.filter((consent) => consent.live).map((one) => consentItem(one, messages))
-  return live.length === 0 ? items : [...items, { type: 'more', label: tray.allowed, items: live }]
+  if (state === 'unused') return text(now.resume)
+  if (state === 'paused' || state === 'finishing') return item(now.resume, { type: 'resume' })
+  if (reasons.some(({ code }) => code === 'person/run-anyway'))
+    return item(why.helps.obey, { type: 'resume' })
+  const isHeldByRules = state === 'waiting' && reasons[0]?.source === 'rules'
+  return isHeldByRules ? item(why.anyway, { type: 'run-anyway' }) : text(now.resume)
 }
 
-function pauseItems(state: string, { now: { pauses }, tray }: Messages): TrayItem[] {
+function pauseItems(status: AgentStatus, { now: { pauses }, tray }: Messages): TrayItem[] {
+  if (status.agent !== 'answers' || status.state.state === 'unused') return []
   const requests: readonly (readonly [string, PauseRequest])[] = [
     [pauses.quarter, { forMs: 15 * MINUTE }],
     [pauses.hour, { forMs: 60 * MINUTE }],
@@ -146,30 +157,32 @@ function pauseItems(state: string, { now: { pauses }, tray }: Messages): TrayIte
     [tray.untilResumed, { until: 'resumed' }],
   ]
   const items = requests.map(([label, request]) => item(label, { type: 'pause', request }))
-  return state === 'finishing' ? items : [...items, item(tray.afterTasks, { type: 'finish' })]
+  return ['finishing', 'paused'].includes(status.state.state)
+    ? items
+    : [...items, item(tray.afterTasks, { type: 'finish' })]
 }
 
-function consentItem({ id, name, purpose }: ConsentView, messages: Messages): TrayItem {
-  return {
-    type: 'more',
-    label: quoteRequesterName(name ?? purpose, messages),
-    items: [
-      item(messages.tray.show, { type: 'open', screen: `consent/${id}` }),
-      item(messages.tray.end, { type: 'revoke', consent: id }),
-    ],
-  }
+/** One item for each project, because ending a consent ends the project's others too. */
+function revokeItems(status: AgentStatus, messages: Messages): TrayItem[] {
+  const live = status.agent === 'answers' ? status.consents.filter((consent) => consent.live) : []
+  return [...new Map(live.map((consent) => [consent.requester, consent])).values()].map(
+    ({ id, name, purpose }) =>
+      item(quoteRequesterName(name ?? purpose, messages), { type: 'revoke', consent: id }),
+  )
 }
 
-function openItems({ tray }: Messages): TrayItem[] {
+function ruleItems(status: AgentStatus, { tray }: Messages): TrayItem[] {
+  const { quiet, pluggedInOnly } = status.agent === 'answers' ? status.switches : {}
+  if (quiet === undefined || pluggedInOnly === undefined) return []
   return [
-    item(tray.scanScreen, { type: 'scan' }),
-    item(tray.scanCamera, { type: 'prompt', screen: 'camera' }),
-    item(tray.paste, { type: 'open', screen: 'join' }),
-    item(tray.open, { type: 'open', screen: 'now' }),
+    checkbox(tray.pluggedInOnly, pluggedInOnly, { type: 'rules', change: { pluggedInOnly: !pluggedInOnly } }),
+    checkbox(tray.quiet, quiet, { type: 'rules', change: { quiet: !quiet } }),
+    LINE,
   ]
 }
 
-function settingItems(settings: DesktopSettings, isRunning: boolean, { tray }: Messages): TrayItem[] {
+function settingItems({ agent }: AgentStatus, { settings, messages: { tray } }: TrayContext): TrayItem[] {
+  const isRunning = agent === 'answers' || agent === 'starting'
   const { startAtLogin, notifications } = settings
   return [
     ...(startAtLogin === null
@@ -181,7 +194,7 @@ function settingItems(settings: DesktopSettings, isRunning: boolean, { tray }: M
       type: 'settings',
       change: { notifications: !notifications },
     }),
-    ...(settings.isBlocked ? [{ type: 'text', label: tray.blocked } as const] : []),
+    ...(settings.isBlocked ? [text(tray.blocked)] : []),
     ...(isRunning ? [item(tray.hide, { type: 'hide' })] : []),
   ]
 }

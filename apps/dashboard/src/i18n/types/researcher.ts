@@ -177,6 +177,11 @@ export interface ResearcherMessages {
     pageAddress: string
     makeCode: string
     closes: string
+    lasts: string
+    validFor: string
+    limits: string
+    reveal: string
+    warning: string
   }
   jobs: {
     say: string
@@ -233,6 +238,12 @@ export interface ResearcherMessages {
     tryAgain: string
     change: string
     changeNote: string
+    name: string
+    retry: (tasks: number) => string
+    replace: string
+    table: string
+    repeat: string
+    partial: string
   }
   volunteers: {
     say: (volunteers: number) => string

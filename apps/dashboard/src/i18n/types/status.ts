@@ -59,6 +59,10 @@ export interface StatusMessages {
     wasMe: string
     notMe: string
     replaceKeys: string
+    hello: string
+    uninvited: string
+    watch: string
+    watchNote: string
   }
   why: {
     next: (at: number) => string

@@ -22,8 +22,6 @@ export interface TrayMessages {
     asksWhy: string
     review: string
     decline: string
-    allowed: string
-    show: string
     end: string
     open: string
     atLogin: string
@@ -50,6 +48,7 @@ export interface TrayMessages {
     moveWhy: string
     moveNow: string
     notNow: string
+    keyAlarm: string
   }
   expiry: {
     trialEnds: (values: { at: number; who: string | number }) => string

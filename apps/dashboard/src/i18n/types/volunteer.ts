@@ -74,7 +74,9 @@ export interface VolunteerMessages {
       helped: (name: string | number) => string
       since: (day: string | number) => string
       slogan: string
+      join: string
     }
+    thanksForJobs: (values: { jobs: number; tasks: number }) => string
   }
   days: [string, string, string, string, string, string, string]
   rules: {
