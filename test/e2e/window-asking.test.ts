@@ -180,7 +180,9 @@ describe.skipIf(!isChromiumInstalled)(
         expect.stringMatching(/^Out of time.*--fuel.*Task 5\./),
       ])
       expect(await page.textContent('main')).toContain('Your volunteers are paused')
-      expect(await page.textContent('.task-list li')).toContain('a wrong result was corrected')
+      expect(await page.textContent('.task-list li:has-text("Task 1")')).toContain(
+        'a wrong result was corrected',
+      )
       expect(await findAccessibilityViolations(page)).toEqual([])
       await saveScreenshot(page, 'campaign-failed')
     })

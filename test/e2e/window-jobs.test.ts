@@ -9,7 +9,12 @@ import {
   isChromiumInstalled,
   openChromium,
 } from './browser/chromium.ts'
-import { openDashboardPage, releaseBrowserWindows, saveScreenshot } from './browser/window.ts'
+import {
+  findProblemsInAllLooks,
+  openDashboardPage,
+  releaseBrowserWindows,
+  saveScreenshot,
+} from './browser/window.ts'
 import { AgentMeshFixture, type InProcessAgent } from './mesh.ts'
 import { type CompiledTestModules, compileModules } from './modules.ts'
 
@@ -101,15 +106,15 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
 
     await page.click('button:text-is("Start 4 tasks")')
     await page.waitForSelector('button:text-is("Delete the job")')
-    expect(await page.textContent('.say')).toBe('“prefix.wasm” is 100 % done. 1 task failed.')
+    expect(await page.textContent('.say')).toBe('“prefix.wasm” is 75 % done. 1 task failed.')
     expect(await page.textContent('.failures')).toMatch(
       /exit code 3.*torn\.txt.*<b>photograph<\/b> cannot be read/,
     )
     expect(await page.locator('.task-list .number').allTextContents()).toEqual([
-      'Confirmed',
-      'Confirmed',
-      'Confirmed',
       'Failed',
+      'Confirmed',
+      'Confirmed',
+      'Confirmed',
     ])
     const bars = await page.locator('.bars .unseen').allTextContents()
     expect(bars.reduce((sum, text) => sum + Number(text.split(': ')[1]), 0)).toBe(4)
@@ -134,8 +139,106 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
       'süd 2.txt.out': 'Survey 7: 7 corals\n',
       'torn.txt.err': '!the <b>photograph</b> cannot be read\n',
       stdout: 'Survey 7: ',
+      'results.csv': expect.stringContaining('reefs/torn.txt,failed,3,'),
     })
     expect(complaints).toEqual([])
+  })
+
+  it('DSK-8 names a job, shows results as text, retries, replaces an input, saves the table and repeats the job', async () => {
+    const hostile = '<img src=x onerror=alert(1)> <b>9</b> corals'
+    const page = await openDashboardPage(requester, browser, 'new-job', {})
+    const complaints = collectPageErrors(page)
+    const press = (name: string) => page.getByRole('button', { name, exact: true }).click()
+    const saveTable = async (): Promise<string[][]> => {
+      const [file] = await Promise.all([page.waitForEvent('download'), press('Save the table (CSV)')])
+      expect(file.suggestedFilename()).toBe('June survey-results.csv')
+      const lines = readFileSync(await file.path(), 'utf8')
+        .trimEnd()
+        .split('\n')
+      return lines.map((line) => line.split(',').toSpliced(3, 1))
+    }
+    await page.fill('#name', ' June survey ')
+    await choose(page, 'Choose a file: Program', modules.path('prefix'))
+    write('june/=east.txt', hostile)
+    write('june/long.txt', 'x'.repeat(20_000))
+    write('june/torn.txt', '!the photograph is torn')
+    await choose(page, 'Add a folder: Inputs', join(mesh.directory, 'home', 'june'))
+    await choose(page, 'Add files: Shared files', write('head.txt', '> '))
+    await choose(page, 'Add files: Shared files', write('other head.txt', '# '))
+    await page.fill('#arguments', 'head.txt')
+    await page.selectOption('#agreement', { label: 'Trust a single computer' })
+    expect(await findProblemsInAllLooks(page, 'new-job')).toEqual([])
+    await press('Start 3 tasks')
+    await page.waitForSelector('button:text-is("Delete the job")')
+    expect(await page.textContent('.say')).toBe('“June survey” is 66 % done. 1 task failed.')
+    await page
+      .getByRole('img', { name: 'Confirmed: 2. Failed: 1. All tasks: 3.' })
+      .locator('.failed')
+      .waitFor()
+    const [{ id } = { id: '' }] = await requester.client.jobs()
+    const sentTasks = async (): Promise<number[]> => {
+      const { campaigns } = await requester.client.job(id)
+      return (await requester.client.campaigns())
+        .filter((one) => campaigns.includes(one.id))
+        .map(({ tasks }) => tasks)
+    }
+    expect((await requester.client.campaigns())[0]?.job?.name).toBe('June survey')
+
+    await press('=east.txt')
+    expect(await page.textContent('.preview pre')).toBe(`> ${hostile}`)
+    expect(await page.locator('.preview img, .preview b').count()).toBe(0)
+    await press('long.txt')
+    await page.waitForSelector('text=Save the results to see all of it.')
+    expect(await findProblemsInAllLooks(page, 'job-results')).toEqual([])
+    expect(await saveTable()).toEqual([
+      ['input', 'status', 'exit_code', 'output', 'error'],
+      ['june/=east.txt', 'ok', '0', "'=east.txt.out", ''],
+      ['june/long.txt', 'ok', '0', 'long.txt.out', ''],
+      ['june/torn.txt', 'failed', '3', 'torn.txt.failed/stdout', 'exit code 3'],
+    ])
+
+    await press('Retry 1 failed task')
+    await expect.poll(sentTasks).toEqual([1, 3])
+    await expect.poll(() => requester.client.job(id)).toMatchObject({ state: 'ended', failed: 1 })
+    await page.reload()
+    await page.getByRole('button', { name: 'Replace the input and run it: torn.txt' }).waitFor()
+    await choose(page, 'Replace the input and run it: torn.txt', write('mended.txt', '4 corals'))
+    await page.waitForSelector('button:text-is("Save 3 results")')
+    expect(await sentTasks()).toEqual([1, 1, 3])
+    await press('torn.txt')
+    await page.waitForSelector('.preview pre:text-is("> 4 corals")')
+    expect((await saveTable())[3]).toEqual(['june/torn.txt', 'ok', '0', 'torn.txt.out', ''])
+    await expect(requester.client.replaceJobInput(id, '../job.json', new Blob(['x']))).rejects.toMatchObject({
+      code: 'job/file',
+    })
+
+    await page.click('summary:text("Run these files again")')
+    await page.fill('#name', 'Second run')
+    await page.fill('#arguments', '"other head.txt"')
+    expect(await findProblemsInAllLooks(page, 'job-done')).toEqual([])
+    await press('New job')
+    await page.waitForSelector('h1:has-text("“Second run” is 100 % done")')
+    await press('torn.txt')
+    await page.waitForSelector('.preview pre:text-is("# 4 corals")')
+    await page.click('nav >> text="Jobs"')
+    await page.waitForSelector('main a:text-is("“June survey”")')
+    expect(await findProblemsInAllLooks(page, 'jobs')).toEqual([])
+    expect(complaints).toEqual([])
+  })
+
+  it('DSK-8 replaces an input while the other tasks of its job keep running', async () => {
+    const { client } = requester
+    const id = await draftOf({ 'a.txt': '!bad', 'b.txt': '*' })
+    await client.startJob(id, { ...SETTINGS, args: [...SETTINGS.args] })
+    await expect.poll(() => client.job(id)).toMatchObject({ state: 'running', failed: 1 })
+    const [first] = (await client.job(id)).campaigns
+    await client.replaceJobInput(id, 'a.txt', new Blob(['good']))
+    await expect.poll(async () => (await client.job(id)).campaigns).toHaveLength(2)
+    expect((await client.campaigns()).slice(0, 2)).toMatchObject([
+      { tasks: 1 },
+      { id: first, state: 'running' },
+    ])
+    await client.deleteJob(id)
   })
 
   it('DSH-1 resumes a job after a restart, and shows its progress to the researcher and the volunteer', async () => {

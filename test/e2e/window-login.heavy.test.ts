@@ -94,7 +94,7 @@ describe.skipIf(!isChromiumInstalled)(
       await page.reload()
       expect(await page.textContent('h1')).toBe('worker')
       await page.goto(url)
-      await page.waitForSelector('h1:has-text("Nobody may use this computer")')
+      await page.waitForSelector('h1:has-text("Lend your idle computer to research")')
     })
 
     it('DSH-2 sends no secret to a program that takes the port, and reconnects to the real agent', async () => {

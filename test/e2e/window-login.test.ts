@@ -45,10 +45,10 @@ describe.skipIf(!isChromiumInstalled)(
         `sessionStorage.getItem('askee.session') ?? sessionStorage.setItem('askee.session', '${stored}')`,
       )
       await copy.goto(first.url())
-      await copy.waitForSelector('h1:has-text("Nobody may use this computer")')
+      await copy.waitForSelector('h1:has-text("Lend your idle computer to research")')
       // A reload while the agent is running keeps the session.
       await first.reload()
-      await first.waitForSelector('h1:has-text("Nobody may use this computer")')
+      await first.waitForSelector('h1:has-text("Lend your idle computer to research")')
       const port = portOf(first)
       await Promise.all([first, copy].map(speedUpReconnects))
       await agent.stop()
@@ -56,7 +56,7 @@ describe.skipIf(!isChromiumInstalled)(
       await saveScreenshot(first, 'gone')
       await startAgain()
       for (const page of [first, copy]) {
-        await page.waitForSelector('h1:has-text("Nobody may use this computer")')
+        await page.waitForSelector('h1:has-text("Lend your idle computer to research")')
         expect(portOf(page)).not.toBe(port)
       }
     })

@@ -1,8 +1,14 @@
 import { readFileSync } from 'node:fs'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { verifyAndParseManifest } from '../../apps/dashboard/src/invitation/manifest.ts'
 import { collectPageErrors, isChromiumInstalled, openChromium } from './browser/chromium.ts'
-import { findProblemsInAllLooks, openDashboardPage, SCREENSHOT_DIRECTORY } from './browser/window.ts'
+import {
+  findProblemsInAllLooks,
+  openDashboardPage,
+  SCREENSHOT_DIRECTORY,
+  saveScreenshot,
+} from './browser/window.ts'
 import { AgentMeshFixture, type InProcessAgent } from './mesh.ts'
 import { type CompiledTestModules, compileModules } from './modules.ts'
 
@@ -124,10 +130,13 @@ describe.skipIf(!isChromiumInstalled)('a project in the window (needs Chromium a
     await volunteer.client.setRules({ text: `daily: ${later}:00-${later + 1}:00` })
     const page = await openDashboardPage(volunteer, browser)
     const complaints = collectPageErrors(page)
-    expect(await page.locator('nav a').allTextContents()).toEqual(['Now', 'Join', 'Settings'])
+    expect(await page.locator('nav a').allTextContents()).toEqual(['Now', 'Join', 'Simulation', 'Settings'])
+    expect(await page.getByRole('link', { name: 'Watch a simulation' }).getAttribute('href')).toBe(
+      '#simulation',
+    )
     expect(await findProblemsInAllLooks(page, 'newcomer')).toEqual([])
 
-    const { link } = await project.client.createInvitation({
+    const { link, code } = await project.client.createInvitation({
       purpose: PURPOSE,
       name: 'Reef Atlas',
       kinds: ['scientific-compute'],
@@ -161,6 +170,19 @@ describe.skipIf(!isChromiumInstalled)('a project in the window (needs Chromium a
     expect((await override).postDataJSON()).toMatchObject({ keepTrafficRules: true })
     await page.waitForSelector('h1:has-text("is helping “Reef Atlas”")')
     await page.waitForSelector('text=Computed for')
+    const prompt = await openDashboardPage(volunteer, browser, `prompt/${live[0]?.id}`, {
+      viewport: { width: 440, height: 660 },
+    })
+    for (const home of [page, prompt]) {
+      await home.waitForSelector('.project .face img')
+      await home.waitForSelector('.project .total:has-text("In all: 3 tasks")')
+      await home.waitForSelector('.project .running-task:has-text("Computed for")')
+      await home.waitForSelector('.project progress')
+      await home.waitForSelector('.project .news:has-text("The northern reef is counted.")')
+    }
+    await saveScreenshot(prompt, 'prompt-working')
+    expect(await findProblemsInAllLooks(prompt, 'prompt')).toEqual([])
+    await prompt.context().close()
     expect(await findProblemsInAllLooks(page, 'working')).toEqual([])
     await project.client.cancelled(endless, 'a test')
     for (const id of ['#quiet', '#plugged-in']) await page.click(id)
@@ -187,6 +209,15 @@ describe.skipIf(!isChromiumInstalled)('a project in the window (needs Chromium a
       630,
     ])
     if (SCREENSHOT_DIRECTORY !== undefined) await card.saveAs(`${SCREENSHOT_DIRECTORY}/card.png`)
+    await show(impact, 'now')
+    await impact.waitForSelector('[data-screen=now] .total:has-text("In all: 3 tasks")')
+    expect(await findProblemsInAllLooks(impact, 'now-later')).toEqual([])
+    expect(await volunteer.client.refreshProjects()).toMatchObject([{ code }])
+    // The card is an invitation: another computer opens the project's terms from it.
+    const friend = await openDashboardPage(await mesh.host('friend'), browser, 'join', {})
+    await friend.setInputFiles('input[type=file]', { name: 'card.png', mimeType: 'image/png', buffer: png })
+    await friend.waitForSelector('[data-screen=consent] h1:has-text("Reef Atlas")')
+    await friend.context().close()
     await volunteer.client.revokeAll('a test')
   })
 
@@ -233,6 +264,20 @@ describe.skipIf(!isChromiumInstalled)('a project in the window (needs Chromium a
     await volunteer.client.revokeAll('a test')
   })
 
+  it('DIS-5 opens the inbox, whose code lets a researcher send an invitation, and closes it', async () => {
+    const page = await openDashboardPage(volunteer, browser, 'join', {})
+    await page.click('#inbox')
+    const to = String(await page.textContent('.invitation-code .website'))
+    expect(await findProblemsInAllLooks(page, 'inbox')).toEqual([])
+    const { id } = await project.client.createInvitation({ purpose: 'Count crabs.', kinds: ['ml-training'] })
+    expect((await project.client.sendInvitation({ to, invitation: id })).recipients).toMatchObject([
+      { problem: null },
+    ])
+    await page.click('#inbox')
+    await expect.poll(async () => (await volunteer.client.inbox()).isOpen).toBe(false)
+    await volunteer.client.refuseConsent(id, 'a test')
+  })
+
   it('DSH-1 lets the user answer an alarm about keys', async () => {
     const page = await openDashboardPage(volunteer, browser, 'join', {})
     await page.route('**/v1/status*', async (route) => {
@@ -240,6 +285,8 @@ describe.skipIf(!isChromiumInstalled)('a project in the window (needs Chromium a
       await route.fulfill({ response, json: { ...(await response.json()), keyAlarms: ['Many signatures.'] } })
     })
     await show(page, 'now')
+    await page.waitForSelector('.alarm')
+    expect(await findProblemsInAllLooks(page, 'alarm')).toEqual([])
     const [response] = await Promise.all([page.waitForResponse(/alarms/), press(page, 'That was me')])
     expect(response.ok()).toBe(true)
     await page.unrouteAll({ behavior: 'ignoreErrors' })
@@ -270,8 +317,13 @@ describe.skipIf(!isChromiumInstalled)('a project in the window (needs Chromium a
     await page.waitForSelector('.waiting li:has-text("“Lab PC 7”")')
     expect(await findProblemsInAllLooks(page, 'approval')).toEqual([])
     expect((await project.client.overview(job)).state).toBe('running')
+    await show(page, `campaign/${job}`)
+    await page.waitForSelector('.say:has-text("1 computer waits for your approval.")')
+    await page.waitForSelector('.waiting li:has-text("PC 7")')
+    expect(await findProblemsInAllLooks(page, 'job-approval')).toEqual([])
     await page.click('.waiting li:has-text("PC 7") >> text=Approve')
     await expect.poll(async () => (await project.client.overview(job)).state).toBe('finished')
+    await show(page, 'volunteers')
     await page.click('.crowd >> text=PC 7')
     await page.fill('#label', 'Room 12')
     await press(page, 'Save the label')
@@ -291,17 +343,34 @@ describe.skipIf(!isChromiumInstalled)('a project in the window (needs Chromium a
     ])
   })
 
-  it('CMP-16 DIS-4 makes a private invitation, its https code and poster, and withdraws it', async () => {
+  it('CMP-16 DIS-4 DSK-8 makes a private invitation with chosen limits, its https code and poster, and withdraws it', async () => {
     const page = researcher
     for (const { id } of await project.client.invitations()) await project.client.withdrawInvitation(id)
     await show(page, 'invite')
     await page.fill('#purpose', PURPOSE)
     await page.fill('#name', 'Reef Atlas')
     await page.click('label:has-text("Scientific computation")')
-    await page.check('#private')
+    await page.selectOption('#admission', { label: 'With a private invitation' })
+    await page.selectOption('#lifetimeMs', { label: '7 days' })
+    await page.selectOption('#validForMs', { label: '1 day' })
+    await page.selectOption('#ramMbMax', { label: '4 GB' })
+    await page.selectOption('#bandwidthMbpsMax', { label: '1,000 Mbit/s' })
+    await page.check('#personal')
     await page.fill('#places', '30')
     await press(page, 'Make the invitation')
     await page.waitForSelector('text=Computers that have joined: 0 of 30.')
+    await page.waitForSelector('text=even in a screenshot')
+    expect(await page.locator('svg.code').count()).toBe(0)
+    expect(await findProblemsInAllLooks(page, 'invite-hidden')).toEqual([])
+    const [made] = await project.client.invitations()
+    const opened = await volunteer.client.join(made?.link ?? '')
+    expect(opened).toMatchObject({
+      data: expect.arrayContaining(['personal']),
+      limits: { ramMbMax: 4096, bandwidthMbpsMax: 1000 },
+    })
+    expect(verifyAndParseManifest(opened.manifest).lifetime_s).toBe(7 * 86_400)
+    expect((made?.expires ?? 0) - (made?.created ?? 0)).toBeCloseTo(86_400_000, -4)
+    await press(page, 'Show the private code')
     await page.click('text=A code for phones')
     await page.getByLabel('Address of the page').fill('https://reef.example.org/help/')
     await press(page, 'Make the code and the poster')

@@ -44,12 +44,12 @@ describe.skipIf(!isChromiumInstalled)('the dashboard (needs Chromium at /usr/bin
     // A second window shows that the event has been delivered by now.
     const other = await openDashboardPage(agent, browser)
     await other.waitForSelector('h1:has-text("Your computer waits")')
-    expect([asked, await page.textContent('main h1')]).toEqual([[], 'Nobody may use this computer.'])
+    expect([asked, await page.textContent('main h1')]).toEqual([[], 'Lend your idle computer to research.'])
     await see('visible')
     await page.waitForSelector('h1:has-text("Your computer waits")')
     await agent.client.revokeAll('a test')
     // The page updates without interaction, because the agent pushed the event.
-    await page.waitForSelector('h1:has-text("Nobody may use this computer")')
+    await page.waitForSelector('h1:has-text("Lend your idle computer to research")')
   })
 
   it('DSH-1 reports the lost agent after kill -9, and recovers when it restarts', async () => {
@@ -58,7 +58,7 @@ describe.skipIf(!isChromiumInstalled)('the dashboard (needs Chromium at /usr/bin
     await other.kill()
     await page.waitForSelector('h1:has-text("has not answered")')
     await mesh.host('other')
-    await page.waitForSelector('h1:has-text("Nobody may use this computer")')
+    await page.waitForSelector('h1:has-text("Lend your idle computer to research")')
   })
 
   it('SIM-4 draws the mesh while the design scenario runs', async () => {

@@ -37,8 +37,8 @@ const GROUPS = [
   ['ask', ['new-job', 'campaigns', 'volunteers', 'invite', 'project']],
   ['machine', ['network', 'simulation', 'audit', 'diagnostics', 'settings']],
 ] as const
-/** The menu before the first consent. */
-const NEWCOMER_SCREENS: readonly string[] = ['now', 'join', 'settings']
+/** The menu before the first consent. A researcher gets the screens for asking, too. */
+const NEWCOMER_SCREENS: readonly string[] = ['now', 'join', 'simulation', 'settings']
 
 const SCREENS: Readonly<Record<string, (props: { id: string }) => JSX.Element>> = {
   now: StatusScreen,
@@ -108,8 +108,8 @@ function Side({ route, shape }: { route: Route; shape: IconName }): JSX.Element 
   const isAsking = useResearcherMenu(current)
   const hasConsented = useAgentQuery(async (agent) => (await agent.consents()).length > 0).value === true
   const [showsAll, setShowsAll] = useState(false)
-  const isShort =
-    !hasConsented && !isAsking && !showsAll && [...NEWCOMER_SCREENS, 'consent'].includes(route.screen)
+  const first = [...NEWCOMER_SCREENS, ...GROUPS[1][1]]
+  const isShort = !hasConsented && !showsAll && (first.includes(current) || route.screen === 'consent')
   const groups = GROUPS.filter(
     ([group, screens]) => group !== 'ask' || isAsking || screens.some((screen) => screen === current),
   )
@@ -145,7 +145,7 @@ function Side({ route, shape }: { route: Route; shape: IconName }): JSX.Element 
           <div key={group}>
             <p>{messages.nav[group]}</p>
             {screens
-              .filter((screen) => !isShort || NEWCOMER_SCREENS.includes(screen))
+              .filter((screen) => !isShort || first.includes(screen))
               .map((screen) => (
                 <a key={screen} href={`#${screen}`} aria-current={screen === current ? 'page' : undefined}>
                   {messages.nav[screen]}

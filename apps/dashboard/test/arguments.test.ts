@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { splitArguments } from '../src/job/arguments.ts'
+import { joinArguments, splitArguments } from '../src/job/arguments.ts'
 
 describe('splitArguments', () => {
   it.each([
@@ -11,6 +11,13 @@ describe('splitArguments', () => {
     ['"open', undefined],
   ])('DSH-1 splits the line %j into arguments, or rejects it if a quote is not closed', (line, args) => {
     expect(splitArguments(line)).toEqual(args)
+  })
+
+  it('DSK-8 restores the arguments of a job that is repeated', () => {
+    const word = fc.string({ unit: fc.constantFrom(...`a{ \t'"“”„\\`) })
+    fc.assert(
+      fc.property(fc.array(word), (args) => void expect(splitArguments(joinArguments(args))).toEqual(args)),
+    )
   })
 
   it('DSH-1 keeps the text between single quotes unchanged, as one argument', () => {

@@ -14,7 +14,7 @@ export function findInvitationPageUrl(text: string): string | undefined {
 
 /**
  * Downloads an invitation page. It requires a valid certificate and follows redirects only to https.
- * @throws AskeeError `invitation/unreachable`
+ * @throws AskeeError `invitation/unreachable`, or `invitation/unknown` if the server reports that there is no such page
  */
 export async function downloadPage(address: string, signal: AbortSignal): Promise<string> {
   const unreachable = (why: string, cause?: unknown): Error =>
@@ -26,6 +26,11 @@ export async function downloadPage(address: string, signal: AbortSignal): Promis
       throw unreachable(cause === 'not-askee' ? 'what answers is not an https server' : why, error)
     })
     if (status === 200) return text
+    if (status === 404 || status === 410)
+      throw invitationError(
+        'invitation/unknown',
+        `The page ${address} does not exist, or no longer. Check the address, or ask for a new invitation.`,
+      )
     if (location === undefined) throw unreachable(`the server answers with HTTP ${status}`)
     url = URL.parse(location, url.href)
   }

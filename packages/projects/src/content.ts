@@ -42,6 +42,12 @@ export const websiteSchema = z
   .max(PROJECT_LIMITS.websiteLength)
   .regex(/^https:\/\/[a-z\d][a-z\d.-]*(:\d{1,5})?([/?#][!#-;=?-[\]-~]*)?$/i, 'expected an https address')
 
+/** The text of a public invitation's QR code: a short link, alone or after the address of its page. */
+export const invitationCodeSchema = z
+  .string()
+  .max(600)
+  .regex(/^(https:\/\/[!$-~]+#)?askee:\/\/join\/\d\/[a-z2-7]+$/i)
+
 /** The SHA-256 of a picture's bytes. */
 export const pictureIdSchema = z.string().regex(/^[0-9a-f]{64}$/)
 

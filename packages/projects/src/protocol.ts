@@ -4,6 +4,7 @@ import { AskeeError, type NodeId, type ProtocolLimits, type ProtocolName } from 
 import type { Identity } from '@askee/keys'
 import { z } from 'zod'
 import {
+  invitationCodeSchema,
   jobProgressSchema,
   type NewsItem,
   newsItemSchema,
@@ -44,6 +45,8 @@ export const updateResponseSchema = z.object({
   documents: z.object({ profile: z.string().nullable(), news: z.string().nullable() }).nullable(),
   /** The job of each requested campaign, or null for one that was deleted. Empty unless the volunteer is admitted. */
   jobs: z.array(jobProgressSchema.extend({ id: idSchema }).nullable()).max(MAX_JOBS),
+  /** A code that the volunteer may share. Only a project that is open to the public has one. */
+  code: invitationCodeSchema.optional().catch(undefined),
 })
 export type UpdateResponse = z.output<typeof updateResponseSchema>
 

@@ -42,6 +42,8 @@ export interface ProjectPublisherComponents {
   /** Whether a peer may read the news and the progress. */
   readonly isAdmitted: (peer: NodeId) => boolean
   readonly isOpenInvitation: (id: string) => boolean
+  /** The code of a valid public invitation, preferably of the one with this ID. */
+  readonly findPublicCode?: (preferred: string | null) => string | undefined
   /** The job of a campaign, or null if there is no such campaign. */
   readonly findJob: (campaign: string) => UpdateResponse['jobs'][number]
 }
@@ -147,13 +149,15 @@ export class ProjectPublisher implements Startable {
   }
 
   #respond(from: NodeId, request: UpdateRequest): UpdateResponse {
-    const { isAdmitted, isOpenInvitation, findJob } = this.#components
+    const { isAdmitted, isOpenInvitation, findJob, findPublicCode } = this.#components
     const admitted = isAdmitted(from)
     if (!admitted && (request.invitation === null || !isOpenInvitation(request.invitation)))
       throw new AskeeError('project/private', 'only volunteers of this project may read about it')
     const documents = admitted ? this.#documents() : { ...this.#documents(), news: null }
     const revision = digestOf(encode(documents))
+    const code = admitted ? findPublicCode?.(request.invitation) : undefined
     return {
+      ...(code && { code }),
       revision,
       documents: revision === request.revision ? null : documents,
       jobs: admitted ? request.campaigns.map(findJob) : [],

@@ -38,6 +38,7 @@ const publicationSchema = z.object({
   revision: z.string(),
   profile: profileSchema.nullable(),
   news: z.array(newsItemSchema),
+  code: z.string().optional(),
 })
 type Publication = z.output<typeof publicationSchema>
 export const readerCacheSchema = z.object({
@@ -69,11 +70,11 @@ export class ProjectReader {
   }
 
   /** The cached profile and news. A picture that is not available is omitted. */
-  get(project: string): { profile: Profile | null; news: NewsItem[] } {
-    const { profile = null, news = [] } = this.#projects.get(project) ?? {}
+  get(project: string): { profile: Profile | null; news: NewsItem[]; code?: string } {
+    const { profile = null, news = [], code } = this.#projects.get(project) ?? {}
     const withPicture = <T extends { picture: string | null }>(owner: T): T =>
       this.#pictures.has(owner.picture ?? '') ? owner : { ...owner, picture: null }
-    return { profile: profile && withPicture(profile), news: news.map(withPicture) }
+    return { profile: profile && withPicture(profile), news: news.map(withPicture), ...(code && { code }) }
   }
 
   picture(id: string): Uint8Array | undefined {
@@ -96,9 +97,12 @@ export class ProjectReader {
       maxResponseBytes,
       signal,
     })
-    const { revision, documents, jobs } = decode(bytes, updateResponseSchema, maxResponseBytes)
-    if (documents !== null) {
-      this.#projects.set(project, { revision, ...verifyDocuments(project, documents) })
+    const { revision, documents, jobs, code } = decode(bytes, updateResponseSchema, maxResponseBytes)
+    const cached = this.#projects.get(project)
+    const current = documents === null ? cached : { revision, ...verifyDocuments(project, documents) }
+    if (current !== undefined && (current !== cached || current.code !== code)) {
+      const { code: _, ...content } = current
+      this.#projects.set(project, { ...content, ...(code && { code }) })
       this.#isDirty = true
     }
     const { profile, news = [] } = this.#projects.get(project) ?? {}

@@ -37,7 +37,7 @@ async function setUp() {
     network.node(id, { topics: new Map() }),
   ) as [Mesh, Mesh]
   await Promise.all([server.start(), client.start()])
-  const world = { isAdmitted: true, isConnected: true, isBusy: false, requests: 0, live: true }
+  const world = { isAdmitted: true, isConnected: true, isBusy: false, requests: 0, live: true, code: '' }
   const jobs = new Map<string, UpdateResponse['jobs'][number]>()
   const publisher = new ProjectPublisher({
     ...ports,
@@ -46,6 +46,7 @@ async function setUp() {
     stored: inMemory(),
     isAdmitted: () => world.isAdmitted,
     isOpenInvitation: (id) => id === 'open',
+    findPublicCode: () => world.code,
     findJob: (campaign) => jobs.get(campaign) ?? null,
   })
   await publisher.start()
@@ -219,4 +220,19 @@ it('DSK-5 shows only pictures that it re-encoded, and limits how many one projec
   }
   expect(starts).toEqual(['', '', '', 'ffd8', 'ffd8', 'ffd8', 'ffd8', 'ffd8', ''])
   expect(setup.reader.get(setup.project).profile).toMatchObject({ about: 'Ours', picture: null })
+})
+
+it('DSK-5 an admitted volunteer gets the public code while it is offered, and ignores any other text', async () => {
+  const { world, project, follower, reader } = await setUp()
+  const receive = async (code: string): Promise<string | undefined> => {
+    world.code = code
+    await follower.refresh()
+    return reader.get(project).code
+  }
+  for (const code of ['ASKEE://JOIN/1/ABC234', 'https://reef.example/3fa85f64/#askee://join/2/abc234'])
+    expect(await receive(code)).toBe(code)
+  for (const code of ['', 'https://other.example/', 'ASKEE://JOIN/2/SECRET/ABC234'])
+    expect(await receive(code)).toBeUndefined()
+  world.isAdmitted = false
+  expect(await receive('ASKEE://JOIN/1/ABC234')).toBeUndefined()
 })

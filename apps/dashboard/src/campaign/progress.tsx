@@ -3,10 +3,12 @@ import type { JSX } from 'preact'
 import { usePolledQuery } from '../agent/polling.ts'
 import { BarChart } from '../components/bar-chart.tsx'
 import { Headline, ListRow, Section } from '../components/basics.tsx'
-import { count, language, messages, moment, span } from '../i18n/index.ts'
+import { count, messages, moment, roughSpan, span } from '../i18n/index.ts'
 import { InvitationCard } from '../volunteers/invitation.tsx'
+import { WaitingVolunteers } from '../volunteers/manage.tsx'
 import { FailedTasks } from './failed-tasks.tsx'
-import { TaskList } from './task-list.tsx'
+import { TaskBar } from './task-bar.tsx'
+import { type ReplaceInput, TaskList } from './task-list.tsx'
 import { VolunteerSummary } from './volunteers.tsx'
 import {
   type CampaignsWithTasks,
@@ -21,41 +23,49 @@ import {
 
 /** Shows the progress of a campaign or job, with the estimated time left or the reason why it is waiting. */
 export function ProgressHeadline({ name, work }: { name: string; work: CampaignsWithTasks }): JSX.Element {
-  const done = countTasksInStates(work, 'accepted', 'failed')
-  const percent = Math.floor((100 * done) / Math.max(1, work.tasks.length))
-  return (
-    <Headline
-      say={messages.campaigns.done({ name: messages.quoted(name), percent })}
-      because={outlook(work)}
-    />
+  const text = messages.campaigns
+  const percent = Math.floor((100 * countTasksInStates(work, 'accepted')) / Math.max(1, work.tasks.length))
+  const failed = countTasksInStates(work, 'failed')
+  const isRunning = selectRepresentativeCampaign(work)?.state === 'running'
+  const { value: waiting = 0 } = usePolledQuery(
+    async (agent) => (isRunning ? (await agent.volunteers({ state: 'waiting', limit: 1 })).matches : 0),
+    String(isRunning),
+    () => isRunning,
   )
+  const because = `${failed > 0 ? text.failures.total(failed) : ''} ${outlook(work, waiting)}`.trim()
+  return <Headline say={text.done({ name: messages.quoted(name), percent })} because={because} />
 }
 
-function outlook(work: CampaignsWithTasks): string {
+/** @param waiting how many computers wait for approval */
+function outlook(work: CampaignsWithTasks, waiting: number): string {
   const text = messages.campaigns
   const campaign = selectRepresentativeCampaign(work)
   if (campaign === undefined) return ''
   const failed = countTasksInStates(work, 'failed')
-  if (campaign.state === 'finished' && failed > 0) return text.failures.total(failed)
-  if (campaign.state === 'cancelled' && failed >= (campaign.job?.maxFailures || Infinity))
-    return text.failures.total(failed)
+  if (campaign.state === 'finished' && failed > 0) return ''
+  if (campaign.state === 'cancelled' && failed >= (campaign.job?.maxFailures || Infinity)) return ''
   if (campaign.state !== 'running') return text.over[campaign.state]
   const { stalled } = campaign
   if (stalled === 'disk-full' || stalled === 'disk-error' || stalled === 'storage-limit')
     return text.waitsForSpace(text.stalled[stalled])
   if (campaign.held) return text.queue.isHeld
   const { ready, paused = 0, frozen = 0, unconsented = 0 } = campaign.volunteers
+  const missing = requiredVolunteerCount(campaign) - ready
+  if (missing > 0 && waiting > 0) return `${messages.admission.waiting(waiting)}.`
   if (ready + paused === 0 && unconsented > 0) return text.waitsForConsent
   if (ready === frozen) return paused + frozen > 0 ? text.waitsForPaused : text.waits
-  const missing = requiredVolunteerCount(campaign) - ready
   if (missing > 0) return text.waitsForMore(missing)
   if (countTasksInStates(work, 'running', 'pending') === 0) return text.auditing
   const left = estimateTimeLeft(work, Date.now())
-  return left === undefined ? text.noPace : text.left(span(Math.max(1000, left)))
+  return left === undefined ? text.noPace : text.left(roughSpan(left))
 }
 
 /** The detail sections of a campaign's or job's screen, below its headline and buttons. */
-export function ProgressDetails({ work }: { work: CampaignsWithTasks }): JSX.Element | null {
+export function ProgressDetails(props: {
+  work: CampaignsWithTasks
+  onReplace?: ReplaceInput
+}): JSX.Element | null {
+  const { work, onReplace } = props
   const invitations = usePolledQuery(
     (agent) => agent.invitations(),
     '',
@@ -65,17 +75,19 @@ export function ProgressDetails({ work }: { work: CampaignsWithTasks }): JSX.Ele
   if (campaign === undefined) return null
   const text = messages.campaigns
   // Only an invitation with the same purpose leads to consents that cover this campaign.
-  const invitation = invitations.value?.find(({ purpose }) => purpose === campaign.purpose)
+  const invitation = invitations.value?.find(
+    ({ purpose }) => campaign.state === 'running' && purpose === campaign.purpose,
+  )
   const confidence = mergeConfidenceReports(work.campaigns.map((one) => one.confidence))
   const states = TASK_STATES.filter((state) => state !== 'undecidable' || countTasksInStates(work, state) > 0)
   return (
     <div class={invitation === undefined ? 'progress' : 'progress pair'}>
       <div>
-        <progress
-          class="whole"
-          max={work.tasks.length}
-          value={countTasksInStates(work, 'accepted', 'failed')}
-          aria-label={text.finished}
+        {campaign.state === 'running' && <WaitingVolunteers />}
+        <TaskBar
+          done={countTasksInStates(work, 'accepted')}
+          failed={countTasksInStates(work, 'failed')}
+          all={work.tasks.length}
         />
         <ul class="rows counts">
           {states.map((state) => (
@@ -91,6 +103,7 @@ export function ProgressDetails({ work }: { work: CampaignsWithTasks }): JSX.Ele
         {work.campaigns.some(({ isComplete }) => !isComplete) && <p role="status">{text.reading}</p>}
         <FailedTasks tasks={work.tasks} />
         {campaign.state === 'running' && <VolunteerSummary campaign={campaign} />}
+        <TaskList tasks={work.tasks} onReplace={onReplace} />
         <LostWork work={work} />
         <Throughput work={work} />
         {confidence !== undefined && confidence.results > 0 && (
@@ -101,7 +114,6 @@ export function ProgressDetails({ work }: { work: CampaignsWithTasks }): JSX.Ele
             )}
           </Section>
         )}
-        <TaskList tasks={work.tasks} />
       </div>
       {invitation !== undefined && <InvitationCard invitation={invitation} />}
     </div>
@@ -153,9 +165,7 @@ function Throughput({ work }: { work: CampaignsWithTasks }): JSX.Element | null 
   )
 }
 
-/** The agent's own summary is the most detailed, but it is English. */
 function describeConfidence(confidence: ConfidenceView): string {
-  if (language === 'en') return confidence.summary
   const { audited, results, lies, recomputed, wrongAtMost, refereed } = confidence
   const text = messages.campaigns.confidence
   const audits = text.audits({ audited, results, lies, recomputed })

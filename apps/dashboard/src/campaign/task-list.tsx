@@ -1,7 +1,9 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { Button, Dropdown } from '../components/controls.tsx'
-import { duration, messages } from '../i18n/index.ts'
+import { usePolledQuery } from '../agent/polling.ts'
+import { ErrorAlert, ProgramOutput } from '../components/basics.tsx'
+import { Button, Dropdown, FileButton } from '../components/controls.tsx'
+import { bytes, duration, messages } from '../i18n/index.ts'
 import { TASK_STATES, type Task, type TaskState } from './work.ts'
 
 const FIRST_ROWS = 10
@@ -9,12 +11,20 @@ const MORE_ROWS = 200
 
 type Filter = TaskState | 'corrected' | null
 
+export type ReplaceInput = ((task: Task, file: File) => void) | undefined
+
 export function taskName({ name, index }: Task): string {
   return name ?? messages.campaigns.task(index + 1)
 }
 
-/** Each task's state, with a filter. */
-export function TaskList({ tasks }: { tasks: readonly Task[] }): JSX.Element {
+/** Each task's state and result, failed tasks first. */
+export function TaskList({
+  tasks,
+  onReplace,
+}: {
+  tasks: readonly Task[]
+  onReplace: ReplaceInput
+}): JSX.Element {
   const [filter, setFilter] = useState<Filter>(null)
   const [rows, setRows] = useState(FIRST_ROWS)
   const text = messages.campaigns
@@ -23,9 +33,11 @@ export function TaskList({ tasks }: { tasks: readonly Task[] }): JSX.Element {
     ...TASK_STATES.map((state): [Filter, string] => [state, text.states[state]]),
     ['corrected', text.list.corrected],
   ]
-  const shown = tasks.filter((task) =>
-    filter === 'corrected' ? task.corrected || task.withdrawn : filter === null || task.state === filter,
-  )
+  const shown = tasks
+    .filter((task) =>
+      filter === 'corrected' ? task.corrected || task.withdrawn : filter === null || task.state === filter,
+    )
+    .sort((a, b) => Number(b.state === 'failed') - Number(a.state === 'failed'))
   return (
     <section class="part">
       <div class="head">
@@ -40,11 +52,7 @@ export function TaskList({ tasks }: { tasks: readonly Task[] }): JSX.Element {
       {shown.length === 0 && <p class="quiet">{text.list.none}</p>}
       <ul class="rows task-list">
         {shown.slice(0, rows).map((task) => (
-          <li key={taskName(task)}>
-            <span class="only">{taskName(task)}</span>
-            <span class="quiet">{noteOf(task)}</span>
-            <span class="number">{text.states[task.state]}</span>
-          </li>
+          <TaskRow key={taskName(task)} task={task} onReplace={onReplace} />
         ))}
       </ul>
       {shown.length > rows && (
@@ -59,6 +67,53 @@ export function TaskList({ tasks }: { tasks: readonly Task[] }): JSX.Element {
         />
       )}
     </section>
+  )
+}
+
+function TaskRow({ task, onReplace }: { task: Task; onReplace: ReplaceInput }): JSX.Element {
+  const [isOpen, setOpen] = useState(false)
+  const name = taskName(task)
+  return (
+    <li>
+      <span class="only">
+        {task.hasOutput ? (
+          <button type="button" class="link" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+            {name}
+          </button>
+        ) : (
+          name
+        )}
+      </span>
+      <span class="quiet">{noteOf(task)}</span>
+      {onReplace !== undefined && task.state === 'failed' && (
+        <FileButton
+          text={messages.jobs.replace}
+          label={`${messages.jobs.replace}: ${name}`}
+          class="link"
+          onFile={(file) => onReplace(task, file)}
+        />
+      )}
+      <span class="number">{messages.campaigns.states[task.state]}</span>
+      {isOpen && task.hasOutput && <ResultPreview task={task} />}
+    </li>
+  )
+}
+
+/** The beginning of a task's result. A volunteer wrote it, so it is only ever shown as text. */
+function ResultPreview({ task: { campaign, index, corrected } }: { task: Task }): JSX.Element {
+  const { value, error } = usePolledQuery(
+    (agent) => agent.resultPreview(campaign, index),
+    `${campaign} ${index} ${corrected}`,
+    () => false,
+  )
+  return (
+    <div class="preview">
+      {value?.files.map(({ path, size, text }) => (
+        <ProgramOutput key={path} title={`${path} · ${bytes(size)}`} text={text ?? ''} />
+      ))}
+      {value?.isComplete === false && <p class="quiet small">{messages.jobs.partial}</p>}
+      <ErrorAlert error={error} />
+    </div>
   )
 }
 

@@ -24,6 +24,7 @@ export interface TaskFailure {
 }
 
 export interface Task extends Pick<TaskStatusView, 'provisional' | 'corrected' | 'withdrawn'> {
+  readonly campaign: string
   readonly index: number
   /** The name of the task's result file. Only the tasks of a job have one. */
   readonly name: string | undefined
@@ -65,6 +66,7 @@ export async function loadCampaignsWithTasks(
     return tasks.statusIndexes.map((status, index) => {
       const task = {
         ...(tasks.statuses[status] as TaskStatusView),
+        campaign: id,
         index,
         cpuTimeMs: tasks.cpuTimesMs[index] || undefined,
       }
@@ -88,7 +90,7 @@ export async function loadJobOfCampaign(agent: ControlClient, id: string): Promi
 }
 
 function taskOf(
-  task: TaskStatusView & Pick<Task, 'index' | 'cpuTimeMs'>,
+  task: TaskStatusView & Pick<Task, 'campaign' | 'index' | 'cpuTimeMs'>,
   error: TaskError | undefined,
   name: string | undefined,
 ): Task {

@@ -166,7 +166,9 @@ export function ProgramOutput({ title, text }: { title: string; text: string }):
     <figure class="output">
       <figcaption class="quiet small">{title}</figcaption>
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, so the keyboard must reach it */}
-      <pre tabIndex={0}>{text.trimEnd()}</pre>
+      <pre tabIndex={0} hidden={text === ''}>
+        {text.trimEnd()}
+      </pre>
     </figure>
   )
 }

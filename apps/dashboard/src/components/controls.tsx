@@ -152,24 +152,31 @@ export function TextField(props: {
   )
 }
 
-/** A button that opens the system's dialog for choosing a picture. */
-export function PictureButton(props: { text: string; onFile: (file: File) => void }): JSX.Element {
+/** A button that opens the system's dialog for choosing a file. */
+export function FileButton(
+  props: ButtonProps & { accept?: string; onFile: (file: File) => void },
+): JSX.Element {
+  const { accept, onFile, ...button } = props
   const input = useRef<HTMLInputElement>(null)
   return (
     <>
-      <Button text={props.text} onClick={() => input.current?.click()} />
+      <Button {...button} onClick={() => input.current?.click()} />
       <input
         ref={input}
         type="file"
-        accept="image/*"
+        accept={accept}
         hidden
         aria-label={props.text}
         onChange={(event) => {
           const file = event.currentTarget.files?.[0]
-          if (file !== undefined) props.onFile(file)
+          if (file !== undefined) onFile(file)
           event.currentTarget.value = ''
         }}
       />
     </>
   )
+}
+
+export function PictureButton(props: { text: string; onFile: (file: File) => void }): JSX.Element {
+  return <FileButton accept="image/*" {...props} />
 }

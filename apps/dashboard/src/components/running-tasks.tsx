@@ -1,47 +1,51 @@
 import type { RunningTaskProgressView, RunningTaskView } from '@askee/client'
-import { Fragment, type JSX } from 'preact'
+import type { JSX } from 'preact'
 import { usePolledQuery } from '../agent/polling.ts'
-import { messages, requesterName, span } from '../i18n/index.ts'
-import { Caption, ListSection } from './basics.tsx'
+import { messages, span } from '../i18n/index.ts'
+import { Caption } from './basics.tsx'
 
 /** The cap on estimated progress, so that a running task never appears finished. */
 const MAX_PERCENT = 99
+const MAX_TASKS = 4
 
-/** The campaigns that this computer works for now, each with its running tasks. */
+/** List rows for the tasks that run for one project, below the progress of the first one's job. */
 export function RunningTasks({ tasks }: { tasks: readonly RunningTaskView[] }): JSX.Element {
   const { value = [] } = usePolledQuery((agent) => agent.runningProgress())
-  const progressOf = new Map(value.map((one) => [one.lease, one]))
-  const text = messages.now
-  const firsts = tasks.filter((task) => task === tasks.find(({ campaign }) => campaign === task.campaign))
+  const [first] = tasks
+  const status = value.find(({ campaign }) => campaign === first?.campaign)?.status
   return (
-    <ListSection title={text.running} class="tasks meters">
-      {firsts.map(({ campaign, consent, name, purpose }) => {
-        const own = tasks.filter((task) => task.campaign === campaign)
-        const status = value.find((one) => one.campaign === campaign)?.status
-        return (
-          <Fragment key={campaign}>
-            <li>
-              <Caption
-                href={`#consent/${consent}`}
-                text={requesterName(name)}
-                note={messages.quoted(purpose)}
-              />
-              {status && (
-                <>
-                  <progress max={status.tasks} value={status.decided} aria-label={text.campaignProgress} />
-                  <span class="number quiet">
-                    {text.campaignDone({ done: status.decided, all: status.tasks })}
-                  </span>
-                </>
-              )}
-            </li>
-            {own.map((task) => (
-              <RunningTask key={task.lease} task={task} progress={progressOf.get(task.lease)} />
-            ))}
-          </Fragment>
-        )
-      })}
-    </ListSection>
+    <>
+      <JobRow purpose={first?.purpose ?? ''} progress={status ? { ...status, done: status.decided } : null} />
+      {tasks.slice(0, MAX_TASKS).map((task) => (
+        <RunningTask
+          key={task.lease}
+          task={task}
+          progress={value.find(({ lease }) => lease === task.lease)}
+        />
+      ))}
+      {tasks.length > MAX_TASKS && <li class="quiet">{messages.trust.more(tasks.length - MAX_TASKS)}</li>}
+    </>
+  )
+}
+
+/** A job's purpose, and its progress as the project reports it. */
+export function JobRow(props: {
+  purpose: string
+  note?: string
+  progress: { done: number; tasks: number } | null
+}): JSX.Element {
+  const { purpose, note, progress } = props
+  const text = messages.now
+  return (
+    <li>
+      <Caption text={messages.quoted(purpose)} note={note} />
+      {progress !== null && (
+        <>
+          <progress max={progress.tasks} value={progress.done} aria-label={text.campaignProgress} />
+          <span class="number quiet">{text.campaignDone({ done: progress.done, all: progress.tasks })}</span>
+        </>
+      )}
+    </li>
   )
 }
 

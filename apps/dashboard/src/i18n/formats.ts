@@ -47,6 +47,12 @@ export function createFormatters(language: Language) {
     return parts.join(' ') || withUnit(0, 'second')
   }
 
+  /** Formats an estimate in one unit, such as "2 minutes". */
+  function roughSpan(milliseconds: number): string {
+    const [unit, length] = UNITS.find(([, one]) => milliseconds >= 1.5 * one) ?? UNITS[3]
+    return withUnit(Math.max(1, Math.round(milliseconds / length)), unit)
+  }
+
   /** Formats a duration with unit symbols, which are the same in every language: "9 h 52 min", "12 s". */
   function duration(milliseconds: number): string {
     const minutes = Math.floor(milliseconds / 60_000)
@@ -110,6 +116,7 @@ export function createFormatters(language: Language) {
     clockTime,
     day,
     span,
+    roughSpan,
     duration,
     hours,
     delay,

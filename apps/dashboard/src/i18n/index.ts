@@ -21,8 +21,20 @@ export { lookUp } from './catalog.ts'
 
 /** The page's language. `setLanguage` changes it. */
 export const language: Language = selectLanguage([getPreference('language'), ...navigator.languages])
-export const { bytes, clockTime, count, day, delay, duration, energy, hours, megabytes, moment, span } =
-  createFormatters(language)
+export const {
+  bytes,
+  clockTime,
+  count,
+  day,
+  delay,
+  duration,
+  energy,
+  hours,
+  megabytes,
+  moment,
+  roughSpan,
+  span,
+} = createFormatters(language)
 
 let translation: Catalog = {}
 

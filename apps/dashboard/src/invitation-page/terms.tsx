@@ -1,3 +1,4 @@
+import { MIB } from '@askee/core/units'
 import type { JSX } from 'preact'
 import { count, day, messages, span } from '../i18n/index.ts'
 import { formatLimit, visibleLimitNames } from '../invitation/choices.ts'
@@ -6,13 +7,18 @@ import { pageMessages } from './messages.ts'
 
 const text = pageMessages.terms
 
-/** The essential terms, in at most 150 words. */
-export function ShortTerms({ manifest, where }: { manifest: Manifest; where: 'app' | 'tab' }): JSX.Element {
+/** The essential terms, in at most 150 words. @param memoryBytes the most that this device gives to a task */
+export function ShortTerms(props: {
+  manifest: Manifest
+  where: 'app' | 'tab'
+  memoryBytes?: number | undefined
+}): JSX.Element {
+  const { manifest, where, memoryBytes = Infinity } = props
   const { ramMbMax, storageGbMax } = requestedLimits(manifest)
   const terms = [
     text[where],
     text.limits({
-      memory: formatLimit('ramMbMax', ramMbMax),
+      memory: formatLimit('ramMbMax', Math.min(ramMbMax, Math.ceil(memoryBytes / MIB))),
       disk: formatLimit('storageGbMax', storageGbMax),
     }),
     text.data,

@@ -18,3 +18,9 @@ export function splitArguments(line: string): string[] | undefined {
   }
   return args
 }
+
+/** The inverse of {@link splitArguments}. */
+export function joinArguments(args: readonly string[]): string {
+  const quote = (word: string): string => `'${word.replace(/'/g, `'"'"'`)}'`
+  return args.map((word) => (/^[^\s"“„']+$/.test(word) ? word : quote(word))).join(' ')
+}

@@ -1,14 +1,19 @@
 import type { ProjectView } from '@askee/client'
 import { saveFile } from '../components/basics.tsx'
+import { drawCode } from '../components/qr-code.tsx'
 import { language, messages, requesterName, span } from '../i18n/index.ts'
 
 /** The size that social networks use for previews. */
 const [WIDTH, HEIGHT] = [1200, 630]
-const PICTURE_WIDTH = 480
+const PICTURE_WIDTH = 360
 const MARGIN = 64
+const CODE_SIZE = 300
 
-/** Saves a picture of what this computer did for a project. It contains nothing that identifies the volunteer. */
-export async function saveContributionCard({ name, totals }: ProjectView, picture?: string): Promise<void> {
+/** Saves a picture of what this computer did for a project, with the project's public code. It contains nothing that identifies the volunteer. */
+export async function saveContributionCard(
+  { name, totals, code }: ProjectView,
+  picture?: string,
+): Promise<void> {
   const canvas = Object.assign(document.createElement('canvas'), { width: WIDTH, height: HEIGHT })
   const context = canvas.getContext('2d') as CanvasRenderingContext2D
   context.fillStyle = '#087a4b'
@@ -16,24 +21,32 @@ export async function saveContributionCard({ name, totals }: ProjectView, pictur
   if (picture !== undefined) await drawCover(context, picture)
   const left = MARGIN + (picture === undefined ? 0 : PICTURE_WIDTH)
   const { fontFamily } = getComputedStyle(document.body)
+  const codeLeft = WIDTH - MARGIN / 2 - CODE_SIZE
   const write = (text: string, font: string, top: number, lineHeight = 0, maxLines = 1): void => {
     context.font = `${font} ${fontFamily}`
-    const width = WIDTH - MARGIN - left
+    const width = (code !== undefined && maxLines === 1 ? codeLeft - MARGIN / 2 : WIDTH - MARGIN) - left
     const lines = wrapText(text, maxLines, (line) => context.measureText(line).width <= width)
     for (const [index, line] of lines.entries()) context.fillText(line, left, top + index * lineHeight, width)
   }
   const text = messages.impact
   context.fillStyle = '#fff'
-  write(text.card.helped(requesterName(name)), '600 52px', 120, 66, 3)
-  if (totals.tasks > 0) write(text.tasks(totals.tasks), '600 44px', 370)
-  if (totals.cpuTimeMs >= 1000) write(text.time(span(totals.cpuTimeMs)), '28px', 420)
+  write(text.card.helped(requesterName(name)), '600 52px', 110, 66, 2)
+  if (totals.tasks > 0) write(text.tasks(totals.tasks), '600 44px', 330)
+  if (totals.cpuTimeMs >= 1000) write(text.time(span(totals.cpuTimeMs)), '28px', 380)
   if (totals.since !== null)
     write(
       text.card.since(new Date(totals.since).toLocaleDateString(language, { dateStyle: 'long' })),
       '28px',
-      462,
+      422,
     )
   write(text.card.slogan, '24px', HEIGHT - MARGIN)
+  if (code !== undefined) {
+    const top = HEIGHT - MARGIN - CODE_SIZE - 36
+    const image = drawCode(code, CODE_SIZE)
+    context.drawImage(image, codeLeft + Math.floor((CODE_SIZE - image.width) / 2), top)
+    context.textAlign = 'center'
+    context.fillText(text.card.join, codeLeft + CODE_SIZE / 2, HEIGHT - MARGIN, CODE_SIZE)
+  }
   const image = await new Promise<Blob | null>((resolve) => canvas.toBlob(resolve))
   if (image !== null) saveFile('askee-card.png', image, 'image/png')
 }

@@ -1,7 +1,10 @@
-import type { ProjectView } from '@askee/client'
+import type { ProjectView, RunningTaskView } from '@askee/client'
 import type { JSX } from 'preact'
+import { useEffect } from 'preact/hooks'
+import { getControlClient, useAgentQuery } from '../agent/connection.ts'
 import { ActionButton, type ActionRunner } from '../components/actions.tsx'
 import { Caption } from '../components/basics.tsx'
+import { JobRow, RunningTasks } from '../components/running-tasks.tsx'
 import { messages, requesterName, span } from '../i18n/index.ts'
 import { saveContributionCard } from './card.ts'
 import { NewsRow, ProjectText, usePicture } from './content.tsx'
@@ -10,30 +13,64 @@ const MAX_JOBS = 3
 /** Older news is one click away. */
 const OPEN_NEWS = 2
 
-/** One project on the Impact screen: what this computer gave, how far its jobs are, and its news. */
-export function HelpedProject({
-  project,
-  actions,
-}: {
-  project: ProjectView
+/** The projects with a live consent, each with its running tasks and its latest news. @param only one project's node ID */
+export function ProjectHomes(props: {
+  running: readonly RunningTaskView[]
+  only?: string
   actions: ActionRunner
 }): JSX.Element {
+  const { running, only, actions } = props
+  const { value = [], reload } = useAgentQuery((agent) => agent.projects())
+  const shown = value.filter(({ live, node }) => live && (only ?? node) === node)
+  // A new project may not answer before it has sent the first task.
+  const key = shown.map(({ node, totals }) => `${node} ${totals.tasks > 0 || running.length > 0}`).join()
+  useEffect(() => {
+    if (key !== '')
+      getControlClient()
+        .refreshProjects()
+        .then(reload, () => undefined)
+  }, [key])
+  return (
+    <>
+      {shown.map((project) => (
+        <HelpedProject
+          key={project.node}
+          project={project}
+          isLinked={only === undefined}
+          running={running.filter(({ requester }) => requester === project.node)}
+          actions={actions}
+        />
+      ))}
+    </>
+  )
+}
+
+/** One project: what this computer gave, how far its jobs are, and its news. With `running`, only the latest is shown. */
+export function HelpedProject(props: {
+  project: ProjectView
+  running?: readonly RunningTaskView[]
+  /** False in the prompt, which is too small for other screens. */
+  isLinked?: boolean
+  actions: ActionRunner
+}): JSX.Element {
+  const { project, running, isLinked = true, actions } = props
   const { name, consent, profile, totals, jobs, news } = project
   const text = messages.impact
+  const isBrief = running !== undefined
   const picture = usePicture(profile?.picture)
   const title = requesterName(name)
   const given = [
     ...(totals.tasks > 0 ? [text.tasks(totals.tasks)] : []),
     ...(totals.cpuTimeMs >= 1000 ? [text.time(span(totals.cpuTimeMs))] : []),
   ]
-  const rows = news.map((item) => <NewsRow key={item.id} item={item} />)
+  const rows = news.slice(0, isBrief ? 1 : undefined).map((item) => <NewsRow key={item.id} item={item} />)
   return (
     <section class="part project">
       <div class="face">
         {picture !== undefined && <img src={picture} alt="" />}
         <div>
-          <h2>{consent === null ? title : <a href={`#consent/${consent}`}>{title}</a>}</h2>
-          <p>{given.join(' · ') || text.none}</p>
+          <h2>{consent === null || !isLinked ? title : <a href={`#consent/${consent}`}>{title}</a>}</h2>
+          <p class="total">{given.length > 0 ? `${text.inAll}: ${given.join(' · ')}` : text.none}</p>
           {given.length > 0 && (
             <ActionButton
               text={text.card.save}
@@ -46,9 +83,7 @@ export function HelpedProject({
         </div>
       </div>
       <ul class="tasks meters">
-        {jobs.slice(0, MAX_JOBS).map((job) => (
-          <HelpedJob key={job.id} job={job} />
-        ))}
+        {running?.length ? <RunningTasks tasks={running} /> : <HelpedJobs jobs={jobs} />}
       </ul>
       <ul class="news">{rows.slice(0, OPEN_NEWS)}</ul>
       {rows.length > OPEN_NEWS && (
@@ -57,7 +92,7 @@ export function HelpedProject({
           <ul class="news">{rows.slice(OPEN_NEWS)}</ul>
         </details>
       )}
-      {(profile?.about || profile?.website) && (
+      {!isBrief && (profile?.about || profile?.website) && (
         <details>
           <summary>{text.about}</summary>
           <ProjectText text={profile.about} />
@@ -68,29 +103,23 @@ export function HelpedProject({
   )
 }
 
-function HelpedJob({ job }: { job: ProjectView['jobs'][number] }): JSX.Element {
-  const { contributed, progress, ended } = job
+/** The jobs that have ended share one row. It has no date, because this computer may learn of an end weeks later. */
+function HelpedJobs({ jobs }: Pick<ProjectView, 'jobs'>): JSX.Element {
   const text = messages.impact
-  const purpose = messages.quoted(job.purpose)
-  if (ended !== null) {
-    const thanks = progress?.state === 'finished' ? text.thanksFinished : text.thanksEnded
-    return (
-      <li class="thanks">
-        <Caption text={thanks({ at: ended, tasks: contributed })} note={purpose} />
-      </li>
-    )
-  }
+  const open = jobs.filter(({ ended }) => ended === null).slice(0, MAX_JOBS)
+  const over = jobs.filter(({ ended }) => ended !== null)
+  const tasks = over.reduce((sum, { contributed }) => sum + contributed, 0)
+  const purposes = [...new Set(over.map(({ purpose }) => messages.quoted(purpose)))].slice(0, MAX_JOBS)
   return (
-    <li>
-      <Caption text={purpose} note={text.yours(contributed)} />
-      {progress !== null && (
-        <>
-          <progress max={progress.tasks} value={progress.done} aria-label={messages.now.campaignProgress} />
-          <span class="number quiet">
-            {messages.now.campaignDone({ done: progress.done, all: progress.tasks })}
-          </span>
-        </>
+    <>
+      {open.map(({ id, purpose, contributed, progress }) => (
+        <JobRow key={id} purpose={purpose} note={text.yours(contributed)} progress={progress} />
+      ))}
+      {over.length > 0 && (
+        <li class="thanks">
+          <Caption text={text.thanksForJobs({ jobs: over.length, tasks })} note={purposes.join(' ')} />
+        </li>
       )}
-    </li>
+    </>
   )
 }

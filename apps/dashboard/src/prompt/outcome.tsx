@@ -7,6 +7,7 @@ import { ErrorAlert, Icon, Loading } from '../components/basics.tsx'
 import { Button } from '../components/controls.tsx'
 import { messages, requesterName, span } from '../i18n/index.ts'
 import { describeWorkState } from '../i18n/status-text.ts'
+import { ProjectHomes } from '../project/helped.tsx'
 import { canDemonstrate, DEMONSTRATION } from '../status/demonstration.ts'
 import { type ProjectFace, ProjectHeading } from './project.tsx'
 import { WindowLink } from './window-link.tsx'
@@ -28,7 +29,7 @@ export function PromptOutcome({ consent, face }: { consent: ConsentView; face: P
   const work = (agent: ControlClient) => agent.runAnyway(DEMONSTRATION).then(reload)
   return (
     <>
-      <ProjectHeading face={face} say={describeConsent(consent, expiring)} />
+      <ProjectHeading face={consent.live ? {} : face} say={describeConsent(consent, expiring)} />
       {consent.live && (
         <p class={state.state === 'working' ? 'state is-working' : 'state'} role="status">
           <Icon name={state.state === 'working' ? 'working' : 'waiting'} />
@@ -48,6 +49,7 @@ export function PromptOutcome({ consent, face }: { consent: ConsentView; face: P
         <Continuation consent={expiring} actions={actions} now={now} onRenewed={reload} />
       )}
       <ErrorAlert error={actions.error} />
+      <ProjectHomes running={state.running} only={consent.requester} actions={actions} />
       <footer class="last">
         <WindowLink text={messages.tray.open} screen="now" />
         <Button text={text.close} onClick={() => window.close()} />

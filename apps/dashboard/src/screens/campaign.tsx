@@ -4,7 +4,7 @@ import type { JSX } from 'preact'
 import { usePolledQuery } from '../agent/polling.ts'
 import { ProgressDetails, ProgressHeadline } from '../campaign/progress.tsx'
 import { QueueControls } from '../campaign/queue-controls.tsx'
-import { saveArchive } from '../campaign/save-archive.ts'
+import { saveStream } from '../campaign/save-stream.ts'
 import { countTasksInStates, loadJobOfCampaign, mayResultsStillChange } from '../campaign/work.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Loading, saveFile } from '../components/basics.tsx'
@@ -30,7 +30,7 @@ export function CampaignScreen({ id }: { id: string }): JSX.Element {
     const isPlain =
       work.campaigns.length === 1 && (campaign.job === undefined || campaign.job.format === 'task')
     if (isPlain) saveFile(`${file}.jsonl`, linesOf(await agent.campaign(id)), 'application/jsonl')
-    else await saveArchive(file, await agent.resultsArchive(id))
+    else await saveStream(`${file}.zip`, await agent.resultsArchive(id))
   }
   const end = (agent: ControlClient) =>
     Promise.all(running.map((one) => agent.cancelled(one.id, REASON))).finally(reload)

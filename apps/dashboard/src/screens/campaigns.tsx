@@ -2,9 +2,11 @@ import { type CampaignSummaryView, groupJobs, type JobSummaryView, type QueuedJo
 import type { JSX } from 'preact'
 import { usePolledQuery } from '../agent/polling.ts'
 import { formatPriority } from '../campaign/queue-controls.tsx'
+import { TaskBar } from '../campaign/task-bar.tsx'
 import { Caption, Headline, ListSection, Loading } from '../components/basics.tsx'
 import { LinkButton } from '../components/controls.tsx'
-import { count, messages, moment, span } from '../i18n/index.ts'
+import { count, messages, moment, roughSpan } from '../i18n/index.ts'
+import { WaitingVolunteers } from '../volunteers/manage.tsx'
 
 interface Entry {
   readonly link: string
@@ -12,6 +14,7 @@ interface Entry {
   readonly state: keyof typeof messages.campaigns.state
   readonly since: number
   readonly done: number
+  readonly failed: number
   readonly tasks: number
   readonly details: readonly string[]
 }
@@ -31,16 +34,17 @@ export function CampaignsScreen(): JSX.Element {
         <LinkButton text={messages.nav['new-job']} class="button" href="#new-job" />
         <LinkButton text={messages.jobs.invite} href="#invite" />
       </div>
+      <WaitingVolunteers />
       {value.length > 0 && (
         <ListSection title={messages.nav.campaigns} class="tasks meters">
-          {value.map(({ link, name, state, since, done, tasks, details }) => (
+          {value.map(({ link, name, state, since, done, failed, tasks, details }) => (
             <li key={link}>
               <Caption
                 href={link}
                 text={messages.quoted(name)}
                 note={[moment(since), text.state[state], ...details].join(', ')}
               />
-              <progress max={Math.max(1, tasks)} value={done} aria-label={messages.quoted(name)} />
+              <TaskBar done={done} failed={failed} all={tasks} />
               <span class="number">
                 {count(done)} / {count(tasks)}
               </span>
@@ -58,14 +62,15 @@ function entriesOf(jobs: readonly JobSummaryView[], campaigns: readonly Campaign
   const byCampaign = new Map(queued.flatMap((job) => job.campaigns.map(({ id }) => [id, job] as const)))
   const ofJobs = new Set(jobs.flatMap((job) => job.campaigns))
   const jobEntries = jobs.map(
-    ({ id, program, state, created, collected, failed, tasks, campaigns: own }): Entry => {
+    ({ id, program, settings, state, created, collected, failed, tasks, campaigns: own }): Entry => {
       const job = byCampaign.get(own[own.length - 1] ?? '')
       return {
         link: `#job/${id}`,
-        name: program ?? '',
+        name: settings?.name ?? program ?? '',
         state: state === 'running' && job?.state !== 'held' ? state : (job?.state ?? 'unsent'),
         since: created,
         done: collected - failed,
+        failed: job?.failed ?? failed,
         details: job === undefined ? [] : describeJob(job),
         tasks,
       }
@@ -80,6 +85,7 @@ function entriesOf(jobs: readonly JobSummaryView[], campaigns: readonly Campaign
         state: job.state,
         since: job.submitted,
         done: job.succeeded,
+        failed: job.failed,
         tasks: job.tasks,
         details: describeJob(job).concat(job.labels.program ?? [], job.labels.owner ?? []),
       }),
@@ -94,6 +100,6 @@ function describeJob({ running, failed, priority, stalled, timeLeftMs }: QueuedJ
     failed > 0 && text.failedCount(failed),
     running.length > 0 && priority !== 0 && text.queue.withPriority(formatPriority(priority)),
     stalled !== undefined && stalled !== 'held' && text.stalled[stalled],
-    timeLeftMs !== undefined && text.queue.left(span(Math.max(1000, timeLeftMs))),
+    timeLeftMs !== undefined && text.queue.left(roughSpan(timeLeftMs)),
   ].filter((detail) => detail !== false)
 }

@@ -33,7 +33,7 @@ export function ConsentsScreen(): JSX.Element {
     <>
       <Headline
         say={messages.consents.say(live.filter((consent) => consent.live).length)}
-        because={live.length === 0 ? messages.consents.none : messages.consents.because}
+        because={live.length > 0 ? messages.consents.because : messages.now.unusedWhy}
       />
       <div class="acts">
         <LinkButton text={messages.now.open} class={live.length === 0 ? 'button' : 'plain'} href="#join" />

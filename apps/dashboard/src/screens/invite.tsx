@@ -1,28 +1,44 @@
 import type { ConsentView, ControlClient } from '@askee/client'
+import { INVITATION_LIFETIME_MS, INVITATION_LIMITS } from '@askee/consent/terms'
 import { AskeeError } from '@askee/core'
+import { DAY } from '@askee/core/units'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { useAgentQuery } from '../agent/connection.ts'
 import { ActionForm } from '../components/actions.tsx'
 import { ErrorAlert, Headline, Section } from '../components/basics.tsx'
-import { Checkbox, Checkboxes, TextField } from '../components/controls.tsx'
-import { messages } from '../i18n/index.ts'
+import { Checkbox, Checkboxes, Choice, optionsOf, TextField } from '../components/controls.tsx'
+import { messages, span } from '../i18n/index.ts'
+import { formatLimit } from '../invitation/choices.ts'
 import { AdmissionSetting } from '../volunteers/admission.tsx'
 import { OwnInvitation } from '../volunteers/invitation.tsx'
 
 type Kind = ConsentView['kinds'][number]
 const KINDS: readonly Kind[] = ['scientific-compute', 'data-processing', 'ml-training']
 
+/** The values that the form offers for each term. */
+const STEPS = {
+  lifetimeMs: [1, 7, 30, 90, 180, 365].map((days) => days * DAY),
+  validForMs: [1, 7, 30, 90, 365].map((days) => days * DAY),
+  ramMbMax: [256, 512, 1024, 2048, 4096],
+  storageGbMax: [1, 10, 50, 200],
+  bandwidthMbpsMax: [1, 10, 100, 1000],
+  maxDurationHours: [1, 8, 24, 48],
+}
+const DEFAULT_TERMS = { ...INVITATION_LIMITS, lifetimeMs: INVITATION_LIFETIME_MS, validForMs: 30 * DAY }
+
 /** Lets a researcher create invitations, hand them out and withdraw them. */
 export function InviteScreen(): JSX.Element {
   const { value: invitations = [], error, reload } = useAgentQuery((agent) => agent.invitations())
   const text = messages.invite
+  const showNewest = (): void => {
+    reload()
+    document.querySelector('h1')?.focus()
+    scrollTo(0, 0)
+  }
   return (
     <>
       <Headline say={text.say} because={text.because} />
-      <InvitationForm onCreated={reload} />
-      {/* The first private invitation changes the setting. */}
-      <AdmissionSetting version={String(invitations.length)} />
       <ErrorAlert error={error} />
       {invitations.length > 0 && (
         <Section title={text.standing} note={<a href="#project">{text.addProfile}</a>}>
@@ -31,24 +47,37 @@ export function InviteScreen(): JSX.Element {
           ))}
         </Section>
       )}
+      <InvitationForm version={String(invitations.length)} onCreated={showNewest} />
     </>
   )
 }
 
-function InvitationForm({ onCreated }: { onCreated(): void }): JSX.Element {
+/** @param version changes with the invitations, because the first one for own computers may close the project */
+function InvitationForm({ version, onCreated }: { version: string; onCreated(): void }): JSX.Element {
   const [purpose, setPurpose] = useState('')
   const [name, setName] = useState('')
   const [kinds, setKinds] = useState<Kind[]>([])
-  const [isPrivate, setPrivate] = useState(false)
+  const [terms, setTerms] = useState(DEFAULT_TERMS)
+  const [isPersonal, setPersonal] = useState(false)
+  const admission = useAgentQuery((agent) => agent.admission(), version)
   const [own, setOwn] = useState(false)
   const [places, setPlaces] = useState('')
   const text = messages.invite
+  const isPrivate = own || admission.value?.mode === 'invited'
   const create = async (agent: ControlClient): Promise<void> => {
     if (purpose.trim() === '' || kinds.length === 0) throw new AskeeError('invite/no-purpose', '')
     if (name.trim() === '') throw new AskeeError('invite/no-name', '')
     if (isPrivate && !/^([1-9]\d*)?$/.test(places.trim())) throw new AskeeError('invite/places', places)
     const secret = isPrivate ? { own, maxMachines: Number(places) || undefined } : undefined
-    await agent.createInvitation({ purpose: purpose.trim(), kinds, name: name.trim(), private: secret })
+    const data: ConsentView['data'] = isPersonal ? ['task', 'machine', 'personal'] : ['task', 'machine']
+    await agent.createInvitation({
+      ...terms,
+      purpose: purpose.trim(),
+      kinds,
+      data,
+      name: name.trim(),
+      private: secret,
+    })
     setPurpose('')
     onCreated()
   }
@@ -76,32 +105,46 @@ function InvitationForm({ onCreated }: { onCreated(): void }): JSX.Element {
         </legend>
         <Checkboxes all={KINDS} names={messages.kinds} chosen={kinds} onChange={setKinds} />
       </fieldset>
+      <Checkbox
+        id="personal"
+        label={messages.prompt.terms.personal}
+        checked={isPersonal}
+        onChange={setPersonal}
+      />
       <fieldset>
         <legend>
-          <b>{text.access}</b>
+          <b>{text.limits}</b>
         </legend>
         <ul class="rows">
-          <li>
-            <Checkbox id="private" label={text.private} checked={isPrivate} onChange={setPrivate} />
-          </li>
-          {isPrivate && (
-            <li>
-              <Checkbox id="own" label={text.own} checked={own} onChange={setOwn} />
-            </li>
-          )}
+          {optionsOf(STEPS).map(([term, steps]) => {
+            const isTime = term === 'lifetimeMs' || term === 'validForMs'
+            return (
+              <Choice
+                key={term}
+                id={term}
+                label={
+                  isTime ? text[term === 'lifetimeMs' ? 'lasts' : 'validFor'] : messages.limits[term].name
+                }
+                value={terms[term]}
+                options={steps.map((step) => [step, isTime ? span(step) : formatLimit(term, step)])}
+                onChange={(value) => setTerms({ ...terms, [term]: value })}
+              />
+            )
+          })}
         </ul>
-        {isPrivate && <p class="quiet">{text.closes}</p>}
-        {isPrivate && (
-          <TextField
-            id="places"
-            label={text.places}
-            hint={text.placesHint}
-            maxLength={5}
-            value={places}
-            onInput={setPlaces}
-          />
-        )}
       </fieldset>
+      <AdmissionSetting version={version} onChange={admission.reload} />
+      <Checkbox id="own" label={text.own} checked={own} onChange={setOwn} />
+      {isPrivate && (
+        <TextField
+          id="places"
+          label={text.places}
+          hint={text.placesHint}
+          maxLength={5}
+          value={places}
+          onInput={setPlaces}
+        />
+      )}
     </ActionForm>
   )
 }

@@ -1,16 +1,29 @@
-import type { ControlClient, JobSettings, JobView } from '@askee/client'
+import {
+  type ControlClient,
+  type JobSettings,
+  type JobView,
+  MAX_CAMPAIGN_NAME_LENGTH as MAX_NAME,
+} from '@askee/client'
+import { AskeeError } from '@askee/core'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { getControlClient } from '../agent/connection.ts'
 import { usePolledQuery } from '../agent/polling.ts'
 import { ProgressDetails, ProgressHeadline } from '../campaign/progress.tsx'
 import { QueueControls } from '../campaign/queue-controls.tsx'
-import { saveArchive } from '../campaign/save-archive.ts'
-import { type CampaignsWithTasks, loadCampaignsWithTasks, mayResultsStillChange } from '../campaign/work.ts'
-import { ActionButton, type ActionRunner, useActionRunner } from '../components/actions.tsx'
+import { saveStream } from '../campaign/save-stream.ts'
+import {
+  type CampaignsWithTasks,
+  countTasksInStates,
+  loadCampaignsWithTasks,
+  mayResultsStillChange,
+  type Task,
+} from '../campaign/work.ts'
+import { ActionButton, ActionForm, type ActionRunner, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Headline, Loading, ProgramOutput } from '../components/basics.tsx'
-import { Choice } from '../components/controls.tsx'
+import { Choice, TextField } from '../components/controls.tsx'
 import { messages } from '../i18n/index.ts'
+import { joinArguments, splitArguments } from '../job/arguments.ts'
 import { navigateTo } from '../routes.ts'
 
 async function load(agent: ControlClient, id: string): Promise<{ job: JobView; work: CampaignsWithTasks }> {
@@ -30,17 +43,19 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
   const { job, work } = value
   const { settings } = job
   const text = messages.jobs
-  const name = job.program ?? ''
+  const name = settings?.name ?? job.program ?? ''
+  const file = `${settings?.name ?? name.replace(/\.\w+$/, '')}-results`
   const isSent = job.campaigns.length > 0
   const isRunning = job.state === 'running'
-  const accepted = work.tasks.filter(({ state }) => state === 'accepted').length
+  const [accepted, failed] = [countTasksInStates(work, 'accepted'), countTasksInStates(work, 'failed')]
   const saveText =
     job.collected > job.failed ? messages.campaigns.save(job.collected - job.failed) : text.saveErrors
   // The command ended although its campaigns have more to collect, as it does on a full disk.
   const isInterrupted = !isRunning && job.collected < accepted
-  const save = async (agent: ControlClient): Promise<void> => {
-    await saveArchive(`${name.replace(/\.\w+$/, '')}-results`, await agent.jobResults(id))
-  }
+  const save = async (agent: ControlClient) => saveStream(`${file}.zip`, await agent.jobResults(id))
+  const saveTable = async (agent: ControlClient) => saveStream(`${file}.csv`, await agent.jobTable(id))
+  const replace = (task: Task, input: File): void =>
+    void act.run((agent) => agent.replaceJobInput(id, task.name ?? '', input).finally(reload))
   const remove = async (): Promise<void> => {
     if (!confirm(text.confirmDelete(messages.quoted(name)))) return
     await getControlClient().deleteJob(id)
@@ -55,6 +70,14 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
       )}
       <div class="acts">
         {job.collected > 0 && <ActionButton text={saveText} class="button" actions={act} act={save} />}
+        {accepted + failed > 0 && <ActionButton text={text.table} actions={act} act={saveTable} />}
+        {failed > 0 && (
+          <ActionButton
+            text={text.retry(failed)}
+            actions={act}
+            act={(agent) => agent.retryJob(id).finally(reload)}
+          />
+        )}
         {!isRunning && settings !== null && (!isSent || job.collected < job.tasks) && (
           <ActionButton
             text={text.resume}
@@ -83,8 +106,33 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
           <ProgramOutput title={text.log} text={job.log} />
         </div>
       )}
-      <ProgressDetails work={work} />
+      <ProgressDetails work={work} onReplace={job.hasInputs ? replace : undefined} />
+      {!isRunning && settings !== null && <RepeatForm id={id} settings={settings} />}
     </>
+  )
+}
+
+/** Starts a new job with the same files, and other arguments or another name. */
+function RepeatForm({ id, settings }: { id: string; settings: JobSettings }): JSX.Element {
+  const { name: before = '', ...others } = settings
+  const [name, setName] = useState(before)
+  const [line, setLine] = useState(joinArguments(settings.args))
+  const text = messages.jobs
+  const start = async (agent: ControlClient): Promise<void> => {
+    const args = splitArguments(line)
+    if (args === undefined) throw new AskeeError('job/quote', '')
+    const copy = await agent.copyJob(id)
+    await agent.startJob(copy.id, { ...others, args, ...(name.trim() && { name: name.trim() }) })
+    navigateTo('job', copy.id)
+  }
+  return (
+    <details class="part">
+      <summary>{text.repeat}</summary>
+      <ActionForm submit={messages.nav['new-job']} class="plain" act={start}>
+        <TextField id="name" label={text.name} maxLength={MAX_NAME} value={name} onInput={setName} />
+        <TextField id="arguments" label={text.args} maxLength={65_536} value={line} onInput={setLine} />
+      </ActionForm>
+    </details>
   )
 }
 

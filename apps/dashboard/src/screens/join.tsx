@@ -7,6 +7,7 @@ import { Button, PictureButton } from '../components/controls.tsx'
 import { QrScanner } from '../components/qr-scanner.tsx'
 import { useWindowEvent } from '../hooks.ts'
 import { messages } from '../i18n/index.ts'
+import { InboxSwitch } from '../invitation/inbox.tsx'
 import { verifyAndParseManifest } from '../invitation/manifest.ts'
 import {
   appendInvitationFragment,
@@ -126,6 +127,7 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
           </button>
         </div>
       </form>
+      <InboxSwitch />
     </>
   )
 }

@@ -1,4 +1,9 @@
-import type { JobSettings, JobTrialRunView, OwnInvitationView } from '@askee/client'
+import {
+  type JobSettings,
+  type JobTrialRunView,
+  MAX_CAMPAIGN_NAME_LENGTH,
+  type OwnInvitationView,
+} from '@askee/client'
 import { AskeeError } from '@askee/core'
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
@@ -20,6 +25,7 @@ const START_POLL_MS = 300
 const FUEL_FIGURE = /: \d+ units of fuel$/m
 
 interface Form extends FileSelectionsByRole {
+  readonly name: string
   readonly args: string
   /** The label of the chosen purpose. */
   readonly purpose: string
@@ -35,6 +41,7 @@ let lastForm: Form = {
   program: new Map(),
   inputs: new Map(),
   shared: new Map(),
+  name: '',
   args: '',
   purpose: '',
   f: 1,
@@ -97,7 +104,8 @@ export function NewJobScreen(): JSX.Element {
     if (work === undefined) throw new AskeeError('job/no-invitation', '')
     await withUpload(form, async (id, args, signal) => {
       setStatus(`${text.preparing}${isPython ? ` ${text.python}` : ''}`)
-      await getControlClient().startJob(id, { ...work, args, f: form.f })
+      const name = form.name.trim()
+      await getControlClient().startJob(id, { ...work, args, f: form.f, ...(name && { name }) })
       // A job that is refused can be corrected here. One that the user does not wait for continues.
       while (!signal.aborted) {
         const { state, campaigns, log } = await getControlClient().job(id)
@@ -114,6 +122,20 @@ export function NewJobScreen(): JSX.Element {
     <>
       <Headline say={text.say} because={text.because} />
       <ul class="part rows job-form">
+        <li>
+          <label class="name" for="name">
+            {text.name}
+          </label>
+          <input
+            id="name"
+            class="chosen"
+            type="text"
+            maxLength={MAX_CAMPAIGN_NAME_LENGTH}
+            placeholder={[...form.program.keys()][0]}
+            value={form.name}
+            onInput={(event) => change({ name: event.currentTarget.value })}
+          />
+        </li>
         {(['program', 'inputs', 'shared'] as const).map((role) => (
           <FilePickerRow
             key={role}

@@ -2,23 +2,15 @@ import { isWaitingInvitation } from '@askee/client'
 import type { JSX } from 'preact'
 import { useAgentQuery, useStatus } from '../agent/connection.ts'
 import { useActionRunner } from '../components/actions.tsx'
-import {
-  Caption,
-  ErrorAlert,
-  Headline,
-  ListRow,
-  ListSection,
-  Loading,
-  Section,
-} from '../components/basics.tsx'
+import { Caption, ErrorAlert, Headline, ListSection, Loading, Section } from '../components/basics.tsx'
 import { LinkButton } from '../components/controls.tsx'
-import { RunningTasks } from '../components/running-tasks.tsx'
 import { Timeline } from '../components/timeline.tsx'
-import { count, messages, requesterName } from '../i18n/index.ts'
+import { messages, requesterName } from '../i18n/index.ts'
 import { describeActivity } from '../i18n/status-text.ts'
+import { ProjectHomes } from '../project/helped.tsx'
 import { AdmissionNotices } from '../status/admission.tsx'
 import { StatusAlerts } from '../status/alerts.tsx'
-import { WorkControls } from '../status/controls.tsx'
+import { RuleSwitches, WorkControls } from '../status/controls.tsx'
 import { ExpiryNotices } from '../status/expiry.tsx'
 import { NewVersionNotice } from './new-version.tsx'
 
@@ -31,13 +23,16 @@ export function StatusScreen(): JSX.Element {
   if (state.value === undefined || consents === undefined) return <Loading error={state.error ?? error} />
   const isNew = consents.every(({ textDigest }) => textDigest === null)
   const waiting = consents.filter((consent) => isWaitingInvitation(consent, Date.now()))
+  const isUnused = state.value.state === 'unused'
+  const text = messages.now
   const { say, because } = describeActivity(state.value, messages, messages.quoted)
   return (
     <>
-      <Headline
-        say={say}
-        because={isNew && state.value.state === 'unused' ? messages.now.welcome : because}
-      />
+      {isNew && isUnused ? (
+        <Headline say={text.hello} because={text.welcome} />
+      ) : (
+        <Headline say={say} because={because} />
+      )}
       {status.value !== undefined && (
         <StatusAlerts status={status.value} actions={act} reload={status.reload} />
       )}
@@ -56,23 +51,25 @@ export function StatusScreen(): JSX.Element {
           ))}
         </ListSection>
       )}
-      {state.value.running.length > 0 && <RunningTasks tasks={state.value.running} />}
+      <ProjectHomes running={state.value.running} actions={act} />
+      {isUnused && (
+        <ListSection title={text.uninvited} class="tasks offers">
+          <li>
+            <span>{text.watchNote}</span>
+            <LinkButton text={text.watch} href="#simulation" />
+          </li>
+          <li>
+            <span>{messages.campaigns.because}</span>
+            <LinkButton text={text.ask} href="#campaigns" />
+          </li>
+        </ListSection>
+      )}
       {!isNew && activity.value !== undefined && (
         <Section title={messages.timeline.title}>
           <Timeline quarters={activity.value.quarters} />
         </Section>
       )}
-      {!isNew && status.value !== undefined && (
-        <ListSection title={messages.now.done}>
-          <ListRow name={messages.now.completed} value={count(status.value.worker.completed)} />
-          <ListRow name={messages.now.failed} value={count(status.value.worker.failed)} />
-          <ListRow
-            name={messages.now.refused}
-            note={messages.now.refusedNote}
-            value={count(status.value.worker.refused)}
-          />
-        </ListSection>
-      )}
+      {!isUnused && <RuleSwitches actions={act} />}
     </>
   )
 }

@@ -171,7 +171,7 @@ function Row({ volunteer }: { volunteer: VolunteerView }): JSX.Element {
       </th>
       <td class={state === 'working' ? 'is-working' : undefined}>{states[state][0]}</td>
       <td class="number" data-label={columns.cpus}>
-        {count(cpus)}
+        {cpus > 0 ? count(cpus) : '–'}
       </td>
       <td class="number" data-label={columns.time}>
         {duration(taskTimeMs)}

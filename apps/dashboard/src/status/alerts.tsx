@@ -1,7 +1,7 @@
 import type { NodeStatusView } from '@askee/client'
 import type { JSX } from 'preact'
 import { ActionButton, type ActionRunner } from '../components/actions.tsx'
-import { ShellCommand } from '../components/basics.tsx'
+import { Icon, ShellCommand } from '../components/basics.tsx'
 import { ConnectionLimitAlert } from '../components/connection-limit.tsx'
 import { messages } from '../i18n/index.ts'
 
@@ -21,8 +21,11 @@ export function StatusAlerts(props: {
         </p>
       )}
       {keyAlarms.length > 0 && (
-        <div role="alert">
-          <p class="error">{messages.now.keyAlarm}</p>
+        <div role="alert" class="notice alarm">
+          <p class="clash">
+            <Icon name="problem" size={22} />
+            <b>{messages.now.keyAlarm}</b>
+          </p>
           {keyAlarms.map((text) => (
             <p key={text} lang="en">
               {text}

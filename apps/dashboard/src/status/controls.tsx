@@ -16,7 +16,7 @@ const PAUSES = {
   resumed: { until: 'resumed' },
 } as const
 
-/** The buttons and switches below the status. */
+/** The buttons below the status. */
 export function WorkControls(props: {
   work: WorkStateView
   actions: ActionRunner
@@ -29,7 +29,6 @@ export function WorkControls(props: {
     return (
       <div class="acts">
         <LinkButton text={text.open} class="button" href="#join" />
-        <LinkButton text={text.ask} href="#campaigns" />
       </div>
     )
   }
@@ -67,12 +66,11 @@ export function WorkControls(props: {
         {work.state === 'finishing' && button(text.pauseNow, (agent) => agent.pause(PAUSES.resumed))}
       </div>
       {offersWork && <p class="quiet small">{messages.prompt.workNowNote}</p>}
-      <RuleSwitches actions={actions} />
     </>
   )
 }
 
-function RuleSwitches({ actions }: { actions: ActionRunner }): JSX.Element | null {
+export function RuleSwitches({ actions }: { actions: ActionRunner }): JSX.Element | null {
   const { value, reload } = useAgentQuery((agent) => agent.rules())
   if (value === undefined) return null
   const set = (change: { quiet: boolean } | { pluggedInOnly: boolean }) =>

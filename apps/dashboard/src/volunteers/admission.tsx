@@ -7,7 +7,8 @@ import { Choice, optionsOf } from '../components/controls.tsx'
 import { messages } from '../i18n/index.ts'
 
 /** States who can read the project's programs and data, and lets the researcher change it. @param version reloads the setting when it changes */
-export function AdmissionSetting({ version = '' }: { version?: string }): JSX.Element | null {
+export function AdmissionSetting(props: { version?: string; onChange?(): void }): JSX.Element | null {
+  const { version = '', onChange } = props
   const { value, reload } = useAgentQuery((agent) => agent.admission(), version)
   const act = useActionRunner()
   if (value === undefined) return null
@@ -15,7 +16,8 @@ export function AdmissionSetting({ version = '' }: { version?: string }): JSX.El
   // The change applies at once to running jobs, and the arrow keys alone change a drop-down list.
   const change = (mode: AdmissionModeView): Promise<void> =>
     act.run(async (agent) => {
-      if (confirm(`${text.readers[mode]} ${text.confirm}`)) await agent.setAdmission({ mode }).finally(reload)
+      if (confirm(`${text.readers[mode]} ${text.confirm}`))
+        await agent.setAdmission({ mode }).then(onChange).finally(reload)
     })
   return (
     <div class="admission">

@@ -1,22 +1,20 @@
 import type { ControlClient, OwnInvitationView } from '@askee/client'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import encodeQR from 'qr'
 import { usePolledQuery } from '../agent/polling.ts'
 import { ActionButton, ActionForm, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, ShellCommand, saveFile } from '../components/basics.tsx'
 import { Button, TextField } from '../components/controls.tsx'
-import { lookUp, messages } from '../i18n/index.ts'
+import { drawCode, QrCode } from '../components/qr-code.tsx'
+import { count, lookUp, megabytes, messages } from '../i18n/index.ts'
 
-/** The width of the blank margin around a QR code, counted in the code's squares ("modules" in ISO/IEC 18004). */
-const QUIET = 4
-/** Pixels per square of the QR code in the saved image: sharp in print, and scannable from two meters. */
-const MODULE_PIXELS = 12
+/** The width of the saved image: sharp in print, and scannable from two meters. */
+const SAVED_PIXELS = 800
 
 /** An invitation on the Invite screen, with everything that a researcher can do with it. */
 export function OwnInvitation(props: { invitation: OwnInvitationView; onWithdrawn(): void }): JSX.Element {
   const { invitation, onWithdrawn } = props
-  const { id, purpose, page, private: secret } = invitation
+  const { id, purpose, page, limits, private: secret } = invitation
   const text = messages.invite
   const act = useActionRunner()
   const [typed, setTyped] = useState('')
@@ -33,10 +31,18 @@ export function OwnInvitation(props: { invitation: OwnInvitationView; onWithdraw
           <b>{messages.quoted(purpose)}</b>
         </p>
         <Validity invitation={invitation} />
+        {limits !== undefined && (
+          <p class="quiet small">
+            {messages.prompt.terms.limits({
+              memory: megabytes(limits.ramMbMax),
+              disk: count(limits.storageGbMax),
+              network: count(limits.bandwidthMbpsMax),
+            })}
+          </p>
+        )}
         {secret !== undefined && (
           <p>{text.secret({ machines: secret.machines, places: secret.maxMachines ?? 0 })}</p>
         )}
-        {poster !== undefined && <p class="website">{poster.url}</p>}
         <div class="acts">
           {poster !== undefined && (
             <Button
@@ -80,7 +86,7 @@ export function InvitationCard({ invitation }: { invitation: OwnInvitationView }
   return (
     <div class="invitation">
       <p>{messages.quoted(invitation.purpose)}</p>
-      <Code invitation={invitation} url={poster?.url} />
+      <Code key={invitation.id} invitation={invitation} url={poster?.url} />
       <Validity invitation={invitation} />
     </div>
   )
@@ -99,29 +105,32 @@ function usePoster({ id, page }: OwnInvitationView): [Poster | undefined, (poste
   return [chosen ?? served.value, setChosen]
 }
 
-/** The QR code, with buttons to copy and save it. @param url the invitation's page, which a phone can open too */
+/**
+ * The QR code, with buttons to copy and save it. A private code admits whoever sees it, so it appears only on request.
+ * @param url the invitation's page, which a phone can open too
+ */
 function Code({ invitation, url }: { invitation: OwnInvitationView; url: string | undefined }): JSX.Element {
   const [isCopied, setCopied] = useState(false)
   const text = messages.invite
-  const modules = encodeQR(url ?? invitation.code, 'raw', { border: QUIET })
+  const code = url ?? invitation.code
+  const isSecret = invitation.private !== undefined
+  const [isShown, setShown] = useState(!isSecret)
   const copy = async (): Promise<void> => {
     await navigator.clipboard.writeText(url ?? invitation.link)
     setCopied(true)
   }
   return (
     <div class="invitation-code">
-      <svg
-        class="code"
-        viewBox={`0 0 ${modules.length} ${modules.length}`}
-        shape-rendering="crispEdges"
-        role="img"
-        aria-label={text.code}
-      >
-        <path d={pathOf(modules)} />
-      </svg>
+      {isSecret && <p class="small warning">{text.warning}</p>}
+      {isShown ? (
+        <QrCode text={code} label={text.code} />
+      ) : (
+        <Button text={text.reveal} onClick={() => setShown(true)} />
+      )}
+      {isShown && url !== undefined && <p class="website small">{url}</p>}
       <p class="links">
         <Button text={isCopied ? text.copied : text.copy} class="link small" onClick={() => void copy()} />{' '}
-        <Button text={text.save} class="link small" onClick={() => savePicture(modules)} />
+        <Button text={text.save} class="link small" onClick={() => savePicture(code)} />
       </p>
     </div>
   )
@@ -136,25 +145,8 @@ function Validity({ invitation: { expires, reach, route } }: { invitation: OwnIn
   )
 }
 
-function pathOf(modules: readonly (readonly boolean[])[]): string {
-  return modules.flatMap((row, y) => row.map((isDark, x) => (isDark ? `M${x} ${y}h1v1h-1z` : ''))).join('')
-}
-
-function savePicture(modules: readonly (readonly boolean[])[]): void {
-  const canvas = document.createElement('canvas')
-  canvas.width = modules.length * MODULE_PIXELS
-  canvas.height = canvas.width
-  const context = canvas.getContext('2d')
-  if (context === null) return
-  context.fillStyle = '#fff'
-  context.fillRect(0, 0, canvas.width, canvas.height)
-  context.fillStyle = '#000'
-  modules.forEach((row, y) => {
-    row.forEach((isDark, x) => {
-      if (isDark) context.fillRect(x * MODULE_PIXELS, y * MODULE_PIXELS, MODULE_PIXELS, MODULE_PIXELS)
-    })
-  })
-  canvas.toBlob((picture) => {
+function savePicture(code: string): void {
+  drawCode(code, SAVED_PIXELS).toBlob((picture) => {
     if (picture !== null) saveFile('askee-invitation.png', picture, 'image/png')
   })
 }

@@ -3,7 +3,7 @@ import { errorCode, errorText } from '@askee/core'
 import type { TabCommand, TabEvent } from '@askee/dashboard/tab-protocol'
 import { downloadAssets } from '../assets.ts'
 import { availableParallelism, totalmem } from '../compat/runtime.ts'
-import { type Device, maxProcessors } from './limits.ts'
+import { type Device, maxProcessors, taskMemoryBytes } from './limits.ts'
 import { PORTS } from './ports.ts'
 import { describeTerms, TabVolunteer } from './volunteer.ts'
 
@@ -28,7 +28,9 @@ async function handle(command: TabCommand): Promise<void> {
       return emit({
         type: 'terms',
         terms: describeTerms(command),
-        maxProcessors: maxProcessors(device),
+        taskMemoryBytes: Array.from({ length: maxProcessors(device) }, (_, i) =>
+          taskMemoryBytes(device, i + 1),
+        ),
       })
     case 'policy':
       return volunteer.setPolicy(command.policy)

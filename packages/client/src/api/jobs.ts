@@ -1,6 +1,7 @@
 import { purposeSchema, TASK_KINDS } from '@askee/consent/terms'
 import { z } from 'zod'
 import { get, post } from '../route.ts'
+import { MAX_CAMPAIGN_NAME_LENGTH } from './queue.ts'
 
 const UPLOAD_PIECE_BYTES = 4 * 1024 * 1024
 
@@ -29,6 +30,8 @@ export const jobSettingsSchema = z.strictObject({
   purpose: purposeSchema,
   kind: z.enum(TASK_KINDS),
   f: z.number().int().min(0).max(10),
+  /** The job's name in the queue. Volunteers do not see it. */
+  name: z.string().min(1).max(MAX_CAMPAIGN_NAME_LENGTH).exactOptional(),
 })
 export type JobSettings = z.output<typeof jobSettingsSchema>
 
@@ -52,6 +55,8 @@ export type JobSummaryView = z.output<typeof jobSummarySchema>
 const jobSchema = jobSummarySchema.extend({
   /** The name of each task's result, by campaign ID and task index. A resubmitted task is listed only in its last campaign. */
   names: z.record(z.string(), z.record(z.string(), z.string())),
+  /** Whether each task has an input file. Older agents omit it. */
+  hasInputs: z.boolean().optional(),
   /** The last messages of the run. */
   log: z.string(),
 })
@@ -68,9 +73,17 @@ const trialSchema = z.object({
 })
 export type JobTrialRunView = z.output<typeof trialSchema>
 
+function toUpload(blob: Blob) {
+  async function* pieces(): AsyncGenerator<Uint8Array> {
+    for (let at = 0; at < blob.size; at += UPLOAD_PIECE_BYTES)
+      yield new Uint8Array(await blob.slice(at, at + UPLOAD_PIECE_BYTES).arrayBuffer())
+  }
+  return { length: blob.size, pieces: pieces(), blob }
+}
+
 /**
  * Routes for jobs. A job does what `askee run` does, on uploaded files. Jobs exist for clients that are not allowed to name paths on this
- * machine, such as the dashboard. A job's files can be changed until the job has submitted a campaign.
+ * machine, such as the dashboard. Once a job has submitted a campaign, only its inputs can be replaced.
  */
 export const jobRoutes = {
   createJob: post('/v1/jobs', {
@@ -90,14 +103,8 @@ export const jobRoutes = {
     summary: 'Adds a streamed file to a job',
     query: z.strictObject({ role, path: jobFilePath }),
     body: 'stream',
-    client: (send) => (id: string, role: JobFileRole, path: string, blob: Blob) => {
-      async function* pieces(): AsyncGenerator<Uint8Array> {
-        for (let at = 0; at < blob.size; at += UPLOAD_PIECE_BYTES)
-          yield new Uint8Array(await blob.slice(at, at + UPLOAD_PIECE_BYTES).arrayBuffer())
-      }
-      const body = { length: blob.size, pieces: pieces(), blob }
-      return send({ params: { id }, query: { role, path }, body })
-    },
+    client: (send) => (id: string, role: JobFileRole, path: string, blob: Blob) =>
+      send({ params: { id }, query: { role, path }, body: toUpload(blob) }),
   }),
   clearJobFiles: post('/v1/jobs/:id/clear', {
     summary: "Removes a job's program, inputs or shared files",
@@ -115,6 +122,22 @@ export const jobRoutes = {
     summary: 'Sends the tasks of a job that have no result, and collects the results',
     body: jobSettingsSchema,
   }),
+  /** @throws AskeeError `job/unsent` */
+  retryJob: post('/v1/jobs/:id/retry', {
+    summary: 'Sends the failed tasks of a job again, as `askee run --retry-failed` does',
+  }),
+  /** @throws AskeeError `job/file` if no task of this name has an input */
+  replaceJobInput: post('/v1/jobs/:id/input', {
+    summary: "Replaces the input of a job's task with a streamed file, and sends that task again",
+    query: z.strictObject({ task: z.string().max(4096) }),
+    body: 'stream',
+    client: (send) => (id: string, task: string, blob: Blob) =>
+      send({ params: { id }, query: { task }, body: toUpload(blob) }),
+  }),
+  copyJob: post('/v1/jobs/:id/copy', {
+    summary: 'Creates a draft with the program, inputs and shared files of a job',
+    response: z.object({ id: z.string() }),
+  }),
   stopJob: post('/v1/jobs/:id/stop', {
     summary: 'Ends a job and its campaigns; collected results are kept',
   }),
@@ -123,6 +146,11 @@ export const jobRoutes = {
   }),
   jobResults: get('/v1/jobs/:id/results', {
     summary: "A ZIP archive of a job's output folder",
+    response: 'bytes',
+    client: (send) => async (id: string) => (await send({ params: { id } })).parts(),
+  }),
+  jobTable: get('/v1/jobs/:id/table', {
+    summary: "A job's `results.csv`, with one row for each task",
     response: 'bytes',
     client: (send) => async (id: string) => (await send({ params: { id } })).parts(),
   }),

@@ -116,6 +116,14 @@ const runningProgressSchema = z.object({
 })
 export type RunningTaskProgressView = z.output<typeof runningProgressSchema>
 
+const resultPreviewSchema = z.object({
+  /** The first files of the result, named as in an output folder. `text` is untrusted, and null for a binary file. */
+  files: z.array(z.object({ path: z.string(), size: z.int(), text: z.string().nullable() })),
+  /** False if a file is omitted, binary or cut off. */
+  isComplete: z.boolean(),
+})
+export type ResultPreviewView = z.output<typeof resultPreviewSchema>
+
 /** Routes for the progress of campaigns and running tasks. */
 export const progressRoutes = {
   campaignProgress: get('/v1/campaigns/:id/progress', {
@@ -125,6 +133,12 @@ export const progressRoutes = {
   compactCampaign: get('/v1/campaigns/:id/compact', {
     summary: 'One campaign with only the status of each task, small enough to poll',
     response: compactCampaignSchema,
+  }),
+  resultPreview: get('/v1/campaigns/:id/preview', {
+    summary: "The beginning of one task's output, error output and files",
+    query: z.strictObject({ task: z.coerce.number().int().min(0) }),
+    response: resultPreviewSchema,
+    client: (send) => (id: string, task: number) => send({ params: { id }, query: { task } }),
   }),
   runningProgress: get('/v1/state/progress', {
     summary: 'How far the tasks that run on this machine and their campaigns are',

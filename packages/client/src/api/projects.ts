@@ -48,6 +48,8 @@ const projectSchema = z.object({
   news: z.array(newsItemSchema),
   /** Newest first. */
   jobs: z.array(helpedJobSchema),
+  /** The text of a QR code with which others can join. A private project, and an older one, has none. */
+  code: z.string().optional(),
   /** These survive restarts and the end of a consent. `since` is the time of the first task that was counted. */
   totals: z.object({ tasks: z.int(), cpuTimeMs: z.number(), since: z.number().nullable() }),
 })

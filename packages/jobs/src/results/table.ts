@@ -33,15 +33,13 @@ export function isResultsTable(path: string): boolean {
   }
 }
 
-/** Writes `results.csv` for a run with parameters: one row for each task, in the order of the tasks. */
-export function writeResultsTable(
-  directory: string,
+/** Returns the content of `results.csv`, with the paths of inputs relative to `root`. */
+export function formatResultsTable(
   parameters: readonly string[],
   rows: readonly ResultsTableRow[],
   okExit: readonly number[] | undefined,
-  { root, emit }: JobContext,
-): void {
-  if (parameters.length === 0) return
+  root: string,
+): Buffer {
   const hasInputs = rows.some(({ job }) => job.input.path !== null)
   const own = (name: string): string => (parameters.includes(name) ? own(`askee_${name}`) : name)
   const header = [
@@ -58,7 +56,19 @@ export function writeResultsTable(
   ])
   const text = [header, ...lines].map((cells) => `${cells.map(csvCell).join(',')}\n`).join('')
   // Excel reads UTF-8 only after a byte order mark.
-  const bytes = Buffer.from(/\P{ASCII}/u.test(text) ? `\ufeff${text}` : text)
+  return Buffer.from(/\P{ASCII}/u.test(text) ? `\ufeff${text}` : text)
+}
+
+/** Writes `results.csv` for a run with parameters: one row for each task, in the order of the tasks. */
+export function writeResultsTable(
+  directory: string,
+  parameters: readonly string[],
+  rows: readonly ResultsTableRow[],
+  okExit: readonly number[] | undefined,
+  { root, emit }: JobContext,
+): void {
+  if (parameters.length === 0) return
+  const bytes = formatResultsTable(parameters, rows, okExit, root)
   const defaultPath = join(directory, 'results.csv')
   let path = defaultPath
   for (let n = 2; existsSync(path) && !(isResultsTable(path) && isWritable(path)); n++)

@@ -1,10 +1,13 @@
 import { once } from 'node:events'
 import { Readable } from 'node:stream'
-import { findJobOfCampaign } from '@askee/client'
+import { findJobOfCampaign, type ResultPreviewView } from '@askee/client'
 import type { CampaignOverview, Requester } from '@askee/compute'
 import { AskeeError, type CampaignId } from '@askee/core'
 import { decodeProgramOutput, isProgramOutput, type ProgramFile } from '@askee/wasi'
 import { ZipFile } from 'yazl'
+
+const MAX_PREVIEW_FILES = 8
+const MAX_PREVIEW_BYTES = 16 * 1024
 
 /** Streams the results of a campaign's job as a ZIP archive, laid out like an output folder. It reads one output at a time. */
 export function archiveJobResults(requester: Requester, id: CampaignId): Readable {
@@ -28,6 +31,23 @@ export function archiveJobResults(requester: Requester, id: CampaignId): Readabl
   }
   fill().catch((error: Error) => stream.destroy(error))
   return stream
+}
+
+/** Returns the beginning of the files that one task has in the archive. A task without a result has none. */
+export async function previewResult(
+  requester: Requester,
+  id: CampaignId,
+  index: number,
+): Promise<ResultPreviewView> {
+  const campaign = await requester.overview(id)
+  const tasks = campaign.tasks.filter((task) => task.index === index)
+  const all = await Array.fromAsync(listFiles(requester, { ...campaign, tasks }))
+  const files = all.slice(0, MAX_PREVIEW_FILES).map(({ path, bytes }) => {
+    const head = bytes.subarray(0, MAX_PREVIEW_BYTES)
+    return { path, size: bytes.byteLength, text: head.includes(0) ? null : Buffer.from(head).toString() }
+  })
+  const isWhole = files.every(({ size, text }) => text !== null && size <= MAX_PREVIEW_BYTES)
+  return { files, isComplete: isWhole && files.length === all.length }
 }
 
 async function* listFiles(

@@ -1,5 +1,5 @@
 import { createWriteStream, existsSync } from 'node:fs'
-import { mkdir, readdir, rm } from 'node:fs/promises'
+import { cp, mkdir, readdir, rm } from 'node:fs/promises'
 import { dirname, join, relative, sep } from 'node:path'
 import type { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
@@ -37,6 +37,11 @@ export class JobFolder {
     if (role === 'program' && (names.length > 1 || (await this.list(role)).length > 0))
       throw new AskeeError('job/file', 'a job has one program, which is in no folder')
     if (existsSync(target)) throw new AskeeError('job/file', `two files are called ${path}`)
+    await this.write(target, content)
+  }
+
+  /** Creates or replaces a file atomically. */
+  async write(target: string, content: Readable): Promise<void> {
     const part = join(this.path, `upload-${this.#uploads++}.part`)
     try {
       await pipeline(content, createWriteStream(part))
@@ -45,6 +50,13 @@ export class JobFolder {
     } finally {
       await rm(part, { force: true })
     }
+  }
+
+  /** Copies the job's own files, but no results. */
+  async copyTo(other: JobFolder): Promise<void> {
+    for (const role of ['program', 'inputs', 'shared'])
+      if (existsSync(join(this.path, role)))
+        await cp(join(this.path, role), join(other.path, role), { recursive: true })
   }
 
   clear(subfolder: Subfolder): Promise<void> {
@@ -62,14 +74,15 @@ export class JobFolder {
       .sort()
   }
 
-  /** A ZIP archive of the results. The stream fails if a file cannot be read. */
-  async archive(): Promise<Readable> {
+  /** A ZIP archive of the results and their table. The stream fails if a file cannot be read. */
+  async archive(table: Buffer): Promise<Readable> {
     const zip = new ZipFile()
     const stream = zip.outputStream as Readable
     zip.on('error', (error: Error) => stream.destroy(error))
     // ZIP allows no name that starts like a Windows drive, as the result of an input `a:1.csv` does.
     for (const path of await this.list('results'))
       zip.addFile(join(this.path, 'results', path), path.replace(/^([a-z]):/i, '$1%3A'))
+    zip.addBuffer(table, 'results.csv')
     zip.end()
     return stream
   }

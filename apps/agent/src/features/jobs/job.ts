@@ -1,6 +1,6 @@
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
-import { basename, join } from 'node:path'
+import { basename, join, sep } from 'node:path'
 import type { Readable } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
 import {
@@ -13,7 +13,8 @@ import {
 } from '@askee/client'
 import type { CampaignSummary, Requester } from '@askee/compute'
 import { AskeeError, type CampaignId, errorText, type Logger, utf8 } from '@askee/core'
-import { RunRecord } from '@askee/jobs/record'
+import { RunRecord, type RunRecordEntry } from '@askee/jobs/record'
+import { formatResultsTable } from '@askee/jobs/table'
 import { writeDurably } from '@askee/store'
 import { z } from 'zod'
 import { JobFolder } from './folder.ts'
@@ -33,6 +34,7 @@ const storedSchema = z.object({
   log: z.string(),
 })
 type Stored = z.output<typeof storedSchema>
+type RestartOptions = { readonly retryFailed?: boolean }
 
 export interface JobComponents {
   /** The agent's control socket. */
@@ -105,6 +107,7 @@ export class DashboardJob {
       ...summary,
       campaigns: summary.campaigns.filter((id) => stored.has(id)),
       names,
+      hasInputs: existsSync(join(this.folder.path, 'inputs')),
       log: this.#stored.log,
     }
   }
@@ -112,6 +115,34 @@ export class DashboardJob {
   async addFile(role: JobFileRole, path: string, content: Readable): Promise<void> {
     await this.#prepareChange()
     await this.folder.add(role, path, content)
+  }
+
+  /** @throws AskeeError `job/file` */
+  async replaceInput(task: string, content: Readable): Promise<void> {
+    await this.#campaigns()
+    const path = this.#inputOf(this.#record.entries.get(task))
+    if (path === null) throw new AskeeError('job/file', `the job has no input for ${task}`)
+    await this.folder.write(path, content)
+    await this.restart()
+  }
+
+  /** The table of `askee run`. It is built on request, so that a job that runs or was ended has one too. */
+  async table(): Promise<Buffer> {
+    const aborted = new Map<string, string>()
+    for (const { id } of await this.#storedCampaigns())
+      for (const { index, failure, state } of (await this.#components.requester.overview(id)).tasks)
+        if (failure && state === 'undecidable') aborted.set(`${id} ${index}`, failure.message)
+    const rows = Array.from(this.#record.entries, ([name, entry]) => ({
+      job: { input: { path: this.#inputOf(entry) }, cells: [] },
+      name,
+      entry,
+      abortReason: aborted.get(`${entry.campaign} ${entry.index}`),
+    })).sort((a, b) => (a.name < b.name ? -1 : 1))
+    return formatResultsTable([], rows, undefined, join(this.folder.path, 'inputs'))
+  }
+
+  async archive(): Promise<Readable> {
+    return this.folder.archive(await this.table())
   }
 
   async clear(role: JobFileRole): Promise<void> {
@@ -129,12 +160,20 @@ export class DashboardJob {
   }
 
   /** Starts the job without waiting for it. If the run fails, the job ends and its log has the reason. */
-  async start(settings: JobSettings): Promise<void> {
+  async start(settings: JobSettings, options: RestartOptions = {}): Promise<void> {
     const [program] = await this.folder.list('program')
     if (program === undefined) throw new AskeeError('job/no-program', 'the job has no program')
     await this.#assertIdle()
     this.#save({ state: 'running', program, settings, log: '' })
-    this.#collect(settings)
+    this.#collect({ ...settings, ...options })
+  }
+
+  /** Repeats the job's command, which sends only what has changed. Running tasks continue. @throws AskeeError `job/unsent` */
+  async restart(options?: RestartOptions): Promise<void> {
+    const { settings } = this.#stored
+    if (settings === null) throw new AskeeError('job/unsent', 'the job has not been started')
+    await this.suspend()
+    await this.start(settings, options)
   }
 
   /** Stops the run but leaves the campaigns running, so that {@link DashboardJob.load} can resume the job. */
@@ -178,6 +217,12 @@ export class DashboardJob {
     return this.#record.campaigns
   }
 
+  /** The path of a task's input file; null if the job has no inputs. */
+  #inputOf(entry: RunRecordEntry | undefined): string | null {
+    const path = join(this.folder.path, 'results', entry?.source ?? '')
+    return path.startsWith(join(this.folder.path, 'inputs', sep)) ? path : null
+  }
+
   async #storedCampaigns(): Promise<CampaignSummary[]> {
     const campaigns = await this.#campaigns()
     // A run that ended during a submission has recorded only the key.
@@ -196,7 +241,7 @@ export class DashboardJob {
       await this.#components.requester.cancel(id, 'ended in the window')
   }
 
-  #collect({ args, ...settings }: JobSettings): void {
+  #collect({ args, ...settings }: JobSettings & RestartOptions): void {
     const { socket, logger } = this.#components
     const running = this.#run({ args, mesh: { ...settings, socket } })
     const signal = this.#active?.abort.signal

@@ -15,9 +15,19 @@ export function createJobHandlers({ jobs }: Uses<'jobs'>): RouteHandlers<typeof 
     clearJobFiles: async ({ params, body }) => void (await jobs.get(params.id).clear(body.role)),
     tryJob: ({ params, body }, reply) => jobs.get(params.id).try(body.args, createDisconnectSignal(reply)),
     startJob: async ({ params, body }) => void (await jobs.get(params.id).start(body)),
+    retryJob: async ({ params }) => void (await jobs.get(params.id).restart({ retryFailed: true })),
+    replaceJobInput: async ({ params, query, body }) =>
+      void (await jobs.get(params.id).replaceInput(query.task, body ?? Readable.from([]))),
+    copyJob: async ({ params }) => {
+      const { folder } = jobs.get(params.id)
+      const id = await jobs.create()
+      await folder.copyTo(jobs.get(id).folder)
+      return { id }
+    },
     stopJob: async ({ params }) => void (await jobs.get(params.id).stop()),
     deleteJob: async ({ params }) => void (await jobs.delete(params.id)),
     jobResults: async ({ params }, reply) =>
-      reply.type('application/zip').send(await jobs.get(params.id).folder.archive()),
+      reply.type('application/zip').send(await jobs.get(params.id).archive()),
+    jobTable: async ({ params }, reply) => reply.type('text/csv').send(await jobs.get(params.id).table()),
   }
 }

@@ -54,12 +54,13 @@ function emit(event: JobEvent): void {
 }
 
 async function run(): Promise<boolean> {
+  const { socket: _, ...settings } = mesh ?? {}
   const options: RunOptions = {
     ...DEFAULT_RUN_OPTIONS,
     // An uploaded program must never run outside the sandbox.
     compare: false,
     isStaging: true,
-    ...(mesh && { purpose: mesh.purpose, kind: mesh.kind, f: mesh.f }),
+    ...settings,
     ...(inputFolders.length > 0 && { inputDir: inputFolders }),
     ...(shared.length > 0 && { files: shared }),
     outputDir: join(folder, mesh === undefined ? 'trial' : 'results'),

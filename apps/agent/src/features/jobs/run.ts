@@ -14,7 +14,7 @@ export interface JobRunRequest {
   /** The arguments of the job's program. */
   readonly args: readonly string[]
   /** The agent's control socket and the campaign's settings. Without them, the first input runs locally as a trial. */
-  readonly mesh?: { readonly socket: string } & Omit<JobSettings, 'args'>
+  readonly mesh?: { readonly socket: string; readonly retryFailed?: boolean } & Omit<JobSettings, 'args'>
 }
 
 /** The input of a job's thread. All paths are absolute. */

@@ -2,6 +2,7 @@ import { packTasks, type progressRoutes } from '@askee/client'
 import type { Uses } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 import { toCampaignOverviewView } from '../../http/views.ts'
+import { previewResult } from '../campaigns/archive.ts'
 import { createProgramErrorFinder } from './program-errors.ts'
 
 export function createProgressHandlers(
@@ -19,6 +20,7 @@ export function createProgressHandlers(
       const { credit: _credit, accused: _accused, ...campaign } = toCampaignOverviewView(overview)
       return { ...campaign, tasks: packTasks(overview.tasks) }
     },
+    resultPreview: ({ params, query }) => previewResult(requester, requester.find(params.id), query.task),
     runningProgress: () => worker.progress(),
   }
 }

@@ -121,7 +121,7 @@ describe('the results of a job', () => {
     async () => {
       mkdirSync(join(folder.path, 'results'))
       writeFileSync(join(folder.path, 'results', 'a:1.csv.out'), 'result')
-      expect((await buffer(await folder.archive())).includes('a%3A1.csv.out')).toBe(true)
+      expect((await buffer(await folder.archive(Buffer.alloc(0)))).includes('a%3A1.csv.out')).toBe(true)
     },
   )
 })

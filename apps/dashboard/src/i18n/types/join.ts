@@ -15,6 +15,8 @@ export interface JoinMessages {
     open: string
     reading: string
     faults: Record<string, [string, string]>
+    inbox: string
+    inboxCode: string
   }
   limits: {
     cpuPercentMax: {

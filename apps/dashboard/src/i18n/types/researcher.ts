@@ -40,7 +40,6 @@ export interface ResearcherMessages {
       progress: (values: { time: string | number; times: number }) => string
       checkpoints: (values: { code: string | number; failed: number }) => string
     }
-    finished: string
     done: (values: { name: string | number; percent: number }) => string
     left: (time: string | number) => string
     noPace: string
@@ -162,8 +161,6 @@ export interface ResearcherMessages {
     copied: string
     save: string
     code: string
-    access: string
-    private: string
     own: string
     places: string
     placesHint: string
@@ -176,7 +173,6 @@ export interface ResearcherMessages {
     pageNeeded: string
     pageAddress: string
     makeCode: string
-    closes: string
     lasts: string
     validFor: string
     limits: string

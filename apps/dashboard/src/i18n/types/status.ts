@@ -36,7 +36,6 @@ export interface StatusMessages {
     finish: string
     resume: string
     open: string
-    running: string
     unreachable: string
     ask: string
     task: (since: number) => string
@@ -47,11 +46,6 @@ export interface StatusMessages {
     noEstimate: string
     campaignProgress: string
     campaignDone: (values: { all: number; done: string | number }) => string
-    done: string
-    completed: string
-    failed: string
-    refused: string
-    refusedNote: string
     pausedOpen: string
     pausedOpenWhy: string
     pauseNow: string
@@ -92,7 +86,6 @@ export interface StatusMessages {
     excludedUntil: (at: number) => string
   }
   consents: {
-    none: string
     say: (live: number) => string
     because: string
     live: string

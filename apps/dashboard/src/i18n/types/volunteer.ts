@@ -65,8 +65,6 @@ export interface VolunteerMessages {
     tasks: (tasks: number) => string
     time: (time: string | number) => string
     yours: (tasks: number) => string
-    thanksFinished: (values: { at: number; tasks: number }) => string
-    thanksEnded: (values: { at: number; tasks: number }) => string
     olderNews: string
     about: string
     card: {

@@ -62,7 +62,8 @@ export type TabCommand =
   | { readonly type: 'revoke' }
 
 export type TabEvent =
-  | { readonly type: 'terms'; readonly terms: string; readonly maxProcessors: number }
+  /** `taskMemoryBytes` has a task's share of memory for each number of processors on offer, from one up. */
+  | { readonly type: 'terms'; readonly terms: string; readonly taskMemoryBytes: readonly number[] }
   | { readonly type: 'status'; readonly status: TabStatus }
   | { readonly type: 'failed'; readonly code: string; readonly message: string }
   | { readonly type: 'revoked' }

@@ -29,8 +29,9 @@ export function TabOffer({ session, invitation, isLoading }: Props & { isLoading
 }
 
 /** The terms, and the visitor's decision. */
-export function TabReview(props: Props & { terms: string; maxProcessors: number }): JSX.Element {
-  const { session, terms, maxProcessors } = props
+export function TabReview(props: Props & { terms: string; taskMemoryBytes: readonly number[] }): JSX.Element {
+  const { session, terms, taskMemoryBytes } = props
+  const maxProcessors = taskMemoryBytes.length
   const { manifest, signed, secret, isDomainConfirmed } = props.invitation
   const whole = navigator.hardwareConcurrency
   const [processors, setProcessors] = useState(Math.ceil(maxProcessors / 2))
@@ -45,7 +46,7 @@ export function TabReview(props: Props & { terms: string; maxProcessors: number 
       <ProjectPicture invitation={props.invitation} isLow />
       <Headline say={text.question(requesterName(manifest.name ?? null))} />
       <p class="purpose lead">{manifest.purpose.map(messages.quoted).join(' ')}</p>
-      <ShortTerms manifest={manifest} where="tab" />
+      <ShortTerms manifest={manifest} where="tab" memoryBytes={taskMemoryBytes[processors - 1]} />
       <ul class="rows">
         <Choice
           id="processors"

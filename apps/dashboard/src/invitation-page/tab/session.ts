@@ -23,7 +23,7 @@ const ISOLATING = 'isolating'
 
 export type TabState =
   | { readonly step: 'offer' | 'loading' | 'starting' | 'elsewhere' | 'erasing' | 'erased' }
-  | { readonly step: 'review'; readonly terms: string; readonly maxProcessors: number }
+  | { readonly step: 'review'; readonly terms: string; readonly taskMemoryBytes: readonly number[] }
   | {
       readonly step: 'helping'
       readonly status: TabStatus

@@ -1,0 +1,15 @@
+import type { JSX } from 'preact'
+import { count, messages } from '../i18n/index.ts'
+
+/** A job's progress. Confirmed tasks are green, and failed ones are hatched. */
+export function TaskBar({ done, failed, all }: { done: number; failed: number; all: number }): JSX.Element {
+  const { states, all: total } = messages.campaigns
+  const label = `${states.accepted}: ${count(done)}. ${states.failed}: ${count(failed)}. ${total}: ${count(all)}.`
+  const share = (tasks: number) => ({ width: `${(100 * tasks) / Math.max(1, all)}%` })
+  return (
+    <div class="task-bar" role="img" aria-label={label}>
+      <span style={share(done)} />
+      {failed > 0 && <span class="failed" style={share(failed)} />}
+    </div>
+  )
+}
