@@ -1,5 +1,6 @@
 import type { Phrase } from '@askee/client'
 import type { CampaignOverview } from '@askee/compute'
+import type { ProgramOutput } from '@askee/wasi'
 import type { FailureAdviceContext } from './campaign/advice.ts'
 import { withFlags } from './phrase.ts'
 
@@ -83,8 +84,21 @@ export interface AwaitedCampaigns {
   readonly context?: FailureAdviceContext
 }
 
+/** A task's result has been stored, found in the output folder, corrected or withdrawn. @internal */
+export interface ResultEvent {
+  readonly type: 'result'
+  /** The task's position in the job's definitions. */
+  readonly index: number
+  readonly name: string
+  /** Why the task failed. Null if it succeeded, and undefined if it has no result. */
+  readonly failure: string | null | undefined
+  /** Reads what the program wrote. Valid until the task's next event. */
+  readonly read: () => Omit<ProgramOutput, 'exitCode'>
+}
+
 export type JobEvent =
   | JobNotice
+  | ResultEvent
   /** Output of a task or of a download. */
   | { readonly type: 'output'; readonly stream: 'stdout' | 'stderr'; readonly bytes: Uint8Array }
   | ({ readonly type: 'progress' } & JobProgress)

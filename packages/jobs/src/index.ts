@@ -44,6 +44,7 @@ export {
   type JobEvent,
   type JobProgress,
   type NoticeCode,
+  type ResultEvent,
 } from './events.ts'
 export { CommonFiles } from './inputs/common-files.ts'
 export { readFileArgument, tryStat } from './inputs/files.ts'
@@ -56,6 +57,7 @@ export {
 } from './options.ts'
 export { type ParameterSweep, parseSweep } from './parameters/sweep.ts'
 export { listSentFiles, type PlannedJob, planJob } from './planning/plan.ts'
+export { convertModuleWithCache } from './program/converted.ts'
 export { readAndPrepareModule } from './program/prepare.ts'
 export { findRuntime, type InterpreterRuntime, listRuntimeContents } from './program/python-runtime.ts'
 export { readModule, TEMPLATE_BUILD_COMMANDS } from './program/read.ts'

@@ -39,6 +39,10 @@ export interface RunOptions extends CampaignOptions, JobOptions {
   readonly absoluteFiles?: readonly string[]
   /** Whether links may lead outside the named files and folders. */
   readonly followLinks?: boolean
+  /** A pattern for the file that receives each task's standard output. */
+  readonly results?: string
+  /** Patterns for files that each task writes, which are copied to the same relative paths here. */
+  readonly return?: readonly string[]
   /** The interpreter for a script. */
   readonly runtime?: string
   /** Nonzero exit codes that count as success. */

@@ -14,6 +14,8 @@ export interface ProgramInput {
   readonly stdin?: Uint8Array
   /** Read-only files in the program's working directory. */
   readonly files?: readonly ProgramFile[]
+  /** Folders that exist even if no file lies in them. */
+  readonly folders?: readonly string[]
   /** 8-byte seed for the program's random numbers. */
   readonly seed: Uint8Array
 }
@@ -54,9 +56,10 @@ export function encodeProgramInputParts({
   env = {},
   stdin,
   files = [],
+  folders = [],
   seed,
 }: ProgramInput): Uint8Array[] {
-  const entries = entriesOf(files)
+  const entries = entriesOf(files, folders)
   const argumentTexts = zeroEnded(args)
   const environment = Object.entries(env).map(([name, value]) => `${name}=${value}`)
   const environmentTexts = zeroEnded(environment)
@@ -99,7 +102,7 @@ export function isContainedPath(path: string): boolean {
 }
 
 /** Lists the files and their directories, each after its parent directory. An entry names its parent by a 1-based index. */
-function entriesOf(files: readonly ProgramFile[]): Entry[] {
+function entriesOf(files: readonly ProgramFile[], emptyFolders: readonly string[]): Entry[] {
   const entries: Entry[] = []
   const folders = new Map<string, number>([['', 0]])
   const folderOf = (parts: readonly string[]): number => {
@@ -119,6 +122,7 @@ function entriesOf(files: readonly ProgramFile[]): Entry[] {
     const parent = folderOf(parts.slice(0, -1))
     entries.push({ parent, name: utf8(parts.at(-1) ?? ''), content: bytes })
   }
+  for (const path of emptyFolders) folderOf(path.split('/'))
   return entries
 }
 

@@ -33,6 +33,7 @@ export const JOB_OPTION_GROUPS = {
     '--each --input --params --sweep --files --wait --output-dir --time --memory-mb --name --local --dry-run',
   'Inputs and the program:':
     '--input-dir --no-header --decimal-comma --no-decimal-comma --literal --placeholder --absolute-files --follow-links --env --runtime',
+  'Where results go:': '--results --return',
   'Failures and repeated runs:':
     '--retry-failed --max-failures --ok-exit --task --all --resend --idempotency-key',
   'Limits and the queue:': '--priority --deadline-minutes --output-kb --fuel --wall-seconds --deep-stack',

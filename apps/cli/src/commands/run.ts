@@ -78,6 +78,12 @@ export function runProgramCommand(): Command {
       '--output-dir <directory>',
       'writes NAME.out for each input as its result is accepted, and results.csv if there are parameters',
     )
+    .option('--results <file>', "also write each task's standard output to this file, as in sums/{/.}.txt")
+    .option(
+      '--return <file>',
+      'a file that each task writes, as its arguments name it: it is copied to the same path here; can be repeated',
+      collectOptionValues,
+    )
     .option(
       '--placeholder <text>',
       'the text in the arguments that stands for the input file',

@@ -244,7 +244,7 @@ export class NativeCheck implements AsyncDisposable {
     if (linksShared && options.compareWith === undefined)
       throw new Error('the shared files are too large to copy. --compare-with python3 uses the originals')
     const { args, env } = invocation.commandOf(task)
-    const { stdin, files = [] } = invocation.programInput(task, task.input.read())
+    const { stdin, files = [], folders } = invocation.programInput(task, task.input.read())
     const PYTHONPATH = [process.env.PYTHONPATH, '.'].filter(Boolean).join(delimiter)
     const python = { PYTHONPATH, PYTHONDONTWRITEBYTECODE: '1', PYTHONUTF8: '1', MPLBACKEND: 'agg' }
     const guard = this.#isPython ? ['-c', PYTHON_GUARD] : []
@@ -254,6 +254,7 @@ export class NativeCheck implements AsyncDisposable {
       env: { ...(this.#isPython && python), ...env },
       stdin,
       files,
+      folders,
       shared: invocation.common.mounted,
       linksShared,
     }

@@ -29,6 +29,7 @@ export interface NativeCommand {
   readonly env: Readonly<Record<string, string>>
   readonly stdin: Uint8Array | undefined
   readonly files: readonly ProgramFile[]
+  readonly folders?: readonly string[] | undefined
   readonly shared: readonly MountedFile[]
   /** Whether the shared files are linked. Otherwise they are copied, so that the program cannot change the originals. */
   readonly linksShared: boolean
@@ -122,6 +123,7 @@ async function placeFiles(folder: string, command: NativeCommand, signal: AbortS
     else if (command.linksShared) await symlink(file.source, target)
     else await copyFile(file.source, target, constants.COPYFILE_FICLONE)
   }
+  for (const path of command.folders ?? []) await mkdir(join(folder, path), { recursive: true })
   return new Set(files.keys())
 }
 

@@ -19,6 +19,10 @@ import {
 import type { ProgramToRun } from '../program/find.ts'
 import type { JobDefinition, ParameterValue } from './combinations.ts'
 
+/** Matches a relative path that stays inside its folder, unlike a URL, a fraction such as 1/2, or most scripts. */
+const INNER_PATH = /^(?!\.\.?\/|[\d./]+$)[^\0\\/:*?"<>|]+(?:\/(?!\.\.?(?:\/|$))[^\0\\/:*?"<>|]+)*\/?$/
+const OUTPUT_OPTION = /^--?(?:o|[\w-]*out[\w-]*)=?$/
+
 /** The command-line template of a run's tasks, before its placeholders are filled in. */
 export interface TaskCommandBuilderInit {
   readonly program: Pick<ProgramToRun, 'args' | 'env' | 'script'>
@@ -28,6 +32,9 @@ export interface TaskCommandBuilderInit {
   readonly placeholder: string
   readonly parameters: readonly string[]
   readonly isParameterUsedAsInput: boolean
+  /** The patterns of `--results` and `--return`. */
+  readonly results?: string | undefined
+  readonly returns?: readonly string[] | undefined
   readonly common: CommonFiles
   readonly context: JobContext
 }
@@ -43,6 +50,8 @@ export interface TaskCommand {
   readonly inputPaths: readonly string[]
   /** The files and folders that the task's parameters refer to, as a map from task path to local path. */
   readonly attached: ReadonlyMap<string, string>
+  /** The files that the task is expected to write. */
+  readonly returns: readonly string[]
 }
 
 /** Turns jobs into the commands and inputs of tasks. */
@@ -55,11 +64,14 @@ export class TaskCommandBuilder {
   readonly #args: readonly ArgumentTemplate[]
   readonly #env: readonly (readonly [string, ArgumentTemplate])[]
   readonly #inputFields: readonly TemplateField[]
+  readonly #results: ArgumentTemplate | undefined
+  readonly #returns: readonly ArgumentTemplate[]
+  readonly #commonFolders: ReadonlySet<string>
 
   /** @throws AskeeError `cli/usage` if a placeholder names an unknown parameter */
   constructor(init: TaskCommandBuilderInit) {
     const parse = (word: string): ArgumentTemplate =>
-      parseTemplate(init.common.translate(word), init.placeholder, init.parameters).map((part) =>
+      parseTemplate(word, init.placeholder, init.parameters).map((part) =>
         typeof part !== 'string' && part.source === 'input' && init.isParameterUsedAsInput
           ? { ...part, source: 0 }
           : part,
@@ -68,8 +80,11 @@ export class TaskCommandBuilder {
     this.name = init.program.script ?? init.program.args[0] ?? ''
     this.common = init.common
     this.parameters = init.parameters
-    this.#args = init.args.map(parse)
-    this.#env = Object.entries(init.env).map(([name, value]) => [name, parse(value)])
+    this.#args = init.args.map((word) => parse(init.common.translate(word)))
+    this.#env = Object.entries(init.env).map(([name, value]) => [name, parse(init.common.translate(value))])
+    this.#results = init.results === undefined ? undefined : parse(init.results)
+    this.#returns = (init.returns ?? []).map(parse)
+    this.#commonFolders = new Set(init.common.mounted.flatMap(({ path }) => parentsOf(path)))
     this.#inputFields = listTemplateFields([...this.#args, ...this.#env.map(([, value]) => value)]).filter(
       ({ source }) => source === 'input',
     )
@@ -114,7 +129,35 @@ export class TaskCommandBuilder {
         `${escapeTerminalText(input.path ?? '')} is a folder, which cannot be standard input. Put ${placeholder} among the arguments for one task per folder, or name it with --input-dir for one task per file`,
       )
     }
-    return { args, env, isPiped: !isNamed && input.isFolder !== true, inputPaths, attached }
+    const returns = this.#returns.map((template) => posix.normalize(fillTemplate(template, values)))
+    const outside = returns.find((path) => /^\/|^\.\.\/|\\/.test(path))
+    if (outside !== undefined)
+      throw usageError(`--return needs a path inside the task's folder, not ${escapeTerminalText(outside)}`)
+    return { args, env, isPiped: !isNamed && input.isFolder !== true, inputPaths, attached, returns }
+  }
+
+  /** The local paths for a task's result. `file` names the created file that a path receives, and else it gets standard output. */
+  destinationsOf(job: JobDefinition): { readonly path: string; readonly file?: string }[] {
+    const files = this.commandOf(job).returns.map((path) => ({ path, file: path }))
+    if (this.#results === undefined) return files
+    const { path } = job.input
+    const input = path === null ? 'stdin' : relative(this.#init.context.root, path).replaceAll(sep, '/')
+    const values = { input, number: job.number, parameters: job.cells.map(({ text }) => text) }
+    return [{ path: fillTemplate(this.#results, values) }, ...files]
+  }
+
+  /** The folders that a command names as the place of a file, and that its task would lack. */
+  #missingFolders({ args, returns }: TaskCommand, files: readonly ProgramFile[]): string[] {
+    const paths = args.flatMap((word, i) => {
+      const [, option, path = ''] = /^([\w-]+=)?(?:\.\/)?(.*)$/s.exec(word) ?? []
+      // An empty folder in the place of a forgotten input folder would hide the mistake.
+      const mayBeInput = path.endsWith('/') && !OUTPUT_OPTION.test(option ?? args[i - 1] ?? '')
+      return INNER_PATH.test(path) && !mayBeInput ? path : []
+    })
+    const isFile = (path: string): boolean =>
+      this.common.has(path) || files.some((file) => file.path === path)
+    const lists = [...paths, ...returns].map(parentsOf).filter((parents) => !parents.some(isFile))
+    return lists.flatMap((parents) => parents.slice(-1)).filter((folder) => !this.#commonFolders.has(folder))
   }
 
   /** Attaches the local file that a value names, unless every task has it. Returns the text to pass for the value. */
@@ -151,7 +194,8 @@ export class TaskCommandBuilder {
     common = this.common.inline,
     digest?: string,
   ): ProgramInput {
-    const { args, env, isPiped, inputPaths, attached } = this.commandOf(job)
+    const command = this.commandOf(job)
+    const { args, env, isPiped, inputPaths, attached } = command
     const { path: source, isFolder } = job.input
     const { root, emit } = this.#init.context
     const clash = inputPaths.find((path) => (this.common.sourceOf(path) ?? source) !== source)
@@ -181,6 +225,7 @@ export class TaskCommandBuilder {
       args: [...program.args, ...(program.script === undefined ? [] : [program.script]), ...args],
       env: { ...program.env, ...env },
       files,
+      folders: this.#missingFolders(command, files),
       ...(isPiped && { stdin: bytes }),
       seed: isDigestSeed ? Buffer.from(digest, 'hex') : hashInput(),
     }
@@ -203,6 +248,11 @@ export class TaskCommandBuilder {
       )
     }
   }
+}
+
+/** For `a/b/c`, returns `a` and `a/b`. */
+function parentsOf(path: string): string[] {
+  return [...path.matchAll(/\//g)].map(({ index }) => path.slice(0, index))
 }
 
 /** Returns text that differs between any two combinations of a run's parameters, and does not depend on the others. */

@@ -3,7 +3,7 @@ import { escapeTerminalText } from '@askee/core/text'
 import type { SharedImageReader } from '@askee/sandbox'
 import { MAX_INLINE_INPUT_BYTES } from '../campaign/inputs.ts'
 import { usageError } from '../errors.ts'
-import type { JobContext } from '../events.ts'
+import type { Emit, JobContext } from '../events.ts'
 import { CommonFiles, MAX_INLINE_FILE_BYTES } from '../inputs/common-files.ts'
 import { tryStat } from '../inputs/files.ts'
 import { tryRealPath } from '../inputs/links.ts'
@@ -11,6 +11,7 @@ import { walkFiles } from '../inputs/task-paths.ts'
 import type { RunOptions } from '../options.ts'
 import { findProgram } from '../program/find.ts'
 import { readModule } from '../program/read.ts'
+import { ResultDestinations } from '../results/destinations.ts'
 import { generateJobs, isParameterUsedAsInput, type JobDefinition } from './combinations.ts'
 import { TaskCommandBuilder } from './invocation.ts'
 
@@ -35,6 +36,7 @@ export interface PlannedJob {
   readonly definitions: readonly JobDefinition[]
   readonly options: RunOptions
   readonly context: JobContext
+  readonly destinations?: ResultDestinations
 }
 
 /**
@@ -75,16 +77,35 @@ export async function planJob(
     placeholder,
     parameters,
     isParameterUsedAsInput: isParameterUsedAsInput(options, parameters),
+    results: options.results,
+    returns: options.return,
     common,
     context,
   })
   invocation.reportMissingFiles(jobs[0] as JobDefinition)
   const isPlain =
     args.length + started.code.length === 0 &&
-    [options.files, options.absoluteFiles, options.env].every((one) => one === undefined) &&
+    [options.files, options.absoluteFiles, options.env, options.return].every((one) => one === undefined) &&
     parameters.length === 0
   const source = { path: started.module, module, isPlain, isInterpreter: started.code.length > 0 }
-  return { program, source, shared: await common.image(), invocation, definitions: jobs, options, context }
+  const job = {
+    program,
+    source,
+    shared: await common.image(),
+    invocation,
+    definitions: jobs,
+    options,
+    context,
+  }
+  if (options.results === undefined && options.return === undefined) return job
+  const sources = [program, options.params ?? [], listOwnPaths(jobs), common.files.map((file) => file.source)]
+  const destinations = new ResultDestinations(invocation, jobs, sources.flat(), context.root)
+  const emit: Emit = (event) => {
+    if (event.type === 'result') destinations.update(event, context.emit)
+    if (event.type !== 'output' || event.stream !== 'stdout' || options.results === undefined)
+      context.emit(event)
+  }
+  return { ...job, destinations, context: { ...context, emit } }
 }
 
 /** Returns the files and folders that are inputs or values of single tasks. */

@@ -4,11 +4,13 @@ import type { PreparedTask } from '@askee/wasi'
 import { type AcceptedResult, collectCampaignResults, type OutputChunks } from '../campaign/collect.ts'
 import type { Emit } from '../events.ts'
 import type { RunOptions } from '../options.ts'
+import type { PlannedTask } from '../planning/tasks.ts'
 import { describeRevision, discardResult } from './doubt.ts'
 import {
   decodeOutcome,
   describeFailure,
   ignoreAcceptedExitCode,
+  readStoredOutput,
   type TaskOutcome,
   writeOutcome,
 } from './outputs.ts'
@@ -20,7 +22,7 @@ const OUT_OF_MEMORY = /out of memory|MemoryError|bad_alloc|cannot allocate|alloc
 interface CollectorPlan {
   readonly task: Pick<PreparedTask, 'kind'>
   readonly options: Pick<RunOptions, 'outputDir' | 'okExit'>
-  /** Called after a result has been stored. */
+  /** Called after a result has been stored or withdrawn. */
   readonly onResult?: (name: string) => void
 }
 
@@ -29,6 +31,8 @@ export class ResultCollector {
   readonly #plan: CollectorPlan
   readonly #record: RunRecord
   readonly #emit: Emit
+  /** The version of each result that was last announced. */
+  readonly #announced = new Map<string, string>()
   /** The outcome of each task by result name. It is filled only if there is no output folder. */
   readonly endings = new Map<string, TaskOutcome>()
   /** The CPU time of a task that ran out of fuel, if a volunteer reported it. */
@@ -78,13 +82,36 @@ export class ResultCollector {
       if (name === undefined || entry === undefined) return
       this.#discard(name)
       this.#emit(describeRevision('withdrew', name))
+      this.#plan.onResult?.(name)
     }
     // A lie can put thousands of results in doubt. Most are right, so only the progress line counts them.
     const reopen = (index: number): void => {
       const [name] = entryFor(index, '') ?? []
-      if (name !== undefined) this.#discard(name)
+      if (name === undefined) return
+      this.#discard(name)
+      this.#plan.onResult?.(name)
     }
     await collectCampaignResults(client, campaign, take, { withdraw, reopen })
+  }
+
+  /** Emits a task's result, or its lack of one, unless that is known. */
+  announce({ job, name }: PlannedTask, entry: Pick<RunRecordEntry, 'failure' | 'corrected'> = {}): void {
+    const { outputDir, okExit } = this.#plan.options
+    const version = JSON.stringify({ failure: entry.failure, corrected: entry.corrected })
+    if (this.#announced.get(name) === version) return
+    this.#announced.set(name, version)
+    const nothing = { stdout: new Uint8Array(), stderr: new Uint8Array(), files: [] }
+    const read = () =>
+      outputDir === undefined
+        ? (this.endings.get(name)?.output ?? nothing)
+        : readStoredOutput(outputDir, name)
+    this.#emit({
+      type: 'result',
+      index: job.number - 1,
+      name,
+      failure: ignoreAcceptedExitCode(entry.failure, okExit),
+      read,
+    })
   }
 
   #discard(name: string): void {

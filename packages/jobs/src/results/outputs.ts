@@ -5,6 +5,7 @@ import { digestOf, fileErrorReason, renameWithRetrySync } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import type { PreparedTask, ProgramFile, ProgramOutput } from '@askee/wasi'
 import { type Emit, note, warning } from '../events.ts'
+import { walkFiles } from '../inputs/task-paths.ts'
 import type { RunRecordEntry } from './record.ts'
 
 /** The suffixes of the files and folders that make up one result. */
@@ -31,11 +32,14 @@ export function emitOutput({ output }: TaskOutcome, emit: Emit): void {
   for (const stream of ['stdout', 'stderr'] as const) emit({ type: 'output', stream, bytes: output[stream] })
 }
 
-/** Returns a function that saves the files of tasks in a temporary folder, for a run without an output folder. */
-export function createFileSaver(emit: Emit): (ending: TaskOutcome, number: number) => void {
+/** Returns a function that saves the files of tasks in a temporary folder, for a run that names no place for them. */
+export function createFileSaver(
+  emit: Emit,
+  options: { readonly return?: readonly string[] },
+): (ending: TaskOutcome, number: number) => void {
   let parent: string | undefined
   return ({ output: { files } }, number) => {
-    if (files.length === 0) return
+    if (files.length === 0 || options.return !== undefined) return
     parent ??= mkdtempSync(join(tmpdir(), 'askee-files-'))
     const folder = join(parent, String(number))
     const problem = writeFiles(folder, files)
@@ -108,6 +112,19 @@ export function writeOutcome(
     throw error
   }
   return failure
+}
+
+/** Reads a result that {@link writeOutcome} wrote. The parts that are missing are empty. */
+export function readStoredOutput(directory: string, name: string): Omit<ProgramOutput, 'exitCode'> {
+  const find = (...suffixes: string[]) => suffixes.map((one) => join(directory, name + one)).find(existsSync)
+  const read = (path?: string): Uint8Array => (path === undefined ? new Uint8Array() : readFileSync(path))
+  const folder = find('.files', '.failed/files')
+  const files = folder === undefined ? [] : [...walkFiles(folder, '', () => {})]
+  return {
+    stdout: read(find('.out', '.failed/stdout')),
+    stderr: read(find('.err')),
+    files: files.map(({ path, source }) => ({ path, bytes: read(source) })),
+  }
 }
 
 /** Moves a failed task's output to `NAME.failed/stdout` and `NAME.failed/files`, so it is not taken for a result. */

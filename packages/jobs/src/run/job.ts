@@ -24,12 +24,13 @@ export async function runJobLocally(job: PlannedJob, signal?: AbortSignal): Prom
   await using nativeCheck = new NativeCheck(job)
   const { runLocally } = await import('./local.ts')
   const prepared = await prepare(job, job.options, await resolveLimits(job.options))
-  return await runLocally(
+  const exitCode = await runLocally(
     { ...prepared, nativeCheck, shared: job.shared, signal },
     job.invocation,
     job.definitions,
     job.context,
   )
+  return exitCode || Number(job.destinations?.isComplete === false)
 }
 
 /**
@@ -62,7 +63,8 @@ export async function runJobOnMesh(job: PlannedJob, client: ControlClient): Prom
     status,
     assertMaySubmit,
   }
-  return await runOnMesh(client, plan, invocation, definitions, context)
+  const isSuccess = await runOnMesh(client, plan, invocation, definitions, context)
+  return isSuccess && job.destinations?.isComplete !== false
 }
 
 /**
@@ -109,7 +111,7 @@ async function prepare(
       prepared.kind === 'task'
         ? `${program} is not a WASI program`
         : 'only standard input and output are checked'
-    throw usageError(`${why}: leave out arguments and --files, --env, --params and --sweep`)
+    throw usageError(`${why}: leave out arguments and --files, --env, --return, --params and --sweep`)
   }
   if (task.kind === 'task' && options.okExit !== undefined)
     throw usageError('--ok-exit needs a WASI program and no checker: other tasks report no exit code')

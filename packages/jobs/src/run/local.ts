@@ -86,7 +86,7 @@ export async function runLocally(
   const hasOtherResults = verified.some((isVerified, i) => isVerified && outcomes[i] === undefined)
   let exitCode = 0
   let failures = 0
-  const saveFiles = createFileSaver(emit)
+  const saveFiles = createFileSaver(emit, plan.options)
   const { nativeCheck } = plan
   nativeCheck.start(chosen)
   await withExecutor(policy, async (executor) => {
@@ -112,6 +112,8 @@ export async function runLocally(
         tasks[i]?.name ??
         ([job.input.path && relative(context.root, job.input.path), job.label].filter(Boolean).join() ||
           'output')
+      if (!isKept)
+        emit({ type: 'result', index: i, name, failure: isSuccess ? null : failure, read: () => output })
       if (outputDir === undefined) saveFiles(result.ending, job.number)
       else if (isKept) {
         emit(describeKeptResult(join(outputDir, `${name}.out`), outcomes[i] !== undefined))

@@ -91,9 +91,10 @@ export async function runOnMesh(
     )
   }
   plan.nativeCheck.start(jobs)
-  for (const task of tasks) run.compare(task)
+  for (const task of tasks) run.onResult(task)
   await run.wait()
   const campaigns = await run.withdrawDoubted()
+  for (const task of tasks) run.announce(task)
   if (outputDir !== undefined) writeTable(outputDir)
   const isSuccess = await run.conclude()
   if (outputDir !== undefined && !plan.options.isStaging) await confirmFetched(client, record, campaigns)
@@ -139,13 +140,20 @@ class MeshRun {
     this.#emit = emit
     this.#job = new FolderJob(client, plan, record, emit)
     const byName = new Map(tasks.map((task) => [task.name, task]))
-    const onResult = (name: string): void => this.compare(byName.get(name) as PlannedTask)
+    const onResult = (name: string): void => this.onResult(byName.get(name) as PlannedTask)
     this.#collector = new ResultCollector({ ...plan, onResult }, record, emit)
   }
 
-  /** Offers a task's result or failure to the native check, if it has one. */
-  compare(task: PlannedTask): void {
+  announce(task: PlannedTask): void {
+    const { name } = task
+    const entry = this.aborted.has(name) ? { failure: this.aborted.get(name) } : this.entryOf(task)
+    if (!this.changed.has(name)) this.#collector.announce(task, entry)
+  }
+
+  /** Announces a task's result or failure, and offers it to the native check. */
+  onResult(task: PlannedTask): void {
     const { job, name } = task
+    this.announce(task)
     if (this.#isOutdated(task)) return
     const { outputDir = '', okExit } = this.#plan.options
     const failure = this.entryOf(task)?.failure
@@ -407,7 +415,7 @@ class MeshRun {
     const confidence = await this.#job.summarize(
       this.#tasks.flatMap((task) => this.entryOf(task)?.campaign || []),
     )
-    const saveFiles = createFileSaver(this.#emit)
+    const saveFiles = createFileSaver(this.#emit, options)
     for (const { name, job } of this.#tasks) {
       const ending = endings.get(name)
       if (ending === undefined) continue
