@@ -23,6 +23,8 @@ const published = {
   license,
   type,
   bin: { askee: 'lib/apps/cli/bin/askee.js' },
+  // Files stay importable, as they were without `exports`.
+  exports: { '.': './lib/apps/cli/bin/api.js', './*': './*' },
   engines,
   optionalDependencies: PLATFORM_DEPENDENCIES,
 }

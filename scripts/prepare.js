@@ -1,6 +1,7 @@
 /**
  * The `prepare` hook for `npm install -g git+…`: packs `askee` in npm's clone and installs that tarball. After `npm
- * ci` it does nothing.
+ * ci` it does nothing. For `npm install askee@git+…` in a project, it unpacks the tarball in the clone, where the root package's
+ * `exports` finds it.
  *
  * The workspace package has no command of its own, because `npx askee` in a checkout would then install the whole
  * checkout. This file is plain JavaScript because npm runs it with the system's Node, before anything is installed.
@@ -12,7 +13,7 @@ const TARBALL = 'dist/askee.tgz'
 const { npm_package_resolved: packed, npm_config_global: isGlobal, npm_execpath: npm = '' } = process.env
 
 // npm runs this hook twice in its clone.
-if (packed !== undefined && isGlobal === 'true' && !existsSync(TARBALL)) {
+if (packed !== undefined && (isGlobal === 'true' || packed.includes('git-clone')) && !existsSync(TARBALL)) {
   run([
     'ci',
     '--no-global',
@@ -23,7 +24,8 @@ if (packed !== undefined && isGlobal === 'true' && !existsSync(TARBALL)) {
     '--no-fund',
   ])
   run(['run', 'pack', '--no-global', '--', TARBALL])
-  run(['install', '--global', `./${TARBALL}`])
+  if (isGlobal === 'true') run(['install', '--global', `./${TARBALL}`])
+  else (await import('tar')).extract({ file: TARBALL, cwd: 'dist', sync: true })
 }
 
 /** @param {string[]} args */

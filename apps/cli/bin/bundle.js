@@ -17,7 +17,15 @@ export async function run(source) {
   const folder = existsSync(packaged) ? packaged : freshBundle()
   const compiled = folder === undefined ? cache : `${folder}/compiled`
   if (isTrustedFolder(compiled)) module.enableCompileCache(compiled)
-  await import(
+  await load(source, folder)
+}
+
+/**
+ * Imports a module from its bundle, or else from its source.
+ * @param {string} source
+ */
+export function load(source, folder = existsSync(packaged) ? packaged : freshBundle()) {
+  return import(
     pathToFileURL(folder === undefined ? `${checkout}${source}` : `${folder}/${bundled(source)}`).href
   )
 }

@@ -1,0 +1,117 @@
+/** The public TypeScript API (docs/researchers/typescript.md). This file is shipped as it is, so it imports nothing. */
+
+/**
+ * Connects to a running agent: by default the one that `askee agent` starts.
+ * @throws an error with the `code` `client/unreachable` if no agent answers
+ */
+export function connect(options?: ConnectOptions): Promise<Agent>
+
+export interface ConnectOptions {
+  /** The agent's data directory. */
+  readonly data?: string | undefined
+  /** The agent's control socket. */
+  readonly control?: string | undefined
+}
+
+/** Holds no connection between calls, and so needs no closing. Errors have the `code` that `askee --json` prints. */
+export interface Agent {
+  readonly node: string
+  /**
+   * Runs a WASI program or a Python script on volunteers' machines, as `askee run` does. The job starts with the iteration.
+   * Leaving the loop early cancels it. A failed task is a result, not an exception.
+   */
+  run(program: string, options?: JobOptions): AsyncGenerator<JobEvent, void, undefined>
+  /** Whether the agent's own machine works as a volunteer, and why or why not, as in `askee why`. */
+  status(): Promise<VolunteerStatus>
+  /** The agent's volunteers, as in `askee volunteers`. */
+  volunteers(): Promise<Volunteer[]>
+}
+
+/** Options without a comment are those of `askee run`. Paths are relative to the working directory. */
+export interface JobOptions {
+  /** The program's arguments, with placeholders such as `{}` and `{seed}`. */
+  readonly args?: readonly string[]
+  /** Cancels the job on the volunteers too. The iteration then throws the signal's reason. */
+  readonly signal?: AbortSignal | undefined
+  /** One task for each combination of values, and each input. */
+  readonly sweep?: Readonly<Record<string, readonly (string | number)[]>>
+  /** The CPU time allowed for each task. Default: what the invitation asks for. */
+  readonly timeMs?: number
+  readonly each?: readonly string[]
+  readonly params?: string
+  readonly files?: readonly string[]
+  readonly env?: Readonly<Record<string, string>>
+  readonly outputDir?: string
+  readonly results?: string
+  readonly return?: readonly string[]
+  readonly okExit?: readonly number[]
+  readonly memoryMb?: number
+  readonly name?: string
+  readonly priority?: number
+  readonly invitation?: string
+  readonly purpose?: string
+  readonly f?: number
+  readonly assurance?: 'strict' | 'audited' | 'adaptive'
+}
+
+export type JobEvent = TaskResult | WithdrawnResult | JobProgress | JobNotice
+
+interface Task {
+  /** The task's position in the job, from 0. */
+  readonly index: number
+  readonly name: string
+  /** The absolute path of the input file. */
+  readonly input: string | null
+  readonly parameters: Readonly<Record<string, string>>
+}
+
+/** Results arrive in any order. If an audit corrects one, its task gets another result, which replaces the first. */
+export interface TaskResult extends Task {
+  readonly type: 'result'
+  /** Why the task failed, such as `exit code 3`. Null if it succeeded. */
+  readonly failure: string | null
+  readonly stdout: Uint8Array
+  readonly stderr: Uint8Array
+  /** The files that the program created. */
+  readonly files: readonly { readonly path: string; readonly bytes: Uint8Array }[]
+}
+
+/** An earlier result is in doubt, and must not be used. Another result follows. */
+export interface WithdrawnResult extends Task {
+  readonly type: 'withdrawn'
+}
+
+/** Emitted when a field changes, at most once a second. */
+export interface JobProgress {
+  readonly type: 'progress'
+  /** The tasks that have succeeded or failed. */
+  readonly done: number
+  readonly total: number
+  /** Why the job cannot advance, such as `no-volunteers` or `held`. */
+  readonly stalled: string | undefined
+}
+
+/** A message that `askee run` would print. */
+export interface JobNotice {
+  readonly type: 'note' | 'warning'
+  readonly code: string
+  readonly message: string
+}
+
+export interface VolunteerStatus {
+  /** `unused`: the machine has no live consent. */
+  readonly state: 'working' | 'waiting' | 'paused' | 'finishing' | 'unused'
+  /** The reasons for the state, such as `person/paused`. The first is decisive. */
+  readonly reasons: readonly { readonly code: string }[]
+  readonly running: readonly { readonly requester: string; readonly purpose: string }[]
+}
+
+export interface Volunteer {
+  readonly node: string
+  readonly label?: string | undefined
+  /** Such as `working`, `paused` or `offline` (docs/researchers/volunteers.md). */
+  readonly state: string
+  readonly cpus: number
+  readonly busyCpus: number
+  readonly taskTimeMs: number
+}
