@@ -30,6 +30,8 @@ async function seal() {
 
 /** Resolves when the LOAD frame can be read. */
 async function start() {
+  // A batch system sends SIGTERM to every process of a job. The agent then needs the task alive, to save it.
+  process.on('SIGTERM', () => {})
   warmUp()
   // Seal before HELLO, so that a runner that fails under its final seccomp filter fails at start-up.
   if (IS_SANDBOXED) await seal()

@@ -128,6 +128,8 @@ function serve(): void {
     report({ id, pid: child.pid }, child.stdin as Socket)
     report({ id, stdout: true }, child.stdout as Socket)
   })
+  // A batch system sends SIGTERM to every process of a job, while the agent still needs its programs.
+  process.on('SIGTERM', () => {})
   // Node does not report a closed IPC channel while a pipe is being passed. Watch stdin too, or killing the parent at
   // that moment would leave orphans.
   process.stdin.once('error', () => process.exit())

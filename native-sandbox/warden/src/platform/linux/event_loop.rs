@@ -9,6 +9,7 @@ use std::io::{self, ErrorKind, Read, Write};
 use std::mem::ManuallyDrop;
 use std::os::fd::{AsRawFd, FromRawFd, OwnedFd, RawFd};
 
+const SIGTERM: i32 = 15;
 const SIGSYS: i32 = 31;
 const BUFFER_BYTES: usize = 64 * 1024;
 /// The warden stops reading the runner's output while this many bytes are waiting to be sent to the
@@ -30,6 +31,8 @@ fn serve() -> io::Result<()> {
     // cannot kill the warden before the agent. This fails only for a process group leader, which the agent's child
     // is not.
     let _ = sys::new_session();
+    // A batch system sends SIGTERM to every process of a job. The agent then needs the task alive, to save it.
+    sys::ignore_signal(SIGTERM);
     let agent = watch_parent()?;
     input_signals::listen()?;
     sys::set_nonblocking(0)?;
