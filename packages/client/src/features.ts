@@ -22,6 +22,8 @@ export const AGENT_FEATURES = [
   'admission',
   /** `POST /v1/inputs`. */
   'inputs',
+  /** `private.site` in an invitation. */
+  'sites',
 ] as const
 export type AgentFeature = (typeof AGENT_FEATURES)[number]
 

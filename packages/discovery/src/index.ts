@@ -17,4 +17,10 @@ export { deliverInvitation } from './inbox/delivery.ts'
 export { createInbox, type Inbox, inboxStateSchema } from './inbox/inbox.ts'
 export { listReadinessSignals, signReadinessCode, verifyReadinessCode } from './inbox/signal.ts'
 export * from './invitations.ts'
-export { buildFullLink, createInvitationSecret, isPeerAddress, parseInvitationLink } from './link.ts'
+export {
+  buildFullLink,
+  createInvitationSecret,
+  isPeerAddress,
+  isSiteLink,
+  parseInvitationLink,
+} from './link.ts'

@@ -20,6 +20,8 @@ import { invitationError } from './errors.ts'
  */
 
 const SECRET_BYTES = 16
+/** Begins the secret of an invitation for a site. The rest has 108 random bits. */
+const SITE_PREFIX = 'SITE'
 /** Matches the start of a link after `askee://join/`: the version, and a secret if there is one. */
 export const LINK_HEAD = /^(?:1\/|2\/(?:[a-z2-7]{26}\/)?)/i
 const LINK = /^askee:\/\/join\/([^/?#]*)\/?([^?#]*)(?:\?(.*))?$/i
@@ -45,8 +47,14 @@ export type InvitationLink = LinkAccess &
     | { readonly form: 'short'; readonly digest: Uint8Array; readonly peer: string }
   )
 
-export function createInvitationSecret(random: Random): string {
-  return base32upper.baseEncode(random.bytes(SECRET_BYTES))
+export function createInvitationSecret(random: Random, isForSite = false): string {
+  const prefix = isForSite ? SITE_PREFIX : ''
+  return prefix + base32upper.baseEncode(random.bytes(SECRET_BYTES)).slice(prefix.length)
+}
+
+/** Whether the requester counts all machines that join with this link as one. @internal */
+export function isSiteLink(link: string): boolean {
+  return link.toUpperCase().includes(`ASKEE://JOIN/2/${SITE_PREFIX}`)
 }
 
 function headOf(access: LinkAccess | undefined): string {

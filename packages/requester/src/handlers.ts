@@ -157,14 +157,16 @@ async function handleOffer(ctx: HandlerContext, from: NodeId, offer: Offer): Pro
   // In a large pool, even the first heartbeat may be delayed.
   if (features.includes('paced-heartbeats' satisfies ProtocolFeature))
     allowAtLeast(campaign.liveness, from, heartbeatIntervalOf(campaign, from, clock.now()))
-  const failures = ctx.routes.met(from, grantor)
+  const site = ctx.admission.siteOf(from)
+  const failures = ctx.routes.met(from, site ?? grantor)
   await ctx.loop.feed(campaign, {
     type: 'offered',
     now: clock.now(),
     node: from,
     consent,
     consentExpires: expires,
-    operator: grantor,
+    operator: site ?? grantor,
+    ...(site && { site }),
     reputation,
     engine: capabilities.engine,
     slots: capabilities.slots,

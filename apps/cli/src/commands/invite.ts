@@ -8,7 +8,7 @@ import {
 } from '@askee/client'
 import { INVITATION_LIFETIME_MS, INVITATION_LIMITS } from '@askee/consent/terms'
 import { fileErrorReason } from '@askee/core'
-import { Command } from 'commander'
+import { Command, Option } from 'commander'
 import { usageError } from '../exit.ts'
 import { makeCommandsPasteable, withNpxPrefix } from '../terminal/hints.ts'
 import {
@@ -49,6 +49,7 @@ interface CreateOptions extends ClientOptions, ConsentTermOptions, PageOptions {
   private?: true
   own?: true
   maxMachines?: number
+  site?: string
   png?: string
   svg?: string
 }
@@ -90,6 +91,12 @@ function createCommand(): Command {
       createIntegerParser(1, 100_000),
     )
     .option('--own', 'like --private, for your own machines: they compute each task once')
+    .addOption(
+      new Option(
+        '--site <name>',
+        'like --private, for the short-lived nodes of one cluster: they count as one volunteer with this label',
+      ).conflicts('maxMachines'),
+    )
     .option('--png <file>', 'write the code as a picture for screens and messages')
     .option('--svg <file>', 'write the code as a picture for print')
     .option('--page <directory>', 'write a web page, a poster and a code that open without Askee')
@@ -109,14 +116,14 @@ function createCommand(): Command {
 }
 
 async function create(options: CreateOptions): Promise<void> {
-  const { purpose, domain, png, svg, page, url, own, maxMachines } = options
+  const { purpose, domain, png, svg, page, url, own, maxMachines, site: label } = options
   const { resourceMonitoring: _, purposes: __, kinds, ...limits } = consentChoicesFromOptions(options)
   const client = createClient(options)
   // Fail before asking for a name if no agent runs.
   const status = await client.status()
-  const isPrivate = options.private || own || maxMachines !== undefined
-  if (isPrivate && !hasAgentFeature(status, 'admission'))
-    throw usageError('this agent is too old for private invitations. Update it, and restart it')
+  const isPrivate = options.private || own || maxMachines !== undefined || label !== undefined
+  if (isPrivate && !hasAgentFeature(status, label === undefined ? 'admission' : 'sites'))
+    throw usageError('this agent is too old for such private invitations. Update it, and restart it')
   const wasOpen = isPrivate && (await readAdmissionMode(client)) === 'anyone'
   await preparePageFolder(options)
   const name = options.name ?? (await askForName(options))
@@ -127,7 +134,7 @@ async function create(options: CreateOptions): Promise<void> {
     name,
     domain,
     validForMs: Math.round(options.validHours * 3_600_000),
-    ...(isPrivate && { private: { own, maxMachines } }),
+    ...(isPrivate && { private: { own, maxMachines, site: label } }),
   })
   for (const note of restrictiveTermsWarnings(limits)) printNote(note)
   if (wasOpen) await warnOfRefusedVolunteers(client)

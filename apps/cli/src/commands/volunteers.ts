@@ -104,8 +104,15 @@ function formatVolunteers({ totals, matches, volunteers }: VolunteerPageView, of
 }
 
 /** The volunteer's own name comes last and in quotation marks, so that it cannot pass for the researcher's marks. */
-function describeMachine({ label, own, approved, name }: VolunteerView): string {
-  const marks = [label, own && 'own', approved && 'approved', name && `calls itself ${JSON.stringify(name)}`]
+function describeMachine({ label, own, approved, name, siteNodes }: VolunteerView): string {
+  const site = siteNodes !== undefined && `site with ${formatCount(siteNodes, 'node')}`
+  const marks = [
+    label,
+    site,
+    own && 'own',
+    approved && 'approved',
+    name && `calls itself ${JSON.stringify(name)}`,
+  ]
   return escapeTerminalText(marks.filter(Boolean).join(', '))
 }
 

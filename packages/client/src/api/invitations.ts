@@ -25,6 +25,8 @@ export const invitationRequestSchema = manifestRequestSchema.extend({
       maxMachines: z.int().min(1).max(100_000).optional(),
       /** Whether all machines that join with it are the researcher's own. */
       own: z.boolean().optional(),
+      /** Makes all machines that join with it one volunteer with this label. They take one place, and have one vote. */
+      site: z.string().min(1).max(64).optional(),
     })
     .optional(),
 })

@@ -64,6 +64,8 @@ const volunteerSchema = z.object({
   invitation: z.string().optional(),
   /** Set if it is the researcher's own: marked so, joined with such an invitation, or a member of the fleet. */
   own: z.literal(true).optional(),
+  /** Set for a site, whose nodes share this entry: how many of them are connected. */
+  siteNodes: z.number().int().optional(),
 })
 export type VolunteerView = z.output<typeof volunteerSchema>
 

@@ -19,6 +19,8 @@ export interface MemberRecord {
   /** The digest of the root that certified the node, and when its certificate expires. */
   readonly fleet?: { readonly root: Digest; readonly until: Timestamp } | undefined
   readonly personality?: { readonly id: NodeId; readonly since: Timestamp } | undefined
+  /** The site whose record applies instead of this one. A site's record names itself. */
+  readonly site?: NodeId | undefined
   /** Set once the node is retired, because its standing has moved. */
   readonly successor?: NodeId | undefined
   /** The nodes that had this standing before, and their totals. */

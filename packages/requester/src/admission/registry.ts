@@ -66,6 +66,7 @@ export class AdmissionRegistry implements Admission {
   readonly #listeners = new ListenerSet<[NodeId | undefined]>((error) =>
     this.#components.logger.warn({ error: errorText(error) }, 'a listener of admission changes failed'),
   )
+  readonly #deletions = new ListenerSet<[node: NodeId, site: NodeId]>()
   #store: AdmissionStore | null = null
   #fleetRoot: Digest | null = null
   #moveOthers: MoveHandler = () => ({ tasks: 0, taskTime: 0 })
@@ -113,6 +114,15 @@ export class AdmissionRegistry implements Admission {
     const store = this.#opened()
     const record = { ...invitation, number: store.invitations.size + 1, machines: 0 }
     store.write(['invitation', invitationKeyOf(invitation.secret), record])
+    if (invitation.site !== undefined) {
+      const { id: site, label } = invitation.site
+      const isOwn = invitation.isOwn || undefined
+      store.write([
+        'member',
+        site,
+        { ...this.#recordOf(site), site, label, invitation: invitation.id, isOwn },
+      ])
+    }
     this.#listeners.emit(undefined)
   }
 
@@ -132,7 +142,8 @@ export class AdmissionRegistry implements Admission {
     )
   }
 
-  change(node: NodeId, { decision, label, isOwn }: MemberChange): void {
+  change(named: NodeId, { decision, label, isOwn }: MemberChange): void {
+    const node = this.siteOf(named) ?? named
     const store = this.#opened()
     const before = this.#recordOf(node)
     if (before.successor !== undefined)
@@ -147,7 +158,26 @@ export class AdmissionRegistry implements Admission {
     }
     store.write(['member', node, record])
     if (record.isForgotten) this.#applicants.delete(node)
-    this.#listeners.emit(node)
+    this.#listeners.emit(record.site === undefined ? node : undefined)
+  }
+
+  siteOf(node: NodeId): NodeId | undefined {
+    return this.#store?.members.get(node)?.site
+  }
+
+  /** Deletes the records of the sites' nodes that are gone. One that returns presents its invitation again. */
+  pruneSiteNodes(isGone: (node: NodeId) => boolean): void {
+    const store = this.#opened()
+    const gone = [...store.members].filter(([node, { site }]) => site && site !== node && isGone(node))
+    for (const [node, { site }] of gone) {
+      this.#deletions.emit(node, site as NodeId)
+      this.#applicants.delete(node)
+    }
+    if (gone.length > 0) store.delete(gone.map(([node]) => node))
+  }
+
+  onSiteNodeDeleted(listener: (node: NodeId, site: NodeId) => void): () => void {
+    return this.#deletions.add(listener)
   }
 
   /** Checks a volunteer's credentials, stores those that are valid, and returns whether it is admitted. */
@@ -229,19 +259,20 @@ export class AdmissionRegistry implements Admission {
     const { members } = this.#opened()
     const modes = this.#modes()
     return [...new Set([...members.keys(), ...this.#applicants.keys(), ...others])].flatMap((node) => {
-      const { name, label, decision, invitation, created, isForgotten, successor } = this.#recordOf(node)
+      const { name, label, decision, invitation, created, isForgotten, successor, site } =
+        this.#recordOf(node)
       if (successor !== undefined || (isForgotten && !includesForgotten && !this.#applicants.has(node)))
         return []
       const [status, isOwn] = [this.#overallStatus(node, modes), this.isOwn(node)]
       const seen = this.#applicants.get(node)?.seen ?? created
       const standing = this.standingOf(node, modes)
-      return { node, status, standing, name, label, decision, invitation, isOwn, seen }
+      return { node, status, standing, name, label, decision, invitation, isOwn, seen, ...(site && { site }) }
     })
   }
 
   statusOf(node: NodeId, mode = this.mode): AdmissionStatus {
     if (this.#store === null) return 'waiting'
-    const record = this.#store.members.get(node)
+    const record = this.#decisiveRecordOf(node)
     const imposed = imposedStatus(record)
     if (imposed !== undefined) return imposed
     switch (mode) {
@@ -258,18 +289,23 @@ export class AdmissionRegistry implements Admission {
   }
 
   isOwn(node: NodeId): boolean {
-    const record = this.#store?.members.get(node)
+    const record = this.#decisiveRecordOf(node)
     return (imposedStatus(record) ?? 'admitted') === 'admitted' && (record?.isOwn ?? this.#isInFleet(record))
   }
 
   /** Whether the researcher has decided that the node's word alone does not count. */
   isDisowned(node: NodeId): boolean {
-    const record = this.#store?.members.get(node)
+    const record = this.#decisiveRecordOf(node)
     return record?.isOwn === false || record?.decision === 'removed' || record?.decision === 'blocked'
   }
 
   onChange(listener: (node: NodeId | undefined) => void): () => void {
     return this.#listeners.add(listener)
+  }
+
+  /** The record of the node's site, or else its own. */
+  #decisiveRecordOf(node: NodeId): MemberRecord | undefined {
+    return this.#store?.members.get(this.siteOf(node) ?? node)
   }
 
   #hasStopped(node: NodeId): boolean {
@@ -294,7 +330,14 @@ export class AdmissionRegistry implements Admission {
   /** Stores a member's first personality, unless another node has it. Other volunteers are recognized as partners. */
   #bind({ node, personality: id, since }: PersonalityClaim): void {
     const record = this.#opened().members.get(node)
-    if (record === undefined || record.personality || record.successor || this.#storedClaim(id)) return
+    if (
+      record === undefined ||
+      record.site ||
+      record.personality ||
+      record.successor ||
+      this.#storedClaim(id)
+    )
+      return
     this.#opened().write(['member', node, { ...record, personality: { id, since } }])
   }
 
@@ -315,10 +358,19 @@ export class AdmissionRegistry implements Admission {
     const store = this.#opened()
     const invitation = store.invitations.get(key)
     if (invitation === undefined) return undefined
-    const { id, secret, until, number, machines, maxMachines, isOwn } = invitation
+    const { id, secret, until, number, machines, maxMachines, isOwn, site } = invitation
     if (secret === null || clock.now() >= until) return 'invitation-ended'
     // Digests are compared, so that the time of the comparison reveals nothing about the proof.
     if (digestOf(utf8(proof)) !== digestOf(utf8(proveInvitation(secret, identity.id, node)))) return undefined
+    if (site !== undefined) {
+      // A machine with a record keeps its own standing.
+      if (store.members.has(node)) return undefined
+      if (store.members.size >= MAX_MEMBERS) return 'invitation-full'
+      store.write(['member', node, { created: clock.now(), site: site.id }])
+      this.#listeners.emit(node)
+      return undefined
+    }
+    if (this.siteOf(node) !== undefined) return undefined
     const record = asApplicant(this.#recordOf(node))
     // A member uses a second invitation only to become the researcher's own.
     const isNeeded = record.invitation === undefined || (isOwn && record.isOwn === undefined)

@@ -5,6 +5,7 @@ import { campaignListRequestSchema, MAX_LISTED_CAMPAIGNS } from '@askee/compute-
 import { COMPUTE_PROTOCOL_IDS, MAX_BATCH_ENTRIES, PROTOCOL_LIMITS } from '@askee/compute-protocol/names'
 import { sharedImageOf } from '@askee/compute-protocol/shared-image'
 import { decode, encode, errorText, type NodeId, type Timestamp } from '@askee/core'
+import { MINUTE } from '@askee/core/units'
 import type { Campaign } from '../campaign.ts'
 import type { CampaignRegistry } from '../campaigns.ts'
 import type { RequesterContext } from '../context.ts'
@@ -16,6 +17,7 @@ import { isAdmitted, isPrivate } from './campaign-access.ts'
 /** Offers are spread over the heartbeat interval of a pool of this fraction of the connected peers. */
 const SPREAD_FRACTION = 1 / 2
 const NOTICE_ATTEMPTS = 4
+const PRUNE_PERIOD = 10 * MINUTE
 
 /** Lists campaigns to the volunteers that they admit, and ends the work of volunteers that are no longer admitted. */
 export class AdmissionService {
@@ -34,7 +36,7 @@ export class AdmissionService {
 
   /** Handles requests and changes until the returned function is called. */
   open(peerCount: () => number): () => void {
-    const { mesh, admission, identity, random, clock, restrictions } = this.#ctx
+    const { mesh, admission, identity, random, clock, timers, restrictions } = this.#ctx
     const listing = (manifests: Uint8Array[]) => ({
       manifests: manifests.slice(0, MAX_LISTED_CAMPAIGNS),
       spread: heartbeatInterval(peerCount() * SPREAD_FRACTION, 0),
@@ -72,6 +74,7 @@ export class AdmissionService {
       restrictions?.onRestrictionChange((node) => this.#askToReapply(node)) ?? (() => {}),
       mesh.onPeer((peer, state) => state === 'disconnected' && this.#applied.delete(peer)),
       admission.onChange((node) => this.#enforce(node)),
+      timers.every(PRUNE_PERIOD, () => this.#pruneSiteNodes()),
     ]
     // The last change may have been stored without its effects.
     for (const campaign of this.#campaigns.running()) this.expel(campaign, nodesOf(campaign))
@@ -106,6 +109,19 @@ export class AdmissionService {
     for (const [node, until] of this.#voided) if (until <= clock.now()) this.#voided.delete(node)
     const nodes = [...this.#voided.keys()].filter((node) => !isAdmitted(admission, campaign, node))
     this.#voidTickets(campaign, source, nodes, Math.floor(clock.now() + IMAGE_TICKET_LIFETIME))
+  }
+
+  /** A running campaign still needs to know the site of each node that it has registered. */
+  #pruneSiteNodes(): void {
+    const { admission, mesh, logger } = this.#ctx
+    const running = this.#campaigns.running()
+    try {
+      admission.pruneSiteNodes(
+        (node) => !mesh.isConnected(node) && !running.some(({ state }) => Object.hasOwn(state.nodes, node)),
+      )
+    } catch (error) {
+      logger.warn({ error: errorText(error) }, 'the records of departed nodes could not be deleted')
+    }
   }
 
   /** @param changed the node that a change concerns, or undefined if it may concern all */

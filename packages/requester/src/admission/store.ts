@@ -54,6 +54,16 @@ export class AdmissionStore {
     })
   }
 
+  /** Deletes the records of nodes that take no place in an invitation, with their counts of right results. */
+  delete(nodes: readonly NodeId[]): void {
+    const member = this.#database.prepare("DELETE FROM admission WHERE kind = 'member' AND key = ?")
+    const conduct = this.#database.prepare('DELETE FROM conduct WHERE node = ?')
+    this.#commit([], () => {
+      for (const node of nodes) for (const statement of [member, conduct]) statement.run(node)
+    })
+    for (const node of nodes) this.members.delete(node)
+  }
+
   /** The fuel that the stored campaigns credit to a node. */
   creditOf(node: NodeId): bigint {
     const select = 'SELECT value FROM records WHERE campaign IN (SELECT id FROM campaigns) AND key = ?'

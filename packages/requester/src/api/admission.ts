@@ -23,6 +23,8 @@ export interface PrivateInvitation {
   readonly maxMachines: number | null
   /** Whether the machines that join with it are the researcher's own. */
   readonly isOwn: boolean
+  /** Makes all its machines one member, with this id and label. */
+  readonly site?: { readonly id: NodeId; readonly label: string }
 }
 
 /**
@@ -53,6 +55,8 @@ export interface Member {
   /** The id of the private invitation with which it joined. */
   readonly invitation: string | undefined
   readonly isOwn: boolean
+  /** The site that it belongs to. A site's own entry names itself. */
+  readonly site?: NodeId | undefined
   /** When it last applied, or else when its record was created. */
   readonly seen: Timestamp
 }
@@ -84,6 +88,8 @@ export interface Admission {
    */
   identify(claim: PersonalityClaim, previous?: PersonalityClaim): void
   setMoveHandler(handler: MoveHandler): void
+  /** Calls the listener before the record of a site's departed node is deleted. The returned function unsubscribes. */
+  onSiteNodeDeleted(listener: (node: NodeId, site: NodeId) => void): () => void
   /** Derives the node's standing from admission, trust and its own report. O(1) for an unrestricted node. */
   standingOf(node: NodeId): Standing
   /** The nodes with a stored record, those that applied with a name or in vain, and `others`, unless retired, or forgotten and gone. */

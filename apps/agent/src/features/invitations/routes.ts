@@ -10,6 +10,7 @@ import {
   type OwnInvitation,
   refuseInvitation,
 } from '@askee/discovery'
+import { createIdentity } from '@askee/keys'
 import type { Uses } from '../../http/components.ts'
 import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
 import { toConsentView } from '../../http/views.ts'
@@ -49,15 +50,18 @@ export function createInvitationHandlers(
     createInvitation: ({ body: { private: limits, ...terms } }) => {
       const manifest = signOwnManifest(components, { ...terms, domain: terms.domain ?? init.domain })
       const { id, until } = verifyConsentManifest(manifest).manifest
-      const secret = limits && createInvitationSecret(components.random)
+      const secret = limits && createInvitationSecret(components.random, limits.site !== undefined)
       invitations.add({ id, manifest, until, ...(secret && { secret }) })
       if (limits && secret) {
-        const { maxMachines = null, own: isOwn = false } = limits
-        // Own machines join a public project without closing it.
+        const { maxMachines = null, own: isOwn = false, site: label } = limits
+        // The key is discarded, so that no node can pose as the site.
+        const site = label && { site: { id: createIdentity(components.random).id, label } }
+        // Own machines and sites join a public project without closing it.
         const isPublic =
           invitations.own().length > 0 || listActiveVolunteers(trust.volunteers, clock.now()).length > 0
-        if (admission.policy().mode === null && !(isOwn && isPublic)) admission.setPolicy({ mode: 'invited' })
-        admission.addInvitation({ id, secret, until, maxMachines, isOwn })
+        if (admission.policy().mode === null && !((isOwn || site) && isPublic))
+          admission.setPolicy({ mode: 'invited' })
+        admission.addInvitation({ id, secret, until, maxMachines, isOwn, ...site })
       }
       withdrawUnlistedInvitations(admission, invitations)
       return list().find((one) => one.id === id) as OwnInvitationView

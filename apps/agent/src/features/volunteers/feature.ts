@@ -22,6 +22,7 @@ export const volunteersFeature = defineFeature({
       trust.move(from, to)
       return { tasks: trust.countFinished(to), taskTime: Math.round(roster.move(from, to)) }
     })
+    requester.admission.onSiteNodeDeleted((node, site) => roster.move(node, site))
     // A restored personality greets its peers before it has a consent, and so before it applies.
     personality.onPartnerMove((announced, previous) => requester.admission.identify(announced, previous))
     return { roster }

@@ -109,7 +109,7 @@ function listVolunteers({ roster, requester, mesh, clock }: VolunteerComponents)
     if (consentEnds !== null && consentEnds <= now) return 'consent-ended'
     return isConnected ? state : 'offline'
   }
-  return requester.admission.members([...records.keys(), ...unrecorded]).map((member) => {
+  const toView = (member: Member): VolunteerView => {
     const { node, status, standing, name, label, decision, invitation, isOwn, seen } = member
     const {
       slots = 0,
@@ -134,7 +134,35 @@ function listVolunteers({ roster, requester, mesh, clock }: VolunteerComponents)
       ...(decision === 'approved' && { approved: true }),
       ...(isOwn && { own: true }),
     }
+  }
+  const members = requester.admission.members([...records.keys(), ...unrecorded])
+  const bySite = Map.groupBy(members, ({ site }) => site)
+  return members.flatMap((member) => {
+    if (member.site === undefined) return toView(member)
+    if (member.site !== member.node) return []
+    const nodes = (bySite.get(member.site) ?? []).map(toView)
+    return sumUpSite(toView(member), nodes, (node) => mesh.isConnected(node as NodeId))
   })
+}
+
+/** One entry for a site: the time of all its nodes, and the CPUs and the most active state of the connected ones. */
+function sumUpSite(
+  site: VolunteerView,
+  nodes: VolunteerView[],
+  isConnected: (node: string) => boolean,
+): VolunteerView {
+  const connected = nodes.filter(({ node }) => isConnected(node)).sort(ORDERS.state)
+  const { cpus, busyCpus } = sumUp(connected)
+  return {
+    ...site,
+    state: connected[0]?.state ?? (site.state === 'consent-ended' ? 'offline' : site.state),
+    cpus,
+    busyCpus,
+    taskTimeMs: sumUp(nodes).taskTimeMs,
+    lastSeen: nodes.reduce((last, { lastSeen }) => Math.max(last, lastSeen), 0),
+    consentEnds: null,
+    siteNodes: connected.length,
+  }
 }
 
 /** The state of each volunteer of a running campaign. If its states in several campaigns differ, the first in rank counts. */
