@@ -37,10 +37,13 @@ async function main(argv: string[]): Promise<void> {
  * commands for as long as it runs.
  */
 async function loadProgram(command: string | undefined): Promise<Command> {
-  if (command !== 'agent') return (await import('./program.ts')).createProgram()
+  if (command !== 'agent' && command !== 'lend') return (await import('./program.ts')).createProgram()
   const { createRootCommand } = await import('./root-command.ts')
-  const { createAgentCommand } = await import('./commands/agent.ts')
-  return createRootCommand((program) => program.addCommand(createAgentCommand()))
+  const create =
+    command === 'lend'
+      ? (await import('./commands/lend.ts')).createLendCommand
+      : (await import('./commands/agent.ts')).createAgentCommand
+  return createRootCommand((program) => program.addCommand(create()))
 }
 
 /**

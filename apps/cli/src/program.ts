@@ -17,6 +17,7 @@ import { createInviteCommand } from './commands/invite.ts'
 import { createJoinCommand } from './commands/join.ts'
 import { keysCommand } from './commands/keys/index.ts'
 import { createLeaveCommand } from './commands/leave.ts'
+import { createLendCommand } from './commands/lend.ts'
 import { monitorCommand } from './commands/monitor/index.ts'
 import { createNewTaskCommand } from './commands/new.ts'
 import { personalityCommand } from './commands/personality.ts'
@@ -95,6 +96,7 @@ function addCommands(program: Command): void {
       createWasmCommand(),
     ],
     'For operators, who manage keys, backups and fleets:': [
+      createLendCommand(),
       fleetCommand(),
       authorityCommand(),
       keysCommand(),

@@ -10,6 +10,7 @@ import type { Identity } from '@askee/keys'
 import type { Prover } from '@askee/proofs'
 import type { Executor } from '@askee/sandbox'
 import type { DatabaseEncryptionOptions, openDatabase } from '@askee/store'
+import type { instrumentInThread } from '@askee/wasm'
 
 /** What a volunteer presents to a requester to be admitted. */
 export interface WorkerCredentials {
@@ -33,6 +34,8 @@ export interface WorkerComponents {
   readonly random: Random
   readonly logger: Logger
   readonly executor: Executor
+  /** Replaces `instrumentInThread`, for example to cache its results. */
+  readonly instrument?: typeof instrumentInThread
   /** Generates zero-knowledge proofs. Without it, the node accepts no campaigns that require them. */
   readonly prover?: Prover
   /** Checked on every offer, assignment, fetch, task start, reveal and heartbeat. */

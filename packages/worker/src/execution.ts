@@ -1,4 +1,5 @@
 import type { ReplayableTask } from '@askee/compute-protocol/disputes/replay'
+import { VOLUNTEER_TIME_LIMIT_CODE } from '@askee/compute-protocol/failure-codes'
 import { requiresZkProof } from '@askee/compute-protocol/manifest'
 import { MAX_EMBEDDED_OUTPUT_BYTES, MAX_INPUT_BYTES } from '@askee/compute-protocol/names'
 import { computeResultCommitment, digestOfResultClaim } from '@askee/compute-protocol/result'
@@ -55,6 +56,12 @@ export async function executeLease(
   const result = await context.images.use(permit, signal, async (shared) => {
     const task = { permit, run, data, ...module, input, shared }
     await run.takeSlot('ready')
+    const cannotBeSaved = module.lacksCheckpoints || requiresZkProof(manifest)
+    if (cannotBeSaved && clock.now() + gated.limitsOf(permit).cpuTime > context.init.endsAt)
+      throw new AskeeError(
+        VOLUNTEER_TIME_LIMIT_CODE,
+        'the task has no checkpoints, and may outlast this node',
+      )
     const { outcome, spent, ...origin } = await new TaskRun(context, task).run(onStart)
     const result = resultOf(outcome)
     // Unpin the checkpoint, so that it can be evicted if the output needs its space.

@@ -1,5 +1,5 @@
 import { availableParallelism, totalmem } from 'node:os'
-import type { Milliseconds, NodeId } from '@askee/core'
+import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
 import { DEFAULT_TIMES } from './timing.ts'
 
 /** Options of a worker. Times in milliseconds. */
@@ -27,6 +27,8 @@ export interface WorkerInit {
   readonly leaseSlack?: Milliseconds
   /** Maximum memory of one task. Default: three quarters of the machine's memory. */
   readonly memoryBytes?: number
+  /** When the worker will stop for good. It refuses a task that could run longer and cannot be handed over. Default: never. */
+  readonly endsAt?: Timestamp
   /** A requester's reputation with this node, from 0 to 1. Default 0, as for an unknown peer. */
   readonly requesterReputation?: (requester: NodeId) => number
   /** Interval between heartbeats unless a requester sets a longer one, and between consent checks of running tasks. Default 1 s. */
@@ -65,6 +67,7 @@ export function resolveWorkerInit(init: WorkerInit): Required<WorkerInit> {
     heldBytes: 512 * 1024 ** 2,
     share: 0.5,
     memoryBytes: Math.floor(0.75 * totalmem()),
+    endsAt: Number.POSITIVE_INFINITY,
     requesterReputation: () => 0,
     checkpointFuel: 2n ** 40n,
     modules: 16,

@@ -69,7 +69,7 @@ export class ModuleCache {
     mayBeProvisional: boolean,
     signal: AbortSignal,
   ): Promise<InstrumentedModule> {
-    const { gated, logger } = this.#context
+    const { gated, logger, instrument = instrumentInThread } = this.#context
     const { module, resources } = permit.manifest
     const provisionalKey = `${key}/provisional`
     const stored =
@@ -86,7 +86,7 @@ export class ModuleCache {
     const options = { abi: 'askee', maxMemoryBytes: memoryBytes, checkpoints: !isProvisional } as const
     // Only instrumentation is serialized, because a requester can make a download arbitrarily slow.
     const pass = () => {
-      const running = instrumentInThread(fetched, options, signal)
+      const running = instrument(fetched, options, signal)
       // The original can be freed before the result arrives.
       fetched = new Uint8Array()
       return running
@@ -98,6 +98,7 @@ export class ModuleCache {
       memoryBytes,
       entry: admission.entry ?? 'step',
       ...(isProvisional && { isProvisional }),
+      ...(reason !== undefined && { lacksCheckpoints: true as const }),
     }
     if (bytes.byteLength < LARGE_MODULE_BYTES) return { ...common, digest: digestOf(bytes) }
     const name = isProvisional ? provisionalKey : key

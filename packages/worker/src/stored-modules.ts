@@ -24,6 +24,8 @@ export interface InstrumentedModule {
   readonly entry: 'run' | 'step'
   /** Set if the module has no checkpoints only because no task has needed them yet. */
   readonly isProvisional?: true | undefined
+  /** Set if the module cannot be given checkpoints. */
+  readonly lacksCheckpoints?: true | undefined
 }
 
 type Context = Pick<WorkerContext, 'gated' | 'logger' | 'ledger'>
@@ -34,6 +36,7 @@ const recordSchema = z.strictObject({
   memoryBytes: z.number().int().nonnegative(),
   entry: z.enum(['run', 'step']),
   isProvisional: z.literal(true).optional(),
+  lacksCheckpoints: z.literal(true).optional(),
 })
 
 /**

@@ -1,6 +1,18 @@
+import type { WorkerComponents } from '@askee/compute'
+import type { Timestamp } from '@askee/core'
 import type { DeviceKeyChoice } from '@askee/data-directory'
 import type { TlsCertificate } from '@askee/network'
 import type { ExecutorPolicy } from '@askee/sandbox'
+
+/** What a batch system has given to a short-lived node. @internal */
+export interface Allocation {
+  /** The memory of all tasks together. */
+  readonly memoryBytes: number
+  /** When the node will stop; infinite if that is not known. */
+  readonly endsAt: Timestamp
+  /** Instruments modules through a cache that other nodes share. */
+  readonly instrument?: WorkerComponents['instrument']
+}
 
 /** The configuration of an agent. */
 export interface AgentInit {
@@ -30,6 +42,7 @@ export interface AgentInit {
   readonly maxConnections?: number | undefined
   /** The number of concurrent tasks. `by-rules` derives it from the CPU share that the user's rules allow. */
   readonly slots: number | 'by-rules'
+  readonly allocation?: Allocation
   /** The capacity of the block store, in bytes. */
   readonly storageBytes: number
   /**

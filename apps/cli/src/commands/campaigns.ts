@@ -19,6 +19,7 @@ import { alignRight, formatTable } from '../terminal/table.ts'
 import { formatLocalTime } from '../terminal/time.ts'
 import { formatTaskFailure } from '../terminal/traps.ts'
 import { PRIORITY_HELP, parsePriority } from './campaign-options.ts'
+import { createWaitingCommand } from './campaigns-waiting.ts'
 import { type ClientOptions, createClient, createClientCommand } from './client.ts'
 import { addJobFilters, JOBS_HELP, type JobFilters, matchesFilters, selectJobs } from './job-selection.ts'
 import { printCampaign } from './results.ts'
@@ -66,6 +67,7 @@ export function createCampaignsCommand(): Command {
   return new Command('campaigns')
     .description('show the queue of your jobs (default), or hold, release, prioritize, cancel or delete some')
     .addCommand(addJobFilters(listing), { isDefault: true })
+    .addCommand(createWaitingCommand())
     .addCommand(hold)
     .addCommand(release)
     .addCommand(prioritize)

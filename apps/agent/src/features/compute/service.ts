@@ -127,6 +127,8 @@ export function createComputeService(
   requester.onEvent(createTrustObserver({ observe, accuse: (node) => observe(node, 'wrong') }, clock))
   const reputation = (node: NodeId): number => requesterReputation(trust, node)
   const credentials = openMachineCredentials(base, consents, components)
+  const { allocation } = init
+  const slots = init.slots === 'by-rules' ? 1 : init.slots
   const worker = createWorker(
     {
       ...ports,
@@ -135,6 +137,7 @@ export function createComputeService(
       executor,
       prover: createProver({ clock, timers, logger, ...(freezer && { freezer }) }, paths.proofs),
       ...gate,
+      ...(allocation?.instrument && { instrument: allocation.instrument }),
       thaw: () => freezer?.thaw(),
       hasLiveConsent: (requester) => consents.hasLiveConsent(requester),
       credentials: credentials.presentTo,
@@ -151,13 +154,21 @@ export function createComputeService(
       sealing,
     },
     {
-      slots: init.slots === 'by-rules' ? 1 : init.slots,
+      slots,
       version: AGENT_VERSION,
       journal: paths.ledger,
       memoryBytes: Math.floor(0.75 * usableMemoryBytes()),
       requesterReputation: reputation,
+      // Without a work buffer, requesters do not wait for the node's return.
+      ...(allocation && {
+        memoryBytes: allocation.memoryBytes,
+        endsAt: allocation.endsAt,
+        queue: 2 * slots,
+        share: 1,
+      }),
     },
   )
+  if (allocation !== undefined) worker.setSlots(slots, allocation.memoryBytes)
   const consentService = createConsentService({ ...ports, consents, holdings, worker, blocks, executor })
   return {
     requester,

@@ -1,0 +1,8 @@
+#!/bin/sh
+# Lends idle nodes of a Slurm cluster (docs/operators/clusters.md): sbatch --array=1-20 askee.sbatch TERMS
+#SBATCH --job-name=askee
+#SBATCH --cpus-per-task=1
+#SBATCH --mem-per-cpu=2G
+#SBATCH --time=4:00:00
+#SBATCH --nice=10000
+exec askee lend site.txt --accept-terms "$1" --network local --idle 1m
