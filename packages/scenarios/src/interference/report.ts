@@ -12,6 +12,7 @@ import {
   type InterferenceVerdict,
   judgeSlowdown,
   mean,
+  median,
   quantile,
   type Slowdown,
 } from './statistics.ts'
@@ -110,10 +111,6 @@ export function chooseLeastCertain(rounds: readonly MeasurementRound[]): Foregro
   const uncertainty = (foreground: ForegroundWorkload): number =>
     Math.max(width(foreground, 'alone-again'), width(foreground, 'returning'))
   return FOREGROUND_WORKLOADS.reduce((a, b) => (uncertainty(b) > uncertainty(a) ? b : a))
-}
-
-function median(values: readonly number[]): number {
-  return quantile(values, 0.5)
 }
 
 /** The iteration times of each round that has measured a workload under both the baseline and `condition`. */

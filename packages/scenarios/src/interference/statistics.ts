@@ -22,6 +22,11 @@ export function quantile(values: readonly number[], share: number): number {
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? Number.NaN
 }
 
+/** Averages the two middle values of an even count. The upper one alone would make a short block look slower than it is. */
+export function median(values: readonly number[]): number {
+  return mean(values.toSorted((a, b) => a - b).slice((values.length - 1) >> 1, (values.length >> 1) + 1))
+}
+
 /**
  * Estimates the slowdown by a bootstrap over paired rounds. Pairing cancels slow drift, and the interquartile mean ignores the
  * pairs in which another program disturbed one side. The 99th percentile covers rare delays.

@@ -140,8 +140,10 @@ export class InterferenceTestbed {
     signal: AbortSignal,
   ): Promise<Record<'returning' | 'alone' | 'frozen' | 'alone-again', ConditionSample>> {
     const { pid } = this.#agents.volunteer
+    // A launch outlasts its block. A second one would hide half of the first one's delay.
+    const first = foreground === 'launch' ? span : RETURN_SPAN
     // The user must count as present until the agent has been suspended for the second time.
-    const away = RETURN_SPAN + 3 * (foreground === 'launch' ? MAX_LAUNCH : span) + AWAY_MARGIN
+    const away = (foreground === 'launch' ? 3 * MAX_LAUNCH : first + 3 * span) + AWAY_MARGIN
     await sleep(Math.max(0, this.#lastInput + away - performance.now()), undefined, { signal })
     this.#wake()
     await this.#compute(whenAwayRules(away), signal)
@@ -155,9 +157,10 @@ export class InterferenceTestbed {
     const later = [stop, resume, stop].map((start) => ({ span, start }))
     const blocks = await this.#user.work({
       foreground,
-      blocks: [{ span: RETURN_SPAN, start: input }, ...later],
+      blocks: [{ span: first, start: input }, ...later],
     })
-    this.#lastInput = performance.now() - RETURN_SPAN - 3 * span
+    const worked = blocks.flat().reduce((sum, time) => sum + time, 0)
+    this.#lastInput = performance.now() - Math.max(first + 3 * span, worked)
     const [computing, afterwards] = [
       cpuPercentages(before, atInput),
       cpuPercentages(atInput, this.#readTicks()),

@@ -10,7 +10,10 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 const ESRCH: i32 = 3;
-const POLL_INTERVAL: Duration = Duration::from_micros(50);
+/// The polling interval doubles up to its maximum. A task at idle priority needs a free CPU to
+/// stop, so fast polling would delay it, and would slow down the user who has just returned.
+const FIRST_POLL_INTERVAL: Duration = Duration::from_micros(200);
+const MAX_POLL_INTERVAL: Duration = Duration::from_millis(2);
 /// How long to wait for processes to stop. A process in an uninterruptible system call, such as
 /// disk I/O, stops only when that call returns.
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -25,6 +28,7 @@ pub fn stop(group: Option<&Cgroup>, processes: &[&Process]) -> Result<Duration, 
         }
     }
     let mut used = Vec::new();
+    let mut interval = FIRST_POLL_INTERVAL;
     loop {
         let before = std::mem::replace(&mut used, processes.iter().map(|process| process.cpu_ns()).collect());
         let is_still = match frozen_group {
@@ -37,7 +41,8 @@ pub fn stop(group: Option<&Cgroup>, processes: &[&Process]) -> Result<Duration, 
         if start.elapsed() > TIMEOUT {
             return Err(format!("expected the work to stand still within {TIMEOUT:?}"));
         }
-        sleep(POLL_INTERVAL);
+        sleep(interval);
+        interval = MAX_POLL_INTERVAL.min(interval * 2);
     }
     Ok(start.elapsed())
 }
@@ -133,7 +138,7 @@ mod tests {
         let until = |stopped: bool| {
             (0..10_000).any(|_| {
                 is_stopped(pid) == stopped || {
-                    sleep(POLL_INTERVAL * 20);
+                    sleep(MAX_POLL_INTERVAL);
                     false
                 }
             })

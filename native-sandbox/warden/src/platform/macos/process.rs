@@ -22,7 +22,7 @@ const SETSIGDEF: c_short = 0x0004;
 const SETSIGMASK: c_short = 0x0008;
 const CLOEXEC_DEFAULT: c_short = 0x4000;
 
-const POLL_INTERVAL: Duration = Duration::from_micros(50);
+const POLL_INTERVAL: Duration = Duration::from_micros(500);
 /// How long to wait for a process to stop. A process in an uninterruptible system call stops only
 /// when that call returns.
 const TIMEOUT: Duration = Duration::from_secs(5);
