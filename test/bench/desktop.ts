@@ -52,6 +52,8 @@ export async function measureDesktopApp(log: ProgressLogger): Promise<BenchmarkR
       purpose: PURPOSE,
       kinds: ['scientific-compute'],
     })
+    // The first call downloads Electron, which must not count as a start.
+    obtainTestElectron()
     await machine.waitUntilReady()
     log('DSK-1: from a double click on an invitation to its consent screen …')
     const opened: { seconds: number; memory: number }[] = []

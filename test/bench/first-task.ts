@@ -10,9 +10,11 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { createControlClient } from '@askee/client'
+import { systemRandom } from '@askee/core'
 import { invite } from '../../apps/cli/src/simulate/design/steps/consent.ts'
 import { NO_OPERATION, submitTask } from '../../apps/cli/src/simulate/design/tasks.ts'
 import type { Machine } from '../../apps/cli/src/simulate/design/testbed.ts'
+import { estimateSlowdown } from '../../packages/scenarios/src/interference/statistics.ts'
 
 /** Long enough for an idle agent to release its memory. */
 const IDLE_MS = 35_000
@@ -50,7 +52,7 @@ for (let pair = 0; pair < Number(pairs); pair++) {
   }
 }
 await sleep(IDLE_MS)
-const rows = []
+const rows: { name: string; startMs: number; firstTaskMs: number }[] = []
 for (const { name, project, volunteer, startMs } of runs) {
   const submittedAt = performance.now()
   const campaign = await submitTask(project, NO_OPERATION, { f: 0 })
@@ -59,3 +61,7 @@ for (const { name, project, volunteer, startMs } of runs) {
   await Promise.all([project.stop(), volunteer.stop()])
 }
 console.table(rows.toSorted((a, b) => a.name.localeCompare(b.name) || a.firstTaskMs - b.firstTaskMs))
+const timesOf = (name: string): number[] => rows.flatMap((row) => (row.name === name ? row.firstTaskMs : []))
+const { middle, low, high } = estimateSlowdown(timesOf('other'), timesOf('this'), systemRandom)
+const [change, from, to] = [middle, low, high].map((share) => (100 * share).toFixed(1))
+console.log(`first task, against the other checkout: ${change} % (95 % interval: ${from} to ${to})`)

@@ -17,6 +17,7 @@ import {
   estimateP99Slowdown,
   estimateSlowdown,
   judgeSlowdown,
+  median,
 } from '../../../packages/scenarios/src/interference/statistics.ts'
 import { formatInterference } from '../src/commands/interference.ts'
 
@@ -161,4 +162,8 @@ describe('interference statistics', () => {
     const rounds = roundsOf({ 'control-normal': 1.9 })
     expect(judgeInterference(rounds, false, random).verdict).toBe('pass')
   })
+})
+
+it('M-7 does not take the slower of two iterations for their median', () => {
+  expect([[60], [80, 60], [90, 60, 70], [1, 100, 3, 5]].map(median)).toEqual([60, 70, 70, 4])
 })

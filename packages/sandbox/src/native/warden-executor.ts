@@ -7,7 +7,7 @@ import { createTaskLauncher, type TaskLauncher } from '../task-launcher.ts'
 import { registerWithFreezer } from '../task-process.ts'
 import { type CompiledModuleCache, MAX_CACHE_FILE_BYTES } from './compiled-cache.ts'
 import { buildBasePolicy, buildTaskPolicy, type WardenPolicyInit } from './policy.ts'
-import { ProgramStarter, startProgramWithoutHelper } from './program-starter.ts'
+import { ProgramStarter, type StartProgramFunction, startProgramWithoutHelper } from './program-starter.ts'
 import type { WardenContainmentReport } from './warden-frames.ts'
 import { assertContainmentTier, startWarden } from './warden-start.ts'
 
@@ -55,7 +55,7 @@ export function createWardenExecutor(
   const { timers, freezer } = components
   const { cache } = engine
   const { cgroup, priority, startTimeout, overheadBytes = engine.overheadBytes } = init
-  const start = process.platform === 'linux' ? new ProgramStarter().start : startProgramWithoutHelper
+  const start = process.platform === 'linux' ? createStarter() : startProgramWithoutHelper
   let started: { launcher: TaskLauncher; report: WardenContainmentReport; engineVersion: string } | null =
     null
   /** The runner's HELLO text at the last start. It identifies the engine in the cache. */
@@ -143,4 +143,18 @@ export function createWardenExecutor(
     keptBytes: async (module) => (await cache?.bytesOf(engineHello, module)) ?? 0,
     mostKeptBytes: () => (cache === undefined ? 0 : MAX_CACHE_FILE_BYTES),
   }
+}
+
+/** Starts a lone warden directly. Its helper would take a fork too, and would delay the first task by Node's start-up. */
+function createStarter(): StartProgramFunction {
+  const helper = new ProgramStarter()
+  let running = 0
+  return (program, { onStart, onExit }) =>
+    (running++ === 0 ? startProgramWithoutHelper : helper.start)(program, {
+      onStart,
+      onExit(how) {
+        running--
+        onExit(how)
+      },
+    })
 }

@@ -22,6 +22,8 @@ export type ForegroundProcessMessage = { readonly stoppedPids: readonly number[]
 
 /** Untimed milliseconds at the start of each workload, while caches are cold. */
 const WARM_UP = 50
+/** The same for launches, of which the first few get faster. */
+const LAUNCH_WARM_UP = 180
 
 process.title = 'askee-foreground'
 const iterations = await openForegroundWorkloads()
@@ -53,7 +55,7 @@ async function measure({ foreground, blocks }: MeasurementRequest): Promise<numb
       times.push(await iterations[foreground]())
     return times
   }
-  await run(WARM_UP)
+  await run(foreground === 'launch' ? LAUNCH_WARM_UP : WARM_UP)
   return Array.fromAsync(blocks, ({ span, start }) => {
     if (start !== undefined) process.kill(start.pid, start.signal)
     return run(span)
