@@ -51,6 +51,9 @@ describe('askee audit', () => {
     const checked = await audit('compliance', '--profile', 'gdpr')
     expect(checked.code).toBe(0)
     expect(JSON.parse(checked.stdout)).toMatchObject({ profiles: [{ id: 'gdpr', findings: [] }], holds: 0 })
+    const { stdout } = await runAskeeInReusedProcess(['audit', 'compliance', ...DATA])
+    expect(stdout).toMatch(/checked +erasure: done within 30 days.*not checked +health data.*no verdict/s)
+    expect(stdout).not.toContain('violation')
     expect((await audit('compliance', '--profile', 'iso')).code).toBe(6)
     expect(await json('purge', '--profile', 'gdpr')).toEqual([])
 

@@ -75,10 +75,10 @@ describe('askee doctor', () => {
   })
 
   it('CLI-1 prints the same diagnosis in human-readable form', async () => {
-    const { code, stdout } = await askee(['doctor', '--data', NOBODY], WITHOUT_NATIVE)
+    const { code, stdout } = await askee(['doctor', '--layers', '--data', NOBODY], WITHOUT_NATIVE)
     expect(code).toBe(0)
     for (const line of [
-      /^protection {2}only the JavaScript engine keeps tasks from your files/m,
+      /^Tasks run in a plain process, without a launcher, so only the JavaScript engine keeps tasks from/,
       /^executor {4}portable: v8 \d/m,
       /^tier {8}process$/m,
       /^idleness {4}\w/m,
@@ -130,7 +130,11 @@ describe('askee doctor', () => {
     () => {
       const doctor = [process.execPath, ASKEE_BIN_PATH, 'doctor', '--data', NOBODY]
       const { stdout } = spawnSync(unshare, [...forbidding, ...doctor], { encoding: 'utf8' })
-      expect(stdout).toMatch(/^protection {2}the kernel keeps tasks from your files/m)
+      expect(stdout).toMatch(
+        /^Tasks run in a sandbox .* launcher for Linux starts: the kernel keeps tasks from/,
+      )
+      expect(stdout).toMatch(/^layers {6}\d+ of \d+ enforced/m)
+      expect(stdout).not.toContain('✓')
       expect(stdout).toMatch(/^executor {4}native/m)
       expect(stdout).toMatch(/^- user-namespace, .*\n +echo user.max_user_namespaces=/m)
       expect(stdout).not.toContain('Rust')

@@ -19,6 +19,7 @@ export {
 export { countHeldSubjects } from './compliance/holds.ts'
 export {
   type ComplianceProfile,
+  listControls,
   parseProfile,
   type RetentionJurisdiction,
   type RetentionRule,

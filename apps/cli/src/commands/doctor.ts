@@ -20,6 +20,7 @@ import { createExecutorOption, defaultDataDirectory } from './options.ts'
 interface DoctorOptions extends ClientOptions {
   data: string
   executor: ExecutorPolicy
+  layers?: boolean
 }
 
 interface Diagnosis {
@@ -66,11 +67,12 @@ export function createDoctorCommand(): Command {
     .option('--data <directory>', 'data directory of the agent', defaultDataDirectory())
     .option('--control <socket>', 'control socket of the agent')
     .addOption(createExecutorOption())
+    .option('--layers', 'also list each layer of the sandbox')
     .option('--json', 'print one object')
     .action(async (options: DoctorOptions) => {
       const diagnosis = await diagnose(options)
       if (options.json === true) printJson(diagnosis)
-      else printDiagnosis(diagnosis)
+      else printDiagnosis(diagnosis, options.layers === true)
       process.exitCode = diagnosis.executor === null ? EXIT_CODES.failure : EXIT_CODES.ok
     })
 }
@@ -153,8 +155,18 @@ async function stateOf(path: string): Promise<string> {
   }
 }
 
-function printDiagnosis(diagnosis: Diagnosis): void {
+function describeSandbox({ executor, isolated, node }: Diagnosis): string {
+  if (executor === null) return 'No sandbox starts here, so no task can run.'
+  if (executor.name === 'portable')
+    return `Tasks run in a plain process, without a launcher, so ${PROTECTION.process}.`
+  const protection = PROTECTION[executor.tier === 'process' && isolated ? 'isolated' : executor.tier]
+  const system = { darwin: 'macOS', win32: 'Windows' }[node.platform] ?? 'Linux'
+  return `Tasks run in a sandbox that Askee's launcher for ${system} starts: ${protection}.`
+}
+
+function printDiagnosis(diagnosis: Diagnosis, listsLayers: boolean): void {
   const { node, executor, missing, dataDirectory, agent } = diagnosis
+  printToStdout(`${describeSandbox(diagnosis)}\n`)
   printToStdout(`node        ${node.version} on ${node.platform} ${node.arch}`)
   const running = agent === null ? 'not running' : `${agent.node}, ${formatCount(agent.peers, 'peer')}`
   printToStdout(`agent       ${running}`)
@@ -169,16 +181,14 @@ function printDiagnosis(diagnosis: Diagnosis): void {
     return
   }
   for (const line of formatSignalSupport(diagnosis.signals)) printToStdout(line)
-  const protection = executor.tier === 'process' && diagnosis.isolated ? 'isolated' : executor.tier
-  printToStdout(`protection  ${PROTECTION[protection]}`)
   printToStdout(`executor    ${executor.name}: ${executor.engine} ${executor.engineVersion}`)
   printToStdout(`tier        ${executor.tier}`)
   for (const line of engineLines(diagnosis.engines)) printToStdout(makeCommandsPasteable(line))
   if (executor.reason !== undefined) printToStdout(`why         ${executor.reason}`)
-  printToStdout('')
   const rows = executor.report.map((one) => [one.state === 'enforced' ? '✓' : '✗', one.name, one.detail])
-  printToStdout(formatTable(['', 'layer', 'detail'], rows))
-  if (executor.name !== 'portable') {
+  const count = `layers      ${rows.length - missing.length} of ${rows.length} enforced; --layers lists them`
+  printToStdout(listsLayers ? `\n${formatTable(['', 'layer', 'detail'], rows)}` : count)
+  if (listsLayers && executor.name !== 'portable') {
     printToStdout(
       '\nTested with a task at 50 % of one processor. Real tasks are limited to the share that their consent allows.',
     )

@@ -48,6 +48,8 @@ const profileSchema = z
     evidence: z.array(evidenceSchema),
     /** The deadline for erasure requests, or null if there is no right to erasure. */
     erasure: z.strictObject({ withinDays: days, source: text }).nullable(),
+    /** The main controls of the regulation that no log can show. */
+    unchecked: z.array(text).optional(),
   })
   .refine(
     ({ retention }) => {
@@ -61,6 +63,25 @@ export type ComplianceProfile = z.output<typeof profileSchema>
 /** Validates a compliance profile. @throws AskeeError `audit/profile` */
 export function parseProfile(data: unknown): ComplianceProfile {
   return withErrorCode('audit/profile', 'invalid compliance rules', () => parse(data, profileSchema))
+}
+
+/** Describes each control that `checkCompliance` checks for a profile, with its source. */
+export function listControls({ retention, evidence, erasure }: ComplianceProfile): string[] {
+  const periods = retention.filter(({ leastDays, mostDays }) => leastDays > 0 || mostDays !== null)
+  return [
+    ...periods.map(({ name, leastDays, mostDays, source }) => {
+      const days = mostDays === null ? `at least ${leastDays}` : `${leastDays} to ${mostDays}`
+      return `${name}: entries stay readable for ${days} days (${source})`
+    }),
+    ...evidence.map((rule) => `${rule.name}: ${describeEvidence(rule)} (${rule.source})`),
+    ...(erasure === null ? [] : [`erasure: done within ${erasure.withinDays} days (${erasure.source})`]),
+    'legal-hold: each hold is in force until its release',
+  ]
+}
+
+function describeEvidence(rule: ComplianceProfile['evidence'][number]): string {
+  if (rule.kind === 'before') return `${rule.needs} precedes each ${rule.act}`
+  return rule.kind === 'every' ? `${rule.act} every ${rule.days} days` : `cosigned within ${rule.days} days`
 }
 
 /** The retention rule for an action and region, if any. */

@@ -49,6 +49,7 @@ export const COMPLIANCE_PROFILES: ReadonlyMap<string, ComplianceProfile> = new M
       ],
       evidence: [grantBeforeUse('consent-before-use', 'Art. 6(1)(a), Art. 7(1)')],
       erasure: { withinDays: 30, source: 'Art. 12(3): within one month' },
+      unchecked: ['personal data in tasks', 'notices to people', 'transfers abroad', 'reports of breaches'],
     },
     {
       id: 'hipaa',
@@ -64,6 +65,12 @@ export const COMPLIANCE_PROFILES: ReadonlyMap<string, ComplianceProfile> = new M
         { kind: 'cosigned', name: 'integrity', days: 30, source: '164.312(c)(1); the 30 days are ours' },
       ],
       erasure: null,
+      unchecked: [
+        'health data in tasks',
+        'business associate agreements',
+        'risk analysis',
+        'physical safeguards',
+      ],
     },
     {
       id: 'soc2',
@@ -83,6 +90,7 @@ export const COMPLIANCE_PROFILES: ReadonlyMap<string, ComplianceProfile> = new M
         { kind: 'cosigned', name: 'integrity', days: 7, source: 'CC7.2, monitoring; the 7 days are ours' },
       ],
       erasure: null,
+      unchecked: ['governance', 'risk assessment', 'change management', 'incident response', 'vendors'],
     },
   ].map((data) => [data.id, parseProfile(data)]),
 )

@@ -23,7 +23,16 @@ const finding = z.object({
 })
 
 export const complianceReportSchema = z.object({
-  profiles: z.array(z.object({ id: z.string(), title: z.string(), findings: z.array(finding) })),
+  profiles: z.array(
+    z.object({
+      id: z.string(),
+      title: z.string(),
+      findings: z.array(finding),
+      /** The controls that were checked, and the main ones that a log cannot show. Agents before 0.4.0 send neither. */
+      checked: z.array(z.string()).optional(),
+      unchecked: z.array(z.string()).optional(),
+    }),
+  ),
   /** The number of subjects under legal hold. */
   holds: auditIndexSchema,
 })

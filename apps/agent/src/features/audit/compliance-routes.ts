@@ -3,6 +3,7 @@ import {
   type ComplianceProfile,
   checkCompliance,
   countHeldSubjects,
+  listControls,
   listRemovals,
 } from '@askee/audit'
 import type { complianceRoutes } from '@askee/client'
@@ -23,7 +24,8 @@ export function createComplianceHandlers({
       const checked = []
       for (const profile of asked) {
         const findings = await checkCompliance(audit, profile, { now, region })
-        checked.push({ id: profile.id, title: profile.title, findings })
+        const { id, title, unchecked } = profile
+        checked.push({ id, title, findings, checked: listControls(profile), unchecked })
       }
       return { profiles: checked, holds: countHeldSubjects(database) }
     },

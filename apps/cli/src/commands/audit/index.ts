@@ -143,7 +143,9 @@ const regionOption = (): Option =>
 
 function createComplianceCommand(): Command {
   return createClientCommand('compliance')
-    .description('list violations of GDPR, HIPAA or SOC 2 rules in the log; exit code 1 if there are any')
+    .description(
+      'check the few controls of GDPR, HIPAA or SOC 2 that this log can show; exit code 1 on a finding',
+    )
     .option(
       '--profile <name>',
       'gdpr, hipaa or soc2; may be repeated (default: all)',
@@ -250,10 +252,17 @@ function complianceText({ profiles, holds }: ComplianceReportView): string {
       text,
     ]),
   )
-  const violations =
+  const controls = profiles.flatMap(({ id, title, checked = ['its rules for the log'], unchecked = [] }) => [
+    `${id}: ${title}`,
+    ...checked.map((control) => `  checked      ${control}`),
+    `  not checked  ${[...unchecked, 'anything else outside this log'].join(', ')}\n`,
+  ])
+  return [
+    ...controls,
     rows.length === 0
-      ? `no violations of ${profiles.map(({ title }) => title).join('; ')}`
-      : formatTable(['profile', 'rule', 'finding', alignRight('entries'), 'which', 'what'], rows)
-  if (holds === 0) return violations
-  return `${violations}\n${formatCount(holds, 'subject is', 'subjects are')} under legal hold`
+      ? 'These checks of the audit log found nothing.'
+      : formatTable(['profile', 'rule', 'finding', alignRight('entries'), 'which', 'what'], rows),
+    ...(holds === 0 ? [] : [`${formatCount(holds, 'subject is', 'subjects are')} under legal hold.`]),
+    'This is no verdict on whether you comply with a law or standard.',
+  ].join('\n')
 }
