@@ -54,9 +54,26 @@ export function decode<S extends z.ZodType>(bytes: Uint8Array, schema: S, maxByt
 export function parse<S extends z.ZodType>(value: unknown, schema: S): z.output<S> {
   const result = schema.safeParse(value)
   if (result.success) return result.data
-  const issue = result.error.issues[0]
+  // Parsed again, because an option would slow down every valid value.
+  const issue = schema.safeParse(value, { error: describeIssue }).error?.issues[0]
   const where = issue === undefined || issue.path.length === 0 ? 'the document' : issue.path.join('.')
   throw new AskeeError('codec/schema', `${where}: ${issue?.message ?? 'does not fit the schema'}`)
+}
+
+const COUNTED: Readonly<Record<string, string>> = { string: ' characters', array: ' items' }
+
+/** Words the issues that people's input causes. A schema's own message takes precedence. */
+function describeIssue(issue: z.core.$ZodRawIssue): string | undefined {
+  const unit = COUNTED[String(issue.origin)] ?? ''
+  if (issue.code === 'too_big')
+    return `expected ${issue.inclusive ? 'at most' : 'less than'} ${issue.maximum}${unit}`
+  if (issue.code === 'too_small' && unit !== '' && issue.minimum === 1) return 'must not be empty'
+  if (issue.code === 'too_small')
+    return `expected ${issue.inclusive ? 'at least' : 'more than'} ${issue.minimum}${unit}`
+  if (issue.code === 'invalid_value') return `expected ${issue.values.join(' or ')}`
+  if (issue.code === 'invalid_type')
+    return issue.input === undefined ? 'is missing' : `expected a value of type ${issue.expected}`
+  return issue.code === 'unrecognized_keys' ? undefined : 'is not written in a valid form'
 }
 
 /** Marks a number that was encoded as a float, since JavaScript does not distinguish 0.0 from 0. */

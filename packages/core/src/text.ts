@@ -1,4 +1,4 @@
-/** Formatting for messages that people read. */
+/** Parsing and formatting of the text that people write and read. */
 import type { Milliseconds } from './ids.ts'
 
 const UNITS = [
@@ -40,7 +40,67 @@ export function formatCount(number: number, one: string, many = `${one}s`): stri
   return `${number} ${number === 1 ? one : many}`
 }
 
+/** The invisible characters that ordinary text needs. In a Latin, Greek or Cyrillic word, a joiner would only disguise it. */
+const NEEDED = [
+  // Joiners in Persian, in Indic scripts and in emoji.
+  /(?<=[\p{L}\p{M}\p{Extended_Pictographic}\p{Emoji_Modifier}])(?<![\p{sc=Latn}\p{sc=Grek}\p{sc=Cyrl}])[\u200c\u200d]/u,
+  /\u200c(?=\p{sc=Arab})/u,
+  // Flags of regions, such as Scotland.
+  /\u{1f3f4}[\u{e0061}-\u{e007a}]{5}\u{e007f}/u,
+]
+const INVISIBLE = new RegExp(
+  String.raw`(${NEEDED.map(({ source }) => source).join('|')})|[\p{C}\p{Zl}\p{Zp}]`,
+  'gu',
+)
+
+/** Replaces each control or invisible character, except where spelling or an emoji needs it. */
+export function replaceInvisible(text: string, replace: (character: string) => string): string {
+  return text.replace(INVISIBLE, (character, needed?: string) => needed ?? replace(character))
+}
+
 /** Escapes control and invisible characters, so that untrusted text is safe to print. */
 export function escapeTerminalText(text: string): string {
-  return text.replace(/[\p{Cc}\p{Cf}\p{Co}\p{Cn}]/gu, (c) => `\\u{${c.codePointAt(0)?.toString(16)}}`)
+  return replaceInvisible(text, (c) => `\\u{${c.codePointAt(0)?.toString(16)}}`)
+}
+
+/** Completes an address as a browser shows it, such as `münchen.example/über`, to an https URL in ASCII. Other text is unchanged. */
+export function completeWebAddress(text: string): string {
+  const typed = text.trim()
+  const address = /^[^\s/:@.][^\s/:@]*\.[^\s/:@]+(:\d+)?(\/|$)/.test(typed) ? `https://${typed}` : typed
+  try {
+    return /^[!-~]*$/.test(address) ? address : new URL(address).href
+  } catch {
+    return text
+  }
+}
+
+export type TextEncoding = 'utf-8' | 'utf-16le' | 'utf-16be'
+
+/** Detects UTF-16 from the start of a file, by its byte order mark or its zero bytes. */
+export function detectEncoding(start: Uint8Array): TextEncoding {
+  const [first, second] = start
+  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le'
+  if ((first === 0xfe && second === 0xff) || (first === 0 && Boolean(second))) return 'utf-16be'
+  const zeros = (parity: number) =>
+    start.subarray(0, 4096).filter((byte, i) => byte === 0 && i % 2 === parity)
+  const [even, odd] = [zeros(0).length, zeros(1).length]
+  if (odd > 4 * even + 4) return 'utf-16le'
+  return even > 4 * odd + 4 ? 'utf-16be' : 'utf-8'
+}
+
+/**
+ * Decodes a user's text file, and drops its byte order mark.
+ * @param onGuess called if the file is neither UTF-8 nor UTF-16, and is therefore read as Windows-1252
+ */
+export function decodeText(
+  bytes: Uint8Array,
+  encoding = detectEncoding(bytes),
+  onGuess?: () => void,
+): string {
+  try {
+    return new TextDecoder(encoding, { fatal: encoding === 'utf-8' }).decode(bytes)
+  } catch {
+    onGuess?.()
+    return new TextDecoder('windows-1252').decode(bytes)
+  }
 }

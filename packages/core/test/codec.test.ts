@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import { decode, encode } from '../src/index.ts'
+import { decode, encode, parse } from '../src/index.ts'
 
 const bytes = (hex: string): Uint8Array => new Uint8Array(Buffer.from(hex, 'hex'))
 const refusal = (hex: string): unknown => {
@@ -38,4 +38,16 @@ describe('decoding', () => {
     }
     for (const [form, hex] of Object.entries(forms)) expect(refusal(hex), form).toMatch(/^codec\//)
   })
+})
+
+it.each([
+  [z.string().max(3), 'four', 'expected at most 3 characters'],
+  [z.string().min(1), '', 'must not be empty'],
+  [z.number().positive(), 0, 'expected more than 0'],
+  [z.string().regex(/^[a-z]+$/), 'A', 'is not written in a valid form'],
+  [z.string().regex(/^[a-z]+$/, 'expected letters'), 'A', 'expected letters'],
+  [z.enum(['on', 'off']), 'yes', 'expected on or off'],
+  [z.string(), undefined, 'is missing'],
+])('CLI-1 names the field and its problem in plain words (%#)', (field, name, problem) => {
+  expect(() => parse({ name }, z.object({ name: field }))).toThrow(`name: ${problem}`)
 })

@@ -41,9 +41,17 @@ describe('domain names', () => {
     },
   )
 
-  it.each(['10.0.0.1', '127.1', '0x7f.1', '[::1]', 'localhost', 'https://uni.example/', 'a b.example', ''])(
-    'DIS-2 rejects an invalid name: %s',
-    (text) => expect(captureError(() => parseDomainName(text)).code).toBe('domain/name'),
+  it.each([
+    '10.0.0.1',
+    '127.1',
+    '0x7f.1',
+    '[::1]',
+    'localhost',
+    'https://uni.example/lab',
+    'a b.example',
+    '',
+  ])('DIS-2 rejects an invalid name: %s', (text) =>
+    expect(captureError(() => parseDomainName(text)).code).toBe('domain/name'),
   )
 })
 

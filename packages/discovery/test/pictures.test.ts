@@ -138,3 +138,12 @@ describe('QR code images', () => {
     expect(readLinkFromFile(new Uint8Array(readFileSync(path)))).toBe('ASKEE://JOIN/1/INTERLACED')
   })
 })
+
+it.each([
+  ['black', 0],
+  ['white', 255],
+])('DIS-4 reads a %s code on a transparent background', (_, ink) => {
+  const code = PNG.sync.read(Buffer.from(renderQrPng(LINK)))
+  for (let at = 0; at < code.data.length; at += 4) code.data.set([ink, ink, ink, 255 - code.data[at]!], at)
+  expect(readLinkFromFile(PNG.sync.write(code))).toBe(LINK)
+})

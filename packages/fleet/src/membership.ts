@@ -13,10 +13,10 @@ import {
   type Startable,
   toHex,
 } from '@askee/core'
+import { decodeText } from '@askee/core/text'
 import { HOUR } from '@askee/core/units'
 import { markAsCloned, type NodeContext, openStateFile } from '@askee/data-directory'
 import { formatRulesFile, parseRulesFile, type Rules } from '@askee/governor/rules'
-import { decodeTextFile } from '@askee/keys'
 import { z } from 'zod'
 import { callFleetServer } from './connection.ts'
 import {
@@ -224,7 +224,7 @@ export function createFleetMembership(base: NodeContext, parts: FleetMembershipC
   }
 
   const codeInFile = async (): Promise<string | null> =>
-    codeFile === undefined ? null : decodeTextFile(await readFile(codeFile)).trim()
+    codeFile === undefined ? null : decodeText(await readFile(codeFile)).trim()
 
   /** Whether this machine, of which a copy runs on the host `copyOn`, should become a new node and can then join again. */
   const shouldSeparate = async (fleet: Membership, copyOn: string): Promise<boolean> => {

@@ -1,3 +1,4 @@
+export { /** @deprecated */ decodeText as decodeTextFile } from '@askee/core/text'
 export { /** @deprecated */ MAX_WRAPPABLE_SECRET_BYTES as MAX_SECRET_BYTES } from './device-key/device-key.ts'
 export { /** @deprecated */ deviceKeyFromSecret as wrapUnderSecret } from './device-key/in-memory.ts'
 export type { /** @deprecated */ PassphraseDeviceKeyInit as PassphraseInit } from './device-key/passphrase.ts'

@@ -1,7 +1,7 @@
-type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be'
+import type { TextEncoding } from '@askee/core/text'
 
-/** Detects a text file's encoding. UTF-16 is recognized by its byte order mark or by zero bytes. */
-function encodingOf(bytes: Uint8Array): Encoding {
+/** Detects the encoding of a passphrase file. Locked keys depend on this rule, so it cannot follow `detectEncoding`. */
+function encodingOf(bytes: Uint8Array): TextEncoding {
   if (bytes[0] === 0xff && bytes[1] === 0xfe) return 'utf-16le'
   if (bytes[0] === 0xfe && bytes[1] === 0xff) return 'utf-16be'
   let [even, odd] = [0, 0]
@@ -13,17 +13,9 @@ function encodingOf(bytes: Uint8Array): Encoding {
   return odd >= even ? 'utf-16le' : 'utf-16be'
 }
 
-/**
- * Decodes a text file that holds ASCII data, such as a key share or a link. Non-ASCII characters in a legacy code page become
- * U+FFFD, so never use this function to read a passphrase.
- */
-export function decodeTextFile(bytes: Uint8Array): string {
-  return new TextDecoder(encodingOf(bytes)).decode(bytes)
-}
-
 /** The first line of a UTF-8 or UTF-16 file, without BOM and line ending. Undefined if decoding would lose bytes. */
 export function decodeFirstLine(bytes: Uint8Array): string | undefined {
-  const [line = ''] = decodeTextFile(bytes).split('\n')
+  const [line = ''] = new TextDecoder(encodingOf(bytes)).decode(bytes).split('\n')
   // A literal U+FFFD means that another program already lost the original character.
   return line.includes('\ufffd') ? undefined : line.replace(/\r$/, '')
 }

@@ -2,6 +2,7 @@
 import { AskeeError, errorCode } from '@askee/core'
 import { decodePicture, type Pixels } from '@askee/discovery/pictures'
 import jpeg from 'jpeg-js'
+import { convertToSrgb } from './color.ts'
 import { PROJECT_LIMITS } from './content.ts'
 
 const QUALITY = 78
@@ -19,7 +20,9 @@ export function convertPicture(file: Uint8Array, maxPixels?: number): Uint8Array
   const [width, height] = orientation > 4 ? [source.height, source.width] : [source.width, source.height]
   let scale = Math.min(1, pictureWidth / width, pictureHeight / height)
   for (;;) {
-    const { data } = jpeg.encode(orient(shrink(source, scale), orientation), QUALITY)
+    const small = shrink(source, scale)
+    convertToSrgb(small.data, source)
+    const { data } = jpeg.encode(orient(small, orientation), QUALITY)
     if (data.length <= pictureBytes) return new Uint8Array(data)
     scale *= 0.92 * Math.sqrt(pictureBytes / data.length)
   }
@@ -36,7 +39,7 @@ function decode(file: Uint8Array, maxPixels: number | undefined): Pixels {
   throw new AskeeError('project/picture', `This picture cannot be used: ${problem}.`)
 }
 
-/** Averages the source pixels under each new pixel, on a white background. */
+/** Averages the source pixels under each new pixel. */
 function shrink(source: Pixels, scale: number): Pixels {
   const [width, height] = [source.width, source.height].map((size) =>
     Math.max(1, Math.round(size * scale)),
@@ -49,8 +52,7 @@ function shrink(source: Pixels, scale: number): Pixels {
     const row = Math.floor((y * height) / source.height) * width
     for (let x = 0; x < source.width; x++, from += 4) {
       const to = 4 * (row + Math.floor((x * width) / source.width))
-      const alpha = (source.data[from + 3] as number) / 255
-      for (let c = 0; c < 3; c++) add(to + c, 255 + alpha * ((source.data[from + c] as number) - 255))
+      for (let c = 0; c < 3; c++) add(to + c, source.data[from + c] as number)
       add(to + 3, 1)
     }
   }

@@ -1,5 +1,7 @@
+import { crc32, deflateSync } from 'node:zlib'
 import { errorCode } from '@askee/core'
 import { chooseCaseCount, seededRandom } from '@askee/core/testing'
+import jpeg from 'jpeg-js'
 import { expect, it } from 'vitest'
 import { PROJECT_LIMITS } from '../src/content.ts'
 import { convertPicture } from '../src/picture.ts'
@@ -71,4 +73,97 @@ it('DSK-5 converts or refuses every mutated picture', () => {
     }
   }
   expect(outcomes).toEqual(new Set(['converted', 'project/picture']))
+})
+
+/** Returns the color of the published picture near its top left corner. */
+function publishedColor(file: Uint8Array): number[] {
+  const { width, data } = jpeg.decode(convertPicture(file))
+  return [...data.subarray(4 * (8 * width + 8)).subarray(0, 3)]
+}
+
+function near(...color: number[]): unknown[] {
+  return color.map((value) => expect.closeTo(value, -1))
+}
+
+function withChunk(png: Buffer, type: string, data: Buffer): Buffer {
+  const chunk = Buffer.concat([Buffer.alloc(4), Buffer.from(type), data, Buffer.alloc(4)])
+  chunk.writeUInt32BE(data.length)
+  chunk.writeUInt32BE(crc32(chunk.subarray(4, -4)), chunk.length - 4)
+  return Buffer.concat([png.subarray(0, 33), chunk, png.subarray(33)])
+}
+
+function withSegment(file: Uint8Array, marker: number, data: Buffer): Buffer {
+  const header = Buffer.of(0xff, marker, (data.length + 2) >> 8, (data.length + 2) & 0xff)
+  return Buffer.concat([file.subarray(0, 2), header, data, file.subarray(2)])
+}
+
+/** A minimal ICC profile with the primaries and the tone curve of Display P3. */
+function displayP3(): Buffer {
+  const fixed = (start: string, ...values: number[]) =>
+    Buffer.concat([
+      Buffer.from(start),
+      Buffer.from(Int32Array.from(values, (v) => v * 65_536).buffer).swap32(),
+    ])
+  const curve = fixed('para\0\0\0\0\0\x03\0\0', 2.4, 0.9479, 0.0521, 0.0774, 0.0405)
+  const tags = Object.entries({
+    rXYZ: fixed('XYZ \0\0\0\0', 0.5151, 0.2412, -0.0011),
+    gXYZ: fixed('XYZ \0\0\0\0', 0.292, 0.6922, 0.0419),
+    bXYZ: fixed('XYZ \0\0\0\0', 0.1571, 0.0666, 0.7841),
+    rTRC: curve,
+    gTRC: curve,
+    bTRC: curve,
+  })
+  const profile = Buffer.alloc(512)
+  for (const [i, [name, data]] of tags.entries()) {
+    profile.write(name, 132 + 12 * i)
+    profile.writeUInt32BE(256 + 32 * i, 136 + 12 * i)
+    profile.set(data, 256 + 32 * i)
+  }
+  return profile
+}
+
+it.each([
+  ['white', [255, 255, 255, 255], 64],
+  ['pale and translucent', [240, 240, 220, 160], 64],
+  ['blue', [0, 60, 200, 255], 255],
+] as const)('DSK-5 puts a %s logo on a background that shows it', (_, color, background) => {
+  const logo = createPng(64, 32, (x) => (x > 32 && x < 56 ? color : [0, 0, 0, 0]))
+  expect(publishedColor(logo)).toEqual(near(background, background, background))
+})
+
+it('DSK-5 applies the color profile of a PNG or JPEG, and ignores a damaged one', () => {
+  // Display P3 stores the pure red of sRGB as this color.
+  const red = createPng(16, 16, () => [234, 51, 35, 255])
+  const inPng = (packed: Buffer) => withChunk(red, 'iCCP', Buffer.concat([Buffer.from('P3\0\0'), packed]))
+  const segment = Buffer.concat([Buffer.from('ICC_PROFILE\0\x01\x01'), displayP3()])
+  expect(publishedColor(inPng(deflateSync(displayP3())))).toEqual([
+    ...near(255),
+    expect.closeTo(0, -1.5),
+    expect.closeTo(0, -1.5),
+  ])
+  expect(publishedColor(withSegment(convertPicture(red), 0xe2, segment))[1]).toBeLessThan(20)
+  for (const damaged of [Buffer.from('not deflated'), deflateSync(displayP3().subarray(0, 300))])
+    expect(publishedColor(inPng(damaged))).toEqual(near(234, 51, 35))
+})
+
+it('DSK-5 applies the gamma and the orientation of a PNG', () => {
+  const gray = createPng(32, 16, () => [55, 55, 55, 255])
+  expect(publishedColor(withChunk(gray, 'gAMA', Buffer.from('000186a0', 'hex')))).toEqual(near(128, 128, 128))
+  const sideways = Buffer.from('4d4d002a00000008000101120003000000010006000000000000', 'hex')
+  expect(inspectJpeg(convertPicture(withChunk(gray, 'eXIf', sideways))).width).toBe(16)
+})
+
+it('DSK-5 reads a JPEG that stores red, green and blue directly', () => {
+  // The luma and the two chroma values of this gray are 200, 128 and 128.
+  const gray = convertPicture(createPng(16, 16, () => [200, 200, 200, 255]))
+  const adobe = Buffer.from('Adobe\0\x64\0\0\0\0\0')
+  expect(publishedColor(withSegment(gray, 0xee, adobe))).toEqual(near(200, 128, 128))
+})
+
+it('DSK-5 reads a picture without its end marker, but not one that lacks pixels', () => {
+  const photograph = convertPicture(createNoisyPng(64, 64))
+  expect(convertPicture(CORNER.subarray(0, -12))).toEqual(convertPicture(CORNER))
+  expect(convertPicture(photograph.subarray(0, -2))).toEqual(convertPicture(photograph))
+  for (const file of [CORNER.subarray(0, -30), photograph.subarray(0, -500)])
+    expect(() => convertPicture(file)).toThrow('it is damaged')
 })

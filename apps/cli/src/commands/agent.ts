@@ -301,8 +301,8 @@ async function loadNetworkConfig(options: NetworkOptions): Promise<Pick<AgentIni
 
 async function readPem(path: string): Promise<string> {
   // Imported lazily, because it brings all of the researcher's package for jobs.
-  const { readFileArgument } = await import('./files.ts')
-  return Buffer.from(await readFileArgument(path)).toString()
+  const { readTextArgument } = await import('./files.ts')
+  return readTextArgument(path)
 }
 
 function announced(text: string, previous: readonly string[] = []): string[] {

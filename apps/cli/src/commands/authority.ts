@@ -10,7 +10,7 @@ import {
   PASSPHRASE_FILE_HELP,
   toDeviceKeyChoice,
 } from './device-key.ts'
-import { readFileArgument, writeFileArgument } from './files.ts'
+import { readFileArgument, readTextArgument, writeFileArgument } from './files.ts'
 import { createCommaListParser, createCommandGroup, JSON_OPTION } from './options.ts'
 
 export function authorityCommand(): Command {
@@ -175,7 +175,7 @@ function createAuthorityVerifyCommand(): Command {
     .action(
       async (directory: string, file: string, options: JsonOption & { capability?: NodeCapability }) => {
         const { verifyIssuedCertificate } = await import('@askee/agent/authority')
-        const pem = Buffer.from(await readFileArgument(file)).toString('latin1')
+        const pem = await readTextArgument(file)
         const verified = await verifyIssuedCertificate(directory, pem, options.capability)
         const { node, capabilities, serial, notAfter } = verified
         if (options.json === true) return printJson({ node, capabilities, serial, notAfter })

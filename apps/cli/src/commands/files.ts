@@ -1,7 +1,16 @@
 import { writeFile } from 'node:fs/promises'
 import { toFileError } from '@askee/core'
+import { decodeText, escapeTerminalText } from '@askee/core/text'
+import { readFileArgument } from '@askee/jobs'
+import { printNote } from '../terminal/output.ts'
 
 export { createUnreadableFileError, readFileArgument } from '@askee/jobs'
+
+/** Reads a text file that the command line names, in any encoding that Windows programs save. */
+export async function readTextArgument(path: string): Promise<string> {
+  const guessed = `${escapeTerminalText(path)} is not in UTF-8, and is read as Windows-1252`
+  return decodeText(await readFileArgument(path), undefined, () => printNote(guessed))
+}
 
 /**
  * Writes a file that the command line names.

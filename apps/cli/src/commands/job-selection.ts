@@ -67,19 +67,12 @@ export interface JobFilters {
 }
 
 export function addJobFilters(command: Command): Command {
+  const parse = command.name() === 'delete' ? parseUnambiguousMoment : parseMoment
   return command
     .addOption(new Option('--state <state...>', 'only jobs in these states').choices(JOB_STATES))
     .option('--owner <account>', 'only jobs that this account submitted')
-    .option(
-      '--since <time>',
-      'only jobs submitted since a date or within a time: 2026-03-01, 7d',
-      parseMoment,
-    )
-    .option(
-      '--older-than <time>',
-      'only jobs that ended before a date or longer ago: 2026-03-01, 30d',
-      parseMoment,
-    )
+    .option('--since <time>', 'only jobs submitted since a date or within a time: 2026-03-01, 7d', parse)
+    .option('--older-than <time>', 'only jobs that ended before a date or longer ago: 2026-03-01, 30d', parse)
 }
 
 export function matchesFilters(job: QueuedJob, { state, owner, since = 0, olderThan }: JobFilters): boolean {
@@ -91,6 +84,12 @@ export function matchesFilters(job: QueuedJob, { state, owner, since = 0, olderT
     job.submitted >= since &&
     (olderThan === undefined || isOld(olderThan))
   )
+}
+
+/** Refuses a lone `m`, which other programs read as months. */
+function parseUnambiguousMoment(text: string): number {
+  if (!/^[^hs]*m[^ihs]*$/i.test(text) || parseDuration(text) === 0) return parseMoment(text)
+  throw new InvalidArgumentError('m could mean minutes or months: write minutes as 5min, and a month as 30d')
 }
 
 /** Parses a local date, or a duration that is counted back from now. */

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { AskeeError } from '@askee/core'
+import { completeWebAddress } from '@askee/core/text'
 import type { Command } from 'commander'
 import { EXIT_CODES, usageError } from '../exit.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
@@ -82,6 +83,8 @@ export async function resolveInvitation(invitation: string): Promise<string> {
     const link = findInvitationLink(invitation)
     if (link !== undefined) return link
     if (isDomainLike(invitation) && !INVITATION_FILE.test(invitation)) return invitation
+    const address = completeWebAddress(invitation)
+    if (address.startsWith('https://') && !INVITATION_FILE.test(invitation)) return resolveInvitation(address)
     throw usageError(
       `"${invitation}" is not a file, a domain or an invitation. An invitation link begins with askee://join/. Put it in quotation marks, because it contains a ?.`,
     )

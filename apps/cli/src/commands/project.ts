@@ -1,6 +1,6 @@
 import type { OwnProjectView, ProjectView } from '@askee/client'
 import { toBase64 } from '@askee/core'
-import { formatCount, formatDuration } from '@askee/core/text'
+import { completeWebAddress, formatCount, formatDuration } from '@askee/core/text'
 import { type NewsItem, PROJECT_LIMITS, type Profile } from '@askee/projects/content'
 import { Command } from 'commander'
 import { usageError } from '../exit.ts'
@@ -8,7 +8,7 @@ import { printHint } from '../terminal/hints.ts'
 import { escapeTerminalText, printResult } from '../terminal/output.ts'
 import { formatLocalTime } from '../terminal/time.ts'
 import { type ClientOptions, createClient, createClientCommand } from './client.ts'
-import { readFileArgument } from './files.ts'
+import { readFileArgument, readTextArgument } from './files.ts'
 
 interface SetOptions extends ClientOptions {
   about?: string
@@ -37,13 +37,13 @@ function setCommand(): Command {
       `a few paragraphs of plain text, at most ${PROJECT_LIMITS.aboutLength} characters`,
     )
     .option('--about-file <file>', 'the same from a file, with blank lines between paragraphs')
-    .option('--website <address>', 'an https address')
+    .option('--website <address>', 'an https address', completeWebAddress)
     .option('--no-website', 'remove the website')
     .option('--picture <file>', 'a PNG or JPEG picture; it is shrunk and loses its metadata')
     .option('--no-picture', 'remove the picture')
     .action(async (options: SetOptions) => {
       const { aboutFile, website, picture } = options
-      const about = aboutFile === undefined ? options.about : unwrap(await readFileArgument(aboutFile))
+      const about = aboutFile === undefined ? options.about : await readParagraphs(aboutFile)
       if ([about, website, picture].every((value) => value === undefined))
         throw usageError('name what to change: --about, --about-file, --website or --picture')
       const project = await createClient(options).setProfile({
@@ -105,8 +105,10 @@ function listCommand(): Command {
 }
 
 /** Joins the lines of each paragraph of a text file. */
-function unwrap(file: Uint8Array): string {
-  const paragraphs = new TextDecoder().decode(file).split(/\n\s*\n/)
+async function readParagraphs(path: string): Promise<string> {
+  const text = await readTextArgument(path)
+  if (/\0|^\{\\rtf|^%PDF/.test(text)) throw usageError(`${path} is not plain text: save it as text in UTF-8`)
+  const paragraphs = text.replace(/\r\n?/g, '\n').split(/\n\s*\n/)
   return paragraphs.map((paragraph) => paragraph.replace(/\s+/g, ' ')).join('\n')
 }
 

@@ -16,7 +16,7 @@ import {
   storedTufRootPath,
 } from '../update/installation.ts'
 import { type ClientOptions, createClient } from './client.ts'
-import { readFileArgument } from './files.ts'
+import { readTextArgument } from './files.ts'
 import { defaultDataDirectory, JSON_OPTION } from './options.ts'
 
 interface UpdateOptions extends ClientOptions {
@@ -97,7 +97,7 @@ function newVersion(found: { newest: string; bytes: number | null; notes: string
 
 /** Reads the root metadata of The Update Framework (TUF), against which releases are verified. */
 async function trustedRoot(path: string | undefined): Promise<string> {
-  if (path !== undefined) return Buffer.from(await readFileArgument(path)).toString()
+  if (path !== undefined) return readTextArgument(path)
   throw new AskeeError(
     'update/no-root',
     'This Askee was built without the root that releases are signed under. If its maintainers gave you one: askee update --root FILE',

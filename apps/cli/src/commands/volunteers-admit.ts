@@ -12,7 +12,7 @@ import { formatCount } from '../terminal/count.ts'
 import { extractAgentOptions, makeCommandsPasteable, printNpxHint } from '../terminal/hints.ts'
 import { printNote, printResult } from '../terminal/output.ts'
 import { type ClientOptions, createClient, createClientCommand } from './client.ts'
-import { readFileArgument } from './files.ts'
+import { readTextArgument } from './files.ts'
 import { describeStanding } from './volunteers-standing.ts'
 
 const NODE_HELP = 'its id, at least 6 characters of it, or your label for it'
@@ -134,7 +134,7 @@ function createAdmitCommand(): Command {
       ) => {
         const client = createClient(options)
         const file = options.fleetRoot
-        const fleetRoot = file === false ? null : file && Buffer.from(await readFileArgument(file)).toString()
+        const fleetRoot = file === false ? null : file && (await readTextArgument(file))
         const isQuery = mode === undefined && fleetRoot === undefined
         const admission = await (isQuery ? client.admission() : client.setAdmission({ mode, fleetRoot }))
         const fleet =

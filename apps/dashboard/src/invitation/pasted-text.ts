@@ -1,3 +1,5 @@
+import { completeWebAddress } from '@askee/core/text'
+
 /** Longest text that the agent searches for a link. */
 const MAX_LENGTH = 16_384
 /** How many characters before the link are kept when a long text is cut, so that an opening quotation mark is not lost. */
@@ -13,7 +15,8 @@ export function extractDomainIfUrl(text: string): string {
 
 /** Appends `#askee` to a typed https address, which makes the agent fetch the address as an invitation page. */
 export function appendInvitationFragment(text: string): string {
-  return /^\s*https:\/\/[^\s?#]+\s*$/i.test(text) ? `${text.trim()}#askee` : text
+  const address = text.includes('/') ? completeWebAddress(text) : text
+  return /^https:\/\/[^\s?#]+$/i.test(address) ? `${address}#askee` : text
 }
 
 /** Truncates a long message to the part around its invitation link. The agent then extracts the link from that part. */

@@ -1,4 +1,6 @@
 import { AskeeError } from '@askee/core'
+import { flattenPixels } from '@askee/core/pixels'
+import { decodeText } from '@askee/core/text'
 import { decodeQR } from 'qr/decode.js'
 
 /** Maximum size of an image file, the same as in `askee join`. */
@@ -20,8 +22,7 @@ const MAX_TEXT_BYTES = 1024 * 1024
 export async function readInvitationFile(file: Blob): Promise<string> {
   await assertPictureSize(file)
   const picture = await createImageBitmap(file).catch(async (cause: unknown) => {
-    // Zero bytes are dropped, so that an ASCII link in a UTF-16 file is found too.
-    const text = file.size > MAX_TEXT_BYTES ? '' : (await file.text()).replaceAll('\0', '')
+    const text = file.size > MAX_TEXT_BYTES ? '' : decodeText(new Uint8Array(await file.arrayBuffer()))
     if (/askee:/i.test(text)) return text
     throw new AskeeError('picture/not-a-picture', 'the browser cannot read it', {}, { cause })
   })
@@ -71,11 +72,9 @@ export function decodeQrFrame(
   canvas.height = Math.max(1, Math.round(height))
   const context = canvas.getContext('2d', { willReadFrequently: true })
   if (context === null) return undefined
-  // Treat transparent areas as white paper.
-  context.fillStyle = '#fff'
-  context.fillRect(0, 0, canvas.width, canvas.height)
   context.drawImage(frame, 0, 0, canvas.width, canvas.height)
   const { data } = context.getImageData(0, 0, canvas.width, canvas.height)
+  flattenPixels(data)
   try {
     return decodeQR({ width: canvas.width, height: canvas.height, data }, { format: 'RGBA', ...effort })
   } catch {

@@ -1,4 +1,5 @@
 import { AskeeError } from '@askee/core'
+import { flattenPixels } from '@askee/core/pixels'
 import { PROJECT_LIMITS } from '@askee/projects/content'
 import { assertPictureSize } from '../invitation/read-code.ts'
 
@@ -21,12 +22,13 @@ export async function shrinkPicture(file: Blob): Promise<string> {
   canvas.width = Math.max(1, Math.round(picture.width * scale))
   canvas.height = Math.max(1, Math.round(picture.height * scale))
   const context = canvas.getContext('2d') as CanvasRenderingContext2D
-  // JPEG has no transparency.
-  context.fillStyle = '#fff'
-  context.fillRect(0, 0, canvas.width, canvas.height)
   context.imageSmoothingQuality = 'high'
   context.drawImage(picture, 0, 0, canvas.width, canvas.height)
   picture.close()
+  // JPEG has no transparency.
+  const pixels = context.getImageData(0, 0, canvas.width, canvas.height)
+  flattenPixels(pixels.data)
+  context.putImageData(pixels, 0, 0)
   return canvas.toDataURL('image/jpeg', 0.95)
 }
 

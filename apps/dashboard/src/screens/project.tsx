@@ -1,5 +1,6 @@
 import type { ControlClient, OwnProjectView } from '@askee/client'
 import { AskeeError } from '@askee/core'
+import { completeWebAddress } from '@askee/core/text'
 import { aboutSchema, newsTextSchema, PROJECT_LIMITS, websiteSchema } from '@askee/projects/content'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
@@ -57,7 +58,7 @@ function ProfileForm({
   const [picture, setPicture] = useState<string | null>()
   const published = usePicture(profile?.picture)
   const save = async (agent: ControlClient): Promise<void> => {
-    const address = website.trim() || null
+    const address = completeWebAddress(website) || null
     if (!websiteSchema.nullable().safeParse(address).success) throw new AskeeError('project/website', website)
     if (!aboutSchema.safeParse(about).success) throw new AskeeError('project/paragraphs', '')
     await agent.setProfile({ about, website: address, picture: picture && base64Of(picture) })

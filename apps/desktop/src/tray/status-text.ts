@@ -1,3 +1,4 @@
+import { replaceInvisible } from '@askee/core/text'
 import { describeWorkState, type Messages, type StatusText } from '@askee/dashboard/i18n'
 import type { AgentStatus } from '../agent/status.ts'
 
@@ -24,7 +25,9 @@ export function quoteRequesterName(name: string, messages: Messages): string {
 
 /** Removes control and bidirectional characters, and truncates the text. */
 export function sanitize(text: string, maxLength: number): string {
-  const line = text.replace(/[\p{C}\p{Zl}\p{Zp}]+/gu, ' ').trim()
+  const line = replaceInvisible(text, () => ' ')
+    .replace(/ +/g, ' ')
+    .trim()
   const characters = [...line]
   return characters.length <= maxLength ? line : `${characters.slice(0, maxLength - 1).join('')}…`
 }

@@ -1,11 +1,12 @@
 import { createHash } from 'node:crypto'
 import type { FileHandle } from 'node:fs/promises'
 import type { Timestamp } from '@askee/core'
+import { decodeText, detectEncoding, type TextEncoding } from '@askee/core/text'
 import { z } from 'zod'
 import type { BehavioralEvent } from '../monitor/records.ts'
 import { firstInvalidLineNumber, isJsonLines, parseJsonDocument, parseJsonLine } from './content.ts'
 import { parseEvent } from './event.ts'
-import { decodeText, detectEncoding, type Encoding, endOfLastLine } from './text.ts'
+import { endOfLastLine } from './text.ts'
 
 /** The read position in one file. */
 export const telemetryFileStateSchema = z.object({
@@ -77,7 +78,7 @@ async function readLines(
   reader: FileReader,
   file: FileHandle,
   state: TelemetryFileState,
-  encoding: Encoding,
+  encoding: TextEncoding,
   size: number,
 ): Promise<TelemetryFileState> {
   let { position, lines } = state

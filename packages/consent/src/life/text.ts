@@ -1,3 +1,4 @@
+import { replaceInvisible } from '@askee/core/text'
 import { HOUR } from '@askee/core/units'
 import { type ConsentTerms, type DataCategory, flattenLimits, type TaskKind } from '../terms.ts'
 import { digestOfText } from '../token/jws.ts'
@@ -189,7 +190,7 @@ function signerNote({ author, requester, name, domain }: Requester): string {
 
 /** Replaces control characters, so that a requester cannot inject lines into the text. */
 function oneLine(text: string): string {
-  return text.replace(/[\p{C}\p{Zl}\p{Zp}]/gu, '�')
+  return replaceInvisible(text, () => '�')
 }
 
 /** Formats a duration without rounding, so that the text states exactly what is granted. */

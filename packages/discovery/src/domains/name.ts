@@ -14,7 +14,12 @@ const OTHER = new RegExp(
 
 /** A quick test of whether user input could be a domain name. `parseDomainName` does the full validation. */
 export function isDomainLike(text: string): boolean {
-  return text.length <= 256 && /^[^\s/:?#@\\]+\.[^\s/:?#@\\.]{2,}\.?$/u.test(text.trim())
+  return text.length <= 256 && /^[^\s/:?#@\\]+\.[^\s/:?#@\\.]{2,}\.?$/u.test(hostOf(text))
+}
+
+/** Removes what a browser's address bar adds to a domain name. */
+function hostOf(text: string): string {
+  return text.trim().replace(/^https?:\/\/|\/$/gi, '')
 }
 
 /**
@@ -22,7 +27,7 @@ export function isDomainLike(text: string): boolean {
  * @throws AskeeError `domain/name`, `domain/look-alike`
  */
 export function parseDomainName(text: string): string {
-  const name = isDomainLike(text) ? domainToASCII(text.trim().replace(/\.$/, '')) : ''
+  const name = isDomainLike(text) ? domainToASCII(hostOf(text).replace(/\.$/, '')) : ''
   if (!NAME.test(name)) {
     const problem = 'This is not an internet domain name. A domain name looks like example.org.'
     throw domainError('domain/name', problem)

@@ -1,5 +1,7 @@
+import { isUtf8 } from 'node:buffer'
 import { inflateSync } from 'node:zlib'
-import { decodeTextFile } from '@askee/keys'
+import { flattenPixels } from '@askee/core/pixels'
+import { decodeText, detectEncoding } from '@askee/core/text'
 import jpeg from 'jpeg-js'
 import { PNG } from 'pngjs'
 import decodeQR from 'qr/decode.js'
@@ -12,17 +14,24 @@ export const MAX_PICTURE_BYTES = 32 * 1024 * 1024
 const MAX_PIXELS = 64e6
 /** Maximum number of scans (passes over the image) in a JPEG file. Photographs have about ten, and each is costly to decode. */
 const MAX_SCANS = 100
+const MAX_PROFILE_BYTES = 4 * 1024 * 1024
+const PNG_END = Buffer.from('0000000049454e44ae426082', 'hex')
+const JPEG_END = Buffer.of(0xff, 0xd9)
 const PNG_SIGNATURE = '\u0089PNG\r\n\u001a\n'
 /** Matches a volunteer's readiness code, which may be wrapped and quoted, up to the end of its paragraph. */
 const READINESS_CODE = /askee:\/\/ready\/[\w/]+(?:\r?\n[> ]*\w+){0,100}/i
 
-/** An image in RGBA. */
+/** An opaque image in RGBA. */
 export interface Pixels {
   readonly width: number
   readonly height: number
   readonly data: Uint8Array
-  /** A JPEG's EXIF segment, from the last byte of its identifier. */
-  readonly exifBuffer?: Uint8Array
+  /** The EXIF segment, from the last byte of its identifier. */
+  readonly exifBuffer?: Uint8Array | undefined
+  /** The ICC color profile. */
+  readonly profile?: Buffer | undefined
+  /** A PNG's gamma, or 0 if it states none. */
+  readonly gamma?: number
 }
 
 /** Common unsupported formats, by their magic bytes. */
@@ -86,65 +95,91 @@ function pngPixels(bytes: Uint8Array, maxPixels: number): Pixels {
   const [width, height] = [view.getUint32(16), view.getUint32(20)]
   if (width * height > maxPixels) throw tooLarge(`${width} × ${height} pixels`)
   try {
-    return PNG.sync.read(trimBoundedPng(bytes))
+    const { png, ...metadata } = scanPng(bytes)
+    const pixels = PNG.sync.read(png)
+    flattenPixels(pixels.data)
+    return { ...pixels, ...metadata }
   } catch (cause) {
     throw broken(cause)
   }
 }
 
 /**
- * Returns a PNG up to its end marker, because pngjs refuses appended data. Rejects the decompression bombs that pngjs would
+ * Returns a PNG's metadata, and the file with exactly one end marker, because pngjs refuses any other ending. Rejects the decompression bombs that pngjs would
  * miss: a second header, or oversized interlaced data.
  */
-function trimBoundedPng(bytes: Uint8Array): Buffer {
-  let png = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+function scanPng(bytes: Uint8Array): Pick<Pixels, 'exifBuffer' | 'profile'> & { png: Buffer } {
+  const png = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   const pixels: Uint8Array[] = []
-  for (let at = 8, next = 0; at + 12 <= png.length; at = next) {
+  let [exifBuffer, packed]: (Buffer | undefined)[] = []
+  let at = 8
+  for (let next = 0; at + 12 <= png.length; at = next) {
     next = at + 12 + png.readUInt32BE(at)
     const type = png.toString('latin1', at + 4, at + 8)
+    if (type === 'IEND') break
     if (type === 'IHDR' && at > 8) throw new Error('two headers')
     if (type === 'IDAT') pixels.push(png.subarray(at + 8, next - 4))
-    if (type === 'IEND') png = png.subarray(0, next)
+    if (type === 'eXIf') exifBuffer = png.subarray(at + 7, next - 4)
+    if (type === 'iCCP') packed = png.subarray(png.indexOf(0, at + 8) + 2, next - 4)
   }
   const [width, height, isInterlaced] = [png.readUInt32BE(16), png.readUInt32BE(20), png[28] !== 0]
   // At most eight bytes per pixel, plus one filter byte for each row of the seven interlace passes.
   if (isInterlaced) inflateSync(Buffer.concat(pixels), { maxOutputLength: (8 * width + 4) * height + 16 })
-  return png
+  return { png: Buffer.concat([png.subarray(0, at), PNG_END]), exifBuffer, profile: inflateProfile(packed) }
+}
+
+function inflateProfile(packed: Buffer | undefined): Buffer | undefined {
+  try {
+    return packed && inflateSync(packed, { maxOutputLength: MAX_PROFILE_BYTES })
+  } catch {
+    // Viewers ignore a damaged profile.
+    return undefined
+  }
 }
 
 function jpegPixels(bytes: Uint8Array, maxPixels: number): Pixels {
-  if (scansOf(bytes) > MAX_SCANS) throw broken()
+  const file = Buffer.concat([bytes, JPEG_END])
+  const { scans, profile, isRgb } = scanJpeg(file)
+  if (scans > MAX_SCANS) throw broken()
   try {
-    return jpeg.decode(bytes, {
+    const pixels = jpeg.decode(file, {
       useTArray: true,
+      ...(isRgb && { colorTransform: false }),
       maxResolutionInMP: maxPixels / 1e6,
       maxMemoryUsageInMB: Math.min(1024, Math.ceil(maxPixels / 20_000)),
     })
+    return { ...pixels, profile }
   } catch (cause) {
     if (/maxResolutionInMP|maxMemoryUsageInMB/.test(String(cause))) throw tooLarge('too many pixels', cause)
     throw broken(cause)
   }
 }
 
-/** Counts a JPEG's scans. It stops at the end-of-image marker, because phones append whole videos after it. */
-function scansOf(jpeg: Uint8Array): number {
-  let scans = 0
+/** Counts a JPEG's scans and finds its color coding. It stops at the end marker, because phones append whole videos after it. */
+function scanJpeg(jpeg: Buffer): { scans: number; profile: Buffer | undefined; isRgb: boolean } {
+  let [scans, isRgb] = [0, false]
+  let profile: Buffer | undefined
   for (let at = 2; at + 3 < jpeg.length; ) {
     const [first = 0, marker = 0, high = 0, low = 0] = jpeg.subarray(at, at + 4)
     const isMarker = first === 0xff && marker !== 0 && marker !== 0xff && (marker < 0xd0 || marker > 0xd7)
     if (isMarker && marker === 0xd9) break
     if (isMarker && marker === 0xda) scans++
+    // Only the first segment of a profile is read. Matrix profiles fit into it.
+    if (isMarker && marker === 0xe2 && jpeg.toString('latin1', at + 4, at + 15) === 'ICC_PROFILE')
+      profile ??= jpeg.subarray(at + 18, at + 2 + high * 256 + low)
+    if (isMarker && marker === 0xee) isRgb = jpeg[at + 15] === 0
     at += isMarker ? 2 + high * 256 + low : 1
   }
-  return scans
+  return { scans, profile, isRgb }
 }
 
 /** Extracts the link from a text file. */
 function linkIn(bytes: Uint8Array): string {
-  const text = decodeTextFile(bytes)
+  const text = decodeText(bytes)
   const link = findInvitationLink(text) ?? READINESS_CODE.exec(text)?.[0]
   if (link !== undefined) return link
-  const problem = text.includes('\ufffd')
+  const isBinary = detectEncoding(bytes) === 'utf-8' ? !isUtf8(bytes) : text.includes('\ufffd')
+  const problem = isBinary
     ? 'This file is not a picture that Askee can read. Save the code as PNG or JPEG, or take a screenshot of it.'
     : 'This file is text, and there is no invitation in it. Choose the picture of the code, or paste the link that begins with askee://join/.'
   throw invitationError('invitation/not-a-picture', problem)

@@ -1,4 +1,5 @@
 import { AskeeError } from '@askee/core'
+import { decodeText } from '@askee/core/text'
 import { parseDays, parseTimeRanges, repeatOnDays } from './days.ts'
 import {
   looksLikeTwelveHourClock,
@@ -14,17 +15,7 @@ import { type AmbiguityPolicy, RULES_FILE_SETTINGS, type RulesFileSetting } from
 /** Maximum length of a rules file, in characters. */
 export const MAX_RULES_LENGTH = 100_000
 
-/** Decodes a rules file: UTF-16 if it has a byte order mark, otherwise UTF-8, falling back to Windows-1252. */
-export function decodeRulesFile(bytes: Uint8Array): string {
-  const [first, second] = bytes
-  if (first === 0xff && second === 0xfe) return new TextDecoder('utf-16le').decode(bytes)
-  if (first === 0xfe && second === 0xff) return new TextDecoder('utf-16be').decode(bytes)
-  try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(bytes)
-  } catch {
-    return new TextDecoder('windows-1252').decode(bytes)
-  }
-}
+export const decodeRulesFile: (bytes: Uint8Array) => string = decodeText
 
 /**
  * Parses a rules file with one rule per line, such as `Mon-Fri: 22:00-6:00` or `battery: 30 %`. Omitted settings take their defaults.

@@ -1,5 +1,4 @@
-import { isUtf8 } from 'node:buffer'
-import { escapeTerminalText, formatCount } from '@askee/core/text'
+import { decodeText, escapeTerminalText, formatCount } from '@askee/core/text'
 import { CsvError, parse } from 'csv-parse/sync'
 import { usageError } from '../errors.ts'
 import { type Emit, note, warning } from '../events.ts'
@@ -185,26 +184,12 @@ function hasRowNames(header: TableRecord, rows: readonly TableRecord[], delimite
 function decode(bytes: Buffer, name: string, emit: Emit): string {
   if (WORKBOOKS.includes(bytes.toString('hex', 0, 4)))
     throw usageError(`${escapeTerminalText(name)} is a workbook: save its sheet as "CSV UTF-8"`)
-  const encoding = detectEncoding(bytes)
-  if (encoding === 'windows-1252')
-    emit(
-      warning(
-        'table-encoding',
-        `${escapeTerminalText(name)} is not in UTF-8, and is read as Windows-1252. Check it with --dry-run`,
-      ),
-    )
-  // The decoder drops the byte order mark. Old programs end a file with Ctrl-Z.
-  const text = new TextDecoder(encoding).decode(bytes)
+  const guessed = `${escapeTerminalText(name)} is not in UTF-8, and is read as Windows-1252. Check it with --dry-run`
+  const text = decodeText(bytes, undefined, () => emit(warning('table-encoding', guessed)))
   if (text.includes('\0'))
     throw usageError(`${escapeTerminalText(name)} is not a text file: save the table as "CSV UTF-8"`)
+  // Old programs end a file with Ctrl-Z.
   return text.endsWith('\x1a') ? text.slice(0, -1) : text
-}
-
-function detectEncoding(bytes: Buffer): string {
-  const start = bytes.toString('hex', 0, 2)
-  if (/^(fffe|..00)$/.test(start)) return 'utf-16le'
-  if (/^(feff|00..)$/.test(start)) return 'utf-16be'
-  return isUtf8(bytes) ? 'utf-8' : 'windows-1252'
 }
 
 /** Parses the non-empty records of a table. With `limit`, only that many lines are read and parse errors are ignored. */

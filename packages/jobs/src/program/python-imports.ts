@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
-import { escapeTerminalText } from '@askee/core/text'
+import { decodeText, escapeTerminalText } from '@askee/core/text'
 import { createUnreadableFileError, usageError } from '../errors.ts'
 import { type Emit, type JobContext, warning } from '../events.ts'
 import { tryStat } from '../inputs/files.ts'
@@ -18,10 +18,7 @@ interface Import {
 }
 
 function importsOf(source: string): Import[] {
-  const code = source
-    .replace(/^\ufeff/, '')
-    .replace(NOT_CODE, '""')
-    .replace(/\\\r?\n/g, ' ')
+  const code = source.replace(NOT_CODE, '""').replace(/\\\r?\n/g, ' ')
   return [...code.matchAll(IMPORT)].flatMap(([statement, indent, from, list]) =>
     (from ?? list ?? '').split(',').flatMap((item) => {
       const name = /^\s*(\w+)/.exec(item)?.[1]
@@ -83,7 +80,7 @@ function localModule(folder: string, name: string, isAvailable: boolean, emit: E
 
 function readSource(path: string): string {
   try {
-    return readFileSync(path, 'utf8')
+    return decodeText(readFileSync(path))
   } catch (error) {
     throw createUnreadableFileError(path, error)
   }

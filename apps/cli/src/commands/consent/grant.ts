@@ -1,12 +1,12 @@
 import type { ConsentTermsRequest, ConsentView, ControlClient } from '@askee/client'
 import { CONSENT_LIMIT_DEFINITIONS, mapLimits } from '@askee/consent/terms'
-import { AskeeError, fromUtf8 } from '@askee/core'
+import { AskeeError } from '@askee/core'
 import type { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
 import { escapeTerminalText, printNote, printResult } from '../../terminal/output.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
-import { readFileArgument } from '../files.ts'
+import { readTextArgument } from '../files.ts'
 import { collectOptionValues, createDecimalParser } from '../options.ts'
 import { askForAgreement, buildConsentPrompt, type ConsentPrompt } from './agreement.ts'
 import {
@@ -119,7 +119,7 @@ async function ownReview(client: ControlClient, options: GrantOptions): Promise<
 
 /** Like {@link ownReview}, for a requester's signed manifest. Lower limits from the command line replace its limits. */
 async function manifestReview(client: ControlClient, file: string, options: GrantOptions): Promise<Review> {
-  const manifest = fromUtf8(await readFileArgument(file)).trim()
+  const manifest = (await readTextArgument(file)).trim()
   const { id } = await client.invite(manifest).catch((error: unknown) => {
     throw explainManifestError(file, error)
   })

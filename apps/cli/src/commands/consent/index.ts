@@ -5,7 +5,7 @@ import type {
   ConsentWithUsageView,
   RevocationResultView,
 } from '@askee/client'
-import { AskeeError, fromUtf8, shellQuote } from '@askee/core'
+import { AskeeError, shellQuote } from '@askee/core'
 import type { Command } from 'commander'
 import { usageError } from '../../exit.ts'
 import { formatCount } from '../../terminal/count.ts'
@@ -20,7 +20,7 @@ import {
 import { alignRight, formatTable } from '../../terminal/table.ts'
 import { formatLocalTime } from '../../terminal/time.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
-import { readFileArgument } from '../files.ts'
+import { readTextArgument } from '../files.ts'
 import { createCommandGroup } from '../options.ts'
 import { createConsentGrantCommand, createConsentOfferCommand, createConsentRenewCommand } from './grant.ts'
 
@@ -131,7 +131,7 @@ async function tokenIn(file: string): Promise<string> {
       `there is no such file: ${file}. A consent id has 4 to 32 characters from 0-9 and a-f (askee consent list)`,
     )
   }
-  return fromUtf8(await readFileArgument(file)).trim()
+  return (await readTextArgument(file)).trim()
 }
 
 function consentText(c: ConsentWithUsageView): string {

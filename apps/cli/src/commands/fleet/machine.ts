@@ -7,7 +7,7 @@ import { escapeTerminalText, printJson, printNote, printToStdout } from '../../t
 import { askYes } from '../../terminal/prompt.ts'
 import { formatLocalTime } from '../../terminal/time.ts'
 import { type ClientOptions, createClient, createClientCommand } from '../client.ts'
-import { readFileArgument } from '../files.ts'
+import { readTextArgument } from '../files.ts'
 
 export function createFleetJoinCommand(): Command {
   return createClientCommand('join')
@@ -15,9 +15,8 @@ export function createFleetJoinCommand(): Command {
     .argument('<code>', 'from its operator: askee-fleet-…, or a file that holds it')
     .option('--yes', 'do not ask')
     .action(async (given: string, options: ClientOptions & { yes?: boolean }) => {
-      const { decodeTextFile } = await import('@askee/keys')
       const isCode = given.includes('askee-fleet-') && !existsSync(given)
-      const code = isCode ? given : decodeTextFile(await readFileArgument(given))
+      const code = isCode ? given : await readTextArgument(given)
       const { parseJoinCode } = await import('@askee/agent/fleet')
       const { name, at } = parseJoinCode(code)
       if (options.yes !== true) await confirmJoin(name, at)

@@ -1,6 +1,7 @@
 import { mkdir, open, readdir, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileErrorReason, toFileError } from '@askee/core'
+import { decodeText } from '@askee/core/text'
 import type { Identity, OwnerRootWithShares } from '@askee/keys'
 import type { Command } from 'commander'
 import { usageError } from '../../exit.ts'
@@ -117,8 +118,7 @@ export async function readRootAdoptions(path: string): Promise<Uint8Array[]> {
 async function readShortText(path: string, refusal: string): Promise<string> {
   const bytes = await readFileArgument(path)
   if (bytes.byteLength > MAX_BYTES) throw usageError(`${path} ${refusal}: it has ${bytes.byteLength} bytes`)
-  const { decodeTextFile } = await import('@askee/keys')
-  return decodeTextFile(bytes)
+  return decodeText(bytes)
 }
 
 function adoptionsIn(text: string): Uint8Array[] {

@@ -24,7 +24,7 @@ import {
   type DeviceKeyOptions,
   toDeviceKeyChoice,
 } from '../device-key.ts'
-import { readFileArgument } from '../files.ts'
+import { readTextArgument } from '../files.ts'
 import { readShareFile } from '../keys/shares.ts'
 import { collectOptionValues, defaultDataDirectory, JSON_OPTION } from '../options.ts'
 
@@ -92,12 +92,12 @@ async function resolveRestoreTarget(name: string, key: Identity): Promise<string
 }
 
 async function readRecoveryKey(keyFile?: string, share: readonly string[] = []): Promise<Identity> {
-  const { recoverKeyFromShares, decodeTextFile, decodePaperKey } = await import('@askee/keys')
+  const { recoverKeyFromShares, decodePaperKey } = await import('@askee/keys')
   if (share.length > 0) {
     const texts = (await Promise.all(share.map(readShareFile))).map((file) => file.share)
     return (await recoverKeyFromShares(texts, 'recovery')).root
   }
-  if (keyFile !== undefined) return decodePaperKey(decodeTextFile(await readFileArgument(keyFile)).trim())
+  if (keyFile !== undefined) return decodePaperKey((await readTextArgument(keyFile)).trim())
   if (!process.stdin.isTTY)
     throw usageError('there is no terminal to ask for the key; give --key-file or --share')
   const key = await ask('Recovery key: ')

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { decodeText } from '@askee/core/text'
 import type { Command, Option } from 'commander'
 import { z } from 'zod'
 import { usageError } from '../../exit.ts'
@@ -69,7 +70,7 @@ export async function saveSettings(command: Command): Promise<void> {
 }
 
 function readSettings(file: string): string[] {
-  const text = readFileSync(file, 'utf8')
+  const text = decodeText(readFileSync(file))
   try {
     return settingsSchema.parse(JSON.parse(text.trim())).options
   } catch {

@@ -1,0 +1,31 @@
+const WHITE = 255
+const DARK_GRAY = 64
+/** A pixel that is more transparent than this belongs to the background or to a shadow. */
+const MIN_VISIBLE_ALPHA = 32
+const MIN_LIGHT = 215
+const MAX_DARK = 96
+
+/** Makes RGBA pixels opaque, in place. The background is white, unless the outline of the picture would vanish on it. */
+export function flattenPixels(data: Uint8Array | Uint8ClampedArray): void {
+  const background = hasLightOutline(data) ? DARK_GRAY : WHITE
+  for (let at = 0; at < data.length; at += 4) {
+    const alpha = (data[at + 3] as number) / 255
+    if (alpha === 1) continue
+    for (let channel = at; channel < at + 3; channel++)
+      data[channel] = Math.round(background + alpha * ((data[channel] as number) - background))
+    data[at + 3] = 255
+  }
+}
+
+function hasLightOutline(data: Uint8Array | Uint8ClampedArray): boolean {
+  let [outline, light, dark] = [0, 0, 0]
+  for (let at = 4; at < data.length; at += 4) {
+    if ((data[at - 1] as number) >= MIN_VISIBLE_ALPHA || (data[at + 3] as number) < MIN_VISIBLE_ALPHA)
+      continue
+    const color = data.subarray(at, at + 3)
+    outline++
+    if (Math.min(...color) >= MIN_LIGHT) light++
+    else if (Math.max(...color) <= MAX_DARK) dark++
+  }
+  return light > Math.max(dark, outline / 4)
+}
