@@ -152,7 +152,7 @@ export function formatTrustHistory(known: TrustHistoryView): string[] {
     ...(audits === undefined
       ? []
       : [`audits      ${audits.passed} passed; ${audits.required} end the quarantine`]),
-    ...(known.asked == null ? [] : [`asked       ${rankText(known.asked)}`]),
+    ...(known.asked == null ? [] : [`routing     ${rankText(known.asked)}`]),
     `results     ${seen.right} right, ${seen.wrong} wrong`,
     `tasks       ${seen.finished} finished, ${seen.late} late, ${seen.declined} declined, ${formatCount(seen.absent, 'time')} away`,
     ...(othersSaw === undefined ? [] : [othersSaw]),
@@ -173,7 +173,9 @@ const REASONS: Readonly<Record<string, string>> = {
 /** Explains how many other volunteers this node ranks above when work is assigned, and why. */
 function rankText({ before, others, reasons, failures }: NonNullable<TrustHistoryView['asked']>): string {
   const rank =
-    others === 0 ? 'no other node volunteered' : `before ${before} of ${formatCount(others, 'other')}`
+    others === 0
+      ? 'no other node volunteered'
+      : `gets tasks before ${before} of ${formatCount(others, 'other volunteer')}`
   const why = reasons.flatMap((reason) => REASONS[reason] ?? [])
   const now =
     failures === 0
