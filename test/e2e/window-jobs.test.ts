@@ -160,7 +160,7 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     await page.fill('#name', ' June survey ')
     await choose(page, 'Choose a file: Program', modules.path('prefix'))
     write('june/=east.txt', hostile)
-    write('june/long.txt', 'x'.repeat(20_000))
+    write('june/raw.bin', '\0\x01')
     write('june/torn.txt', '!the photograph is torn')
     await choose(page, 'Add a folder: Inputs', join(mesh.directory, 'home', 'june'))
     await choose(page, 'Add files: Shared files', write('head.txt', '> '))
@@ -187,13 +187,13 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     await press('=east.txt')
     expect(await page.textContent('.preview pre')).toBe(`> ${hostile}`)
     expect(await page.locator('.preview img, .preview b').count()).toBe(0)
-    await press('long.txt')
+    await press('raw.bin')
     await page.waitForSelector('text=Save the results to see all of it.')
     expect(await findProblemsInAllLooks(page, 'job-results')).toEqual([])
     expect(await saveTable()).toEqual([
       ['input', 'status', 'exit_code', 'output', 'error'],
       ['june/=east.txt', 'ok', '0', "'=east.txt.out", ''],
-      ['june/long.txt', 'ok', '0', 'long.txt.out', ''],
+      ['june/raw.bin', 'ok', '0', 'raw.bin.out', ''],
       ['june/torn.txt', 'failed', '3', 'torn.txt.failed/stdout', 'exit code 3'],
     ])
 

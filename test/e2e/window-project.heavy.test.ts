@@ -267,7 +267,7 @@ describe.skipIf(!isChromiumInstalled)('a project in the window (needs Chromium a
   it('DIS-5 opens the inbox, whose code lets a researcher send an invitation, and closes it', async () => {
     const page = await openDashboardPage(volunteer, browser, 'join', {})
     await page.click('#inbox')
-    const to = String(await page.textContent('.invitation-code .website'))
+    const to = String(await page.textContent('.website'))
     expect(await findProblemsInAllLooks(page, 'inbox')).toEqual([])
     const { id } = await project.client.createInvitation({ purpose: 'Count crabs.', kinds: ['ml-training'] })
     expect((await project.client.sendInvitation({ to, invitation: id })).recipients).toMatchObject([
@@ -275,7 +275,8 @@ describe.skipIf(!isChromiumInstalled)('a project in the window (needs Chromium a
     ])
     await page.click('#inbox')
     await expect.poll(async () => (await volunteer.client.inbox()).isOpen).toBe(false)
-    await volunteer.client.refuseConsent(id, 'a test')
+    for (const one of (await volunteer.client.inbox()).waiting)
+      await volunteer.client.refuseConsent(one.id, 'a test')
   })
 
   it('DSH-1 lets the user answer an alarm about keys', async () => {
@@ -318,7 +319,7 @@ describe.skipIf(!isChromiumInstalled)('a project in the window (needs Chromium a
     expect(await findProblemsInAllLooks(page, 'approval')).toEqual([])
     expect((await project.client.overview(job)).state).toBe('running')
     await show(page, `campaign/${job}`)
-    await page.waitForSelector('.say:has-text("1 computer waits for your approval.")')
+    await page.waitForSelector('.say >> text=/waits? for your approval/')
     await page.waitForSelector('.waiting li:has-text("PC 7")')
     expect(await findProblemsInAllLooks(page, 'job-approval')).toEqual([])
     await page.click('.waiting li:has-text("PC 7") >> text=Approve')

@@ -23,9 +23,9 @@ export function InboxSwitch(): JSX.Element {
       {value !== undefined && (
         <div class="invitation-code">
           <QrCode text={value.code} label={messages.join.inbox} />
-          <p class="website small">{value.code}</p>
         </div>
       )}
+      {value !== undefined && <p class="website small">{value.code}</p>}
       <ErrorAlert error={act.error ?? error} />
     </div>
   )

@@ -30,7 +30,9 @@ export async function saveContributionCard(
   }
   const text = messages.impact
   context.fillStyle = '#fff'
-  write(text.card.helped(requesterName(name)), '600 52px', 110, 66, 2)
+  // A short name stays on one line.
+  const title = requesterName(name).replace(/^.{1,24}$/, (all) => all.replace(/ /g, '\u00a0'))
+  write(text.card.helped(title), '600 52px', 110, 66, 2)
   if (totals.tasks > 0) write(text.tasks(totals.tasks), '600 44px', 330)
   if (totals.cpuTimeMs >= 1000) write(text.time(span(totals.cpuTimeMs)), '28px', 380)
   if (totals.since !== null)

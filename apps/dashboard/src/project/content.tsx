@@ -2,7 +2,7 @@ import type { ProjectView } from '@askee/client'
 import type { ComponentChildren, JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { getControlClient } from '../agent/connection.ts'
-import { day } from '../i18n/index.ts'
+import { day, messages } from '../i18n/index.ts'
 
 type NewsItem = ProjectView['news'][number]
 
@@ -38,7 +38,7 @@ export function NewsRow({ item, children }: { item: NewsItem; children?: Compone
   return (
     <li>
       <div>
-        <p class="quiet small">{day(item.published)}</p>
+        <p class="quiet small">{`${messages.project.news} · ${day(item.published)}`}</p>
         <ProjectText text={item.text} />
         {children}
       </div>

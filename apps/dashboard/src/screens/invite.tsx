@@ -1,5 +1,5 @@
 import type { ConsentView, ControlClient } from '@askee/client'
-import { INVITATION_LIFETIME_MS, INVITATION_LIMITS } from '@askee/consent/terms'
+import { INVITATION_LIFETIME_MS, INVITATION_LIMITS, mapLimits } from '@askee/consent/terms'
 import { AskeeError } from '@askee/core'
 import { DAY } from '@askee/core/units'
 import type { JSX } from 'preact'
@@ -47,6 +47,7 @@ export function InviteScreen(): JSX.Element {
           ))}
         </Section>
       )}
+      {invitations.length > 0 && <h2 class="part">{text.another}</h2>}
       <InvitationForm version={String(invitations.length)} onCreated={showNewest} />
     </>
   )
@@ -63,6 +64,13 @@ function InvitationForm({ version, onCreated }: { version: string; onCreated(): 
   const [own, setOwn] = useState(false)
   const [places, setPlaces] = useState('')
   const text = messages.invite
+  const { limits } = messages
+  const labels = {
+    ...mapLimits((limit) => limits[limit].name),
+    lifetimeMs: text.lasts,
+    validForMs: text.validFor,
+    maxDurationHours: `${limits.maxDurationHours.name} (${limits.maxDurationHours.note})`,
+  }
   const isPrivate = own || admission.value?.mode === 'invited'
   const create = async (agent: ControlClient): Promise<void> => {
     if (purpose.trim() === '' || kinds.length === 0) throw new AskeeError('invite/no-purpose', '')
@@ -122,9 +130,7 @@ function InvitationForm({ version, onCreated }: { version: string; onCreated(): 
               <Choice
                 key={term}
                 id={term}
-                label={
-                  isTime ? text[term === 'lifetimeMs' ? 'lasts' : 'validFor'] : messages.limits[term].name
-                }
+                label={labels[term]}
                 value={terms[term]}
                 options={steps.map((step) => [step, isTime ? span(step) : formatLimit(term, step)])}
                 onChange={(value) => setTerms({ ...terms, [term]: value })}

@@ -52,7 +52,7 @@ export function StatusScreen(): JSX.Element {
         </ListSection>
       )}
       <ProjectHomes running={state.value.running} actions={act} />
-      {isUnused && (
+      {isUnused && waiting.length === 0 && (
         <ListSection title={text.uninvited} class="tasks offers">
           <li>
             <span>{text.watchNote}</span>

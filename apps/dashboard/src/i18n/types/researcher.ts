@@ -178,6 +178,7 @@ export interface ResearcherMessages {
     limits: string
     reveal: string
     warning: string
+    another: string
   }
   jobs: {
     say: string

@@ -1,0 +1,24 @@
+import type { Requester } from '@askee/compute'
+import type { CampaignId } from '@askee/core'
+import { expect, it } from 'vitest'
+import { previewResult } from '../../../src/features/campaigns/archive.ts'
+
+const OUTPUTS = ['größer', 'x'.repeat(20_000), 'a\0b']
+const tasks = [
+  ...OUTPUTS.map((output, index) => ({ index, result: { output, trap: null } })),
+  { index: 3, result: null },
+]
+const requester = {
+  overview: async () => ({ job: { format: 'task' }, tasks }),
+  taskNames: () => undefined,
+  output: async (_: string, text: string) => Buffer.from(text),
+} as unknown as Requester
+
+it.each([
+  ['a short text whole', 0, [{ path: '0.out', size: 8, text: 'größer' }], true],
+  ['the beginning of a long text', 1, [{ path: '1.out', size: 20_000, text: 'x'.repeat(16_384) }], false],
+  ['no content of a binary file', 2, [{ path: '2.out', size: 3, text: null }], false],
+  ['nothing of an unfinished task', 3, [], true],
+])('DSK-8 a preview has %s', async (_, index, files, isComplete) => {
+  expect(await previewResult(requester, '' as CampaignId, index)).toEqual({ files, isComplete })
+})
