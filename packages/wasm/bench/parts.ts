@@ -1,4 +1,5 @@
 /** Builds modules with only some parts of the pass, to measure their cost. Such modules are not deterministic. */
+import { joinParts } from '../src/binary/chunked-writer.ts'
 import { OP } from '../src/instrument/sequences.ts'
 import { lowerCode } from '../src/lower/module.ts'
 import { lowerSections } from '../src/lower/sections.ts'
@@ -51,11 +52,8 @@ export function instrumentWithout(task: Uint8Array, parts: readonly ('stack' | '
   ]
   if (parts.includes('stack')) optimizations.push(removeStackLimit)
   const optimizer = { optimizations, isCheapToSave: () => true }
-  return makeResumable(module, admitModule(module, 'askee'), {
-    sliceFuel: 2 ** 60,
-    compactFrom: Infinity,
-    optimizer,
-  })
+  const options = { sliceFuel: 2 ** 60, compactFrom: Infinity, optimizer }
+  return joinParts(makeResumable(module, admitModule(module, 'askee'), options))
 }
 
 /** Adds the checks for exceptions and `proc_exit` to a WASI program, but not the adapter. */

@@ -1,8 +1,8 @@
-import { ByteWriter } from './binary/writer.ts'
+import { ChunkedWriter, joinParts } from './binary/chunked-writer.ts'
 import { COMPACT_CODE_THRESHOLD_BYTES, FUEL_PER_STEP } from './constants.ts'
 import { isAdmissionError, refuseModule } from './errors.ts'
 import { meterFunctions } from './instrument/meter.ts'
-import { writeInstrumentedModule } from './instrument/module.ts'
+import { partsOf, writeInstrumentedModule } from './instrument/module.ts'
 import { planInstrumentation } from './instrument/plan.ts'
 import { type Abi, type AdmittedModuleInfo, admitModule } from './module/admission.ts'
 import { decodeModule } from './module/decode.ts'
@@ -44,6 +44,10 @@ export interface InstrumentationResult {
   readonly withoutCheckpoints?: string
 }
 
+export type InstrumentedParts = Omit<InstrumentationResult, 'bytes'> & {
+  readonly parts: readonly Uint8Array[]
+}
+
 /**
  * Checks whether a module may be run. It runs all of {@link instrument} and discards the output, because the
  * instrumented size is only known then. It takes linear time and is safe for untrusted bytes.
@@ -51,7 +55,7 @@ export interface InstrumentationResult {
  * @throws AskeeError `wasm/*` ({@link WasmErrorCode}) with the violation and its byte offset
  */
 export function checkAdmissible(bytes: Uint8Array, options: InstrumentationOptions = {}): AdmittedModuleInfo {
-  return instrument(bytes, options).admission
+  return instrumentInParts(bytes, options).admission
 }
 
 /**
@@ -69,27 +73,33 @@ export function checkInterface(bytes: Uint8Array, maxMemoryBytes: number): Admit
  * @throws AskeeError `wasm/*` ({@link WasmErrorCode}) with the violation and its byte offset
  */
 export function instrument(bytes: Uint8Array, options: InstrumentationOptions = {}): InstrumentationResult {
+  const { parts, ...result } = instrumentInParts(bytes, options)
+  return { bytes: joinParts(parts), ...result }
+}
+
+/** Like {@link instrument}, but returns the module in pieces, which saves a copy. */
+export function instrumentInParts(bytes: Uint8Array, options: InstrumentationOptions): InstrumentedParts {
   const decoded = decodeModule(bytes)
   const { maxMemoryBytes, abi = 'askee', checkpoints = false } = options
   const { sliceFuel = FUEL_PER_STEP, compactFrom = COMPACT_CODE_THRESHOLD_BYTES } = options
   const module = maxMemoryBytes === undefined ? decoded : withinMemory(decoded, maxMemoryBytes)
   const admission = admitModule(module, abi)
-  if (!checkpoints || admission.entry !== 'run') return { bytes: meteredModule(module, admission), admission }
+  if (!checkpoints || admission.entry !== 'run') return { parts: meteredModule(module, admission), admission }
   const settings = options.optimize === 'stress' ? STRESS_OPTIMIZER : DEFAULT_OPTIMIZER
   const optimizer = options.optimize === false ? null : settings
   try {
-    return { bytes: makeResumable(module, admission, { sliceFuel, compactFrom, optimizer }), admission }
+    return { parts: makeResumable(module, admission, { sliceFuel, compactFrom, optimizer }), admission }
   } catch (error) {
     if (!isAdmissionError(error)) throw error
-    return { bytes: meteredModule(module, admission), admission, withoutCheckpoints: error.message }
+    return { parts: meteredModule(module, admission), admission, withoutCheckpoints: error.message }
   }
 }
 
-function meteredModule(module: Module, admission: AdmittedModuleInfo): Uint8Array {
+function meteredModule(module: Module, admission: AdmittedModuleInfo): Uint8Array[] {
   const plan = planInstrumentation(module, admission, false)
-  const code = new ByteWriter(module.bytes.byteLength * 2 + 1024)
+  const code = new ChunkedWriter()
   meterFunctions(module, plan, code)
-  return writeInstrumentedModule(module, plan, code.view(), null)
+  return partsOf(writeInstrumentedModule(module, plan, code.chunks, null))
 }
 
 function withinMemory(module: Module, bytes: number): Module {

@@ -5,7 +5,7 @@ import type { InstrumentationThreadOptions } from '../thread/instrument-in-threa
 import type { InstrumentationReply } from '../thread/start-thread.ts'
 
 type StartWorker = (
-  onMessage: (reply: InstrumentationReply) => void,
+  onMessage: (reply: InstrumentationReply<InstrumentationResult>) => void,
   onError: (text: string) => void,
 ) => Pick<Worker, 'postMessage' | 'terminate'>
 
@@ -22,7 +22,7 @@ export async function instrumentInThread(
   signal?: AbortSignal,
 ): Promise<InstrumentationResult> {
   signal?.throwIfAborted()
-  const { promise, resolve, reject } = Promise.withResolvers<InstrumentationReply>()
+  const { promise, resolve, reject } = Promise.withResolvers<InstrumentationReply<InstrumentationResult>>()
   const abort = (): void => reject(signal?.reason)
   signal?.addEventListener('abort', abort, { once: true })
   const thread = startWorker(resolve, (text) =>

@@ -1,3 +1,4 @@
+import type { ChunkedWriter } from '../binary/chunked-writer.ts'
 import { ByteWriter } from '../binary/writer.ts'
 import { refuseModule } from '../errors.ts'
 import { ADMISSION_LIMITS as LIMITS } from '../limits.ts'
@@ -28,7 +29,7 @@ export interface MeteredFunction extends ByteRange {
 export function meterFunctions(
   module: Module,
   plan: InstrumentationPlan,
-  code: ByteWriter,
+  code: ChunkedWriter,
 ): MeteredFunction[] {
   const body = new BodyValidator(validationContext(module, plan))
   const blockType = createBlockTypeLookup(plan)
@@ -66,7 +67,7 @@ export function validationContext(module: Module, plan: InstrumentationPlan): Bo
  * @param offset the function's offset in the original module, for the error
  * @throws AskeeError `wasm/too-large`
  */
-export function appendBody(code: ByteWriter, body: Uint8Array, offset: number, limit: number): ByteRange {
+export function appendBody(code: ChunkedWriter, body: Uint8Array, offset: number, limit: number): ByteRange {
   if (body.byteLength > LIMITS.instrumentedBodyBytes)
     refuseModule('wasm/too-large', offset, `function body that grows to ${body.byteLength} bytes`)
   checkInstrumentedSize(code.sized(body).length, limit, offset)

@@ -1,7 +1,9 @@
+import { totalLength } from '../binary/chunked-writer.ts'
 import { ByteWriter } from '../binary/writer.ts'
 import * as names from '../constants.ts'
 import {
   type AddedGlobal,
+  type Entries,
   encodeElementSection,
   encodeEntries,
   rawEntries,
@@ -10,7 +12,7 @@ import {
   writeType,
 } from '../module/extend.ts'
 import { KIND, MODULE_HEADER, type Module, SECTION_ID } from '../module/model.ts'
-import { encodeBranchHints } from '../resumable/branch-hints.ts'
+import { type BranchHints, encodeBranchHints, findBranchHints } from '../resumable/branch-hints.ts'
 import { checkInstrumentedSize, maxInstrumentedBytes } from './meter.ts'
 import type { InstrumentationPlan } from './plan.ts'
 
@@ -24,16 +26,24 @@ export interface ResumableAdditions {
   readonly framePages: number
 }
 
-/**
- * Encodes the instrumented module, without custom sections.
- * @param code the bodies of all functions, each with its length
- */
+/** An encoded module whose large sections are not copied. */
+export interface EncodedModule {
+  /** Everything before the branch hints. */
+  readonly head: Uint8Array
+  readonly hints: BranchHints | null
+  readonly bodyCount: number
+  /** Chunks of whole function bodies, each with its length. */
+  readonly code: readonly Uint8Array[]
+  readonly data: Entries
+}
+
+/** Encodes the instrumented module, without the original's custom sections. */
 export function writeInstrumentedModule(
   module: Module,
   plan: InstrumentationPlan,
-  code: Uint8Array,
+  code: readonly Uint8Array[],
   resumable: ResumableAdditions | null,
-): Uint8Array {
+): EncodedModule {
   const out = new ByteWriter().bytes(MODULE_HEADER)
   /** Copies a section of the original module and appends the `added` entries. An empty section is left out. */
   const copy = <T>(
@@ -61,20 +71,35 @@ export function writeInstrumentedModule(
   else if (module.elements.length > 0) out.section(SECTION_ID.element, encodeElementSection(module, metered))
   if (module.dataCount !== null)
     out.section(SECTION_ID.dataCount, new ByteWriter(8).u32(module.dataCount).view())
-  if (resumable !== null) out.section(SECTION_ID.custom, encodeBranchHints(code, module.importedFunctions))
-  const bodies = module.bodies.length + addedFunctions.length
-  if (bodies > 0) {
-    const count = new ByteWriter(8).u32(bodies).view()
-    out.u8(SECTION_ID.code).u32(count.byteLength + code.byteLength)
-    out.bytes(count)
+  const encoded = {
+    head: out.view(),
+    hints: resumable && findBranchHints(code, module.importedFunctions),
+    bodyCount: module.bodies.length + addedFunctions.length,
+    code,
+    data: rawEntries(module, SECTION_ID.data),
   }
-  const head = out.view().slice()
-  out.clear()
-  copy(SECTION_ID.data)
-  const length = head.byteLength + code.byteLength + out.length
-  checkInstrumentedSize(length, maxInstrumentedBytes(module, plan), module.bytes.byteLength)
-  // The code can take hundreds of megabytes, so it is copied only once.
-  return new ByteWriter(length).bytes(head).bytes(code).bytes(out.view()).view()
+  checkInstrumentedSize(
+    totalLength(partsOf(encoded)),
+    maxInstrumentedBytes(module, plan),
+    module.bytes.byteLength,
+  )
+  return encoded
+}
+
+/** Returns the module's bytes, in order. */
+export function partsOf({ head, hints, bodyCount, code, data }: EncodedModule): Uint8Array[] {
+  const section = (id: number, content: readonly Uint8Array[]): Uint8Array[] => [
+    new ByteWriter(8).u8(id).u32(totalLength(content)).view(),
+    ...content,
+  ]
+  const vector = (id: number, count: number, entries: readonly Uint8Array[]): Uint8Array[] =>
+    count === 0 ? [] : section(id, [new ByteWriter(8).u32(count).view(), ...entries])
+  return [
+    head,
+    ...(hints === null ? [] : section(SECTION_ID.custom, encodeBranchHints(hints))),
+    ...vector(SECTION_ID.code, bodyCount, code),
+    ...vector(SECTION_ID.data, data.count, [data.bytes]),
+  ]
 }
 
 /** Re-encodes the memory section, because the pass may have lowered the maximum. Writes nothing if the memory is imported. */

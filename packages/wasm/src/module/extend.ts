@@ -39,7 +39,7 @@ export function extendModule(module: Module, extension: ModuleExtension): Uint8A
 }
 
 /** The encoded entries of a section. */
-interface Entries {
+export interface Entries {
   readonly count: number
   readonly bytes: Uint8Array
 }

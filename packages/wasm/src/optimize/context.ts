@@ -6,7 +6,7 @@ import type { StepRuntime } from '../resumable/runtime.ts'
 import type { Instruction } from './instructions.ts'
 
 export interface ModuleContext {
-  /** The metered module, whose `bytes` hold the bodies of `functions`. */
+  /** The metered module's declarations. */
   readonly module: Module
   readonly functions: readonly MeteredFunction[]
   readonly counters: InstrumentationGlobals

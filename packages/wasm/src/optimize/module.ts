@@ -1,7 +1,8 @@
-import { type Digest, digestOf, digestToBytes } from '@askee/core'
+import { createHash } from 'node:crypto'
+import { type Digest, digestOf } from '@askee/core'
 import { ByteReader } from '../binary/reader.ts'
-import { iterateSections } from '../binary/sections.ts'
 import { ByteWriter } from '../binary/writer.ts'
+import { type EncodedModule, partsOf } from '../instrument/module.ts'
 import { MODULE_HEADER, SECTION_ID } from '../module/model.ts'
 import { replaceBranchHints } from '../resumable/branch-hints.ts'
 
@@ -20,46 +21,33 @@ export function referenceDigestOf(module: Uint8Array): Digest {
   return Array.from(digest, (byte) => byte.toString(16).padStart(2, '0')).join('') as Digest
 }
 
-/** Copies the reference module with new bodies, which are given by function index, and records its digest. */
+/** Returns the parts of the reference module with new bodies, which are given by function index, and records its digest. */
 export function writeOptimizedModule(
-  reference: Uint8Array,
+  reference: EncodedModule,
   importedFunctions: number,
   bodies: ReadonlyMap<number, Uint8Array>,
-): Uint8Array {
-  const parts: ArrayLike<number>[] = [PREFIX, digestToBytes(digestOf(reference))]
-  for (const { id, start, end } of iterateSections(reference)) {
-    const original = reference.subarray(start, end)
-    let content = [original]
-    if (id === SECTION_ID.custom) content = [replaceBranchHints(original, bodies)]
-    if (id === SECTION_ID.code) content = replaceBodies(original, importedFunctions, bodies)
-    parts.push(new ByteWriter(8).u8(id).u32(totalLength(content)).view())
-    for (const part of content) parts.push(part)
-  }
-  const out = new ByteWriter(totalLength(parts))
-  for (const part of parts) out.bytes(part)
-  return out.view()
-}
-
-/** Returns the new code section in pieces, so that a large module is copied only once. */
-function replaceBodies(
-  section: Uint8Array,
-  first: number,
-  bodies: ReadonlyMap<number, Uint8Array>,
 ): Uint8Array[] {
-  const parts: Uint8Array[] = []
-  const reader = new ByteReader(section)
-  let copied = 0
-  reader.u32()
-  for (let index = first; !reader.atEnd; index++) {
-    const [start, body] = [reader.pos, bodies.get(index)]
-    reader.skip(reader.u32())
-    if (body === undefined) continue
-    parts.push(section.subarray(copied, start), new ByteWriter(8).u32(body.length).view(), body)
-    copied = reader.pos
+  const digest = partsOf(reference)
+    .reduce((hash, part) => hash.update(part), createHash('sha256'))
+    .digest()
+  const head = new ByteWriter()
+    .bytes(PREFIX)
+    .bytes(digest)
+    .bytes(reference.head.subarray(MODULE_HEADER.length))
+    .view()
+  const code: Uint8Array[] = []
+  let index = importedFunctions
+  for (const chunk of reference.code) {
+    let copied = 0
+    for (const reader = new ByteReader(chunk); !reader.atEnd; ) {
+      const [start, body] = [reader.pos, bodies.get(index++)]
+      reader.skip(reader.u32())
+      if (body === undefined) continue
+      code.push(chunk.subarray(copied, start), new ByteWriter(8).u32(body.length).view(), body)
+      copied = reader.pos
+    }
+    code.push(chunk.subarray(copied))
   }
-  return [...parts, section.subarray(copied)]
-}
-
-function totalLength(parts: readonly ArrayLike<number>[]): number {
-  return parts.reduce((sum, { length }) => sum + length, 0)
+  const hints = reference.hints && replaceBranchHints(reference.hints, bodies)
+  return partsOf({ ...reference, head, hints, code })
 }

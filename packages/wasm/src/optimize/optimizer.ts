@@ -1,4 +1,5 @@
 import { isAdmissionError, refuseModule } from '../errors.ts'
+import type { EncodedModule } from '../instrument/module.ts'
 import { ADMISSION_LIMITS } from '../limits.ts'
 import { type FunctionVariant, VariantEmitter } from '../resumable/emit.ts'
 import { analyzeLiveness, createWorkBudget } from '../resumable/liveness.ts'
@@ -79,7 +80,7 @@ export class Optimizer {
     })
   }
 
-  apply(reference: Uint8Array): Uint8Array {
+  apply(reference: EncodedModule): Uint8Array[] {
     return writeOptimizedModule(reference, this.#context.module.importedFunctions, this.#bodies)
   }
 

@@ -1,3 +1,4 @@
+import { totalLength } from '../binary/chunked-writer.ts'
 import { ByteReader } from '../binary/reader.ts'
 import { ByteWriter } from '../binary/writer.ts'
 import { OP } from '../instrument/sequences.ts'
@@ -6,38 +7,63 @@ import { createOpcodeFilter, walkBody } from '../link/instructions.ts'
 const SECTION_NAME = 'metadata.code.branch_hint'
 const IFS = createOpcodeFilter(OP.if)
 
+/** The hints of the functions that have some, by ascending function index. */
+export interface BranchHints {
+  readonly count: number
+  /** Each entry has its function's index, its number of hints, and three numbers for each hint. */
+  readonly entries: Uint8Array
+}
+
 /**
- * Encodes the custom section with branch hints. Each `if` whose arm begins with `nop` is marked as unlikely, so that V8
- * moves that arm out of the hot path. Hints change no result, and wasmtime ignores them.
- * @param code function bodies, each with its length
+ * Marks each `if` whose arm begins with `nop` as unlikely, so that V8 moves that arm out of the hot path. Hints change no
+ * result, and wasmtime ignores them.
+ * @param code chunks of function bodies, each with its length
  */
-export function encodeBranchHints(code: Uint8Array, firstFunction: number): Uint8Array {
-  const hints = new Map<number, Uint8Array>()
-  const bodies = new ByteReader(code)
-  for (let index = firstFunction; !bodies.atEnd; index++) {
-    const length = bodies.u32()
-    hints.set(index, hintsOf(code.subarray(bodies.pos, bodies.pos + length)))
-    bodies.skip(length)
+export function findBranchHints(code: readonly Uint8Array[], firstFunction: number): BranchHints {
+  // Growing would copy the hints, and unused capacity takes no memory.
+  const out = new ByteWriter(Math.ceil(totalLength(code) / 4))
+  let [index, count] = [firstFunction, 0]
+  for (const chunk of code) {
+    for (const bodies = new ByteReader(chunk); !bodies.atEnd; ) {
+      const length = bodies.u32()
+      if (writeEntry(out, index++, chunk.subarray(bodies.pos, bodies.pos + length))) count++
+      bodies.skip(length)
+    }
   }
-  return encodeSection(hints)
+  return { count, entries: out.view() }
 }
 
-/** Updates a section from {@link encodeBranchHints} for new bodies, which are given by function index. */
-export function replaceBranchHints(section: Uint8Array, bodies: ReadonlyMap<number, Uint8Array>): Uint8Array {
-  const hints = new Map<number, Uint8Array>()
-  const reader = new ByteReader(section)
-  reader.skip(reader.u32())
-  for (let functions = reader.u32(); functions > 0; functions--) {
-    const [index, start] = [reader.u32(), reader.pos]
+/** Updates hints for new bodies, which are given by function index. */
+export function replaceBranchHints(
+  { entries }: BranchHints,
+  bodies: ReadonlyMap<number, Uint8Array>,
+): BranchHints {
+  const out = new ByteWriter(2 * entries.length)
+  const replaced = [...bodies].sort(([a], [b]) => b - a)
+  let count = 0
+  const writeReplaced = (last: number): void => {
+    while (replaced.length > 0 && replaced.at(-1)![0] <= last)
+      if (writeEntry(out, ...replaced.pop()!)) count++
+  }
+  for (const reader = new ByteReader(entries); !reader.atEnd; ) {
+    const [start, index] = [reader.pos, reader.u32()]
     for (let numbers = 3 * reader.u32(); numbers > 0; numbers--) reader.u32()
-    hints.set(index, section.subarray(start, reader.pos))
+    writeReplaced(index)
+    if (bodies.has(index)) continue
+    out.range(entries, start, reader.pos)
+    count++
   }
-  for (const [index, body] of bodies) hints.set(index, hintsOf(body))
-  return encodeSection(hints)
+  writeReplaced(Infinity)
+  return { count, entries: out.view() }
 }
 
-/** Encodes the vector of one function's hints. */
-function hintsOf(body: Uint8Array): Uint8Array {
+/** Returns the content of the custom section. */
+export function encodeBranchHints({ count, entries }: BranchHints): Uint8Array[] {
+  return [new ByteWriter().name(SECTION_NAME).u32(count).view(), entries]
+}
+
+/** Writes a function's hints, and returns whether it has any. */
+function writeEntry(out: ByteWriter, index: number, body: Uint8Array): boolean {
   const offsets: number[] = []
   const reader = new ByteReader(body)
   walkBody(
@@ -53,14 +79,7 @@ function hintsOf(body: Uint8Array): Uint8Array {
     },
     IFS,
   )
-  const out = new ByteWriter(8 + 5 * offsets.length).u32(offsets.length)
+  if (offsets.length > 0) out.u32(index).u32(offsets.length)
   for (const offset of offsets) out.u32(offset).u8(1).u8(0)
-  return out.view()
-}
-
-function encodeSection(hints: ReadonlyMap<number, Uint8Array>): Uint8Array {
-  const hinted = [...hints].filter(([, vector]) => vector[0] !== 0).sort(([a], [b]) => a - b)
-  const out = new ByteWriter().name(SECTION_NAME).u32(hinted.length)
-  for (const [index, vector] of hinted) out.u32(index).bytes(vector)
-  return out.view()
+  return offsets.length > 0
 }

@@ -1,6 +1,7 @@
+import { ChunkedWriter, totalLength } from '../binary/chunked-writer.ts'
 import { ByteWriter } from '../binary/writer.ts'
 import { appendBody, maxInstrumentedBytes, meterFunctions, validationContext } from '../instrument/meter.ts'
-import { writeInstrumentedModule } from '../instrument/module.ts'
+import { partsOf, writeInstrumentedModule } from '../instrument/module.ts'
 import { type InstrumentationPlan, internType, planInstrumentation } from '../instrument/plan.ts'
 import type { AdmittedModuleInfo } from '../module/admission.ts'
 import { zeroGlobal } from '../module/extend.ts'
@@ -37,10 +38,10 @@ export function makeResumable(
   module: Module,
   admission: AdmittedModuleInfo,
   options: ConversionOptions,
-): Uint8Array {
+): Uint8Array[] {
   const { reference, optimizer, limit } = writeReference(module, admission, options)
-  const optimized = optimizer?.apply(reference) ?? reference
-  return optimized.byteLength > limit ? reference : optimized
+  const optimized = optimizer?.apply(reference)
+  return optimized === undefined || totalLength(optimized) > limit ? partsOf(reference) : optimized
 }
 
 function writeReference(module: Module, admission: AdmittedModuleInfo, options: ConversionOptions) {
@@ -83,9 +84,8 @@ function writeReference(module: Module, admission: AdmittedModuleInfo, options: 
   append(encodePopFrame(runtime, slots))
   append(root)
   append(encodeStep(runtime, options.sliceFuel, memoryBytes))
-  code.bytes(resumeCode.view())
-  leaves.forEach(append)
-  const reference = writeInstrumentedModule(module, plan, code.view(), {
+  for (const leaf of leaves) appendBody(resumeCode, leaf, 0, limit)
+  const reference = writeInstrumentedModule(module, plan, [...code.chunks, ...resumeCode.chunks], {
     functionTypes: [...helperTypes, ...repeat(copies, voidType), ...repeat(leaves.length, dispatchType)],
     globals: [...globals, ...repeat(slots, I64)].map(zeroGlobal),
     step,
@@ -109,52 +109,53 @@ function convertFunctions(
     firstCopy,
   }: ConversionOptions & { voidType: number; firstCopy: number },
 ) {
-  const meteredCode = new ByteWriter(module.bytes.byteLength * 2 + 1024)
+  const meteredCode = new ChunkedWriter()
   const metered = meterFunctions(module, plan, meteredCode)
-  const bytes = meteredCode.view()
   // The last entry is the yield marker.
   const functions = [...module.functions, ...plan.functions.map(({ type }) => type), voidType]
   const globals = [...module.globals, ...plan.globals.map((global) => ({ ...global, imported: false }))]
-  const body = new BodyValidator({
-    ...validationContext(module, plan),
-    bytes,
-    types: plan.types,
-    functions,
-    globals,
-  })
+  const declarations = { ...validationContext(module, plan), types: plan.types, functions, globals }
   const context = {
     mayUnwind: (index: number) => metered[index - module.importedFunctions]?.mayUnwind === true,
     yieldMarker: functions.length - 1,
   }
   const spend = createWorkBudget()
 
-  const code = new ByteWriter(bytes.byteLength * 2)
-  const resumeCode = new ByteWriter(Math.min(bytes.byteLength, compactFrom) * 3 + 1024)
+  const [code, resumeCode] = [new ChunkedWriter(), new ChunkedWriter()]
   const limit = maxInstrumentedBytes(module, plan)
   const one = new ByteWriter(4096)
   // The stack accounting bounds the saved frames, but a shared frame may hold each operand both as i32 and as i64. The extra page
   // is for the two frames that the accounting leaves out: the entry and a leaf.
-  const framePages = ((bytes.byteLength > compactFrom ? 2 : 1) * plan.stackBudget) / PAGE_BYTES + 1
+  const framePages = ((meteredCode.length > compactFrom ? 2 : 1) * plan.stackBudget) / PAGE_BYTES + 1
   const optimizer =
     settings &&
     new Optimizer(settings, {
       stackBudget: plan.stackBudget,
       frameMemoryBytes: framePages * PAGE_BYTES,
       firstCopy,
-      module: body.context,
+      module: declarations,
       counters: plan.counters,
       runtime,
       functions: metered,
     })
   let copies = 0
   let slots = 0
+  let chunkStart = 0
+  let body = new BodyValidator({ ...declarations, bytes: new Uint8Array() })
   for (const [at, { start, end, mayUnwind, fuelLocal }] of metered.entries()) {
     const offset = module.bodies[at]?.start ?? 0
     const index = module.importedFunctions + at
-    const lower = () => lowerFunction(body, plan.types[functions[index]!]!, { start, end }, context)
+    if (start > chunkStart + body.context.bytes.byteLength) {
+      chunkStart += body.context.bytes.byteLength
+      // The garbage collector would free the converted chunks much later.
+      ;(body.context.bytes.buffer as ArrayBuffer).transfer(0)
+      body = new BodyValidator({ ...declarations, bytes: meteredCode.chunks.shift()! })
+    }
+    const range = { start: start - chunkStart, end: end - chunkStart }
+    const lower = () => lowerFunction(body, plan.types[functions[index]!]!, range, context)
     if (!mayUnwind) {
       if (start < compactFrom) optimizer?.addPlain(index, lower)
-      appendBody(code, bytes.subarray(start, end), offset, limit)
+      appendBody(code, body.context.bytes.subarray(range.start, range.end), offset, limit)
       continue
     }
     const lowered = lower()

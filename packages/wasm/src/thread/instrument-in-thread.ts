@@ -1,4 +1,5 @@
 import { AskeeError, errorText, type Milliseconds, systemTimers, type Timers } from '@askee/core'
+import { joinParts } from '../binary/chunked-writer.ts'
 import { LARGE_MODULE_BYTES } from '../constants.ts'
 import { ADMISSION_LIMITS } from '../limits.ts'
 import { type InstrumentationOptions, type InstrumentationResult, instrument } from '../pass.ts'
@@ -61,8 +62,9 @@ async function supervisePass(
   running.reply.then(resolve, (error: unknown) => reject(threadFault(errorText(error), error)))
   try {
     const reply = await promise
-    if ('bytes' in reply) return reply
-    throw new AskeeError(reply.code, reply.message, reply.details)
+    if ('code' in reply) throw new AskeeError(reply.code, reply.message, reply.details)
+    const { parts, ...result } = reply
+    return { bytes: joinParts(parts), ...result }
   } finally {
     cancelTimer()
     signal?.removeEventListener('abort', abort)

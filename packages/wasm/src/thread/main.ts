@@ -4,13 +4,14 @@
  */
 import { parentPort, workerData } from 'node:worker_threads'
 import { isAdmissionError } from '../errors.ts'
-import { type InstrumentationOptions, instrument } from '../pass.ts'
+import { type InstrumentationOptions, instrumentInParts } from '../pass.ts'
 import type { InstrumentationReply } from './start-thread.ts'
 
 const { bytes, options } = workerData as { bytes: Uint8Array; options: InstrumentationOptions }
 try {
-  const result = instrument(bytes, options)
-  parentPort?.postMessage(result satisfies InstrumentationReply, [result.bytes.buffer as ArrayBuffer])
+  const result = instrumentInParts(bytes, options)
+  const buffers = new Set(result.parts.map(({ buffer }) => buffer as ArrayBuffer))
+  parentPort?.postMessage(result satisfies InstrumentationReply, [...buffers])
 } catch (error) {
   if (!isAdmissionError(error)) throw error
   const { code, message, details } = error

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
-import type { InstrumentationOptions } from '../pass.ts'
+import type { InstrumentationOptions, InstrumentedParts } from '../pass.ts'
 import type { InstrumentationReply, RunningPass } from './start-thread.ts'
 
 /** Instruments a module in a process of the lowest priority. The caller's memory grows only by the result. */
@@ -28,7 +28,7 @@ export function startProcess(bytes: Uint8Array, options: InstrumentationOptions)
 /** Parses the output of process.ts. Returns undefined if it is incomplete. */
 async function readReply(output: AsyncIterable<Buffer>): Promise<InstrumentationReply | undefined> {
   let head = Buffer.alloc(0)
-  let reply: (InstrumentationReply & { bytes: Uint8Array }) | undefined
+  let reply: (InstrumentedParts & { parts: [Uint8Array] }) | undefined
   let filled = 0
   for await (let chunk of output) {
     if (reply === undefined) {
@@ -37,12 +37,12 @@ async function readReply(output: AsyncIterable<Buffer>): Promise<Instrumentation
       if (end < 0) continue
       const { length, ...fields } = JSON.parse(head.toString('utf8', 0, end))
       if ('code' in fields) return fields
-      reply = { ...fields, bytes: new Uint8Array(length) } as NonNullable<typeof reply>
+      reply = { ...fields, parts: [new Uint8Array(length)] } as NonNullable<typeof reply>
       chunk = head.subarray(end + 1)
     }
-    reply.bytes.set(chunk, filled)
+    reply.parts[0].set(chunk, filled)
     filled += chunk.byteLength
-    if (filled === reply.bytes.byteLength) return reply
+    if (filled === reply.parts[0].byteLength) return reply
   }
   return undefined
 }

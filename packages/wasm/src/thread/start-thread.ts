@@ -1,9 +1,11 @@
 import { Worker } from 'node:worker_threads'
 import type { WasmError } from '../errors.ts'
-import type { InstrumentationOptions, InstrumentationResult } from '../pass.ts'
+import type { InstrumentationOptions, InstrumentedParts } from '../pass.ts'
 
 /** The worker's reply. Errors lose their class between threads, so an admission error is sent as its fields. */
-export type InstrumentationReply = InstrumentationResult | Pick<WasmError, 'code' | 'message' | 'details'>
+export type InstrumentationReply<Result = InstrumentedParts> =
+  | Result
+  | Pick<WasmError, 'code' | 'message' | 'details'>
 
 export interface RunningPass {
   /** Rejects if the thread or process fails. */
@@ -12,7 +14,7 @@ export interface RunningPass {
 }
 
 /** Heap limits of the worker. No admissible module needs half of them. `ADMISSION_LIMITS` bounds the byte buffers. */
-const RESOURCES = { maxOldGenerationSizeMb: 512, maxYoungGenerationSizeMb: 64, stackSizeMb: 4 } as const
+const RESOURCES = { maxOldGenerationSizeMb: 512, maxYoungGenerationSizeMb: 24, stackSizeMb: 4 } as const
 
 /** Instruments a module in a worker thread, to which `bytes` is transferred. */
 export function startThread(bytes: Uint8Array<ArrayBuffer>, options: InstrumentationOptions): RunningPass {
