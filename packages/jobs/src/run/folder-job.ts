@@ -17,6 +17,8 @@ import { tryRealPath } from '../inputs/links.ts'
 import type { RunOptions } from '../options.ts'
 import type { RunRecord } from '../results/record.ts'
 
+const HEAD_START_MS = 3000
+
 interface Plan extends Pick<CampaignPlan, 'task'> {
   readonly options: RunOptions
   readonly status: NodeStatusView
@@ -96,6 +98,14 @@ export class FolderJob {
     if (stopped === undefined) return false
     await this.#client.cancelled(newest, stopped.cancelled ?? 'cancelled').catch(ignoreEnded)
     return true
+  }
+
+  /** Lets the first campaign's input reach a volunteer, before the uploads of the others occupy the agent. */
+  async giveHeadStart(campaign: string): Promise<void> {
+    const results = this.#client.results(campaign, AbortSignal.timeout(HEAD_START_MS))
+    // The next request to the agent reports any failure.
+    await results.next().catch(() => undefined)
+    await results.return(undefined)
   }
 
   /** Reports the work that these campaigns have lost, and returns how thoroughly their results were verified. */

@@ -315,6 +315,7 @@ class MeshRun {
       unsent -= batch.tasks.length
       sent.push(await this.#submit(batch, unsent, assertUnchanged))
       if (await this.#job.followCancellation(sent)) break
+      if (sent.length === 1 && unsent > 0) await this.#job.giveHeadStart(sent[0] as string)
     }
     const before = this.#tasks.length - this.#unsent.length
     if (before > 0)
