@@ -118,12 +118,14 @@ export function readPeakMb(pid: number): number {
   return Number(/^VmHWM:\s+(\d+)/m.exec(readProcFile(`${pid}/status`))?.[1] ?? 0) / 1000
 }
 
+export function listChildren(pid: number): number[] {
+  return (readProcFile(`${pid}/task/${pid}/children`).match(/\d+/g) ?? []).map(Number)
+}
+
 /** Samples the peak memory of an agent's largest descendant. */
 export function watchSandbox(agent: number): { stop(): void; peak(): number } {
   const descendants = (pid: number): number[] =>
-    (readProcFile(`${pid}/task/${pid}/children`).match(/\d+/g) ?? [])
-      .map(Number)
-      .flatMap((child) => [child, ...descendants(child)])
+    listChildren(pid).flatMap((child) => [child, ...descendants(child)])
   let peak = 0
   const timer = setInterval(() => {
     peak = Math.max(peak, ...descendants(agent).map(readPeakMb))

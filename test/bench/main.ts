@@ -68,7 +68,7 @@ const { values, positionals: selected } = parseArgs({
     minutes: { type: 'string', default: '3' },
     // M-21: size of the data.
     megabytes: { type: 'string', default: benchmarkSize('200', '1') },
-    // M-24: size of the crowd, and a comma-separated subset of the runs.
+    // M-24: size of the crowd. M-24 and M-31: a comma-separated subset of the runs.
     volunteers: { type: 'string', default: benchmarkSize('1000', '4') },
     runs: { type: 'string' },
   },
@@ -112,7 +112,7 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-25': [measureYield],
   'M-28': [measureOwnMachines],
   'M-30': [measureRealJobs],
-  'M-31': [measurePeers],
+  'M-31': [(log) => measurePeers(log, values.runs?.split(','))],
   'NET-7': [measureSharedCrowd, measureCrowdViews, measureCrowdRecords],
   'CMP-10': [(log) => measureLargeInputs(log, tasks)],
   'CMP-21': [measureDataFlow],

@@ -22,6 +22,11 @@ def sphere(x):
     return float((x[0] - 1) ** 2 + (x[1] + 2) ** 2)
 
 
+def spin():
+    while True:
+        pass
+
+
 def run_program(program, number, data=None):
     if data is None:
         return number, subprocess.run([program, str(number)], capture_output=True, check=True).stdout
@@ -71,6 +76,8 @@ def main(system, work, *args):
         run_programs(client, *args)
     elif work == "fit":
         print(executor.submit(fit, 0).result())
+    elif work == "spin":
+        executor.submit(spin).result()
     else:
         {"calls": call_repeatedly, "optimize": optimize}[work](executor)
     executor.shutdown()

@@ -41,7 +41,7 @@ function numbersOf({ first, count }: ProgramRuns): string[] {
 export async function startAskee(
   mesh: AgentMeshFixture,
   python: string,
-): Promise<Scheduler & { readonly machine: ControlClient }> {
+): Promise<Scheduler & Readonly<Record<'researcher' | 'machine', ControlClient>>> {
   const researcher = await mesh.start('requester')
   const machine = await mesh.start('machine', [], ['--unattended', '--slots', '2'])
   const terms = { purpose: 'benchmark', kinds: ['scientific-compute' as const], private: { own: true } }
@@ -51,6 +51,7 @@ export async function startAskee(
   const run = [process.execPath, ASKEE_BIN_PATH, 'run', 'fifths.wasm', '--data', 'requester']
   return {
     name: 'Askee',
+    researcher: researcher.client,
     machine: machine.client,
     daemons: [researcher.pid, machine.pid],
     command: ({ first, count, hasInputs }) => [

@@ -1,17 +1,19 @@
-import { spawn } from 'node:child_process'
+import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { copyFileSync, mkdirSync, readdirSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { benchmarkSize, IS_SMOKE_RUN } from '@askee/core/testing'
+import { benchmarkSize } from '@askee/core/testing'
 import { raiseSandboxPriority } from '../../packages/sandbox/test/support/sandbox-priority.ts'
 import { toolchainCachePath } from '../../packages/toolchain/src/cache.ts'
 import { askee, waitForCommandExit } from '../e2e/askee.ts'
 import { assertOutputs, buildFifths, writeInputs } from '../e2e/fifths.ts'
 import { AgentMeshFixture } from '../e2e/mesh.ts'
 import { PythonEnvironment } from '../python/environment.ts'
-import { CpuTimeMeter, readPeakMb, watchSandbox } from './cpu-time.ts'
+import { CpuTimeMeter } from './cpu-time.ts'
 import { type BenchmarkResult, formatFigure, type ProgressLogger } from './measure.ts'
+import { measureCryptographicFloor } from './peers-floor.ts'
+import { PreparationMemory, waitForRestart } from './peers-memory.ts'
 import {
   isInstalled,
   type Scheduler,
@@ -37,37 +39,42 @@ interface Cost {
 /** The cost with each scheduler, by its name. */
 type Costs = Map<string, Cost>
 
-/** M-31: CPU time on one own machine with two slots, divided by Dask's in the same run. A smoke run leaves Python functions out. */
-export async function measurePeers(log: ProgressLogger): Promise<BenchmarkResult[]> {
+const PYTHON_RUNS = ['first', 'warm', 'optimizer', 'memory']
+const RUNS = ['trivial', 'large', ...PYTHON_RUNS]
+
+/**
+ * M-31: CPU time on one own machine with two slots, divided by Dask's in the same run.
+ * @param runs a subset of `RUNS`. A smoke run leaves Python functions out
+ */
+export async function measurePeers(
+  log: ProgressLogger,
+  runs: readonly string[] = benchmarkSize(RUNS, ['trivial', 'large']),
+): Promise<BenchmarkResult[]> {
+  const unknown = runs.find((run) => !RUNS.includes(run))
+  if (unknown !== undefined) throw new Error(`expected any of ${RUNS.join(', ')}, received ${unknown}`)
   if (!isInstalled('parallel')) throw new Error('M-31 needs GNU parallel')
+  const hasPython = runs.some((run) => PYTHON_RUNS.includes(run))
   const mesh = new AgentMeshFixture()
   const schedulers: Scheduler[] = []
   // The peers' tasks do not give way to other programs either.
   const stopRaising = raiseSandboxPriority()
   try {
-    log('M-31: installing Dask and scikit-learn …')
-    const lab = await Lab.create(mesh.directory, log)
-    schedulers.push(await startAskee(mesh, lab.python))
-    schedulers.push(await startDask(mesh.directory, lab.python), useParallel())
+    log(`M-31: installing Dask${hasPython ? ' and scikit-learn' : ''} …`)
+    const lab = await Lab.create(mesh.directory, log, hasPython)
+    const own = await startAskee(mesh, lab.python)
+    schedulers.push(own, await startDask(mesh.directory, lab.python), useParallel())
     if (isInstalled('condor_master')) schedulers.push(await startCondor(mesh.directory))
-    const results = await measurePrograms(lab, schedulers)
-    if (IS_SMOKE_RUN) return results
-    const [requester = 0, volunteer = 0] = schedulers[0]?.daemons ?? []
-    const children = watchSandbox(volunteer)
-    results.push(...(await measureFunctions(lab, schedulers.slice(0, 2)).finally(children.stop)))
-    const [agentMb, childMb] = [readPeakMb(volunteer), children.peak()]
-    log(`M-31: peak memory of the requester's agent: ${formatFigure(readPeakMb(requester))} MB`)
-    results.push({
-      id: 'M-31',
-      what: "peak memory of the volunteer's agent",
-      value: agentMb,
-      unit: 'MB',
-      least: 500,
-      aim: 300,
-      better: 'lower',
-      references: [{ what: 'its largest child process', value: childMb }],
-      control: { what: 'both together', value: agentMb + childMb },
-    })
+    const results: BenchmarkResult[] = []
+    if (runs.includes('trivial')) results.push(await measureTrivialTasks(lab, schedulers))
+    if (runs.includes('large')) results.push(await measureLargeTasks(lab, schedulers))
+    if (!hasPython) return results
+    using memory = new PreparationMemory(own.daemons[1] ?? 0)
+    results.push(...(await measureFunctions(lab, schedulers.slice(0, 2), runs)))
+    if (!runs.includes('memory')) return results
+    results.push(memory.report('short Python tasks'))
+    using _client = lab.start([...(own.python ?? []), 'spin'])
+    await waitForRestart(own.researcher)
+    results.push(memory.report('a Python task that gets checkpoints'))
     return results
   } finally {
     stopRaising()
@@ -76,24 +83,36 @@ export async function measurePeers(log: ProgressLogger): Promise<BenchmarkResult
   }
 }
 
-async function measurePrograms(lab: Lab, schedulers: readonly Scheduler[]): Promise<BenchmarkResult[]> {
+async function measureTrivialTasks(lab: Lab, schedulers: readonly Scheduler[]): Promise<BenchmarkResult> {
   const lone = await lab.compare('the first trivial task', schedulers, (one) => lab.runProgram(one, 1, false))
-  const trivial = await lab.compare('a trivial task', schedulers, (one) =>
-    lab.runProgram(
-      one,
-      Math.min(TRIVIAL_TASKS, one.name === 'HTCondor' ? CONDOR_TRIVIAL_TASKS : Infinity),
-      false,
-    ),
+  const countFor = ({ name }: Scheduler): number =>
+    Math.min(TRIVIAL_TASKS, name === 'HTCondor' ? CONDOR_TRIVIAL_TASKS : Infinity)
+  const costs = await lab.compare('a trivial task', schedulers, (one) =>
+    lab.runProgram(one, countFor(one), false),
   )
-  const large = await lab.compare('a large task', schedulers, (one) => lab.runProgram(one, LARGE_TASKS, true))
-  const alone = await lab.runProgram(schedulers[0] as Scheduler, 1, true)
-  return [
-    rate('a task with 50 MB in and 10 MB out', large, 2.5, ['a command for each task', alone]),
-    rate('a trivial task among 1,000', trivial, 1, ['a command for each task', lone.get('Askee') as Cost]),
-  ]
+  return rate('a trivial task among 1,000', costs, 1, ['a command for each task', lone.get('Askee') as Cost])
 }
 
-async function measureFunctions(lab: Lab, schedulers: readonly Scheduler[]): Promise<BenchmarkResult[]> {
+async function measureLargeTasks(lab: Lab, schedulers: readonly Scheduler[]): Promise<BenchmarkResult> {
+  const lone = await lab.compare('the first large task', schedulers, (one) => lab.runProgram(one, 1, true))
+  const costs = await lab.compare('a large task', schedulers, (one) => lab.runProgram(one, LARGE_TASKS, true))
+  const result = rate('a task with 50 MB in and 10 MB out', costs, 2.5, [
+    'a command for each task',
+    lone.get('Askee') as Cost,
+  ])
+  const floor =
+    measureCryptographicFloor(INPUT_BYTES, INPUT_BYTES / 5, lab.log) / (costs.get('Dask') as Cost).cpu
+  return {
+    ...result,
+    references: [...result.references, { what: "Askee's hashes and ciphers alone", value: floor }],
+  }
+}
+
+async function measureFunctions(
+  lab: Lab,
+  schedulers: readonly Scheduler[],
+  runs: readonly string[],
+): Promise<BenchmarkResult[]> {
   const answers = new Map<string, number>()
   const runClient = (work: string) => (scheduler: Scheduler) =>
     lab.measure(scheduler, 1, async () => {
@@ -102,21 +121,31 @@ async function measureFunctions(lab: Lab, schedulers: readonly Scheduler[]): Pro
       if (!(Math.abs(answer - expected) < 1e-9)) throw new Error(`${work}: got ${answer} and ${expected}`)
       answers.set(work, answer)
     })
+  // It prepares the runtime, so that every other row has the same start, whichever are selected.
   const first = await lab.compare('the first scikit-learn result', schedulers, runClient('fit'))
-  const warm = await lab.compare('a warm call', schedulers, (one) => lab.callRepeatedly(one))
-  const optimizer = await lab.compare('differential_evolution', schedulers, runClient('optimize'))
-  // It makes the snapshot that a lone first task does without, and appears only in the log.
-  await lab.compare('the second scikit-learn result', schedulers, runClient('fit'))
   const cold = first.get('Askee') as Cost
-  const plusCold = (costs: Costs): [string, Cost] => [
-    'with the preparation of the runtime',
-    { ...cold, cpu: cold.cpu + (costs.get('Askee')?.cpu ?? 0) },
-  ]
-  return [
-    rate('the first scikit-learn result', first, 5, ['preparing the runtime twice', plusCold(first)[1]]),
-    rate('a warm Python call', warm, 3, plusCold(warm)),
-    rate('differential_evolution, 11 rounds', optimizer, 3, plusCold(optimizer)),
-  ]
+  const results: BenchmarkResult[] = []
+  const add = (what: string, costs: Costs, least: number): void => {
+    const withCold = { ...cold, cpu: cold.cpu + (costs.get('Askee') as Cost).cpu }
+    results.push(rate(what, costs, least, ['plus the first result', withCold]))
+  }
+  if (runs.includes('first')) add('the first scikit-learn result', first, 5)
+  if (runs.includes('warm'))
+    add(
+      'a warm Python call',
+      await lab.compare('a warm call', schedulers, (one) => lab.callRepeatedly(one)),
+      3,
+    )
+  if (runs.includes('optimizer'))
+    add(
+      'differential_evolution, 11 rounds',
+      await lab.compare('differential_evolution', schedulers, runClient('optimize')),
+      3,
+    )
+  // It makes the snapshot that a lone first task does without, and appears only in the log.
+  if (runs.includes('first'))
+    await lab.compare('the second scikit-learn result', schedulers, runClient('fit'))
+  return results
 }
 
 function rate(what: string, costs: Costs, least: number, [control, bad]: [string, Cost]): BenchmarkResult {
@@ -141,27 +170,27 @@ function rate(what: string, costs: Costs, least: number, [control, bad]: [string
 class Lab {
   readonly python: string
   readonly #folder: string
-  readonly #log: ProgressLogger
+  readonly log: ProgressLogger
   readonly #env: NodeJS.ProcessEnv
   /** Every task has a new number, so that no result comes from a cache. */
   #nextNumber = 1
 
-  private constructor(folder: string, log: ProgressLogger) {
-    const science = IS_SMOKE_RUN ? [] : ['scipy', 'scikit-learn']
+  private constructor(folder: string, log: ProgressLogger, hasPython: boolean) {
+    const science = hasPython ? ['scipy', 'scikit-learn'] : []
     const environment = new PythonEnvironment(folder, ['dask[distributed]', ...science])
     this.python = join(folder, 'venv/bin/python')
     this.#folder = folder
-    this.#log = log
+    this.log = log
     this.#env = { ...environment.variables, ASKEE_CACHE: join(folder, 'cache') }
   }
 
-  static async create(folder: string, log: ProgressLogger): Promise<Lab> {
-    const lab = new Lab(folder, log)
+  static async create(folder: string, log: ProgressLogger, hasPython: boolean): Promise<Lab> {
+    const lab = new Lab(folder, log, hasPython)
     if (!buildFifths(folder)) throw new Error('M-31 needs clang and wasi-libc')
     copyFileSync(new URL('peers-client.py', import.meta.url), join(folder, 'peers-client.py'))
     // Neither side is charged for downloads, or for compiling its Python packages.
     await lab.run([lab.python, '-c', 'import askee, distributed.cli.dask_worker'])
-    if (IS_SMOKE_RUN) return lab
+    if (!hasPython) return lab
     await lab.run([lab.python, '-c', 'import scipy.optimize, sklearn.datasets, sklearn.ensemble'])
     await askee(['runtime'])
     mkdirSync(join(folder, 'cache'))
@@ -179,7 +208,7 @@ class Lab {
     for (const scheduler of schedulers) {
       const { cpu, wall } = costs.set(scheduler.name, await work(scheduler)).get(scheduler.name) as Cost
       const times = `${formatFigure(1000 * cpu)} ms of CPU time, ${formatFigure(1000 * wall)} ms elapsed`
-      this.#log(`M-31: ${what} with ${scheduler.name}: ${times}`)
+      this.log(`M-31: ${what} with ${scheduler.name}: ${times}`)
     }
     return costs
   }
@@ -196,10 +225,13 @@ class Lab {
     return { cpu: meter.read() / 1000 / count, wall: (performance.now() - started) / 1000 / count }
   }
 
-  async run([file = '', ...args]: readonly string[]): Promise<string> {
-    const child = spawn(file, args, { cwd: this.#folder, env: this.#env, stdio: ['ignore', 'pipe', 'pipe'] })
-    const { code, stdout, stderr } = await waitForCommandExit(child)
-    if (code !== 0) throw new Error(`${file} ended with ${code}: ${stderr.slice(-2000)}`)
+  start([file = '', ...args]: readonly string[]): ChildProcessWithoutNullStreams {
+    return spawn(file, args, { cwd: this.#folder, env: this.#env })
+  }
+
+  async run(command: readonly string[]): Promise<string> {
+    const { code, stdout, stderr } = await waitForCommandExit(this.start(command))
+    if (code !== 0) throw new Error(`${command[0]} ended with ${code}: ${stderr.slice(-2000)}`)
     return stdout
   }
 
@@ -213,8 +245,8 @@ class Lab {
     return cost
   }
 
-  async callRepeatedly({ python: [file = '', ...args] = [], daemons }: Scheduler): Promise<Cost> {
-    const client = spawn(file, [...args, 'calls'], { cwd: this.#folder, env: this.#env })
+  async callRepeatedly({ python = [], daemons }: Scheduler): Promise<Cost> {
+    const client = this.start([...python, 'calls'])
     client.stderr.resume()
     const closed = once(client, 'close')
     const answers = createInterface({ input: client.stdout })[Symbol.asyncIterator]()
