@@ -216,7 +216,7 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     await page.fill('#name', 'Second run')
     await page.fill('#arguments', '"other head.txt"')
     expect(await findProblemsInAllLooks(page, 'job-done')).toEqual([])
-    await press('New job')
+    await press('Start 3 tasks')
     await page.waitForSelector('h1:has-text("“Second run” is 100 % done")')
     await press('torn.txt')
     await page.waitForSelector('.preview pre:text-is("# 4 corals")')

@@ -107,13 +107,13 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
         </div>
       )}
       <ProgressDetails work={work} onReplace={job.hasInputs ? replace : undefined} />
-      {!isRunning && settings !== null && <RepeatForm id={id} settings={settings} />}
+      {!isRunning && settings !== null && <RepeatForm job={job} settings={settings} />}
     </>
   )
 }
 
 /** Starts a new job with the same files, and other arguments or another name. */
-function RepeatForm({ id, settings }: { id: string; settings: JobSettings }): JSX.Element {
+function RepeatForm({ job, settings }: { job: JobView; settings: JobSettings }): JSX.Element {
   const { name: before = '', ...others } = settings
   const [name, setName] = useState(before)
   const [line, setLine] = useState(joinArguments(settings.args))
@@ -121,14 +121,14 @@ function RepeatForm({ id, settings }: { id: string; settings: JobSettings }): JS
   const start = async (agent: ControlClient): Promise<void> => {
     const args = splitArguments(line)
     if (args === undefined) throw new AskeeError('job/quote', '')
-    const copy = await agent.copyJob(id)
+    const copy = await agent.copyJob(job.id)
     await agent.startJob(copy.id, { ...others, args, ...(name.trim() && { name: name.trim() }) })
     navigateTo('job', copy.id)
   }
   return (
     <details class="part">
       <summary>{text.repeat}</summary>
-      <ActionForm submit={messages.nav['new-job']} class="plain" act={start}>
+      <ActionForm submit={text.start(Math.max(1, job.tasks))} class="plain" act={start}>
         <TextField id="name" label={text.name} maxLength={MAX_NAME} value={name} onInput={setName} />
         <TextField id="arguments" label={text.args} maxLength={65_536} value={line} onInput={setLine} />
       </ActionForm>
