@@ -86,6 +86,7 @@ export function HelpedProject(props: {
         {running?.length ? <RunningTasks tasks={running} /> : <HelpedJobs jobs={jobs} />}
       </ul>
       <ul class="news">{rows.slice(0, OPEN_NEWS)}</ul>
+      {isBrief && news.length === 0 && profile?.about && <ProjectText text={profile.about} />}
       {rows.length > OPEN_NEWS && (
         <details>
           <summary>{text.olderNews}</summary>

@@ -135,6 +135,12 @@ function Work({
           )}
         </div>
       )}
+      {campaign !== null && (
+        <label class="part quiet small note">
+          {text.campaign}: {text.outOf({ part: campaign.decided, whole: campaign.tasks })}
+          <progress max={campaign.tasks} value={campaign.decided} />
+        </label>
+      )}
       <ListSection title={text.gave}>
         <ListRow name={text.completed} value={count(status.completed)} />
         <ListRow name={text.time} value={span(status.cpuTime)} />
@@ -148,16 +154,7 @@ function Work({
       <FullTerms terms={agreement.terms} />
       <Section title={text.work}>
         <p class="purpose">{manifest.purpose.map(messages.quoted).join(' ')}</p>
-        {campaign !== null && (
-          <progress aria-label={text.campaign} max={campaign.tasks} value={campaign.decided} />
-        )}
         <ul class="rows">
-          {campaign !== null && (
-            <ListRow
-              name={text.campaign}
-              value={text.outOf({ part: campaign.decided, whole: campaign.tasks })}
-            />
-          )}
           {status.tasks.map(({ number, cpuTime }) => (
             <ListRow
               key={number}
