@@ -72,6 +72,19 @@ describe('the real requester and workers on virtual time', () => {
     await run([{ slots: 4 }, SLOW, SLOW], [], { jobs: [job], tick: 20 * SECOND, deadline: HOUR })
   })
 
+  it('CMP-19 end a failed task without waiting for volunteers to reconnect after an outage', async () => {
+    const jump = {
+      kind: 'clock-jump',
+      machine: 'requester',
+      at: 6 * SECOND,
+      duration: HOUR,
+      offset: HOUR,
+    } as const
+    const limits = { timeLimit: 8 * SECOND, deadline: 2 * MINUTE }
+    const { reports } = await run(times(3, FAST), [SECOND, HOUR], { ...limits, faults: [jump] })
+    expect(reports.map(({ state }) => state)).toEqual(['accepted', 'undecidable'])
+  })
+
   it('CMP-15 end a task that exceeds its limit without waiting for slow volunteers', async () => {
     const options = { f: 0, tick: 20 * SECOND, timeLimit: 8 * MINUTE }
     const { reports } = await run(

@@ -27,7 +27,8 @@ const DRAWS_FOR_REFEREE = 4
 /** Ends a task whose failure is established, or asks the referee to run it. */
 export function reviewFailures(ctx: StepContext, task: OpenTask): void {
   const failure = summarizeTaskFailure(task)
-  if (failure === undefined || ctx.state.isHeld || isReconnecting(ctx)) return
+  // After an outage, one of the task's replicas may be about to report a result.
+  if (failure === undefined || ctx.state.isHeld || (isReconnecting(ctx) && task.leases.length > 0)) return
   if (isFailureFinal(ctx, task, failure)) markUndecidable(ctx, task, describeFailure(failure))
 }
 
