@@ -66,6 +66,8 @@ export async function serveFleet(
     forceCloseConnections: true,
     connectionTimeout: 30_000,
     requestTimeout: 30_000,
+    // The bundle omits Fastify's JSON Schema compilers, which Fastify would otherwise load.
+    schemaController: { compilersFactory: { buildValidator: refuseSchemas, buildSerializer: refuseSchemas } },
   })
   server.setErrorHandler((error, request, reply) => {
     logger.info({ path: request.routeOptions.url, error: errorText(error) }, 'a machine was refused')
@@ -141,6 +143,10 @@ export async function serveFleet(
       await server.close()
     },
   }
+}
+
+function refuseSchemas(): never {
+  throw new TypeError('routes parse their input with zod')
 }
 
 /** Issues the server's TLS certificate, and publishes the fresh revocation lists that verification requires. */
