@@ -29,6 +29,12 @@ const MUTATIONS: readonly (readonly [
     ['await mesh.publish(NOTICES_TOPIC,bytes)', ''],
   ],
   [
+    'reports are not gossiped',
+    'reputation',
+    'the report to reach',
+    ['await mesh.publish(REPORTS_TOPIC,', 'void('],
+  ],
+  [
     'the sandbox ignores traps',
     'sandbox',
     'received a result',
@@ -53,6 +59,18 @@ const MUTATIONS: readonly (readonly [
     'still runs',
     ['execution.kill(String(signal.reason))', 'Promise.resolve()'],
     ['await worker.untilStopped(tokens);', ''],
+  ],
+  [
+    'the sentinel demotes nobody',
+    'sentinel',
+    'the demotion',
+    ['trust.reportBehavior(node,score,`telemetry`)', '{}'],
+  ],
+  [
+    'machines ignore alerts',
+    'fleet',
+    'to enter paranoid mode',
+    ['await messaging.alert(signAlert(secrets.owner,local))', '0'],
   ],
   ['holders drop their fragments', 'fragments', 'was lost', ['store.keep(fragment,clock.monotonic());', '']],
   ['markers raise no alarm', 'impostor', 'the alarm about', ['else alarm(`impostor`)', 'else;']],

@@ -21,7 +21,12 @@ export {
 } from './evidence.ts'
 export { applyMisbehavior, type NodeMisbehavior } from './fault.ts'
 export type { KnownNode, ZoneChange, ZoneChangeCause } from './node-table.ts'
-export { createNoticeExchange, createNoticeTopicRules, type NoticeExchange } from './notices/exchange.ts'
+export {
+  createNoticeExchange,
+  createNoticeTopicRules,
+  NOTICES_TOPIC,
+  type NoticeExchange,
+} from './notices/exchange.ts'
 export { REQUIRED_AUDITS } from './probation.ts'
 export {
   createProofExchange,
@@ -32,7 +37,12 @@ export {
 } from './proofs/exchange.ts'
 export type { Proof, ProofVerifiers, ProvenOffender } from './proofs/proof.ts'
 export { aggregateReports, combineEvidence, MAX_REPORTED_WEIGHT } from './reports/aggregate.ts'
-export { createReportExchange, createReportTopicRules, type ReportExchange } from './reports/exchange.ts'
+export {
+  createReportExchange,
+  createReportTopicRules,
+  REPORTS_TOPIC,
+  type ReportExchange,
+} from './reports/exchange.ts'
 export { type Report, verifyConflictingReports } from './reports/report.ts'
 export type { ReportStore } from './reports/report-store.ts'
 export * from './reputation.ts'

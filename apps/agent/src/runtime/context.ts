@@ -3,6 +3,7 @@ import { type AgentPaths, type Closable, type NodeContext, openSecrets } from '@
 import type { Identity } from '@askee/keys'
 import type { LeaderLease } from '@askee/recovery/node'
 import type { Executor } from '@askee/sandbox'
+import type { Database } from '@askee/store'
 import type { AgentEnvironment } from './environment.ts'
 import type { AgentInit } from './init.ts'
 
@@ -27,6 +28,8 @@ export type StopRequest = 'stop' | 'restart'
 export interface FaultInjectionWrappers {
   executor?(executor: Executor): Executor
   workerMesh?(mesh: Mesh): Mesh
+  /** Receives the audit log's unlocked database, as an intruder with this machine's keys would have it. */
+  auditDatabase?(database: Database): void
 }
 
 /** The part of the context that holds no secrets and no configuration. */

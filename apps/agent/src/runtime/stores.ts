@@ -17,7 +17,7 @@ import {
   type ReservableBlockStore,
   type Vault,
 } from '@askee/store'
-import type { AgentContext } from './context.ts'
+import type { AgentContext, FaultInjectionWrappers } from './context.ts'
 
 /** The storage that several features share: the audit log, the consents and the block stores. */
 export interface AgentStores {
@@ -34,11 +34,15 @@ export interface AgentStores {
 }
 
 /** @throws AskeeError `store/*`, `audit/*` */
-export async function openStores(base: AgentContext): Promise<AgentStores> {
+export async function openStores(
+  base: AgentContext,
+  decorators?: FaultInjectionWrappers,
+): Promise<AgentStores> {
   const { clock, random, timers, logger, paths, opened, secrets, init } = base
   const { sealing, subjectKey, vaultKey } = secrets
   const auditDatabase = openDatabase(paths.audit, AUDIT_MIGRATIONS, sealing)
   opened.push(auditDatabase)
+  decorators?.auditDatabase?.(auditDatabase)
   const { wrapping, isOutdated } = vaultKey
   const vault = await createVault({ database: auditDatabase, deviceKey: wrapping, clock, random, timers })
   if (isOutdated()) await vault.rotate()

@@ -5,6 +5,7 @@ import type { ExecutorPolicy } from '@askee/sandbox'
 import { FAULT_KINDS, type FaultKind } from '@askee/simulator/faults'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { EXIT_CODES, usageError } from '../exit.ts'
+import type { DesignReport } from '../simulate/design/scenario.ts'
 import {
   type FaultyNodesOption,
   honestNodeShortageWarning,
@@ -44,7 +45,7 @@ const REAL_ONLY = ['workload', 'module', 'input', 'scenario', 'engines', 'execut
 
 /** The options that each scenario reads, besides `--scenario` and `--json`. */
 const SCENARIO_OPTIONS = {
-  design: ['executor', 'live'],
+  design: ['executor', 'live', 'keep'],
   revoke: ['nodes', 'rounds', 'seed', 'executor'],
   day: ['seed'],
   impostor: ['seed'],
@@ -78,6 +79,7 @@ interface SimulateOptions extends LimitOptions, RefereeOptions, JsonOption {
   assurance: AssuranceMode
   rounds?: number
   live?: boolean
+  keep?: boolean
 }
 
 export function createSimulateCommand(): Command {
@@ -141,6 +143,7 @@ export function createSimulateCommand(): Command {
         "instead of workloads: each mechanism of the design is shown and checked; consents are revoked in mid task; a person's day goes through the rules; or impostors pose as a node. The last two run on a virtual clock, without agents",
       ).choices(['design', 'revoke', 'day', 'impostor']),
     )
+    .option('--keep', 'run --scenario design, then keep its mesh running for your commands until Ctrl-C')
     .addOption(new Option('--design-by-default', 'without other options, run --scenario design').hideHelp())
     .option(
       '--rounds <count>',
@@ -167,6 +170,11 @@ async function run(given: SimulateOptions, command: Command): Promise<void> {
   const typed = command.options.filter(
     (option) => !option.hidden && command.getOptionValueSource(option.attributeName()) === 'cli',
   )
+  if (
+    given.keep === true &&
+    ((given.scenario ?? 'design') !== 'design' || given.virtual === true || given.json === true)
+  )
+    throw usageError('--keep cannot be combined with --json, --virtual or another scenario than design')
   warnOfIgnoredOptions(given, typed)
   if (given.scenario === 'day') return runDay(given)
   if (given.scenario === 'impostor') return runImpostors(given)
@@ -178,10 +186,15 @@ async function run(given: SimulateOptions, command: Command): Promise<void> {
   const interrupted = new AbortController()
   const onSignal = (): void =>
     interrupted.abort(new AskeeError('simulate/interrupted', 'interrupted; there is no verdict'))
-  process.once('SIGINT', onSignal).once('SIGTERM', onSignal)
+  // Not `once`, because npm repeats the terminal's signal, which would end this process before it has cleaned up.
+  for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, onSignal)
   stdoutFailureSignal.addEventListener('abort', () => interrupted.abort(stdoutFailureSignal.reason))
   if (given.scenario === 'revoke') return runRevocations(given, interrupted.signal)
-  if (given.scenario === 'design' || (given.designByDefault === true && typed.length === 0))
+  if (
+    given.scenario === 'design' ||
+    given.keep === true ||
+    (given.designByDefault === true && typed.length === 0)
+  )
     return runDesign(given, typed, interrupted.signal)
   const limit = createLimitOptions().find(
     (option) => command.getOptionValueSource(option.attributeName()) === 'cli',
@@ -247,7 +260,8 @@ async function runDesign(
   signal: AbortSignal,
 ): Promise<void> {
   const [other] = findUnusedOptions('design', typed)
-  if (other !== undefined) throw usageError(`${other.long} cannot be combined with --scenario design`)
+  if (other !== undefined)
+    throw usageError(`${other.long} cannot be combined with ${given.keep ? '--keep' : '--scenario design'}`)
   const { simulateDesign } = await import('../simulate/design/scenario.ts')
   const { DESIGN_INTRODUCTION, formatConclusion, formatStep } = await import('../simulate/design/report.ts')
   const emit = given.live === true ? printJson : undefined
@@ -257,10 +271,15 @@ async function runDesign(
     emit?.({ type: 'step', step })
   }
   print(DESIGN_INTRODUCTION)
-  const report = await simulateDesign({ executor: given.executor, onStep, emit }, signal)
-  if (emit === undefined) printResult(given, report, formatConclusion)
-  else emit({ type: 'report', report })
-  process.exitCode = report.passed ? EXIT_CODES.ok : EXIT_CODES.failure
+  const onReport = (report: DesignReport): void => {
+    if (emit === undefined) printResult(given, report, formatConclusion)
+    else emit({ type: 'report', report })
+    process.exitCode = report.passed ? EXIT_CODES.ok : EXIT_CODES.failure
+  }
+  await simulateDesign(
+    { executor: given.executor, keep: given.keep === true, onStep, onReport, emit },
+    signal,
+  )
 }
 
 async function runDay(given: SimulateOptions): Promise<void> {

@@ -53,13 +53,13 @@ export interface AgentPlan {
 
 /** Real agents in child processes that share a temporary folder. They exit when the fleet is stopped or this process dies. */
 export class SimulatedFleet {
-  readonly #directory: string
+  readonly directory: string
   readonly #children = new Map<string, ChildProcess>()
   #stopping = false
   readonly agents: FleetAgent[] = []
 
   private constructor(directory: string) {
-    this.#directory = directory
+    this.directory = directory
   }
 
   static async create(): Promise<SimulatedFleet> {
@@ -84,7 +84,7 @@ export class SimulatedFleet {
     if (this.#stopping) throw new AskeeError('simulate/start', 'the simulation has ended')
     const child = spawn(process.execPath, [program], { stdio: ['pipe', 'pipe', 'inherit', 'ipc'] })
     this.#children.set(name, child)
-    child.send({ ...setup, directory: join(this.#directory, name) }, () => undefined)
+    child.send({ ...setup, directory: this.#directoryOf(name) }, () => undefined)
     return { agent: await this.#register(child, { name, faults: [] }), child }
   }
 
@@ -95,7 +95,7 @@ export class SimulatedFleet {
       node: ready.node,
       addresses: ready.addresses,
       client: createControlClient(ready.socket),
-      directory: join(this.#directory, plan.name),
+      directory: this.#directoryOf(plan.name),
       pid: child.pid ?? 0,
       faults: plan.faults,
       crashes: 0,
@@ -119,12 +119,17 @@ export class SimulatedFleet {
   async stop(): Promise<void> {
     this.#stopping = true
     await Promise.all([...this.#children.values()].map(endProcess))
-    await rm(this.#directory, { recursive: true, force: true, maxRetries: 5, retryDelay: 100 })
+    await rm(this.directory, { recursive: true, force: true, maxRetries: 5, retryDelay: 100 })
+  }
+
+  /** Has no spaces, so that commands can name it without quotes. */
+  #directoryOf(name: string): string {
+    return join(this.directory, name.replaceAll(' ', '-'))
   }
 
   #spawn({ name, executor, faults, attended, seed, replicas = 1, bootstrap }: AgentPlan): ChildProcess {
     const args = faults.length === 0 ? [AGENT, 'agent'] : [FAULTY_AGENT]
-    args.push('--data', join(this.#directory, name), '--executor', executor)
+    args.push('--data', this.#directoryOf(name), '--executor', executor)
     if (faults.length === 0) {
       args.push('--listen', '/ip4/127.0.0.1/tcp/0', '--network', 'local', '--no-mdns')
       if (attended === undefined) args.push('--unattended')

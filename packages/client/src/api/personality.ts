@@ -46,6 +46,8 @@ export const personalitySchema = z.object({
     own: z.array(
       z.object({
         kind: z.string(),
+        /** The fragment's DHT key in hexadecimal. Older agents omit it. */
+        key: z.string().optional(),
         holders: z.array(z.string()),
         wanted: z.number().int(),
         /** When the fragment was last distributed, or null while no peer stores it. */

@@ -36,11 +36,15 @@ export const DESIGN_STEPS = [
   'consent',
   'voting',
   'gossip',
+  'reputation',
   'sandbox',
   'idle',
   'revocation',
+  'sentinel',
+  'fleet',
   'fragments',
   'standing',
+  'audit',
   'impostor',
 ] as const
 
@@ -49,25 +53,40 @@ const designStep = z.object({
   passed: z.boolean(),
   /** What the step saw, or why it failed, in English. */
   observed: z.string(),
+  /** The names and figures in `observed`, for translations. */
+  facts: z.record(z.string(), z.union([z.string(), z.number()])).default({}),
   seconds: z.number(),
 })
 export type DesignStepView = z.output<typeof designStep>
+
+const zone = trustListSchema.element.shape.zone
 
 /** A machine of the design scenario. An impostor has the `label` and `node` of its victim. */
 const simulatedNode = z.object({
   role: z.enum(['project', 'volunteer', 'replacement', 'impostor']),
   label: z.string(),
   node: z.string(),
-  state: z.enum(['unused', 'idle', 'working', 'in-use', 'frozen', 'dead']),
+  state: z.enum(['unused', 'idle', 'working', 'in-use', 'frozen', 'paranoid', 'dead']),
+  isLying: z.boolean().default(false),
   peers: z.array(z.string()),
   /** The node's zone at each project that has a record of it, by the project's label. */
-  zones: z.array(z.object({ project: z.string(), zone: trustListSchema.element.shape.zone })),
+  zones: z.array(z.object({ project: z.string(), zone, reputation: z.number().default(0) })),
   /** Whether it was given the core fragment that the scenario follows. */
   holdsFragment: z.boolean(),
 })
 export type SimulatedNodeView = z.output<typeof simulatedNode>
 
-/** An event of a simulation. `report` is the last one. */
+/** Something to do to a mesh that stays. `volunteer` is a label. `keyboard` begins or ends the use of its keyboard. */
+export const simulationActionSchema = z.union([
+  z.strictObject({ action: z.enum(['add', 'run']) }),
+  z.strictObject({
+    action: z.enum(['lie', 'keyboard', 'kill', 'revoke']),
+    volunteer: z.string().regex(/^\d{1,4}$/),
+  }),
+])
+export type SimulationAction = z.output<typeof simulationActionSchema>
+
+/** An event of a simulation. `report` is the last one, unless the mesh stays. */
 export const simulationEventSchema = z.discriminatedUnion('type', [
   /** Lists all participating nodes. This event is sent again when more nodes join. */
   z.object({ type: z.literal('workers'), nodes: z.array(z.string()) }),
@@ -77,11 +96,36 @@ export const simulationEventSchema = z.discriminatedUnion('type', [
     campaign: z.string(),
     task: z.string(),
     node: z.string(),
+    /** Set if the project accuses the node because it ran the task itself and got another result. */
+    refereed: z.boolean().optional(),
   }),
   z.object({ type: z.enum(['accepted', 'undecidable']), campaign: z.string(), task: z.string() }),
-  /** Only the design scenario sends `step` and `mesh`. */
+  /** Only the design scenario sends the events from here to `ready`. */
   z.object({ type: z.literal('step'), step: designStep }),
-  z.object({ type: z.literal('mesh'), nodes: z.array(simulatedNode) }),
+  z.object({
+    type: z.literal('mesh'),
+    nodes: z.array(simulatedNode),
+    /** The fragment that the scenario follows: its DHT key in hexadecimal, and its owner's node. */
+    fragment: z.object({ key: z.string(), owner: z.string() }).optional(),
+  }),
+  z.object({
+    type: z.literal('revealed'),
+    campaign: z.string(),
+    task: z.string(),
+    node: z.string(),
+    answer: z.string(),
+  }),
+  /** A message that was delivered. For a `notice` or a `report`, which are gossiped, `from` is the author. */
+  z.object({
+    type: z.literal('message'),
+    kind: z.enum(['notice', 'report', 'fragment', 'lookup', 'found']),
+    from: z.string(),
+    to: z.string(),
+  }),
+  /** A project has excluded a node. `cause` is that of the node's trust history. */
+  z.object({ type: z.literal('excluded'), project: z.string(), node: z.string(), cause: z.string() }),
+  /** The mesh stays, and accepts actions from now on. */
+  z.object({ type: z.literal('ready') }),
   z.object({
     type: z.literal('report'),
     report: z.looseObject({
@@ -90,7 +134,7 @@ export const simulationEventSchema = z.discriminatedUnion('type', [
       workloads: z.array(workloadVerdict),
     }),
   }),
-  /** The simulation ended without a report. `text` is the last line of its error output. */
+  /** An action failed, or the simulation ended early. `text` is the last line of its error output. */
   z.object({ type: z.literal('failed'), text: z.string() }),
 ])
 export type SimulationEventView = z.output<typeof simulationEventSchema>
@@ -112,11 +156,22 @@ export const simulationRoutes = {
   }),
   simulateDesign: post('/v1/simulations/design', {
     summary: 'Shows and checks each mechanism of the design while the request lasts',
+    /** With `keep`, the mesh stays after the report. */
+    body: z.strictObject({ keep: z.boolean().default(false) }),
+    isBodyOptional: true,
     response: 'events',
     client: (send) =>
-      async function* (signal?: AbortSignal): AsyncGenerator<SimulationEventView> {
-        yield* readEvents(await send({ signal }))
+      async function* (
+        signal?: AbortSignal,
+        body: { keep?: boolean } = {},
+      ): AsyncGenerator<SimulationEventView> {
+        yield* readEvents(await send({ body, signal }))
       },
+  }),
+  /** What follows appears in the simulation's events. @throws AskeeError `control/no-simulation` */
+  actOnSimulation: post('/v1/simulations/actions', {
+    summary: 'Disturbs the simulated mesh that was kept running',
+    body: simulationActionSchema,
   }),
 }
 

@@ -15,9 +15,15 @@ import {
   type Milliseconds,
   type NodeId,
   type Startable,
+  toHex,
 } from '@askee/core'
 import { type NodeContext, openStateFile } from '@askee/data-directory'
-import { createFragmentHolder, FRAGMENT_KINDS, MAX_STORED_FRAGMENT_BYTES } from '@askee/fragments'
+import {
+  createFragmentHolder,
+  FRAGMENT_KINDS,
+  fragmentDhtKey,
+  MAX_STORED_FRAGMENT_BYTES,
+} from '@askee/fragments'
 import {
   identityFromSeed,
   recoverKeyFromShares,
@@ -272,6 +278,7 @@ export async function openPersonalityService(
         active: isActive(),
         own: own.placements().map(({ kind, holders, at }) => ({
           kind,
+          key: toHex(fragmentDhtKey(own.view().id as NodeId, kind)),
           holders: [...holders],
           wanted: FRAGMENT_KINDS[kind].copies,
           at,

@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
+import type { Writable } from 'node:stream'
 import type { SimulationRequest, simulationRoutes } from '@askee/client'
 import { AskeeError } from '@askee/core'
 import type { FastifyReply } from 'fastify'
@@ -14,7 +15,7 @@ export function createSimulationHandlers(
   init: Pick<AgentInit, 'simulator'>,
 ): RouteHandlers<typeof simulationRoutes> {
   /** The running simulation. It stays set until its process has exited. */
-  let current: { isStopped: boolean; readonly ended: Promise<void> } | undefined
+  let current: { isStopped: boolean; readonly ended: Promise<void>; readonly actions: Writable } | undefined
 
   const stream = async (args: readonly string[], reply: FastifyReply): Promise<FastifyReply> => {
     const [program, ...first] = init.simulator ?? []
@@ -29,14 +30,12 @@ export function createSimulationHandlers(
     const { raw } = reply
     if (raw.destroyed) return reply
     const { promise: ended, resolve } = Promise.withResolvers<void>()
-    const run = { isStopped: false, ended }
-    current = run
     raw.writeHead(200, { 'content-type': 'text/event-stream', 'cache-control': 'no-store' })
     raw.flushHeaders()
-    const child = spawn(program, [...first, ...args], {
-      stdio: ['ignore', 'pipe', 'pipe'],
-      windowsHide: true,
-    })
+    const child = spawn(program, [...first, ...args], { windowsHide: true })
+    // A simulator that has exited is reported below.
+    const run = { isStopped: false, ended, actions: child.stdin.on('error', () => undefined) }
+    current = run
     let stderr = ''
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
       stderr = `${stderr}${text}`.slice(-MAX_STDERR_LENGTH)
@@ -65,7 +64,13 @@ export function createSimulationHandlers(
   }
   return {
     simulate: ({ body }, reply) => stream(argumentsOf(body), reply),
-    simulateDesign: (_request, reply) => stream(['--live', '--scenario=design'], reply),
+    simulateDesign: ({ body }, reply) =>
+      stream(['--live', body.keep ? '--keep' : '--scenario=design'], reply),
+    actOnSimulation({ body }) {
+      if (current?.isStopped !== false)
+        throw new AskeeError('control/no-simulation', 'no simulation is running')
+      current.actions.write(`${body.action} ${'volunteer' in body ? body.volunteer : ''}\n`)
+    },
   }
 }
 

@@ -5,7 +5,7 @@ import { openStores } from '../../runtime/stores.ts'
 /** The databases and block stores. It stops last, and then closes what any feature has added to `opened`. */
 export const storageFeature = defineFeature({
   async create(context) {
-    const stores = await openStores(context)
+    const stores = await openStores(context, context.decorators)
     const { consents, revocations, blocks, vault } = stores
     const closeStores = async (): Promise<void> => {
       await consents.history.settled()

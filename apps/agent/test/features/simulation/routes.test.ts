@@ -26,6 +26,7 @@ if (args.includes('--nodes=3')) process.once('SIGTERM', () => {
 }) && setInterval(() => {}, 1000)
 console.log(JSON.stringify({ type: 'workers', nodes: args }))
 if (args.includes('--nodes=5')) { console.error('no room'); process.exitCode = 1 }
+else if (args.includes('--keep')) process.stdin.once('data', (line) => { console.error(String(line)); process.exit(1) })
 else if (!args.includes('--nodes=3')) console.log(JSON.stringify({ type: 'report', report: {} }))
 `
 
@@ -82,6 +83,22 @@ describe('a simulation started from the dashboard', () => {
     // Like a user who presses Stop and then Start.
     const next = await simulate({ nodes: 7, faulty: 0 })
     expect((await eventsOf(next)).at(-1)).toMatchObject({ type: 'report' })
+  })
+
+  it('SIM-5 passes actions to a mesh that stays, and refuses them without one', async () => {
+    const post = (path: string, body: object) =>
+      fetch(`${address}/v1/simulations/${path}`, {
+        method: 'POST',
+        headers: { 'content-type': 'application/json' },
+        body: JSON.stringify(body),
+      })
+    expect(await (await post('actions', { action: 'add' })).json()).toMatchObject({
+      code: 'control/no-simulation',
+    })
+    const kept = await post('design', { keep: true })
+    expect((await post('actions', { action: 'lie', volunteer: '4\nadd' })).status).toBe(400)
+    await post('actions', { action: 'lie', volunteer: '4' })
+    expect((await eventsOf(kept)).at(-1)).toEqual({ type: 'failed', text: 'lie 4' })
   })
 
   it.each([

@@ -1,38 +1,72 @@
-import type { SimulatedNodeView } from '@askee/client'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { SimulatedNodeView, SimulationEventView } from '@askee/client'
+import { type Milliseconds, SerialQueue } from '@askee/core'
 import { findCoreFragment } from './steps/personality.ts'
-import type { Machine, Participants, Testbed } from './testbed.ts'
+import type { Machine, Testbed } from './testbed.ts'
 
-const ROLES: readonly Machine['role'][] = ['project', 'volunteer', 'replacement', 'impostor']
+const REFRESH_INTERVAL: Milliseconds = 1000
 
-/** Returns a function that asks all agents for what the window's picture of the mesh shows. */
-export function createMeshObserver(
-  bed: Testbed,
-  { project, follower, victim }: Participants,
-): () => Promise<SimulatedNodeView[]> {
-  /** The last known holders, because a dead owner cannot be asked. */
-  let holders: readonly string[] = []
-  return async () => {
-    holders = (await findCoreFragment(victim).catch(() => undefined))?.holders ?? holders
-    const tables = await Promise.all(
-      [project, follower].map(async ({ label, client }) => ({ label, records: await client.trust() })),
-    )
-    return Promise.all(
-      bed.machines
-        .toSorted((a, b) => ROLES.indexOf(a.role) - ROLES.indexOf(b.role) || a.label.localeCompare(b.label))
-        .map(async (machine) => {
-          const { role, label, node } = machine
-          const zones = tables.flatMap(({ label, records }) =>
-            records.filter((record) => record.node === node).map(({ zone }) => ({ project: label, zone })),
-          )
-          const activity = await readActivity(machine).catch(() => ({ state: 'dead' as const, peers: [] }))
-          return { role, label, node, zones, ...activity, holdsFragment: holders.includes(node) }
-        }),
-    )
+/** Emits the agents' events and the state of the mesh, in order, until the testbed's signal aborts. */
+export function observeMesh(bed: Testbed, emit: (event: SimulationEventView) => void): void {
+  const queue = new SerialQueue()
+  const excluded = new Set<string>()
+  /** The last known placement, because a dead owner cannot be asked. */
+  let core: Awaited<ReturnType<typeof findCoreFragment>>
+
+  const observe = async (): Promise<void> => {
+    const { fragmentOwner } = bed
+    const machines = [...bed.machines]
+    const projects = machines.filter(({ role }) => role === 'project')
+    const [tables, activities] = await Promise.all([
+      Promise.all(projects.map(async (project) => ({ project, records: await project.client.trust() }))),
+      Promise.all(machines.map(readActivity)),
+    ])
+    if (fragmentOwner?.isAlive()) core = await findCoreFragment(fragmentOwner)
+    const nodes = machines.map(({ role, label, node, isLying }, i) => {
+      const zones = tables.flatMap(({ project, records }) =>
+        records
+          .filter((one) => one.node === node)
+          .map(({ zone, reputation }) => ({ project: project.label, zone, reputation })),
+      )
+      const holdsFragment = core?.holders.includes(node) === true
+      return { role, label, node, zones, isLying, holdsFragment, ...(activities[i] as Activity) }
+    })
+    const fragment = fragmentOwner && core?.key ? { key: core.key, owner: fragmentOwner.node } : undefined
+    emit({ type: 'mesh', nodes, fragment })
+    for (const { project, records } of tables) {
+      for (const { node, until } of records) {
+        if (until === null || excluded.has(project.label + node)) continue
+        const cause = (await project.client.trustHistory(node)).changes.at(-1)?.cause ?? ''
+        excluded.add(project.label + node)
+        emit({ type: 'excluded', project: project.label, node, cause })
+      }
+    }
   }
+  // It only feeds the picture. If an agent stops answering, a step reports it.
+  const refresh = (): Promise<void> => queue.run(observe).catch(() => undefined)
+  const accused = new Set<string>()
+  bed.observer = {
+    refresh,
+    receive({ key, ...event }) {
+      void queue.run(() => (key === undefined || key === core?.key) && emit(event))
+      // The quarantine must be emitted before the notice that follows from it.
+      if (event.type !== 'accused' || accused.has(event.node)) return
+      accused.add(event.node)
+      void refresh()
+    },
+  }
+  const poll = async (): Promise<void> => {
+    for (;;) await refresh().then(() => sleep(REFRESH_INTERVAL, undefined, { signal: bed.signal }))
+  }
+  poll().catch(() => undefined)
 }
 
-async function readActivity({ client }: Machine): Promise<Pick<SimulatedNodeView, 'state' | 'peers'>> {
+type Activity = Pick<SimulatedNodeView, 'state' | 'peers'>
+
+async function readActivity({ client, isAlive }: Machine): Promise<Activity> {
+  if (!isAlive()) return { state: 'dead', peers: [] }
   const [{ peers }, { state, reasons, running }] = await Promise.all([client.status(), client.state()])
+  if (reasons.some(({ code }) => code === 'stop/paranoid')) return { peers, state: 'paranoid' }
   if (reasons[0]?.code === 'rules/user-active')
     return { peers, state: running.length > 0 ? 'frozen' : 'in-use' }
   return { peers, state: state === 'working' || state === 'unused' ? state : 'idle' }

@@ -1,20 +1,28 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { DESIGN_STEPS, type DesignStepView, type NodeTrustView } from '@askee/client'
+import {
+  DESIGN_STEPS,
+  type DesignStepView,
+  type NodeTrustView,
+  type SimulationEventView,
+} from '@askee/client'
 import { AskeeError, errorText, type Milliseconds } from '@askee/core'
 import { chooseExecutor, type ExecutorPolicy } from '@askee/sandbox'
+import { runWorkloadPlan, WORKLOADS } from '@askee/workloads'
 import { ProgressLine } from '../../terminal/progress-line.ts'
 import type { Job } from '../campaigns.ts'
 import { SimulatedFleet } from '../fleet.ts'
 import type { SimulationOptions } from '../options.ts'
 import { EXECUTOR_COMPONENTS, isInterrupted, prepareJobs, runJob } from '../simulate.ts'
 import { evaluateWorkload, type SimulationReport, type WorkloadRun } from '../verdict.ts'
-import { createMeshObserver } from './observer.ts'
+import { observeMesh } from './observer.ts'
+import { keepMesh } from './playground.ts'
 import { showConsent, showRevocation } from './steps/consent.ts'
 import { showIdleDetection } from './steps/idle.ts'
+import { showAuditLog, showFleetAlert, showSentinel } from './steps/operations.ts'
 import { CONTINENT, showFragments, showImpostor } from './steps/personality.ts'
 import { showSandbox } from './steps/sandbox.ts'
 import { findTrust, showStanding } from './steps/standing.ts'
-import { showGossip, showVoting } from './steps/trust.ts'
+import { showGossip, showReputation, showVoting } from './steps/trust.ts'
 import { type Participants, Testbed } from './testbed.ts'
 
 /** Generous, because tasks wait for all other programs on this computer. */
@@ -43,9 +51,11 @@ export interface DesignReport
 
 export interface DesignOptions {
   readonly executor: ExecutorPolicy
+  /** Whether the mesh stays after a successful run, until the signal aborts. */
+  readonly keep: boolean
   readonly onStep: (step: DesignStepView) => void
-  /** Receives the mesh and the votes, in the format of the client's `simulationEventSchema`. */
-  readonly emit?: ((event: object) => void) | undefined
+  readonly onReport: (report: DesignReport) => void
+  readonly emit?: ((event: SimulationEventView) => void) | undefined
 }
 
 /**
@@ -53,9 +63,9 @@ export interface DesignOptions {
  * @throws AskeeError `simulate/start`, or the signal's reason
  */
 export async function simulateDesign(
-  { executor, onStep, emit }: DesignOptions,
+  { executor, keep, onStep, onReport, emit }: DesignOptions,
   signal: AbortSignal,
-): Promise<DesignReport> {
+): Promise<void> {
   const startedAt = performance.now()
   const options = { ...VOTE, executor }
   const reference = chooseExecutor(EXECUTOR_COMPONENTS, { policy: executor })
@@ -66,43 +76,50 @@ export async function simulateDesign(
   const progress = new ProgressLine()
   const redraw = setInterval(() => progress.update(() => `waiting for ${bed.awaited}`), REFRESH_INTERVAL)
   try {
+    if (emit !== undefined) observeMesh(bed, emit)
     const [participants] = await Promise.all([launchParticipants(bed), reference.start(signal)])
-    const stopStreaming = emit && streamMesh(bed, participants, emit)
+    emit?.({ type: 'workers', nodes: participants.volunteers.map(({ node }) => node) })
     const runs: WorkloadRun[] = []
+    const onCampaign = (campaign: string, workload: string, tasks: number): void =>
+      bed.observer?.receive({ type: 'campaign', campaign, workload, tasks })
+    const run = (job: Job) => runJob(job, participants.project, options, null, onCampaign, bed.signal)
     const compute = async (): Promise<WorkloadRun> => {
-      const onCampaign = (campaign: string, workload: string, tasks: number): void =>
-        emit?.({ type: 'campaign', campaign, workload, tasks })
-      const run = await runJob(job, participants.project, options, null, onCampaign, signal)
-      runs.push(run)
-      return run
+      const finished = await run(job)
+      runs.push(finished)
+      return finished
     }
     let earned: NodeTrustView | undefined
     const shows = {
       consent: showConsent,
       voting: () => showVoting(bed, participants, compute),
       gossip: showGossip,
-      sandbox: showSandbox,
+      reputation: () => showReputation(bed, participants, Object.keys(runs[0]?.campaigns[0]?.credit ?? {})),
+      sandbox: () => showSandbox(bed, participants, reference, fleet.directory),
       idle: showIdleDetection,
       revocation: showRevocation,
+      sentinel: () => showSentinel(bed, participants, fleet.directory),
+      fleet: () => showFleetAlert(bed, participants, fleet.directory),
       async fragments() {
         earned = await findTrust(participants.project, participants.victim)
         return showFragments(bed, participants)
       },
       standing: () => showStanding(bed, participants, earned),
+      audit: showAuditLog,
       impostor: showImpostor,
     }
     const steps: DesignStepView[] = []
     for (const name of DESIGN_STEPS) {
       const step = await runStep(name, () => shows[name](bed, participants), bed)
       steps.push(step)
+      await bed.observer?.refresh()
       progress.clear()
       onStep(step)
       if (!step.passed) break
     }
-    await stopStreaming?.()
+    clearInterval(redraw)
     const accusations = runs.flatMap(({ campaigns }) => campaigns).flatMap(({ accused }) => accused)
     const accused = [...new Set(accusations.map(({ node }) => node))]
-    return {
+    const report: DesignReport = {
       scenario: 'design',
       steps,
       passed: steps.every(({ passed }) => passed),
@@ -110,6 +127,13 @@ export async function simulateDesign(
       accused,
       honestAccused: accused.filter((node) => node !== participants.liar.node).length,
       wallSeconds: secondsSince(startedAt),
+    }
+    onReport(report)
+    if (keep && report.passed) {
+      const { plan } = WORKLOADS.get('primes')!
+      const runRound = () =>
+        run({ ...job, expected: null, run: (round) => runWorkloadPlan(plan('small'), round) })
+      await keepMesh(bed, participants, { directory: fleet.directory, runRound, emit })
     }
   } catch (error) {
     throw (await isInterrupted(signal)) ? signal.reason : error
@@ -130,6 +154,7 @@ async function launchParticipants(bed: Testbed): Promise<Participants> {
     bed.launch('volunteer', '3'),
     ...Array.from({ length: VOTE.nodes - 3 }, (_, i) => bed.launch('volunteer', `${i + 4}`)),
   ])
+  bed.fragmentOwner = victim
   // Set before any fragment leaves the machine, so that all copies contain it.
   await victim.client.placePersonality({ place: CONTINENT })
   // Following fetches earlier notices. It begins before there are any, so that only gossip can deliver one.
@@ -153,44 +178,17 @@ async function runStep(
   }
   try {
     signal.throwIfAborted()
-    return {
-      name,
-      passed: true,
-      observed: await Promise.race([show(), timeOut()]),
-      seconds: secondsSince(startedAt),
-    }
+    bed.facts = {}
+    const observed = await Promise.race([show(), timeOut()])
+    return { name, passed: true, observed, facts: bed.facts, seconds: secondsSince(startedAt) }
   } catch (error) {
     if (await isInterrupted(signal)) throw error
-    return { name, passed: false, observed: errorText(error), seconds: secondsSince(startedAt) }
-  }
-}
-
-/** Emits the project's events and the state of the mesh. The returned function emits the final state. */
-function streamMesh(
-  bed: Testbed,
-  participants: Participants,
-  emit: (event: object) => void,
-): () => Promise<void> {
-  const observe = createMeshObserver(bed, participants)
-  let isEnding = false
-  const forwardEvents = async (): Promise<void> => {
-    for await (const event of participants.project.client.events(bed.signal)) emit(event)
-  }
-  const poll = async (): Promise<void> => {
-    for (;;) {
-      const isLast = isEnding
-      emit({ type: 'mesh', nodes: await observe() })
-      if (isLast) return
-      await sleep(REFRESH_INTERVAL, undefined, { signal: bed.signal })
-    }
-  }
-  emit({ type: 'workers', nodes: participants.volunteers.map(({ node }) => node) })
-  // Both only feed the picture. If a project stops answering, a step reports it.
-  forwardEvents().catch(() => undefined)
-  const polling = poll().catch(() => undefined)
-  return () => {
-    isEnding = true
-    return polling
+    // All agents are on loopback, so the usual advice for a connection that timed out would mislead.
+    const text = errorText(error)
+    const observed = text.includes('firewall')
+      ? `timed out waiting for ${bed.awaited}. Is this computer busy?`
+      : text
+    return { name, passed: false, observed, facts: {}, seconds: secondsSince(startedAt) }
   }
 }
 

@@ -1,12 +1,11 @@
 import { randomBytes } from 'node:crypto'
-import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import type { SimulatedNodeView } from '@askee/client'
+import type { DesignStepView, SimulatedNodeView } from '@askee/client'
 import { AskeeError, type Milliseconds } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import type { FleetAgent, SimulatedFleet } from '../fleet.ts'
-import type { MachineCommand, MachineSetup, TaskSample } from './machine/protocol.ts'
+import type { MachineCommand, MachineEvent, MachineSetup, TaskSample } from './machine/protocol.ts'
 
 const PROGRAM = fileURLToPath(new URL('../../../bin/scripted-agent.js', import.meta.url))
 const POLL_INTERVAL: Milliseconds = 200
@@ -17,8 +16,8 @@ export interface Machine extends FleetAgent {
   /** The machine's letter or number in the report and the picture. */
   readonly label: string
   readonly nodeKey: string
+  isLying: boolean
   isAlive(): boolean
-  /** Sends one command. The caller must await it before it sends the next. */
   send(command: MachineCommand): Promise<TaskSample>
   /** Kills the agent without warning. It is not restarted. */
   kill(): Promise<void>
@@ -45,10 +44,15 @@ export function check(condition: unknown, problem: string): asserts condition {
 
 /** Starts and observes the machines of the design scenario. */
 export class Testbed {
-  readonly machines: Machine[] = []
+  machines: Machine[] = []
   readonly signal: AbortSignal
   /** Describes the observation that the scenario is waiting for. */
   awaited = 'the agents to start'
+  /** The names and figures that the current step has found. */
+  facts: DesignStepView['facts'] = {}
+  /** The machine whose core fragment the picture shows. */
+  fragmentOwner: Machine | undefined
+  observer: { receive(event: MachineEvent): void; refresh(): Promise<void> } | undefined
   readonly #fleet: SimulatedFleet
   readonly #executor: ExecutorPolicy
   #clockOffset: Milliseconds = 0
@@ -72,17 +76,25 @@ export class Testbed {
     }
     const { agent, child } = await this.#fleet.launchProgram(PROGRAM, `${role} ${label}`, setup)
     const exited = new Promise<undefined>((resolve) => child.once('exit', () => resolve(undefined)))
+    const waiting: ((sample: TaskSample) => void)[] = []
+    child.on('message', (message: TaskSample | MachineEvent) =>
+      'type' in message ? this.observer?.receive(message) : waiting.shift()?.(message),
+    )
     const machine: Machine = {
       ...agent,
       role,
       label,
       nodeKey: setup.nodeKey,
+      isLying: setup.isLiar,
       isAlive: () => child.connected,
       send: async (command) => {
         child.send(command, () => undefined)
-        const answer = await Promise.race([once(child, 'message', { signal: this.signal }), exited])
+        const answer = await Promise.race([
+          new Promise<TaskSample>((resolve) => waiting.push(resolve)),
+          exited,
+        ])
         check(answer, `${agent.name} has crashed`)
-        return answer[0] as TaskSample
+        return answer
       },
       async kill() {
         child.kill('SIGKILL')
@@ -105,7 +117,11 @@ export class Testbed {
     this.awaited = what
     for (;;) {
       const value = await probe()
-      if (value) return value
+      if (value) {
+        // Otherwise the picture could miss a brief state.
+        await this.observer?.refresh()
+        return value
+      }
       await sleep(POLL_INTERVAL, undefined, { signal: this.signal })
     }
   }

@@ -1,3 +1,4 @@
+import type { SimulationEventView } from '@askee/client'
 import type { Milliseconds } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
 
@@ -16,8 +17,11 @@ export interface MachineSetup {
 
 /** A later message. The machine answers each with a `TaskSample`. */
 export type MachineCommand =
-  | { readonly type: 'user-leaves' | 'user-returns' | 'sample' }
+  | { readonly type: 'user-leaves' | 'user-returns' | 'user-stays' | 'lie' | 'alter-audit-log' | 'sample' }
   | { readonly type: 'set-clock'; readonly offset: Milliseconds }
+
+/** What a machine reports unasked. A message about a fragment has the fragment's DHT `key`. */
+export type MachineEvent = SimulationEventView & { readonly key?: string }
 
 /** The tasks that are in the machine's sandbox, and their CPU time as the operating system counts it. */
 export interface TaskSample {

@@ -23,6 +23,7 @@ export async function invite(project: Machine, volunteers: readonly Machine[]): 
 export async function showConsent(bed: Testbed, { project, volunteers }: Participants): Promise<string> {
   bed.awaited = 'the volunteers to consent'
   await invite(project, volunteers)
+  bed.facts = { volunteers: volunteers.length }
   return `${volunteers.length} volunteers joined from a QR picture and signed the terms; ${project.name} verified each consent`
 }
 
@@ -49,5 +50,6 @@ export async function showRevocation(
     async () => !(await follower.client.verifyConsent({ token })).valid,
   )
   await laptop.client.resumeWork()
+  bed.facts = { ms: Math.ceil(killMs) }
   return `${laptop.name} revoked in mid task: it was killed in ${Math.ceil(killMs)} ms, and ${follower.name} refuses the consent`
 }

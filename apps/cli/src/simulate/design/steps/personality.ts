@@ -1,3 +1,4 @@
+import type { PersonalityView } from '@askee/client'
 import { errorCode } from '@askee/core'
 import { HOUR, MINUTE } from '@askee/core/units'
 import { NO_OPERATION, submitTask } from '../tasks.ts'
@@ -12,7 +13,7 @@ export const CONTINENT = 'Antarctica'
 /** Returns where the core fragment of a machine's personality is stored. */
 export async function findCoreFragment({
   client,
-}: Machine): Promise<{ holders: string[]; wanted: number } | undefined> {
+}: Machine): Promise<PersonalityView['fragments']['own'][number] | undefined> {
   return (await client.personality()).fragments.own.find(({ kind }) => kind === 'core')
 }
 
@@ -42,12 +43,14 @@ export async function showFragments(
     .filter((machine) => machine !== liar && holders.includes(machine.node))
     .slice(0, DEAD_HOLDERS)
   await Promise.all(dead.map((machine) => machine.kill()))
+  await bed.observer?.refresh()
   // A personality that has just been active cannot be restored.
   await bed.skip(2 * MINUTE)
   bed.awaited = 'the fragment to be found'
   const restored = await replacement.client.restorePersonality(shares.slice(0, 3))
   const loss = `${victim.name} and ${dead.length} of its ${holders.length} holders were killed`
   check(restored.id === id && restored.place === CONTINENT, `the fragment was lost when ${loss}`)
+  bed.facts = { killed: dead.length, holders: holders.length }
   return `${loss}; a new machine found its personality in the DHT`
 }
 
@@ -56,6 +59,8 @@ export async function showImpostor(bed: Testbed, { project, victim }: Participan
     (await project.client.behavior()).filter(({ alarm }) => alarm !== null).map(({ peer }) => peer)
   // Partners raise no alarms on their first day.
   await bed.skip(25 * HOUR)
+  // The dead owner's fragment has now expired.
+  bed.fragmentOwner = bed.machines.find(({ role }) => role === 'replacement')
   check((await listSuspects()).length === 0, 'an alarm was raised before any key was stolen')
   bed.awaited = 'the impostor to join'
   const thief = await bed.launch('impostor', victim.label, { nodeKey: victim.nodeKey, logLevel: 'silent' })

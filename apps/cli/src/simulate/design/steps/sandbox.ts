@@ -1,3 +1,12 @@
+import { execFile } from 'node:child_process'
+import { once } from 'node:events'
+import { writeFile } from 'node:fs/promises'
+import { type AddressInfo, createServer } from 'node:net'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { errorCode, systemTimers } from '@askee/core'
+import { attemptUnderWarden, type Executor } from '@askee/sandbox'
+import { checkSandbox } from '../../../self-test/sandbox.ts'
 import { ENDLESS_LOOP, submitTask, WILD_WRITE } from '../tasks.ts'
 import { check, type Participants, type Testbed } from '../testbed.ts'
 
@@ -6,7 +15,13 @@ const MISBEHAVING_TASKS = [
   { what: 'a wild write', module: WILD_WRITE, trap: 'memory-out-of-bounds' },
 ] as const
 
-export async function showSandbox(bed: Testbed, { project, victim }: Participants): Promise<string> {
+/** @param executor an executor like the agents' own */
+export async function showSandbox(
+  bed: Testbed,
+  { project, victim }: Participants,
+  executor: Executor,
+  folder: string,
+): Promise<string> {
   const stopped = await Promise.all(
     MISBEHAVING_TASKS.map(async ({ what, module, trap }) => {
       const campaign = await submitTask(project, module)
@@ -22,13 +37,49 @@ export async function showSandbox(bed: Testbed, { project, victim }: Participant
     }),
   )
   const { name, engine, report } = (await victim.client.status()).executor
-  const layers = (wanted: string): string =>
-    report.flatMap((layer) => (layer.state === wanted ? [layer.name] : [])).join('; ')
-  check(layers('enforced') !== '', 'the sandbox enforces no layer')
+  const layers = report.filter(({ state }) => state === 'enforced').length
+  check(layers > 0, 'the sandbox enforces no layer')
+  bed.awaited = 'the launcher to refuse a file and a socket'
+  const canProbe = name !== 'portable' && process.platform === 'linux'
+  const probed = canProbe
+    ? await probeLauncher(folder).catch((error: unknown) =>
+        errorCode(error)?.startsWith('sandbox/') ? undefined : Promise.reject(error),
+      )
+    : undefined
+  bed.facts = { wall: probed === undefined ? 'engine' : 'launcher' }
   return [
     `stopped ${stopped.join(' and ')}`,
-    `launcher: ${name === 'portable' ? 'a Node process' : 'askee-warden'} on ${process.platform}, with ${engine}`,
-    `layers: ${layers('enforced')}`,
-    ...(layers('missing') === '' ? [] : [`missing here: ${layers('missing')} (see askee doctor)`]),
+    probed ??
+      `${await checkSandbox(executor, folder)}. That was the engine; only askee-warden on Linux can be tried without it`,
+    `launcher: ${name === 'portable' ? 'a Node process' : 'askee-warden'} on ${process.platform}, with ${engine}; askee doctor --layers lists ${layers} layers`,
   ].join('\n')
+}
+
+/** Lets plain code, which no engine restrains, open a file and a socket that this function provides. */
+async function probeLauncher(folder: string): Promise<string> {
+  const file = join(folder, 'private.txt')
+  await writeFile(file, 'not for tasks')
+  let connections = 0
+  const server = createServer((socket) => {
+    connections++
+    socket.destroy()
+  }).listen(0, '127.0.0.1')
+  try {
+    await once(server, 'listening')
+    const { port } = server.address() as AddressInfo
+    const attempts = [
+      `require('node:fs').readFileSync(${JSON.stringify(file)})`,
+      `await require('node:events').once(require('node:net').connect(${port}, '127.0.0.1').resume(), 'end')`,
+    ]
+    // The control: both succeed without the launcher.
+    await promisify(execFile)(process.execPath, ['-e', `(async () => { ${attempts.join(';')} })()`])
+    const [read, connect] = await Promise.all(
+      attempts.map((code) => attemptUnderWarden(systemTimers, code, folder)),
+    )
+    check(read !== null, 'the launcher let code read a file')
+    check(connect !== null && connections === 1, 'the launcher let code open a socket')
+    return `outside any engine, the launcher refused a file (${read}) and a socket (${connect})`
+  } finally {
+    server.close()
+  }
 }

@@ -33,5 +33,6 @@ export async function showStanding(
   )
   const isExcluded = standing?.status === 'quarantined' || standing?.status === 'isolated'
   check(isExcluded, `${liar.name} escaped its quarantine on a new machine`)
+  bed.facts = { reputation: restored.reputation }
   return `the new machine of ${victim.name} has its reputation of ${restored.reputation.toFixed(2)}; ${liar.name} restored too, and was told that it stays quarantined`
 }

@@ -1,6 +1,10 @@
 import { evaluateWorkload, isWorkloadCorrect, type WorkloadRun } from '../../verdict.ts'
+import { NO_OPERATION, submitTask } from '../tasks.ts'
 import { check, type Machine, type Participants, type Testbed } from '../testbed.ts'
+import { invite } from './consent.ts'
 import { findTrust } from './standing.ts'
+
+const NEWCOMER_REPUTATION = 0.05
 
 /** Lists the nodes that a project has quarantined or isolated. */
 export async function listExcluded({ client }: Machine): Promise<string[]> {
@@ -30,7 +34,8 @@ export async function showVoting(
     (await listExcluded(project)).includes(liar.node),
   )
   check((await listExcluded(project)).length === 1, 'an honest volunteer was quarantined')
-  return `${tasks} replicated tasks counted ${actual} ${name}; ${liar.name} lied, lost the vote and is quarantined`
+  bed.facts = { tasks, primes: Number(actual) }
+  return `${tasks} replicated tasks counted ${actual} ${name}; ${liar.name} lied, and ${project.name}, as referee, refuted and quarantined it`
 }
 
 export async function showGossip(bed: Testbed, { project, follower, liar }: Participants): Promise<string> {
@@ -42,4 +47,31 @@ export async function showGossip(bed: Testbed, { project, follower, liar }: Part
   check(excluded.includes(liar.node), `${follower.name} received the notice, but did not quarantine the liar`)
   check(excluded.length === 1, `${follower.name} quarantined an honest volunteer`)
   return `${follower.name} never worked with ${liar.name}, and quarantined it on the signed notice of ${project.name}`
+}
+
+/** @param credited the nodes that earned credit in the project's first campaign, after which it publishes its report */
+export async function showReputation(
+  bed: Testbed,
+  { project, follower, volunteers, liar }: Participants,
+  credited: readonly string[],
+): Promise<string> {
+  const known = volunteers.findLast((machine) => machine !== liar && credited.includes(machine.node))
+  check(known, 'no volunteer has earned credit')
+  // A project lists only the volunteers that it has met.
+  await invite(follower, [known])
+  await submitTask(follower, NO_OPERATION, { f: 0 })
+  const { reputation, heard } = await bed.waitFor(`the report to reach ${follower.name}`, async () => {
+    const record = await findTrust(follower, known)
+    const isDone = (await follower.client.status()).campaigns.running.length === 0
+    return isDone && record?.heard !== undefined && { ...record, heard: record.heard }
+  })
+  check(
+    heard.right > 0 && reputation > 2 * NEWCOMER_REPUTATION,
+    `the report left the reputation at ${reputation}`,
+  )
+  // The idle step needs this project to have no other volunteer.
+  for (const { id, requester } of (await known.client.status()).consents.live)
+    if (requester === follower.node) await known.client.revoke(id, 'a simulation')
+  bed.facts = { volunteer: known.label, reputation }
+  return `${project.name} gossiped what it saw, so ${known.name} began at ${follower.name} with a reputation of ${reputation.toFixed(2)}; a newcomer has ${NEWCOMER_REPUTATION}`
 }
