@@ -8,7 +8,12 @@ import {
   isChromiumInstalled,
   openChromium,
 } from './browser/chromium.ts'
-import { openDashboardPage, SCREENSHOT_DIRECTORY, saveScreenshot } from './browser/window.ts'
+import {
+  findProblemsInAllLooks,
+  openDashboardPage,
+  SCREENSHOT_DIRECTORY,
+  saveScreenshot,
+} from './browser/window.ts'
 import { AgentMeshFixture, grantTestConsent, type InProcessAgent, TEST_CONSENT_PURPOSE } from './mesh.ts'
 import { type CompiledTestModules, compileModules } from './modules.ts'
 
@@ -73,12 +78,17 @@ describe('trust in volunteers', () => {
         const row = `a[href="#volunteer/${liar.node}"]`
         await page.waitForSelector(row)
         const section = (title: string) => page.locator(`section:has(h2:text-is("${title}"))`)
-        await section('Quarantine notices').getByText(liar.node.slice(-8)).waitFor()
+        await section('Quarantine notices')
+          .getByText(`Computer ${liar.node.slice(-4)}`)
+          .waitFor()
         await section('Alarms').getByText('None.').waitFor()
         await requester.client.exchangeFragments({ setting: 'on' })
         await section('Who holds its fragments').getByText('2 of 5').waitFor()
-        const { id } = await requester.client.personality()
-        expect(await section('Personality').textContent()).toContain(id.slice(-8))
+        await expect.poll(() => page.locator('.plane .fragment').count()).toBe(2)
+        expect(await page.innerText('main')).not.toContain(liar.node)
+        await page.click('.plane [data-shape="quarantined"] button')
+        expect(await page.textContent('.selected code')).toBe(liar.node)
+        expect(await page.textContent('details')).toContain((await requester.client.personality()).id)
         // A real alarm needs a day's partnership, which the design scenario covers.
         const alarm = {
           peer: liar.node,
@@ -90,8 +100,7 @@ describe('trust in volunteers', () => {
         }
         await page.route('**/v1/behavior', (route) => route.fulfill({ json: [alarm] }))
         await section('Alarms').getByText('Two computers use its keys.').waitFor()
-        expect(await findAccessibilityViolations(page)).toEqual([])
-        await saveScreenshot(page, 'network')
+        expect(await findProblemsInAllLooks(page, 'network')).toEqual([])
         await page.click(row)
         await page.waitForSelector('[data-screen=volunteer] h1')
         expect(await page.textContent('main h1')).toBe('This computer gave a wrong result.')

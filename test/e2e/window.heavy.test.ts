@@ -1,7 +1,7 @@
 import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { findAccessibilityViolations, isChromiumInstalled, openChromium } from './browser/chromium.ts'
-import { findProblemsOnAllScreens, openDashboardPage, saveScreenshot } from './browser/window.ts'
+import { isChromiumInstalled, openChromium } from './browser/chromium.ts'
+import { findProblemsOnAllScreens, openDashboardPage } from './browser/window.ts'
 import { AgentMeshFixture, grantTestConsent, type InProcessAgent } from './mesh.ts'
 
 const mesh = new AgentMeshFixture()
@@ -61,35 +61,13 @@ describe.skipIf(!isChromiumInstalled)('the dashboard (needs Chromium at /usr/bin
     await page.waitForSelector('h1:has-text("Lend your idle computer to research")')
   })
 
-  it('SIM-4 draws the mesh while the design scenario runs', async () => {
-    const page = await openDashboardPage(await mesh.start('showing'), browser, 'simulation')
-    page.setDefaultTimeout(600_000)
-    await page.click('button:text-is("Show the whole design")')
-    const machine = (name: string) => page.locator('.mesh li', { hasText: name })
-    await machine('Volunteer 1').getByText('in use').waitFor()
-    await machine('Volunteer 2').getByText('B: quarantined').waitFor()
-    await machine('Volunteer 1').getByText('frozen').waitFor()
-    await saveScreenshot(page, 'design-running')
-    await page.waitForSelector('button:text-is("Save the report")')
-    await saveScreenshot(page, 'design')
-    expect(await page.textContent('h1')).toBe('All 9 steps passed.')
-    expect(await machine('Volunteer 2').textContent()).not.toContain('Answer is in')
-    expect(await machine('Impostor of 3').textContent()).toContain('A: quarantined')
-    expect(await page.locator('.mesh [data-state="dead"]').count()).toBe(4)
-    expect(await page.locator('.mesh .fragment').count()).toBe(2)
-    expect(await findAccessibilityViolations(page)).toEqual([])
-    await page.setViewportSize({ width: 390, height: 800 })
-    await saveScreenshot(page, 'design-small')
-    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(390)
-  })
-
   it('SIM-1 runs a simulation that shows results live and identifies the cheating node', async () => {
     // Use a real `askee agent` process, because only that command provides the simulator.
     const page = await openDashboardPage(await mesh.start('simulating'), browser, 'simulation')
     await page.click('button:text-is("Start")')
-    await page.waitForSelector('.votes tbody tr', { timeout: 300_000 })
+    await page.waitForSelector('.ballots tbody tr', { timeout: 300_000 })
     await page.waitForSelector('h1:has-text("1 computer lied and was caught.")', { timeout: 300_000 })
     expect(await page.textContent('main')).toContain('Every accepted result is right')
-    expect(await page.locator('.votes tbody tr:has-text("confirmed")').count()).toBe(16)
+    expect(await page.locator('.ballots tr[data-state="accepted"]').count()).toBe(16)
   })
 })

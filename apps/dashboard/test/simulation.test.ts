@@ -1,29 +1,95 @@
-import type { SimulationEventView } from '@askee/client'
+import type { DesignStepView, SimulatedNodeView, SimulationEventView, TrustZoneView } from '@askee/client'
 import { describe, expect, it } from 'vitest'
-import { applySimulationEvent, EMPTY_SIMULATION } from '../src/simulation.ts'
+import { Story } from '../src/simulation/story.ts'
+
+const about = { campaign: 'c', task: 'c/0' }
+
+function buildStory(events: readonly SimulationEventView[]): Story {
+  const story = new Story()
+  for (const event of events) story.add(event)
+  story.flush()
+  return story
+}
+
+/** Two projects and the volunteer `l`, which has these zones at them. */
+function mesh(...zones: TrustZoneView[]): SimulationEventView {
+  const common = {
+    state: 'idle',
+    peers: [],
+    zones: [],
+    isLying: false,
+    holdsFragment: false,
+  } satisfies Partial<SimulatedNodeView>
+  const records = zones.map((zone, i) => ({ project: 'AB'.charAt(i), zone, reputation: 0 }))
+  const nodes: SimulatedNodeView[] = [
+    { ...common, role: 'project', label: 'A', node: 'A' },
+    { ...common, role: 'project', label: 'B', node: 'B' },
+    { ...common, role: 'volunteer', label: '2', node: 'l', zones: records },
+  ]
+  return { type: 'mesh', nodes }
+}
+
+function step(name: DesignStepView['name']): SimulationEventView {
+  return { type: 'step', step: { name, passed: true, observed: '', facts: {}, seconds: 0 } }
+}
 
 describe('a simulation in the window', () => {
   it('SIM-1 tracks answers, accusations and decisions', () => {
-    const about = { campaign: 'c', task: 'c/0' }
-    const events: SimulationEventView[] = [
-      { type: 'workers', nodes: ['a', 'b', 'l'] },
+    const { now } = buildStory([
       { type: 'assigned', ...about, node: 'a' },
       { type: 'assigned', ...about, node: 'l' },
       { type: 'assigned', ...about, node: 'b' },
+      // A volunteer's event may overtake the project's.
+      { type: 'revealed', ...about, node: 'a', answer: '7' },
       { type: 'committed', ...about, node: 'a' },
       { type: 'committed', ...about, node: 'l' },
       { type: 'lease-lost', ...about, node: 'b' },
-      // Task events may arrive before the event that names their campaign.
-      { type: 'campaign', campaign: 'c', workload: 'primes', tasks: 4 },
       { type: 'accepted', ...about },
       { type: 'accused', ...about, node: 'l' },
-    ]
-    const state = events.reduce(applySimulationEvent, EMPTY_SIMULATION)
-    expect(state).toMatchObject({ planned: 4, workloads: { c: 'primes' }, nodes: ['a', 'b', 'l'] })
-    expect(state.tasks.get('c/0')).toMatchObject({
+    ])
+    expect(now.tasks.get('c/0')).toEqual({
+      campaign: 'c',
       state: 'accepted',
-      votes: { a: 'committed', l: 'accused' },
+      votes: { a: { state: 'revealed', answer: '7' }, l: { state: 'accused' } },
     })
-    expect(state.tasks.get('c/0')?.votes).not.toHaveProperty('b')
+  })
+
+  it('SIM-5 shows a zone only from the frame that explains it, and a notice in its own step', () => {
+    const { frames } = buildStory([
+      mesh('monitored'),
+      step('consent'),
+      { type: 'assigned', ...about, node: 'l' },
+      // Task events may arrive before the event that names their campaign.
+      { type: 'campaign', campaign: 'c', workload: 'primes', tasks: 1 },
+      { type: 'committed', ...about, node: 'l' },
+      { type: 'revealed', ...about, node: 'l', answer: '8' },
+      { type: 'accused', ...about, node: 'l', refereed: true },
+      mesh('quarantined'),
+      { type: 'excluded', project: 'A', node: 'l', cause: 'wrong-result' },
+      { type: 'message', kind: 'notice', from: 'A', to: 'B' },
+      mesh('quarantined', 'quarantined'),
+      { type: 'excluded', project: 'B', node: 'l', cause: 'notice' },
+      step('voting'),
+      step('gossip'),
+    ])
+    const summaries = frames.map(({ chapter, caption, nodes }) =>
+      [
+        chapter,
+        caption?.type === 'messages' ? caption.kind : caption?.type,
+        nodes[2]?.zones.map(({ zone }) => zone),
+      ].join(' '),
+    )
+    expect(summaries).toEqual([
+      '0 step monitored',
+      '1 task monitored',
+      '1 commitment monitored',
+      '1 vote monitored',
+      '1 accused monitored',
+      '1 excluded quarantined',
+      '1 step quarantined',
+      '2 notice quarantined',
+      '2 excluded quarantined,quarantined',
+      '2 step quarantined,quarantined',
+    ])
   })
 })

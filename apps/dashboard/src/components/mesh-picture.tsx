@@ -1,126 +1,212 @@
-import type { SimulatedNodeView } from '@askee/client'
+import type { TrustZoneView } from '@askee/client'
+import { sha256 } from '@noble/hashes/sha2.js'
+import { bytesToHex, hexToBytes } from '@noble/hashes/utils.js'
+import { base58btc } from 'multiformats/bases/base58'
 import type { JSX } from 'preact'
-import { count, messages } from '../i18n/index.ts'
-import { countVotes, type SimulationState } from '../simulation.ts'
-import { Icon, type IconName, Section } from './basics.tsx'
+import { language } from '../i18n/index.ts'
+import { meshMessages } from '../i18n/mesh.ts'
 
-const ICONS: Readonly<Record<SimulatedNodeView['state'], IconName>> = {
-  unused: 'unasked',
-  idle: 'waiting',
-  working: 'working',
-  'in-use': 'paused',
-  frozen: 'paused',
-  dead: 'stopped',
-}
-/** Places on the ring around the projects: seven volunteers, a successor and an impostor. */
-const RING_SIZE = 9
-
-/** A machine's center, in percent of the picture. It does not move when others arrive. */
-function locate({ role, label }: SimulatedNodeView): { x: number; y: number } {
-  if (role === 'project') return { x: label === 'A' ? 59 : 39, y: 50 }
-  const place = { volunteer: Number(label) - 1, replacement: RING_SIZE - 2, impostor: RING_SIZE - 1 }[role]
-  const angle = (2 * Math.PI * place) / RING_SIZE
-  return { x: 50 + 41 * Math.sin(angle), y: 50 - 40 * Math.cos(angle) }
+/** One computer of the picture. */
+export interface PicturedNode {
+  /** Unique in the picture, unlike `node`, which an impostor shares with its victim. */
+  readonly key: string
+  readonly node: string
+  readonly name: string
+  /** The few characters inside its shape. Without them, its name stands beside it. */
+  readonly mark?: string
+  readonly shape: TrustZoneView | 'project' | 'self' | 'unknown' | 'dead'
+  readonly notes: readonly { readonly text: string; readonly zone?: TrustZoneView }[]
+  readonly peers: readonly string[]
+  readonly holdsFragment: boolean
 }
 
-const isExcluded = ({ zone }: SimulatedNodeView['zones'][number]): boolean =>
-  zone === 'quarantined' || zone === 'isolated'
+interface MeshPictureProps {
+  readonly nodes: readonly PicturedNode[]
+  /** The DHT key of the fragment that `holdsFragment` refers to, and a name for it. */
+  readonly fragment?: { readonly key: string; readonly name: string } | undefined
+  /** Messages between node IDs. They travel whenever `id` changes. */
+  readonly traffic?:
+    | { readonly id: number; readonly kind: string; readonly links: readonly { from: string; to: string }[] }
+    | undefined
+  /** The node ID to draw attention to. */
+  readonly focus?: string | undefined
+  readonly onSelect?: ((node: PicturedNode) => void) | undefined
+}
 
-/** The machines of the design scenario with their connections, zones, votes and fragments. Screen readers get a list. */
-export function MeshPicture({ simulation }: { simulation: SimulationState }): JSX.Element {
-  const text = messages.design
-  const { mesh } = simulation
-  const links = mesh
-    .filter(({ role }) => role === 'project')
-    .flatMap((project) =>
-      mesh.filter(({ peers }) => peers.includes(project.node)).map((machine) => ({ project, machine })),
-    )
+/** In percent of the picture's width. */
+const RADIUS = 34
+/** Outlines in a box of 40 × 40. */
+const CIRCLE = 'M20 5a15 15 0 1 0 0 30 15 15 0 0 0 0-30z'
+const SHAPES: Readonly<Record<PicturedNode['shape'], string>> = {
+  project: 'M9 3h22a6 6 0 0 1 6 6v22a6 6 0 0 1-6 6H9a6 6 0 0 1-6-6V9a6 6 0 0 1 6-6z',
+  trusted: 'M20 2l16 5v13c0 9-7 15-16 19C11 35 4 29 4 20V7z',
+  monitored: CIRCLE,
+  quarantined: 'M20-3l22 36H-2z',
+  isolated: 'M13 3h14l10 10v14L27 37H13L3 27V13z',
+  self: CIRCLE,
+  unknown: CIRCLE,
+  dead: CIRCLE,
+}
+
+export function formatReputation(reputation: number): string {
+  return reputation.toLocaleString(language, { minimumFractionDigits: 2, maximumFractionDigits: 2 })
+}
+
+/** Returns Kademlia's distance from a node to a DHT key, as digits that sort like the number. */
+function xorDistance(node: string, key: string): string {
+  const target = sha256(hexToBytes(key))
+  return bytesToHex(sha256(base58btc.baseDecode(node)).map((byte, i) => byte ^ (target[i] ?? 0)))
+}
+
+/**
+ * Computers and their connections, on a ring that stands for the DHT's key space. It begins at the fragment's key, and goes
+ * clockwise by distance from it. The computers are spaced evenly, so that they do not cover each other.
+ */
+export function MeshPicture({ nodes, fragment, traffic, focus, onSelect }: MeshPictureProps): JSX.Element {
+  const text = meshMessages
+  const distances = new Map(nodes.map(({ node }) => [node, xorDistance(node, fragment?.key ?? '')]))
+  const ring = [...nodes].sort((a, b) =>
+    `${distances.get(a.node)}`.localeCompare(`${distances.get(b.node)}`, 'en'),
+  )
+  const turnOf = (node: PicturedNode): number => (ring.indexOf(node) + 1) / (ring.length + 1)
+  const living = new Map(nodes.filter(({ shape }) => shape !== 'dead').map((one) => [one.node, one]))
+  const locate = (from: string, to: string) => {
+    const [a, b] = [from, to].map((id) => living.get(id) ?? nodes.find(({ node }) => node === id))
+    return a && b ? [{ key: `${a.key} ${b.key}`, a: pointAt(turnOf(a)), b: pointAt(turnOf(b)) }] : []
+  }
+  const links = [...living.values()].flatMap(({ node, peers }) =>
+    // Each connection is drawn once.
+    peers
+      .filter((peer) => living.has(peer) && (node < peer || !living.get(peer)?.peers.includes(node)))
+      .flatMap((peer) => locate(node, peer)),
+  )
+  const packets = traffic?.links.flatMap(({ from, to }) => locate(from, to)) ?? []
+  const reach = Math.max(0, ...nodes.filter(({ holdsFragment }) => holdsFragment).map(turnOf))
+  const shapes = (['trusted', 'monitored', 'quarantined', 'isolated'] as const).filter(
+    (zone) => zone !== 'isolated' || nodes.some(({ shape }) => shape === zone),
+  )
+  const line = ({ key, a, b }: (typeof links)[number]) => (
+    <line key={key} x1={a.x} y1={a.y} x2={b.x} y2={b.y} />
+  )
   return (
-    <Section title={text.mesh}>
-      <div class="mesh">
-        <svg aria-hidden="true">
-          {links.map(({ project, machine }) => {
-            const [from, to] = [locate(project), locate(machine)]
-            const isCut = machine.zones.some((one) => one.project === project.label && isExcluded(one))
-            return (
-              <line
-                key={`${project.label}${machine.role}${machine.label}`}
-                class={isCut ? 'excluded' : undefined}
-                x1={`${from.x}%`}
-                y1={`${from.y}%`}
-                x2={`${to.x}%`}
-                y2={`${to.y}%`}
-              />
-            )
-          })}
+    <figure class="mesh">
+      <div class="plane">
+        <svg viewBox="0 0 100 100" aria-hidden="true">
+          <circle class="ring" cx="50" cy="50" r={RADIUS} />
+          {reach > 0 && (
+            <path
+              class="reach"
+              d={`M50 ${50 - RADIUS}A${RADIUS} ${RADIUS} 0 ${reach > 0.5 ? 1 : 0} 1 ${pointAt(reach).x} ${pointAt(reach).y}`}
+            />
+          )}
+          <g class="links">{links.map(line)}</g>
+          <g class="busy">{packets.map(line)}</g>
         </svg>
+        {fragment && (
+          <p class="origin" style={{ top: `${50 - RADIUS}%` }}>
+            {fragment.name}
+          </p>
+        )}
+        {packets.map(({ key, a, b }) => (
+          <span
+            key={`${traffic?.id} ${key}`}
+            class="packet"
+            data-kind={traffic?.kind}
+            data-link={key}
+            style={{
+              '--x0': `${a.x}%`,
+              '--y0': `${a.y}%`,
+              left: `${b.x + (a.x - b.x) * stopShort(a, b)}%`,
+              top: `${b.y + (a.y - b.y) * stopShort(a, b)}%`,
+            }}
+          />
+        ))}
         <ul>
-          {mesh.map((machine) => (
-            <Machine key={`${machine.role}${machine.label}`} machine={machine} simulation={simulation} />
+          {nodes.map((one) => (
+            <Computer
+              key={one.key}
+              node={one}
+              turn={turnOf(one)}
+              isFocus={one.node === focus}
+              onSelect={onSelect}
+            />
           ))}
         </ul>
       </div>
-      <ul class="legend mesh-legend">
-        <li>
-          <Icon name="same" />
-          {messages.simulation.same}
-        </li>
-        <li>
-          <Icon name="other" />
-          {messages.simulation.other}
-        </li>
-        <li>
-          <span class="fragment" />
-          {text.fragment}
-        </li>
-        <li>{text.lines}</li>
-      </ul>
-    </Section>
+      <figcaption>
+        <ul class="legend">
+          {shapes.map((zone) => (
+            <li key={zone}>
+              <Shape shape={zone} />
+              {text.zone(zone)}
+            </li>
+          ))}
+          <li>
+            <span class="fragment" />
+            {text.holder}
+          </li>
+        </ul>
+        {text.ring}
+      </figcaption>
+    </figure>
   )
 }
 
-function Machine({
-  machine,
-  simulation,
-}: {
-  machine: SimulatedNodeView
-  simulation: SimulationState
-}): JSX.Element {
-  const text = messages.design
-  const { role, label, node, state, zones, holdsFragment } = machine
-  const { x, y } = locate(machine)
-  const votes = role === 'volunteer' ? countVotes(simulation, node) : { same: 0, other: 0 }
+type Point = Readonly<{ x: number; y: number }>
+
+function pointAt(turn: number): Point {
+  return { x: 50 + RADIUS * Math.sin(2 * Math.PI * turn), y: 50 - RADIUS * Math.cos(2 * Math.PI * turn) }
+}
+
+/** The share of its link by which a message stops before its receiver, so that it stays visible. */
+function stopShort(a: Point, b: Point): number {
+  return Math.min(0.45, 11 / Math.hypot(a.x - b.x, a.y - b.y))
+}
+
+function Shape({ shape }: Pick<PicturedNode, 'shape'>): JSX.Element {
   return (
-    <li data-role={role} data-state={state} style={{ left: `${x}%`, top: `${y}%` }}>
-      <b>
-        {role !== 'project' && (
-          <Icon name={state !== 'dead' && zones.some(isExcluded) ? 'problem' : ICONS[state]} />
+    <svg class="shape" data-shape={shape} viewBox="0 0 40 40" aria-hidden="true">
+      <path d={SHAPES[shape]} />
+    </svg>
+  )
+}
+
+function Computer(props: {
+  node: PicturedNode
+  turn: number
+  isFocus: boolean
+  onSelect: MeshPictureProps['onSelect']
+}): JSX.Element {
+  const { node, turn, isFocus, onSelect } = props
+  const { x, y } = pointAt(turn)
+  const Tag = onSelect ? 'button' : 'span'
+  // The notes stand outside the ring, and touch the shape with their nearest edge.
+  const [dx, dy] = [(x - 50) / RADIUS, (y - 50) / RADIUS]
+  const edge = (d: number): string => `calc(${-50 + 50 * Math.max(-1, Math.min(1, 1.5 * d))}% + ${21 * d}px)`
+  return (
+    <li class={isFocus ? 'focus' : undefined} data-shape={node.shape} style={{ left: `${x}%`, top: `${y}%` }}>
+      <Tag class="computer" title={node.name} onClick={() => onSelect?.(node)}>
+        <Shape shape={node.shape} />
+        <b aria-hidden="true">{node.mark}</b>
+        <span class="unseen">{node.name}</span>
+        {node.holdsFragment && node.shape !== 'dead' && (
+          <span
+            class="fragment"
+            style={{ left: `${12 - 21 * dx}px`, top: `${12 - 21 * dy}px` }}
+            role="img"
+            aria-label={meshMessages.holder}
+          />
         )}
-        {text.roles[role]} {label}
-      </b>
-      {role !== 'project' && (
-        <p>
-          {text.states[state]}
-          {(['same', 'other'] as const)
-            .filter((kind) => votes[kind] > 0)
-            .map((kind) => (
-              <span key={kind}>
-                <Icon name={kind} />
-                <span class="unseen">{messages.simulation[kind]}</span>
-                {count(votes[kind])}
-              </span>
-            ))}
-          {holdsFragment && state !== 'dead' && (
-            <span class="fragment" role="img" aria-label={text.fragment} />
-          )}
-        </p>
-      )}
-      {state !== 'dead' &&
-        zones.map((one) => (
-          <p key={one.project} class={isExcluded(one) ? 'excluded' : undefined}>
-            {one.project}: {text.zones[one.zone]}
-          </p>
+      </Tag>
+      <p style={{ transform: `translate(${edge(dx)}, ${edge(dy)})` }}>
+        {node.mark === undefined && <b aria-hidden="true">{node.name}</b>}
+        {node.notes.map(({ text, zone }) => (
+          <span key={text} data-zone={zone}>
+            {text}
+            {zone && <span class="unseen"> {meshMessages.zone(zone)}</span>}
+          </span>
         ))}
+      </p>
     </li>
   )
 }

@@ -1,8 +1,8 @@
-import type { NodeStatusView } from '@askee/client'
+import type { NodeStatusView, PersonalityView } from '@askee/client'
 import type { JSX } from 'preact'
-import { getControlClient } from '../agent/connection.ts'
+import { type AgentQuery, getControlClient } from '../agent/connection.ts'
 import { usePolledQuery } from '../agent/polling.ts'
-import { count, lookUp, messages, moment, shortId } from '../i18n/index.ts'
+import { count, lookUp, messages, moment } from '../i18n/index.ts'
 import { useActionRunner } from './actions.tsx'
 import { ErrorAlert, ListRow, ListSection } from './basics.tsx'
 import { Button } from './controls.tsx'
@@ -10,11 +10,20 @@ import { Button } from './controls.tsx'
 /** Maximum rows of a list. The rest are only counted. */
 const MAX_ROWS = 20
 
+/** Returns the name under which the user knows a node. */
+export type NameOf = (node: string) => string
+
 const translate = (name: string): string => lookUp(messages.node.names, name) ?? name
 
 /** This agent's personality, and the nodes that store its fragments. */
-export function Personality(): JSX.Element {
-  const { value, error } = usePolledQuery((agent) => agent.personality())
+export function Personality({
+  query,
+  nameOf,
+}: {
+  query: AgentQuery<PersonalityView>
+  nameOf: NameOf
+}): JSX.Element {
+  const { value, error } = query
   if (value === undefined) return <ErrorAlert error={error} />
   const text = messages.node
   const traits = Object.entries(value.traits).map(
@@ -25,7 +34,6 @@ export function Personality(): JSX.Element {
   return (
     <>
       <ListSection title={text.personality} note={text.recognized}>
-        <ListRow name={text.id} note={shortId(value.id)} />
         <ListRow name={text.traits} note={traits.join(', ')} />
         <ListRow name={text.quirks} note={quirks.join(', ')} />
       </ListSection>
@@ -35,7 +43,7 @@ export function Personality(): JSX.Element {
             <ListRow
               key={kind}
               name={translate(kind)}
-              note={holders.map(shortId).join(', ')}
+              note={holders.map(nameOf).join(', ')}
               value={text.copies({ holders: holders.length, wanted })}
             />
           ))
@@ -48,7 +56,7 @@ export function Personality(): JSX.Element {
 }
 
 /** The zone notices that this node issued or received, with their effect here. */
-export function Notices(): JSX.Element {
+export function Notices({ nameOf }: { nameOf: NameOf }): JSX.Element {
   const { value, error } = usePolledQuery((agent) => agent.zoneNotices(MAX_ROWS))
   if (value === undefined) return <ErrorAlert error={error} />
   const text = messages.node
@@ -58,8 +66,11 @@ export function Notices(): JSX.Element {
       {notices.map(({ issuer, source, node, until, effect }) => (
         <ListRow
           key={issuer + node}
-          name={<code>{shortId(node)}</code>}
-          note={text.notice({ issuer: `${text.issuers[source]} (${shortId(issuer)})`, until })}
+          name={nameOf(node)}
+          note={text.notice({
+            issuer: source === 'own' ? text.issuers.own : `${text.issuers[source]} (${nameOf(issuer)})`,
+            until,
+          })}
           value={text.effects[effect]}
         />
       ))}
@@ -70,7 +81,7 @@ export function Notices(): JSX.Element {
 }
 
 /** Alarms about this node and its partners. The user can dismiss those about a partner. */
-export function Alarms({ status }: { status: NodeStatusView }): JSX.Element {
+export function Alarms({ status, nameOf }: { status: NodeStatusView; nameOf: NameOf }): JSX.Element {
   const { value, error, reload } = usePolledQuery((agent) =>
     Promise.all([agent.behavior(), agent.mode(), agent.telemetry()]),
   )
@@ -101,12 +112,12 @@ export function Alarms({ status }: { status: NodeStatusView }): JSX.Element {
         {suspects.slice(0, MAX_ROWS).map(([peer, alarm]) => (
           <ListRow
             key={peer}
-            name={<code>{shortId(peer)}</code>}
+            name={nameOf(peer)}
             note={alarm === null ? text.causes.demoted : `${moment(alarm.at)}: ${text.causes[alarm.cause]}`}
             value={
               <Button
                 text={text.dismiss}
-                label={`${text.dismiss}: ${shortId(peer)}`}
+                label={`${text.dismiss}: ${nameOf(peer)}`}
                 onClick={() => dismiss(peer)}
               />
             }

@@ -1,16 +1,22 @@
 import type { NodeStatusView, TrustSummaryView } from '@askee/client'
 import type { JSX } from 'preact'
-import { useEffect } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { useAgentQuery } from '../agent/connection.ts'
+import { usePolledQuery } from '../agent/polling.ts'
 import { Headline, ListRow, ListSection, Loading } from '../components/basics.tsx'
 import { ConnectionLimitAlert } from '../components/connection-limit.tsx'
-import { Alarms, Notices, Personality } from '../components/node-security.tsx'
-import { lookUp, messages, shortId } from '../i18n/index.ts'
+import { formatReputation, MeshPicture, type PicturedNode } from '../components/mesh-picture.tsx'
+import { Alarms, type NameOf, Notices, Personality } from '../components/node-security.tsx'
+import { lookUp, messages, requesterName } from '../i18n/index.ts'
+import { meshMessages } from '../i18n/mesh.ts'
+import { volunteerName } from '../volunteers/manage.tsx'
 
 /** The interval for polling the peer list, because the agent emits no event when a peer connects or a dial fails. */
 const POLL_MS = 3000
 /** Maximum rows of a list. The rest are only counted. */
 const MAX_ROWS = 50
+/** Maximum peers in the picture. */
+const MAX_PICTURED = 10
 
 export function NetworkScreen(): JSX.Element {
   const { value, error, reload } = useAgentQuery((agent) => agent.status(undefined, MAX_ROWS))
@@ -19,29 +25,89 @@ export function NetworkScreen(): JSX.Element {
     return () => clearInterval(timer)
   }, [])
   const known = useAgentQuery((agent) => agent.trustSummary(MAX_ROWS))
+  const consents = useAgentQuery((agent) => agent.consents()).value ?? []
+  const volunteers =
+    useAgentQuery((agent) => agent.volunteers({ sort: 'seen', limit: MAX_ROWS })).value?.volunteers ?? []
+  const personality = usePolledQuery((agent) => agent.personality())
+  const [selected, select] = useState<string>()
   if (value === undefined) return <Loading error={error} />
   const { peers, connections, node, addresses, firstPeers = [] } = value
   const open = connections?.open ?? peers.length
   const text = messages.network
+  const projects = new Map(
+    consents.map(({ requester, name, purpose }) => [requester, requesterName(name ?? purpose)]),
+  )
+  const names = new Map([...volunteers.map((one) => [one.node, volunteerName(one)] as const), ...projects])
+  const nameOf: NameOf = (id) =>
+    id === node ? meshMessages.self : (names.get(id) ?? meshMessages.unnamed(id.slice(-4)))
+  const core = personality.value?.fragments.own.find(({ kind }) => kind === 'core')
+  const holders = core?.holders ?? []
+  const records = known.value?.nodes ?? []
+  // Projects and holders come first, because the picture has room for only a few.
+  const helped = value.consents.live.map(({ requester }) => requester)
+  const pictured = [...new Set([node, ...helped.slice(0, 4), ...holders, ...peers])].slice(
+    0,
+    1 + MAX_PICTURED,
+  )
+  const toPicturedNode = (id: string): PicturedNode => {
+    const record = records.find((one) => one.node === id)
+    return {
+      key: id,
+      node: id,
+      name: nameOf(id),
+      shape: id === node ? 'self' : projects.has(id) ? 'project' : (record?.zone ?? 'unknown'),
+      notes: record ? [{ text: formatReputation(record.reputation), zone: record.zone }] : [],
+      peers: id === node ? peers : [],
+      holdsFragment: holders.includes(id),
+    }
+  }
   return (
     <>
       <Headline say={text.say(open)} because={open === 0 ? text.alone : text.because} />
       <ConnectionLimitAlert connections={connections} />
-      <Alarms status={value} />
-      {firstPeers.length > 0 && <FirstPeers peers={firstPeers} />}
-      {known.value !== undefined && known.value.nodes.length > 0 && <Volunteers summary={known.value} />}
-      <Notices />
-      <Personality />
-      <Texts title={text.id} texts={[node]} />
-      <Texts title={text.addresses} texts={addresses} />
-      {peers.length > 0 && (
-        <Texts
-          title={text.peers}
-          note={connections && text.limit({ open, limit: connections.limit })}
-          texts={peers}
-          total={open}
-        />
+      <MeshPicture
+        nodes={pictured.map(toPicturedNode)}
+        fragment={
+          core?.key !== undefined && holders.length > 0
+            ? { key: core.key, name: meshMessages.ownFragment }
+            : undefined
+        }
+        focus={selected}
+        onSelect={(one) => select(one.node)}
+      />
+      <p class="selected" role="status">
+        {selected === undefined ? (
+          meshMessages.select(pictured.length - 1 < open)
+        ) : (
+          <>
+            {nameOf(selected)} <code>{selected}</code>
+          </>
+        )}
+      </p>
+      <Alarms status={value} nameOf={nameOf} />
+      {firstPeers.some(({ state }) => state !== 'connected') && <FirstPeers peers={firstPeers} />}
+      {known.value !== undefined && records.length > 0 && (
+        <Volunteers summary={known.value} nameOf={nameOf} />
       )}
+      <Notices nameOf={nameOf} />
+      <Personality query={personality} nameOf={nameOf} />
+      <details class="part">
+        <summary>{meshMessages.ids}</summary>
+        <Texts title={text.id} texts={[node]} />
+        <Texts title={messages.node.personality} texts={[personality.value?.id ?? '']} />
+        <Texts title={text.addresses} texts={addresses} />
+        {peers.length > 0 && (
+          <Texts
+            title={text.peers}
+            note={connections && text.limit({ open, limit: connections.limit })}
+            texts={peers}
+            total={open}
+          />
+        )}
+        {firstPeers.length > 0 && firstPeers.every(({ state }) => state === 'connected') && (
+          <FirstPeers peers={firstPeers} />
+        )}
+      </details>
     </>
   )
 }
@@ -73,7 +139,13 @@ function FirstPeers({ peers }: { peers: NonNullable<NodeStatusView['firstPeers']
 }
 
 /** Lists the known volunteers: first those that are excluded from work, then the most recently active. */
-function Volunteers({ summary: { zones, nodes } }: { summary: TrustSummaryView }): JSX.Element {
+function Volunteers({
+  summary: { zones, nodes },
+  nameOf,
+}: {
+  summary: TrustSummaryView
+  nameOf: NameOf
+}): JSX.Element {
   const text = messages.trust
   const total = Object.values(zones).reduce((sum, count) => sum + count, 0)
   return (
@@ -81,11 +153,7 @@ function Volunteers({ summary: { zones, nodes } }: { summary: TrustSummaryView }
       {nodes.map(({ node, zone, seen }) => (
         <ListRow
           key={node}
-          name={
-            <a href={`#volunteer/${node}`}>
-              <code>{shortId(node)}</code>
-            </a>
-          }
+          name={<a href={`#volunteer/${node}`}>{nameOf(node)}</a>}
           note={text.results({ right: seen.right, wrong: seen.wrong })}
           value={text.zones[zone]}
         />

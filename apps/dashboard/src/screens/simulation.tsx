@@ -1,18 +1,14 @@
-import { DESIGN_STEPS } from '@askee/client'
+import { type ControlClient, DESIGN_STEPS } from '@askee/client'
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { getControlClient } from '../agent/connection.ts'
 import { useActionRunner } from '../components/actions.tsx'
-import { Headline, Icon, ListSection, RawError, Section, saveJson } from '../components/basics.tsx'
+import { Headline, RawError, Section, saveJson } from '../components/basics.tsx'
 import { Button, Choice } from '../components/controls.tsx'
-import { MeshPicture } from '../components/mesh-picture.tsx'
 import { count, messages } from '../i18n/index.ts'
-import {
-  applySimulationEvent,
-  EMPTY_SIMULATION,
-  type SimulationState,
-  type VoteState,
-} from '../simulation.ts'
+import { meshMessages } from '../i18n/mesh.ts'
+import { Player } from '../simulation/player.tsx'
+import { Story } from '../simulation/story.ts'
+import { Votes } from '../simulation/votes.tsx'
 
 const FAULTS = ['liar', 'copier', 'colluder', 'crasher', 'silent', 'slow'] as const
 const WORKLOADS = [
@@ -24,7 +20,7 @@ const WORKLOADS = [
   'smith-waterman',
   'word-histogram',
 ] as const
-/** Number of recent tasks shown. The counts include all tasks. */
+/** Number of tasks shown. The counts include all tasks. */
 const MAX_ROWS = 40
 
 /** Runs real agents on this machine, some of them faulty, and shows their answers and accusations live. */
@@ -36,61 +32,82 @@ export function SimulationScreen(): JSX.Element {
   const faulty = Math.min(chosenFaulty, maxFaulty)
   const [fault, setFault] = useState<string>('liar')
   const [workload, setWorkload] = useState<string>('primes')
-  const [simulation, setSimulation] = useState<SimulationState>()
-  const [isDesign, setIsDesign] = useState(false)
+  const [{ story, isDesign }, setShown] = useState<{ story?: Story; isDesign?: boolean }>({})
   const running = useRef<AbortController | undefined>(undefined)
   const act = useActionRunner()
-  useEffect(() => () => running.current?.abort(), [])
+  const stop = (): void => running.current?.abort()
+  useEffect(() => stop, [])
 
-  const run = async (design: boolean): Promise<void> => {
-    setIsDesign(design)
-    const controller = new AbortController()
-    running.current = controller
-    let state = EMPTY_SIMULATION
-    setSimulation(state)
+  const follow = async (agent: ControlClient, isDesign: boolean): Promise<void> => {
+    running.current = new AbortController()
+    const { signal } = running.current
+    const story = new Story()
+    setShown({ story, isDesign })
     const request = {
       nodes,
       faulty,
       faults: fault === '' ? [] : [fault],
       workloads: workload === '' ? [] : [workload],
     }
-    const client = getControlClient()
-    const events = design
-      ? client.simulateDesign(controller.signal)
-      : client.simulate(request, controller.signal)
     try {
-      for await (const event of events) {
-        state = applySimulationEvent(state, event)
-        setSimulation(state)
+      for await (const event of isDesign
+        ? agent.simulateDesign(signal, { keep: true })
+        : agent.simulate(request, signal)) {
+        story.add(event)
+        // Only the design scenario has snapshots, and it alone is replayed.
+        if (!isDesign) {
+          story.flush()
+          story.frames.length = 0
+        }
+        setShown({ story, isDesign })
       }
     } catch (error) {
-      if (!controller.signal.aborted) throw error
-      setSimulation(undefined)
+      if (!signal.aborted) throw error
+      if (story.frames.length === 0) setShown({})
     }
   }
-  const failure = simulation?.failure ?? (act.error as Error | undefined)?.message
-  const report = simulation?.report
+  const failure = story?.failure ?? (act.error as Error | undefined)?.message
+  const report = story?.report
   const numbers = (...values: number[]) => values.map((value) => [value, count(value)] as const)
   return (
     <>
-      <Headline {...headlineOf(simulation, isDesign)} />
-      <div class="acts">
-        {act.busy ? (
-          <Button class="button" text={text.stop} onClick={() => running.current?.abort()} />
-        ) : (
-          <Button class="button" text={messages.design.run} onClick={() => act.run(() => run(true))} />
-        )}
-      </div>
-      {failure !== undefined && <RawError role="alert" text={failure} />}
-      {simulation !== undefined && simulation.mesh.length > 0 && <MeshPicture simulation={simulation} />}
-      {simulation !== undefined && isDesign && <Steps simulation={simulation} />}
-      {simulation !== undefined && simulation.nodes.length > 0 && <Votes simulation={simulation} />}
-      {report !== undefined && (
-        <div class="acts">
-          <Button text={text.export} onClick={() => saveJson('askee-simulation.json', report)} />
-        </div>
+      {story && isDesign && (act.busy || story.frames.length > 0) ? (
+        <Player key={story} story={story} onStop={act.busy ? stop : undefined} />
+      ) : (
+        <Headline {...headlineOf(story)} />
       )}
-      <Section title={messages.design.custom}>
+      {failure !== undefined && <RawError role="alert" text={failure} />}
+      <div class="acts">
+        {!act.busy && (
+          <Button
+            class="button"
+            text={meshMessages.run}
+            onClick={() => act.run((agent) => follow(agent, true))}
+          />
+        )}
+        {act.busy && !isDesign && <Button class="button" text={text.stop} onClick={stop} />}
+        {report && <Button text={text.export} onClick={() => saveJson('askee-simulation.json', report)} />}
+      </div>
+      {story === undefined && (
+        <Section title={meshMessages.checks} note={meshMessages.real}>
+          <ol class="rows findings">
+            {DESIGN_STEPS.map((step) => (
+              <li key={step}>
+                {meshMessages.titles[step]} <span class="quiet small">{meshMessages.explanations[step]}</span>
+              </li>
+            ))}
+          </ol>
+        </Section>
+      )}
+      {story && !isDesign && (
+        <Votes
+          tasks={story.now.tasks}
+          campaigns={story.campaigns}
+          maxRows={MAX_ROWS}
+          labelOf={(node) => story.labels.get(node) ?? ''}
+        />
+      )}
+      <Section title={meshMessages.custom}>
         <div class="acts choices">
           <Choice
             inline
@@ -124,145 +141,23 @@ export function SimulationScreen(): JSX.Element {
             options={[...WORKLOADS.map((name) => [name, name] as const), ['', text.everything]]}
             onChange={setWorkload}
           />
-          {!act.busy && <Button text={text.run} onClick={() => act.run(() => run(false))} />}
+          {!act.busy && <Button text={text.run} onClick={() => act.run((agent) => follow(agent, false))} />}
         </div>
       </Section>
     </>
   )
 }
 
-function headlineOf(
-  simulation: SimulationState | undefined,
-  isDesign: boolean,
-): { say: string; because: string } {
+function headlineOf(story: Story | undefined): { say: string; because: string } {
   const text = messages.simulation
-  if (simulation === undefined) return { say: text.say, because: text.because }
-  const { report, tasks, planned } = simulation
-  if (simulation.failure !== undefined) return { say: text.failed, because: text.because }
-  if (isDesign) return { say: describeDesignProgress(simulation), because: messages.design.because }
+  if (story === undefined) return { say: text.say, because: text.because }
+  if (story.failure !== undefined) return { say: text.failed, because: text.because }
+  const { report, now, campaigns } = story
   if (report === undefined) {
-    const accepted = [...tasks.values()].filter(({ state }) => state === 'accepted').length
+    const accepted = [...now.tasks.values()].filter(({ state }) => state === 'accepted').length
+    const planned = [...campaigns.values()].reduce((sum, tasks) => sum + tasks, 0)
     return { say: text.running({ accepted, planned }), because: text.because }
   }
   const wrong = report.workloads.some(({ wrongAccepted }) => wrongAccepted > 0)
   return { say: text.found(report.accused.length), because: wrong ? text.wrong : text.right }
-}
-
-function describeDesignProgress({ steps, mesh }: SimulationState): string {
-  const text = messages.design
-  const failed = steps.find(({ passed }) => !passed)
-  if (failed !== undefined) return text.failed(text.steps[failed.name])
-  if (mesh.length === 0) return messages.simulation.running({ accepted: 0, planned: 0 })
-  const next = DESIGN_STEPS[steps.length]
-  return next === undefined
-    ? text.passed(steps.length)
-    : text.running({ step: steps.length + 1, steps: DESIGN_STEPS.length, title: text.steps[next] })
-}
-
-function Steps({ simulation }: { simulation: SimulationState }): JSX.Element {
-  const text = messages.design
-  return (
-    <ListSection title={text.checks}>
-      {DESIGN_STEPS.map((name, index) => {
-        const step = simulation.steps[index]
-        return (
-          <li key={name}>
-            <div class="lines only">
-              <p>{text.steps[name]}</p>
-              {step && (
-                <p class="quiet small notes" lang="en">
-                  {step.observed}
-                </p>
-              )}
-            </div>
-            <span class="number">
-              {step === undefined ? text.outcomes.open : text.outcomes[step.passed ? 'passed' : 'failed']}
-            </span>
-          </li>
-        )
-      })}
-    </ListSection>
-  )
-}
-
-function Votes({ simulation }: { simulation: SimulationState }): JSX.Element {
-  const text = messages.simulation
-  const { nodes, tasks, workloads } = simulation
-  const recent = [...tasks.values()]
-    .filter(({ workload }) => workload in workloads)
-    .slice(-MAX_ROWS)
-    .reverse()
-  const accused = new Set(
-    [...tasks.values()].flatMap(({ votes }) => nodes.filter((node) => votes[node] === 'accused')),
-  )
-  return (
-    <Section title={text.votes}>
-      <table class="votes">
-        <thead>
-          <tr>
-            <th scope="col">{text.task}</th>
-            {nodes.map((node, at) => (
-              <th scope="col" key={node}>
-                {count(at + 1)}
-                {accused.has(node) && (
-                  <>
-                    <Icon name="problem" />
-                    <span class="unseen">{text.accused}</span>
-                  </>
-                )}
-              </th>
-            ))}
-            <th scope="col" class="number">
-              {text.answer}
-            </th>
-          </tr>
-        </thead>
-        <tbody>
-          {recent.map((task) => (
-            <tr key={task.id}>
-              <th scope="row">
-                {workloads[task.workload]} {count(Number(task.id.split('/')[1]) + 1)}
-              </th>
-              {nodes.map((node) => (
-                <td key={node}>
-                  <Cell
-                    vote={
-                      task.votes[node] === 'committed' && accused.has(node) ? 'accused' : task.votes[node]
-                    }
-                  />
-                </td>
-              ))}
-              <td class="number">{text.states[task.state]}</td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
-      <ul class="legend">
-        <li>
-          <Icon name="same" />
-          {text.same}
-        </li>
-        <li>
-          <Icon name="other" />
-          {text.other}
-        </li>
-        <li>
-          <Icon name="problem" />
-          {text.accused}
-        </li>
-      </ul>
-    </Section>
-  )
-}
-
-function Cell({ vote }: { vote: VoteState | undefined }): JSX.Element | null {
-  const text = messages.simulation
-  if (vote === undefined) return null
-  if (vote === 'assigned') return <span title={text.computing}>·</span>
-  return (
-    <>
-      <Icon name={vote === 'committed' ? 'same' : 'other'} />
-      <span class="unseen">{vote === 'committed' ? text.same : text.other}</span>
-    </>
-  )
 }

@@ -371,67 +371,12 @@ export interface ResearcherMessages {
     wrong: string
     right: string
     failed: string
-    votes: string
-    task: string
-    answer: string
     states: {
       open: string
       accepted: string
       undecidable: string
     }
-    computing: string
-    same: string
-    other: string
-    accused: string
     export: string
-  }
-  design: {
-    run: string
-    custom: string
-    running: (values: { step: number; steps: number; title: string | number }) => string
-    passed: (steps: number) => string
-    failed: (title: string | number) => string
-    because: string
-    checks: string
-    outcomes: {
-      passed: string
-      failed: string
-      open: string
-    }
-    steps: {
-      consent: string
-      voting: string
-      gossip: string
-      sandbox: string
-      idle: string
-      revocation: string
-      fragments: string
-      standing: string
-      impostor: string
-    }
-    mesh: string
-    lines: string
-    roles: {
-      project: string
-      volunteer: string
-      replacement: string
-      impostor: string
-    }
-    states: {
-      unused: string
-      idle: string
-      working: string
-      'in-use': string
-      frozen: string
-      dead: string
-    }
-    zones: {
-      trusted: string
-      monitored: string
-      quarantined: string
-      isolated: string
-    }
-    fragment: string
   }
   project: {
     say: string

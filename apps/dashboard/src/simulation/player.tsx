@@ -1,0 +1,251 @@
+import { DESIGN_STEPS, type SimulatedNodeView, type SimulationAction } from '@askee/client'
+import type { JSX } from 'preact'
+import { useEffect, useState } from 'preact/hooks'
+import { useActionRunner } from '../components/actions.tsx'
+import { ErrorAlert, Headline, Icon, RawError, Section } from '../components/basics.tsx'
+import { Button, Choice } from '../components/controls.tsx'
+import { formatReputation, MeshPicture, type PicturedNode } from '../components/mesh-picture.tsx'
+import { messages } from '../i18n/index.ts'
+import { meshMessages } from '../i18n/mesh.ts'
+import { type Frame, isExcluded, type Story } from './story.ts'
+import { Votes } from './votes.tsx'
+
+/** How long a frame is shown: a base, and the time to read each character of its caption. */
+const FRAME_MS = { base: 900, perCharacter: 30 }
+const MARKS = { project: '', volunteer: '', replacement: '′', impostor: '?' }
+
+/** Plays the design scenario frame by frame, and offers actions once its mesh stays. */
+export function Player({ story, onStop }: { story: Story; onStop: (() => void) | undefined }): JSX.Element {
+  const text = meshMessages
+  const { controls } = text
+  // An object, so that going to the current frame also restarts its time.
+  const [cursor, setCursor] = useState({ index: 0 })
+  const { index } = cursor
+  const [isPlaying, setPlaying] = useState(true)
+  const [chosen, choose] = useState('')
+  const { frames, steps } = story
+  const isLast = index >= frames.length - 1
+  const stored = frames[index] ?? story.now
+  // A mesh that stays is shown as it is now, once its frames have been played.
+  const frame =
+    isLast && story.isReady
+      ? { ...stored, nodes: story.now.nodes, fragment: story.now.fragment, tasks: story.now.tasks }
+      : stored
+  const { caption, nodes, fragment, chapter } = frame
+  const sentence = describe(frame)
+  const [elapsed, setElapsed] = useState<typeof cursor>()
+  useEffect(() => {
+    if (frames.length === 0) return
+    const timer = setTimeout(
+      () => setElapsed(cursor),
+      FRAME_MS.base + FRAME_MS.perCharacter * sentence.length,
+    )
+    return () => clearTimeout(timer)
+  }, [cursor, frames.length === 0])
+  useEffect(() => {
+    if (isPlaying && elapsed === cursor && !isLast) setCursor({ index: index + 1 })
+  })
+  const go = (to: number, play = false): void => {
+    setCursor({ index: Math.max(0, Math.min(frames.length - 1, to)) })
+    setPlaying(play)
+  }
+  const startOf = (wanted: number): number => frames.findIndex((one) => one.chapter === wanted)
+  const name = DESIGN_STEPS[chapter] ?? 'yours'
+  const labelOf = (id: string): string => story.labels.get(id) ?? ''
+  const owner = fragment && { key: fragment.key, name: text.fragmentOf(labelOf(fragment.owner)) }
+  const holders = sortByLabel(
+    nodes.filter(({ holdsFragment, state }) => holdsFragment && state !== 'dead'),
+  ).map(({ node }) => labelOf(node))
+  const canAct = name === 'yours' && onStop !== undefined
+  const failed = caption?.type === 'step' && !caption.step.passed ? caption.step : undefined
+  return (
+    <div class="player">
+      <div class="chapter">
+        <Headline
+          say={frames.length === 0 ? text.starting(nodes.length) : text.titles[name]}
+          because={frames.length === 0 ? text.real : text.explanations[name]}
+        />
+      </div>
+      <div class="acts transport">
+        <Button
+          class="button"
+          text={isPlaying ? controls.pause : controls.play}
+          onClick={() => setPlaying(!isPlaying)}
+        />
+        <Button text={controls.back} onClick={() => go(index - 1)} />
+        <Button text={controls.next} onClick={() => go(index + 1)} />
+        <Button text={controls.replay} onClick={() => go(0, true)} />
+        {story.isReady && name !== 'yours' && (
+          <Button text={controls.yours} onClick={() => go(frames.length, true)} />
+        )}
+        <span class="quiet small">
+          {name !== 'yours' && text.step({ step: chapter + 1, steps: DESIGN_STEPS.length })}
+        </span>
+        {onStop && <Button class="link small" text={messages.simulation.stop} onClick={onStop} />}
+      </div>
+      <p class="happening" role="status" data-type={caption?.type}>
+        {caption?.type === 'step' && <Icon name={failed ? 'problem' : 'confirmed'} />}
+        {caption?.type === 'messages' && <span class="packet" data-kind={caption.kind} />}
+        <span>
+          {sentence} {isLast && onStop && !story.isReady && <span class="quiet">{text.waiting}</span>}
+        </span>
+      </p>
+      {failed && <RawError text={failed.observed} />}
+      <div class="stage">
+        <MeshPicture
+          nodes={nodes.map(toPicturedNode)}
+          fragment={owner}
+          focus={caption && 'node' in caption ? caption.node : canAct ? chosen : undefined}
+          onSelect={canAct ? ({ node }) => choose(node) : undefined}
+          traffic={caption?.type === 'messages' ? { id: index, ...caption } : undefined}
+        />
+        <div>
+          {canAct && (
+            <Actions story={story} chosen={chosen} choose={choose} onAct={() => go(frames.length, true)} />
+          )}
+          {fragment && holders.length > 0 && (
+            <p class="holders">
+              {text.heldBy({ owner: labelOf(fragment.owner), holders: holders.join(', ') })}
+            </p>
+          )}
+          <Votes
+            tasks={frame.tasks}
+            campaigns={story.campaigns}
+            maxRows={name === 'yours' ? 4 : 6}
+            labelOf={labelOf}
+          />
+        </div>
+      </div>
+      <Section title={text.checks} note={text.real}>
+        <ol class="rows findings">
+          {DESIGN_STEPS.map((step, at) => (
+            <li key={step} aria-current={at === chapter ? 'step' : undefined}>
+              {startOf(at) < 0 ? (
+                <span class="quiet">{text.titles[step]}</span>
+              ) : (
+                <Button class="link" text={text.titles[step]} onClick={() => go(startOf(at), true)} />
+              )}
+              <span class="quiet small">
+                {steps[at] && describe({ ...frame, caption: { type: 'step', step: steps[at] } })}
+              </span>
+            </li>
+          ))}
+        </ol>
+      </Section>
+    </div>
+  )
+}
+
+function nameOf({ role, label }: SimulatedNodeView): string {
+  return meshMessages.name({ role, label })
+}
+
+function toPicturedNode(machine: SimulatedNodeView): PicturedNode {
+  const { role, label, node, state, zones, peers, holdsFragment, isLying } = machine
+  const zone = (zones.find((one) => isExcluded(one.zone)) ?? zones[0])?.zone ?? 'unknown'
+  const notes = [
+    ...(state === 'dead'
+      ? []
+      : zones.map((one) => ({ text: `${one.project} ${formatReputation(one.reputation)}`, zone: one.zone }))),
+    ...(isLying && state !== 'dead' ? [{ text: meshMessages.state('lying') }] : []),
+    ...(state === 'idle' || state === 'working'
+      ? []
+      : [{ text: meshMessages.state(state.replace('-', '')) }]),
+  ]
+  return {
+    key: role + label,
+    node,
+    name: nameOf(machine),
+    mark: label + MARKS[role],
+    shape: state === 'dead' ? 'dead' : role === 'project' ? role : zone,
+    notes: role === 'project' ? [{ text: nameOf(machine) }] : notes,
+    peers,
+    holdsFragment,
+  }
+}
+
+/** Returns a frame's caption as a sentence. */
+function describe({ caption, nodes }: Frame): string {
+  const text = meshMessages
+  if (caption === undefined) return ''
+  if (caption.type === 'ready') return text.ready
+  if (caption.type === 'messages') return text.messages[caption.kind]
+  if (caption.type === 'step') {
+    const { name, passed, facts } = caption.step
+    const finding = text.findings[name] as string | ((values: object) => string)
+    const values = { ...facts, reputation: formatReputation(Number(facts.reputation)) }
+    return passed ? (typeof finding === 'string' ? finding : finding(values)) : text.failed
+  }
+  // The last machine with an ID is the one that uses it now.
+  const machine = nodes.filter(({ node }) => node === caption.node).pop()
+  const name = machine === undefined ? '' : nameOf(machine)
+  if (caption.type === 'accused') return text.accused({ name, refereed: caption.refereed === true })
+  if (caption.type === 'state') return text.change({ name, state: caption.state.replace('-', '') })
+  return text.excluded({ name, project: caption.project, cause: caption.cause.replace('-', '') })
+}
+
+function sortByLabel(nodes: SimulatedNodeView[]): SimulatedNodeView[] {
+  return nodes.sort((a, b) => Number(a.label) - Number(b.label))
+}
+
+/** @param props.chosen the node ID of the volunteer to act on */
+function Actions(props: {
+  story: Story
+  chosen: string
+  choose: (node: string) => void
+  onAct: () => void
+}): JSX.Element {
+  const { story, chosen, choose, onAct } = props
+  const text = meshMessages.actions
+  const runner = useActionRunner()
+  const volunteers = sortByLabel(
+    story.now.nodes.filter(({ role, state }) => role !== 'project' && state !== 'dead'),
+  )
+  const machine = volunteers.find(({ node }) => node === chosen) ?? volunteers[volunteers.length - 1]
+  const able = volunteers.filter(
+    ({ state, zones }) =>
+      (state === 'idle' || state === 'working') && !zones.some(({ zone }) => isExcluded(zone)),
+  )
+  const button = (label: string, request: SimulationAction) => (
+    <Button
+      text={label}
+      onClick={() => {
+        story.failure = undefined
+        choose(machine?.node ?? '')
+        onAct()
+        return runner.run((agent) => agent.actOnSimulation(request))
+      }}
+    />
+  )
+  const volunteer = machine?.label ?? ''
+  const hasConsent = machine?.state !== 'unused'
+  return (
+    <div class="actions">
+      <div class="acts">
+        <Choice
+          inline
+          id="volunteer"
+          label={text.choose}
+          labelClass="unseen"
+          value={machine?.node ?? ''}
+          options={volunteers.map((one) => [one.node, nameOf(one)] as const)}
+          onChange={choose}
+        />
+      </div>
+      <div class="acts">
+        {machine && hasConsent && !machine.isLying && button(text.lie, { action: 'lie', volunteer })}
+        {machine &&
+          hasConsent &&
+          button(text.keyboard(machine.state === 'in-use' || machine.state === 'frozen'), {
+            action: 'keyboard',
+            volunteer,
+          })}
+        {machine && hasConsent && button(text.revoke, { action: 'revoke', volunteer })}
+        {machine && button(text.kill, { action: 'kill', volunteer })}
+        {button(text.add, { action: 'add' })}
+      </div>
+      {able.length < 3 && <p role="status">{text.tooFew}</p>}
+      <ErrorAlert error={runner.error} />
+    </div>
+  )
+}

@@ -1,0 +1,90 @@
+import type { JSX } from 'preact'
+import { Icon } from '../components/basics.tsx'
+import { count, messages } from '../i18n/index.ts'
+import { meshMessages } from '../i18n/mesh.ts'
+import type { SimulatedTask, Vote } from './story.ts'
+
+interface VotesProps {
+  readonly tasks: ReadonlyMap<string, SimulatedTask>
+  /** The campaigns to show. */
+  readonly campaigns: ReadonlyMap<string, unknown>
+  readonly maxRows: number
+  readonly labelOf: (node: string) => string
+}
+
+/** Each task's votes. Tasks with a refuted vote come first. */
+export function Votes({ tasks, campaigns, maxRows, labelOf }: VotesProps): JSX.Element {
+  const text = meshMessages
+  const all = [...tasks].filter(([, { campaign }]) => campaigns.has(campaign))
+  const rank = ({ votes }: SimulatedTask): number => {
+    const answers = new Set(Object.values(votes).flatMap(({ answer }) => answer ?? []))
+    return Object.values(votes).some(({ state }) => state === 'accused') ? 0 : answers.size > 1 ? 1 : 2
+  }
+  const rows = all.sort(([, a], [, b]) => rank(a) - rank(b)).slice(0, maxRows)
+  const accused = new Set(
+    all.flatMap(([, { votes }]) => Object.keys(votes).filter((node) => votes[node]?.state === 'accused')),
+  )
+  return (
+    <>
+      <table class="ballots">
+        <caption>
+          {text.votes({
+            accepted: all.filter(([, { state }]) => state === 'accepted').length,
+            tasks: all.length,
+          })}
+        </caption>
+        <tbody>
+          {rows.map(([id, { state, votes, isRefereed }]) => (
+            <tr key={id} data-state={state}>
+              <th scope="row">
+                {text.ballot.task(Number(id.split('/')[1]) + 1)}
+                <span class="quiet">
+                  {isRefereed ? text.ballot.refereed : messages.simulation.states[state]}
+                </span>
+              </th>
+              <td>
+                <ul>
+                  {Object.entries(votes).map(([node, vote]) => (
+                    <Ballot
+                      key={node}
+                      label={labelOf(node)}
+                      vote={vote}
+                      isDecided={state === 'accepted'}
+                      isLiar={accused.has(node)}
+                    />
+                  ))}
+                </ul>
+              </td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      <ul class="legend">
+        {rows.length > 0 &&
+          (['same', 'other'] as const).map((verdict) => (
+            <li key={verdict} data-verdict={verdict}>
+              <Icon name={verdict} />
+              {text.ballot[verdict]}
+            </li>
+          ))}
+      </ul>
+    </>
+  )
+}
+
+function Ballot(props: { label: string; vote: Vote; isDecided: boolean; isLiar: boolean }): JSX.Element {
+  const text = meshMessages.ballot
+  const { label, vote, isDecided, isLiar } = props
+  const { state, answer } = vote
+  const hasAnswered = state !== 'assigned'
+  const verdict = isLiar && hasAnswered ? 'other' : isDecided && hasAnswered ? 'same' : undefined
+  const waiting = state === 'assigned' ? text.assigned : verdict === undefined && text.committed
+  return (
+    <li data-verdict={verdict}>
+      <b>{label}</b>
+      {verdict && <Icon name={verdict} />}
+      <span>{answer ? count(Number(answer)) : waiting}</span>
+      {verdict && <span class="unseen">{text[verdict]}</span>}
+    </li>
+  )
+}
