@@ -2,7 +2,7 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  generateName: askee-
+  name: askee
 spec:
   parallelism: 20
   ttlSecondsAfterFinished: 600

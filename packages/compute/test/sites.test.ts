@@ -6,6 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { WorkerInit } from '../../worker/src/init.ts'
 import { Cluster, createCampaignSpec, expectFinished } from './support/cluster.ts'
 import { createFunctionExecutor, honestTask, neverEndingTask } from './support/function-executor.ts'
+import { SteppingExecutor } from './support/stepping-executor.ts'
 
 const SECRET = 'SITEEFGHIJKLMNOPQRSTUVWXYZ'
 
@@ -24,10 +25,10 @@ async function startProject(isOwn = false, journal?: string) {
   return { requester, admission: requester.admission, site }
 }
 
-async function startNode(task = honestTask, init: WorkerInit = {}) {
+async function startNode(task = honestTask, init: WorkerInit = {}, executor?: SteppingExecutor) {
   const credentials = () => ({ secrets: [SECRET] })
   const options = { asksForCampaigns: true, credentials, init: { queue: 2, share: 1, ...init } }
-  const node = await cluster.volunteer(task, options)
+  const node = await cluster.volunteer(task, { ...options, ...(executor && { executor }) })
   await cluster.eventually(() => node.worker.admissionOf(cluster.requesterIdentity.id)).toBeDefined()
   const stop = () => node.worker.stop().then(() => node.mesh.stop())
   return { ...node, stop }
@@ -59,6 +60,17 @@ describe('the nodes of a site', () => {
     await startNode()
     await cluster.eventually(() => requester.list()[0]?.accepted, 30_000).toBe(1)
     await expectFinished(requester, id)
+  })
+
+  it('OPS-5 continue from the checkpoint that an evicted node hands over', async () => {
+    const { requester } = await startProject(true)
+    const [first, second] = [new SteppingExecutor(5, { allowed: 3 }), new SteppingExecutor(5)]
+    const evicted = await startNode(honestTask, {}, first)
+    await requester.submit(createCampaignSpec(1, { f: 1, assurance: 'audited', deadline: HOUR }))
+    await cluster.eventually(() => first.step).toBe(3)
+    await evicted.stop()
+    await startNode(honestTask, {}, second)
+    await cluster.eventually(() => second.starts[0], 30_000).toBe(3)
   })
 
   it('OPS-5 share the decisions about any of them, also with later nodes and after a restart', async () => {

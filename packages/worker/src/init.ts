@@ -1,6 +1,6 @@
 import { availableParallelism, totalmem } from 'node:os'
 import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
-import { DEFAULT_TIMES } from './timing.ts'
+import { DEFAULT_TIMES, SUSPEND_CPU_TIME } from './timing.ts'
 
 /** Options of a worker. Times in milliseconds. */
 export interface WorkerInit {
@@ -47,6 +47,8 @@ export interface WorkerInit {
   readonly checkpointPeriod?: Milliseconds
   /** Maximum fuel between the checkpoints at which replicas compare their states. Default 2^40. */
   readonly checkpointFuel?: bigint
+  /** CPU time that an interrupted task may use to reach a checkpoint. Large tasks get more. Default 1 s. */
+  readonly suspendCpuTime?: Milliseconds
   /** Shortest time between two progress reports of a task. Default 5 s. */
   readonly progressPeriod?: Milliseconds
   /** The age at which a buffered lease is retained, and any other waiting lease is handed back. Default 30 s. */
@@ -70,6 +72,7 @@ export function resolveWorkerInit(init: WorkerInit): Required<WorkerInit> {
     endsAt: Number.POSITIVE_INFINITY,
     requesterReputation: () => 0,
     checkpointFuel: 2n ** 40n,
+    suspendCpuTime: SUSPEND_CPU_TIME,
     modules: 16,
     moduleBytes: 96 * 1024 ** 2,
     ...DEFAULT_TIMES,

@@ -7,6 +7,7 @@ import { WORKER_PAUSED_CODE } from './admitted.ts'
 import { consentRefusal } from './consent-admission.ts'
 import type { WorkerContext } from './context.ts'
 import type { ExecutionContext } from './execution.ts'
+import { hasWorkBuffer } from './init.ts'
 
 /** Accepts as many of the assigned leases as consent and capacity allow. */
 export function acceptLeases(
@@ -69,7 +70,7 @@ export function acceptLeases(
     })
   }
   leases.runEffects(effects)
-  if (supports(from, 'work-buffer'))
+  if (hasWorkBuffer(context.init) && supports(from, 'work-buffer'))
     leases.step({ type: 'renewable', now, leases: [...accepted], isBuffered: true })
   const repeated = finished.map(({ lease }) => ({ lease, code: 'compute/duplicate' }))
   return { accepted: [...accepted], refused: [...(answer?.refused ?? []), ...repeated] }
@@ -82,12 +83,13 @@ export function markRenewableLeases({
   exchange,
   supports,
   clock,
+  init,
 }: ExecutionContext): void {
   const marked = { buffered: [] as LeaseId[], renewable: [] as LeaseId[] }
   for (const { id, requester, isRenewable, isBuffered } of leases.all()) {
     const signed = isBuffered ? undefined : leaseData.get(id)?.signed
     if (signed === undefined || !exchange.acceptsProgress(signed)) continue
-    if (supports(requester, 'work-buffer')) marked.buffered.push(id)
+    if (hasWorkBuffer(init) && supports(requester, 'work-buffer')) marked.buffered.push(id)
     else if (!isRenewable) marked.renewable.push(id)
   }
   for (const [kind, ids] of Object.entries(marked))

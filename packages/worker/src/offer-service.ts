@@ -284,7 +284,7 @@ export class OfferService {
       const response = decode(body, offerResponseSchema, PROTOCOL_LIMITS.featuredOffer.maxResponseBytes)
       this.#features.set(
         requester,
-        own.filter((name) => response.features.includes(name)),
+        PROTOCOL_FEATURES.filter((name) => response.features.includes(name)),
       )
       // A requester of an earlier version expects an offer after every announcement.
       if (this.supports(requester, 'paced-heartbeats')) this.#register(signed, terms)

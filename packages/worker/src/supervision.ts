@@ -8,7 +8,6 @@ import type { LostWorkReporter } from './lost-work.ts'
 import type { Run } from './run.ts'
 import {
   MIN_CPU_TIME_TO_CHECKPOINT,
-  SUSPEND_CPU_TIME,
   SUSPEND_CPU_TIME_PER_GIB,
   SUSPEND_POLL_PERIOD,
   SUSPEND_TIMEOUT,
@@ -66,7 +65,7 @@ export async function superviseExecution(
     }
     void execution.outcome.then(timers.every(SUSPEND_TIMEOUT + gib * SUSPEND_TIMEOUT_PER_GIB, checkProgress))
     // A task with very long steps must not keep computing while the owner uses the machine.
-    const maxCpuTime = cpuTime + SUSPEND_CPU_TIME + gib * SUSPEND_CPU_TIME_PER_GIB
+    const maxCpuTime = cpuTime + context.init.suspendCpuTime + gib * SUSPEND_CPU_TIME_PER_GIB
     const poll = async (): Promise<void> => {
       if ((await execution.usage()).cpuTime > maxCpuTime)
         abandon('checkpoint/long-step', 'its current step is too long')

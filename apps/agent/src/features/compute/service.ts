@@ -165,6 +165,8 @@ export function createComputeService(
         endsAt: allocation.endsAt,
         queue: 2 * slots,
         share: 1,
+        // No user waits for the CPU.
+        suspendCpuTime: 15_000,
       }),
     },
   )
