@@ -47,6 +47,19 @@ describe("a site's nodes", () => {
     expect(driver.state.leases.has(first.lease)).toBe(false)
   })
 
+  it('OPS-5 do not establish among themselves that a task fails', () => {
+    const nodes = Array.from({ length: 40 }, (_, index) => `site/${index}`)
+    const driver = createCampaign(nodes, { referee: { secret: 'secret', share: 0 }, wallTime: 10_000 })
+    for (let round = 0; round < 20; round++) {
+      const losses = driver.assign().map((lease) => ({ ...lease, reason: 'fault/wall-time' }))
+      driver.now += 10_000
+      driver.feed({ type: 'lost', losses })
+      driver.sweep(1000)
+    }
+    expect(driver.task().attempts.failedDraws).toBeGreaterThan(12)
+    expect(driver.task().status).toBe('open')
+  })
+
   it('OPS-5 do not agree on a checkpoint among themselves', () => {
     const driver = createCampaign([...SITE, 'desktop'])
     const votes = new CheckpointVotes()

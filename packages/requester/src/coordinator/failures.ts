@@ -117,6 +117,8 @@ export function isFailureEstablished(state: CoordinatorState, task: OpenTask): b
   const failure = summarizeTaskFailure(task)
   if (failure === undefined || turnarounds !== undefined || referee.lastFailureReport === 'refuted')
     return false
+  if (countVoters(state, Object.keys(task.attempts.failures ?? {}) as NodeId[]) <= state.config.f)
+    return false
   // If one node has completed the task, a second may too.
   if (leasesOf(state, task).some(({ stage }) => stage !== 'live')) return false
   return (
