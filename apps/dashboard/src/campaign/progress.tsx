@@ -26,17 +26,22 @@ export function ProgressHeadline({ name, work }: { name: string; work: Campaigns
   const text = messages.campaigns
   const percent = Math.floor((100 * countTasksInStates(work, 'accepted')) / Math.max(1, work.tasks.length))
   const failed = countTasksInStates(work, 'failed')
+  const waiting = useWaitingCount(work)
+  const because = `${failed > 0 ? text.failures.total(failed) : ''} ${outlook(work, waiting)}`.trim()
+  return <Headline say={text.done({ name: messages.quoted(name), percent })} because={because} />
+}
+
+/** How many computers wait for approval while the job runs. */
+function useWaitingCount(work: CampaignsWithTasks): number {
   const isRunning = selectRepresentativeCampaign(work)?.state === 'running'
   const { value: waiting = 0 } = usePolledQuery(
     async (agent) => (isRunning ? (await agent.volunteers({ state: 'waiting', limit: 1 })).matches : 0),
     String(isRunning),
     () => isRunning,
   )
-  const because = `${failed > 0 ? text.failures.total(failed) : ''} ${outlook(work, waiting)}`.trim()
-  return <Headline say={text.done({ name: messages.quoted(name), percent })} because={because} />
+  return waiting
 }
 
-/** @param waiting how many computers wait for approval */
 function outlook(work: CampaignsWithTasks, waiting: number): string {
   const text = messages.campaigns
   const campaign = selectRepresentativeCampaign(work)
@@ -66,6 +71,7 @@ export function ProgressDetails(props: {
   onReplace?: ReplaceInput
 }): JSX.Element | null {
   const { work, onReplace } = props
+  const waiting = useWaitingCount(work)
   const invitations = usePolledQuery(
     (agent) => agent.invitations(),
     '',
@@ -83,7 +89,7 @@ export function ProgressDetails(props: {
   return (
     <div class={invitation === undefined ? 'progress' : 'progress pair'}>
       <div>
-        {campaign.state === 'running' && <WaitingVolunteers />}
+        {waiting > 0 && <WaitingVolunteers />}
         <TaskBar
           done={countTasksInStates(work, 'accepted')}
           failed={countTasksInStates(work, 'failed')}
@@ -102,7 +108,7 @@ export function ProgressDetails(props: {
         </ul>
         {work.campaigns.some(({ isComplete }) => !isComplete) && <p role="status">{text.reading}</p>}
         <FailedTasks tasks={work.tasks} />
-        {campaign.state === 'running' && <VolunteerSummary campaign={campaign} />}
+        {campaign.state === 'running' && <VolunteerSummary campaign={campaign} waiting={waiting} />}
         <TaskList tasks={work.tasks} onReplace={onReplace} />
         <LostWork work={work} />
         <Throughput work={work} />

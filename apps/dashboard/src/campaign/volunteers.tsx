@@ -18,7 +18,8 @@ const REASONS = [
 ] as const
 
 /** How many volunteers can work for a running campaign, and why the others are idle. */
-export function VolunteerSummary({ campaign }: { campaign: CompactCampaignView }): JSX.Element {
+export function VolunteerSummary(props: { campaign: CompactCampaignView; waiting: number }): JSX.Element {
+  const { campaign, waiting } = props
   const { paused = 0, frozen = 0, limited = 0, unconsented = 0, gone, ...others } = campaign.volunteers
   // The agent counts paused volunteers and those without consent among those that are gone.
   const volunteers = { ...others, paused, frozen, limited, unconsented, gone: gone - paused - unconsented }
@@ -28,7 +29,7 @@ export function VolunteerSummary({ campaign }: { campaign: CompactCampaignView }
   const isSurplus =
     volunteers.ready > needed && campaign.tasks.statuses.every(({ state }) => state !== 'pending')
   let note: string | undefined
-  if (volunteers.ready < needed)
+  if (volunteers.ready < needed && waiting === 0)
     note = reasons.length + volunteers.ready > 0 ? text.idle.few(needed) : text.idle.none
   else if (isSurplus) note = text.idle.handedOut
   const rows = [
