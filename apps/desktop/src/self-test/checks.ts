@@ -13,7 +13,6 @@ import type { ElectronApi } from '../electron.ts'
 import { APP_ID } from '../identity.ts'
 import { createLoginItem, locateLoginFile } from '../login-item.ts'
 import type { DesktopApp } from '../shell.ts'
-import { describeStatus } from '../tray/status-text.ts'
 
 export const SELF_TEST_OPTION = '--self-test='
 const CHECK_TIMEOUT_MS = 25_000
@@ -113,8 +112,9 @@ async function checkWindow({ desktop, waitFor, screenshot }: CheckContext): Retu
   await desktop.client.lookForUpdates('never')
   await window.open('now')
   const opened = await waitFor('the window', window.current)
-  const { say } = describeStatus(status, desktop.messages())
-  const isShown = `window.askeeDesktop !== undefined && document.body.innerText.includes(${JSON.stringify(say)})`
+  // A new agent's page shows this greeting once it has read the agent's state.
+  const { hello } = desktop.messages().now
+  const isShown = `window.askeeDesktop !== undefined && document.body.innerText.includes(${JSON.stringify(hello)})`
   await waitFor("the agent's page", () => opened.webContents.executeJavaScript(isShown))
   await screenshot(opened, 'window')
   return `the app started its agent, and drew its page in Electron ${process.versions.electron}`
