@@ -54,6 +54,7 @@ describe('askee audit', () => {
     const { stdout } = await runAskeeInReusedProcess(['audit', 'compliance', ...DATA])
     expect(stdout).toMatch(/checked +erasure: done within 30 days.*not checked +health data.*no verdict/s)
     expect(stdout).not.toContain('violation')
+    expect((await audit('compliance', '--profile', 'ISO 1')).stderr).toMatch(/^askee: --profile: expected a/)
     expect((await audit('compliance', '--profile', 'iso')).code).toBe(6)
     expect(await json('purge', '--profile', 'gdpr')).toEqual([])
 

@@ -60,9 +60,18 @@ function reportUsage({ code, exitCode, message }: CommanderError, argv: readonly
   if (isJsonOutputRequested(argv)) printJson({ error: { code: 'cli/usage', message: text } })
 }
 
+/** Names a refused value by the option that gave it, without the schema's code and path. */
+function describeError(error: unknown, argv: readonly string[]): string {
+  if (!(error instanceof AskeeError) || error.code !== 'codec/schema') return errorText(error)
+  return error.message.replace(/^(?:[\w.]*\.)?([a-z]\w*)(?:\.\d+)?(?=: )/i, (_, field: string) => {
+    const option = `--${field.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`
+    return argv.find((word) => word === option || `${word}s` === option) ?? field
+  })
+}
+
 function reportError(error: unknown, argv: readonly string[]): void {
   // Continuation lines are indented, so that none can pass for a separate message.
-  const lines = makeCommandsPasteable(errorText(error), argv).split('\n').map(escapeTerminalText)
+  const lines = makeCommandsPasteable(describeError(error, argv), argv).split('\n').map(escapeTerminalText)
   printNote(`askee: ${lines.join('\n  ')}`)
   if (isJsonOutputRequested(argv)) {
     const code = error instanceof AskeeError ? error.code : 'cli/internal'
