@@ -64,6 +64,7 @@ export function chooseExecutor(components: TaskExecutionComponents, init: Choose
       return reason === null ? description : { ...description, reason }
     },
     execute: (request) => chosen?.execute(request) ?? Promise.reject(stoppedError()),
+    prepare: (wallTime) => chosen?.prepare?.(wallTime),
     endSeries: (series) => chosen?.endSeries?.(series),
     forget: async (module) => await chosen?.forget?.(module),
     keptBytes: async (module) => (await chosen?.keptBytes?.(module)) ?? 0,

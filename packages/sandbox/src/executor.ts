@@ -175,6 +175,8 @@ export interface Executor extends Startable {
    * @throws AskeeError `sandbox/limits` when a limit is out of range, `sandbox/stopped`
    */
   execute(request: ExecutionRequest): Promise<RunningTaskHandle>
+  /** Starts, in the background, the engine that a task with this time limit is likely to need. */
+  prepare?(wallTime: Milliseconds): void
   /** Ends the idle processes of this series. Absent if the executor does not reuse processes. */
   endSeries?(series: string): void
   /** Deletes a module's cached compiled code. Absent if the executor has no cache. */

@@ -94,6 +94,10 @@ export function createFastestEngineExecutor(
       })
       return execution
     },
+    prepare(wallTime) {
+      // A failure reaches the task that needs V8.
+      if (wallTime > SHORT_TIME_LIMIT) ensureV8().catch(() => undefined)
+    },
     endSeries(series) {
       wasmtime.endSeries?.(series)
       void v8?.then((started) => started?.endSeries?.(series))

@@ -65,6 +65,15 @@ describe.skipIf('missing' in binaries)('the executor that picks the faster engin
     return onV8 === 1
   }
 
+  it('SBX-3 starts V8 once, ahead of the first task that is likely to need it', () => {
+    const startV8 = vi.fn(async () => null)
+    const unused = createFastestEngineExecutor(portable, startV8)
+    unused.prepare?.(60_000)
+    expect(startV8).not.toHaveBeenCalled()
+    for (const hours of [1, 8]) unused.prepare?.(hours * 3_600_000)
+    expect(startV8).toHaveBeenCalledOnce()
+  })
+
   it('SBX-3 runs large modules on V8, and others on wasmtime', async () => {
     expect(await isOnV8(await buildTaskFromInstructions(WRITE, LARGE))).toBe(true)
     expect(await isOnV8(await buildTaskFromInstructions(WRITE))).toBe(false)

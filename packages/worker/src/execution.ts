@@ -42,6 +42,7 @@ export async function executeLease(
   const { manifest, id: campaign } = data.signed
   const { gated, prefetcher, leases, clock } = context
   const permit = permitOf(data)
+  context.executor.prepare?.(manifest.resources.wallTime)
   await prefetcher.settled(permit, manifest.module)
   // CON-1: the consent may end while the task waits or fetches, so it is checked before each step.
   signal.throwIfAborted()
