@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { createCampaignTopicRules, createWorker } from '@askee/compute'
+import { createCampaignTopicRules, createWorker, type Worker, type WorkerInit } from '@askee/compute'
 import {
   createConsentInventory,
   createConsentTopicRules,
@@ -17,7 +17,7 @@ import {
   systemTimers,
 } from '@askee/core'
 import { createMemoryBlockStore } from '@askee/core/testing'
-import { createInvitationService } from '@askee/discovery'
+import { createInvitationService, parseInvitationLink } from '@askee/discovery'
 import { createIdentity, createKeyTopicRules, openKeyStore, openSoftwareDeviceKey } from '@askee/keys'
 import { createLibp2pMesh, type Libp2pMeshInit } from '@askee/network'
 import type { Executor } from '@askee/sandbox'
@@ -41,7 +41,8 @@ export async function startLightVolunteer(
   link: string,
   executor: Executor,
   meshInit: Partial<Libp2pMeshInit>,
-): Promise<Mesh> {
+  workerInit: WorkerInit = {},
+): Promise<Mesh & { readonly worker: Worker; leave(): Promise<void> }> {
   const { clock, random } = PORTS
   const identity = createIdentity(random)
   const blocks = createMemoryBlockStore()
@@ -79,16 +80,18 @@ export async function startLightVolunteer(
   })
   const holdings = createConsentInventory(database)
   const gate = { consents, endings: consents, uses: consents, holdings, hasLiveConsent }
-  const worker = createWorker({ ...sessions, ...gate, identity, executor, blocks }, {})
+  const secrets = [parseInvitationLink(link).secret ?? []].flat()
+  const credentials = () => ({ name: null, secrets, certificate: null })
+  const worker = createWorker({ ...sessions, ...gate, identity, executor, blocks, credentials }, workerInit)
   const proofs = createProofExchange({ ...PORTS, ...NO_PROOFS, mesh })
   const memory = { read: () => undefined, write: () => {} }
   const invitations = createInvitationService({ ...PORTS, mesh, memory, answerTo: () => 'yes' })
-  await startAll([mesh, keys, executor, proofs, worker, revocations, invitations])
+  const leave = await startAll([mesh, keys, executor, proofs, worker, revocations, invitations])
 
   const { manifest, peers } = await invitations.open(link)
   const { id, manifest: terms } = consents.invite(manifest)
   consents.grant(id, consents.review(id, {}, executor.describe().tier).textDigest)
   invitations.remember(id, peers, terms.until)
   await invitations.meet()
-  return mesh
+  return Object.assign(mesh, { worker, leave })
 }
