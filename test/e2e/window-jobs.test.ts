@@ -241,6 +241,35 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     await client.deleteJob(id)
   })
 
+  it('DSK-8 shows why a retry was refused, and offers none for a job that was ended early', async () => {
+    const { client } = requester
+    const settings = { ...SETTINGS, args: [...SETTINGS.args] }
+    const id = await draftOf({ 'a.txt': '!bad' })
+    for (const purpose of [PURPOSE, 'A purpose without an invitation']) {
+      await client.startJob(id, { ...settings, purpose, name: 'Named' })
+      await expect.poll(() => client.job(id)).toMatchObject({ state: 'ended', failed: 1 })
+    }
+    // Version 0.3.0 refuses settings with another field.
+    expect(Object.keys((await client.job(id)).settings ?? {}).sort()).toEqual([
+      'args',
+      'f',
+      'kind',
+      'purpose',
+    ])
+    const page = await openDashboardPage(requester, browser, `job/${id}`)
+    await page.click('button:text-is("Retry 1 failed task")')
+    await page.waitForSelector('[role=alert] pre:has-text("invitation")')
+
+    const ended = await draftOf({ 'a.txt': '!bad', 'b.txt': '*' })
+    await client.startJob(ended, settings)
+    await page.evaluate(`location.hash = 'job/${ended}'`)
+    await page.waitForSelector('h1:has-text("prefix.wasm")')
+    await page.waitForSelector('button:text-is("Retry 1 failed task")')
+    await page.click('button:text-is("End the job")')
+    await page.waitForSelector('button:text-is("Run the remaining tasks")')
+    expect(await page.getByRole('button', { name: /^(Retry|Replace)/ }).count()).toBe(0)
+  })
+
   it('DSH-1 resumes a job after a restart, and shows its progress to the researcher and the volunteer', async () => {
     await volunteer.client.pause({ until: 'resumed' })
     const id = await draftOf({ 'a.txt': 'one', 'b.txt': '*' })

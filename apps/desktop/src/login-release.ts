@@ -8,7 +8,7 @@ import type { SettingsStore } from './settings.ts'
  * consent screen proposes it again. A researcher's node and an open inbox must stay reachable, so they keep it.
  */
 export function createLoginItemRelease(
-  client: Pick<ControlClient, 'inbox' | 'invitations'>,
+  client: Pick<ControlClient, 'campaigns' | 'inbox' | 'invitations'>,
   atLogin: LoginItem | null,
   settings: Pick<SettingsStore, 'set'>,
 ): (status: AgentStatus) => Promise<void> {
@@ -19,8 +19,12 @@ export function createLoginItemRelease(
     isHelping =
       status.expiring.length > 0 || status.consents.some(({ live, phase }) => live || phase === 'suspended')
     if (!wasHelping || isHelping || atLogin?.isSet() !== true) return
-    const [inbox, invitations] = await Promise.all([client.inbox(), client.invitations('terms')])
-    if (isHelping || inbox.isOpen || invitations.length > 0) return
+    const [inbox, ...own] = await Promise.all([
+      client.inbox(),
+      client.invitations('terms'),
+      client.campaigns(),
+    ])
+    if (isHelping || inbox.isOpen || own.some(({ length }) => length > 0)) return
     atLogin.set(false)
     settings.set({ isLoginAnswered: false })
   }

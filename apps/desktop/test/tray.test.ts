@@ -237,11 +237,15 @@ describe('a consent that expires', () => {
 })
 
 describe('starting at login', () => {
-  const isSetAfter = async (statuses: AgentStatus[], { isOpen = false, invitations = 0 } = {}) => {
+  const isSetAfter = async (
+    statuses: AgentStatus[],
+    { isOpen = false, invitations = 0, campaigns = 0 } = {},
+  ) => {
     let isSet = true
     const follow = createLoginItemRelease(
       {
         inbox: async () => ({ isOpen, waiting: [], blocked: [] }),
+        campaigns: async () => Array(campaigns),
         invitations: async () => Array(invitations),
       },
       { isSet: () => isSet, set: (value) => (isSet = value) },
@@ -262,6 +266,7 @@ describe('starting at login', () => {
     expect(await isSetAfter([helping, { agent: 'stopped' }])).toBe(true)
     expect(await isSetAfter([helping, ended], { isOpen: true })).toBe(true)
     expect(await isSetAfter([helping, ended], { invitations: 1 })).toBe(true)
+    expect(await isSetAfter([helping, ended], { campaigns: 1 })).toBe(true)
     expect(await isSetAfter([ended, ended])).toBe(true)
   })
 })

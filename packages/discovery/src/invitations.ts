@@ -115,6 +115,7 @@ export interface OwnInvitation {
   readonly manifest: string
   readonly created: Timestamp
   readonly until: Timestamp
+  readonly isWithdrawn?: boolean | undefined
   readonly link: string
   readonly code: string
   /** The link without a secret. */

@@ -42,8 +42,8 @@ export interface ProjectPublisherComponents {
   /** Whether a peer may read the news and the progress. */
   readonly isAdmitted: (peer: NodeId) => boolean
   readonly isOpenInvitation: (id: string) => boolean
-  /** The code of a valid public invitation, preferably of the one with this ID. */
-  readonly findPublicCode?: (preferred: string | null) => string | undefined
+  /** The public code that the holder of this invitation may share. */
+  readonly findPublicCode?: (invitation: string | null) => string | undefined
   /** The job of a campaign, or null if there is no such campaign. */
   readonly findJob: (campaign: string) => UpdateResponse['jobs'][number]
 }

@@ -62,11 +62,11 @@ function entriesOf(jobs: readonly JobSummaryView[], campaigns: readonly Campaign
   const byCampaign = new Map(queued.flatMap((job) => job.campaigns.map(({ id }) => [id, job] as const)))
   const ofJobs = new Set(jobs.flatMap((job) => job.campaigns))
   const jobEntries = jobs.map(
-    ({ id, program, settings, state, created, collected, failed, tasks, campaigns: own }): Entry => {
+    ({ id, program, name, state, created, collected, failed, tasks, campaigns: own }): Entry => {
       const job = byCampaign.get(own[own.length - 1] ?? '')
       return {
         link: `#job/${id}`,
-        name: settings?.name ?? program ?? '',
+        name: name ?? program ?? '',
         state: state === 'running' && job?.state !== 'held' ? state : (job?.state ?? 'unsent'),
         since: created,
         done: collected - failed,

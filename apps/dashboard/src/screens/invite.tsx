@@ -76,7 +76,10 @@ function InvitationForm({ version, onCreated }: { version: string; onCreated(): 
     if (purpose.trim() === '' || kinds.length === 0) throw new AskeeError('invite/no-purpose', '')
     if (name.trim() === '') throw new AskeeError('invite/no-name', '')
     if (isPrivate && !/^([1-9]\d*)?$/.test(places.trim())) throw new AskeeError('invite/places', places)
-    const secret = isPrivate ? { own, maxMachines: Number(places) || undefined } : undefined
+    const secret =
+      own || (await agent.admission()).mode === 'invited'
+        ? { own, maxMachines: Number(places) || undefined }
+        : undefined
     const data: ConsentView['data'] = isPersonal ? ['task', 'machine', 'personal'] : ['task', 'machine']
     await agent.createInvitation({
       ...terms,

@@ -43,15 +43,17 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
   const { job, work } = value
   const { settings } = job
   const text = messages.jobs
-  const name = settings?.name ?? job.program ?? ''
-  const file = `${settings?.name ?? name.replace(/\.\w+$/, '')}-results`
+  const name = job.name ?? job.program ?? ''
+  const file = `${job.name ?? name.replace(/\.\w+$/, '')}-results`
   const isSent = job.campaigns.length > 0
   const isRunning = job.state === 'running'
   const [accepted, failed] = [countTasksInStates(work, 'accepted'), countTasksInStates(work, 'failed')]
   const saveText =
     job.collected > job.failed ? messages.campaigns.save(job.collected - job.failed) : text.saveErrors
   // The command ended although its campaigns have more to collect, as it does on a full disk.
-  const isInterrupted = !isRunning && job.collected < accepted
+  const isInterrupted = !isRunning && (job.collected < accepted || job.isAborted === true)
+  // A retry repeats the job's command, which would also send all tasks of a job that the user has ended.
+  const mayRetry = isRunning || accepted + failed === job.tasks
   const save = async (agent: ControlClient) => saveStream(`${file}.zip`, await agent.jobResults(id))
   const saveTable = async (agent: ControlClient) => saveStream(`${file}.csv`, await agent.jobTable(id))
   const replace = (task: Task, input: File): void =>
@@ -71,7 +73,7 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
       <div class="acts">
         {job.collected > 0 && <ActionButton text={saveText} class="button" actions={act} act={save} />}
         {accepted + failed > 0 && <ActionButton text={text.table} actions={act} act={saveTable} />}
-        {failed > 0 && (
+        {mayRetry && failed > 0 && (
           <ActionButton
             text={text.retry(failed)}
             actions={act}
@@ -106,7 +108,7 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
           <ProgramOutput title={text.log} text={job.log} />
         </div>
       )}
-      <ProgressDetails work={work} onReplace={job.hasInputs ? replace : undefined} />
+      <ProgressDetails work={work} onReplace={mayRetry && job.hasInputs ? replace : undefined} />
       {!isRunning && settings !== null && <RepeatForm job={job} settings={settings} />}
     </>
   )
@@ -114,15 +116,14 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
 
 /** Starts a new job with the same files, and other arguments or another name. */
 function RepeatForm({ job, settings }: { job: JobView; settings: JobSettings }): JSX.Element {
-  const { name: before = '', ...others } = settings
-  const [name, setName] = useState(before)
+  const [name, setName] = useState(job.name ?? '')
   const [line, setLine] = useState(joinArguments(settings.args))
   const text = messages.jobs
   const start = async (agent: ControlClient): Promise<void> => {
     const args = splitArguments(line)
     if (args === undefined) throw new AskeeError('job/quote', '')
     const copy = await agent.copyJob(job.id)
-    await agent.startJob(copy.id, { ...others, args, ...(name.trim() && { name: name.trim() }) })
+    await agent.startJob(copy.id, { ...settings, args, ...(name.trim() && { name: name.trim() }) })
     navigateTo('job', copy.id)
   }
   return (

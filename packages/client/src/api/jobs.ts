@@ -30,13 +30,15 @@ export const jobSettingsSchema = z.strictObject({
   purpose: purposeSchema,
   kind: z.enum(TASK_KINDS),
   f: z.number().int().min(0).max(10),
-  /** The job's name in the queue. Volunteers do not see it. */
-  name: z.string().min(1).max(MAX_CAMPAIGN_NAME_LENGTH).exactOptional(),
 })
 export type JobSettings = z.output<typeof jobSettingsSchema>
 
+/** The job's name in the queue, which volunteers do not see. It is not in the settings, because 0.3.0 parses those strictly. */
+const name = z.string().min(1).max(MAX_CAMPAIGN_NAME_LENGTH).optional()
+
 const jobSummarySchema = z.object({
   id: z.string(),
+  name,
   created: z.number(),
   /** The job's state. It is `running` while the agent sends its tasks and collects their results. */
   state: z.enum(['draft', 'running', 'ended']),
@@ -57,6 +59,8 @@ const jobSchema = jobSummarySchema.extend({
   names: z.record(z.string(), z.record(z.string(), z.string())),
   /** Whether each task has an input file. Older agents omit it. */
   hasInputs: z.boolean().optional(),
+  /** Whether the last run ended with an error of its own, such as a refused submission. `log` has the reason. */
+  isAborted: z.boolean().optional(),
   /** The last messages of the run. */
   log: z.string(),
 })
@@ -120,7 +124,7 @@ export const jobRoutes = {
   /** The job continues after a restart of the agent. */
   startJob: post('/v1/jobs/:id/start', {
     summary: 'Sends the tasks of a job that have no result, and collects the results',
-    body: jobSettingsSchema,
+    body: jobSettingsSchema.extend({ name }),
   }),
   /** @throws AskeeError `job/unsent` */
   retryJob: post('/v1/jobs/:id/retry', {

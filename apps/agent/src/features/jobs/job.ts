@@ -31,6 +31,8 @@ const storedSchema = z.object({
   state: z.enum(['draft', 'running', 'ended']),
   program: z.string().nullable(),
   settings: jobSettingsSchema.nullable(),
+  name: z.string().optional(),
+  isAborted: z.boolean().optional(),
   log: z.string(),
 })
 type Stored = z.output<typeof storedSchema>
@@ -80,7 +82,7 @@ export class DashboardJob {
 
   async summary(): Promise<JobSummaryView> {
     // The state is read first, so that a job that has ended is never reported with outdated counts.
-    const { log: _, ...stored } = this.#stored
+    const { log: _, isAborted: __, ...stored } = this.#stored
     const campaigns = [...(await this.#campaigns())]
     const failures = Array.from(this.#record.entries.values(), ({ failure }) => failure)
     return {
@@ -108,6 +110,7 @@ export class DashboardJob {
       campaigns: summary.campaigns.filter((id) => stored.has(id)),
       names,
       hasInputs: existsSync(join(this.folder.path, 'inputs')),
+      isAborted: this.#stored.isAborted,
       log: this.#stored.log,
     }
   }
@@ -154,17 +157,21 @@ export class DashboardJob {
   async try(args: readonly string[], signal: AbortSignal): Promise<JobTrialRunView> {
     await this.#assertIdle()
     await this.folder.clear('trial')
-    const outcome = await this.#run({ args }, signal)
+    const { isAborted: _, ...outcome } = await this.#run({ args }, signal)
     const files = (await this.folder.list('trial')).flatMap((path) => /\.files\/(.+)/s.exec(path)?.[1] ?? [])
     return { ...outcome, files: files.slice(0, MAX_TRIAL_FILES) }
   }
 
   /** Starts the job without waiting for it. If the run fails, the job ends and its log has the reason. */
-  async start(settings: JobSettings, options: RestartOptions = {}): Promise<void> {
+  async start(
+    request: JobSettings & { name?: string | undefined },
+    options: RestartOptions = {},
+  ): Promise<void> {
+    const { name = this.#stored.name, ...settings } = request
     const [program] = await this.folder.list('program')
     if (program === undefined) throw new AskeeError('job/no-program', 'the job has no program')
     await this.#assertIdle()
-    this.#save({ state: 'running', program, settings, log: '' })
+    this.#save({ state: 'running', program, settings, name, isAborted: false, log: '' })
     this.#collect({ ...settings, ...options })
   }
 
@@ -243,11 +250,12 @@ export class DashboardJob {
 
   #collect({ args, ...settings }: JobSettings & RestartOptions): void {
     const { socket, logger } = this.#components
-    const running = this.#run({ args, mesh: { ...settings, socket } })
+    const { name } = this.#stored
+    const running = this.#run({ args, mesh: { ...settings, ...(name && { name }), socket } })
     const signal = this.#active?.abort.signal
     running
-      .catch((error: unknown) => ({ log: errorText(error) }))
-      .then(({ log }) => signal?.aborted || this.#save({ state: 'ended', log }))
+      .catch((error: unknown) => ({ log: errorText(error), isAborted: true }))
+      .then(({ log, isAborted }) => signal?.aborted || this.#save({ state: 'ended', log, isAborted }))
       .catch((error: unknown) => {
         this.#stored = { ...this.#stored, state: 'ended', log: errorText(error) }
         logger.warn({ error: errorText(error) }, 'the end of a job could not be saved')

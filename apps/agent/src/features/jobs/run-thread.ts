@@ -77,10 +77,11 @@ parentPort?.on('message', () => (mayHaveTask ? stop.abort() : process.exit()))
 const succeeded = await run().catch((error: unknown) => {
   const lines = errorText(toFileError(error) ?? error).split('\n')
   append(`askee: ${lines.map(escapeTerminalText).join('\n  ')}\n`)
-  return false
+  return undefined
 })
 parentPort?.postMessage({
-  succeeded,
+  succeeded: succeeded === true,
+  ...(succeeded === undefined && { isAborted: true }),
   output: output.slice(0, MAX_OUTPUT_LENGTH),
   log,
 } satisfies JobRunOutcome)

@@ -14,7 +14,10 @@ export interface JobRunRequest {
   /** The arguments of the job's program. */
   readonly args: readonly string[]
   /** The agent's control socket and the campaign's settings. Without them, the first input runs locally as a trial. */
-  readonly mesh?: { readonly socket: string; readonly retryFailed?: boolean } & Omit<JobSettings, 'args'>
+  readonly mesh?: { readonly socket: string; readonly name?: string; readonly retryFailed?: boolean } & Omit<
+    JobSettings,
+    'args'
+  >
 }
 
 /** The input of a job's thread. All paths are absolute. */
@@ -28,7 +31,8 @@ export interface JobThreadInput extends JobRunRequest {
   readonly gate: SharedArrayBuffer
 }
 
-export type JobRunOutcome = Omit<JobTrialRunView, 'files'>
+/** `isAborted` is set if the run itself threw, as opposed to a task that failed. */
+export type JobRunOutcome = Omit<JobTrialRunView, 'files'> & { readonly isAborted?: boolean }
 
 /**
  * Runs a job in a worker thread, because reading its inputs and instrumenting its program would block the event loop.
@@ -63,7 +67,7 @@ export async function runJob(
     terminate()
   })
   thread.once('error', (error) => {
-    outcome = { ...outcome, log: errorText(error) }
+    outcome = { ...outcome, log: errorText(error), isAborted: true }
   })
   await new Promise((resolve) => thread.once('exit', resolve))
   signal.removeEventListener('abort', stop)

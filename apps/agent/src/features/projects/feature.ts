@@ -1,5 +1,4 @@
 import { projectRoutes } from '@askee/client'
-import { verifyConsentManifest } from '@askee/consent'
 import {
   Contributions,
   contributionsSchema,
@@ -9,11 +8,11 @@ import {
   publisherStateSchema,
   readerCacheSchema,
 } from '@askee/projects'
-import { pageCode } from '@askee/projects/page-address'
 import { defineFeature } from '../../runtime/feature.ts'
 import { openDisposableStateFile } from '../../runtime/state-files.ts'
 import { computeFeature } from '../compute/feature.ts'
 import { createJobFinder } from './jobs.ts'
+import { findPublicCode } from './public-code.ts'
 import { createProjectHandlers } from './routes.ts'
 
 const UNFINISHED = new Set(['queued', 'fetching', 'running'])
@@ -29,16 +28,7 @@ export const projectsFeature = defineFeature({
       stored: openDisposableStateFile(context, 'project', publisherStateSchema),
       isAdmitted: (peer) => requester.admission.statusOf(peer) === 'admitted',
       isOpenInvitation: (id) => invitations.own({ includesPrivate: true }).some((one) => one.id === id),
-      findPublicCode(preferred) {
-        const mode = requester.admission.policy().mode ?? 'anyone'
-        if (!['anyone', 'approved'].includes(mode) || mesh.addresses().length === 0) return undefined
-        const all = invitations.own({ isRestricted: mode !== 'anyone' })
-        const found = all.find(({ id }) => id === preferred) ?? all[0]
-        const { domain } = context.init
-        if (found === undefined || domain !== verifyConsentManifest(found.manifest).manifest.domain)
-          return found?.code
-        return pageCode(`https://${domain}/${found.id.slice(0, 8)}/`, found.code)
-      },
+      findPublicCode: (id) => findPublicCode({ mesh, invitations, requester }, id, context.init.domain),
       findJob: createJobFinder(context.clock, requester),
     })
     const cache = openDisposableStateFile(context, 'project-cache', readerCacheSchema)
