@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
 import { benchmarkSize } from '@askee/core/testing'
-import { raiseSandboxPriority } from '../../packages/sandbox/test/support/sandbox-priority.ts'
+import { raiseNestedSandboxPriority } from '../../packages/sandbox/test/support/sandbox-priority.ts'
 import { waitForCommandExit } from '../e2e/askee.ts'
 import { assertOutputs, buildFifths, writeInputs } from '../e2e/fifths.ts'
 import { AgentMeshFixture, waitForCondition } from '../e2e/mesh.ts'
@@ -56,7 +56,7 @@ export async function measureDataFlow(log: ProgressLogger): Promise<BenchmarkRes
 
 async function runJob(count: number, log: ProgressLogger): Promise<Flow> {
   const mesh = new AgentMeshFixture()
-  const stopRaising = raiseSandboxPriority()
+  const stopRaising = raiseNestedSandboxPriority()
   try {
     if (!buildFifths(mesh.directory)) throw new Error('CMP-21 needs clang and wasi-libc')
     writeInputs(mesh.directory, 0, count, INPUT_BYTES)

@@ -4,7 +4,7 @@ import { copyFileSync, mkdirSync, readdirSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { benchmarkSize } from '@askee/core/testing'
-import { raiseSandboxPriority } from '../../packages/sandbox/test/support/sandbox-priority.ts'
+import { raiseNestedSandboxPriority } from '../../packages/sandbox/test/support/sandbox-priority.ts'
 import { toolchainCachePath } from '../../packages/toolchain/src/cache.ts'
 import { askee, waitForCommandExit } from '../e2e/askee.ts'
 import { assertOutputs, buildFifths, writeInputs } from '../e2e/fifths.ts'
@@ -57,7 +57,7 @@ export async function measurePeers(
   const mesh = new AgentMeshFixture()
   const schedulers: Scheduler[] = []
   // The peers' tasks do not give way to other programs either.
-  const stopRaising = raiseSandboxPriority()
+  const stopRaising = raiseNestedSandboxPriority()
   try {
     log(`M-31: installing Dask${hasPython ? ' and scikit-learn' : ''} …`)
     const lab = await Lab.create(mesh.directory, log, hasPython)

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { raiseSandboxPriority } from '../../packages/sandbox/test/support/sandbox-priority.ts'
+import { raiseNestedSandboxPriority } from '../../packages/sandbox/test/support/sandbox-priority.ts'
 import { ASKEE_BIN_PATH, waitForCommandExit } from './askee.ts'
 import { assertOutputs, buildFifths, writeInputs } from './fifths.ts'
 import { AgentMeshFixture, grantTestConsent, TEST_CONSENT_PURPOSE, waitForCondition } from './mesh.ts'
@@ -14,7 +14,7 @@ describe.skipIf(process.platform === 'win32')('a job with large inputs', { timeo
     async (victim, { skip }) => {
       const mesh = new AgentMeshFixture()
       onTestFinished(() => mesh.stop())
-      onTestFinished(raiseSandboxPriority())
+      onTestFinished(raiseNestedSandboxPriority())
       if (!buildFifths(mesh.directory)) skip('no clang for wasm32-wasi')
       writeInputs(mesh.directory, 0, INPUTS, INPUT_BYTES)
       let requester = await mesh.start('requester')

@@ -4,6 +4,7 @@ import { setPriority } from 'node:os'
 
 /** Interval between scans for sandboxed processes. It is long enough for a warden to finish lowering its children's priority. */
 const POLL_INTERVAL = 30
+const NESTED_POLL_INTERVAL = 200
 const ATTEMPTS = 12
 
 /**
@@ -23,6 +24,13 @@ export function raiseSandboxPriority(root = process.pid): () => void {
     }
   }
   const timer = setInterval(scan, POLL_INTERVAL)
+  return () => clearInterval(timer)
+}
+
+/** Like {@link raiseSandboxPriority}, for the sandboxes of all agents and commands that this process has started. */
+export function raiseNestedSandboxPriority(): () => void {
+  const descendantsOf = (pid: number): number[] => childrenOf(pid).flatMap((child) => [child, ...descendantsOf(child)])
+  const timer = setInterval(() => descendantsOf(process.pid).filter(isIdle).forEach(raisePriority), NESTED_POLL_INTERVAL)
   return () => clearInterval(timer)
 }
 
