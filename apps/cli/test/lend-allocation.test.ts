@@ -53,4 +53,6 @@ it('OPS-5 nodes that start together instrument a runtime once for each set of op
 it.skipIf(process.platform === 'win32')('OPS-5 uses no cache that other users can write to', () => {
   chmodSync(folder, 0o777)
   expect(openRuntimeCache()).toBeUndefined()
+  vi.stubEnv('ASKEE_CACHE', join(folder, 'below'))
+  expect(openRuntimeCache()).toBeUndefined()
 })

@@ -30,6 +30,18 @@ it('CMP-9 --results removes a result that is withdrawn', async () => {
   expect([existsSync(at('sums')), existsSync(at('sums/a.in'))]).toEqual([true, false])
 })
 
+it('CMP-9 --results leaves an earlier file while its task is unfinished', async () => {
+  const { run, at, agent } = await createResearcherFixture({ 'a.in': '1', 'sums/a.in': 'earlier' })
+  agent.isStalled = true
+  await expect(run(['a.in'], '--results', at('sums/{/}'))).rejects.toThrow()
+  expect(readFileSync(at('sums/a.in'), 'utf8')).toBe('earlier')
+})
+
+it('CMP-9 --results refuses a file inside an input folder', async () => {
+  const { run, at } = await createResearcherFixture({ 'sample/reads.txt': '1' })
+  await expect(run(['sample'], '--results', at('{/}/reads.txt'), '--', '{}')).rejects.toThrow(/is an input/)
+})
+
 it.each([
   ['same.txt', /is named for several results/],
   ['{/}', /is an input of the job/],

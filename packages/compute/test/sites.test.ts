@@ -85,6 +85,13 @@ describe('the nodes of a site', () => {
     expect([admission.statusOf(later.id), admission.isOwn(second.id)]).toEqual(['blocked', false])
   })
 
+  it('OPS-5 are refused once their invitation is withdrawn, also by an open project', async () => {
+    const { admission } = await startProject()
+    admission.withdrawInvitation('campus')
+    const { id } = await startNode()
+    expect([admission.policy().mode, admission.statusOf(id)]).toEqual([null, 'invitation-ended'])
+  })
+
   it('OPS-5 take one place, and leave no record once they and their campaigns are gone', async () => {
     const { requester, admission, site } = await startProject(true, 'journal')
     const deleted: NodeId[] = []

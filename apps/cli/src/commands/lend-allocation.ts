@@ -1,10 +1,15 @@
-import { mkdirSync, readFileSync, statSync } from 'node:fs'
+import { mkdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { availableParallelism, totalmem } from 'node:os'
-import type { Timestamp } from '@askee/core'
-import { MIB, SECOND } from '@askee/core/units'
+import { dirname } from 'node:path'
+import { systemTimers, type Timestamp } from '@askee/core'
+import { MIB, MINUTE, SECOND } from '@askee/core/units'
 import { toolchainCachePath } from '@askee/toolchain/cache'
 import type { instrumentInThread } from '@askee/wasm'
 import { printNote } from '../terminal/output.ts'
+
+/** How long a node waits for another that is preparing the same module. A scheduler may have suspended that one. */
+const CACHE_TIMEOUT = 5 * MINUTE
+const STICKY = 0o1000
 
 /** The limits of a batch job or a container. A limit that is not known is infinite. @internal */
 export interface SlotLimits {
@@ -49,22 +54,36 @@ export function openRuntimeCache(): typeof instrumentInThread | undefined {
   const folder = toolchainCachePath()
   if (!isPrivateFolder(folder))
     return void printNote(
-      `warning: runtimes are not cached: ${folder} must be writable by this user alone. ASKEE_CACHE names another folder`,
+      `warning: runtimes are not cached: only this user may write to ${folder} and its parents. ASKEE_CACHE names another folder`,
     )
   return async (bytes, options = {}, signal) => {
     const { instrumentInThread, LARGE_MODULE_BYTES } = await import('@askee/wasm')
-    const instrument = () => instrumentInThread(bytes, options, signal)
+    let own: ReturnType<typeof instrumentInThread> | undefined
+    const instrument = () => {
+      own ??= instrumentInThread(bytes, options, signal)
+      return own
+    }
     if (bytes.byteLength < LARGE_MODULE_BYTES) return instrument()
     const { convertModuleWithCache } = await import('@askee/jobs')
-    return convertModuleWithCache(bytes, options, 'for borrowed nodes', instrument, () => {})
+    const cached = convertModuleWithCache(bytes, options, 'for borrowed nodes', instrument, () => {})
+    const late = Promise.withResolvers<void>()
+    const cancel = systemTimers.after(CACHE_TIMEOUT, late.resolve)
+    return Promise.race([cached, late.promise.then(instrument)]).finally(cancel)
   }
 }
 
+/** Whether no other user can change the folder's content, or replace the folder. */
 function isPrivateFolder(folder: string): boolean {
   try {
     mkdirSync(folder, { recursive: true, mode: 0o700 })
-    const { uid, mode } = statSync(folder)
-    return process.platform === 'win32' || (uid === process.geteuid?.() && (mode & 0o022) === 0)
+    if (process.platform === 'win32') return true
+    const isSafe = (path: string, isParent: boolean): boolean => {
+      const { uid, mode } = statSync(path)
+      const isClosed = (mode & 0o022) === 0 || (isParent && (mode & STICKY) !== 0)
+      const parent = dirname(path)
+      return [0, process.geteuid?.()].includes(uid) && isClosed && (parent === path || isSafe(parent, true))
+    }
+    return isSafe(folder, false) && isSafe(realpathSync(folder), false)
   } catch {
     return false
   }

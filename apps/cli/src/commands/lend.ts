@@ -28,6 +28,8 @@ import { createExecutorOption, createIntegerParser } from './options.ts'
 const AGENT_BYTES = 256 * MIB
 /** How long before its time limit the node begins to hand over its tasks, or a tenth of its time if that is less. */
 const HANDOVER_MARGIN = MINUTE
+/** How long an idle node waits for its results to be accepted. They may need another volunteer's vote first. */
+const DELIVERY_TIMEOUT = 15 * MINUTE
 const MAX_SOCKET_FOLDER = 70
 
 interface LendOptions extends Pick<AgentCommandOptions, 'network' | 'executor' | 'slots'> {
@@ -123,7 +125,7 @@ async function lend(invitation: string, options: LendOptions): Promise<void> {
     const time = Number.isFinite(endsAt) ? ` for ${formatDuration(endsAt - systemClock.now())}` : ''
     printNote(`lending ${formatCount(slots, 'CPU')} and ${Math.floor(memoryBytes / MIB)} MiB${time}`)
     const limits = { idle: options.idle, endsAt, stopping }
-    const reason = await work(agent, requester as NodeId, limits, () => client.resumeWork())
+    const reason = await workUntilStop(agent, requester as NodeId, limits, () => client.resumeWork())
     printNote(`stopping after ${formatCount(agent.worker.status().completed, 'task')}: ${reason}`)
   } finally {
     await agent.stop()
@@ -157,32 +159,32 @@ function fitToSlot(options: LendOptions) {
  * Calls `start` once the project admits the node, and waits until the node should stop. Returns why.
  * @throws AskeeError `admission/*` if the project refuses the node or never answers
  */
-async function work(
+async function workUntilStop(
   { worker }: Agent,
   requester: NodeId,
   { idle, endsAt, stopping }: { idle: Milliseconds; endsAt: number; stopping: AbortSignal },
-  start: () => Promise<object>,
+  start: () => Promise<unknown>,
 ): Promise<string> {
   let lastWork = systemClock.monotonic()
-  let started: object | undefined
+  let isAdmitted = false
   worker.onCompleted(() => {
     lastWork = systemClock.monotonic()
   })
-  for (
-    ;
-    systemClock.monotonic() - lastWork < idle;
-    await systemTimers.sleep(SECOND, stopping).catch(() => {})
-  ) {
+  for (;;) {
     if (stopping.aborted) return 'evicted'
     if (systemClock.now() >= endsAt) return 'the time is up'
     const status = worker.standingWith(requester)?.status ?? 'waiting'
-    if (status === 'admitted' || status === 'probation') started ??= await start()
-    else if (status !== 'waiting')
+    if (status !== 'admitted' && status !== 'probation' && status !== 'waiting')
       throw new AskeeError(`admission/${status}`, ADMISSION_REASONS[`admission/${status}`])
-    if (worker.status().leases.some(({ state }) => state === 'fetching' || state === 'running'))
-      lastWork = systemClock.monotonic()
+    if (status !== 'waiting' && !isAdmitted) await start()
+    isAdmitted ||= status !== 'waiting'
+    const { leases } = worker.status()
+    if (leases.some(({ state }) => state === 'fetching' || state === 'running')) lastWork = systemClock.monotonic()
+    const timeout = leases.length > 0 ? Math.max(idle, DELIVERY_TIMEOUT) : idle
+    if (systemClock.monotonic() - lastWork >= timeout) break
+    await systemTimers.sleep(SECOND, stopping).catch(() => undefined)
   }
-  if (started !== undefined) return `no task for ${formatDuration(idle)}`
+  if (isAdmitted) return `no task for ${formatDuration(idle)}`
   const cause = worker.standingWith(requester)
     ? 'has not approved this site'
     : 'cannot be reached. If it has a private address, add --network local'

@@ -98,7 +98,7 @@ export async function planJob(
     context,
   }
   if (options.results === undefined && options.return === undefined) return job
-  const sources = [program, options.params ?? [], listOwnPaths(jobs), common.files.map((file) => file.source)]
+  const sources = [options.params ?? [], options.check ?? [], listSentFiles(job).map(({ source }) => source)]
   const destinations = new ResultDestinations(invocation, jobs, sources.flat(), context.root)
   const emit: Emit = (event) => {
     if (event.type === 'result') destinations.update(event, context.emit)

@@ -28,6 +28,7 @@ export function digestOfModule(module: Uint8Array): Digest {
  * @param options everything besides the module that the result depends on
  * @param purpose the end of the progress message "Preparing the program …", such as "as a task"
  * @param identity stands for the module's content. Default: its digest
+ * @internal
  */
 export async function convertModuleWithCache<T>(
   module: Uint8Array,

@@ -16,6 +16,8 @@ export class ResultDestinations {
   readonly #invocation: TaskCommandBuilder
   readonly #jobs: readonly JobDefinition[]
   readonly #root: string
+  /** The indexes of the tasks whose files this run has written. */
+  readonly #written = new Set<number>()
 
   /**
    * @param sources the files that the job reads
@@ -44,8 +46,10 @@ export class ResultDestinations {
     }
   }
 
-  /** Writes a successful result atomically. Otherwise removes the task's files, so that no outdated one passes for its result. */
+  /** Writes a successful result atomically. Removes the files of one that has failed or is withdrawn. */
   update({ index, name, failure, read }: ResultEvent, emit: Emit): void {
+    if (failure === undefined && !this.#written.delete(index)) return
+    if (failure === null) this.#written.add(index)
     const output = failure === null ? read() : undefined
     for (const { path, file } of this.#invocation.destinationsOf(this.#jobs[index] as JobDefinition)) {
       const target = resolve(this.#root, path)

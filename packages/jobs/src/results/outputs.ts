@@ -32,14 +32,11 @@ export function emitOutput({ output }: TaskOutcome, emit: Emit): void {
   for (const stream of ['stdout', 'stderr'] as const) emit({ type: 'output', stream, bytes: output[stream] })
 }
 
-/** Returns a function that saves the files of tasks in a temporary folder, for a run that names no place for them. */
-export function createFileSaver(
-  emit: Emit,
-  options: { readonly return?: readonly string[] },
-): (ending: TaskOutcome, number: number) => void {
+/** Returns a function that saves the files of tasks in a temporary folder, for a run without an output folder. */
+export function createFileSaver(emit: Emit): (ending: TaskOutcome, number: number) => void {
   let parent: string | undefined
   return ({ output: { files } }, number) => {
-    if (files.length === 0 || options.return !== undefined) return
+    if (files.length === 0) return
     parent ??= mkdtempSync(join(tmpdir(), 'askee-files-'))
     const folder = join(parent, String(number))
     const problem = writeFiles(folder, files)

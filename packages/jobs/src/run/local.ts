@@ -86,7 +86,7 @@ export async function runLocally(
   const hasOtherResults = verified.some((isVerified, i) => isVerified && outcomes[i] === undefined)
   let exitCode = 0
   let failures = 0
-  const saveFiles = createFileSaver(emit, plan.options)
+  const saveFiles = createFileSaver(emit)
   const { nativeCheck } = plan
   nativeCheck.start(chosen)
   await withExecutor(policy, async (executor) => {

@@ -416,7 +416,7 @@ class MeshRun {
     const confidence = await this.#job.summarize(
       this.#tasks.flatMap((task) => this.entryOf(task)?.campaign || []),
     )
-    const saveFiles = createFileSaver(this.#emit, options)
+    const saveFiles = createFileSaver(this.#emit)
     for (const { name, job } of this.#tasks) {
       const ending = endings.get(name)
       if (ending === undefined) continue

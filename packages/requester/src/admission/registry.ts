@@ -54,6 +54,8 @@ interface Applicant {
   readonly seen: Timestamp
   /** Why the invitation that it presented did not admit it. */
   readonly refusal: 'invitation-ended' | 'invitation-full' | undefined
+  /** Whether it presented a site's invitation. It may then work only as a part of that site. */
+  readonly isOfSite: boolean
   /** The process that reported that it has stopped. Another copy of the node may still work. */
   readonly stop: { readonly instance: string; readonly at: Timestamp } | undefined
 }
@@ -168,7 +170,9 @@ export class AdmissionRegistry implements Admission {
   /** Deletes the records of the sites' nodes that are gone. One that returns presents its invitation again. */
   pruneSiteNodes(isGone: (node: NodeId) => boolean): void {
     const store = this.#opened()
-    const gone = [...store.members].filter(([node, { site }]) => site && site !== node && isGone(node))
+    // An excluded node shows the researcher which site has a fault.
+    const isNeeded = (node: NodeId) => !isGone(node) || this.#components.restrictions?.restriction(node)
+    const gone = [...store.members].filter(([node, { site }]) => site && site !== node && !isNeeded(node))
     for (const [node, { site }] of gone) {
       this.#deletions.emit(node, site as NodeId)
       this.#applicants.delete(node)
@@ -193,7 +197,8 @@ export class AdmissionRegistry implements Admission {
       // Before the invitations, so that a restored machine takes no second place.
       claim = personality === null ? undefined : this.#readPersonality(node, personality)
     }
-    const applicant = { name: name ?? undefined, seen, refusal: undefined, stop }
+    const isOfSite = invitations.some(({ key }) => store.invitations.get(key)?.site !== undefined)
+    const applicant = { name: name ?? undefined, seen, refusal: undefined, isOfSite, stop }
     this.#applicants.set(node, applicant)
     const { decision, successor, isForgotten } = store.members.get(node) ?? {}
     // An open project takes a forgotten machine that returns for a newcomer.
@@ -275,6 +280,8 @@ export class AdmissionRegistry implements Admission {
     const record = this.#decisiveRecordOf(node)
     const imposed = imposedStatus(record)
     if (imposed !== undefined) return imposed
+    const applicant = this.#applicants.get(node)
+    if (record === undefined && applicant?.isOfSite) return applicant.refusal ?? 'invitation-needed'
     switch (mode) {
       case 'anyone':
         return 'admitted'
@@ -284,7 +291,7 @@ export class AdmissionRegistry implements Admission {
         return this.#isInFleet(record) ? 'admitted' : 'fleet-only'
       case 'invited':
         if (record?.invitation !== undefined) return 'admitted'
-        return this.#applicants.get(node)?.refusal ?? 'invitation-needed'
+        return applicant?.refusal ?? 'invitation-needed'
     }
   }
 
@@ -363,7 +370,7 @@ export class AdmissionRegistry implements Admission {
     // Digests are compared, so that the time of the comparison reveals nothing about the proof.
     if (digestOf(utf8(proof)) !== digestOf(utf8(proveInvitation(secret, identity.id, node)))) return undefined
     if (site !== undefined) {
-      // A machine with a record keeps its own standing.
+      // A machine that already has a record remains a separate member.
       if (store.members.has(node)) return undefined
       if (store.members.size >= MAX_MEMBERS) return 'invitation-full'
       store.write(['member', node, { created: clock.now(), site: site.id }])

@@ -145,7 +145,7 @@ function listVolunteers({ roster, requester, mesh, clock }: VolunteerComponents)
   })
 }
 
-/** One entry for a site: the time of all its nodes, and the CPUs and the most active state of the connected ones. */
+/** One entry for a site: the time of all its nodes, and the CPUs and the most active state of the connected ones. It shows any node's exclusion. */
 function sumUpSite(
   site: VolunteerView,
   nodes: VolunteerView[],
@@ -155,6 +155,7 @@ function sumUpSite(
   const { cpus, busyCpus } = sumUp(connected)
   return {
     ...site,
+    standing: (nodes.find(({ state }) => state === 'excluded') ?? site).standing,
     state: connected[0]?.state ?? (site.state === 'consent-ended' ? 'offline' : site.state),
     cpus,
     busyCpus,
