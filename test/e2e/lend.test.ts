@@ -4,7 +4,13 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { Agent, JobEvent, JobOptions } from '../../apps/cli/bin/api.js'
 import { connect } from '../../apps/cli/src/api.ts'
-import { ASKEE_BIN_PATH, askee, type FinishedCommand, waitForCommandExit } from './askee.ts'
+import {
+  ASKEE_BIN_PATH,
+  askee,
+  type FinishedCommand,
+  runAskeeAndInterrupt,
+  waitForCommandExit,
+} from './askee.ts'
 import { writeJobProgram } from './job-program.ts'
 import { AgentMeshFixture, type InProcessAgent, waitForCondition } from './mesh.ts'
 
@@ -55,6 +61,12 @@ describe('a borrowed node and the TypeScript API', { timeout: TIMEOUT }, () => {
     expect(await newestState()).toBe('cancelled')
   })
 
+  it('OPS-5 askee run names the site that it waits for', async () => {
+    const args = ['run', at('job.wasm'), '--data', at('researcher'), '--sweep', 'n=1', '--', '{n}']
+    const { stderr } = await runAskeeAndInterrupt(args, 'Still waiting')
+    expect(stderr).toContain('No node of the site campus has offered')
+  })
+
   it('OPS-5 joins only under accepted terms, as a part of its site', async () => {
     const refused = await askee(LEND, env)
     expect(refused.code).not.toBe(0)
@@ -88,7 +100,7 @@ describe('a borrowed node and the TypeScript API', { timeout: TIMEOUT }, () => {
         ['a', null, 'a'],
         ['f', 'exit code 3', 'f'],
       ])
-      expect(events.at(-1)).toMatchObject({ type: 'progress', done: 2, total: 2 })
+      expect(events.findLast(({ type }) => type === 'progress')).toMatchObject({ done: 2, total: 2 })
     }
   })
 

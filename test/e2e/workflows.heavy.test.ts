@@ -39,7 +39,8 @@ async function createFolder(name: string) {
 }
 
 describe.skipIf(pythonTestSkipReason() !== null)('the documented example', () => {
-  beforeAll(() => project.start('copy'))
+  // The first start may install the compiler.
+  beforeAll(() => project.start('copy'), 600_000)
   afterAll(() => project.stop())
 
   it.for([

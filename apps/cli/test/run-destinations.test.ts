@@ -11,7 +11,7 @@ vi.mock('../src/terminal/output.ts', async (original) => ({
   printToStdout: vi.fn(),
 }))
 
-it('CMP-9 --results writes the successful results, removes outdated ones, and restores deleted ones', async () => {
+it('CMP-9 --results writes the successful results, warns of outdated ones, and restores deleted ones', async () => {
   const { run, at, write, agent } = await createResearcherFixture({ 'a.in': '1', 'b.in': '2' })
   agent.answer = (stdin) => ({ output: encodeProgramOutput(stdin, Number(stdin === 'bad')) })
   const runAll = () => run(['a.in', 'b.in'], '--results', at('sums/{/.}-{#}.txt'))
@@ -19,8 +19,8 @@ it('CMP-9 --results writes the successful results, removes outdated ones, and re
   expect(readFileSync(at('sums/b-2.txt'), 'utf8')).toBe('2')
   write('b.in', 'bad')
   rmSync(at('sums/a-1.txt'))
-  expect((await runAll()).code).toBe(1)
-  expect([readFileSync(at('sums/a-1.txt'), 'utf8'), existsSync(at('sums/b-2.txt'))]).toEqual(['1', false])
+  expect(await runAll()).toEqual({ code: 1, notes: expect.stringContaining('b-2.txt is not from this run') })
+  expect([readFileSync(at('sums/a-1.txt'), 'utf8'), existsSync(at('sums/b-2.txt'))]).toEqual(['1', true])
 })
 
 it('CMP-9 --results removes a result that is withdrawn', async () => {
@@ -43,6 +43,7 @@ it('CMP-9 --results refuses a file inside an input folder', async () => {
 })
 
 it.each([
+  ['{name}{#}', /is no placeholder/],
   ['same.txt', /is named for several results/],
   ['{/}', /is an input of the job/],
   ['sums/{#}/', /must name a file/],

@@ -74,7 +74,7 @@ export function createLendCommand(): Command {
 function parseTime(text: string): Milliseconds {
   const time = parseDuration(text)
   if (time >= SECOND) return time
-  throw new InvalidArgumentError('expected a time with its unit, such as 45s, 90m or 1h30m')
+  throw new InvalidArgumentError('expected a time of at least 1s, such as 45s, 90m or 1h30m')
 }
 
 async function lend(invitation: string, options: LendOptions): Promise<void> {
@@ -122,7 +122,9 @@ async function lend(invitation: string, options: LendOptions): Promise<void> {
       slots,
       allocation: { memoryBytes, endsAt },
     } = fitted
-    const time = Number.isFinite(endsAt) ? ` for ${formatDuration(endsAt - systemClock.now())}` : ''
+    const time = Number.isFinite(endsAt)
+      ? ` for ${formatDuration(Math.max(0, endsAt - systemClock.now()))}`
+      : ''
     printNote(`lending ${formatCount(slots, 'CPU')} and ${Math.floor(memoryBytes / MIB)} MiB${time}`)
     const limits = { idle: options.idle, endsAt, stopping }
     const reason = await workUntilStop(agent, requester as NodeId, limits, () => client.resumeWork())
@@ -179,7 +181,8 @@ async function workUntilStop(
     if (status !== 'waiting' && !isAdmitted) await start()
     isAdmitted ||= status !== 'waiting'
     const { leases } = worker.status()
-    if (leases.some(({ state }) => state === 'fetching' || state === 'running')) lastWork = systemClock.monotonic()
+    if (leases.some(({ state }) => state === 'fetching' || state === 'running'))
+      lastWork = systemClock.monotonic()
     const timeout = leases.length > 0 ? Math.max(idle, DELIVERY_TIMEOUT) : idle
     if (systemClock.monotonic() - lastWork >= timeout) break
     await systemTimers.sleep(SECOND, stopping).catch(() => undefined)
@@ -187,6 +190,6 @@ async function workUntilStop(
   if (isAdmitted) return `no task for ${formatDuration(idle)}`
   const cause = worker.standingWith(requester)
     ? 'has not approved this site'
-    : 'cannot be reached. If it has a private address, add --network local'
+    : 'cannot be reached. Its agent must run, and a private address needs --network local'
   throw new AskeeError('admission/waiting', `the project ${cause}`)
 }

@@ -70,7 +70,7 @@ const LOOPHOLES: Readonly<Partial<Record<AdmissionModeView, string>>> = {
   anyone:
     'This project is open to anyone, so it can return under a new id. To prevent that: askee volunteers admit approved',
   invited:
-    'With a private invitation that is still valid, it can return under a new id. To prevent that: askee invite withdraw ID',
+    'With a private invitation that is still valid, it can return under a new id, unless it is a site. To prevent that: askee invite withdraw ID',
 }
 
 /** The project's mode. An agent of an earlier version has no such route, and admits anyone. */

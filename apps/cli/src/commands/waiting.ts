@@ -85,7 +85,9 @@ async function report(
       const text =
         first.accepted > 0
           ? null
-          : (describeMissingVolunteers(awaited, first.volunteers, mode) ?? refusals(first))
+          : ((await describeAwaitedSite(client, awaited, first)) ??
+            describeMissingVolunteers(awaited, first.volunteers, mode) ??
+            refusals(first))
       const unadmitted = text === null ? undefined : await describeUnadmitted(client)
       signal.throwIfAborted()
       if (unadmitted !== undefined) noteOnce(unadmitted, unadmitted)
@@ -102,6 +104,19 @@ async function report(
       signal,
     })
   }
+}
+
+/** A site's nodes usually start after the job, and one of an own site suffices. */
+async function describeAwaitedSite(
+  client: ControlClient,
+  { assurance, engines }: AwaitedCampaigns,
+  { volunteers: { ready } }: CampaignSummaryView,
+): Promise<string | undefined> {
+  if (ready > 0 || assurance !== 'audited' || engines === 'diverse') return undefined
+  const { volunteers = [] } = (await client.volunteers({ limit: 1000 }).catch(() => undefined)) ?? {}
+  const site = volunteers.find(({ own, siteNodes }) => own && siteNodes !== undefined)
+  if (site === undefined) return undefined
+  return `No node of the site ${escapeTerminalText(site.label ?? site.node)} has offered to work on this job yet (${site.siteNodes} connected). One is enough; askee lend starts one.`
 }
 
 export const STALL_LABELS: Readonly<Record<StallCauseView, string>> = {

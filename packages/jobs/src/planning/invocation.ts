@@ -84,6 +84,12 @@ export class TaskCommandBuilder {
     this.#env = Object.entries(init.env).map(([name, value]) => [name, parse(init.common.translate(value))])
     this.#results = init.results === undefined ? undefined : parse(init.results)
     this.#returns = (init.returns ?? []).map(parse)
+    const texts = [this.#results ?? [], ...this.#returns].flat().filter((part) => typeof part === 'string')
+    const [unknown] = /\{[^{}]*\}/.exec(texts.join('/')) ?? []
+    if (unknown !== undefined)
+      throw usageError(
+        `${escapeTerminalText(unknown)} is no placeholder. {/.} is the input's name without its extension`,
+      )
     this.#commonFolders = new Set(init.common.mounted.flatMap(({ path }) => parentsOf(path)))
     this.#inputFields = listTemplateFields([...this.#args, ...this.#env.map(([, value]) => value)]).filter(
       ({ source }) => source === 'input',

@@ -46,9 +46,10 @@ export class ResultDestinations {
     }
   }
 
-  /** Writes a successful result atomically. Removes the files of one that has failed or is withdrawn. */
+  /** Writes a successful result atomically. Removes only files that this run wrote, if their result is taken back. */
   update({ index, name, failure, read }: ResultEvent, emit: Emit): void {
-    if (failure === undefined && !this.#written.delete(index)) return
+    const isWritten = this.#written.delete(index)
+    if (failure === undefined && !isWritten) return
     if (failure === null) this.#written.add(index)
     const output = failure === null ? read() : undefined
     for (const { path, file } of this.#invocation.destinationsOf(this.#jobs[index] as JobDefinition)) {
@@ -62,7 +63,11 @@ export class ResultDestinations {
         renameWithRetrySync(part, target)
         continue
       }
-      rmSync(target, { force: true })
+      if (isWritten) rmSync(target, { force: true })
+      else if (tryStat(target) !== undefined)
+        emit(
+          warning('stale-result', escapeTerminalText(`${path} is not from this run, and is left as it is`)),
+        )
       if (output === undefined) continue
       this.isComplete = false
       emit(warning('written-files', escapeTerminalText(`${name}: the program did not write ${path}`)))
