@@ -245,8 +245,9 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     const { client } = requester
     const settings = { ...SETTINGS, args: [...SETTINGS.args] }
     const id = await draftOf({ 'a.txt': '!bad' })
-    for (const purpose of [PURPOSE, 'A purpose without an invitation']) {
-      await client.startJob(id, { ...settings, purpose, name: 'Named' })
+    // The command refuses the second argument before it sends anything.
+    for (const argument of ['head.txt', '\ufffd']) {
+      await client.startJob(id, { ...settings, args: [argument], name: 'Named' })
       await expect.poll(() => client.job(id)).toMatchObject({ state: 'ended', failed: 1 })
     }
     // Version 0.3.0 refuses settings with another field.
@@ -258,7 +259,7 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     ])
     const page = await openDashboardPage(requester, browser, `job/${id}`)
     await page.click('button:text-is("Retry 1 failed task")')
-    await page.waitForSelector('[role=alert] pre:has-text("invitation")')
+    await page.waitForSelector('[role=alert] pre:has-text("is not in UTF-8")')
 
     const ended = await draftOf({ 'a.txt': '!bad', 'b.txt': '*' })
     await client.startJob(ended, settings)
