@@ -4,23 +4,33 @@
  */
 import { readSync } from 'node:fs'
 import { constants, setPriority } from 'node:os'
-import { setFlagsFromString } from 'node:v8'
+import { Worker } from 'node:worker_threads'
 import { totalLength } from '../binary/chunked-writer.ts'
-import { startThread } from './start-thread.ts'
+import { isAdmissionError } from '../errors.ts'
+import { instrumentInParts } from '../pass.ts'
+
+/** The parent keeps stdin open while it lives. `process.exit` would wait for the pass. */
+const WATCHER = `try { require('node:fs').readSync(0, Buffer.alloc(1)) } finally { process.kill(process.pid, 'SIGKILL') }`
 
 const [length, options = ''] = process.argv.slice(2)
 setPriority(constants.priority.PRIORITY_LOW)
-// By default the heap may grow to four times its live size.
-setFlagsFromString('--heap-growing-percent=25')
 const module = new Uint8Array(Number(length))
 for (let at = 0; at < module.byteLength; ) {
   const count = readSync(0, module.subarray(at))
   if (count === 0) process.exit(1)
   at += count
 }
-// The parent keeps stdin open while it lives. The work runs in a thread, so that this event is handled at once.
-process.stdin.resume().on('end', () => process.exit(1))
+new Worker(WATCHER, { eval: true, execArgv: [] })
 
-const { parts, ...fields } = { parts: [], ...(await startThread(module, JSON.parse(options)).reply) }
-process.stdout.write(`${JSON.stringify({ ...fields, length: totalLength(parts) })}\n`)
-for (const part of parts) process.stdout.write(part)
+try {
+  const { parts, ...fields } = instrumentInParts(module, JSON.parse(options))
+  process.stdout.write(`${JSON.stringify({ ...fields, length: totalLength(parts) })}\n`)
+  for (const part of parts) process.stdout.write(part)
+} catch (error) {
+  // An ordinary exit would wait for the watcher.
+  if (!isAdmissionError(error)) process.kill(process.pid, 'SIGKILL')
+  else
+    process.stdout.write(
+      `${JSON.stringify({ code: error.code, message: error.message, details: error.details })}\n`,
+    )
+}

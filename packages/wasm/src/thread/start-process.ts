@@ -3,14 +3,21 @@ import { fileURLToPath } from 'node:url'
 import type { InstrumentationOptions, InstrumentedParts } from '../pass.ts'
 import type { InstrumentationReply, RunningPass } from './start-thread.ts'
 
+/** The same limit as for a thread. By default the heap may grow to four times its live size. */
+const HEAP_FLAGS = ['--max-old-space-size=512', '--max-semi-space-size=4', '--heap-growing-percent=25']
+
 /** Instruments a module in a process of the lowest priority. The caller's memory grows only by the result. */
 export function startProcess(bytes: Uint8Array, options: InstrumentationOptions): RunningPass {
   const program = fileURLToPath(new URL('./process.ts', import.meta.url))
-  const child = spawn(process.execPath, [program, String(bytes.byteLength), JSON.stringify(options)], {
-    env: {},
-    stdio: ['pipe', 'pipe', 'ignore'],
-    windowsHide: true,
-  })
+  const child = spawn(
+    process.execPath,
+    [...HEAP_FLAGS, program, String(bytes.byteLength), JSON.stringify(options)],
+    {
+      env: {},
+      stdio: ['pipe', 'pipe', 'ignore'],
+      windowsHide: true,
+    },
+  )
   const ended = new Promise<string>((resolve) => {
     child.once('error', ({ message }) => resolve(message))
     child.once('exit', (code, signal) => resolve(`it ended with ${signal ?? `code ${code}`} and no answer`))

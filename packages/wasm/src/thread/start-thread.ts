@@ -14,7 +14,7 @@ export interface RunningPass {
 }
 
 /** Heap limits of the worker. No admissible module needs half of them. `ADMISSION_LIMITS` bounds the byte buffers. */
-const RESOURCES = { maxOldGenerationSizeMb: 512, maxYoungGenerationSizeMb: 24, stackSizeMb: 4 } as const
+const RESOURCES = { maxOldGenerationSizeMb: 512, maxYoungGenerationSizeMb: 64, stackSizeMb: 4 } as const
 
 /** Instruments a module in a worker thread, to which `bytes` is transferred. */
 export function startThread(bytes: Uint8Array<ArrayBuffer>, options: InstrumentationOptions): RunningPass {
