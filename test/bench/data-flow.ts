@@ -9,7 +9,7 @@ import { type BenchmarkResult, formatFigure, type ProgressLogger } from './measu
 import { startAskee } from './peers-systems.ts'
 
 const INPUT_BYTES = benchmarkSize(50_000_000, 1_000_000)
-const INPUTS = benchmarkSize(6, 1)
+const INPUTS = benchmarkSize(3, 1)
 const FACTOR = 10
 
 /** Times in seconds. */
