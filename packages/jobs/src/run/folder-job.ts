@@ -6,7 +6,7 @@ import {
   mergeConfidenceReports,
   type NodeStatusView,
 } from '@askee/client'
-import { errorCode } from '@askee/core'
+import { errorCode, systemTimers } from '@askee/core'
 import { escapeTerminalText, formatCount } from '@askee/core/text'
 import { formatLostWork } from '../campaign/advice.ts'
 import { retryAcrossAgentRestarts } from '../campaign/restarts.ts'
@@ -102,9 +102,12 @@ export class FolderJob {
 
   /** Lets the first campaign's input reach a volunteer, before the uploads of the others occupy the agent. */
   async giveHeadStart(campaign: string): Promise<void> {
-    const results = this.#client.results(campaign, AbortSignal.timeout(HEAD_START_MS))
+    const over = new AbortController()
+    const cancel = systemTimers.after(HEAD_START_MS, () => over.abort())
+    const results = this.#client.results(campaign, over.signal)
     // The next request to the agent reports any failure.
     await results.next().catch(() => undefined)
+    cancel()
     await results.return(undefined)
   }
 
