@@ -23,8 +23,7 @@ describe.skipIf(!isChromiumInstalled)('the simulation in the window (needs /usr/
     onTestFinished(() => browser.close().then(() => mesh.stop()))
     const page = await openDashboardPage(await mesh.start('showing'), browser, 'simulation')
     const errors = collectPageErrors(page)
-    const press = (name: string, timeout = 60_000) =>
-      page.getByRole('button', { name, exact: true }).click({ timeout })
+    const press = (name: string) => page.getByRole('button', { name, exact: true }).click()
     let seen = 0
     /** Waits for a frame that comes after the one that the previous call found. */
     const see = async (pattern: RegExp): Promise<void> => {
@@ -37,7 +36,12 @@ describe.skipIf(!isChromiumInstalled)('the simulation in the window (needs /usr/
     expect(await findProblemsInAllLooks(page, 'simulation-start')).toEqual([])
     await page.evaluate(LOG_FRAMES)
     await press('Watch the mesh')
-    await press('Your turn', 900_000)
+    // The button that skips the story appears only if the mesh is ready before the story has been played.
+    await page.waitForSelector('button:text-is("Your turn"), .actions, .error', { timeout: 900_000 })
+    expect(await page.locator('.error').allTextContents()).toEqual([])
+    await page.evaluate(
+      `[...document.querySelectorAll('button')].find((one) => one.textContent === 'Your turn')?.click()`,
+    )
     await page.waitForSelector('.actions')
     expect(await page.locator('.findings .small:not(:empty)').count()).toBe(DESIGN_STEPS.length)
     await expect.poll(() => page.locator('.plane .fragment').count()).toBe(5)

@@ -54,6 +54,16 @@ describe('a simulation in the window', () => {
     })
   })
 
+  it('SIM-5 keeps the votes of rounds that overlap in a mesh that stays', () => {
+    const { now } = buildStory([
+      { type: 'ready' },
+      { type: 'revealed', ...about, node: 'a', answer: '7' },
+      { type: 'revealed', campaign: 'd', task: 'd/0', node: 'a', answer: '8' },
+      { type: 'accepted', ...about },
+    ])
+    expect([...now.tasks.values()].map(({ votes }) => votes.a?.answer)).toEqual(['7', '8'])
+  })
+
   it('SIM-5 shows a zone only from the frame that explains it, and a notice in its own step', () => {
     const { frames } = buildStory([
       mesh('monitored'),

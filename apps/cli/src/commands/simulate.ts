@@ -186,8 +186,13 @@ async function run(given: SimulateOptions, command: Command): Promise<void> {
   const interrupted = new AbortController()
   const onSignal = (): void =>
     interrupted.abort(new AskeeError('simulate/interrupted', 'interrupted; there is no verdict'))
-  // Not `once`, because npm repeats the terminal's signal, which would end this process before it has cleaned up.
-  for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, onSignal)
+  for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
+    process.on(name, onSignal)
+    // npm repeats the terminal's signal at once. Only a later one may cut the clean-up short.
+    process.once(name, () => setTimeout(() => process.off(name, onSignal), 2000).unref())
+  }
+  // The program that follows the events stops the mesh by closing its input, because Windows has no SIGTERM.
+  if (given.keep === true && given.live === true) process.stdin.once('end', onSignal).resume()
   stdoutFailureSignal.addEventListener('abort', () => interrupted.abort(stdoutFailureSignal.reason))
   if (given.scenario === 'revoke') return runRevocations(given, interrupted.signal)
   if (
@@ -279,7 +284,7 @@ async function runDesign(
   await simulateDesign(
     { executor: given.executor, keep: given.keep === true, onStep, onReport, emit },
     signal,
-  )
+  ).finally(() => given.keep && process.stdin.destroy())
 }
 
 async function runDay(given: SimulateOptions): Promise<void> {

@@ -141,12 +141,14 @@ export function MeshPicture({ nodes, fragment, traffic, focus, onSelect }: MeshP
               {text.zone(zone)}
             </li>
           ))}
-          <li>
-            <span class="fragment" />
-            {text.holder}
-          </li>
+          {fragment && (
+            <li>
+              <span class="fragment" />
+              {text.holder}
+            </li>
+          )}
         </ul>
-        {text.ring}
+        {text.ring(fragment !== undefined)}
       </figcaption>
     </figure>
   )

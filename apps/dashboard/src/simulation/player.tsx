@@ -56,6 +56,7 @@ export function Player({ story, onStop }: { story: Story; onStop: (() => void) |
   const holders = sortByLabel(
     nodes.filter(({ holdsFragment, state }) => holdsFragment && state !== 'dead'),
   ).map(({ node }) => labelOf(node))
+  const round = [...frame.tasks.values()].reverse().find((one) => story.campaigns.has(one.campaign))?.campaign
   const canAct = name === 'yours' && onStop !== undefined
   const failed = caption?.type === 'step' && !caption.step.passed ? caption.step : undefined
   return (
@@ -110,7 +111,7 @@ export function Player({ story, onStop }: { story: Story; onStop: (() => void) |
           )}
           <Votes
             tasks={frame.tasks}
-            campaigns={story.campaigns}
+            campaigns={name === 'yours' && round ? new Map([[round, 0]]) : story.campaigns}
             maxRows={name === 'yours' ? 4 : 6}
             labelOf={labelOf}
           />

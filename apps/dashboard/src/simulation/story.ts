@@ -60,6 +60,7 @@ const FIRST_STEPS: Partial<Record<MessageKind, DesignStepView['name']>> = {
   report: 'reputation',
 }
 const TASK_MESSAGES = { assigned: 'task', committed: 'commitment', revealed: 'vote' } as const
+const MAX_KEPT_TASKS = 32
 const NOTABLE_STATES = ['dead', 'frozen', 'in-use', 'paranoid', 'unused']
 
 /** Turns a simulation's events into frames. It groups simultaneous messages by kind, and adds nothing. */
@@ -125,6 +126,7 @@ export class Story {
         const link = linkOf(event, project)
         if (this.#isShown(event, link, project)) links.set(link.from + link.to, link)
       }
+      if (kind === 'fragment') for (const key of links.keys()) this.#holders.add(key)
       if (links.size > 0) this.#push({ type: 'messages', kind, links: [...links.values()] })
     }
     for (const event of due.filter((one) => kindOf(one) === undefined)) {
@@ -141,7 +143,7 @@ export class Story {
     if (event.type !== 'message') return 'campaign' in event && this.campaigns.has(event.campaign)
     if (event.kind in FIRST_STEPS) return from === project
     if (DESIGN_STEPS[this.now.chapter] !== 'fragments' && !this.isReady) return false
-    return event.kind !== 'fragment' || this.#holders.size < this.#holders.add(from + to).size
+    return event.kind !== 'fragment' || !this.#holders.has(from + to)
   }
 
   #isDue(event: SimulationEventView): boolean {
@@ -186,9 +188,7 @@ export class Story {
   #applyToTask(event: Extract<SimulationEventView, { task: string }>): void {
     const task = this.now.tasks.get(event.task) ?? { campaign: event.campaign, state: 'open', votes: {} }
     // A mesh that stays would otherwise grow without bound.
-    const kept = [...this.now.tasks].filter(
-      ([, { campaign }]) => !this.isReady || campaign === event.campaign,
-    )
+    const kept = [...this.now.tasks].slice(this.isReady ? -MAX_KEPT_TASKS : 0)
     this.now = { ...this.now, tasks: new Map(kept).set(event.task, updateTask(task, event)) }
   }
 

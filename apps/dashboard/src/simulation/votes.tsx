@@ -50,6 +50,7 @@ export function Votes({ tasks, campaigns, maxRows, labelOf }: VotesProps): JSX.E
                       label={labelOf(node)}
                       vote={vote}
                       isDecided={state === 'accepted'}
+                      accepted={findAgreedAnswer(votes, accused)}
                       isLiar={accused.has(node)}
                     />
                   ))}
@@ -72,13 +73,28 @@ export function Votes({ tasks, campaigns, maxRows, labelOf }: VotesProps): JSX.E
   )
 }
 
-function Ballot(props: { label: string; vote: Vote; isDecided: boolean; isLiar: boolean }): JSX.Element {
+/** Returns the answer that all votes but those of proven liars share, if there is one. */
+function findAgreedAnswer(votes: SimulatedTask['votes'], accused: ReadonlySet<string>): string | undefined {
+  const answers = Object.entries(votes).flatMap(([node, { answer }]) =>
+    accused.has(node) ? [] : (answer ?? []),
+  )
+  return new Set(answers).size === 1 ? answers[0] : undefined
+}
+
+function Ballot(props: {
+  label: string
+  vote: Vote
+  isDecided: boolean
+  accepted: string | undefined
+  isLiar: boolean
+}): JSX.Element {
   const text = meshMessages.ballot
-  const { label, vote, isDecided, isLiar } = props
+  const { label, vote, isDecided, accepted, isLiar } = props
   const { state, answer } = vote
   const hasAnswered = state !== 'assigned'
-  const verdict = isLiar && hasAnswered ? 'other' : isDecided && hasAnswered ? 'same' : undefined
-  const waiting = state === 'assigned' ? text.assigned : verdict === undefined && text.committed
+  const verdict =
+    isLiar && hasAnswered ? 'other' : isDecided && answer && answer === accepted ? 'same' : undefined
+  const waiting = state === 'assigned' ? text.assigned : !isDecided && !isLiar && text.committed
   return (
     <li data-verdict={verdict}>
       <b>{label}</b>

@@ -1,4 +1,4 @@
-import { mkdtemp, realpath, writeFile } from 'node:fs/promises'
+import { chmod, mkdtemp, realpath, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { AskeeError, type Timers } from '@askee/core'
 import { FRAME_TYPES } from '../frames.ts'
@@ -30,6 +30,8 @@ export async function attemptUnderWarden(
     fs.readSync(0, Buffer.alloc(1))
     ;(async () => { ${code} })().then(() => '', (error) => String(error.code)).then((text) => send(${FRAME_TYPES.fault}, '\\x00' + text))`
   await writeFile(join(child, 'main.cjs'), script)
+  // Root's runner is another user, whom an agent's umask would shut out.
+  await chmod(join(child, 'main.cjs'), 0o644)
   const [program, seal] = [await realpath(process.execPath), join(dirname(warden), 'libaskee_seal.so')]
   const engine = await buildV8PolicyLines({ program, child, seal, flags: ['--no-warnings'] })
   const policy = buildBasePolicy({ tier: 'process', engine, overheadBytes: 0, priority: 'normal' })

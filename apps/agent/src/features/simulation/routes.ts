@@ -9,6 +9,7 @@ import type { AgentInit } from '../../runtime/init.ts'
 
 /** How many characters are kept from the end of a simulation's standard error. */
 const MAX_STDERR_LENGTH = 2000
+const STOP_TIMEOUT_MS = 30_000
 
 /** Runs a simulation in a child process for as long as the request lasts, and streams its events. */
 export function createSimulationHandlers(
@@ -58,7 +59,9 @@ export function createSimulationHandlers(
     // On SIGTERM the simulator stops its agents and removes their files.
     raw.once('close', () => {
       run.isStopped = true
-      child.kill('SIGTERM')
+      // A kept mesh does the same when its input ends. On Windows the signal would kill it at once.
+      child.stdin.end()
+      setTimeout(() => child.kill('SIGTERM'), args.includes('--keep') ? STOP_TIMEOUT_MS : 0).unref()
     })
     return reply
   }

@@ -11,6 +11,7 @@ import { printNote, printToStdout } from '../../terminal/output.ts'
 import { evaluateWorkload, type WorkloadRun } from '../verdict.ts'
 import { observeMesh } from './observer.ts'
 import { invite } from './steps/consent.ts'
+import { findCoreFragment } from './steps/personality.ts'
 import { listExcluded } from './steps/trust.ts'
 import { check, type Machine, type Participants, type Testbed } from './testbed.ts'
 
@@ -97,7 +98,8 @@ export async function keepMesh(
       machine.isLying = true
       return machine.send({ type: 'lie' }).then(() => `${name} lies from now on`)
     }
-    const isTyping = !typing.delete(machine) && typing.add(machine).has(machine)
+    const isTyping = !typing.has(machine)
+    typing[isTyping ? 'add' : 'delete'](machine)
     await machine.send({ type: isTyping ? 'user-stays' : 'user-leaves' })
     await bed.waitFor('the sensors', async () => {
       const { state, reasons } = await machine.client.state()
@@ -125,6 +127,8 @@ export async function keepMesh(
     const [owner] = await Promise.all(Array.from({ length: Math.max(1, VOLUNTEERS - living().length) }, add))
     bed.fragmentOwner = owner
     if (emit === undefined) {
+      // Otherwise the first of the printed commands would list no holders yet.
+      await bed.waitFor('the fragment', async () => owner && (await findCoreFragment(owner))?.holders.length)
       // On Windows an agent's address depends on the spelling of its path, so a link would not lead to it.
       const path = process.platform === 'win32' ? directory : await linkDirectory(directory)
       await printExclusions(bed)

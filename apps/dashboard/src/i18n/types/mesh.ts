@@ -83,7 +83,7 @@ export interface MeshMessages {
     state: (state: string | boolean) => string
     zone: (zone: string | boolean) => string
     holder: string
-    ring: string
+    ring: (hasFragment: string | boolean) => string
     fragmentOf: (label: string | number) => string
     ownFragment: string
     votes: (values: { accepted: number; tasks: number }) => string

@@ -4,12 +4,14 @@ import { writeFile } from 'node:fs/promises'
 import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { errorCode, systemTimers } from '@askee/core'
+import { errorCode, errorText, systemTimers } from '@askee/core'
 import { attemptUnderWarden, type Executor } from '@askee/sandbox'
 import { checkSandbox } from '../../../self-test/sandbox.ts'
 import { ENDLESS_LOOP, submitTask, WILD_WRITE } from '../tasks.ts'
 import { check, type Participants, type Testbed } from '../testbed.ts'
 
+/** How the system refuses. A crash or any other error proves nothing. */
+const REFUSAL = /^(ENOENT|EACCES|EPERM|ENETUNREACH)$|filter forbids/
 const MISBEHAVING_TASKS = [
   { what: 'an endless loop', module: ENDLESS_LOOP, trap: 'out-of-fuel' },
   { what: 'a wild write', module: WILD_WRITE, trap: 'memory-out-of-bounds' },
@@ -40,17 +42,19 @@ export async function showSandbox(
   const layers = report.filter(({ state }) => state === 'enforced').length
   check(layers > 0, 'the sandbox enforces no layer')
   bed.awaited = 'the launcher to refuse a file and a socket'
-  const canProbe = name !== 'portable' && process.platform === 'linux'
-  const probed = canProbe
-    ? await probeLauncher(folder).catch((error: unknown) =>
-        errorCode(error)?.startsWith('sandbox/') ? undefined : Promise.reject(error),
-      )
-    : undefined
+  let probed: string | undefined
+  let obstacle = 'that needs askee-warden on Linux'
+  try {
+    if (name !== 'portable' && process.platform === 'linux') probed = await probeLauncher(folder)
+  } catch (error) {
+    if (!errorCode(error)?.startsWith('sandbox/')) throw error
+    obstacle = errorText(error)
+  }
   bed.facts = { wall: probed === undefined ? 'engine' : 'launcher' }
   return [
     `stopped ${stopped.join(' and ')}`,
     probed ??
-      `${await checkSandbox(executor, folder)}. That was the engine; only askee-warden on Linux can be tried without it`,
+      `${await checkSandbox(executor, folder)}. The launcher was not tried without the engine: ${obstacle}`,
     `launcher: ${name === 'portable' ? 'a Node process' : 'askee-warden'} on ${process.platform}, with ${engine}; askee doctor --layers lists ${layers} layers`,
   ].join('\n')
 }
@@ -76,8 +80,14 @@ async function probeLauncher(folder: string): Promise<string> {
     const [read, connect] = await Promise.all(
       attempts.map((code) => attemptUnderWarden(systemTimers, code, folder)),
     )
-    check(read !== null, 'the launcher let code read a file')
-    check(connect !== null && connections === 1, 'the launcher let code open a socket')
+    check(
+      REFUSAL.test(read ?? ''),
+      `expected the launcher to refuse a file, received ${read ?? 'its content'}`,
+    )
+    check(
+      REFUSAL.test(connect ?? '') && connections === 1,
+      `expected the launcher to refuse a socket, received ${connect ?? 'a connection'}`,
+    )
     return `outside any engine, the launcher refused a file (${read}) and a socket (${connect})`
   } finally {
     server.close()
