@@ -81,7 +81,9 @@ export function createInvitationHandlers(
     },
     join: async ({ body: { link } }, reply) => {
       const signal = createDisconnectSignal(reply)
-      const found = isDomainLike(link) ? await domains.invitation(link, signal) : { link, peers: [] }
+      // Any QR code may contain a web address, and scanning one must not contact its host.
+      const isDomain = isDomainLike(link) && !link.includes('://')
+      const found = isDomain ? await domains.invitation(link, signal) : { link, peers: [] }
       const { manifest, peers, secret } = await invitations.open(found.link, signal)
       const entry = invited(consents, manifest)
       invitations.remember(entry.id, peers, entry.manifest.until, secret)
