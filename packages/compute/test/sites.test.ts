@@ -1,8 +1,10 @@
+import { invitationKeyOf, proveInvitation } from '@askee/compute-protocol/admission'
 import type { NodeId } from '@askee/core'
 import { HOUR, MINUTE } from '@askee/core/units'
 import { createIdentity } from '@askee/keys'
 import { i32, ModuleBuilder } from '@askee/wasm/testing'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import type { AdmissionRegistry } from '../../requester/src/admission/registry.ts'
 import type { WorkerInit } from '../../worker/src/init.ts'
 import { Cluster, createCampaignSpec, expectFinished } from './support/cluster.ts'
 import { createFunctionExecutor, honestTask, neverEndingTask } from './support/function-executor.ts'
@@ -90,6 +92,20 @@ describe('the nodes of a site', () => {
     admission.withdrawInvitation('campus')
     const { id } = await startNode()
     expect([admission.policy().mode, admission.statusOf(id)]).toEqual([null, 'invitation-ended'])
+  })
+
+  it('OPS-5 leave one record and take one place when a thousand have come and gone', async () => {
+    const { admission, site } = await startProject()
+    for (let i = 0; i < 1000; i++) {
+      const node = `node-${i}` as NodeId
+      const proof = proveInvitation(SECRET, cluster.requesterIdentity.id, node)
+      const invitations = [{ key: invitationKeyOf(SECRET), proof }]
+      ;(admission as AdmissionRegistry).apply(node, { v: 2, name: null, invitations, certificate: null })
+    }
+    expect(admission.members().filter((member) => member.site === site)).toHaveLength(1001)
+    expect(admission.invitations()).toMatchObject([{ machines: 1 }])
+    await cluster.time.sleep(10 * MINUTE)
+    expect(admission.members()).toMatchObject([{ node: site }])
   })
 
   it('OPS-5 take one place, and leave no record once they and their campaigns are gone', async () => {
