@@ -28,8 +28,9 @@ export async function startAgentWithPretendCrowd(
   dataDirectory: string,
   size: number,
 ): Promise<{ agent: Agent; campaign: CampaignId; nodes: readonly NodeId[] }> {
+  // Base58, which the window decodes, has no zero.
   const idOf = (index: number) =>
-    `12D3KooW${createHash('sha256').update(`${index}`).digest('hex').slice(0, 44)}`
+    `12D3KooW${createHash('sha256').update(`${index}`).digest('hex').slice(0, 44).replaceAll('0', 'z')}`
   const nodes = Array.from({ length: size }, (_, index) => idOf(index) as NodeId)
   const init = {
     ...DEFAULT_AGENT_INIT,
