@@ -55,7 +55,8 @@ const SCHEDULERS = [
     setup: SLURM,
     isReady: 'sinfo -h | grep idle',
     isEmpty: 'test -z "$(squeue -h)"',
-    cancel: (pid: number) => `scancel ${/\0SLURM_JOB_ID=(\d+)/.exec(readProcess(pid, 'environ'))?.[1]}`,
+    cancel: (pid: number) =>
+      `scancel 1_${/SLURM_ARRAY_TASK_ID=(\d+)/.exec(readProcess(pid, 'environ'))?.[1]}`,
   },
   {
     name: 'HTCondor',
