@@ -12,6 +12,7 @@ import { Run } from '../../worker/src/run.ts'
 import { SavedTaskStore } from '../../worker/src/saved-tasks.ts'
 import { superviseExecution } from '../../worker/src/supervision.ts'
 import { TaskRun } from '../../worker/src/task-run.ts'
+import { SUSPEND_CPU_TIME } from '../../worker/src/timing.ts'
 import { Cluster, createCampaignSpec, TEST_PERMISSIONS } from './support/cluster.ts'
 import { STEP_CPU_TIME_MS, STEP_FUEL, SteppingExecutor } from './support/stepping-executor.ts'
 
@@ -200,7 +201,7 @@ describe('a task run', () => {
     const execution = { outcome, kill, usage: async () => ({ ...usage }), checkpoint: async () => ask() }
     const run = createRun()
     const ended = superviseExecution(
-      { ...supervision(time), logger } as never,
+      { ...supervision(time), logger, init: { suspendCpuTime: SUSPEND_CPU_TIME } } as never,
       { run, permit: {} } as never,
       execution as never,
       () => usage.spooledBytes,
