@@ -23,7 +23,7 @@ const INHERITED_OPTIONS: readonly (readonly [commands: string, options: readonly
     REMOTE_OPTIONS,
   ],
   ['audit (?:accept|compliance|erase|export|hold|log|prove|purge|release|removals|verify)', AGENT_OPTIONS],
-  ['campaigns(?: cancel| delete| hold| list| priority| release)?', REMOTE_OPTIONS],
+  ['campaigns(?: cancel| delete| hold| list| priority| release| waiting)?', REMOTE_OPTIONS],
   [
     'consent (?:list(?: --all)?|grant|history|offer|refuse|renew|resume|revoke|show|suspend|verify)',
     AGENT_OPTIONS,
@@ -50,7 +50,7 @@ const SUGGESTION = new RegExp(
 )
 
 const ANY_COMMAND = new RegExp(
-  `(?<!npx )${PROGRAM}(?=(?:agent|announce|audit|authority|campaigns|completion|consent|data|discover|doctor|finish|fleet|help|inbox|interference|invite|join|keys|leave|monitor|new|pause|personality|profile|project|recovery|results|resume|rules|run|runtime|self-test|serve|simulate|status|submit|trust|ui|update|volunteers|wasm|why)\\b)`,
+  `(?<!npx )${PROGRAM}(?=(?:agent|announce|audit|authority|campaigns|completion|consent|data|discover|doctor|finish|fleet|help|inbox|interference|invite|join|keys|leave|lend|monitor|new|pause|personality|profile|project|recovery|results|resume|rules|run|runtime|self-test|serve|simulate|status|submit|trust|ui|update|volunteers|wasm|why)\\b)`,
   'g',
 )
 
