@@ -106,7 +106,7 @@ function usePoster({ id, page }: OwnInvitationView): [Poster | undefined, (poste
 }
 
 /**
- * The QR code, with buttons to copy and save it. A private code admits whoever sees it, so it appears only on request.
+ * The QR code, with buttons to copy and save it. A private code grants admission, so it appears only on request.
  * @param url the invitation's page, which a phone can open too
  */
 function Code({ invitation, url }: { invitation: OwnInvitationView; url: string | undefined }): JSX.Element {
