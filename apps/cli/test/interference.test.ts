@@ -11,6 +11,7 @@ import {
 import {
   chooseLeastCertain,
   judgeInterference,
+  listUndecided,
   type MeasurementRound,
 } from '../../../packages/scenarios/src/interference/report.ts'
 import {
@@ -135,6 +136,14 @@ describe('interference statistics', () => {
   it('GOV-6 M-7 the next round goes to the workload whose pairs scatter most', () => {
     const rounds = [1, 1.3].flatMap((factor) => roundsOf({ 'alone-again': factor }, { only: 'memory' }))
     expect(chooseLeastCertain(rounds)).toBe('memory')
+  })
+
+  it('GOV-6 M-7 an extension measures only the undecided workloads, and none after a verdict', () => {
+    const undecidedAt = (...factors: number[]) => {
+      const rounds = factors.flatMap((returning) => roundsOf({ ...CONTROLS, returning }, { only: 'launch' }))
+      return listUndecided(judgeInterference(rounds, true, random))
+    }
+    expect([undecidedAt(1, 1.1), undecidedAt(1), undecidedAt(1.3)]).toEqual([['launch'], [], []])
   })
 
   it('GOV-6 the overall verdict ignores situations that cannot occur under the default rules', () => {

@@ -7,8 +7,8 @@ import { type JsonOption, printNote, printResult } from '../terminal/output.ts'
 import { alignRight, formatTable } from '../terminal/table.ts'
 import { createExecutorOption } from './options.ts'
 
-const QUICK_MS = 150_000
-const FULL_MS = 330_000
+const QUICK_PLAN = { within: 150_000 }
+const FULL_PLAN = { within: 330_000, extension: 240_000 }
 const ROUNDS_PER_NOTE = 35
 
 interface MeasureOptions extends JsonOption {
@@ -21,7 +21,9 @@ export function createInterferenceCommand(): Command {
     .description('find out whether the work of Askee slows down the other programs of this computer')
     .addCommand(
       new Command('measure')
-        .description('time typical foreground work with and without busy test agents; takes six minutes')
+        .description(
+          'time typical foreground work with and without busy test agents; takes six to ten minutes',
+        )
         .option('--quick', 'finish within three minutes, with less certainty')
         .addOption(createExecutorOption())
         .option('--json', 'print one object')
@@ -34,7 +36,7 @@ async function measure(options: MeasureOptions): Promise<void> {
     throw usageError('this command must suspend processes, which it cannot do on Windows')
   const { measureInterference } = await import('@askee/scenarios/interference')
   const { scenarioLauncher } = await import('../simulate/launcher.ts')
-  const within = options.quick === true ? QUICK_MS : FULL_MS
+  const plan = options.quick === true ? QUICK_PLAN : FULL_PLAN
   const interrupted = new AbortController()
   const stop = (): void =>
     interrupted.abort(new AskeeError('interference/interrupted', 'interrupted; there is no verdict'))
@@ -42,7 +44,7 @@ async function measure(options: MeasureOptions): Promise<void> {
   printNote('Leave the computer alone meanwhile, and close busy programs.')
   const report = await measureInterference(
     scenarioLauncher,
-    { within, executor: options.executor },
+    { ...plan, executor: options.executor },
     interrupted.signal,
     (round, left) => {
       if (round % ROUNDS_PER_NOTE === 0) printNote(`${round} rounds, ${Math.round(left / 1000)} s left`)

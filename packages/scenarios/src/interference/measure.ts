@@ -8,6 +8,7 @@ import {
   chooseLeastCertain,
   type InterferenceReport,
   judgeInterference,
+  listUndecided,
   type MeasurementRound,
 } from './report.ts'
 import { type ConditionSample, InterferenceTestbed } from './testbed.ts'
@@ -15,6 +16,8 @@ import { type ConditionSample, InterferenceTestbed } from './testbed.ts'
 export interface InterferencePlan {
   /** The time budget. The first rounds may exceed it on a busy machine. */
   readonly within: Milliseconds
+  /** More time, for the workloads that are undecided after the budget. */
+  readonly extension?: Milliseconds
   readonly executor: ExecutorPolicy
 }
 
@@ -42,11 +45,11 @@ export interface MeasuredInterference extends InterferenceReport {
  */
 export async function measureInterference(
   launcher: FleetLauncher,
-  { within, executor }: InterferencePlan,
+  { within, extension = 0, executor }: InterferencePlan,
   signal: AbortSignal,
   onRound: (round: number, left: Milliseconds) => void,
 ): Promise<MeasuredInterference> {
-  const end = performance.now() + within
+  let end = performance.now() + within
   const testbed = await InterferenceTestbed.open(launcher, executor, signal)
   try {
     const measured: MeasurementRound[] = []
@@ -65,8 +68,14 @@ export async function measureInterference(
     while (performance.now() < end)
       record(await testbed.measureReturn(chooseLeastCertain(measured), BLOCK, signal))
     const autogroup = hasAutogroup()
+    const first = judgeInterference(measured, autogroup, systemRandom)
+    const undecided = extension > 0 ? listUndecided(first) : []
+    // There is only one extension, because every further evaluation would add a chance to pass by luck.
+    end = performance.now() + extension
+    while (undecided.length > 0 && performance.now() < end)
+      for (const foreground of undecided) record(await testbed.measureReturn(foreground, BLOCK, signal))
     return {
-      ...judgeInterference(measured, autogroup, systemRandom),
+      ...(undecided.length > 0 ? judgeInterference(measured, autogroup, systemRandom) : first),
       rounds: measured.length,
       blockMs: BLOCK,
       executor: testbed.executor,

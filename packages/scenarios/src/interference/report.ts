@@ -98,6 +98,15 @@ export function judgeInterference(
   return { verdict: reason === null ? verdict : 'inconclusive', reason, limit: LIMIT, conditions }
 }
 
+/** The workloads whose intervals are too wide for a verdict. None if more rounds cannot change the overall verdict. */
+export function listUndecided({ verdict, conditions }: InterferenceReport): ForegroundWorkload[] {
+  const rows = conditions.flatMap((one) =>
+    CONDITIONS_UNDER_DEFAULT_RULES.some((name) => name === one.condition) ? one.rows : [],
+  )
+  const undecided = rows.filter((row) => row.statistic === 'median' && row.verdict === 'inconclusive')
+  return verdict === 'inconclusive' ? [...new Set(undecided.map(({ foreground }) => foreground))] : []
+}
+
 /**
  * Returns the workload whose confidence interval is likely the widest, which gains most from another round. The choice depends
  * only on how much the pairs scatter, not on their slowdown.
