@@ -6,6 +6,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { locateBundledCommand } from '../../apps/desktop/src/agent/command.ts'
 import { createPng } from '../../packages/projects/test/pictures.ts'
 import { addAppToResources, copyElectron, ROOT } from '../../scripts/installer/build.ts'
+import { recordFigure } from '../bench/record-figure.ts'
 import { writeQrCodeVideo } from '../e2e/browser/film.ts'
 import { AgentMeshFixture, type InProcessAgent, waitForCondition } from '../e2e/mesh.ts'
 import { submitLongCampaign } from './campaign.ts'
@@ -150,163 +151,167 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
     machine.screenshot('agreed')
     await click('See it work now')
     await waitForCondition('a task', async () => (await client().state()).running.length > 0)
-    const seconds = (performance.now() - scannedAt) / 1000
-    process.stdout.write(`M-29: 2 clicks, ${seconds.toFixed(1)} s\n`)
-    expect.soft(seconds).toBeLessThan(30)
+    recordFigure('M-29', (performance.now() - scannedAt) / 1000)
     await shows('is helping “Prime School”', 'working')
     await closePrompt()
     machine.run('xdotool', 'search', '--name', 'code.png', 'windowkill')
   })
 
-  it('DSK-1 pauses, resumes and switches to Quiet', async () => {
-    await menu.choose(['Pause', '15 minutes'], 'tray')
-    await reaches('paused')
-    await menu.choose(['Settings', 'Quiet'])
-    await waitForCondition('Quiet', async () => (await client().rules()).quiet === true)
-    await menu.choose(['Resume'])
-    await reaches('waiting')
-  })
+  // CI runs only the first step.
+  describe.skipIf(process.env.ASKEE_SLOW_TESTS === 'skip')('with a consent', () => {
+    it('DSK-1 pauses, resumes and switches to Quiet', async () => {
+      await menu.choose(['Pause', '15 minutes'], 'tray')
+      await reaches('paused')
+      await menu.choose(['Settings', 'Quiet'])
+      await waitForCondition('Quiet', async () => (await client().rules()).quiet === true)
+      await menu.choose(['Resume'])
+      await reaches('waiting')
+    })
 
-  it('DSK-4 announces an invitation from the inbox, starts a trial, and continues it with one click', async () => {
-    const { id } = await invite('Reef Atlas', { purpose: 'Mapping coral reefs' })
-    await requester.client.sendInvitation({ to: (await client().openInbox()).code, invitation: id })
-    await notified('invited')
-    await menu.choose(['asks for your', 'Review'], 'asking')
-    await shows('“Reef Atlas” asks', 'review-inbox')
-    await click('Try it for 10 minutes')
-    await shows('Time left', 'trial')
-    // Another project has a consent, so the trial does not lift the rules by itself.
-    await click('See it work now')
-    await reaches('working')
-    await click('Keep helping until')
-    await shows('Thank you', 'continued')
-    expect((await live()).filter(({ expires }) => expires > Date.now() + 86_400_000)).toHaveLength(2)
-    await closePrompt()
-  })
+    it('DSK-4 announces an invitation from the inbox, starts a trial, and continues it with one click', async () => {
+      const { id } = await invite('Reef Atlas', { purpose: 'Mapping coral reefs' })
+      await requester.client.sendInvitation({ to: (await client().openInbox()).code, invitation: id })
+      await notified('invited')
+      await menu.choose(['asks for your', 'Review'], 'asking')
+      await shows('“Reef Atlas” asks', 'review-inbox')
+      await click('Try it for 10 minutes')
+      await shows('Time left', 'trial')
+      // Another project has a consent, so the trial does not lift the rules by itself.
+      await click('See it work now')
+      await reaches('working')
+      await click('Keep helping until')
+      await shows('Thank you', 'continued')
+      expect((await live()).filter(({ expires }) => expires > Date.now() + 86_400_000)).toHaveLength(2)
+      await closePrompt()
+    })
 
-  it('DSK-5 thanks the volunteer when a job has ended', async () => {
-    machine.run('dunstctl', 'close-all')
-    await requester.client.cancelCampaign(campaign, 'enough primes')
-    await client().refreshProjects()
-    await notified('thanks')
-    machine.run('dunstctl', 'close-all')
-    expect(machine.run('dunstctl', 'history')).toContain('Thank you: your computer did')
-  })
+    it('DSK-5 thanks the volunteer when a job has ended', async () => {
+      machine.run('dunstctl', 'close-all')
+      await requester.client.cancelCampaign(campaign, 'enough primes')
+      await client().refreshProjects()
+      await notified('thanks')
+      machine.run('dunstctl', 'close-all')
+      expect(machine.run('dunstctl', 'history')).toContain('Thank you: your computer did')
+    })
 
-  it('DSK-4 scans a code with the camera, keeps the terms in view beside a long name, and declines', async () => {
-    const { code } = await invite('<b>W</b>'.repeat(12), { purpose: 'Wide words '.repeat(40).trim() })
-    writeQrCodeVideo(path('camera.y4m'), code, { module: 5, degrees: 12, noise: 35 })
-    await menu.choose(['on the screen'])
-    await click('Scan a code with the camera')
-    await shows('<b>W</b>', 'long-name')
-    await closePrompt('Decline')
-    expect((await client().inbox()).waiting).toEqual([])
-  })
+    it('DSK-4 scans a code with the camera, keeps the terms in view beside a long name, and declines', async () => {
+      const { code } = await invite('<b>W</b>'.repeat(12), { purpose: 'Wide words '.repeat(40).trim() })
+      writeQrCodeVideo(path('camera.y4m'), code, { module: 5, degrees: 12, noise: 35 })
+      await menu.choose(['on the screen'])
+      await click('Scan a code with the camera')
+      await shows('<b>W</b>', 'long-name')
+      await closePrompt('Decline')
+      expect((await client().inbox()).waiting).toEqual([])
+    })
 
-  it('DSK-4 comes back without a window after a crash, while the agent keeps running', async () => {
-    const before = agentProcesses()
-    await signalApp('KILL')
-    await findWatchdog(1)
-    expect(agentProcesses()).toEqual(before)
-    expect(await page.evaluate('1')).toBeUndefined()
-  })
+    it('DSK-4 comes back without a window after a crash, while the agent keeps running', async () => {
+      const before = agentProcesses()
+      await signalApp('KILL')
+      await findWatchdog(1)
+      expect(agentProcesses()).toEqual(before)
+      expect(await page.evaluate('1')).toBeUndefined()
+    })
 
-  it('DSK-4 restarts a crashed agent that it did not start', async () => {
-    machine.run('kill', '-KILL', ...agentProcesses())
-    await reaches(undefined)
-    await waitForCondition('the agent', async () => (await state()) !== undefined)
-  })
+    it('DSK-4 restarts a crashed agent that it did not start', async () => {
+      machine.run('kill', '-KILL', ...agentProcesses())
+      await reaches(undefined)
+      await waitForCondition('the agent', async () => (await state()) !== undefined)
+    })
 
-  it('DSK-1 leaves no process of the app behind when its icon is hidden', async () => {
-    await menu.choose(['Settings', 'Hide this icon'])
-    await appEnds()
-    expect(await state()).toBeDefined()
-  })
+    it('DSK-1 leaves no process of the app behind when its icon is hidden', async () => {
+      await menu.choose(['Settings', 'Hide this icon'])
+      await appEnds()
+      expect(await state()).toBeDefined()
+    })
 
-  it('DSK-4 runs the agent again after a log-in', async () => {
-    await client().stop()
-    await waitForCondition('the end of the agent', async () => agentProcesses().length === 0)
-    const entry = readFileSync(path('home/.config/autostart/askee.desktop'), 'utf8')
-    start(...[...(/^Exec=.*/m.exec(entry)?.[0] ?? '').matchAll(/"(.*?)"/g)].map(([, word = '']) => word))
-    await waitForCondition('the agent', async () => (await state()) !== undefined)
-    expect(await live()).not.toEqual([])
-    expect(await page.evaluate('1')).toBeUndefined()
-  })
+    it('DSK-4 runs the agent again after a log-in', async () => {
+      await client().stop()
+      await waitForCondition('the end of the agent', async () => agentProcesses().length === 0)
+      const entry = readFileSync(path('home/.config/autostart/askee.desktop'), 'utf8')
+      start(...[...(/^Exec=.*/m.exec(entry)?.[0] ?? '').matchAll(/"(.*?)"/g)].map(([, word = '']) => word))
+      await waitForCondition('the agent', async () => (await state()) !== undefined)
+      expect(await live()).not.toEqual([])
+      expect(await page.evaluate('1')).toBeUndefined()
+    })
 
-  it('DSK-4 announces an expiry, and continues from the notification', async () => {
-    machine.run('dunstctl', 'close-all')
-    const { link } = await invite('Star Count', { lifetimeMs: 60_000, maxRenewals: 0 })
-    start(path('app/askee-desktop'), link)
-    await shows('“Star Count” asks', 'review-link')
-    await click('Agree')
-    await closePrompt()
-    const counting = async () => (await live()).filter(({ name }) => name === 'Star Count')
-    await waitForCondition('the expiry', async () => (await counting()).length === 0)
-    await notified('expired-notification')
-    machine.run('dunstctl', 'action')
-    await shows('has expired', 'expired')
-    // With the earlier warning, two notifications may be open, and the lower one would take the click.
-    machine.run('dunstctl', 'close-all')
-    await click('Keep helping until')
-    await waitForCondition('the new consent', async () => (await counting()).length === 1)
-    await closePrompt()
-  })
+    it('DSK-4 announces an expiry, and continues from the notification', async () => {
+      machine.run('dunstctl', 'close-all')
+      const { link } = await invite('Star Count', { lifetimeMs: 60_000, maxRenewals: 0 })
+      start(path('app/askee-desktop'), link)
+      await shows('“Star Count” asks', 'review-link')
+      await click('Agree')
+      await closePrompt()
+      const counting = async () => (await live()).filter(({ name }) => name === 'Star Count')
+      await waitForCondition('the expiry', async () => (await counting()).length === 0)
+      await notified('expired-notification')
+      machine.run('dunstctl', 'action')
+      await shows('has expired', 'expired')
+      // With the earlier warning, two notifications may be open, and the lower one would take the click.
+      machine.run('dunstctl', 'close-all')
+      await click('Keep helping until')
+      await waitForCondition('the new consent', async () => (await counting()).length === 1)
+      await closePrompt()
+    })
 
-  it('DSK-4 restarts itself after an upgrade, and quits with the agent', async () => {
-    const [before = ''] = appProcesses()
-    const manifest = path('app/resources/app/package.json')
-    writeFileSync(
-      manifest,
-      JSON.stringify({ ...JSON.parse(readFileSync(manifest, 'utf8')), version: '99.0.0' }),
-    )
-    await waitForCondition(
-      'the new app',
-      async () => appProcesses().length > 1 && !appProcesses().includes(before),
-    )
-    await menu.choose(['Quit'])
-    await waitForCondition(
-      'the end of both',
-      async () => appProcesses().length + agentProcesses().length === 0,
-    )
-    expect(existsSync(path('home/.config/autostart/askee.desktop'))).toBe(true)
-  })
+    it('DSK-4 restarts itself after an upgrade, and quits with the agent', async () => {
+      const [before = ''] = appProcesses()
+      const manifest = path('app/resources/app/package.json')
+      writeFileSync(
+        manifest,
+        JSON.stringify({ ...JSON.parse(readFileSync(manifest, 'utf8')), version: '99.0.0' }),
+      )
+      await waitForCondition(
+        'the new app',
+        async () => appProcesses().length > 1 && !appProcesses().includes(before),
+      )
+      await menu.choose(['Quit'])
+      await waitForCondition(
+        'the end of both',
+        async () => appProcesses().length + agentProcesses().length === 0,
+      )
+      expect(existsSync(path('home/.config/autostart/askee.desktop'))).toBe(true)
+    })
 
-  it('DSK-1 starts with a link, and shows all terms in the main window', async () => {
-    const { link } = await invite('Moth Watch')
-    start(path('app/askee-desktop'), link)
-    await shows('“Moth Watch” asks', 'review-at-start')
-    await click('All terms')
-    await waitForCondition('the main window', async () => (await page.evaluate('innerWidth > 1000')) === true)
-    await shows('Moth Watch', 'all-terms')
-  })
+    it('DSK-1 starts with a link, and shows all terms in the main window', async () => {
+      const { link } = await invite('Moth Watch')
+      start(path('app/askee-desktop'), link)
+      await shows('“Moth Watch” asks', 'review-at-start')
+      await click('All terms')
+      await waitForCondition(
+        'the main window',
+        async () => (await page.evaluate('innerWidth > 1000')) === true,
+      )
+      await shows('Moth Watch', 'all-terms')
+    })
 
-  it('DSK-4 stays off after the signal of a log-out', async () => {
-    await signalApp('TERM')
-    await appEnds()
-  })
+    it('DSK-4 stays off after the signal of a log-out', async () => {
+      await signalApp('TERM')
+      await appEnds()
+    })
 
-  it('DSK-4 stays off after the fourth crash in a row', async () => {
-    start(path('app/askee-desktop'), '--hidden')
-    for (const crashes of [0, 1, 2, 3]) await signalApp('KILL', crashes)
-    await appEnds()
-  })
+    it('DSK-4 stays off after the fourth crash in a row', async () => {
+      start(path('app/askee-desktop'), '--hidden')
+      for (const crashes of [0, 1, 2, 3]) await signalApp('KILL', crashes)
+      await appEnds()
+    })
 
-  it('DSK-4 stays off when it is killed after its removal', async () => {
-    start(path('app/askee-desktop'), '--hidden')
-    await findWatchdog(0)
-    renameSync(path('app/askee-desktop'), path('app/removed'))
-    await signalApp('KILL')
-    await appEnds()
-    renameSync(path('app/removed'), path('app/askee-desktop'))
-  })
+    it('DSK-4 stays off when it is killed after its removal', async () => {
+      start(path('app/askee-desktop'), '--hidden')
+      await findWatchdog(0)
+      renameSync(path('app/askee-desktop'), path('app/removed'))
+      await signalApp('KILL')
+      await appEnds()
+      renameSync(path('app/removed'), path('app/askee-desktop'))
+    })
 
-  it('DSK-4 stays off, and starts no agent, when a log-out ends the display', async () => {
-    start(path('app/askee-desktop'), '--hidden')
-    await findWatchdog(0)
-    await client().stop()
-    await waitForCondition('the end of the agent', async () => agentProcesses().length === 0)
-    machine.run('kill', ...machine.findProcesses('^Xvfb'))
-    await appEnds()
-    expect(agentProcesses()).toEqual([])
+    it('DSK-4 stays off, and starts no agent, when a log-out ends the display', async () => {
+      start(path('app/askee-desktop'), '--hidden')
+      await findWatchdog(0)
+      await client().stop()
+      await waitForCondition('the end of the agent', async () => agentProcesses().length === 0)
+      machine.run('kill', ...machine.findProcesses('^Xvfb'))
+      await appEnds()
+      expect(agentProcesses()).toEqual([])
+    })
   })
 })

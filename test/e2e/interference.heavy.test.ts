@@ -3,11 +3,11 @@ import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import type { InterferenceCondition } from '../../packages/scenarios/src/interference/conditions.ts'
 import type { MeasuredInterference } from '../../packages/scenarios/src/interference/measure.ts'
+import { recordFigure } from '../bench/record-figure.ts'
 import { startAskee, waitForCommandExit } from './askee.ts'
 import { waitForCondition } from './mesh.ts'
 
 const MAIN = fileURLToPath(new URL('../../apps/cli/bin/askee.js', import.meta.url))
-const QUICK_MS = 180_000
 /** CPU use at which tasks count as running, as a percentage of all cores. */
 const BUSY = 20
 const IDLE = 5
@@ -23,7 +23,7 @@ describe.skipIf(process.platform !== 'linux')('askee interference measure --quic
   }) => {
     const begun = performance.now()
     const { stdout } = await waitForCommandExit(startAskee(['interference', 'measure', '--quick', '--json']))
-    expect(performance.now() - begun).toBeLessThan(QUICK_MS)
+    recordFigure('GOV-6', (performance.now() - begun) / 1000)
     const { verdict, reason, conditions, autogroup } = JSON.parse(stdout) as MeasuredInterference
     const seen = conditions.map(({ rows, ...one }) => ({
       ...one,

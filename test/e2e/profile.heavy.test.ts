@@ -8,6 +8,7 @@ afterEach(() => mesh.stop())
 
 describe('askee profile', () => {
   it('PRO-1 GOV-2 reports the hardware, the presence sensors and the task speed without an agent', async () => {
+    const begun = performance.now()
     const { code, stdout, stderr } = await askee(['profile', '--json', '--data', '/nowhere'], { DISPLAY: '' })
     expect([code, stderr]).toEqual([0, ''])
     const profile = JSON.parse(stdout)
@@ -19,10 +20,10 @@ describe('askee profile', () => {
     })
     const { signals, speed } = profile
     if (process.platform === 'linux') expect(signals.sources).toMatchObject([{ name: 'logind' }])
-    // The task uses about 11 billion fuel, which takes between 10 ms and a minute on any machine.
+    // The task uses about 11 billion fuel, which takes more than 10 ms on any machine.
     expect(speed.fuelPerSecond * speed.seconds).toBeGreaterThan(9e9)
     expect(speed.seconds).toBeGreaterThan(0.01)
-    expect(speed.seconds).toBeLessThan(60)
+    expect(speed.seconds).toBeLessThan((performance.now() - begun) / 1000)
   })
 
   it('PRO-1 CLI-1 prints the running agent’s profile, measured with the engine that this agent uses', async () => {

@@ -5,6 +5,7 @@ import type { Page } from 'playwright-core'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { raiseSandboxPriority } from '../../packages/sandbox/test/support/sandbox-priority.ts'
 import { DOMAIN } from '../../packages/server/test/support.ts'
+import { recordFigure } from '../bench/record-figure.ts'
 import { grantTestConsent } from '../e2e/mesh.ts'
 import { BROWSERS, launchBrowser } from './launch.ts'
 import { createFixture, invite, PURPOSE, runLua, startServer, tcpAddresses } from './project.ts'
@@ -73,7 +74,7 @@ describe.each(BROWSERS)('%s', (browser) => {
     await expect.poll(async () => (await server.client.volunteers()).totals.states['consent-ended']).toBe(1)
   })
 
-  it('DSK-3 starts its first task within ten seconds, and reports its speed', async () => {
+  it('DSK-3 starts its first task, and reports its speed', async () => {
     const mesh = createFixture()
     onTestFinished(raiseSandboxPriority())
     const server = await startServer(mesh)
@@ -85,7 +86,7 @@ describe.each(BROWSERS)('%s', (browser) => {
     await page.goto(url)
     await agree(page)
     await waitForHeadline(page, 'This tab is computing')
-    const start = (performance.now() - opened) / 1000
+    recordFigure('DSK-3', (performance.now() - opened) / 1000)
     await first
 
     const measure = () => timeCampaign(server.client, () => runLua(mesh, { millions: TIMED_MILLIONS }))
@@ -95,10 +96,7 @@ describe.each(BROWSERS)('%s', (browser) => {
     await grantTestConsent(await mesh.host('agent', direct), server, { purpose: PURPOSE })
     await runLua(mesh, {})
     const inAgent = await measure()
-    console.log(
-      `${browser}: first task after ${start.toFixed(1)} s; one Lua task takes ${inTab.toFixed(1)} s, on an agent ${inAgent.toFixed(1)} s`,
-    )
-    expect(start).toBeLessThan(10)
+    console.log(`${browser}: one Lua task takes ${inTab.toFixed(1)} s, on an agent ${inAgent.toFixed(1)} s`)
   })
 
   it('WSM-5 resumes a task after a reload, finishes it hidden, and delivers it from the next tab', async () => {

@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url'
 import type { ControlClient } from '@askee/client'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { locateBundledCommand } from '../../apps/desktop/src/agent/command.ts'
+import { recordFigure } from '../bench/record-figure.ts'
 import { AppPageDriver } from '../desktop/page.ts'
 import {
   AgentMeshFixture,
@@ -208,7 +209,7 @@ describe('the Windows app under Wine', () => {
     await shows(/Nobody may use/, 'restarted')
   })
 
-  it('GOV-2 freezes a task within 250 ms of mouse input, and resumes the same task afterwards', async () => {
+  it('GOV-2 freezes a task at mouse input, and resumes the same task afterwards', async () => {
     // With a lower share, the task would often be paused already when the input comes.
     await acceptInvitation('Second School', 100)
     await startEndlessTask()
@@ -220,9 +221,8 @@ describe('the Windows app under Wine', () => {
         cwd: join(APP, 'resources/askee/node_modules/askee'),
       })
       const delay = (await stopped) - Number(mouse.output().stdout)
-      process.stdout.write(`frozen ${delay} ms after the input\n`)
+      recordFigure('GOV-2', delay)
       expect(delay).toBeGreaterThan(-SAMPLING_MS - TICK_MS)
-      expect(delay).toBeLessThan(250)
       await expect.poll(state).toBe('waiting')
       takeScreenshot('frozen')
       mouse.child.kill()
