@@ -8,8 +8,12 @@ import { fileURLToPath } from 'node:url'
 const RELEASED = 'a6873c7'
 /** Commit of the second release, the first to run WASI programs. */
 export const SECOND_RELEASE_COMMIT = 'e031970'
-/** Commits of the third release, the last that is numbered 0.1.0, and of 0.2.0. */
-export const RECENT_RELEASES = { 'the third release': '5ffb351b', '0.2.0': '4a1aef72' } as const
+/** Commits of the third release, the last that is numbered 0.1.0, and of those after it. */
+export const RECENT_RELEASES = {
+  'the third release': '5ffb351b',
+  '0.2.0': '4a1aef72',
+  '0.3.0': '5bd05d41',
+} as const
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))
 
 export interface ReleasedVersion {

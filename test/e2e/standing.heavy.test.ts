@@ -7,7 +7,7 @@ import { describeWorkState, getMessages } from '../../apps/dashboard/src/i18n/al
 import { findAccessibilityViolations, isChromiumInstalled, openChromium } from './browser/chromium.ts'
 import { openDashboardPage, saveScreenshot } from './browser/window.ts'
 import { AgentMeshFixture, type InProcessAgent } from './mesh.ts'
-import { buildReleasedVersion, releasedVersionSkipReason } from './released.ts'
+import { buildReleasedVersion, RECENT_RELEASES, releasedVersionSkipReason } from './released.ts'
 
 const TERMS = { name: 'Reef Atlas', purpose: 'Map reefs', kinds: ['scientific-compute' as const] }
 const mesh = new AgentMeshFixture()
@@ -136,7 +136,7 @@ it.skipIf(!isChromiumInstalled)('TRU-7 both windows and the tray show a quaranti
 
 describe.skipIf(releasedVersionSkipReason() !== undefined)('version 0.3.0', () => {
   it('CON-9 PER-7 works as either peer, and its duplicates end and its members move', async () => {
-    const released = buildReleasedVersion('5bd05d41')
+    const released = buildReleasedVersion(RECENT_RELEASES['0.3.0'])
     try {
       let project: InProcessAgent = await mesh.start('old-project', [], [], released.main)
       let old: InProcessAgent = await mesh.start('old-machine', [], [], released.main)
