@@ -14,14 +14,14 @@ const MOCKING = globSync('{apps,packages}/*/test/**/*.test.ts', { cwd: import.me
 /** Test files that need a process of their own. The keychain library keeps its first bus address until the process ends. */
 const ISOLATED = [...MOCKING, 'packages/keys/test/{device-key,no-keychain}.test.ts']
 /**
- * Test files that take more than ten seconds each. Plain `npm test` and CI skip them; `npm test -- --heavy` and `npx vitest` run
- * them.
+ * Test files that take more than ten seconds each, and whose mechanism another test covers in CI. Plain `npm test` and CI skip
+ * them; `npm test -- --heavy` and `npx vitest` run them.
  */
 const SLOW = [
   'apps/agent/test/features/recovery/{leader-lease,service}.test.ts',
   'apps/agent/test/features/trust/trust.test.ts',
   'apps/cli/test/{agent-stop,io-errors}.test.ts',
-  'packages/network/test/{gossip,peers,relay-capacity,relay-failover}.test.ts',
+  'packages/network/test/{peers,relay-capacity}.test.ts',
   'packages/sandbox/test/{portable,warm-runners}.test.ts',
   'packages/simulator/test/{light-model,week}.test.ts',
   'packages/trust/test/resistance.test.ts',

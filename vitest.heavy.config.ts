@@ -3,8 +3,10 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node'
 
 /** The heavy tests that CI runs. `npm run test:long` runs all others. */
 const IN_CI = [
+  'apps/cli/test/fortran.heavy.test.ts',
   'packages/sandbox/test/{acceptance,cross-engine}.heavy.test.ts',
-  'test/e2e/{protocol-vectors,released,released-upgrade,restart,revoke,tab}.heavy.test.ts',
+  'test/desktop/tray.heavy.test.ts',
+  'test/e2e/{protocol-vectors,recovery,released,released-upgrade,restart,revoke,simulate-design,tab}.heavy.test.ts',
   'test/fuzz/seeds.heavy.test.ts',
   'test/specs/{machines,traces}.heavy.test.ts',
 ]
@@ -27,6 +29,7 @@ const ALONE = [
 const FIRST = [
   'test/fuzz/known-faults',
   'test/fuzz/seeds',
+  'apps/cli/test/fortran',
   'test/internet/internet',
   'test/bench/smoke',
   'test/e2e/faults',

@@ -1,5 +1,5 @@
 import { globSync, readFileSync } from 'node:fs'
-import { DESIGN_STEPS, type DesignStepView } from '@askee/client'
+import type { DesignStepView } from '@askee/client'
 import { describe, expect, it } from 'vitest'
 import { freshBundle } from '../../apps/cli/bin/bundle.js'
 import { askee } from './askee.ts'
@@ -93,12 +93,6 @@ function mutate(edits: readonly Edit[]): Record<string, string> {
 }
 
 describe('npm run simulate', () => {
-  it('SIM-4 shows every mechanism of the design', async () => {
-    const { code, stdout } = await askee(['simulate', '--design-by-default'], mutate([]))
-    expect(stdout.match(/(?<=^✓ )\w+/gm), stdout).toEqual(DESIGN_STEPS)
-    expect(code).toBe(0)
-  })
-
   it('SIM-1 runs the workloads instead if it is given an option', async () => {
     const { code, stdout } = await askee([
       'simulate',

@@ -1,0 +1,9 @@
+import { DESIGN_STEPS } from '@askee/client'
+import { expect, it } from 'vitest'
+import { askee } from './askee.ts'
+
+it('SIM-4 npm run simulate shows every mechanism of the design', async () => {
+  const { code, stdout } = await askee(['simulate', '--design-by-default'])
+  expect(stdout.match(/(?<=^✓ )\w+/gm), stdout).toEqual(DESIGN_STEPS)
+  expect(code).toBe(0)
+})
