@@ -1,5 +1,6 @@
 /** Reads the language files, and derives the types of their messages. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { relative, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type MessageFormatElement, parse, TYPE } from '@formatjs/icu-messageformat-parser'
 import { LANGUAGES } from '../src/i18n/languages.ts'
@@ -44,29 +45,46 @@ export function argumentsOf(message: string): Map<string, string> {
   return types
 }
 
-function typeOf(node: CatalogNode, indent: string): string {
-  if (typeof node === 'string') {
-    const parameters = [...argumentsOf(node)].sort().map(([name, type]) => `${name}: ${type}`)
-    if (parameters.length === 0) return 'string'
-    return `(${parameters.length === 1 ? parameters[0] : `values: { ${parameters.join('; ')} }`}) => string`
+/** Returns the type of a message or a group of messages, or undefined if `MessagesOf` derives it from the JSON. */
+function signatureOf(node: CatalogNode, indent: string): string | undefined {
+  if (typeof node === 'string' || Array.isArray(node)) {
+    const type = typeOf(node)
+    return type === 'string' || type === '[string, string]' ? undefined : type
   }
-  if (Array.isArray(node)) return `[${node.map((child) => typeOf(child, indent)).join(', ')}]`
-  const inner = `${indent}  `
-  const entries = Object.entries(node).map(([key, child]) => [key, typeOf(child, inner)] as const)
   // Keys such as `rules/hours` are codes from the agent, which has more codes than the catalog.
-  if (entries.some(([key]) => /[./]/.test(key)))
-    return `Record<string, ${[...new Set(entries.map(([, type]) => (type.includes('=>') ? `(${type})` : type)))].join(' | ')}>`
-  const lines = entries.map(([key, type]) => `${inner}${key.includes('-') ? `'${key}'` : key}: ${type}\n`)
-  return `{\n${lines.join('')}${indent}}`
+  if (Object.keys(node).some((key) => /[./]/.test(key))) {
+    const types = [...new Set(Object.values(node).map(typeOf))]
+    return `Record<string, ${types.map((type) => (type.includes('=>') ? `(${type})` : type)).join(' | ')}>`
+  }
+  const inner = `${indent}  `
+  const lines = Object.entries(node).flatMap(([key, child]) => {
+    const type = signatureOf(child, inner)
+    return type === undefined ? [] : `${inner}${key.includes('-') ? `'${key}'` : key}: ${type}\n`
+  })
+  return lines.length === 0 ? undefined : `{\n${lines.join('')}${indent}}`
+}
+
+/** Returns the type of a message or an array of messages. */
+function typeOf(node: CatalogNode): string {
+  if (typeof node !== 'string') return `[${Object.values(node).map(typeOf).join(', ')}]`
+  const parameters = [...argumentsOf(node)].sort().map(([name, type]) => `${name}: ${type}`)
+  if (parameters.length === 0) return 'string'
+  return `(${parameters.length === 1 ? parameters[0] : `values: { ${parameters.join('; ')} }`}) => string`
 }
 
 /** Returns the path and the content of the file that declares the type of an area's messages. */
 function declareTypes(area: Area): [path: string, content: string] {
   const name = area.name.replace(/(?:^|-)(.)/g, (_, letter: string) => letter.toUpperCase())
-  const header = `// Generated from en/${area.name}.json by \`npm run messages\` in apps/dashboard.`
-  const type = typeOf(readCatalog([area], 'en'), '')
-  const content = `${header}\n// biome-ignore-all format: generated\nexport interface ${name}Messages ${type}\n`
-  return [`${area.folder}/types/${area.name}.ts`, content]
+  const catalog = relative(`${area.folder}/types`, `${source}i18n/catalog.ts`).replaceAll(sep, '/')
+  const signatures = signatureOf(readCatalog([area], 'en'), '') ?? 'unknown'
+  const lines = [
+    `// Generated from en/${area.name}.json by \`npm run messages\` in apps/dashboard.`,
+    '// biome-ignore-all format: generated',
+    `import type { MessagesOf } from '${catalog}'`,
+    `import type english from '../en/${area.name}.json'\n`,
+    `export type ${name}Messages = MessagesOf<typeof english, ${signatures}>\n`,
+  ]
+  return [`${area.folder}/types/${area.name}.ts`, lines.join('\n')]
 }
 
 /** Returns the module that imports the desktop app's messages in all languages, because that app downloads none. */

@@ -6,6 +6,19 @@ import { sanitizeForQuoting } from './sanitize.ts'
 /** The content of a language file: nested objects and arrays of messages in ICU MessageFormat. */
 export type Catalog = object
 
+/**
+ * The messages of an English language file. The type of `Json` has no argument names and no array lengths, so the generated
+ * `Signatures` list each entry that is not a plain string, a pair of them or a group with fixed keys.
+ */
+export type MessagesOf<Json, Signatures> = string extends keyof Signatures
+  ? Signatures
+  : Json extends string | string[]
+    ? unknown extends Signatures
+      ? PlainMessage<Json>
+      : Signatures
+    : { [Key in keyof Json]: MessagesOf<Json[Key], Key extends keyof Signatures ? Signatures[Key] : unknown> }
+type PlainMessage<Json> = Json extends string ? string : [string, string]
+
 type Arguments = Record<string, string | number | boolean>
 
 /**
