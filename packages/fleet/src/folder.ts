@@ -7,6 +7,7 @@ import {
   errorCode,
   errorText,
   type NodeId,
+  orUndefined,
   renameWithRetrySync,
   shellQuote,
   systemClock,
@@ -390,11 +391,7 @@ function writeReport(path: string, report: z.output<typeof lastReportSchema>): v
 }
 
 function readReport(path: string): z.output<typeof lastReportSchema> | undefined {
-  try {
-    return lastReportSchema.parse(JSON.parse(readFileSync(path, 'utf8')))
-  } catch {
-    return undefined
-  }
+  return orUndefined(() => lastReportSchema.parse(JSON.parse(readFileSync(path, 'utf8'))))
 }
 
 function writeJson(path: string, value: unknown): void {

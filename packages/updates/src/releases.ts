@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { Readable } from 'node:stream'
-import { type Clock, compareVersions, parse, type Timers } from '@askee/core'
+import { type Clock, compareVersions, orUndefined, parse, type Timers } from '@askee/core'
 import { writeDurably } from '@askee/store'
 import type { TargetFile } from '@tufjs/models'
 import { z } from 'zod'
@@ -107,11 +107,7 @@ function locationOf(root: string): string | undefined {
 
 /** Loads the metadata trusted so far. An unreadable file is ignored; signatures are still verified from the bundled root. */
 function loadTrusted(path: string): TrustedMetadata | undefined {
-  try {
-    return parse(JSON.parse(readFileSync(path, 'utf8')), trustedSchema)
-  } catch {
-    return undefined
-  }
+  return orUndefined(() => parse(JSON.parse(readFileSync(path, 'utf8')), trustedSchema))
 }
 
 function newestOf(targets: readonly TargetFile[]): Release {

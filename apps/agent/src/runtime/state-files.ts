@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs'
+import { orUndefined } from '@askee/core'
 import { type NodeContext, openStateFile } from '@askee/data-directory'
 import type { z } from 'zod'
 
@@ -20,9 +21,5 @@ export function openDisposableStateFile<S extends z.ZodType>(
 
 /** Reads a JSON file. Returns undefined if the file is missing, unreadable or does not match the schema. */
 export function readJsonFile<S extends z.ZodType>(path: string | URL, schema: S): z.output<S> | undefined {
-  try {
-    return schema.parse(JSON.parse(readFileSync(path, 'utf8')))
-  } catch {
-    return undefined
-  }
+  return orUndefined(() => schema.parse(JSON.parse(readFileSync(path, 'utf8'))))
 }

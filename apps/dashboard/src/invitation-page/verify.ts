@@ -1,4 +1,4 @@
-import { AskeeError, fromBase64, toHex, utf8 } from '@askee/core'
+import { AskeeError, fromBase64, orUndefined, toHex, utf8 } from '@askee/core'
 import { PROFILE_DOCUMENT, type Profile, profileSchema, toPictureDataUrl } from '@askee/projects/content'
 import { sha256 } from '@noble/hashes/sha2.js'
 import { base32 } from 'multiformats/bases/base32'
@@ -39,11 +39,9 @@ const extractSignedManifest = (link: string): string => LINK.exec(link)?.[1] ?? 
 
 /** The node whose page this is, even if its invitation has expired or was replaced. */
 export function findProject({ link, node }: PageData): string | undefined {
-  try {
-    return link === undefined ? node : verifyAndParseManifest(extractSignedManifest(link)).iss
-  } catch {
-    return undefined
-  }
+  return orUndefined(() =>
+    link === undefined ? node : verifyAndParseManifest(extractSignedManifest(link)).iss,
+  )
 }
 
 /**

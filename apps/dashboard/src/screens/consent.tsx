@@ -1,4 +1,5 @@
 import type { ConsentWithUsageView } from '@askee/client'
+import { orUndefined } from '@askee/core'
 import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
 import { useAgentQuery } from '../agent/connection.ts'
@@ -37,9 +38,5 @@ export function isAwaitingConsentDecision({ phase }: Pick<ConsentWithUsageView, 
 /** Verifies and parses a signed manifest. Returns undefined if `text` is null, malformed or wrongly signed. */
 function tryParseManifest(text: string | null): Manifest | undefined {
   if (text === null) return undefined
-  try {
-    return verifyAndParseManifest(text)
-  } catch {
-    return undefined
-  }
+  return orUndefined(() => verifyAndParseManifest(text))
 }

@@ -1,4 +1,4 @@
-import type { Timestamp } from '@askee/core'
+import { orUndefined, type Timestamp } from '@askee/core'
 import type { Database } from '@askee/store'
 import type { AuditLog } from '../log.ts'
 import { createEventLoopYielder, type EventLoopYielder, type YielderComponents } from '../yielder.ts'
@@ -50,7 +50,7 @@ export async function* scanRemovalEvents(
     const indices = page.all(next) as number[]
     for (const index of indices) {
       await yielder.spend(EVENT_UNITS)
-      const found = ignoreErrors(() => readRemoval(log, index))
+      const found = orUndefined(() => readRemoval(log, index))
       next = index + 1
       if (found === undefined) continue
       const { at, removal } = found
@@ -75,19 +75,11 @@ export async function listRemovals(components: RemovalListComponents): Promise<R
     let left = 0
     for (const position of expandRanges(removal.ranges)) {
       await yielder.spend(1)
-      if (typeof ignoreErrors(() => log.content(position)) === 'object') left++
+      if (typeof orUndefined(() => log.content(position)) === 'object') left++
     }
     const { kind, count, ranges } = removal
     const cause = kind === 'purged' ? removal.rule : `asked for in entry ${removal.request}`
     found.push({ index, at, kind, because: cause, count, positions: formatRanges(ranges), left })
   }
   return found
-}
-
-function ignoreErrors<T>(read: () => T): T | undefined {
-  try {
-    return read()
-  } catch {
-    return undefined
-  }
 }

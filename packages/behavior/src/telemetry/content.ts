@@ -1,3 +1,5 @@
+import { orUndefined } from '@askee/core'
+
 /** The JSON values parsed from some text, and the reason if parsing stopped early. */
 export interface ParsedJsonValues {
   readonly values: readonly unknown[]
@@ -64,11 +66,7 @@ function isTruncated(text: string): boolean {
 }
 
 function tryParse(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
+  return orUndefined(() => JSON.parse(text))
 }
 
 function syntaxErrorOf(text: string): string {

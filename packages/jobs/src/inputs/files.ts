@@ -1,6 +1,6 @@
 import { readdirSync, type Stats, statSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
-import { fileErrorReason } from '@askee/core'
+import { fileErrorReason, orUndefined } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import { createUnreadableFileError, usageError } from '../errors.ts'
 
@@ -17,11 +17,7 @@ export async function readFileArgument(path: string): Promise<Uint8Array> {
 
 /** Like `statSync`, but returns undefined for a path that is missing or inaccessible. */
 export function tryStat(path: string): Stats | undefined {
-  try {
-    return statSync(path, { throwIfNoEntry: false })
-  } catch {
-    return undefined
-  }
+  return orUndefined(() => statSync(path, { throwIfNoEntry: false }))
 }
 
 /** The names in a folder. @throws AskeeError `cli/usage` */

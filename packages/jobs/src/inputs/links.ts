@@ -1,6 +1,8 @@
 /** Finds symbolic links that would send volunteers more than the user named. */
+
 import { lstatSync, realpathSync } from 'node:fs'
 import { dirname, join, relative, resolve, sep } from 'node:path'
+import { orUndefined } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import { usageError } from '../errors.ts'
 import { type JobContext, warning } from '../events.ts'
@@ -87,9 +89,5 @@ function isWithin(path: string, paths: ReadonlySet<string>): boolean {
 
 /** Returns undefined for a missing file or a broken link, which is reported when it is read. */
 export function tryRealPath(path: string): string | undefined {
-  try {
-    return realpathSync.native(path)
-  } catch {
-    return undefined
-  }
+  return orUndefined(() => realpathSync.native(path))
 }

@@ -1,6 +1,6 @@
 import { appendFileSync, closeSync, existsSync, mkdirSync, openSync, readFileSync, readSync } from 'node:fs'
 import { join, sep } from 'node:path'
-import { fileErrorReason } from '@askee/core'
+import { fileErrorReason, orUndefined } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import { z } from 'zod'
 import { usageError } from '../errors.ts'
@@ -191,9 +191,5 @@ function createLog(directory: string): void {
 }
 
 function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
+  return orUndefined(() => JSON.parse(text))
 }

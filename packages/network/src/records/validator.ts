@@ -1,4 +1,4 @@
-import type { Clock } from '@askee/core'
+import { type Clock, orUndefined } from '@askee/core'
 import type { KadDHTInit } from '@libp2p/kad-dht'
 import { DHT_NAMESPACE } from '../defaults.ts'
 import { decodeRecord, type StoredRecord, selectNewestRecord } from './codec.ts'
@@ -23,9 +23,5 @@ export function createRecordValidators(clock: Clock): Required<Pick<KadDHTInit, 
 
 /** Decodes and verifies a record. Returns undefined if it is invalid. */
 export function tryDecodeRecord(key: Uint8Array, value: Uint8Array, clock: Clock): StoredRecord | undefined {
-  try {
-    return decodeRecord(key, value, clock.now())
-  } catch {
-    return undefined
-  }
+  return orUndefined(() => decodeRecord(key, value, clock.now()))
 }

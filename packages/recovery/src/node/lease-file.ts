@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { uptime } from 'node:os'
-import type { Milliseconds } from '@askee/core'
+import { type Milliseconds, orUndefined } from '@askee/core'
 import { openStateFile, type StateFile } from '@askee/data-directory'
 import { z } from 'zod'
 import { appointmentSchema } from '../control-records.ts'
@@ -30,9 +30,5 @@ export function timeSinceBoot(): Milliseconds {
 
 /** The ID of the current boot, or undefined if the system provides none. */
 export function bootId(): string | undefined {
-  try {
-    return readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()
-  } catch {
-    return undefined
-  }
+  return orUndefined(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim())
 }

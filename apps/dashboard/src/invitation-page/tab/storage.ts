@@ -1,4 +1,5 @@
 /** Everything that a tab stores for one requester has one name: its settings, its folder and its lock. */
+import { orUndefined } from '@askee/core'
 import { z } from 'zod'
 
 const PREFIX = 'askee-tab-'
@@ -38,11 +39,7 @@ export function listStorageNames(): string[] {
 }
 
 export function readSettings(name: string): TabSettings | undefined {
-  try {
-    return settingsSchema.parse(JSON.parse(localStorage.getItem(name) ?? ''))
-  } catch {
-    return undefined
-  }
+  return orUndefined(() => settingsSchema.parse(JSON.parse(localStorage.getItem(name) ?? '')))
 }
 
 export function writeSettings(name: string, settings: TabSettings): void {
