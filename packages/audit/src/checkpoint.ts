@@ -8,7 +8,7 @@ import {
   toBase64,
   utf8,
 } from '@askee/core'
-import { publicKeyFromNodeId, verifySignature } from '@askee/keys'
+import { isNodeId, publicKeyFromNodeId, verifySignature } from '@askee/keys'
 import type { Hash } from './merkle.ts'
 
 /** Maximum length of a checkpoint's text, including all its signature lines. */
@@ -165,13 +165,7 @@ function keyHash(name: string, kind: number, publicKey: Uint8Array): Uint8Array 
 
 function nodeOf(origin: string): NodeId | undefined {
   const id = origin.slice(ORIGIN_PREFIX.length)
-  try {
-    if (!origin.startsWith(ORIGIN_PREFIX)) return undefined
-    publicKeyFromNodeId(id)
-    return id as NodeId
-  } catch {
-    return undefined
-  }
+  return origin.startsWith(ORIGIN_PREFIX) && isNodeId(id) ? id : undefined
 }
 
 function malformed(expected: string): AskeeError {

@@ -8,7 +8,7 @@ import {
   type NodeId,
 } from '@askee/core'
 import { hexId } from '@askee/core/schemas'
-import { publicKeyFromNodeId } from '@askee/keys'
+import { isNodeId } from '@askee/keys'
 import { isTrapCode, type TrapCode } from '@askee/wasm'
 import { z } from 'zod'
 
@@ -24,15 +24,7 @@ export const trapCodeField = z.custom<TrapCode | null>(
   'expected a trap code or null',
 )
 export const errorCodeField = z.string().refine(isErrorCode, 'expected a code')
-export const nodeIdField = z.custom<NodeId>((value) => {
-  if (typeof value !== 'string') return false
-  try {
-    publicKeyFromNodeId(value)
-    return true
-  } catch {
-    return false
-  }
-}, 'expected a node id')
+export const nodeIdField = z.custom<NodeId>(isNodeId, 'expected a node id')
 
 /** A fuel amount. dag-cbor decodes small integers as numbers and large ones as bigints; both become a bigint. */
 export const fuelField = z

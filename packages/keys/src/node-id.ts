@@ -1,4 +1,4 @@
-import { AskeeError, concat, type NodeId } from '@askee/core'
+import { AskeeError, concat, type NodeId, orUndefined } from '@askee/core'
 import { base58btc } from 'multiformats/bases/base58'
 import { orFail } from './errors.ts'
 
@@ -28,4 +28,8 @@ export function publicKeyFromNodeId(nodeId: string): Uint8Array {
   const fits = bytes.byteLength === PREFIX.byteLength + 32 && PREFIX.every((byte, i) => bytes[i] === byte)
   if (!fits) throw new AskeeError('keys/node-id', 'expected the peer id of an Ed25519 key (12D3KooW…)')
   return bytes.subarray(PREFIX.byteLength)
+}
+
+export function isNodeId(value: unknown): value is NodeId {
+  return typeof value === 'string' && orUndefined(() => publicKeyFromNodeId(value)) !== undefined
 }

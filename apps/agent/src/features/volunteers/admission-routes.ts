@@ -8,7 +8,7 @@ import type { Requester, Worker } from '@askee/compute'
 import type { ConsentRegistry } from '@askee/consent'
 import { AskeeError, type Mesh, type NodeId } from '@askee/core'
 import { parseFleetRoot } from '@askee/fleet/member-certificate'
-import { publicKeyFromNodeId } from '@askee/keys'
+import { isNodeId } from '@askee/keys'
 import type { TrustStore } from '@askee/trust'
 import type { RouteHandlers } from '../../http/register-routes.ts'
 import type { MachineCredentials } from '../compute/credentials.ts'
@@ -88,13 +88,4 @@ function findVolunteer({ requester, roster }: AdmissionComponents, text: string)
     'admission/ambiguous-volunteer',
     `${others.length + 1} volunteers match ${text}: give the whole id`,
   )
-}
-
-function isNodeId(text: string): text is NodeId {
-  try {
-    publicKeyFromNodeId(text)
-    return true
-  } catch {
-    return false
-  }
 }

@@ -102,7 +102,8 @@ async function ownReview(client: ControlClient, options: GrantOptions): Promise<
   if (requester === undefined || purpose === undefined || kinds === undefined) {
     throw usageError('without --manifest give --requester, --purpose and --kinds')
   }
-  if (!(await isNodeId(requester))) {
+  const { isNodeId } = await import('@askee/keys')
+  if (!isNodeId(requester)) {
     throw usageError(
       `--requester: ${requester} is not a node id (12D3KooW…). The requester finds theirs with: askee status --id`,
     )
@@ -128,15 +129,6 @@ async function manifestReview(client: ControlClient, file: string, options: Gran
     ...(options.purpose === undefined ? {} : { purposes: options.purpose }),
   })
   return { ...question, grant: (textDigest) => client.agree(id, textDigest) }
-}
-
-async function isNodeId(text: string): Promise<boolean> {
-  const { publicKeyFromNodeId } = await import('@askee/keys')
-  try {
-    return publicKeyFromNodeId(text).byteLength > 0
-  } catch {
-    return false
-  }
 }
 
 const INVALID_MANIFEST_CODES = ['consent/malformed', 'consent/signature', 'consent/type', 'consent/header']
