@@ -29,6 +29,7 @@ import {
   createExecutorOption,
   createIntegerParser,
   createMultiaddrParser,
+  createNetworkKindOption,
   defaultDataDirectory,
 } from './options.ts'
 
@@ -74,11 +75,7 @@ export function addAgentOptions(command: Command): Command {
       '--control <socket>',
       'unix socket of the control API (default: control.sock in the data directory)',
     )
-    .addOption(
-      new Option('--network <kind>', 'local: accept private addresses of peers')
-        .choices(['local', 'public'])
-        .default('public'),
-    )
+    .addOption(createNetworkKindOption())
     .option('--no-mdns', 'do not look for peers on the local network')
     .option('--relay', 'help nodes behind routers reach each other: for machines with a public address')
     .option(

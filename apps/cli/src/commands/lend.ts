@@ -22,7 +22,7 @@ import { askForAgreement, buildConsentPrompt } from './consent/agreement.ts'
 import { resolveInvitation } from './join.ts'
 import { ADMISSION_REASONS } from './join-admission.ts'
 import { detectSlotLimits, openRuntimeCache } from './lend-allocation.ts'
-import { createExecutorOption, createIntegerParser } from './options.ts'
+import { createExecutorOption, createIntegerParser, createNetworkKindOption } from './options.ts'
 
 /** The memory that the agent itself needs. Tasks get the rest. */
 const AGENT_BYTES = 256 * MIB
@@ -59,11 +59,7 @@ export function createLendCommand(): Command {
       "memory of the node and its tasks (default: the job's)",
       createIntegerParser(1, 2 ** 24),
     )
-    .addOption(
-      new Option('--network <kind>', 'local: accept private addresses of peers')
-        .choices(['local', 'public'])
-        .default('public'),
-    )
+    .addOption(createNetworkKindOption())
     .addOption(createExecutorOption())
     .action((invitation: string, options: LendOptions) =>
       // libp2p leaves timers that would keep the process alive. The error is reported first.

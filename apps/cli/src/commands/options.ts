@@ -124,3 +124,9 @@ export function createExecutorOption(): Option {
     .choices(['best', 'native', 'v8', 'portable'] satisfies ExecutorPolicy[])
     .default('best')
 }
+
+export function createNetworkKindOption(): Option {
+  return new Option('--network <kind>', 'local: accept private addresses of peers')
+    .choices(['local', 'public'])
+    .default('public')
+}
