@@ -1,7 +1,6 @@
 import type { Timestamp } from '@askee/core'
 import { DAY } from '@askee/core/units'
 
-/** Number of daily backups to retain. */
 export const RETAINED_DAILY_BACKUPS = 7
 
 /**

@@ -150,7 +150,6 @@ export interface TaskResourceUsage {
   readonly peakMemoryBytes: number
 }
 
-/** One running task. */
 export interface RunningTaskHandle {
   /** Resolves when the task ends, and never rejects. */
   readonly outcome: Promise<ExecutionOutcome>

@@ -28,7 +28,6 @@ export function findOrInsertStep(steps: WindowStepEvents[], at: number): WindowS
   return made
 }
 
-/** The event totals of one window. */
 export interface WindowEventTotals {
   readonly events: number
   readonly failed: number

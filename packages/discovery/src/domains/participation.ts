@@ -24,7 +24,6 @@ export const MAX_AHEAD_MS = 3_600_000
 export const PARTICIPANT_CAPABILITIES = ['volunteer', 'requester'] as const
 export type ParticipantCapability = (typeof PARTICIPANT_CAPABILITIES)[number]
 
-/** A verified participation line. */
 export interface VerifiedParticipationLine {
   readonly domain: string
   /** The node that signed the line. A node ID contains the node's public key. */

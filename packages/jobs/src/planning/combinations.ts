@@ -43,7 +43,6 @@ export interface JobOptions extends InputOptions, TableOptions {
   readonly placeholder: string
 }
 
-/** The value of one parameter. */
 export interface ParameterValue {
   readonly text: string
   /** The file or folder that the text names, as an absolute path. */

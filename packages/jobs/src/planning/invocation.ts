@@ -39,7 +39,6 @@ export interface TaskCommandBuilderInit {
   readonly context: JobContext
 }
 
-/** The command of one task. */
 export interface TaskCommand {
   /** The arguments that follow the program or script. */
   readonly args: readonly string[]

@@ -10,7 +10,6 @@ export interface RestoreDrillInput {
   readonly directory: string
 }
 
-/** The result of a restore drill. */
 export interface RestoreDrillReport {
   /** The time of the tested backup, or null if none was found. */
   readonly backup: number | null
