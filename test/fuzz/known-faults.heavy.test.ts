@@ -16,6 +16,13 @@ const FOUND_BY: Record<string, string> = {
 /** The faults that CI's 150 seeds must find. */
 const FOUND_IN_CI = ['one-vote-suffices', 'no-audits', 'one-lease-for-each-volunteer']
 
+/** The seed that last found each fault. It is tried first, which saves minutes until a change of the scheduler outdates it. */
+const LAST_FOUND_AT: Record<string, number> = {
+  'one-vote-suffices': 16,
+  'no-audits': 143,
+  'one-lease-for-each-volunteer': 108,
+}
+
 async function fuzz(...args: readonly string[]) {
   return waitForCommandExit(spawn(process.execPath, ['test/fuzz/main.ts', ...args]))
 }
@@ -25,8 +32,9 @@ describe.skipIf(releasedVersionSkipReason())('the fuzzer', () => {
     const limit = FOUND_IN_CI.includes(fault)
       ? ['--seeds', '150']
       : ['--profile', FOUND_BY[fault] ?? 'small', '--seeds', '500']
-    const seeds = ['--from', '1', ...limit]
-    const { stdout } = await fuzz('--put-back', fault, ...seeds, '--jobs', '1')
+    const search = (...seeds: string[]) => fuzz('--put-back', fault, ...seeds, '--jobs', '1')
+    const shortcut = await search('--from', `${LAST_FOUND_AT[fault] ?? 1}`, '--seeds', '1')
+    const { stdout } = shortcut.code === 0 ? await search('--from', '1', ...limit) : shortcut
     const [, seed = ''] = /^seed (\d+) failed/m.exec(stdout) ?? []
     expect(seed, stdout).not.toBe('')
     console.log(`${fault}: found by seed ${seed}`)
