@@ -98,7 +98,7 @@ export function judgeInterference(
   return { verdict: reason === null ? verdict : 'inconclusive', reason, limit: LIMIT, conditions }
 }
 
-/** The workloads whose intervals are too wide for a verdict. None if more rounds cannot change the overall verdict. */
+/** The workloads whose intervals are too wide for a verdict. None once there is an overall verdict. */
 export function listUndecided({ verdict, conditions }: InterferenceReport): ForegroundWorkload[] {
   const rows = conditions.flatMap((one) =>
     CONDITIONS_UNDER_DEFAULT_RULES.some((name) => name === one.condition) ? one.rows : [],
