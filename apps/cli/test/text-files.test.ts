@@ -2,10 +2,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseDomainName } from '@askee/discovery'
+import { renderQrPng } from '@askee/discovery/pictures'
 import { normalizePageUrl } from '@askee/projects/page-address'
 import { Command } from 'commander'
 import { expect, it } from 'vitest'
 import { readTextArgument } from '../src/commands/files.ts'
+import { toPolicyLink } from '../src/commands/fleet/policy-invitations.ts'
+import { resolveRecipient } from '../src/commands/invite-send.ts'
 import { addJobFilters } from '../src/commands/job-selection.ts'
 import { resolveInvitation } from '../src/commands/join.ts'
 
@@ -25,6 +28,17 @@ it('CLI-1 takes domains and pages as a browser shows them', async () => {
   expect(normalizePageUrl('bücher.example/help')).toBe('https://xn--bcher-kva.example/help/')
   expect(await resolveInvitation('lab.example/help/')).toBe('https://lab.example/help/#askee')
   await expect(resolveInvitation('my.pictures/code.png')).rejects.toThrow('is not a file')
+})
+
+it('DIS-4 does not treat the web address in a picture as a domain', async ({ onTestFinished }) => {
+  const folder = mkdtempSync(join(tmpdir(), 'askee-text-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const picture = join(folder, 'menu.png')
+  writeFileSync(picture, renderQrPng('https://menu.invalid/'))
+  await expect(resolveRecipient(picture)).rejects.toThrow('contains a web address')
+  await expect(toPolicyLink(picture, [], {})).rejects.toMatchObject({
+    code: expect.stringMatching(/^invitation\//),
+  })
 })
 
 it('OPS-4 refuses to delete by a time that may mean minutes or months', () => {

@@ -36,9 +36,11 @@ export async function fetchInvitation(
     memory: { read: () => undefined, write() {} },
     answerTo: () => 'none',
   })
-  const found = isDomainLike(text)
-    ? await createDomainDiscovery(ports).invitation(text)
-    : { link: text, peers: [] }
+  // Any QR code may contain a web address, and reading one must not contact its host.
+  const found =
+    isDomainLike(text) && !text.includes('://')
+      ? await createDomainDiscovery(ports).invitation(text)
+      : { link: text, peers: [] }
   const { manifest, peers, secret } = await invitations.open(found.link).finally(() => mesh.stop())
   return { manifest, peers: [...new Set([...found.peers.slice(0, 2), ...peers])], ...(secret && { secret }) }
 }

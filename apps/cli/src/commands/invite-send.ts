@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises'
 import type { Command } from 'commander'
-import { EXIT_CODES } from '../exit.ts'
+import { EXIT_CODES, usageError } from '../exit.ts'
 import { escapeTerminalText, printResult } from '../terminal/output.ts'
 import { type ClientOptions, createClient, createClientCommand } from './client.ts'
 import { readFileArgument } from './files.ts'
@@ -30,9 +30,12 @@ export function createInviteSendCommand(): Command {
 }
 
 /** Reads the code from a file, if the argument names one. A misspelled file name must not be looked up as a domain. */
-async function resolveRecipient(to: string): Promise<string> {
+export async function resolveRecipient(to: string): Promise<string> {
   const isFile = /\.(png|jpe?g|txt)$/i.test(to) || (await stat(to).catch(() => undefined))?.isFile() === true
   if (!isFile) return to
   const { readLinkFromFile } = await import('@askee/discovery/pictures')
-  return readLinkFromFile(await readFileArgument(to))
+  const text = readLinkFromFile(await readFileArgument(to))
+  // Any QR code may contain a web address, and reading one must not contact its host.
+  if (/^\s*https?:\/\//i.test(text)) throw usageError(`${to} contains a web address, not a volunteer's code`)
+  return text
 }
