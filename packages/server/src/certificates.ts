@@ -1,6 +1,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { AskeeError, type Clock, type Timers, type Timestamp, toFileError, utf8 } from '@askee/core'
+import { decodeText } from '@askee/core/text'
 import { DAY, HOUR, MINUTE } from '@askee/core/units'
 import type { TlsCertificate } from '@askee/network'
 import { writeDurably } from '@askee/store'
@@ -26,7 +27,7 @@ interface CertificateComponents {
 export function readCertificate(domain: string, certFile: string, keyFile: string): TlsCertificate {
   const invalid = (text: string): AskeeError => new AskeeError('server/certificate', text)
   try {
-    const [cert, key] = [readFileSync(certFile, 'utf8'), readFileSync(keyFile, 'utf8')]
+    const [cert, key] = [decodeText(readFileSync(certFile)), decodeText(readFileSync(keyFile))]
     const parsed = new X509Certificate(cert)
     if (!parsed.checkPrivateKey(createPrivateKey(key)))
       throw invalid(`${keyFile} is not the key of ${certFile}`)

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { AskeeError } from '@askee/core'
@@ -23,6 +23,12 @@ function setUp() {
   const { signal } = new AbortController()
   return { clock: time, timers: time, signal, onCertificate: vi.fn(), onError: vi.fn() }
 }
+
+it('OPS-3 reads a certificate and key that PowerShell saved', () => {
+  const file = write('utf-16', long)
+  writeFileSync(file, `\ufeff${readFileSync(file, 'utf8')}`, 'utf16le')
+  expect(readCertificate(DOMAIN, file, file).cert).toContain(long.cert)
+})
 
 it('OPS-3 uses the stored certificate for two thirds of its lifetime, and then stores a new one', async () => {
   const [components, file, order] = [setUp(), write('renewed', short), vi.fn(async () => long)]

@@ -1,4 +1,4 @@
-import { concat, type NodeId, type Timestamp, utf8 } from '@askee/core'
+import { concat, type NodeId, parse, type Timestamp, utf8 } from '@askee/core'
 import { hexId } from '@askee/core/schemas'
 import { type Identity, publicKeyFromNodeId, verifySignature } from '@askee/keys'
 import { z } from 'zod'
@@ -159,10 +159,11 @@ function fieldsOf(text: string): z.output<typeof fieldsSchema> {
     else if (fields.has(name)) throw malformed(`${name} appears twice`)
     else fields.set(name, value)
   }
-  const { data, error } = fieldsSchema.safeParse({ ...Object.fromEntries(fields), peer })
-  if (data !== undefined) return data
-  const { path = [], message = '' } = error.issues[0] ?? {}
-  throw malformed(`${path.join('.')}: ${message}`, error)
+  try {
+    return parse({ ...Object.fromEntries(fields), peer }, fieldsSchema)
+  } catch (error) {
+    throw malformed((error as Error).message, error)
+  }
 }
 
 function malformed(what: string, cause?: unknown): Error {
