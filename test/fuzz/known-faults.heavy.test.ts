@@ -18,9 +18,22 @@ const FOUND_IN_CI = ['one-vote-suffices', 'no-audits', 'one-lease-for-each-volun
 
 /** The seed that last found each fault. It is tried first, which saves minutes until a change of the scheduler outdates it. */
 const LAST_FOUND_AT: Record<string, number> = {
+  'false-failures': 51,
+  'recalled-audits': 168,
+  'lost-backup': 1489,
+  'slow-backups': 2292,
+  'load-makes-load': 807,
+  'finished-task-runs-again': 43,
+  'large-task-idles-slots': 154,
+  'closed-tab-is-awaited': 2047,
   'one-vote-suffices': 16,
   'no-audits': 143,
   'one-lease-for-each-volunteer': 108,
+  'job-submitted-twice': 155,
+  'anyone-is-admitted': 4,
+  'removal-is-ignored': 4,
+  'purpose-is-gossiped': 4,
+  'any-input-is-served': 4,
 }
 
 async function fuzz(...args: readonly string[]) {
