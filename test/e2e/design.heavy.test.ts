@@ -20,7 +20,7 @@ const MUTATIONS: readonly (readonly [
     'a liar is not quarantined',
     'voting',
     'quarantine of the liar',
-    ['requester.onEvent(createTrustObserver(trust,clock));', ''],
+    ['trust.accuse(node,{offence,task,', 'void({offence,task,'],
   ],
   [
     'notices are not gossiped',
