@@ -7,6 +7,8 @@ import { AgentMeshFixture, grantTestConsent, TEST_CONSENT_PURPOSE, waitForCondit
 import { compileModules } from './modules.ts'
 import { buildReleasedVersion, RECENT_RELEASES, releasedVersionSkipReason } from './released.ts'
 
+/** CI upgrades from the last release only. `released.heavy` takes the first one's data through every migration. */
+const RELEASES = Object.entries(RECENT_RELEASES).slice(process.env.ASKEE_SLOW_TESTS === 'skip' ? -1 : 0)
 const WORK = { purpose: TEST_CONSENT_PURPOSE, kind: 'scientific-compute', f: 1 } as const
 const INPUTS = Array.from({ length: 20 }, (_, i) => btoa(`input ${i}`))
 
@@ -36,7 +38,7 @@ async function startWindowJob(client: ControlClient, program: string): Promise<s
   return id
 }
 
-it.skipIf(releasedVersionSkipReason() !== undefined).for(Object.entries(RECENT_RELEASES))(
+it.skipIf(releasedVersionSkipReason() !== undefined).for(RELEASES)(
   'STO-2 CMP-2 campaigns, a job and an output folder that %s began finish after an upgrade',
   async ([release, commit]) => {
     const released = buildReleasedVersion(commit, ['packages/wasi/scripts/build.ts'])
