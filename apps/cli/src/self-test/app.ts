@@ -15,6 +15,8 @@ import { APP_CHECKS, checkSchema, type SelfTestCheck } from './checks.ts'
 const POLL_MS = 100
 const STOP_TIMEOUT_MS = 5000
 const AGENT_OPTIONS = ['--listen', '/ip4/127.0.0.1/tcp/0', '--network', 'local', '--no-mdns']
+/** Chromium unlinks each file of shared memory just after creating it. A kill in between must leave it in the test's folder. */
+const SWITCHES = process.platform === 'linux' ? ['--disable-dev-shm-usage'] : []
 
 /** Returns the executable of the installed app that this command belongs to. */
 export function locateInstalledApp(): string | undefined {
@@ -40,7 +42,7 @@ export async function* checkApp(
   const configHome = process.env.XDG_CONFIG_HOME || join(homedir(), '.config')
   await writeFile(join(folder, 'plan.json'), JSON.stringify({ link: code, picture, hasTray, configHome }))
   const data = join(folder, 'agent')
-  const app = spawn(file, [...args, `--self-test=${folder}`, '--data', data], {
+  const app = spawn(file, [...args, ...SWITCHES, `--self-test=${folder}`, '--data', data], {
     env: { ...process.env, ...redirectCaches(folder), ASKEE_AGENT_OPTIONS: JSON.stringify(AGENT_OPTIONS) },
     stdio: ['ignore', 'ignore', 'pipe'],
   })
