@@ -49,7 +49,7 @@ describe.skipIf(!isChromiumInstalled)('the dashboard (needs Chromium at /usr/bin
     await page.waitForSelector('h1:has-text("Your computer waits")')
     await agent.client.revokeAll('a test')
     // The page updates without interaction, because the agent pushed the event.
-    await page.waitForSelector('h1:has-text("Lend your idle computer to research")')
+    await page.waitForSelector('h1:has-text("Nobody may use this computer")')
   })
 
   it('DSH-1 reports the lost agent after kill -9, and recovers when it restarts', async () => {
