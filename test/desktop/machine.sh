@@ -10,6 +10,8 @@ mkdir /mnt/upper /mnt/work /mnt/root
 mount -t overlay overlay -o lowerdir=/,upperdir=/mnt/upper,workdir=/mnt/work /mnt/root
 for place in dev sys; do mount --rbind "/$place" "/mnt/root/$place"; done
 mount -t proc proc /mnt/root/proc
+mount -t tmpfs tmpfs /mnt/root/dev/shm
+mkdir -p "/mnt/root$shared"
 mount --bind "$shared" "/mnt/root$shared"
 mkdir "$shared/home"
 mount --bind "$shared/home" /mnt/root/root
