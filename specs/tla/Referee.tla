@@ -37,9 +37,6 @@ Against(t, a) == {n \in Nodes \ accused : answer[t][n] \in Answers \ {a}}
 
 BudgetUsed == Cardinality(refereed) >= Budget
 
-\* The referee confirmed the node's answer against a lie.
-Cleared(n) == \E t \in refereed : answer[t][n] = "right" /\ \E m \in Nodes : answer[t][m] = "wrong"
-
 \* A majority overrules other answers only when the referee cannot, and only with a wide margin.
 Unopposed(t, a) ==
   \/ Against(t, a) = {}
@@ -91,7 +88,7 @@ GiveUp(t) ==
 \* Whether a delivered result needs no further computation.
 Stands(t, a) ==
   /\ Unopposed(t, a)
-  /\ Cardinality(Votes(t, a)) > F \/ \E n \in Votes(t, a) : Cleared(n)
+  /\ Cardinality(Votes(t, a)) > F
 
 \* Comparing with TRUE keeps TLC from branching on each disjunction, which is exponential in the number of tasks.
 End ==
@@ -119,11 +116,10 @@ OneHonestAnswerSuffices ==
   ended /\ (~BudgetUsed \/ Cardinality(Liars) <= F + 2) =>
     \A t \in Tasks : (\E n \in Nodes \ Liars : answer[t][n] = "right") => outcome[t] # "wrong"
 
-\* A wrong result remains only if its f+1 liars were never caught, or if one of them was a cleared node.
+\* A wrong result remains only if its f+1 liars were never caught.
 NoResultRestsOnCaughtLiars ==
   ended => \A t \in Tasks : outcome[t] = "wrong" =>
-    LET free == {n \in Liars \ accused : answer[t][n] = "wrong"}
-    IN Cardinality(free) > F \/ \E n \in free : Cleared(n)
+    Cardinality({n \in Liars \ accused : answer[t][n] = "wrong"}) > F
 
 BudgetKept == Cardinality(refereed) <= Budget
 

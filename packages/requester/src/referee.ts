@@ -9,7 +9,7 @@ import { type Campaign, openCampaignSharedData, readInput } from './campaign.ts'
 import type { PreparedModule } from './checking.ts'
 import type { RequesterContext } from './context.ts'
 import type { CoordinatorEffect } from './coordinator/events.ts'
-import type { EngineName, RefereeRun } from './coordinator/types.ts'
+import type { EngineName } from './coordinator/types.ts'
 
 /** Maximum number of tasks that the referee runs concurrently, across all campaigns. */
 const MAX_CONCURRENT_RUNS = 2
@@ -36,7 +36,7 @@ export class Referee {
   /** Executes the `referee` effects, and aborts a referee run whose task has been decided meanwhile. */
   carryOut(campaign: Campaign, effects: readonly CoordinatorEffect[]): void {
     for (const effect of effects) {
-      if (effect.type === 'referee') void this.#run(campaign, effect)
+      if (effect.type === 'referee') void this.#run(campaign, effect.task)
       else if (effect.type === 'accepted' || effect.type === 'undecidable') {
         const run = this.#runs.get(campaign.signed.id)
         if (run?.task === effect.task) run.abort.abort()
@@ -59,19 +59,16 @@ export class Referee {
   }
 
   /** Runs one task and reports the result or failure to the coordinator. Never rejects. */
-  async #run(campaign: Campaign, run: RefereeRun): Promise<void> {
+  async #run(campaign: Campaign, task: number): Promise<void> {
     const { loop, clock, logger, outputs } = this.#ctx
-    const { task } = run
     const abort = new AbortController()
     this.#runs.set(campaign.signed.id, { task, abort })
     const signal = AbortSignal.any([campaign.abort.signal, abort.signal])
     let fault: { failure?: string; cpuTime: Milliseconds } = { cpuTime: 0 }
     try {
-      const execute = () => this.#execute(campaign, run, signal)
+      const execute = () => this.#execute(campaign, task, signal)
       const { outcome, cpuTime, engine } = await this.#semaphore.use(1, execute, signal)
-      const isLowered = (run.timeLimit ?? Number.POSITIVE_INFINITY) < campaign.state.config.wallTime
-      if (outcome.kind === 'fault' && !(isLowered && outcome.code === 'fault/wall-time'))
-        fault = { failure: outcome.code, cpuTime }
+      if (outcome.kind === 'fault') fault = { failure: outcome.code, cpuTime }
       if (outcome.kind !== 'completed')
         throw new Error(outcome.kind === 'fault' ? outcome.message : outcome.kind)
       const { output, trap, fuel } = outcome.result
@@ -88,15 +85,14 @@ export class Referee {
     } catch (error) {
       if (signal.aborted) return
       const about = { campaign: campaign.signed.id, task, error: errorText(error) }
-      // A run with a lowered time limit is expected to fail for a long task.
-      logger[run.timeLimit === undefined ? 'warn' : 'debug'](about, 'this computer could not verify a task')
+      logger.warn(about, 'this computer could not verify a task')
       loop.post(campaign, { type: 'refereed', now: clock.now(), task, reference: null, ...fault })
     }
   }
 
   async #execute(
     campaign: Campaign,
-    { task, timeLimit = Number.POSITIVE_INFINITY }: RefereeRun,
+    task: number,
     signal: AbortSignal,
   ): Promise<{ outcome: ExecutionOutcome; cpuTime: Milliseconds; engine: EngineName }> {
     const { manifest } = campaign.signed
@@ -110,7 +106,7 @@ export class Referee {
     const execution = await executor.execute({
       module: bytes,
       input,
-      limits: { fuel, memoryBytes, outputBytes, wallTime: Math.min(wallTime, timeLimit) },
+      limits: { fuel, memoryBytes, outputBytes, wallTime },
       compiled: 'not-kept',
       series: 'referee',
       ...(shared && { shared: this.#image.open(programDigestOf(manifest), shared) }),

@@ -51,10 +51,9 @@ export function createCampaignConfig(
  */
 export function simulateRefereeRun(
   { longTasks, random }: NodeEnvironment,
-  { task, timeLimit = Number.POSITIVE_INFINITY }: CoordinatorEffect & { type: 'referee' },
+  { task }: CoordinatorEffect & { type: 'referee' },
 ): Omit<CoordinatorEvent & { type: 'refereed' }, 'now'> & { cpuTime: Milliseconds } {
-  const needed = longTasks?.cpuTime ?? taskDuration(null, random)
+  const cpuTime = longTasks?.cpuTime ?? taskDuration(null, random)
   const vote = { output: correctResultDigest(task), trap: null, fuel: `${TASK_FUEL}` }
-  const reference = needed > timeLimit ? null : ({ vote, engine: 'v8' } as const)
-  return { type: 'refereed', task, reference, cpuTime: Math.min(needed, timeLimit) }
+  return { type: 'refereed', task, reference: { vote, engine: 'v8' }, cpuTime }
 }

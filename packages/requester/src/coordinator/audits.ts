@@ -98,7 +98,7 @@ function drawAudit(ctx: StepContext, task: OpenTask, votes: Leases, isSuspicious
 export function auditByReferee(ctx: StepContext, task: OpenTask): void {
   if (ctx.state.referee.running !== undefined) return
   updateReferee(ctx, { audits: (ctx.state.referee.audits ?? 0) + 1 })
-  startRefereeRun(ctx, { task: task.index })
+  startRefereeRun(ctx, task.index)
 }
 
 function volunteerRate({ config, plan, referee }: CoordinatorState): number {

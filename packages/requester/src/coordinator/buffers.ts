@@ -10,8 +10,6 @@ import { updateCampaign, updateNode } from './updates.ts'
 
 /** The assumed CPU time of a task until one has been accepted. */
 const ASSUMED_TASK_TIME: Milliseconds = 3 * HOUR
-/** The shortest tasks finish first, so their time is multiplied by this until there is a result for each node. */
-const EARLY_FACTOR = 4
 /** Shorter tasks are not buffered, because even a full queue of them would last only minutes. */
 const MIN_BUFFERED_TASK: Milliseconds = 1000
 /** Limits the buffered leases of a campaign, and with them the requester's memory and the cost of its periodic checks. */
@@ -43,11 +41,8 @@ export function recordTaskTime(ctx: StepContext, reported: Milliseconds): void {
   updateCampaign(ctx, { taskTime: taskTime + SMOOTHING * (cpuTime - taskTime) })
 }
 
-function expectedTaskTime({ config, taskTime, open, present }: CoordinatorState): Milliseconds {
-  const assumed = Math.min(config.wallTime, ASSUMED_TASK_TIME)
-  if (taskTime === undefined) return assumed
-  const isEarly = config.count - open < present.size
-  return isEarly ? Math.max(taskTime, Math.min(assumed, EARLY_FACTOR * taskTime)) : taskTime
+function expectedTaskTime({ config, taskTime }: CoordinatorState): Milliseconds {
+  return taskTime ?? Math.min(config.wallTime, ASSUMED_TASK_TIME)
 }
 
 /** How many leases a node with a full buffer holds, including the running ones; 0 if it has no buffer. */

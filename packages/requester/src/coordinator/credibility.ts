@@ -16,10 +16,8 @@ export const CREDIBILITY = {
   unproven: 3,
   /** Has a record in this campaign, or was trusted before it. */
   proven: 4,
-  /** Contradicted f+1 liars alone, so it is not one of their group. */
-  cleared: 5,
   /** Belongs to the researcher, and establishes a fact alone. */
-  own: 6,
+  own: 5,
 } as const
 
 export function credibilityOf(node: NodeRecord | undefined): number {
@@ -28,7 +26,6 @@ export function credibilityOf(node: NodeRecord | undefined): number {
   if (node.isDoubted) return CREDIBILITY.doubted
   if (node.isReadmitted) return CREDIBILITY.probation
   if (node.isOwn) return CREDIBILITY.own
-  if (node.isCleared) return CREDIBILITY.cleared
   return (node.verified ?? node.isTrusted) ? CREDIBILITY.proven : CREDIBILITY.unproven
 }
 
@@ -84,14 +81,14 @@ export function quorumFor(state: CoordinatorState, task: TaskRecord, votes: read
 }
 
 /**
- * Whether a result with these equal votes must be computed once more. It stands if an own or a cleared node voted for it, or an
+ * Whether a result with these equal votes must be computed once more. It stands if an own node voted for it, or an
  * auditor and f others that are not doubted. Otherwise a doubted voter puts it in doubt, and so does any collusion.
  */
 export function isResultInDoubt(state: CoordinatorState, task: TaskRecord, votes: readonly Voter[]): boolean {
   const levels = votes.map((vote) => credibilityOfVote(state, task, vote))
   const [lowest, highest] = [Math.min(...levels), Math.max(...levels)]
   if (lowest === CREDIBILITY.refuted || highest <= CREDIBILITY.probation) return true
-  if (highest >= CREDIBILITY.cleared) return false
+  if (highest === CREDIBILITY.own) return false
   // They voted as own nodes, and have been disowned.
   const voters = new Set(votes.map(({ node, site }) => site ?? node)).size
   if (voters < votes.length && voters <= state.config.f) return true

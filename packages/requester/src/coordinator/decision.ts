@@ -88,8 +88,8 @@ export function markUndecidable(ctx: StepContext, task: OpenTask, reason: string
 interface SettlementRules {
   /** Handles a replica that is still running. Default: `cancelStraggler`. */
   onRunning?(ctx: StepContext, lease: LeaseRecord): void
-  /** Called before a correct result is credited. `wrong` is the number of wrong results for the task. */
-  onCorrect?(ctx: StepContext, task: AcceptedTask, lease: LeaseRecord, wrong: number): void
+  /** Called before a correct result is credited. */
+  onCorrect?(ctx: StepContext, task: AcceptedTask, lease: LeaseRecord): void
   /** Handles a result that differs from the accepted one. Default: `rejectAnswer`. */
   onDifferent?(ctx: StepContext, task: AcceptedTask, lease: LeaseRecord): void
 }
@@ -101,11 +101,10 @@ export function settleAcceptedTask(ctx: StepContext, task: AcceptedTask, rules: 
   for (const lease of live) onRunning(ctx, lease)
   for (const lease of away) cancelStraggler(ctx, lease)
   for (const lease of committed) requestReveal(ctx, lease)
-  const different = revealed.filter(({ vote }) => !isSameVote(vote, task.outcome.vote))
   for (const lease of revealed) {
-    if (different.includes(lease)) onDifferent(ctx, task, lease)
+    if (!isSameVote(lease.vote, task.outcome.vote)) onDifferent(ctx, task, lease)
     else {
-      onCorrect?.(ctx, task, lease, different.length)
+      onCorrect?.(ctx, task, lease)
       creditAnswer(ctx, task, lease)
     }
   }
@@ -133,17 +132,10 @@ export function rejectAnswer(ctx: StepContext, task: AcceptedTask, lease: LeaseR
   accuseNode(ctx, lease, 'wrong-result', task.outcome.receipts)
 }
 
-/** Cancels a replica of a decided task. Its node gets a strike if it had enough time and reported no progress. */
+/** Cancels a replica of a decided task. */
 export function cancelStraggler(ctx: StepContext, lease: LeaseRecord): void {
   const { id, node } = lease
-  // A replica that reports progress is slower or throttled, which is its owner's right. A buffered one may just have started.
-  const isIdle =
-    !lease.away &&
-    !lease.isWaiting &&
-    ctx.state.nodes[node]?.bufferLimit === undefined &&
-    (lease.progress?.spent ?? 0) === 0
-  const late = isIdle && ctx.now - lease.issued >= ctx.state.config.policy.stragglerFloor
-  handleLostLease(ctx, lease, late ? 'straggler' : 'not-needed', late ? 'strike' : 'none')
+  handleLostLease(ctx, lease, 'not-needed')
   putEntry(ctx, 'settlement', id, { node, outcome: 'cancelled', credit: '0', receipt: null })
   ctx.effects.push({ type: 'settle', lease: id, node, outcome: 'cancelled', credit: '0', receipt: null })
 }

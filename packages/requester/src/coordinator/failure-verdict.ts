@@ -17,7 +17,7 @@ import {
 import { isLate } from './lateness.ts'
 import { isReconnecting } from './outages.ts'
 import { hasWaitedForVolunteers, isPassedOnOften, lacksVolunteers, patienceFor } from './patience.ts'
-import { planFailureRun, startRefereeRun } from './referee.ts'
+import { canAffordRun, refereeBudget, startRefereeRun } from './referee.ts'
 import type { OpenTask } from './task.ts'
 import { leasesByStage } from './votes.ts'
 
@@ -48,11 +48,13 @@ function isFailureFinal(ctx: StepContext, task: OpenTask, { code, cause }: TaskF
   const isDue = isSampled
     ? !isEstablished && task.stuckSince !== null && patienceFor(ctx, task) > state.config.policy.misfitGrace
     : hasCredibleFailure(state, task)
-  const mayRun = isSuspected && !isVolunteerLimitCode(code) && task.reference === null
-  const run = mayRun ? planFailureRun(state, task, isDue) : undefined
+  const isUntried = task.reference === null && !task.review.hasRefereeFailed
+  const isAffordable = isDue ? refereeBudget(state) > 0 : canAffordRun(state, 'failure')
+  const mayRun = isSuspected && isUntried && isAffordable && !isVolunteerLimitCode(code)
   // A further sample is not worth delaying the end of the campaign.
-  if (run && !(isSampled && isEstablished && state.open <= state.present.size)) startRefereeRun(ctx, run)
-  if (referee.running?.task === task.index || (run && !isSampled)) return false
+  if (mayRun && !(isSampled && isEstablished && state.open <= state.present.size))
+    startRefereeRun(ctx, task.index)
+  if (referee.running?.task === task.index || (mayRun && !isSampled)) return false
   // The machines that failed may be slower than one that has answered, or is about to.
   const isRunning = leasesByStage(state, task).live.some((lease) => !lease.isWaiting && !isLate(ctx, lease))
   if ((isConfirmedByReferee(task) || (isEstablished && !isRunning)) && !hasCredibleAnswer(state, task))

@@ -52,17 +52,9 @@ export function isCampaignExpired({ state: { config, advancedAt, isHeld }, now }
   return !isHeld && config.stallTimeout !== undefined && now >= (advancedAt ?? now) + config.stallTimeout
 }
 
-/** Records a downloaded checkpoint, and cancels the away leases that have made less progress than the checkpoint. */
 export function recordCheckpoint(ctx: StepContext, event: EventOf<'checkpoint-stored'>): void {
   const task = ctx.state.tasks[event.task]
-  if (task?.status !== 'open') return
-  updateTaskPart(ctx, task, 'checkpoints', { agreed: event.checkpoint })
-  for (const lease of leasesByStage(ctx.state, task).away) {
-    const isBehind = lease.progress !== undefined && fuelOf(lease) < BigInt(event.checkpoint.fuel)
-    // A node with a buffer may be computing without a connection.
-    if (lease.stage === 'live' && isBehind && lease.replaceableAt === undefined)
-      settleLease(ctx, lease, 'cancelled')
-  }
+  if (task?.status === 'open') updateTaskPart(ctx, task, 'checkpoints', { agreed: event.checkpoint })
 }
 
 /**

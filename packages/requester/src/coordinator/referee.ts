@@ -4,13 +4,10 @@ import type { EventOf } from './events.ts'
 import { isConfirmedByReferee } from './failures.ts'
 import type { CoordinatorState } from './state.ts'
 import type { TaskRecord } from './task.ts'
-import type { RefereeRun } from './types.ts'
 import { updateReferee, updateTask, updateTaskPart } from './updates.ts'
 
 export const DEFAULT_REFEREE_SHARE = 0.03
 
-/** CPU time that the referee may use even beyond its budget, so that small campaigns with short tasks are still checked. */
-const MIN_ALLOWANCE: Milliseconds = 30_000
 /** Minimum CPU time charged for one referee run, to cover its start-up cost. */
 const MIN_CHARGE: Milliseconds = 500
 
@@ -34,12 +31,14 @@ export function canAffordAudit(state: CoordinatorState): boolean {
 }
 
 /** Whether the budget allows another dispute or failure. Whatever failures have used, it allows f+1 disputes: each exposes a liar. */
-function canAffordDispute(state: CoordinatorState, isFailure: boolean): boolean {
-  const { computed, audits = 0, failures = 0, shortRuns = 0, confirmedFailures = 0 } = state.referee
+export function canAffordRun(state: CoordinatorState, purpose: 'dispute' | 'failure'): boolean {
+  const { computed, audits = 0, failures = 0, confirmedFailures = 0 } = state.referee
   const budget = refereeBudget(state)
-  const used = computed + failures - audits - shortRuns
+  const used = computed + failures - audits
   const allowed = budget - Math.max(audits, Math.floor(AUDIT_BUDGET_FRACTION * budget))
-  return budget > 0 && (used < allowed || used - (isFailure ? 0 : confirmedFailures) <= state.config.f)
+  return (
+    budget > 0 && (used < allowed || used - (purpose === 'failure' ? 0 : confirmedFailures) <= state.config.f)
+  )
 }
 
 /** Whether the requester's machine has failed at the task, or at most tasks. Volunteers cannot influence this. */
@@ -51,37 +50,11 @@ export function canRefereeRun(state: CoordinatorState, task: TaskRecord): boolea
   return refereeBudget(state) > 0 && !isRefereeUnable(state, task)
 }
 
-/** Plans a referee run that may use what is left of the CPU time in `MIN_ALLOWANCE`. Returns undefined if none is left. */
-export function planTimeLimitedRun(state: CoordinatorState, task: number): RefereeRun | undefined {
-  const timeLimit = Math.ceil(MIN_ALLOWANCE - state.referee.cpuTime)
-  return refereeBudget(state) > 0 && timeLimit > 0 ? { task, timeLimit } : undefined
-}
-
-/** Plans a referee run to settle a dispute; undefined if the budget is used up or the referee failed at this task. */
-export function planDisputeRun(
-  state: CoordinatorState,
-  task: number,
-  isFailure = false,
-): RefereeRun | undefined {
-  if (state.tasks[task]?.review.hasRefereeFailed) return undefined
-  return canAffordDispute(state, isFailure) ? { task } : planTimeLimitedRun(state, task)
-}
-
-/** Plans a referee run to check a failure. One that `isDue` needs no budget. */
-export function planFailureRun(
-  state: CoordinatorState,
-  task: TaskRecord,
-  isDue: boolean,
-): RefereeRun | undefined {
-  if (isDue && refereeBudget(state) > 0 && !task.review.hasRefereeFailed) return { task: task.index }
-  return planDisputeRun(state, task.index, true)
-}
-
 /** Starts a run unless the referee is busy. */
-export function startRefereeRun(ctx: StepContext, run: RefereeRun): void {
+export function startRefereeRun(ctx: StepContext, task: number): void {
   if (ctx.state.referee.running !== undefined) return
-  updateReferee(ctx, { running: run })
-  ctx.effects.push({ type: 'referee', ...run })
+  updateReferee(ctx, { running: { task } })
+  ctx.effects.push({ type: 'referee', task })
 }
 
 /** Records the end of the referee's current run. Returns false if the referee was not running this task. */
@@ -89,28 +62,20 @@ export function recordRefereeRun(ctx: StepContext, event: EventOf<'refereed'>): 
   const { state } = ctx
   const { task: index, reference, cpuTime, failure } = event
   const { referee } = state
-  const { running } = referee
   const task = state.tasks[index]
-  if (running?.task !== index || task === undefined) return false
-  updateReferee(ctx, { running: undefined })
-  if (failure !== undefined)
-    updateTaskPart(ctx, task, 'review', { hasRefereeFailed: true, refereeFailure: failure })
+  if (referee.running?.task !== index || task === undefined) return false
+  updateReferee(ctx, { running: undefined, cpuTime: referee.cpuTime + Math.max(MIN_CHARGE, cpuTime) })
+  if (reference === null) updateTaskPart(ctx, task, 'review', { hasRefereeFailed: true })
+  if (failure !== undefined) updateTaskPart(ctx, task, 'review', { refereeFailure: failure })
   if (reference !== null || isConfirmedByReferee(task)) {
     updateTask(ctx, task, { reference })
     updateReferee(ctx, { computed: referee.computed + 1 })
-    if (running.timeLimit !== undefined) updateReferee(ctx, { shortRuns: (referee.shortRuns ?? 0) + 1 })
-    if (reference === null && running.timeLimit === undefined)
-      updateReferee(ctx, { confirmedFailures: (referee.confirmedFailures ?? 0) + 1 })
+    if (reference === null) updateReferee(ctx, { confirmedFailures: (referee.confirmedFailures ?? 0) + 1 })
     if (task.attempts.failures !== null)
       updateReferee(ctx, { lastFailureReport: reference ? 'refuted' : 'confirmed' })
-    updateReferee(ctx, { cpuTime: referee.cpuTime + Math.max(MIN_CHARGE, cpuTime) })
     return true
   }
-  updateReferee(ctx, { cpuTime: referee.cpuTime + (running.timeLimit ?? Math.max(MIN_CHARGE, cpuTime)) })
-  if (running.timeLimit === undefined) {
-    updateTaskPart(ctx, task, 'review', { hasRefereeFailed: true })
-    updateReferee(ctx, { failures: (referee.failures ?? 0) + 1 })
-  }
+  updateReferee(ctx, { failures: (referee.failures ?? 0) + 1 })
   // A volunteer takes over an audit.
   if (task.status === 'open') updateTask(ctx, task, { needsAuditor: true })
   if (task.review.audit === 'referee') updateTaskPart(ctx, task, 'review', { audit: 'volunteer' })

@@ -9,21 +9,14 @@ import { isLate, usualTime } from './lateness.ts'
 import { isReconnecting } from './outages.ts'
 import { hasWaitedForVolunteers, isPassedOnOften, lacksVolunteers } from './patience.ts'
 import { probeVoters } from './probes.ts'
-import {
-  canRefereeRun,
-  isRefereeUnable,
-  planDisputeRun,
-  planTimeLimitedRun,
-  refereeBudget,
-  startRefereeRun,
-} from './referee.ts'
+import { canAffordRun, canRefereeRun, isRefereeUnable, refereeBudget, startRefereeRun } from './referee.ts'
 import { maxReplicas, releaseLastReplica, requestReplicas } from './replicas.ts'
 import { hasAvailableNode, requestReveal } from './reveals.ts'
 import { recordCollusion } from './review.ts'
 import type { CoordinatorState, LeaseRecord } from './state.ts'
 import type { OpenTask } from './task.ts'
 import { MAX_HOLD } from './timing.ts'
-import type { RefereeResult, RefereeRun } from './types.ts'
+import type { RefereeResult } from './types.ts'
 import { updateTask, updateTaskPart } from './updates.ts'
 import {
   countMissingReplicas,
@@ -84,12 +77,12 @@ export function nextRefereedTaskAction(
   if (second.length > 0) return settleDispute(ctx, open, leading, second)
   const hasQuorum = leading.length > config.f || isDecidedByOwnVote(ctx, open)
   if (hasQuorum && meetsEnginePolicy(config, leading)) return confirm(ctx, open, leading)
-  if (task.stuckSince === null || leading.length === 0) return { kind: 'no-quorum' }
-  // An own machine that has to prove itself may be the only one, and excluding the liars may have left too few volunteers.
-  if (leading.some(({ node }) => ctx.state.nodes[node]?.isOwn) && canRefereeRun(ctx.state, task))
-    auditByReferee(ctx, task)
-  const run = ctx.state.accusations.length > 0 && planTimeLimitedRun(ctx.state, task.index)
-  if (run) startRefereeRun(ctx, run)
+  if (task.stuckSince !== null && leading.length > 0 && canRefereeRun(ctx.state, task)) {
+    // An own machine that has to prove itself may be the only one, and excluding the liars may have left too few volunteers.
+    if (leading.some(({ node }) => ctx.state.nodes[node]?.isOwn)) auditByReferee(ctx, task)
+    else if (ctx.state.accusations.length > 0 && canAffordRun(ctx.state, 'dispute'))
+      startRefereeRun(ctx, task.index)
+  }
   return { kind: 'no-quorum' }
 }
 
@@ -159,11 +152,14 @@ function settleDispute(
   // Bisection costs the requester one step and yields a proof for others, but both volunteers compute the task again.
   const prefersBisection = state.plan.prefersBisection || longestTimeToCommit(stages.revealed) >= MIN_BISECTED
   if (prefersBisection && refereeBudget(state) > 0 && startDispute(ctx, task, stages.revealed)) return WAITING
-  const run = planDisputeRun(state, task.index)
-  const isDelegated = state.referee.isOverloaded && (run === undefined || state.referee.running !== undefined)
+  const mayRun = !task.review.hasRefereeFailed && canAffordRun(state, 'dispute')
+  const isDelegated = state.referee.isOverloaded && (!mayRun || state.referee.running !== undefined)
   const byVolunteers = isDelegated ? settleByVolunteers(ctx, open) : undefined
   if (byVolunteers !== undefined) return byVolunteers
-  if (run !== undefined) return awaitRefereeRun(ctx, run)
+  if (mayRun) {
+    startRefereeRun(ctx, task.index)
+    return WAITING
+  }
   // Colluders can exhaust the budget, so a bare majority is not enough then. They cannot make the requester's machine fail.
   // If no more votes will come, 2f+1 honest volunteers must prevail over f liars. Refusals never lower the margin.
   const isFinal = refereeBudget(state) === 0 && hasWaitedForVolunteers(ctx, task)
@@ -242,11 +238,6 @@ function confirm(ctx: StepContext, open: Evaluation, votes: readonly LeaseRecord
     !canRefereeRun(state, task) && (votes.length >= maxReplicas(ctx) || lacksVolunteers(ctx, task))
   if (!task.needsAuditor || isAudited || isImpossible()) return { kind: 'accepted', winners: votes }
   return seekAnotherOpinion(ctx, open, 'no volunteer audited the result')
-}
-
-function awaitRefereeRun(ctx: StepContext, run: RefereeRun): RefereedTaskAction {
-  startRefereeRun(ctx, run)
-  return WAITING
 }
 
 /**

@@ -18,34 +18,12 @@ import { isSameVote, leasesByStage } from './votes.ts'
 /** How many accepted results one step re-examines while the campaign has other work. */
 const REVIEW_BATCH = 1024
 
-/**
- * Records a node that voted for the accepted result. The node becomes a cleared node if it was the only one to contradict at
- * least f+1 wrong results, and the referee confirmed its result.
- * @param wrong the number of wrong results for the task
- */
-export function recordAcceptedVote(
-  ctx: StepContext,
-  task: AcceptedTask,
-  lease: LeaseRecord,
-  wrong: number,
-): void {
-  const { state } = ctx
+/** Keeps a vote for an accepted result that the referee has not computed, so that the task can be reopened. */
+export function recordAcceptedVote(ctx: StepContext, task: AcceptedTask, lease: LeaseRecord): void {
+  if (task.reference !== null) return
   const { id, node, site, engine, receipt, isResumed, isAuditor } = lease
-  if (task.reference === null) {
-    const flags = { ...(site && { site }), ...(isResumed && { isResumed }), ...(isAuditor && { isAuditor }) }
-    updateTask(ctx, task, { witnesses: [...task.witnesses, { id, node, engine, receipt, ...flags }] })
-    return
-  }
-  const record = state.nodes[node]
-  // Once a task is recomputed or has another honest replica, a liar's partner loses nothing by telling the truth.
-  if (
-    wrong <= state.config.f ||
-    wrong + 1 !== task.replicas ||
-    task.review.isRecomputed ||
-    record === undefined
-  )
-    return
-  updateNode(ctx, record, { isCleared: true })
+  const flags = { ...(site && { site }), ...(isResumed && { isResumed }), ...(isAuditor && { isAuditor }) }
+  updateTask(ctx, task, { witnesses: [...task.witnesses, { id, node, engine, receipt, ...flags }] })
 }
 
 /** Handles a proven lie: schedules a re-examination of all accepted results, and records collusion if there are signs of it. */
@@ -86,7 +64,7 @@ export function recordCorrection(ctx: StepContext, task: OpenTask, vote: Vote): 
   if (delivered.witnesses > 1) recordCollusion(ctx)
 }
 
-/** Records that nodes have colluded. Every accepted result that no auditor or cleared node confirmed will be re-examined. */
+/** Records that nodes have colluded. Every accepted result that no auditor or own node confirmed will be re-examined. */
 export function recordCollusion(ctx: StepContext): void {
   if (ctx.state.referee.hasConspiracy) return
   updateReferee(ctx, { hasConspiracy: true })

@@ -274,8 +274,6 @@ export interface NodeRecord {
   readonly accused: boolean
   /** Set if a fraud proof shows that the node cheated in this campaign. */
   readonly isProven?: true
-  /** Set if the node was the only one to contradict f+1 wrong results for a task, and the referee confirmed its result. */
-  readonly isCleared?: true
   /** Set if the node may have lied, but there is no proof. Its results need an auditor. */
   readonly isDoubted?: true
   readonly hasPassedProbe?: true

@@ -59,8 +59,6 @@ export interface RefereeState {
   /** Number of referee runs that were audits. */
   readonly audits?: number
   readonly failures?: number
-  /** Number of referee runs beyond the budget. These runs share a small fixed allowance of CPU time. */
-  readonly shortRuns?: number
   /** Number of leases in the campaign whose nodes have committed to a result. */
   readonly answers: number
   /** Number of audits that were given to volunteers. */
@@ -89,8 +87,6 @@ export interface RefereeState {
 
 export interface RefereeRun {
   readonly task: number
-  /** Set only for a run beyond the referee's budget: the CPU time that the run may use. */
-  readonly timeLimit?: Milliseconds
 }
 
 /** The result of a task in the requester's own sandbox. */

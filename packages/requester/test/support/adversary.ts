@@ -148,12 +148,11 @@ export class AdversarialCampaign extends CoordinatorDriver {
   #referee(): void {
     const { running } = this.state.referee
     if (running === undefined) return
-    const { task, timeLimit = Number.POSITIVE_INFINITY } = running
-    const cpuTime = Math.min(timeLimit, this.#timeOf(task))
+    const { task } = running
+    const cpuTime = this.#timeOf(task)
     if (this.now - this.#refereeStart < cpuTime) return
-    const isWhole = cpuTime === this.#timeOf(task)
-    const failure = isWhole ? (this.#scenario.refereeFailure ?? this.#scenario.failureOf?.(task)) : undefined
-    const reference = isWhole && !failure ? ({ vote: CORRECT_VOTE, engine: 'v8' } as const) : null
+    const failure = this.#scenario.refereeFailure ?? this.#scenario.failureOf?.(task)
+    const reference = !failure ? ({ vote: CORRECT_VOTE, engine: 'v8' } as const) : null
     this.feed({ type: 'refereed', task, cpuTime, reference, ...(failure && { failure }) })
   }
 

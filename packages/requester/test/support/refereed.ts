@@ -44,8 +44,7 @@ export function commitAndReveal(
 export function finishRefereeRun(driver: CoordinatorDriver, cpuTime = 60_000): void {
   const { running } = driver.state.referee
   if (running === undefined) return
-  const reference =
-    cpuTime > (running.timeLimit ?? cpuTime) ? null : ({ vote: CORRECT_VOTE, engine: 'v8' } as const)
+  const reference = { vote: CORRECT_VOTE, engine: 'v8' } as const
   driver.feed({ type: 'refereed', task: running.task, reference, cpuTime })
 }
 

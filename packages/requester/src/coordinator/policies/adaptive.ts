@@ -102,7 +102,7 @@ function assign(ctx: StepContext, event: EventOf<'assign'>, limit: number): void
  * cheater could notice a spot check by the late reveal request, and disconnect to avoid being caught.
  */
 function trustedNodes({ nodes, referee }: CoordinatorState, event: EventOf<'assign'>): ReadonlySet<NodeId> {
-  const required = referee.hasConspiracy ? CREDIBILITY.cleared : CREDIBILITY.unproven
+  const required = referee.hasConspiracy ? CREDIBILITY.own : CREDIBILITY.unproven
   const suspects = Object.values(nodes).filter((node) => node.isSecretive || credibilityOf(node) < required)
   const { trusted = new Set() } = event
   return suspects.length === 0 ? trusted : trusted.difference(new Set(suspects.map(({ id }) => id)))
