@@ -117,7 +117,8 @@ function expectedTurnaround(state: CoordinatorState, leases: Leases): Millisecon
 
 /** Whether the lease's result is still unverified after so long that its node may be assigned new tasks again. */
 export function isAnswerStale({ state, now }: StepContext, { stage, committedAt }: LeaseRecord): boolean {
-  return stage !== 'live' && now - committedAt > usualTime(state)
+  const wait = typicalTurnaround(state) === undefined ? MIN_LATENESS : usualTime(state)
+  return stage !== 'live' && now - committedAt > wait
 }
 
 /** Whether the lease is so old that it no longer keeps a task open that all other nodes failed at. */

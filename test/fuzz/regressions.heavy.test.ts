@@ -1,0 +1,14 @@
+import { describe, expect, it } from 'vitest'
+import { releasedVersionSkipReason } from '../e2e/released.ts'
+import { runSeed } from './run-seed.ts'
+
+/** Seeds that have found a fault, with what each one needs. */
+const SEEDS: readonly (readonly [string, ...number[]])[] = [
+  ['a newcomer gets new tasks before the campaign has its first result', 1484523687],
+]
+
+describe.skipIf(releasedVersionSkipReason())('the seeds that have failed', () => {
+  it.for(SEEDS)('SIM-3 %s', async ([, ...seeds]) => {
+    for (const seed of seeds) expect((await runSeed(seed)).violation?.message, `seed ${seed}`).toBeUndefined()
+  })
+})
