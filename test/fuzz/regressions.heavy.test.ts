@@ -5,6 +5,7 @@ import { runSeed } from './run-seed.ts'
 /** Seeds that have found a fault, with what each one needs. */
 const SEEDS: readonly (readonly [string, ...number[]])[] = [
   ['a newcomer gets new tasks before the campaign has its first result', 1484523687],
+  ['an idle node starts a task alone while its partners are busy', 1457564918],
 ]
 
 describe.skipIf(releasedVersionSkipReason())('the seeds that have failed', () => {

@@ -79,8 +79,7 @@ function assign(ctx: StepContext, event: EventOf<'assign'>, limit: number): void
     pool.leasesLeft = Math.min(pool.leasesLeft, limit / 2 - singles.length)
   const together = startTogether(ctx, pool)
   // Long tasks keep its partners busy, so it runs ahead as far as an untrusted node may.
-  const isLeftIdle = ({ id, inFlight }: NodeRecord): boolean =>
-    inFlight === 0 && state.leases.ofNode(id).some((lease) => isAnswerStale(ctx, lease))
+  const isLeftIdle = ({ inFlight }: NodeRecord): boolean => inFlight === 0 && event.buffers !== undefined
   assignNewTasks(ctx, pool, {
     requiredNodes: (task) =>
       mayWorkAlone?.() || (allowsSingles && pool.withCapacity.some(isLeftIdle))
