@@ -15,6 +15,7 @@ import type { EventOf } from './events.ts'
 import { hasCredibleAnswer, isFailureEstablished, isReportedFailing, recordEmptyDraw } from './failures.ts'
 import { isLagging } from './lateness.ts'
 import { issueLease, settleLease } from './leases.ts'
+import { isPassedOnOften } from './patience.ts'
 import {
   canTakeTaskNow,
   isDraining,
@@ -235,7 +236,8 @@ function assignAuditors(ctx: StepContext, pool: Pool, task: OpenTask, count: num
     // One person may control all unknown nodes, but colluders who are always online are the first to be known.
     const prefersKnown = !isChecked(ctx, task) || pool.entropy.word() % 2 === 0
     const isPreferred: NodeFilter = (node) =>
-      !(prefersKnown && pool.isUnknown(node)) && !(isBackup && pool.isLagging(node))
+      !(isPassedOnOften(task) ? !isCredible(node) : prefersKnown && pool.isUnknown(node)) &&
+      !(isBackup && pool.isLagging(node))
     const draw = drawAuditor(ctx, task, pool, isPreferred)
     if (draw === 'saturated') pool.isSaturated = true
     if (typeof draw !== 'object') return
@@ -301,7 +303,11 @@ function countStalled(state: CoordinatorState, task: OpenTask): number {
  * Limits who may replace a late or absent replica. A lagging node never may. If a credible node could take the task, then
  * neither may a node that has lost its record, nor from the second time on a newcomer: new identities could pass the task on.
  */
-function filterBackups(ctx: StepContext, pool: Pool, task: OpenTask): NodeFilter {
+export function filterBackups(
+  ctx: StepContext,
+  pool: Pick<Pool, 'credible' | 'isLagging'>,
+  task: OpenTask,
+): NodeFilter {
   const stalled = countStalled(ctx.state, task)
   if (stalled === 0) return () => true
   const barred = excludedEngine(ctx.state, task)

@@ -99,6 +99,7 @@ export function handleLostLease(
   const reported = isFailurePlausible(ctx, lease, cause) ? cause : 'implausible-failure'
   const reason = blame === 'away' && cause !== 'frozen' && isExcused ? 'interrupted' : reported
   const isNewLoss = !lease.away
+  const isRecalled = reason === 'compute/queued' && lease.recalledAt !== undefined
   if (blame === 'away' && task?.status === 'open') setAway(ctx, task, lease, reason === 'frozen')
   else {
     if (lease.commitment !== null && node !== undefined) updateNode(ctx, node, { isSecretive: true })
@@ -107,6 +108,7 @@ export function handleLostLease(
     removeLease(ctx, lease, reason)
   }
   if (task !== undefined) {
+    if (isRecalled) updateTask(ctx, task, { replicas: task.replicas - 1 })
     recordFailure(ctx, task, lease, reason)
     const attempts = attemptsUsedByLoss(ctx, lease, reason, blame)
     if (attempts > 0) backOffAfterFailure(ctx, task, lease, attempts)
@@ -120,7 +122,7 @@ export function handleLostLease(
     }
     if (blame === 'away') {
       if (isNewLoss && !isBlamelessLoss(reason)) penalizeNode(ctx, node)
-    } else if (reason === 'compute/queued' && lease.recalledAt !== undefined)
+    } else if (isRecalled)
       // Without a spare lease, the node does not get the task back.
       updateNode(ctx, node, { window: Math.min(node.window, node.slots) })
     else if (blame === 'rest' || isBlamelessLoss(reason)) backOffBusyNode(ctx, node)

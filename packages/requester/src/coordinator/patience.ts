@@ -19,7 +19,7 @@ import type { FailureRecord, OpenTask } from './task.ts'
 import { MAX_RESERVATION } from './timing.ts'
 import { leasesByStage, leasesOf } from './votes.ts'
 
-/** After this many replacements, only a replica on a credible node is awaited. Nodes could refuse or stall for ever. */
+/** After this many replacements, only a credible node is worth waiting for. Others could refuse or stall for ever. */
 const MAX_REPLACEMENTS = 12
 
 export function isPassedOnOften({ replicas, wanted }: OpenTask): boolean {
@@ -38,13 +38,12 @@ export function lacksVolunteers(ctx: StepContext, task: OpenTask): boolean {
     !isLagging(ctx, lease.node) &&
     (!isPassedOnOften(task) || isCredible(state.nodes[lease.node]))
   const isCandidate: NodeFilter = (node) =>
-    (live.length === 0 || isCredible(node) || !canRefereeRun(state, task)) &&
+    (isCredible(node) || (!isPassedOnOften(task) && (live.length === 0 || !canRefereeRun(state, task)))) &&
     !isRefusing(node) &&
     isEligibleForCampaign(state, node, now) &&
     isEligibleForTask(state, task, node.id) &&
     !isLagging(ctx, node.id)
-  if (committed.length + asked.length > 0 || live.some(isTimely)) return false
-  return isPassedOnOften(task) || !someNodeMatches(ctx, isCandidate)
+  return committed.length + asked.length === 0 && !live.some(isTimely) && !someNodeMatches(ctx, isCandidate)
 }
 
 /** Whether no connected volunteer has been able to take the task for as long as another is worth waiting for. */

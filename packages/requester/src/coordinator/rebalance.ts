@@ -1,5 +1,5 @@
 import type { NodeId } from '@askee/core'
-import { isChecked } from './assignment.ts'
+import { filterBackups, isChecked } from './assignment.ts'
 import { drawAuditEarly } from './audits.ts'
 import { backUpSlowReplica } from './backups.ts'
 import { fairLeasesPerSlot, fullBufferSize, tasksWithinConsent } from './buffers.ts'
@@ -9,7 +9,7 @@ import { evaluateTask } from './decision.ts'
 import type { EventOf, NodeFilter } from './events.ts'
 import { isLagging, isLate, typicalTurnaround } from './lateness.ts'
 import { isReconnecting } from './outages.ts'
-import { canTakeTaskNow, isNodeAvailable, isSaturated, SPARE_LEASE_WAIT } from './pool.ts'
+import { canTakeTaskNow, isNodeAvailable, isRefusing, isSaturated, SPARE_LEASE_WAIT } from './pool.ts'
 import { releaseLastReplica } from './replicas.ts'
 import { limitClaimedSlots } from './slots.ts'
 import type { LeaseRecord, NodeRecord } from './state.ts'
@@ -39,12 +39,16 @@ export function rebalance(ctx: StepContext, event: EventOf<'assign'>): void {
       !state.leases.ofNode(node.id).some(({ away }) => away),
   )
   const slotsOf = limitClaimedSlots(nodes)
-  const freeSlotsOf = (node: NodeRecord): number => Math.min(slotsOf(node), node.window) - node.inFlight
+  // A node with a waiting lease has no use for another, whatever slots it claims.
+  const freeSlotsOf = (node: NodeRecord): number =>
+    state.leases.ofNode(node.id).some(({ isWaiting }) => isWaiting)
+      ? 0
+      : Math.min(slotsOf(node), node.window) - node.inFlight
   const idle = new Map(
     nodes.map((node) => [node.id, freeSlotsOf(node)] as const).filter(([, free]) => free > 0),
   )
   if (idle.size > 0) {
-    employIdleNodes(ctx, idle, event.busy, isSaturated(nodes))
+    employIdleNodes(ctx, nodes, idle, event.busy)
     verification.assign(ctx, { ...event, entropy: `${event.entropy}/idle` })
   }
   const perSlot = fairLeasesPerSlot(state, nodes, slotsOf)
@@ -57,15 +61,12 @@ export function rebalance(ctx: StepContext, event: EventOf<'assign'>): void {
   if (buffers.size > 0) verification.assign(ctx, { ...event, entropy: `${event.entropy}/buffers`, buffers })
 }
 
-/**
- * Frees work in the order of what it wastes: leases that have not started, those of absent nodes, and then late ones.
- * @param isSaturated whether most nodes have leases waiting
- */
+/** Frees work in the order of what it wastes: leases that have not started, those of absent nodes, and then late ones. */
 function employIdleNodes(
   ctx: StepContext,
+  nodes: readonly NodeRecord[],
   idle: FreeSlots,
   busy: NodeFilter | undefined,
-  isSaturated: boolean,
 ): void {
   const { state } = ctx
   const isEnding = state.nextFresh === state.config.count
@@ -73,7 +74,13 @@ function employIdleNodes(
   const indexes = isEnding
     ? Object.keys(state.active).map(Number)
     : [...new Set(idle.keys().flatMap((id) => state.leases.ofNode(id).map(({ task }) => task)))]
-  const isDraining = isEnding && !isSaturated
+  const isFull = isSaturated(nodes)
+  const isDraining = isEnding && !isFull
+  // The allocator has no lagging nodes.
+  const pool = {
+    credible: nodes.filter((node) => isCredible(node) && !isLagging(ctx, node.id)),
+    isLagging: () => false,
+  }
   const openTask = (index: number): OpenTask[] =>
     state.tasks[index]?.status === 'open' ? [state.tasks[index]] : []
   const takeSlot = createSlotAllocator(ctx, idle)
@@ -87,7 +94,10 @@ function employIdleNodes(
   for (const { lease } of movable) {
     const [task] = openTask(lease.task)
     if (task === undefined) continue
-    const hasSlot = unresponsive.has(lease.node) || takeSlot(task, lease.away ? undefined : busy)
+    // A lease that the idle node would not get, or not keep, would be recalled again and again.
+    const mayBackUp = filterBackups(ctx, pool, task)
+    const isUnfit = (node: NodeRecord): boolean => busy?.has(node.id) || isRefusing(node) || !mayBackUp(node)
+    const hasSlot = unresponsive.has(lease.node) || takeSlot(task, lease.away ? undefined : isUnfit)
     if (!hasSlot && (isEnding || !lease.away)) continue
     if (lease.away) {
       // The lease stays valid, because its node may be computing without a connection.
@@ -100,7 +110,7 @@ function employIdleNodes(
     (lease) => lease.stage === 'live' && (lease.isDrawn || !isRecallable(ctx, lease)),
   )
   // Nodes that refuse or invent every result are always idle, and a drawn backup would only lengthen another node's queue.
-  const unproven: NodeFilter = { has: (id) => isSaturated && !isCredible(state.nodes[id]) }
+  const unproven = (node: NodeRecord): boolean => isFull && !isCredible(node)
   for (const task of [...new Set(started.map(({ task }) => task))].flatMap(openTask)) {
     if (isDraining && task.replication.kind === 'held' && takeSlot(task)) releaseLastReplica(ctx, task)
     if (isEnding) drawAuditEarly(ctx, task, isDraining)
@@ -137,14 +147,14 @@ function costOfMoving({ state }: StepContext, { node: id, away, progress }: Leas
 function createSlotAllocator(
   ctx: StepContext,
   idle: FreeSlots,
-): (task: OpenTask, skipped?: NodeFilter, minSpeed?: number) => boolean {
+): (task: OpenTask, isSkipped?: (node: NodeRecord) => boolean, minSpeed?: number) => boolean {
   const speed = (id: NodeId): number => ctx.state.nodes[id]?.speed ?? 0
   const timely = [...idle].filter(([id]) => !isLagging(ctx, id))
   const free = new Map(timely.sort(([a], [b]) => speed(b) - speed(a)))
-  return (task, skipped, minSpeed = 0) => {
+  return (task, isSkipped, minSpeed = 0) => {
     for (const [id, slots] of free.entries().take(SAMPLE_SIZE)) {
       if (speed(id) < minSpeed) break
-      if (skipped?.has(id) || !canTakeTaskNow(ctx, task, id)) continue
+      if (isSkipped?.(ctx.state.nodes[id] as NodeRecord) || !canTakeTaskNow(ctx, task, id)) continue
       if (slots > 1) free.set(id, slots - 1)
       else free.delete(id)
       return true

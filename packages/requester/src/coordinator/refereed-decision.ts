@@ -182,8 +182,11 @@ function seekAnotherOpinion(
   const isFull = stages.revealed.length >= maxReplicas(ctx)
   const isLacking = isFull || lacksVolunteers(ctx, task)
   if (isLacking && isReconnecting(ctx)) return WAITING
-  if (isLacking && canRefereeRun(ctx.state, task)) auditByReferee(ctx, task)
-  else if (isFull || (isLacking && (isPassedOnOften(task) || hasWaitedForVolunteers(ctx, task)))) {
+  if (isLacking && canRefereeRun(ctx.state, task)) {
+    // The referee runs one task at a time, so a volunteer may well be sooner.
+    if (ctx.state.referee.running !== undefined && !isFull) addReplica(ctx, { task, stages })
+    auditByReferee(ctx, task)
+  } else if (isFull || (isLacking && (isPassedOnOften(task) || hasWaitedForVolunteers(ctx, task)))) {
     const cause = isRefereeUnable(ctx.state, task)
       ? 'this computer could not run the task'
       : "the referee's budget is used up (--referee-budget)"

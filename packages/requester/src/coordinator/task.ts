@@ -56,7 +56,7 @@ interface TaskHistory {
   readonly index: number
   /** Leases not yet judged or lost. */
   readonly leases: readonly LeaseId[]
-  /** Number of leases assigned so far. */
+  /** Number of leases assigned so far, without those that were recalled before they started. */
   readonly replicas: number
   /** The time at which the task stops waiting for slow replicas. */
   readonly stragglersUntil: Timestamp | null
