@@ -1,3 +1,4 @@
+import { VOLUNTEER_MEMORY_LIMIT_CODE } from '@askee/compute-protocol/failure-codes'
 import type { Digest, NodeId } from '@askee/core'
 import { DAY, HOUR, MINUTE } from '@askee/core/units'
 import { describe, expect, it } from 'vitest'
@@ -51,7 +52,47 @@ function answerResumed(driver: CoordinatorDriver, lease: Lease, output: string):
   driver.feed({ ...event, reveals: event.reveals.map((one) => ({ ...one, isResumed: true })) })
 }
 
+describe('a task whose replicas were replaced a dozen times', () => {
+  it('CMP-19 is checked by a credible volunteer, not by the referee beyond its budget', () => {
+    const driver = createRefereedCampaign('abcd', { count: 4, audited: true })
+    commitAndReveal(
+      driver,
+      assign(driver).filter(({ task }) => task > 0),
+      () => 'right',
+    )
+    finishRefereeRun(driver)
+    const held = (): Lease[] =>
+      driver.task(0).leases.map((lease) => ({ ...(driver.state.leases.get(lease) as LeaseRecord), lease }))
+    while (driver.task(0).replicas < 14) {
+      driver.feed({ type: 'lost', losses: [{ ...(held()[0] as Lease), reason: 'undelivered' }] })
+      assign(driver)
+    }
+    const readmitted = setOf(
+      held()
+        .map(({ node }) => node)
+        .join(''),
+    )
+    const lists = { notices: { readmitted, watched: setOf(''), onProbation: setOf('') } }
+    assign(driver, lists)
+    commitAndReveal(driver, held(), () => 'right')
+    expect(driver.state.referee.running).toBeUndefined()
+    expect(assign(driver, lists)).toMatchObject([{ task: 0 }])
+  })
+})
+
 describe('failing tasks', () => {
+  it('CMP-15 that exceed only volunteers’ own limits wait for a new volunteer while other tasks run', () => {
+    const driver = createRefereedCampaign('a', { f: 0, count: 2, wallTime: HOUR })
+    const [large, other] = assign(driver) as [Lease, Lease]
+    driver.feed({ type: 'lost', losses: [{ ...large, reason: VOLUNTEER_MEMORY_LIMIT_CODE }] })
+    driver.sweep(1000)
+    driver.sweep(10 * MINUTE)
+    expect(driver.task(0).status).toBe('open')
+    commitAndReveal(driver, [other])
+    driver.sweep(1000)
+    expect(driver.task(0).status).toBe('undecidable')
+  })
+
   it('CMP-19 end without waiting for an absent volunteer, although the referee has no budget left', () => {
     const campaign = new AdversarialCampaign({
       config: { ...REFEREED, count: 20, wallTime: 8 * MINUTE },

@@ -21,9 +21,10 @@ class Driver extends CoordinatorDriver {
     name: string,
     features: ('long-tasks' | 'work-buffer')[] = ['long-tasks', 'work-buffer'],
     consentExpires = 90 * DAY,
+    slots = 1,
   ): void {
     const node = name as NodeId
-    const terms = { consent: 'c', consentExpires, reputation: 1, slots: 1, queue: 256 }
+    const terms = { consent: 'c', consentExpires, reputation: 1, slots, queue: 256 }
     this.feed({ type: 'offered', node, operator: node, ...terms, features, replaces: null })
   }
 
@@ -99,6 +100,41 @@ describe("a volunteer's buffer", () => {
     const driver = new Driver('a', { count: 100 }).start()
     for (const lease of driver.held('a').slice(3)) driver.lose(lease, 'consent/storage')
     expect(driver.round(MINUTE)).toEqual([])
+  })
+
+  it('CMP-19 counts no replica for a lease that moves before it has started', () => {
+    const driver = new Driver('a', { count: 3 }).start()
+    driver.arrive('b')
+    expect(driver.round(MINUTE)).toMatchObject([{ node: 'b' }])
+    expect(driver.state.tasks.map(({ replicas }) => replicas)).toEqual([1, 1, 1])
+  })
+
+  it('CMP-19 is not recalled again and again for a node that refuses every lease', () => {
+    const driver = new Driver('a', { count: 3 }).start()
+    driver.arrive('b')
+    let recalls = 0
+    driver.watch = (_, effects) => {
+      recalls += effects.filter(({ type }) => type === 'recall').length
+    }
+    for (let round = 0; round < 40; round++) {
+      driver.advance(driver.held('a')[0] as Lease, (round + 2) * MINUTE)
+      driver.round(MINUTE)
+      for (const lease of driver.held('b')) driver.lose(lease, 'compute/busy')
+      driver.round()
+    }
+    expect(recalls).toBe(4)
+  })
+
+  it('CMP-19 is not recalled for a node whose own lease waits, whatever slots it claims', () => {
+    const driver = new Driver('a', { count: 8 }).start()
+    driver.arrive('b', undefined, undefined, 4)
+    const waiting = driver.round(MINUTE).map(({ lease }) => lease)
+    for (const lease of driver.held('b').slice(1)) driver.lose(lease, 'undelivered')
+    driver.feed({ type: 'queue-changed', node: 'b' as NodeId, waiting, started: [], isPaused: false })
+    driver.finish(driver.assign())
+    expect(driver.held('b')).toHaveLength(1)
+    const effects = driver.feed({ type: 'assign', entropy: 'last', rebalances: true })
+    expect(effects.filter(({ type }) => type === 'recall')).toEqual([])
   })
 
   it('CMP-14 is recalled at once for a crowd that arrives later', () => {
