@@ -6,6 +6,7 @@ import { runSeed } from './run-seed.ts'
 const SEEDS: readonly (readonly [string, ...number[]])[] = [
   ['a newcomer gets new tasks before the campaign has its first result', 1484523687],
   ['an idle node starts a task alone while its partners are busy', 1457564918],
+  ['a lease moves to a node whose last tasks have failed', 892961813],
 ]
 
 describe.skipIf(releasedVersionSkipReason())('the seeds that have failed', () => {

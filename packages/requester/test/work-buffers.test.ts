@@ -109,20 +109,16 @@ describe("a volunteer's buffer", () => {
     expect(driver.state.tasks.map(({ replicas }) => replicas)).toEqual([1, 1, 1])
   })
 
-  it('CMP-19 is not recalled again and again for a node that refuses every lease', () => {
-    const driver = new Driver('a', { count: 3 }).start()
-    driver.arrive('b')
-    let recalls = 0
-    driver.watch = (_, effects) => {
-      recalls += effects.filter(({ type }) => type === 'recall').length
-    }
-    for (let round = 0; round < 40; round++) {
-      driver.advance(driver.held('a')[0] as Lease, (round + 2) * MINUTE)
-      driver.round(MINUTE)
-      for (const lease of driver.held('b')) driver.lose(lease, 'compute/busy')
-      driver.round()
-    }
-    expect(recalls).toBe(4)
+  it('CMP-19 and its slots stay in use when a proven volunteer’s long tasks fail', () => {
+    const driver = new Driver('', { count: 100, wallTime: HOUR })
+    driver.arrive('a', undefined, undefined, 4)
+    driver.start().now += HOUR
+    driver.finish(driver.held('a').slice(0, 1))
+    driver.round()
+    const { length } = driver.held('a')
+    for (const lease of driver.held('a').slice(0, 3)) driver.lose(lease, 'fault/wall-time')
+    driver.round()
+    expect(driver.held('a')).toHaveLength(length)
   })
 
   it('CMP-19 is not recalled for a node whose own lease waits, whatever slots it claims', () => {

@@ -3,6 +3,7 @@ import type { LeaseId, NodeId } from '@askee/core'
 import { classifyLeaseLoss, hasConsentEnded, isBlamelessLoss, type LeaseLossCategory } from './blame.ts'
 import { keepsWaitingLeases } from './buffers.ts'
 import type { StepContext } from './context.ts'
+import { isCredible } from './credibility.ts'
 import {
   attemptsUsedByFailure,
   isFailurePlausible,
@@ -120,13 +121,10 @@ export function handleLostLease(
       })
       if (!isVolunteerLimitCode(reason)) updateNode(ctx, node, { cramped: true })
     }
-    if (blame === 'away') {
-      if (isNewLoss && !isBlamelessLoss(reason)) penalizeNode(ctx, node)
-    } else if (isRecalled)
-      // Without a spare lease, the node does not get the task back.
-      updateNode(ctx, node, { window: Math.min(node.window, node.slots) })
-    else if (blame === 'rest' || isBlamelessLoss(reason)) backOffBusyNode(ctx, node)
-    else if (blame !== 'none') penalizeNode(ctx, node)
+    // Without a spare lease, the node does not get the task back.
+    if (isRecalled) updateNode(ctx, node, { window: Math.min(node.window, node.slots) })
+    else if (blame !== 'away') throttleNode(ctx, node, lease, reason, blame)
+    else if (isNewLoss && !isBlamelessLoss(reason)) penalizeNode(ctx, node)
     // A node without consent gets no more requests. It offers again once it has a new consent.
     if (reason.startsWith('consent/') && blame === 'none') {
       updateNode(ctx, node, { present: false })
@@ -136,6 +134,20 @@ export function handleLostLease(
   }
   if (!isNewLoss) return
   ctx.effects.push({ type: 'lease-lost', task: lease.task, node: lease.node, lease: lease.id, reason })
+}
+
+/** Gives a node less work after it has lost a lease. */
+function throttleNode(
+  ctx: StepContext,
+  node: NodeRecord,
+  lease: LeaseRecord,
+  reason: string,
+  blame: LeaseLossCategory,
+): void {
+  // A task that fails after real work says nothing about a node that completes others.
+  if (blame === 'failure' && classifyFailure(reason) && lease.progress && isCredible(node)) return
+  if (blame === 'rest' || isBlamelessLoss(reason)) backOffBusyNode(ctx, node)
+  else if (blame !== 'none') penalizeNode(ctx, node)
 }
 
 /** How many of its node's attempts at the task a lost lease uses up. */

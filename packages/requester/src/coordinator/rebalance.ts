@@ -9,7 +9,7 @@ import { evaluateTask } from './decision.ts'
 import type { EventOf, NodeFilter } from './events.ts'
 import { isLagging, isLate, typicalTurnaround } from './lateness.ts'
 import { isReconnecting } from './outages.ts'
-import { canTakeTaskNow, isNodeAvailable, isRefusing, isSaturated, SPARE_LEASE_WAIT } from './pool.ts'
+import { canTakeTaskNow, isNodeAvailable, isSaturated, SPARE_LEASE_WAIT } from './pool.ts'
 import { releaseLastReplica } from './replicas.ts'
 import { limitClaimedSlots } from './slots.ts'
 import type { LeaseRecord, NodeRecord } from './state.ts'
@@ -94,9 +94,9 @@ function employIdleNodes(
   for (const { lease } of movable) {
     const [task] = openTask(lease.task)
     if (task === undefined) continue
-    // A lease that the idle node would not get, or not keep, would be recalled again and again.
+    // A lease that the idle node would not get would be recalled again and again.
     const mayBackUp = filterBackups(ctx, pool, task)
-    const isUnfit = (node: NodeRecord): boolean => busy?.has(node.id) || isRefusing(node) || !mayBackUp(node)
+    const isUnfit = (node: NodeRecord): boolean => busy?.has(node.id) || !mayBackUp(node)
     const hasSlot = unresponsive.has(lease.node) || takeSlot(task, lease.away ? undefined : isUnfit)
     if (!hasSlot && (isEnding || !lease.away)) continue
     if (lease.away) {
