@@ -7,6 +7,7 @@ const SEEDS: readonly (readonly [string, ...number[]])[] = [
   ['a newcomer gets new tasks before the campaign has its first result', 1484523687],
   ['an idle node starts a task alone while its partners are busy', 1457564918],
   ['a lease moves to a node whose last tasks have failed', 892961813],
+  ['an idle node takes over waiting leases while a new task lacks partners', 1431767967],
 ]
 
 describe.skipIf(releasedVersionSkipReason())('the seeds that have failed', () => {

@@ -70,7 +70,7 @@ function employIdleNodes(
 ): void {
   const { state } = ctx
   const isEnding = state.nextFresh === state.config.count
-  // While tasks are unassigned, a node is idle only because its earlier results await other replicas.
+  // While tasks are unassigned, a node is mostly idle because its earlier results await other replicas.
   const indexes = isEnding
     ? Object.keys(state.active).map(Number)
     : [...new Set(idle.keys().flatMap((id) => state.leases.ofNode(id).map(({ task }) => task)))]
@@ -87,7 +87,10 @@ function employIdleNodes(
   const leases = indexes.flatMap(openTask).flatMap((task) => leasesOf(state, task))
   // No slot waits for a node that has ignored a recall. Its tasks get backups instead.
   const unresponsive = new Set(leases.filter((lease) => isRecallIgnored(ctx, lease)).map(({ node }) => node))
-  const movable = leases
+  // A credible node with nothing to do has found no partners for a new task, so it may take any lease that waits.
+  const isPartnerless = !isEnding && pool.credible.some(({ inFlight }) => inFlight === 0)
+  const others = isPartnerless ? state.leases.values().filter(({ away }) => !away) : []
+  const movable = [...new Set([...leases, ...others])]
     .filter((lease) => isMovable(ctx, lease, isDraining))
     .map((lease) => ({ lease, cost: costOfMoving(ctx, lease) }))
     .sort((a, b) => a.cost - b.cost)
