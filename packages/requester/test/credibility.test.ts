@@ -15,6 +15,7 @@ import {
   commitAndReveal,
   createRefereedCampaign,
   finishRefereeRun,
+  runCampaignToEnd,
 } from './support/refereed.ts'
 
 const setOf = (names: string): Set<NodeId> => new Set(names) as Set<NodeId>
@@ -52,8 +53,11 @@ function answerResumed(driver: CoordinatorDriver, lease: Lease, output: string):
   driver.feed({ ...event, reveals: event.reveals.map((one) => ({ ...one, isResumed: true })) })
 }
 
-describe('a task whose replicas were replaced a dozen times', () => {
-  it('CMP-19 is checked by a credible volunteer, not by the referee beyond its budget', () => {
+describe('a result in doubt', () => {
+  it.for([
+    [12, 'a credible volunteer'],
+    [24, 'the referee'],
+  ] as const)('CMP-19 is checked after %i replacements by %s', ([replacements, checker]) => {
     const driver = createRefereedCampaign('abcd', { count: 4, audited: true })
     commitAndReveal(
       driver,
@@ -63,7 +67,7 @@ describe('a task whose replicas were replaced a dozen times', () => {
     finishRefereeRun(driver)
     const held = (): Lease[] =>
       driver.task(0).leases.map((lease) => ({ ...(driver.state.leases.get(lease) as LeaseRecord), lease }))
-    while (driver.task(0).replicas < 14) {
+    while (driver.task(0).replicas < 2 + replacements) {
       driver.feed({ type: 'lost', losses: [{ ...(held()[0] as Lease), reason: 'undelivered' }] })
       assign(driver)
     }
@@ -75,8 +79,18 @@ describe('a task whose replicas were replaced a dozen times', () => {
     const lists = { notices: { readmitted, watched: setOf(''), onProbation: setOf('') } }
     assign(driver, lists)
     commitAndReveal(driver, held(), () => 'right')
-    expect(driver.state.referee.running).toBeUndefined()
-    expect(assign(driver, lists)).toMatchObject([{ task: 0 }])
+    expect(driver.state.referee.running).toEqual(checker === 'the referee' ? { task: 0 } : undefined)
+    expect(assign(driver, lists)).toMatchObject(checker === 'the referee' ? [] : [{ task: 0 }])
+  })
+})
+
+describe('a small job of short tasks', () => {
+  it('CMP-19 is finished by the referee after one of its two volunteers has lied', () => {
+    const driver = createRefereedCampaign('aB', { count: 20, audited: true })
+    runCampaignToEnd(driver)
+    expect(driver.state.tasks.map(({ outcome }) => outcome)).toMatchObject(
+      Array(20).fill({ vote: CORRECT_VOTE }),
+    )
   })
 })
 

@@ -121,6 +121,15 @@ describe("a volunteer's buffer", () => {
     expect(driver.held('a')).toHaveLength(length)
   })
 
+  it('CMP-15 shrinks when a proven volunteer reports a failure at once', () => {
+    const driver = new Driver('a', { count: 100 }).start()
+    driver.finish(driver.held('a').slice(0, 1))
+    const [lease] = driver.round() as [Lease]
+    driver.advance(lease, 1)
+    driver.lose(lease, 'fault/host-memory')
+    expect(driver.round()).toEqual([])
+  })
+
   it('CMP-19 is not recalled for a node whose own lease waits, whatever slots it claims', () => {
     const driver = new Driver('a', { count: 8 }).start()
     driver.arrive('b', undefined, undefined, 4)

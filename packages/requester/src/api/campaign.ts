@@ -196,7 +196,7 @@ export interface TaskReport {
   readonly provisional: boolean
   /** Whether the campaign's checker, rather than a vote, accepted the result. */
   readonly checked: boolean
-  /** Number of leases issued for this task so far. */
+  /** Number of leases issued for this task so far, without those that were recalled before they started. */
   readonly replicas: number
   /** Votes for the accepted result, counted by each node's self-reported engine. Empty without a result. */
   readonly engines: Readonly<Partial<Record<EngineName, number>>>

@@ -7,8 +7,8 @@ import { fuelOf } from './progress.ts'
 import { requireQuorum } from './provisional.ts'
 import { requestReplicas } from './replicas.ts'
 import type { LeaseRecord } from './state.ts'
-import type { OpenTask } from './task.ts'
-import { updateLease } from './updates.ts'
+import { type OpenTask, QUORUM_REPLICATION } from './task.ts'
+import { updateLease, updateTask } from './updates.ts'
 import { countMissingReplicas, type Leases, leasesByStage, startOf } from './votes.ts'
 
 /** A long task gets a backup on an idle node that is at least this much faster than the running replica. */
@@ -37,6 +37,11 @@ export function backUpSlowReplica(
   const quorum = task.replication.kind === 'single' ? 1 : Math.min(plan.replicas, config.f + 1)
   const unanswered = quorum - committed.length - asked.length - revealed.length
   const isStalled = late.length > 0 && running.length - late.length < Math.max(1, unanswered)
+  // With enough answers, the task only has to stop waiting for its last replica.
+  if (isStalled && unanswered <= 0 && !task.needsAuditor && task.replication.kind === 'released') {
+    updateTask(ctx, task, { replication: QUORUM_REPLICATION })
+    return
+  }
   const [slow, minSpeed = 0] = isStalled ? [late[0]] : chooseLongReplica(ctx, task, running)
   if (slow === undefined || countMissingReplicas(ctx.state, task) > 0 || !takeIdleSlot(minSpeed)) return
   updateLease(ctx, slow, { isReplaced: true })

@@ -18,6 +18,7 @@ import type { LeaseRecord, NodeRecord, SettlementRecord } from './state.ts'
 import type { TaskRecord } from './task.ts'
 import { MAX_ABSENCE_WAIT, MAX_RESERVATION } from './timing.ts'
 import { putEntry, putLease, updateLease, updateNode, updateTask, updateTaskPart } from './updates.ts'
+import { startOf } from './votes.ts'
 
 /** Creates a lease, and emits its assignment to the node. */
 export function issueLease(
@@ -109,7 +110,7 @@ export function handleLostLease(
     removeLease(ctx, lease, reason)
   }
   if (task !== undefined) {
-    if (isRecalled) updateTask(ctx, task, { replicas: task.replicas - 1 })
+    if (isRecalled && !lease.isDrawn) updateTask(ctx, task, { replicas: task.replicas - 1 })
     recordFailure(ctx, task, lease, reason)
     const attempts = attemptsUsedByLoss(ctx, lease, reason, blame)
     if (attempts > 0) backOffAfterFailure(ctx, task, lease, attempts)
@@ -145,7 +146,8 @@ function throttleNode(
   blame: LeaseLossCategory,
 ): void {
   // A task that fails after real work says nothing about a node that completes others.
-  if (blame === 'failure' && classifyFailure(reason) && lease.progress && isCredible(node)) return
+  const hasWorked = ctx.now - startOf(lease) >= ctx.state.config.policy.backoffCap
+  if (blame === 'failure' && classifyFailure(reason) && hasWorked && isCredible(node)) return
   if (blame === 'rest' || isBlamelessLoss(reason)) backOffBusyNode(ctx, node)
   else if (blame !== 'none') penalizeNode(ctx, node)
 }

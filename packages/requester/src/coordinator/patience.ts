@@ -19,7 +19,7 @@ import type { FailureRecord, OpenTask } from './task.ts'
 import { MAX_RESERVATION } from './timing.ts'
 import { leasesByStage, leasesOf } from './votes.ts'
 
-/** After this many replacements, only a credible node is worth waiting for. Others could refuse or stall for ever. */
+/** Nodes could refuse or stall for ever. After this many replacements only a credible one is awaited, and after twice as many none. */
 const MAX_REPLACEMENTS = 12
 
 export function isPassedOnOften({ replicas, wanted }: OpenTask): boolean {
@@ -43,7 +43,8 @@ export function lacksVolunteers(ctx: StepContext, task: OpenTask): boolean {
     isEligibleForCampaign(state, node, now) &&
     isEligibleForTask(state, task, node.id) &&
     !isLagging(ctx, node.id)
-  return committed.length + asked.length === 0 && !live.some(isTimely) && !someNodeMatches(ctx, isCandidate)
+  if (committed.length + asked.length > 0 || live.some(isTimely)) return false
+  return task.replicas - task.wanted >= 2 * MAX_REPLACEMENTS || !someNodeMatches(ctx, isCandidate)
 }
 
 /** Whether no connected volunteer has been able to take the task for as long as another is worth waiting for. */

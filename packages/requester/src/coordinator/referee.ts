@@ -8,6 +8,8 @@ import { updateReferee, updateTask, updateTaskPart } from './updates.ts'
 
 export const DEFAULT_REFEREE_SHARE = 0.03
 
+/** CPU time that the referee may use even beyond its budget, so that small campaigns with short tasks are still checked. */
+const MIN_ALLOWANCE: Milliseconds = 30_000
 /** Minimum CPU time charged for one referee run, to cover its start-up cost. */
 const MIN_CHARGE: Milliseconds = 500
 
@@ -34,6 +36,7 @@ export function canAffordAudit(state: CoordinatorState): boolean {
 export function canAffordRun(state: CoordinatorState, purpose: 'dispute' | 'failure'): boolean {
   const { computed, audits = 0, failures = 0, confirmedFailures = 0 } = state.referee
   const budget = refereeBudget(state)
+  if (budget > 0 && state.referee.cpuTime < MIN_ALLOWANCE) return true
   const used = computed + failures - audits
   const allowed = budget - Math.max(audits, Math.floor(AUDIT_BUDGET_FRACTION * budget))
   return (
