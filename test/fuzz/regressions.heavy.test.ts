@@ -8,6 +8,7 @@ const SEEDS: readonly (readonly [string, ...number[]])[] = [
   ['an idle node starts a task alone while its partners are busy', 1457564918],
   ['a lease moves to a node whose last tasks have failed', 892961813],
   ['an idle node takes over waiting leases while a new task lacks partners', 1431767967],
+  ['the only volunteer computes other tasks while one crashes again and again', 1274028361],
 ]
 
 describe.skipIf(releasedVersionSkipReason())('the seeds that have failed', () => {

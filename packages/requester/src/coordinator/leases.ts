@@ -100,6 +100,7 @@ export function handleLostLease(
   const isExcused = lease.progress !== undefined || node?.bufferLimit !== undefined || isReconnecting(ctx)
   const reported = isFailurePlausible(ctx, lease, cause) ? cause : 'implausible-failure'
   const reason = blame === 'away' && cause !== 'frozen' && isExcused ? 'interrupted' : reported
+  const sparesNode = blame === 'failure' && isTaskAtFault(ctx, lease, reason)
   const isNewLoss = !lease.away
   const isRecalled = reason === 'compute/queued' && lease.recalledAt !== undefined
   if (blame === 'away' && task?.status === 'open') setAway(ctx, task, lease, reason === 'frozen')
@@ -124,8 +125,12 @@ export function handleLostLease(
     }
     // Without a spare lease, the node does not get the task back.
     if (isRecalled) updateNode(ctx, node, { window: Math.min(node.window, node.slots) })
-    else if (blame !== 'away') throttleNode(ctx, node, lease, reason, blame)
-    else if (isNewLoss && !isBlamelessLoss(reason)) penalizeNode(ctx, node)
+    else if (blame === 'away') {
+      if (isNewLoss && !isBlamelessLoss(reason)) penalizeNode(ctx, node)
+    } else if (blame !== 'none' && !sparesNode) {
+      if (blame === 'rest' || isBlamelessLoss(reason)) backOffBusyNode(ctx, node)
+      else penalizeNode(ctx, node)
+    }
     // A node without consent gets no more requests. It offers again once it has a new consent.
     if (reason.startsWith('consent/') && blame === 'none') {
       updateNode(ctx, node, { present: false })
@@ -137,19 +142,12 @@ export function handleLostLease(
   ctx.effects.push({ type: 'lease-lost', task: lease.task, node: lease.node, lease: lease.id, reason })
 }
 
-/** Gives a node less work after it has lost a lease. */
-function throttleNode(
-  ctx: StepContext,
-  node: NodeRecord,
-  lease: LeaseRecord,
-  reason: string,
-  blame: LeaseLossCategory,
-): void {
-  // A task that fails after real work says nothing about a node that completes others.
-  const hasWorked = ctx.now - startOf(lease) >= ctx.state.config.policy.backoffCap
-  if (blame === 'failure' && classifyFailure(reason) && hasWorked && isCredible(node)) return
-  if (blame === 'rest' || isBlamelessLoss(reason)) backOffBusyNode(ctx, node)
-  else if (blame !== 'none') penalizeNode(ctx, node)
+/** Whether a failure says nothing new about its node: the task has failed there before, or the node completes others and worked on it. */
+function isTaskAtFault(ctx: StepContext, lease: LeaseRecord, reason: string): boolean {
+  const { tasks, nodes, config } = ctx.state
+  if (classifyFailure(reason) === undefined) return false
+  if (tasks[lease.task]?.attempts.failures?.[lease.node] !== undefined) return true
+  return isCredible(nodes[lease.node]) && ctx.now - startOf(lease) >= config.policy.backoffCap
 }
 
 /** How many of its node's attempts at the task a lost lease uses up. */
