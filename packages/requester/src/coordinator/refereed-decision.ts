@@ -181,7 +181,7 @@ function seekAnotherOpinion(
   if (!task.needsAuditor) updateTask(ctx, task, { needsAuditor: true })
   const isFull = stages.revealed.length >= maxReplicas(ctx)
   const isLacking = isFull || lacksVolunteers(ctx, task)
-  if (isLacking && isReconnecting(ctx)) return WAITING
+  if (isLacking && isReconnecting(ctx) && ctx.state.absent.size > 0) return WAITING
   if (isLacking && canRefereeRun(ctx.state, task)) {
     // The referee runs one task at a time, so a volunteer may well be sooner.
     if (ctx.state.referee.running !== undefined && !isFull) addReplica(ctx, { task, stages })
