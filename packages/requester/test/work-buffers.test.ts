@@ -109,7 +109,7 @@ describe("a volunteer's buffer", () => {
     expect(driver.state.tasks.map(({ replicas }) => replicas)).toEqual([1, 1, 1])
   })
 
-  it('CMP-19 and its slots stay in use when a proven volunteer’s long tasks fail', () => {
+  it('CMP-19 keeps its size when a proven volunteer’s long tasks fail', () => {
     const driver = new Driver('', { count: 100, wallTime: HOUR })
     driver.arrive('a', undefined, undefined, 4)
     driver.start().now += HOUR
@@ -122,7 +122,8 @@ describe("a volunteer's buffer", () => {
   })
 
   it('CMP-15 shrinks when a proven volunteer reports a failure at once', () => {
-    const driver = new Driver('a', { count: 100 }).start()
+    const driver = new Driver('a', { count: 100 })
+    driver.start().now += HOUR
     driver.finish(driver.held('a').slice(0, 1))
     const [lease] = driver.round() as [Lease]
     driver.advance(lease, 1)
