@@ -142,7 +142,7 @@ export function handleLostLease(
   ctx.effects.push({ type: 'lease-lost', task: lease.task, node: lease.node, lease: lease.id, reason })
 }
 
-/** Whether a failure says nothing new about its node: the task has failed there before, or the node completes others and worked on it. */
+/** Whether a failure is no reason to back its node off: the task failed there before, or ran on a credible node for as long as a backoff. */
 function isTaskAtFault(ctx: StepContext, lease: LeaseRecord, reason: string): boolean {
   const { tasks, nodes, config } = ctx.state
   if (classifyFailure(reason) === undefined) return false

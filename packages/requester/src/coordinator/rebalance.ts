@@ -76,7 +76,7 @@ function employIdleNodes(
     : [...new Set(idle.keys().flatMap((id) => state.leases.ofNode(id).map(({ task }) => task)))]
   const isFull = isSaturated(nodes)
   const isDraining = isEnding && !isFull
-  // The allocator has no lagging nodes.
+  // Lagging nodes are already left out, here and by `takeSlot`.
   const pool = {
     credible: nodes.filter((node) => isCredible(node) && !isLagging(ctx, node.id)),
     isLagging: () => false,

@@ -78,7 +78,7 @@ function assign(ctx: StepContext, event: EventOf<'assign'>, limit: number): void
   if (event.buffers && mayWorkAlone && limit > 0)
     pool.leasesLeft = Math.min(pool.leasesLeft, limit / 2 - singles.length)
   const together = startTogether(ctx, pool)
-  // Long tasks keep its partners busy, so it runs ahead as far as an untrusted node may.
+  // A node that is still idle when the buffers are filled has no partner, so it starts a task alone.
   const isLeftIdle = ({ inFlight }: NodeRecord): boolean => inFlight === 0 && event.buffers !== undefined
   assignNewTasks(ctx, pool, {
     requiredNodes: (task) =>
