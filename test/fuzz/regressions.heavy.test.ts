@@ -10,6 +10,7 @@ const SEEDS: readonly (readonly [string, ...number[]])[] = [
   ['an idle node takes over waiting leases while a new task lacks partners', 1431767967],
   ['the only volunteer computes other tasks while one crashes again and again', 1274028361],
   ['the referee waits for no reconnection while every volunteer is present', 1452771601],
+  ['a failing task stops waiting for a node that never frees its slot', 216564923],
 ]
 
 describe.skipIf(releasedVersionSkipReason())('the seeds that have failed', () => {

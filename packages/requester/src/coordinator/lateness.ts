@@ -122,8 +122,12 @@ export function isAnswerStale({ state, now }: StepContext, { stage, committedAt 
 }
 
 /** Whether the lease is so old that it no longer keeps a task open that all other nodes failed at. */
-export function isOverdue({ state: { config }, now }: StepContext, lease: LeaseRecord): boolean {
-  const wait = lease.isWaiting ? config.policy.absenceGrace : config.policy.misfitGrace
+export function isOverdue({ state, now }: StepContext, lease: LeaseRecord): boolean {
+  const { config, nodes, leases } = state
+  // A node that is present and runs none of its leases may never free a slot.
+  const willStart =
+    !nodes[lease.node]?.present || leases.ofNode(lease.node).some(({ isWaiting }) => !isWaiting)
+  const wait = lease.isWaiting && willStart ? config.policy.absenceGrace : config.policy.misfitGrace
   return now - startOf(lease) > OVERDUE_FACTOR * config.wallTime + wait
 }
 
