@@ -152,6 +152,17 @@ describe("a volunteer's buffer", () => {
     expect(names.filter((name) => driver.held(name).length !== 1)).toEqual([])
   })
 
+  it('CMP-14 is cut back to its fair share, although no slot is idle', () => {
+    const driver = new Driver('a', { count: 24 }).start()
+    driver.now += HOUR
+    driver.finish(driver.held('a').slice(0, 2))
+    driver.round()
+    expect(driver.held('a')).toHaveLength(17)
+    for (const name of 'bcd') driver.arrive(name)
+    driver.round(MINUTE)
+    expect(driver.held('a')).toHaveLength(6)
+  })
+
   it('CMP-14 is not recalled for 30 seconds if it is only a spare lease', () => {
     const driver = new Driver('a', { count: 2 })
     driver.round()

@@ -20,6 +20,8 @@ import { isRecallable, isRecallIgnored, recallLease } from './waiting-leases.ts'
 
 /** Maximum idle nodes considered for one task. */
 const SAMPLE_SIZE = 64
+/** A buffer is cut back to its fair share once it holds this multiple of it. */
+const EXCESS_FACTOR = 2
 
 /** The number of free slots of each idle node. */
 type FreeSlots = ReadonlyMap<NodeRecord['id'], number>
@@ -57,8 +59,16 @@ export function rebalance(ctx: StepContext, event: EventOf<'assign'>): void {
     if (node.bufferLimit === undefined) continue
     const share = Math.max(node.slots, Math.round(perSlot * slotsOf(node)))
     buffers.set(node.id, Math.min(share, fullBufferSize(state, node), tasksWithinConsent(ctx, node)))
+    if (node.inFlight > EXCESS_FACTOR * Math.max(share, node.window)) recallExcess(ctx, node, share)
   }
   if (buffers.size > 0) verification.assign(ctx, { ...event, entropy: `${event.entropy}/buffers`, buffers })
+}
+
+/** Recalls the leases that the node would start last. Waiting for an idle slot is too late if the requester is off by then. */
+function recallExcess(ctx: StepContext, node: NodeRecord, share: number): void {
+  const waiting = ctx.state.leases.ofNode(node.id).filter((lease) => isMovable(ctx, lease, false))
+  for (const lease of waiting.sort((a, b) => b.task - a.task).slice(0, node.inFlight - share))
+    recallLease(ctx, lease)
 }
 
 /** Frees work in the order of what it wastes: leases that have not started, those of absent nodes, and then late ones. */
