@@ -21,7 +21,7 @@ const LAST_FOUND_AT: Record<string, number> = {
   'false-failures': 51,
   'recalled-audits': 168,
   'lost-backup': 1489,
-  'slow-backups': 2292,
+  'slow-backups': 2946,
   'load-makes-load': 807,
   'finished-task-runs-again': 43,
   'large-task-idles-slots': 154,
