@@ -124,7 +124,7 @@ export function isAnswerStale({ state, now }: StepContext, { stage, committedAt 
 /** Whether the lease is so old that it no longer keeps a task open that all other nodes failed at. */
 export function isOverdue({ state, now }: StepContext, lease: LeaseRecord): boolean {
   const { config, nodes, leases } = state
-  // A node that is present and runs none of its leases may never free a slot.
+  // A present node that has started none of this campaign's leases is stuck, or busy with other work of unknown length.
   const willStart =
     !nodes[lease.node]?.present || leases.ofNode(lease.node).some(({ isWaiting }) => !isWaiting)
   const wait = lease.isWaiting && willStart ? config.policy.absenceGrace : config.policy.misfitGrace
