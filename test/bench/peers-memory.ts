@@ -22,8 +22,8 @@ export class PreparationMemory {
     const agentMb = readPeakMb(this.#agent)
     return {
       id: 'M-31',
-      what: `${what}: peak memory of the volunteer's agent or its helper`,
-      value: Math.max(agentMb, this.#helperMb),
+      what: `${what}: peak memory of the volunteer's agent and its helper together`,
+      value: Math.max(agentMb, this.#helperMb, this.#togetherMb),
       unit: 'MB',
       least: 500,
       aim: 300,

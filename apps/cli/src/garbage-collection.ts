@@ -1,3 +1,4 @@
+import { subscribe } from 'node:diagnostics_channel'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
@@ -39,6 +40,8 @@ export function followAgentLoad(agent: Agent): void {
   lowerGrowthForCrowd(agent)
   collectAfterCampaigns(agent)
   compactWhileIdle()
+  // Nothing else would free a language runtime's bytes while the process that instruments them grows.
+  subscribe('askee:module-handover', () => setImmediate(() => releaseMemory(collectGarbage)))
 }
 
 /** A large heap must not triple between full GCs. */
@@ -77,18 +80,26 @@ function compactWhileIdle(): void {
     const isIdle = (user + system) / 1000 < IDLE_CPU_SHARE * IDLE_CHECK_MS
     const hasGrown = heldBytes() > compactedBytes + COMPACTION_STEP_BYTES
     if (!isIdle || !hasGrown || usedBytes() > MAX_COMPACTED_BYTES) return
+    await releaseMemory(() => {
+      // Most bytecode ran only once, during the start. V8 compiles the rest again on demand.
+      setFlagsFromString('--stress-flush-code')
+      collectGarbage({ type: 'major', flavor: 'last-resort' })
+      setFlagsFromString('--no-stress-flush-code')
+    })
+    compactedBytes = heldBytes()
+  }
+  setInterval(check, IDLE_CHECK_MS).unref()
+}
+
+/** Returns to the system what `collect` frees. Never rejects: a failure only leaves the memory in use. */
+async function releaseMemory(collect: () => void): Promise<void> {
+  try {
     const { releaseIdleMemory } = await import('@askee/profile')
-    // Most bytecode ran only once, during the start. V8 compiles the rest again on demand.
-    setFlagsFromString('--stress-flush-code')
-    collectGarbage({ type: 'major', flavor: 'last-resort' })
-    setFlagsFromString('--no-stress-flush-code')
+    collect()
     // V8 frees the rest on other threads.
     await sleep(SETTLE_MS, undefined, { ref: false })
     releaseIdleMemory()
-    compactedBytes = heldBytes()
-  }
-  // A failure only leaves the memory in use.
-  setInterval(() => check().catch(() => undefined), IDLE_CHECK_MS).unref()
+  } catch {}
 }
 
 function collectGarbage(...options: Parameters<GarbageCollector>): void {

@@ -1,11 +1,13 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import type { Milliseconds, Timers } from '@askee/core'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { ByteWriter } from '../src/binary/writer.ts'
 import {
   ADMISSION_LIMITS,
   checkAdmissible,
   instrument,
   instrumentInThread,
+  LARGE_MODULE_BYTES,
   type WasmError,
 } from '../src/index.ts'
 import { i32, ModuleBuilder } from '../src/testing/index.ts'
@@ -50,6 +52,20 @@ describe('instrumentInThread', () => {
       true,
     ])
   })
+
+  it.each([false, true])(
+    'CMP-21 gives the same output in a process, and announces the handover (checkpoints: %s)',
+    async (checkpoints) => {
+      const padding = new ByteWriter().name('padding').bytes(new Uint8Array(LARGE_MODULE_BYTES))
+      const module = new ByteWriter().bytes(large(400_000)).section(0, padding.view()).view()
+      const onHandover = vi.fn()
+      subscribe('askee:module-handover', onHandover)
+      onTestFinished(() => void unsubscribe('askee:module-handover', onHandover))
+      const { bytes } = await instrumentInThread(module, { checkpoints })
+      expect(Buffer.compare(bytes, instrument(module, { checkpoints }).bytes)).toBe(0)
+      expect(onHandover).toHaveBeenCalledOnce()
+    },
+  )
 
   it('WSM-2 does not block the event loop', async () => {
     let turns = 0

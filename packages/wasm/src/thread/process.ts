@@ -25,7 +25,12 @@ new Worker(WATCHER, { eval: true, execArgv: [] })
 try {
   const { parts, ...fields } = instrumentInParts(module, JSON.parse(options))
   process.stdout.write(`${JSON.stringify({ ...fields, length: totalLength(parts) })}\n`)
-  for (const part of parts) process.stdout.write(part)
+  const lastUses = new Map(parts.map(({ buffer }, i) => [buffer, i]))
+  for (const [i, part] of parts.entries()) {
+    await new Promise((resolve) => process.stdout.write(part, resolve))
+    // This process shrinks as the parent's copy grows.
+    if (lastUses.get(part.buffer) === i) (part.buffer as ArrayBuffer).transfer(0)
+  }
 } catch (error) {
   // An ordinary exit would wait for the watcher.
   if (!isAdmissionError(error)) process.kill(process.pid, 'SIGKILL')

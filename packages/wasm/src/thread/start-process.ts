@@ -1,10 +1,13 @@
 import { spawn } from 'node:child_process'
+import { channel } from 'node:diagnostics_channel'
 import { fileURLToPath } from 'node:url'
 import type { InstrumentationOptions, InstrumentedParts } from '../pass.ts'
 import type { InstrumentationReply, RunningPass } from './start-thread.ts'
 
 /** The same limit as for a thread. By default the heap may grow to four times its live size. */
 const HEAP_FLAGS = ['--max-old-space-size=512', '--max-semi-space-size=4', '--heap-growing-percent=25']
+/** Fires when a process has read its module, so that the parent can collect its own copy. */
+const handovers = channel('askee:module-handover')
 
 /** Instruments a module in a process of the lowest priority. The caller's memory grows only by the result. */
 export function startProcess(bytes: Uint8Array, options: InstrumentationOptions): RunningPass {
@@ -13,7 +16,8 @@ export function startProcess(bytes: Uint8Array, options: InstrumentationOptions)
     process.execPath,
     [...HEAP_FLAGS, program, String(bytes.byteLength), JSON.stringify(options)],
     {
-      env: {},
+      // glibc would otherwise raise this threshold, and then keep freed buffers.
+      env: { MALLOC_MMAP_THRESHOLD_: '1048576' },
       stdio: ['pipe', 'pipe', 'ignore'],
       windowsHide: true,
     },
@@ -22,7 +26,7 @@ export function startProcess(bytes: Uint8Array, options: InstrumentationOptions)
     child.once('error', ({ message }) => resolve(message))
     child.once('exit', (code, signal) => resolve(`it ended with ${signal ?? `code ${code}`} and no answer`))
   })
-  child.stdin.on('error', () => undefined).write(bytes)
+  child.stdin.on('error', () => undefined).write(bytes, announceHandover)
   return {
     reply: readReply(child.stdout).then(async (reply) => reply ?? Promise.reject(new Error(await ended))),
     stop() {
@@ -30,6 +34,10 @@ export function startProcess(bytes: Uint8Array, options: InstrumentationOptions)
       return ended
     },
   }
+}
+
+function announceHandover(): void {
+  handovers.publish(undefined)
 }
 
 /** Parses the output of process.ts. Returns undefined if it is incomplete. */
