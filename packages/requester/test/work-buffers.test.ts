@@ -344,3 +344,20 @@ describe('the end of a campaign', () => {
     expect(driver.task(39).status).toBe('open')
   })
 })
+
+describe('a task that failed on one node, and waits on another that is busy with other work', () => {
+  it('CMP-15 stays open for four time limits, but not for the half day that an absent node gets', () => {
+    const driver = new Driver(['failing', 'busy'], { f: 1 })
+    driver.round(MINUTE)
+    const waiting = driver.held('busy').map(({ lease }) => lease)
+    driver.feed({ type: 'queue-changed', node: 'busy' as NodeId, started: [], waiting, isPaused: false })
+    driver.sweep(8 * HOUR)
+    driver.lose(driver.held('failing')[0] as Lease, 'fault/wall-time')
+    const statusAfter = (minutes: number): string => {
+      for (let i = 0; i < minutes; i += 5) driver.round(5 * MINUTE, { obeysRecalls: false })
+      return driver.task().status
+    }
+    expect(statusAfter(24 * 60)).toBe('open')
+    expect(statusAfter(30)).toBe('undecidable')
+  })
+})
