@@ -45,6 +45,7 @@ import { measureAuditLog, measureDatabaseEncryption } from './storage.ts'
 import { measureThirdPartyPrograms } from './third-party.ts'
 import { measureTransfers } from './transfers.ts'
 import { measureBehaviorTrackingMemory, measureFaultDetection, measureTrustStateMemory } from './trust.ts'
+import { measureUnevenJob } from './uneven-job.ts'
 import { measureVolunteerThroughput } from './volunteer.ts'
 import { measureYield } from './yield.ts'
 
@@ -111,7 +112,7 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-24': [(log) => measureCrowd(log, positiveNumber('volunteers'), runs, { smoke: IS_SMOKE_RUN })],
   'M-25': [measureYield],
   'M-28': [measureOwnMachines],
-  'M-30': [measureRealJobs],
+  'M-30': [measureRealJobs, measureUnevenJob],
   'M-31': [(log) => measurePeers(log, values.runs?.split(','))],
   'NET-7': [measureSharedCrowd, measureCrowdViews, measureCrowdRecords],
   'CMP-10': [(log) => measureLargeInputs(log, tasks)],

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { compileNativeAndWasi } from '../../packages/wasi/test/programs/compile.ts'
 import type { BuiltProgram } from '../programs/build.ts'
 
-/** Builds the program that a smoke run uses instead of the third-party ones, which take minutes to download and build. */
+/** Builds a program of adjustable length. A smoke run uses it instead of the third-party ones, which take minutes to build. */
 export function buildSmallProgram(): BuiltProgram {
   const built = compileNativeAndWasi('mix.c')
   if (built === undefined) throw new Error('a smoke run needs clang and wasi-libc')
