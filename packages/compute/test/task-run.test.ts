@@ -84,6 +84,7 @@ describe('a task run', () => {
       localSpent = 0,
       remote = null as object | null,
       upgraded = undefined as Promise<object> | undefined,
+      addProvisionalTime = (_permit: unknown, _cpuTime: number): boolean => false,
     } = {},
   ) {
     const downloaded = { checkpoint: new Uint8Array(), fuel: 0n, spent: 0, inherited: 50_000 }
@@ -92,7 +93,7 @@ describe('a task run', () => {
       intervalOf: () => 0,
       isPaused: () => false,
       stopping: () => new AbortController().signal,
-      modules: { get: () => upgraded },
+      modules: { get: () => upgraded, addProvisionalTime },
       init: {
         checkpointFuel: 10n * STEP_FUEL,
         checkpointPeriod: 12 * STEP_CPU_TIME_MS,
@@ -155,6 +156,17 @@ describe('a task run', () => {
     executor.advanceTo(9)
     expect((await ended).outcome.kind).toBe('completed')
     expect(executor.requests[1]?.module).toBe(bytes)
+  })
+
+  it('CMP-21 upgrades a provisional module for a short task, once earlier tasks have used it for long', async () => {
+    const time = new VirtualTime()
+    const executor = new SteppingExecutor(9, { allowed: 2 })
+    const [bytes, counted] = [new Uint8Array(1), [] as number[]]
+    const addProvisionalTime = (_permit: unknown, cpuTime: number) => counted.push(cpuTime) === 5
+    start(executor, time, { upgraded: Promise.resolve({ bytes }), addProvisionalTime })
+    await time.until(() => executor.starts.length === 2, 10_000)
+    expect(executor.requests[1]?.module).toBe(bytes)
+    expect(counted.reduce((sum, one) => sum + one)).toBe(2 * STEP_CPU_TIME_MS)
   })
 
   it('WSM-7 does not keep a checkpoint in memory while the task continues from it', async () => {

@@ -1,12 +1,13 @@
 import { readMemoryGuardLimit } from '@askee/compute-protocol/memory-guard'
 import { MAX_MODULE_BYTES } from '@askee/compute-protocol/names'
 import { Semaphore } from '@askee/compute-protocol/semaphore'
-import { BoundedMap, digestOf, utf8 } from '@askee/core'
+import { BoundedMap, digestOf, type Milliseconds, utf8 } from '@askee/core'
 import { instrumentInThread, LARGE_MODULE_BYTES, surveyModule } from '@askee/wasm'
 import type { WorkerContext } from './context.ts'
 import type { Permit } from './gated-work.ts'
 import { LruCache } from './lru-cache.ts'
 import { type InstrumentedModule, InstrumentedModuleStore } from './stored-modules.ts'
+import { MAX_PROVISIONAL_TIME } from './timing.ts'
 
 /** Number of modules instrumented concurrently. Each may need a thread and a lot of memory. */
 const CONCURRENT_PASSES = 1
@@ -16,7 +17,7 @@ const CONCURRENT_PASSES = 1
  * or slow download does not affect another consent.
  *
  * Adding checkpoints to a large module takes five times as long as metering it, and changes no result. So a large module is
- * provisional at first, and gets checkpoints when one of its tasks needs them.
+ * provisional at first, and is upgraded when a task needs checkpoints, or when the faster code of that pass is worth its cost.
  */
 export class ModuleCache {
   readonly #context: WorkerContext
@@ -25,6 +26,7 @@ export class ModuleCache {
   readonly #passes = new Semaphore(CONCURRENT_PASSES)
   /** The keys of the provisional modules that have been given checkpoints. */
   readonly #upgraded = new BoundedMap<string, true>(256)
+  readonly #provisionalTimes = new BoundedMap<string, Milliseconds>(256)
 
   constructor(context: WorkerContext) {
     const { modules: capacity, moduleBytes: maxWeight } = context.init
@@ -40,9 +42,7 @@ export class ModuleCache {
    * @throws AskeeError `consent/*`, `mesh/*`, `wasm/*`, `fault/*`, or the signal's reason
    */
   async get(permit: Permit, signal: AbortSignal, needsCheckpoints = false): Promise<InstrumentedModule> {
-    const { module, resources } = permit.manifest
-    // Instrumentation lowers the declared memory to the campaign's limit, so the limit is part of the key.
-    const key = `${permit.consent}/${module}/${resources.memoryBytes}`
+    const key = keyOf(permit)
     // A browser can throttle and stop a task only between its steps.
     const mayBeProvisional = !needsCheckpoints && this.#context.executor.describe().name !== 'browser'
     if (!this.#upgraded.has(key)) {
@@ -56,6 +56,14 @@ export class ModuleCache {
     )
     this.#upgraded.set(key, true)
     return upgraded
+  }
+
+  /** Counts CPU time that a task spent on a provisional module. Returns true each time that the sum justifies an upgrade. */
+  addProvisionalTime(permit: Permit, cpuTime: Milliseconds): boolean {
+    const key = keyOf(permit)
+    const total = (this.#provisionalTimes.get(key) ?? 0) + cpuTime
+    this.#provisionalTimes.set(key, total % MAX_PROVISIONAL_TIME)
+    return total >= MAX_PROVISIONAL_TIME
   }
 
   /** Empties the cache. Tasks that are waiting for a module still get it. */
@@ -107,4 +115,9 @@ export class ModuleCache {
     await this.#stored.save(permit, name, large)
     return large
   }
+}
+
+/** Instrumentation lowers the declared memory to the campaign's limit, so the limit is part of the key. */
+function keyOf({ consent, manifest: { module, resources } }: Permit): string {
+  return `${consent}/${module}/${resources.memoryBytes}`
 }

@@ -32,7 +32,7 @@ import { MAX_PACED_PERIOD, MAX_PROGRESS_PERIOD, TASK_POLL_PERIOD } from './timin
 export interface TaskRunContext extends SupervisionContext {
   readonly saved: SavedTaskStore
   readonly exchange: CheckpointExchange
-  readonly modules: Pick<ModuleCache, 'get'>
+  readonly modules: Pick<ModuleCache, 'get' | 'addProvisionalTime'>
 }
 
 export interface RunnableTask extends Pick<InstrumentedModule, 'bytes' | 'memoryBytes' | 'isProvisional'> {
@@ -207,19 +207,24 @@ export class TaskRun {
 
   /** Runs one process of the task, until the task ends or the next checkpoint is due. */
   async #runSegment(onStart: () => void): Promise<TaskProcessOutcome> {
-    const { gated, clock, timers, exchange, intervalOf } = this.#context
+    const { gated, clock, timers, exchange, intervalOf, modules } = this.#context
     const { progressPeriod, checkpointPeriod } = this.#context.init
     const { permit, run } = this.#task
     const { lease, signal } = run
     const { execution, before, limits, period } = await this.#startSegment()
     onStart()
+    let counted = 0
     const poll = async (): Promise<void> => {
       const { cpuTime, peakMemoryBytes } = await execution.usage()
       run.position = { fuel: this.#fuel, cpuTime: before + cpuTime, limit: limits.cpuTime }
       const current = gated.limitsOf(permit)
       // Limits that the owner has lowered meanwhile apply from the next process on.
       const isNarrowed = current.cpuTime < limits.cpuTime || current.processBytes < limits.processBytes
-      if (this.#task.isProvisional && cpuTime >= checkpointPeriod / 2) this.#restartWithCheckpoints(execution)
+      if (this.#task.isProvisional) {
+        if (cpuTime >= checkpointPeriod / 2 || modules.addProvisionalTime(permit, cpuTime - counted))
+          this.#restartWithCheckpoints(execution)
+        counted = cpuTime
+      }
       const isDue = cpuTime >= period
       const shouldSave = isDue && canSave(this.#context, permit.consent, peakMemoryBytes)
       if (isDue && !shouldSave)

@@ -53,6 +53,8 @@ export const NEXT_ASSIGNMENT_WAIT: Milliseconds = 5000
 export const MIN_CPU_TIME_TO_STORE: Milliseconds = 1000
 /** Interval between checks of a running task's CPU time. */
 export const TASK_POLL_PERIOD: Milliseconds = 1000
+/** The CPU time after which short tasks get an optimized runtime. It takes a minute to make, and speeds up only some programs. */
+export const MAX_PROVISIONAL_TIME: Milliseconds = 300_000
 /** Maximum interval between progress reports. The interval grows with the task's running time. */
 export const MAX_PROGRESS_PERIOD: Milliseconds = 30_000
 /** Reports are no more frequent than heartbeats, up to this interval. A report renews a lease for at most ten minutes. */

@@ -52,3 +52,16 @@ it('CMP-21 adds checkpoints to a large module once a task needs them, and prepar
   disk.clear()
   expect(await hasCheckpoints(restart('browser'), false)).toBe(true)
 }, 120_000)
+
+it('CMP-21 asks for an upgrade after every five minutes that one consent spent on a provisional module', () => {
+  const cache = new ModuleCache({ init: { modules: 4, moduleBytes: 1 } } as never)
+  const spend = (consent: string, minutes: number): boolean =>
+    cache.addProvisionalTime({ consent, manifest: { module: 'm', resources: {} } } as never, minutes * 60_000)
+  expect([spend('a', 3), spend('b', 3), spend('a', 2), spend('a', 4), spend('a', 1)]).toEqual([
+    false,
+    false,
+    true,
+    false,
+    true,
+  ])
+})
