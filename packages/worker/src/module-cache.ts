@@ -45,7 +45,9 @@ export class ModuleCache {
     const key = keyOf(permit)
     // A browser can throttle and stop a task only between its steps.
     const mayBeProvisional = !needsCheckpoints && this.#context.executor.describe().name !== 'browser'
-    if (!this.#upgraded.has(key)) {
+    // Tasks that can use the provisional module must not join the load of its upgrade.
+    const isUpgrade = !mayBeProvisional && this.#provisionalTimes.has(key)
+    if (!this.#upgraded.has(key) && !isUpgrade) {
       const found = await this.#cache.get(key, signal, (wanted) =>
         this.#load(permit, key, mayBeProvisional, wanted),
       )

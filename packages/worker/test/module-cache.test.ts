@@ -65,3 +65,28 @@ it('CMP-21 asks for an upgrade after every five minutes that one consent spent o
     true,
   ])
 })
+
+it('CMP-21 serves a provisional module that exceeds the cache while its upgrade runs', async () => {
+  const task = buildLargeTask()
+  const upgrading = Promise.withResolvers<void>()
+  const instrument = async (bytes: Uint8Array, { checkpoints }: { checkpoints: boolean }) => {
+    if (!checkpoints) return { bytes, admission: { entry: 'run' } }
+    upgrading.resolve()
+    return new Promise(() => {})
+  }
+  const cache = new ModuleCache({
+    gated: { fetch: async () => task, keep: async () => () => {} },
+    executor: { describe: () => ({ name: 'native' }) },
+    init: { modules: 4, moduleBytes: 1 },
+    ledger: () => null,
+    instrument,
+  } as never)
+  const permit = { consent: 'c', manifest: { module: 'm', resources: { memoryBytes: 2 ** 25 } } } as never
+  const { signal } = new AbortController()
+  await cache.get(permit, signal)
+  cache.addProvisionalTime(permit, 1000)
+  void cache.get(permit, signal, true)
+  await upgrading.promise
+  const blocked = new Promise((resolve) => setImmediate(resolve, false))
+  expect(await Promise.race([cache.get(permit, signal).then((one) => one.isProvisional), blocked])).toBe(true)
+})
