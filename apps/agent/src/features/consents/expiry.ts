@@ -62,7 +62,7 @@ export function createExpiryService(components: ExpiryComponents): ExpiryService
           (isRenewable(entry) || now < view.expires + LISTED_AFTER_EXPIRY)
       const hasEnded = entries.some(
         ({ phase, manifest, changed }) =>
-          phase === 'revoked' && manifest.requester === view.requester && changed > entry.changed,
+          phase === 'revoked' && manifest.requester === view.requester && changed >= view.expires,
       )
       if (!isListed || (hasEnded && !entry.live) || dismissed.includes(entry.tokens[0] as string)) return []
       const mayContinue =

@@ -266,6 +266,9 @@ describe('the relationship with a project', () => {
     const [first = ''] = await liveIds()
     expect((await volunteer.revoke(first, 'enough')).consents).toHaveLength(2)
     expect([await liveIds(), await volunteer.expiringConsents()]).toEqual([[], []])
+    // A starting agent records the expiry, later than the revocation.
+    volunteer = await start('returning')
+    expect(await volunteer.expiringConsents()).toEqual([])
   })
 
   it('CON-9 cannot regain wider terms by renewing a consent that was replaced after its expiry', async () => {
