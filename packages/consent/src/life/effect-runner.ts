@@ -66,7 +66,9 @@ export function createEffectRunner(context: RegistryContext): EffectRunner {
     }
     const { id, manifest, digest } = consent
     const content = { requester: manifest.requester, manifest: digest, ...details }
-    const changed = clock.now()
+    const now = clock.now()
+    // An expiry may be noticed late, such as after sleep. It still precedes what the user has decided since.
+    const changed = state.phase === 'expired' ? Math.min(now, consent.newest?.claims.expires ?? now) : now
     const write = (): void => {
       // Outside the transaction: a rollback would lose the counts.
       uses.flush(id)

@@ -260,7 +260,7 @@ describe('the relationship with a project', () => {
 
   it('CON-9 ends as a whole, with its suspended consents and its reminders', async () => {
     await agree('live', {})
-    await agree('expired earlier', { lifetimeMs: DAY })
+    const expired = await agree('expired earlier', { lifetimeMs: DAY })
     await volunteer.suspend((await agree('suspended earlier', {})).id, 'later')
     skipped += 2 * DAY
     const [first = ''] = await liveIds()
@@ -269,6 +269,7 @@ describe('the relationship with a project', () => {
     // A starting agent records the expiry, later than the revocation.
     volunteer = await start('returning')
     expect(await volunteer.expiringConsents()).toEqual([])
+    await expect(volunteer.renew(expired.id, {})).rejects.toMatchObject({ code: 'consent/phase' })
   })
 
   it('CON-9 cannot regain wider terms by renewing a consent that was replaced after its expiry', async () => {
