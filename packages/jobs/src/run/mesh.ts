@@ -93,7 +93,7 @@ export async function runOnMesh(
   plan.nativeCheck.start(jobs)
   for (const task of tasks) run.onResult(task)
   await run.wait()
-  const campaigns = await run.withdrawDoubted()
+  const campaigns = await retryAcrossAgentRestarts(client, () => run.withdrawDoubted(), context.emit)
   for (const task of tasks) run.announce(task)
   if (outputDir !== undefined) writeTable(outputDir)
   const isSuccess = await run.conclude()
