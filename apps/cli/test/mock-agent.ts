@@ -54,6 +54,8 @@ export class MockAgent {
   isIdempotent = true
   /** Called for each submission, with a function that creates its campaign. Returning `cut` drops the connection. */
   onSubmit: (create: () => void) => 'cut' | undefined | Promise<'cut' | undefined> = () => undefined
+  /** Called for each request. Returning true drops its connection. */
+  shouldCut = (): boolean => false
   /** The campaign that is listed as cancelled. */
   cancelledIndex = -1
   onCancel = (): void => {}
@@ -106,6 +108,7 @@ export class MockAgent {
 
   async #handle(request: IncomingMessage): Promise<unknown> {
     const body = await buffer(request)
+    if (this.shouldCut()) return void request.socket.destroy()
     const [, , route, id, action] = (request.url ?? '').split(/[/?]/)
     if (route === 'status') return this.#status()
     if (route === 'runs') return this.#run(id, body)

@@ -105,6 +105,15 @@ describe('a submission', () => {
     expect([sizes(agent), results()]).toEqual([[2, 2, 1], RESULTS])
   })
 
+  it('CMP-2 gets its results, whichever later request the agent fails to answer', async () => {
+    for (let cut = 1, requests = 1; cut <= requests; cut++) {
+      const { agent, run, results } = await createResearcherFixture(FILES)
+      requests = 0
+      agent.shouldCut = () => agent.requests.length > 0 && ++requests === cut
+      expect([(await run(NAMES)).code, results()], `request ${cut}`).toEqual([0, RESULTS])
+    }
+  })
+
   it('CMP-2 of the same work is new if its output folder is new', async () => {
     const { agent, run, at } = await createResearcherFixture(FILES)
     await run(['a'])
