@@ -114,7 +114,7 @@ it.skipIf(!canStartMachine).for(SCHEDULERS)(
     copyFileSync(join(ROOT, 'installers/cluster', file), join(home, file))
     await waitForCondition('the scheduler', succeeds(isReady))
     const submit = documented(file === 'askee.sub' ? 'condor_submit' : 'sbatch')
-    await machine.run(submit.replace('TERMS', terms).replace('20', '2'))
+    await machine.run(submit.replace('20', '2').replace('TERMS', terms))
     const site = async () => (await researcher.volunteers({ search: 'campus' })).volunteers[0]
     await waitForCondition('two nodes', async () => (await site())?.siteNodes === 2)
     const sockets = await machine.run('ss --no-header --listening --tcp --udp --processes')
