@@ -106,11 +106,13 @@ describe('a submission', () => {
   })
 
   it('CMP-2 gets its results, whichever later request the agent fails to answer', async () => {
+    // Each run counts the requests that follow the first submission, and cuts the next one of them.
     for (let cut = 1, requests = 1; cut <= requests; cut++) {
       const { agent, run, results } = await createResearcherFixture(FILES)
       requests = 0
       agent.shouldCut = () => agent.requests.length > 0 && ++requests === cut
       expect([(await run(NAMES)).code, results()], `request ${cut}`).toEqual([0, RESULTS])
+      expect(requests).toBeGreaterThan(1)
     }
   })
 
