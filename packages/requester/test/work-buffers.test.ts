@@ -226,6 +226,16 @@ describe.for([{ type: 'slept', span: 8 * DAY }, { type: 'resumed' }] as const)(
       expect(driver.state.phase).toBe('finished')
     })
 
+    it('CMP-19 backs up a starved replica as soon as it reports again', () => {
+      const driver = new Driver('a', { count: 1 }).start()
+      driver.arrive('b')
+      driver.now += 8 * DAY
+      driver.feed(event)
+      expect(driver.round(MINUTE)).toEqual([])
+      driver.advance(driver.held('a')[0] as Lease, HOUR)
+      expect(driver.round()).toMatchObject([{ node: 'b' }])
+    })
+
     it('CMP-13 does not give up a task that was waiting for another volunteer', () => {
       const driver = new Driver('ab', { count: 1 })
       driver.disconnect('b')

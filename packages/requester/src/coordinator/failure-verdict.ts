@@ -19,7 +19,7 @@ import { isReconnecting } from './outages.ts'
 import { hasWaitedForVolunteers, isPassedOnOften, lacksVolunteers, patienceFor } from './patience.ts'
 import { canAffordRun, refereeBudget, startRefereeRun } from './referee.ts'
 import type { OpenTask } from './task.ts'
-import { leasesByStage } from './votes.ts'
+import { leasesByStage, leasesOf } from './votes.ts'
 
 /** The referee runs a task once the failures lead by this many of its random draws. */
 const DRAWS_FOR_REFEREE = 4
@@ -27,8 +27,9 @@ const DRAWS_FOR_REFEREE = 4
 /** Ends a task whose failure is established, or asks the referee to run it. */
 export function reviewFailures(ctx: StepContext, task: OpenTask): void {
   const failure = summarizeTaskFailure(task)
+  if (failure === undefined || ctx.state.isHeld) return
   // After an outage, one of the task's replicas may be about to report a result.
-  if (failure === undefined || ctx.state.isHeld || (isReconnecting(ctx) && task.leases.length > 0)) return
+  if (leasesOf(ctx.state, task).some((lease) => isReconnecting(ctx, lease))) return
   if (isFailureFinal(ctx, task, failure)) markUndecidable(ctx, task, describeFailure(failure))
 }
 

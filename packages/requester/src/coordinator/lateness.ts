@@ -81,7 +81,7 @@ export function isLate(ctx: StepContext, lease: LeaseRecord): boolean {
   const { state, now } = ctx
   if (lease.isReplaced) return true
   const elapsed = now - startOf(lease)
-  if (elapsed <= MIN_LATENESS || isReconnecting(ctx) || isLongRunning(ctx, lease)) return false
+  if (elapsed <= MIN_LATENESS || isReconnecting(ctx, lease) || isLongRunning(ctx, lease)) return false
   // An idle node can take over such a lease without a backup.
   if (isRecallable(ctx, lease) && !lease.isDrawn) return false
   const leases = leasesOf(state, state.tasks[lease.task] as TaskRecord)

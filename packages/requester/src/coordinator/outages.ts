@@ -1,5 +1,6 @@
 import type { Milliseconds, Timestamp } from '@askee/core'
 import type { StepContext } from './context.ts'
+import type { LeaseRecord } from './state.ts'
 import type { OpenTask } from './task.ts'
 import { RECONNECT_TIME } from './timing.ts'
 import { updateCampaign, updateLease, updateNode, updateTask, updateTaskPart } from './updates.ts'
@@ -59,7 +60,11 @@ export function moveFutureTimesBack(ctx: StepContext, span: Milliseconds): void 
   }
 }
 
-/** Whether nodes may still be about to report what they computed during the requester's outage. */
-export function isReconnecting({ state, now }: StepContext): boolean {
-  return now < (state.reconnectUntil ?? 0)
+/**
+ * Whether nodes may still be about to report what they computed during the requester's outage.
+ * @param lease limits the question to one replica, which is up to date if it has just reported its progress
+ */
+export function isReconnecting({ state, now }: StepContext, lease?: LeaseRecord): boolean {
+  const reportedAt = lease?.progress?.at ?? Number.NEGATIVE_INFINITY
+  return now < (state.reconnectUntil ?? 0) && now - reportedAt >= RECONNECT_TIME.min
 }

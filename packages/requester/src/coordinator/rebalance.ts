@@ -118,9 +118,9 @@ function employIdleNodes(
       evaluateTask(ctx, lease.task)
     } else recallLease(ctx, lease)
   }
-  if (isReconnecting(ctx)) return
   const started = leases.filter(
-    (lease) => lease.stage === 'live' && (lease.isDrawn || !isRecallable(ctx, lease)),
+    (lease) =>
+      lease.stage === 'live' && !isReconnecting(ctx, lease) && (lease.isDrawn || !isRecallable(ctx, lease)),
   )
   // Nodes that refuse or invent every result are always idle, and a drawn backup would only lengthen another node's queue.
   const unproven = (node: NodeRecord): boolean => isFull && !isCredible(node)
