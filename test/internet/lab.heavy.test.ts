@@ -76,5 +76,8 @@ it.skipIf(SimulatedInternet.skipReason())(
     )
     expect(completed.reduce((sum, count) => sum + count)).toBeLessThan(1.25 * TASKS)
     expect((await client.status()).worker).toMatchObject({ completed: 0, leases: [] })
+
+    const strict = await at.run('researcher', run.replace(' -- ', ' --assurance strict -- '))
+    expect(strict).toMatch(/stricter verification.*: 44 tasks, f = 1.*48 of 48 results/s)
   },
 )

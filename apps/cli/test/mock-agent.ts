@@ -71,8 +71,8 @@ export class MockAgent {
   later: object[] = []
   /** The tasks of each campaign whose results are in doubt. While there are any, the campaigns run. */
   reopened: number[] = []
-  /** The highest `f` that the results satisfy. */
-  tolerates = 0
+  /** How the results were verified. */
+  verification: { tolerates: number; own?: true } = { tolerates: 0 }
   #socket = ''
   readonly #blocks = new Map<string, Buffer>()
   readonly #stalled = new Set<number>()
@@ -225,7 +225,7 @@ export class MockAgent {
         index,
         trap,
         cpuTimeMs: 1500,
-        tolerates: this.tolerates,
+        ...this.verification,
         digest: digestOf(output),
         output: Buffer.from(output).toString('base64'),
       }

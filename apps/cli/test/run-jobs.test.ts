@@ -192,11 +192,32 @@ it.for([
   { before: '--f 1', after: '--f 2', tolerates: 1, campaigns: 2 },
   { before: '--assurance adaptive', after: '--f 1', tolerates: 0, campaigns: 2 },
   { before: '--f 2', after: '--engines diverse', tolerates: 10, campaigns: 2 },
+  { before: '--f 1', after: '--assurance strict', tolerates: 10, campaigns: 1 },
+  { before: '--f 1', after: '--f 2', tolerates: 10, own: true, campaigns: 1 },
+  { before: '--f 1', after: '--assurance strict --f 0', tolerates: 10, own: true, campaigns: 1 },
+  { before: '--f 1', after: '--assurance strict', tolerates: 10, own: true, campaigns: 2 },
 ])('CMP-20 a change of verification keeps only the results that satisfy it: %o', async (one) => {
   const { run, agent, results } = await inFolder({ a: '1' })
-  agent.tolerates = one.tolerates
-  for (const options of [one.before, one.after]) await run(`--each a --output-dir out ${options}`)
-  expect([agent.requests.length, results()]).toEqual([one.campaigns, { 'a.out': '1' }])
+  agent.verification = { tolerates: one.tolerates, ...(one.own && { own: true }) }
+  await run(`--each a --output-dir out ${one.before}`)
+  agent.verification = { tolerates: 0 }
+  const { notes } = await run(`--each a --output-dir out ${one.after}`)
+  const [backup = ''] = /\.askee-replaced-\w+/.exec(notes) ?? []
+  const moved = one.campaigns === 2 && { [join(backup || 'unannounced', 'a.out')]: '1' }
+  expect([agent.requests.length, results()]).toEqual([one.campaigns, { 'a.out': '1', ...moved }])
+})
+
+it('CMP-20 a change to strict cancels the audited campaign that is running', async () => {
+  const { run, agent } = await inFolder({ a: '1' })
+  const onCancel = vi.fn()
+  // The mock's cancelled campaigns have all their results.
+  Object.assign(agent, { isStalled: true, onCancel, verification: { tolerates: 10, own: true } })
+  await expect(run('--each a --output-dir out')).rejects.toThrow('interrupted')
+  agent.isStalled = false
+  await run('--each a --output-dir out --assurance strict')
+  // A request omits the agent's default, which is strict.
+  expect(agent.requests.map(({ assurance }) => assurance)).toEqual(['audited', undefined])
+  expect(onCancel).toHaveBeenCalledOnce()
 })
 
 describe('a run with parameters', () => {

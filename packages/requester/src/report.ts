@@ -149,6 +149,7 @@ export function buildTaskOverview(
     ...(failure && { failure }),
     ...(progress && { progress }),
     ...(task.status === 'accepted' && { tolerates: countToleratedLiars(task) }),
+    ...(outcome?.kind === 'accepted' && outcome.own && { own: true }),
     ...(outcome?.kind === 'accepted' && task.review.isCorrected && { corrected: true }),
     ...(task.status === 'undecidable' && task.isWithdrawn && { withdrawn: true }),
     ...(task.cpuTime !== null && { cpuTimeMs: task.cpuTime }),

@@ -283,6 +283,8 @@ export const resultStreamLineSchema = z.discriminatedUnion('type', [
     cpuTimeMs: taskSchema.shape.cpuTimeMs,
     corrected: taskSchema.shape.corrected,
     tolerates: taskSchema.shape.tolerates,
+    /** Set if the result rests on one of the researcher's own machines alone. */
+    own: z.literal(true).optional(),
   }),
   z.object({
     type: z.literal('undecidable'),

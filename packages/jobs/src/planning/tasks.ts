@@ -219,23 +219,27 @@ function keyMaker({ task, checker, options }: TaskPlan): (digest: string) => Tas
     )
   return (digest) => {
     const key = hash(options, digest)
-    const isVerifiedOtherwise = (entry: RunRecordEntry): boolean =>
-      entry.key !== key && entry.verification !== undefined && entry.key === hash(entry.verification, digest)
+    const isVerifiedOtherwise = ({ key: recorded, verification }: RunRecordEntry): boolean =>
+      verification !== undefined &&
+      (recorded === key
+        ? options.assurance === 'strict' && verification.assurance !== 'strict'
+        : recorded === hash(verification, digest))
     const isTaskOf = (entry: RunRecordEntry): boolean =>
-      entry.key === key ||
-      (satisfiesVerification(entry, options) && isVerifiedOtherwise(entry)) ||
-      legacyLimits.some((limits) => entry.key === hash(options, digest, ...limits))
+      isVerifiedOtherwise(entry)
+        ? satisfiesVerification(entry, options)
+        : entry.key === key || legacyLimits.some((limits) => entry.key === hash(options, digest, ...limits))
     return { key, isTaskOf, isVerifiedOtherwise }
   }
 }
 
 /** Whether the entry's result was, or will be, verified at least as well as these options require. */
 function satisfiesVerification(
-  { verification, tolerates = 0 }: RunRecordEntry,
+  { verification, own, tolerates = 0 }: RunRecordEntry,
   wanted: Verification,
 ): boolean {
   if (verification === undefined || (wanted.engines === 'diverse' && verification.engines !== 'diverse'))
     return false
+  if (own && wanted.assurance === 'strict') return wanted.f === 0
   const promised =
     verification.assurance === 'adaptive' && wanted.assurance !== 'adaptive' ? 0 : verification.f
   return Math.max(promised, tolerates) >= wanted.f
@@ -291,6 +295,11 @@ export function reserveResultNames(
   const unique = known.filter(({ name }) => isOnlyCopy(record.entries.get(name) as RunRecordEntry))
   const uniquePaths = unique.flatMap(({ name }) => existingResultPaths(outputDir, name))
   setAside(uniquePaths, outputDir, emit, 'this command replaces that result, and the agent no longer has it')
+  const weakerPaths = known.flatMap(({ name, isTaskOf, isVerifiedOtherwise }) => {
+    const entry = record.entries.get(name) as RunRecordEntry
+    return isVerifiedOtherwise(entry) && !isTaskOf(entry) ? existingResultPaths(outputDir, name) : []
+  })
+  setAside(weakerPaths, outputDir, emit, 'this command asks for stricter verification')
   for (const { name } of known) removeOutput(outputDir, name)
   record.save(
     tasks.map(({ name, source, sourceDigest, row, insteadOf }) => [

@@ -60,7 +60,7 @@ export class ResultCollector {
       return isDue ? [name, entry] : undefined
     }
     const take = async (result: AcceptedResult, pieces: OutputChunks): Promise<void> => {
-      const { index, cpuTimeMs, tolerates } = result
+      const { index, cpuTimeMs, tolerates, own } = result
       const corrected = result.corrected && result.digest
       if (entryFor(index, corrected) === undefined) return
       const ending = await this.#decode(result, pieces)
@@ -74,7 +74,7 @@ export class ResultCollector {
       if (failure === 'out-of-fuel') this.outOfFuelAfter ??= cpuTimeMs
       const output = typeof ending === 'string' ? undefined : ending.output
       const written = output && { stdout: digestOf(output.stdout), hasFiles: output.files.length > 0 }
-      this.#record.save([[name, { ...entry, failure, cpuTimeMs, corrected, tolerates, written }]])
+      this.#record.save([[name, { ...entry, failure, cpuTimeMs, corrected, tolerates, own, written }]])
       this.#plan.onResult?.(name)
     }
     const withdraw = (index: number): void => {

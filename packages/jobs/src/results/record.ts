@@ -26,6 +26,8 @@ const entrySchema = z.object({
   verification: z.object({ f: z.number(), engines: z.string(), assurance: z.string() }).optional(),
   /** The highest `--f` that the result satisfies. */
   tolerates: z.number().optional(),
+  /** Set if the result rests on one of the researcher's own machines alone. */
+  own: z.boolean().optional(),
   /** Whether the task saw the files of `--files` at their relative paths. Earlier versions used their base names. */
   keepsPaths: z.boolean().optional(),
   /** The ID of the task's campaign; empty until the task is submitted. */

@@ -210,6 +210,8 @@ export interface TaskReport {
   readonly cpuTimeMs?: Milliseconds
   /** The highest `f` that the result satisfies. Absent without a result. */
   readonly tolerates?: number
+  /** Set if the result rests on one of the researcher's own machines alone. */
+  readonly own?: true
   /** Set if the result replaced a wrong one that had been accepted. */
   readonly corrected?: true
   /** Set if the task's accepted result was withdrawn and the task ended as undecidable. */

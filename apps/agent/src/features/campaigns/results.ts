@@ -81,7 +81,7 @@ async function* streamResults(
 async function resultOf(
   requester: Requester,
   id: CampaignId,
-  { index, result, reason, failure, cpuTimeMs, corrected, withdrawn, tolerates = 0 }: TaskOverview,
+  { index, result, reason, failure, cpuTimeMs, corrected, withdrawn, own, tolerates = 0 }: TaskOverview,
 ): Promise<ResultStreamLineView> {
   if (result === null && reason === null)
     return { type: 'undecidable', index, reason: 'in doubt', reopened: true }
@@ -92,7 +92,11 @@ async function resultOf(
   const { trap, output: digest } = result
   const isSmall = ((await requester.outputSize(id, digest)) ?? 0) <= MAX_INLINE_OUTPUT_BYTES
   const output = isSmall ? base64((await requester.output(id, digest)) ?? new Uint8Array()) : null
-  const details = { ...(cpuTimeMs !== undefined && { cpuTimeMs }), ...(corrected && { corrected }) }
+  const details = {
+    ...(cpuTimeMs !== undefined && { cpuTimeMs }),
+    ...(corrected && { corrected }),
+    ...(own && { own }),
+  }
   return { type: 'accepted', index, trap, digest, output, fuel: `${result.fuel}`, tolerates, ...details }
 }
 
