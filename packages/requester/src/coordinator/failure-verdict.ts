@@ -11,6 +11,7 @@ import {
   hasCredibleFailure,
   isConfirmedByReferee,
   isFailureEstablished,
+  isReportedFailing,
   summarizeTaskFailure,
   type TaskFailure,
 } from './failures.ts'
@@ -43,7 +44,7 @@ function isFailureFinal(ctx: StepContext, task: OpenTask, { code, cause }: TaskF
     isEstablished ||
     task.stuckSince !== null ||
     drawnFailureLead(state, task) >= DRAWS_FOR_REFEREE ||
-    ((isCrash || isPassedOnOften(task)) && lacksVolunteers(ctx, task))
+    ((isCrash || isReportedFailing(state, task) || isPassedOnOften(task)) && lacksVolunteers(ctx, task))
   const isSampled = referee.lastFailureReport === 'confirmed'
   // Until the referee has seen the program fail, it checks every credible failure. After that, it spares tasks a long wait.
   const isDue = isSampled
