@@ -219,6 +219,7 @@ function keyMaker({ task, checker, options }: TaskPlan): (digest: string) => Tas
     )
   return (digest) => {
     const key = hash(options, digest)
+    // `audited` and `strict` share a key, so only the recorded options show a change to `strict`.
     const isVerifiedOtherwise = ({ key: recorded, verification }: RunRecordEntry): boolean =>
       verification !== undefined &&
       (recorded === key
