@@ -19,6 +19,8 @@ import { listActiveVolunteers } from '../volunteers/roster.ts'
 import { createInboxHandlers } from './inbox-routes.ts'
 import { withdrawUnlistedInvitations } from './service.ts'
 
+type InvitationLimits = { maxMachines: number | null; machines: number; isOwn: boolean }
+
 /** Handlers that create and open invitations. None of them grants consent. */
 export function createInvitationHandlers(
   components: Uses<'consents' | 'domains' | 'inbox' | 'invitations' | 'mesh' | 'requester' | 'trust'>,
@@ -29,20 +31,20 @@ export function createInvitationHandlers(
     includesPrivate: true,
     isRestricted: (admission.policy().mode ?? 'anyone') !== 'anyone',
   })
+  const toView = (invitation: OwnInvitation, limits?: InvitationLimits): OwnInvitationView => {
+    const { id, publicLink } = invitation
+    const shown = invitationView(invitation)
+    if (shown.domain === init.domain) shown.page = `https://${shown.domain}/${id.slice(0, 8)}/`
+    if (limits === undefined) return shown
+    const { maxMachines, machines, isOwn: own } = limits
+    return { ...shown, private: { publicLink, maxMachines, machines, own } }
+  }
   const list = (): OwnInvitationView[] => {
     const limits = new Map(admission.invitations().map((one) => [one.id, one]))
-    return invitations.own(linkOptions()).flatMap((invitation) => {
-      const { id, link, publicLink } = invitation
-      const shown = invitationView(invitation)
-      if (shown.domain === init.domain) shown.page = `https://${shown.domain}/${id.slice(0, 8)}/`
-      if (link === publicLink) return shown
-      const found = limits.get(id)
-      if (found === undefined) return []
-      return {
-        ...shown,
-        private: { publicLink, maxMachines: found.maxMachines, machines: found.machines, own: found.isOwn },
-      }
-    })
+    return invitations
+      .own(linkOptions())
+      .filter(({ id, link, publicLink }) => link === publicLink || limits.has(id))
+      .map((invitation) => toView(invitation, limits.get(invitation.id)))
   }
 
   return {
@@ -52,8 +54,8 @@ export function createInvitationHandlers(
       const { id, until } = verifyConsentManifest(manifest).manifest
       const secret = limits && createInvitationSecret(components.random, limits.site !== undefined)
       invitations.add({ id, manifest, until, ...(secret && { secret }) })
-      if (limits && secret) {
-        const { maxMachines = null, own: isOwn = false, site: label } = limits
+      const { maxMachines = null, own: isOwn = false, site: label } = limits ?? {}
+      if (secret) {
         // The key is discarded, so that no node can pose as the site.
         const site = label && { site: { id: createIdentity(components.random).id, label } }
         // Own machines and sites join a public project without closing it.
@@ -64,7 +66,9 @@ export function createInvitationHandlers(
         admission.addInvitation({ id, secret, until, maxMachines, isOwn, ...site })
       }
       withdrawUnlistedInvitations(admission, invitations)
-      return list().find((one) => one.id === id) as OwnInvitationView
+      // A short invitation may have expired by now.
+      const created = invitations.own({ ...linkOptions(), includesEnded: true }).find((one) => one.id === id)
+      return toView(created as OwnInvitation, limits && { maxMachines, machines: 0, isOwn })
     },
     invitations: ({ query }) => {
       const valid = list()

@@ -16,8 +16,13 @@ import { type AgentEnvironment, systemEnvironment } from '../../../src/runtime/e
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-expiry-'))
 let skipped = 0
+/** Added to the clock at each reading, as on a very slow machine. */
+let drift = 0
 let lastInput = Date.now()
-const now = (): number => Date.now() + skipped
+const now = (): number => {
+  skipped += drift
+  return Date.now() + skipped
+}
 /** A machine whose user has just left the keyboard, and whose clock the tests advance. */
 const environment: AgentEnvironment = {
   ...systemEnvironment,
@@ -310,4 +315,20 @@ it('DSK-4 remembers dismissed reminders and rule switches after a restart', asyn
     pluggedInOnly: true,
     rules: { away: 100 },
   })
+})
+
+describe('an invitation that expires while it is created', () => {
+  it.for([undefined, { maxMachines: 3 }])(
+    'DIS-4 is returned, but not listed (limits: %j)',
+    async (limits) => {
+      drift = 1000
+      const created = await project
+        .createInvitation({ purpose: 'brief', kinds: ['data-processing'], validForMs: 1000, private: limits })
+        .finally(() => {
+          drift = 0
+        })
+      expect(created.private?.maxMachines).toBe(limits?.maxMachines)
+      expect((await project.invitations()).map(({ id }) => id)).not.toContain(created.id)
+    },
+  )
 })
