@@ -12,7 +12,8 @@ const SEEDS: readonly (readonly [string, ...number[]])[] = [
   ['the referee waits for no reconnection while every volunteer is present', 1452771601],
   ['a failing task stops waiting for a node that never frees its slot', 216564923],
   ["a slow node that reports is not awaited after the requester's clock has jumped", 257925278],
-  ['a task that failed on all fast nodes does not wait for the starved ones', 1706510069],
+  ['a task that failed on all fast nodes does not wait for the starved ones', 1706510069, 2107504181],
+  ['a failing task ends although a node hands it back for ever', 2107504459],
 ]
 
 describe.skipIf(releasedVersionSkipReason())('the seeds that have failed', () => {

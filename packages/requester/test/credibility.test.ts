@@ -119,7 +119,18 @@ describe('failing tasks', () => {
     expect([campaign.run(HOUR).state.phase, campaign.reasons.length]).toEqual(['finished', 8])
   })
 
-  it('CMP-19 do so too if no node has a record, because every task fails', () => {
+  it('CMP-19 end although a volunteer hands them back for ever, and the referee has no budget left', () => {
+    const campaign = new AdversarialCampaign({
+      config: { ...REFEREED, f: 0, count: 8, wallTime: 8 * MINUTE },
+      volunteers: [{}, { fails: { code: 'compute/busy' } }],
+      taskTime: 2 * MINUTE,
+      step: 20_000,
+      failureOf: (task) => (task >= 4 ? 'fault/wall-time' : undefined),
+    })
+    expect([campaign.run(DAY).state.phase, campaign.reasons.length]).toEqual(['finished', 4])
+  })
+
+  it('CMP-19 do not wait for an absent volunteer if no node has a record, because every task fails', () => {
     const scenario = { config: { ...REFEREED, count: 8, wallTime: 8 * MINUTE }, taskTime: 0, step: 20_000 }
     const campaign = new AdversarialCampaign({
       ...scenario,

@@ -3,6 +3,7 @@
 import { isVolunteerLimitCode } from '@askee/compute-protocol/failure-codes'
 import type { NodeId } from '@askee/core'
 import type { StepContext } from './context.ts'
+import { establishesClaim } from './credibility.ts'
 import { markUndecidable } from './decision.ts'
 import {
   describeFailure,
@@ -17,7 +18,13 @@ import {
 } from './failures.ts'
 import { isLate } from './lateness.ts'
 import { isReconnecting } from './outages.ts'
-import { hasWaitedForVolunteers, isPassedOnOften, lacksVolunteers, patienceFor } from './patience.ts'
+import {
+  hasWaitedForVolunteers,
+  isHandedBackOften,
+  isPassedOnOften,
+  lacksVolunteers,
+  patienceFor,
+} from './patience.ts'
 import { canAffordRun, refereeBudget, startRefereeRun } from './referee.ts'
 import type { OpenTask } from './task.ts'
 import { leasesByStage, leasesOf } from './votes.ts'
@@ -40,18 +47,22 @@ function isFailureFinal(ctx: StepContext, task: OpenTask, { code, cause }: TaskF
   const isEstablished = isFailureEstablished(state, task)
   // The referee may lack the time or memory that slow volunteers have, so it could confirm a false report of that.
   const isCrash = cause === 'engine' || cause === 'module'
+  const reporters = Object.keys(task.attempts.failures ?? {}) as NodeId[]
+  const isLikely = isCrash || isReportedFailing(state, task) || establishesClaim(state, reporters)
   const isSuspected =
     isEstablished ||
     task.stuckSince !== null ||
     drawnFailureLead(state, task) >= DRAWS_FOR_REFEREE ||
-    ((isCrash || isReportedFailing(state, task) || isPassedOnOften(task)) && lacksVolunteers(ctx, task))
+    ((isLikely || isPassedOnOften(task)) && lacksVolunteers(ctx, task))
   const isSampled = referee.lastFailureReport === 'confirmed'
   // Until the referee has seen the program fail, it checks every credible failure. After that, it spares tasks a long wait.
   const isDue = isSampled
     ? !isEstablished && task.stuckSince !== null && patienceFor(ctx, task) > state.config.policy.misfitGrace
     : hasCredibleFailure(state, task)
   const isUntried = task.reference === null && !task.review.hasRefereeFailed
-  const isAffordable = isDue ? refereeBudget(state) > 0 : canAffordRun(state, 'failure')
+  // A refusal uses up no attempt, so such a task never runs out of volunteers.
+  const isEndless = !isEstablished && isHandedBackOften(task)
+  const isAffordable = isDue || isEndless ? refereeBudget(state) > 0 : canAffordRun(state, 'failure')
   const mayRun = isSuspected && isUntried && isAffordable && !isVolunteerLimitCode(code)
   // A further sample is not worth delaying the end of the campaign.
   if (mayRun && !(isSampled && isEstablished && state.open <= state.present.size))
@@ -61,6 +72,5 @@ function isFailureFinal(ctx: StepContext, task: OpenTask, { code, cause }: TaskF
   const isRunning = leasesByStage(state, task).live.some((lease) => !lease.isWaiting && !isLate(ctx, lease))
   if ((isConfirmedByReferee(task) || (isEstablished && !isRunning)) && !hasCredibleAnswer(state, task))
     return true
-  const reporters = Object.keys(task.attempts.failures ?? {}) as NodeId[]
   return reporters.some((id) => !state.nodes[id]?.isExpelled) && hasWaitedForVolunteers(ctx, task)
 }

@@ -26,6 +26,11 @@ export function isPassedOnOften({ replicas, wanted }: OpenTask): boolean {
   return replicas - wanted >= MAX_REPLACEMENTS
 }
 
+/** Like `isPassedOnOften`, but without the replicas that failed. */
+export function isHandedBackOften({ replicas, wanted, attempts }: OpenTask): boolean {
+  return replicas - wanted - attempts.losses >= MAX_REPLACEMENTS
+}
+
 /**
  * Whether volunteers will not advance the task soon: none of its replicas is on time, and no timely node could take one. To
  * replace a late replica, the node must be credible, unless there is no referee to fall back on.
