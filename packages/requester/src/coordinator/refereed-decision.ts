@@ -15,7 +15,7 @@ import { hasAvailableNode, requestReveal } from './reveals.ts'
 import { recordCollusion } from './review.ts'
 import type { CoordinatorState, LeaseRecord } from './state.ts'
 import type { OpenTask } from './task.ts'
-import { MAX_HOLD } from './timing.ts'
+import { MAX_HOLD, MIN_LATENESS } from './timing.ts'
 import type { RefereeResult } from './types.ts'
 import { updateTask, updateTaskPart } from './updates.ts'
 import {
@@ -181,7 +181,9 @@ function seekAnotherOpinion(
   if (!task.needsAuditor) updateTask(ctx, task, { needsAuditor: true })
   const isFull = stages.revealed.length >= maxReplicas(ctx)
   const isLacking = isFull || lacksVolunteers(ctx, task)
-  if (isLacking && isReconnecting(ctx) && ctx.state.absent.size > 0) return WAITING
+  // Volunteers may return after an outage, but the referee finishes a short task sooner.
+  const isQuick = canRefereeRun(ctx.state, task) && usualTime(ctx.state) <= MIN_LATENESS
+  if (isLacking && !isQuick && isReconnecting(ctx) && ctx.state.absent.size > 0) return WAITING
   if (isLacking && canRefereeRun(ctx.state, task)) {
     // The referee runs one task at a time, so a volunteer may well be sooner.
     if (ctx.state.referee.running !== undefined && !isFull) addReplica(ctx, { task, stages })
