@@ -15,6 +15,7 @@ const SEEDS: readonly (readonly [string, ...number[]])[] = [
   ['a task that failed on all fast nodes does not wait for the starved ones', 1706510069, 2107504181],
   ['a failing task ends although a node hands it back for ever', 2107504459],
   ['the audit of a short task waits for no reconnection', 125058592],
+  ['a task that failed on a working node does not wait for a closed tab', 125059592],
 ]
 
 describe.skipIf(releasedVersionSkipReason())('the seeds that have failed', () => {

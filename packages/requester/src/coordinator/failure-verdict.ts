@@ -55,14 +55,11 @@ function isFailureFinal(ctx: StepContext, task: OpenTask, { code, cause }: TaskF
     drawnFailureLead(state, task) >= DRAWS_FOR_REFEREE ||
     ((isLikely || isPassedOnOften(task)) && lacksVolunteers(ctx, task))
   const isSampled = referee.lastFailureReport === 'confirmed'
-  // Until the referee has seen the program fail, it checks every credible failure. After that, it spares tasks a long wait.
-  const isDue = isSampled
-    ? !isEstablished && task.stuckSince !== null && patienceFor(ctx, task) > state.config.policy.misfitGrace
-    : hasCredibleFailure(state, task)
+  // Beyond its budget, the referee checks credible failures until it has seen the program fail, and spares tasks a long wait.
+  const isDue =
+    (!isSampled && hasCredibleFailure(state, task)) || (!isEstablished && waitsInVain(ctx, task, reporters))
   const isUntried = task.reference === null && !task.review.hasRefereeFailed
-  // A refusal uses up no attempt, so such a task never runs out of volunteers.
-  const isEndless = !isEstablished && isHandedBackOften(task)
-  const isAffordable = isDue || isEndless ? refereeBudget(state) > 0 : canAffordRun(state, 'failure')
+  const isAffordable = isDue ? refereeBudget(state) > 0 : canAffordRun(state, 'failure')
   const mayRun = isSuspected && isUntried && isAffordable && !isVolunteerLimitCode(code)
   // A further sample is not worth delaying the end of the campaign.
   if (mayRun && !(isSampled && isEstablished && state.open <= state.present.size))
@@ -73,4 +70,17 @@ function isFailureFinal(ctx: StepContext, task: OpenTask, { code, cause }: TaskF
   if ((isConfirmedByReferee(task) || (isEstablished && !isRunning)) && !hasCredibleAnswer(state, task))
     return true
   return reporters.some((id) => !state.nodes[id]?.isExpelled) && hasWaitedForVolunteers(ctx, task)
+}
+
+/** Whether the task would wait for hours although it probably fails, or for ever, because a refusal uses up no attempt. */
+function waitsInVain(ctx: StepContext, task: OpenTask, reporters: readonly NodeId[]): boolean {
+  const { referee, credit, nodes, config } = ctx.state
+  if (task.stuckSince === null) return isHandedBackOften(task)
+  // A false report thus costs a cheater an identity that has done real work.
+  const hasStake = (id: NodeId): boolean =>
+    credit[id] !== undefined &&
+    !nodes[id]?.hasRefutedFailure &&
+    !isVolunteerLimitCode(task.attempts.failures?.[id]?.code ?? '')
+  const isPlausible = referee.lastFailureReport === 'confirmed' || reporters.some(hasStake)
+  return isPlausible && patienceFor(ctx, task) > config.policy.misfitGrace
 }
