@@ -16,6 +16,7 @@ const SEEDS: readonly (readonly [string, ...number[]])[] = [
   ['a failing task ends although a node hands it back for ever', 2107504459],
   ['the audit of a short task waits for no reconnection', 125058592],
   ['a task that failed on a working node does not wait for a closed tab', 125059592],
+  ['a finished run counts as exactly one computation', 125060360],
 ]
 
 describe.skipIf(releasedVersionSkipReason())('the seeds that have failed', () => {

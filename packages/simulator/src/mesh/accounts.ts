@@ -56,7 +56,8 @@ export class WorkAccounts {
   onCompute(run: SimulatedRun, cpuTime: Milliseconds): void {
     const stretch = this.#stretches.get(run)
     if (stretch === undefined) return
-    stretch.to = run.fuel
+    // A run's end is rounded up to a millisecond.
+    stretch.to = Math.min(run.fuel, fuelOf(run.task))
     stretch.cpuTime += cpuTime
   }
 
