@@ -17,6 +17,7 @@ const SEEDS: readonly (readonly [string, ...number[]])[] = [
   ['the audit of a short task waits for no reconnection', 125058592],
   ['a task that failed on a working node does not wait for a closed tab', 125059592],
   ['a finished run counts as exactly one computation', 125060360],
+  ['a fast node with a record works on while its answers await slow partners', 981867670],
 ]
 
 describe.skipIf(releasedVersionSkipReason())('the seeds that have failed', () => {

@@ -2,6 +2,7 @@
 
 import type { Milliseconds, NodeId } from '@askee/core'
 import type { StepContext } from './context.ts'
+import { isCredible } from './credibility.ts'
 import { isReconnecting } from './outages.ts'
 import type { CoordinatorState, LeaseRecord } from './state.ts'
 import type { TaskRecord } from './task.ts'
@@ -116,8 +117,14 @@ function expectedTurnaround(state: CoordinatorState, leases: Leases): Millisecon
 }
 
 /** Whether the lease's result is still unverified after so long that its node may be assigned new tasks again. */
-export function isAnswerStale({ state, now }: StepContext, { stage, committedAt }: LeaseRecord): boolean {
-  const wait = typicalTurnaround(state) === undefined ? MIN_LATENESS : usualTime(state)
+export function isAnswerStale(
+  { state, now }: StepContext,
+  { stage, committedAt, node }: LeaseRecord,
+): boolean {
+  const record = state.nodes[node]
+  // A fast node with a record must not stand idle until its slow partners have caught up.
+  const isWasted = record?.inFlight === 0 && isCredible(record)
+  const wait = isWasted || typicalTurnaround(state) === undefined ? MIN_LATENESS : usualTime(state)
   return stage !== 'live' && now - committedAt > wait
 }
 
