@@ -18,6 +18,7 @@ const SEEDS: readonly (readonly [string, ...number[]])[] = [
   ['a task that failed on a working node does not wait for a closed tab', 125059592],
   ['a finished run counts as exactly one computation', 125060360],
   ['a fast node with a record works on while its answers await slow partners', 981867670],
+  ['a strict task starts on f+1 nodes rather than leave one idle', 2070342580],
 ]
 
 describe.skipIf(releasedVersionSkipReason())('the seeds that have failed', () => {

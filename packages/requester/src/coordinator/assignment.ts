@@ -64,6 +64,8 @@ export interface Pool {
   readonly entropy: SeededIdGenerator
   readonly isUnknown: (node: NodeRecord) => boolean
   readonly isLagging: (node: NodeRecord) => boolean
+  /** Whether the node is still idle while the buffers are filled, and so has no partner. */
+  readonly isLeftIdle: NodeFilter
   rules: PlacementRules
   readonly route: Assign['route']
 }
@@ -114,6 +116,7 @@ export function createPool(ctx: StepContext, event: Assign): Pool | null {
     entropy,
     isUnknown: ({ id }) => familiar !== undefined && !familiar.has(id),
     isLagging: ({ id }) => getOrInsert(lagging, id, () => isLagging(ctx, id)),
+    isLeftIdle: ({ inFlight }) => inFlight === 0 && buffers !== undefined,
     rules: NO_RULES,
     route,
   }
@@ -128,16 +131,17 @@ export interface TaskStarter {
 
 /**
  * A new task waits until all its replicas can be assigned together, so that no node runs arbitrarily far ahead of the others.
- * It does not wait for a lagging node if the others can decide it.
+ * If enough nodes can decide it, it does not wait for a lagging one, or leave a credible one idle.
  */
 export function startTogether(ctx: StepContext, pool: Pool): TaskStarter {
   return {
     requiredNodes({ wanted }) {
       if (!pool.settled || pool.withCapacity.length >= wanted) return wanted
+      const isWasting = pool.withCapacity.some((node) => pool.isLeftIdle(node) && isCredible(node))
       const timely = pool.available
         .values()
         .filter((node) => !pool.isLagging(node))
-        .take(wanted)
+        .take(isWasting ? 0 : wanted)
         .toArray()
       return Math.min(wanted, pool.available.length, Math.max(timely.length, ctx.state.config.f + 1))
     },

@@ -25,7 +25,7 @@ import {
   unreplicatedLeases,
 } from '../provisional.ts'
 import { requestReveal } from '../reveals.ts'
-import type { CoordinatorConfig, CoordinatorState, LeaseRecord, NodeRecord } from '../state.ts'
+import type { CoordinatorConfig, CoordinatorState, LeaseRecord } from '../state.ts'
 import { soleLeaseOf } from '../task.ts'
 import type { AdaptiveSettings } from '../types.ts'
 import { updateTask } from '../updates.ts'
@@ -78,11 +78,9 @@ function assign(ctx: StepContext, event: EventOf<'assign'>, limit: number): void
   if (event.buffers && mayWorkAlone && limit > 0)
     pool.leasesLeft = Math.min(pool.leasesLeft, limit / 2 - singles.length)
   const together = startTogether(ctx, pool)
-  // A node that is still idle when the buffers are filled has no partner, so it starts a task alone.
-  const isLeftIdle = ({ inFlight }: NodeRecord): boolean => inFlight === 0 && event.buffers !== undefined
   assignNewTasks(ctx, pool, {
     requiredNodes: (task) =>
-      mayWorkAlone?.() || (allowsSingles && pool.withCapacity.some(isLeftIdle))
+      mayWorkAlone?.() || (allowsSingles && pool.withCapacity.some(pool.isLeftIdle))
         ? 1
         : together.requiredNodes(task),
     start(task) {
