@@ -5,7 +5,7 @@ import { runSeed } from './run-seed.ts'
 /** Seeds that have found a fault, with what each one needs. */
 const SEEDS: readonly (readonly [string, ...number[]])[] = [
   ['a newcomer gets new tasks before the campaign has its first result', 1484523687],
-  ['an idle node starts a task alone while its partners are busy', 1457564918],
+  ['an idle node starts a task alone while its partners are busy', 1457564918, 2070342580, 1407226186],
   ['a lease moves to a node whose last tasks have failed', 892961813],
   ['an idle node takes over waiting leases while a new task lacks partners', 1431767967],
   ['the only volunteer computes other tasks while one crashes again and again', 1274028361],
@@ -18,7 +18,6 @@ const SEEDS: readonly (readonly [string, ...number[]])[] = [
   ['a task that failed on a working node does not wait for a closed tab', 125059592],
   ['a finished run counts as exactly one computation', 125060360],
   ['a fast node with a record works on while its answers await slow partners', 981867670],
-  ['a strict task starts on f+1 nodes rather than leave one idle', 2070342580],
 ]
 
 describe.skipIf(releasedVersionSkipReason())('the seeds that have failed', () => {

@@ -13,7 +13,7 @@ import { excludedEngine, isEngineAllowed, meetsEnginePolicy } from './engines.ts
 import { SeededIdGenerator } from './entropy.ts'
 import type { EventOf } from './events.ts'
 import { hasCredibleAnswer, isFailureEstablished, isReportedFailing, recordEmptyDraw } from './failures.ts'
-import { isLagging } from './lateness.ts'
+import { isAnswerStale, isLagging } from './lateness.ts'
 import { issueLease, settleLease } from './leases.ts'
 import { isPassedOnOften } from './patience.ts'
 import {
@@ -131,17 +131,16 @@ export interface TaskStarter {
 
 /**
  * A new task waits until all its replicas can be assigned together, so that no node runs arbitrarily far ahead of the others.
- * If enough nodes can decide it, it does not wait for a lagging one, or leave a credible one idle.
+ * It does not wait for a lagging node if the others can decide it.
  */
 export function startTogether(ctx: StepContext, pool: Pool): TaskStarter {
   return {
     requiredNodes({ wanted }) {
       if (!pool.settled || pool.withCapacity.length >= wanted) return wanted
-      const isWasting = pool.withCapacity.some((node) => pool.isLeftIdle(node) && isCredible(node))
       const timely = pool.available
         .values()
         .filter((node) => !pool.isLagging(node))
-        .take(isWasting ? 0 : wanted)
+        .take(wanted)
         .toArray()
       return Math.min(wanted, pool.available.length, Math.max(timely.length, ctx.state.config.f + 1))
     },
@@ -154,11 +153,18 @@ export function assignNewTasks(ctx: StepContext, pool: Pool, starter: TaskStarte
   const { state } = ctx
   const { rules } = pool
   pool.withCapacity = pool.withCapacity.filter(({ id }) => rules.mayStart(id) && !rules.suspects.has(id))
+  // A node that invents results is always idle, so its last answer must have waited for a while.
+  const mayStartAlone: NodeFilter = (node) => {
+    if (!pool.isLeftIdle(node)) return false
+    const answers = state.leases.ofNode(node.id)
+    return (answers.length > 0 || isCredible(node)) && answers.every((one) => isAnswerStale(ctx, one))
+  }
   while (state.nextFresh < state.config.count && pool.leasesLeft > 0) {
     const task = state.tasks[state.nextFresh] as TaskRecord
     if (task.status === 'open') {
       const target = starter.requiredNodes(task)
-      if (pool.withCapacity.length < target || target === 0) return
+      if (target === 0 || (pool.withCapacity.length < target && !pool.withCapacity.some(mayStartAlone)))
+        return
       // Nodes of one engine must not run ahead of the others, with votes that could not decide anything.
       if (!meetsEnginePolicy(state.config, pool.withCapacity)) return
       starter.start(task)
