@@ -18,6 +18,8 @@ const SEEDS: readonly (readonly [string, ...number[]])[] = [
   ['a task that failed on a working node does not wait for a closed tab', 125059592],
   ['a finished run counts as exactly one computation', 125060360],
   ['a fast node with a record works on while its answers await slow partners', 981867670],
+  ["a backup's answer is revealed without waiting for the replica that it replaced", 1941969171],
+  ['a lone commitment does not keep a failing task from the referee', 1941969454],
 ]
 
 describe.skipIf(releasedVersionSkipReason())('the seeds that have failed', () => {

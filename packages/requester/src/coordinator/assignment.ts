@@ -131,7 +131,7 @@ export interface TaskStarter {
 
 /**
  * A new task waits until all its replicas can be assigned together, so that no node runs arbitrarily far ahead of the others.
- * It does not wait for a lagging node if the others can decide it.
+ * It does not wait for a lagging node if the others can decide it. `assignNewTasks` makes an exception for idle nodes.
  */
 export function startTogether(ctx: StepContext, pool: Pool): TaskStarter {
   return {

@@ -57,7 +57,8 @@ function isFailureFinal(ctx: StepContext, task: OpenTask, { code, cause }: TaskF
   const isSampled = referee.lastFailureReport === 'confirmed'
   // Beyond its budget, the referee checks credible failures until it has seen the program fail, and spares tasks a long wait.
   const isDue =
-    (!isSampled && hasCredibleFailure(state, task)) || (!isEstablished && waitsInVain(ctx, task, reporters))
+    (!isSampled && hasCredibleFailure(state, task)) ||
+    (!isEstablished && wouldWaitTooLong(ctx, task, reporters))
   const isUntried = task.reference === null && !task.review.hasRefereeFailed
   const isAffordable = isDue ? refereeBudget(state) > 0 : canAffordRun(state, 'failure')
   const mayRun = isSuspected && isUntried && isAffordable && !isVolunteerLimitCode(code)
@@ -73,7 +74,7 @@ function isFailureFinal(ctx: StepContext, task: OpenTask, { code, cause }: TaskF
 }
 
 /** Whether the task would wait for hours although it probably fails, or for ever, because a refusal uses up no attempt. */
-function waitsInVain(ctx: StepContext, task: OpenTask, reporters: readonly NodeId[]): boolean {
+function wouldWaitTooLong(ctx: StepContext, task: OpenTask, reporters: readonly NodeId[]): boolean {
   const { referee, credit, nodes, config } = ctx.state
   if (task.stuckSince === null) return isHandedBackOften(task)
   // A false report thus costs a cheater an identity that has done real work.

@@ -123,8 +123,8 @@ export function isAnswerStale(
 ): boolean {
   const record = state.nodes[node]
   // A fast node with a record must not stand idle until its slow partners have caught up.
-  const isWasted = record?.inFlight === 0 && isCredible(record)
-  const wait = isWasted || typicalTurnaround(state) === undefined ? MIN_LATENESS : usualTime(state)
+  const isCredibleAndIdle = record?.inFlight === 0 && isCredible(record)
+  const wait = isCredibleAndIdle || typicalTurnaround(state) === undefined ? MIN_LATENESS : usualTime(state)
   return stage !== 'live' && now - committedAt > wait
 }
 

@@ -37,7 +37,7 @@ export function isHandedBackOften({ replicas, wanted, attempts }: OpenTask): boo
  */
 export function lacksVolunteers(ctx: StepContext, task: OpenTask): boolean {
   const { state, now } = ctx
-  const { live, committed, asked } = leasesByStage(state, task)
+  const { live, asked } = leasesByStage(state, task)
   const isTimely = (lease: LeaseRecord): boolean =>
     !isLate(ctx, lease) &&
     !isLagging(ctx, lease.node) &&
@@ -48,7 +48,7 @@ export function lacksVolunteers(ctx: StepContext, task: OpenTask): boolean {
     isEligibleForCampaign(state, node, now) &&
     isEligibleForTask(state, task, node.id) &&
     !isLagging(ctx, node.id)
-  if (committed.length + asked.length > 0 || live.some(isTimely)) return false
+  if (asked.length > 0 || live.some(isTimely)) return false
   return task.replicas - task.wanted >= 2 * MAX_REPLACEMENTS || !someNodeMatches(ctx, isCandidate)
 }
 

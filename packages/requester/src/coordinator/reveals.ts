@@ -13,7 +13,7 @@ import { countMissingReplicas, type LeasesByStage, longestTimeToCommit } from '.
  */
 const LONG_TASK: Milliseconds = 60_000
 
-/** Requests reveals once all replicas have committed, or the time to wait for slow replicas is over. */
+/** Requests reveals once all replicas have committed or been replaced, or the time to wait for slow replicas is over. */
 export function requestRevealsIfReady(ctx: StepContext, task: OpenTask, stages: LeasesByStage): void {
   const { f, policy } = ctx.state.config
   const hidden = [...stages.committed, ...stages.asked]
@@ -27,7 +27,8 @@ export function requestRevealsIfReady(ctx: StepContext, task: OpenTask, stages: 
   if (task.stragglersUntil === null) updateTask(ctx, task, { stragglersUntil })
   const waited = ctx.now >= stragglersUntil
   const complete =
-    stages.live.length === 0 && (countMissingReplicas(ctx.state, task) <= 0 || !hasAvailableNode(ctx, task))
+    stages.live.every(({ isReplaced }) => isReplaced) &&
+    (countMissingReplicas(ctx.state, task) <= 0 || !hasAvailableNode(ctx, task))
   if (complete || waited) for (const lease of stages.committed) requestReveal(ctx, lease)
 }
 
