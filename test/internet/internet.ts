@@ -92,6 +92,8 @@ export class SimulatedInternet {
 
   reconnect(host: string): void {
     this.#ip('net', `link set ${host} up`)
+    // An ARP lookup whose last probe was lost would still fail new connections with "No route to host".
+    this.#ip(host, 'neigh flush dev eth0')
   }
 
   /** Changes the public IPv4 address of a home's router to 20.0.0.`last`, which breaks the home's open connections. */
