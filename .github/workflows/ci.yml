@@ -75,7 +75,7 @@ jobs:
           askee doctor --json | jq --exit-status '.executor | .tier == "contained" and .engine == "wasmtime"'
           askee simulate --nodes 3 --workload primes
           sudo apt-get install --yes xvfb dbus-x11 openbox trayer dunst
-          xvfb-run --auto-servernum --server-args='-screen 0 1280x800x24' dbus-run-session -- bash -c '
+          xvfb-run --auto-servernum --server-args='-screen 0 1280x800x24 -noreset' dbus-run-session -- bash -c '
             openbox & dunst & trayer --edge top --align left --widthtype request --SetDockType false &
             askee self-test --output reports --json > self-test.json' || true
           sudo DEBIAN_FRONTEND=noninteractive apt-get purge --yes askee askee-desktop

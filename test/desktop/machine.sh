@@ -16,8 +16,9 @@ mount --bind "$shared" "/mnt/root$shared"
 mkdir "$shared/home"
 mount --bind "$shared/home" /mnt/root/root
 export DISPLAY=$display HOME=/root LANG=en_GB.UTF-8
+# Without -noreset, Xvfb restarts when its last client leaves, and drops those that are connecting.
 exec chroot /mnt/root bash -c '
-  Xvfb "$DISPLAY" -screen 0 1280x800x24 -nolisten tcp >/dev/null 2>&1 &
+  Xvfb "$DISPLAY" -screen 0 1280x800x24 -nolisten tcp -noreset >/dev/null 2>&1 &
   until xdotool getdisplaygeometry >/dev/null 2>&1; do sleep 0.2; done
   exec dbus-run-session -- bash -c "
     openbox 2>/dev/null &

@@ -57,6 +57,18 @@ export class DesktopTestMachine {
     return stdout.split('\n').filter(Boolean)
   }
 
+  /** Waits for a visible window whose title matches, and returns its id. */
+  async waitForWindow(title: string): Promise<string> {
+    // Even with `--sync`, xdotool exits with BadWindow if any window closes during its search.
+    const search = this.#inside(['xdotool', 'search', '--onlyvisible', '--limit', '1', '--name', title])
+    let id = ''
+    await waitForCondition(`the window ${title}`, async () => {
+      id = spawnSync('nsenter', search, { encoding: 'utf8' }).stdout.trim()
+      return id !== ''
+    })
+    return id
+  }
+
   /** Saves a screenshot in the directory `ASKEE_SCREENSHOTS`, if that is set. */
   screenshot(name: string): void {
     const folder = process.env.ASKEE_SCREENSHOTS

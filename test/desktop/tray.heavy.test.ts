@@ -140,7 +140,7 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
 
     writeFileSync(path('code.png'), renderQrPng(code))
     machine.start('display', '-geometry', '+700+200', path('code.png'))
-    machine.run('xdotool', 'search', '--sync', '--onlyvisible', '--name', 'code.png')
+    const viewer = await machine.waitForWindow('code.png')
     const scannedAt = performance.now()
     await menu.choose(['on the screen'], 'first-menu')
     await waitForCondition('Agree', async () => (await page.locate('Agree')) !== undefined)
@@ -154,7 +154,7 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
     recordFigure('M-29', (performance.now() - scannedAt) / 1000)
     await shows('is helping “Prime School”', 'working')
     await closePrompt()
-    machine.run('xdotool', 'search', '--name', 'code.png', 'windowkill')
+    machine.run('xdotool', 'windowkill', viewer)
   })
 
   // CI runs only the first step.

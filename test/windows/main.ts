@@ -56,7 +56,7 @@ if (parts.includes('command')) {
 
 const config = fileURLToPath(new URL('vitest.config.ts', import.meta.url))
 const tests = ['vitest', 'run', '--config', config, ...parts.map((name) => `${name}.wine`)]
-const screen = ['xvfb-run', '--auto-servernum', '--server-args=-screen 0 1280x800x24']
+const screen = ['xvfb-run', '--auto-servernum', '--server-args=-screen 0 1280x800x24 -noreset']
 // A new pid namespace ends every process with the tests.
 const namespaces = [
   '--net',
