@@ -196,6 +196,8 @@ it.for([
   { before: '--f 1', after: '--f 2', tolerates: 10, own: true, campaigns: 1 },
   { before: '--f 1', after: '--assurance strict --f 0', tolerates: 10, own: true, campaigns: 1 },
   { before: '--f 1', after: '--assurance strict', tolerates: 10, own: true, campaigns: 2 },
+  { before: '--f 2', after: '--assurance strict --f 2', tolerates: 1, campaigns: 2 },
+  { before: '--f 2', after: '--assurance strict --f 2', tolerates: 2, campaigns: 1 },
 ])('CMP-20 a change of verification keeps only the results that satisfy it: %o', async (one) => {
   const { run, agent, results } = await inFolder({ a: '1' })
   agent.verification = { tolerates: one.tolerates, ...(one.own && { own: true }) }
@@ -205,6 +207,14 @@ it.for([
   const [backup = ''] = /\.askee-replaced-\w+/.exec(notes) ?? []
   const moved = one.campaigns === 2 && { [join(backup || 'unannounced', 'a.out')]: '1' }
   expect([agent.requests.length, results()]).toEqual([one.campaigns, { 'a.out': '1', ...moved }])
+})
+
+it('CMP-20 a change to strict applies to repeated rows too', async () => {
+  const { run, agent } = await inFolder({ 't.csv': 'k\n1\n1\n1\n' })
+  agent.verification = { tolerates: 10, own: true }
+  await run('--params t.csv --output-dir out -- {k}')
+  await run('--params t.csv --output-dir out --assurance strict -- {k}')
+  expect(agent.requests.map(({ inputs }) => inputs.length)).toEqual([3, 3])
 })
 
 it('CMP-20 a change to strict cancels the audited campaign that is running', async () => {

@@ -76,6 +76,14 @@ describe('askee run, killed while it submits', () => {
     },
   )
 
+  it('CMP-20 does not take the audited submission for a strict one', async () => {
+    const { agent, run, create } = await killAtSubmission(0, ['a'])
+    agent.onSubmit = () => void create()
+    await run(['a'], '--assurance', 'strict')
+    // A request omits the agent's default, which is strict.
+    expect(agent.requests.map(({ assurance }) => assurance)).toEqual(['audited', undefined])
+  })
+
   it('CMP-2 sends the tasks that were left out when their batch was repeated', async () => {
     const { agent, run, results } = await killAtSubmission(0)
     await run(['a'])

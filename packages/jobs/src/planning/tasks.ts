@@ -122,7 +122,7 @@ export async function buildPlannedTasks(
           ? keysOfInput(digestOf(encode({ ...job, repeats: [job.legacyRepeat] }, source)))
           : undefined
       const matches = (entry: RunRecordEntry): boolean =>
-        isTaskOf(entry) || isLegacyTaskOf(entry) || entry.key === reseeded?.key
+        isTaskOf(entry) || isLegacyTaskOf(entry) || reseeded?.isTaskOf(entry) === true
       return { job, sourceDigest, digest, length, content, key, isTaskOf: matches, isVerifiedOtherwise }
     }),
   )
@@ -235,15 +235,19 @@ function keyMaker({ task, checker, options }: TaskPlan): (digest: string) => Tas
 
 /** Whether the entry's result was, or will be, verified at least as well as these options require. */
 function satisfiesVerification(
-  { verification, own, tolerates = 0 }: RunRecordEntry,
+  { verification, own, tolerates }: RunRecordEntry,
   wanted: Verification,
 ): boolean {
   if (verification === undefined || (wanted.engines === 'diverse' && verification.engines !== 'diverse'))
     return false
-  if (own && wanted.assurance === 'strict') return wanted.f === 0
+  if (wanted.assurance === 'strict' && verification.assurance !== 'strict') {
+    // An own machine may have decided the task, alone or with one auditor.
+    if (own) return wanted.f === 0
+    if (wanted.f > 1 && tolerates !== undefined) return tolerates >= wanted.f
+  }
   const promised =
     verification.assurance === 'adaptive' && wanted.assurance !== 'adaptive' ? 0 : verification.f
-  return Math.max(promised, tolerates) >= wanted.f
+  return Math.max(promised, tolerates ?? 0) >= wanted.f
 }
 
 /** Whether an unfinished or failed task must be resubmitted because the user has changed its limits. */

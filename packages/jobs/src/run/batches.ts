@@ -30,7 +30,7 @@ export function adoptCampaigns(record: RunRecord, campaigns: readonly CampaignSu
 
 /**
  * Rebuilds the batches that an earlier run may have sent. The agent may still be creating their campaigns.
- * @param entryOf a task's record entry, if it was made for the same work and limits
+ * @param entryOf a task's record entry, if it was made for the same work, verification and limits
  */
 export function findPendingBatches(
   unsent: readonly PlannedTask[],

@@ -231,7 +231,8 @@ class MeshRun {
     }
     const currentEntryOf = (task: PlannedTask): RunRecordEntry | undefined => {
       const entry = this.entryOf(task)
-      return entry && task.isTaskOf(entry) && !haveLimitsChanged(entry, this.#plan) ? entry : undefined
+      if (entry === undefined || task.isVerifiedOtherwise(entry)) return undefined
+      return task.isTaskOf(entry) && !haveLimitsChanged(entry, this.#plan) ? entry : undefined
     }
     this.#pending = findPendingBatches(this.#unsent, currentEntryOf, listed)
   }
