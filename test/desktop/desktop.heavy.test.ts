@@ -91,16 +91,20 @@ describe.skipIf(missing !== undefined)(`the app${missing === undefined ? '' : `:
 
     await menu.choose(['End a consent', 'Prime School'])
     await state('unused')
-    await page.press('Open Askee')
+    // The prompt has no buttons while it loads the consent's new state.
+    await waitForCondition('the button', () => page.press('Open Askee'))
     await waitForCondition('the window', async () => /Nobody may use/.test(await page.text()))
 
     const [agent = ''] = machine.run('pgrep', '-f', 'askee.js agent --data /root').trim().split('\n')
+    const { port } = new URL((await client.openWindow()).url)
     machine.run('kill', '-KILL', agent)
     await menu.choose(['Start it again'], 'installed-ended')
     await state('unused')
     // The agent now has another port, and the open window is redirected to it.
     await waitForCondition('the window at the new agent', async () =>
-      /Nobody may use/.test(await page.text()),
+      /Nobody may use/.test(
+        String(await page.evaluate(`location.port !== '${port}' && document.body.innerText`)),
+      ),
     )
 
     // Closing the window leaves the tray icon and the agent running.
