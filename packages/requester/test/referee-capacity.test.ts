@@ -194,3 +194,15 @@ it('CMP-5 a result of two outvoted nodes needs two auditors', () => {
     false,
   ])
 })
+
+it('CMP-5 once collusion is known, an auditor and one other voter no longer settle a result', () => {
+  const { state } = createCrowd(['auditor', 'b', 'c'], 1)
+  const votes = Object.values(state.nodes).map(
+    ({ id }, i) => ({ node: id, ...(i === 0 && { isAuditor: true }) }) as LeaseRecord,
+  )
+  const isInDoubtWith = (count: number): boolean =>
+    isResultInDoubt(state, state.tasks[0] as TaskRecord, votes.slice(0, count))
+  expect(isInDoubtWith(2)).toBe(false)
+  Object.assign(state.referee, { hasConspiracy: true })
+  expect([2, 3].map(isInDoubtWith)).toEqual([true, false])
+})

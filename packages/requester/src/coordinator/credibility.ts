@@ -83,6 +83,7 @@ export function quorumFor(state: CoordinatorState, task: TaskRecord, votes: read
 /**
  * Whether a result with these equal votes must be computed once more. It stands if an own node voted for it, or an
  * auditor and f others that are not doubted. Otherwise a doubted voter puts it in doubt, and so does any collusion.
+ * Once collusion is known, f no longer bounds the liars, so the auditor needs f+1 others.
  */
 export function isResultInDoubt(state: CoordinatorState, task: TaskRecord, votes: readonly Voter[]): boolean {
   const levels = votes.map((vote) => credibilityOfVote(state, task, vote))
@@ -93,6 +94,8 @@ export function isResultInDoubt(state: CoordinatorState, task: TaskRecord, votes
   const voters = new Set(votes.map(({ node, site }) => site ?? node)).size
   if (voters < votes.length && voters <= state.config.f) return true
   const undoubted = votes.filter(({ node }) => credibilityOf(state.nodes[node]) > CREDIBILITY.doubted)
-  if (undoubted.length > state.config.f && undoubted.some(({ isAuditor }) => isAuditor)) return false
-  return state.referee.hasConspiracy === true || lowest === CREDIBILITY.doubted
+  const { hasConspiracy = false } = state.referee
+  const others = state.config.f + (hasConspiracy ? 1 : 0)
+  if (undoubted.length > others && undoubted.some(({ isAuditor }) => isAuditor)) return false
+  return hasConspiracy || lowest === CREDIBILITY.doubted
 }
