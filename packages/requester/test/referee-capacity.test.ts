@@ -5,6 +5,7 @@ import { computeVerificationStats } from '../src/coordinator/confidence.ts'
 import type { StepContext } from '../src/coordinator/context.ts'
 import { isResultInDoubt } from '../src/coordinator/credibility.ts'
 import { SeededIdGenerator } from '../src/coordinator/entropy.ts'
+import { mayBeInvented } from '../src/coordinator/invented-answers.ts'
 import type { LeaseRecord } from '../src/coordinator/state.ts'
 import type { AcceptedTask, OpenTask, TaskRecord } from '../src/coordinator/task.ts'
 import type { CoordinatorDriver } from './support/coordinator-driver.ts'
@@ -43,11 +44,11 @@ function playRound(driver: CoordinatorDriver, lies: Strategy = () => false, with
 }
 
 /** Runs the campaign to its end with a referee that needs three rounds for a task, and restarts after each of its runs. */
-function playToEnd(driver: CoordinatorDriver, lies: Strategy): void {
+function playToEnd(driver: CoordinatorDriver, lies: Strategy, cpuTime?: number): void {
   for (let round = 1; round <= 300 && driver.state.phase === 'running'; round++) {
     playRound(driver, lies)
     if (round % 3 > 0) continue
-    finishRefereeRun(driver)
+    finishRefereeRun(driver, cpuTime)
     driver.restart()
   }
   expect(driver.state.phase).toBe('finished')
@@ -205,4 +206,71 @@ it('CMP-5 once collusion is known, an auditor and one other voter no longer sett
   expect(isInDoubtWith(2)).toBe(false)
   Object.assign(state.referee, { hasConspiracy: true })
   expect([2, 3].map(isInDoubtWith)).toEqual([true, false])
+})
+
+describe('answers that are much quicker than the referee, after collusion', () => {
+  const REFEREE_TIME = 100 * TASK_DURATION_MS
+
+  /** Plays until only the referee is awaited, then ends its run. */
+  function playUntilRefereed(driver: CoordinatorDriver): void {
+    for (let round = 0; round < 30; round++) playRound(driver, passesProbes)
+    finishRefereeRun(driver, REFEREE_TIME)
+  }
+
+  /** Twelve colluders and no honest volunteer. The referee has exposed the first two. */
+  function exposeFirstColluders(count: number): CoordinatorDriver {
+    const driver = createCrowd(LIARS.slice(0, 12), count)
+    for (const lease of driver.assign()) driver.commit(lease, 'wrong')
+    playUntilRefereed(driver)
+    expect(summarize(driver).accused).toHaveLength(2)
+    return driver
+  }
+
+  it('CMP-5 are not accepted even if the auditors agree', () => {
+    const driver = exposeFirstColluders(20)
+    for (let run = 0; run < 3; run++) playUntilRefereed(driver)
+    for (const node of HONEST.slice(0, 4)) driver.join(node)
+    playToEnd(driver, passesProbes, REFEREE_TIME)
+    expect(summarize(driver)).toEqual({ accused: LIARS.slice(0, 12).sort(), wrong: 0 })
+  })
+
+  it('CMP-5 are not kept when the campaign is cancelled', () => {
+    const driver = exposeFirstColluders(20)
+    for (let round = 0; round < 30; round++) playRound(driver, passesProbes)
+    const { open } = driver.state
+    driver.feed({ type: 'cancelled', reason: 'cancelled' })
+    expect(open).toBeGreaterThan(15)
+    expect(driver.state.tasks.filter(({ status }) => status === 'undecidable')).toHaveLength(open)
+  })
+
+  it('CMP-12 get their nodes a probe, which exposes them without another run', () => {
+    const driver = exposeFirstColluders(20)
+    for (let round = 0; round < 10; round++) playRound(driver, alwaysLies)
+    expect([summarize(driver).accused.length, driver.state.referee.computed]).toEqual([12, 1])
+  })
+
+  it('CMP-5 need be only twice as quick if they have overtaken an auditor', () => {
+    const driver = exposeFirstColluders(20)
+    const { state } = driver
+    driver.assign()
+    const auditor = state.leases
+      .values()
+      .find(({ isAuditor, isProbe }) => isAuditor && !isProbe) as LeaseRecord
+    const isChecked = (speedup: number): boolean =>
+      mayBeInvented(state, driver.task(auditor.task) as OpenTask, [
+        { node: auditor.node, issued: 0, committedAt: REFEREE_TIME / speedup } as LeaseRecord,
+      ])
+    expect([1, 3, 20].map(isChecked)).toEqual([false, false, true])
+    Object.assign(auditor, { isReplaced: true })
+    expect([1, 3, 20].map(isChecked)).toEqual([false, true, true])
+  })
+
+  it('CMP-5 cost a slow referee no more runs than there were lies', () => {
+    const driver = createCrowd(LIARS.slice(0, 2), 20)
+    for (const lease of driver.assign()) driver.commit(lease, 'wrong')
+    playUntilRefereed(driver)
+    for (const node of HONEST.slice(0, 6)) driver.join(node)
+    playToEnd(driver, passesProbes, REFEREE_TIME)
+    expect([summarize(driver).wrong, driver.state.referee.computed]).toEqual([0, 1 + 2])
+  })
 })

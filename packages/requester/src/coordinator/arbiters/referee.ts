@@ -10,8 +10,11 @@ import {
 } from '../decision.ts'
 import { discardRefutedVotes } from '../disputes.ts'
 import type { EventOf } from '../events.ts'
+import { isTooQuick, mayBeInvented } from '../invented-answers.ts'
 import { settleLease } from '../leases.ts'
 import { probeQuarantinedNodes } from '../notices.ts'
+import { probeVoters } from '../probes.ts'
+import { startRefereeRun } from '../referee.ts'
 import { findUnanimousQuorum, nextRefereedTaskAction } from '../refereed-decision.ts'
 import {
   markNodeSuspect,
@@ -47,10 +50,13 @@ export const REFEREE_ARBITER: Arbiter = {
 function decide(ctx: StepContext, task: OpenTask): void {
   discardRefutedVotes(ctx, task)
   const stages = leasesByStage(ctx.state, task)
+  const quick = stages.revealed.filter((vote) => !vote.isSettled && isTooQuick(ctx.state, vote))
+  if (quick.length > 0) probeVoters(ctx, quick)
   const next = nextRefereedTaskAction(ctx, task, stages)
   if (next.kind === 'accepted') {
     const contested = task.reference === null && stages.revealed.length > next.winners.length
-    acceptResult(ctx, task, next.winners, contested ? { contested } : {})
+    if (mayBeInvented(ctx.state, task, next.winners)) startRefereeRun(ctx, task.index)
+    else acceptResult(ctx, task, next.winners, contested ? { contested } : {})
   } else if (next.kind === 'undecidable') markUndecidable(ctx, task, next.reason)
   else if (next.kind === 'no-quorum') seekQuorum(ctx, task, stages)
 }
@@ -107,7 +113,7 @@ function rejectIfProven(ctx: StepContext, task: AcceptedTask, lease: LeaseRecord
 function salvage(ctx: StepContext, task: OpenTask): void {
   discardRefutedVotes(ctx, task)
   const votes = findUnanimousQuorum(ctx.state, task)
-  if (votes !== undefined) acceptResult(ctx, task, votes)
+  if (votes !== undefined && !mayBeInvented(ctx.state, task, votes)) acceptResult(ctx, task, votes)
 }
 
 function reviewAcceptedResults(ctx: StepContext, event: EventOf<'assign'>): void {
