@@ -24,6 +24,18 @@ async function createFixture(names: readonly string[], bytes: number) {
   return fixture
 }
 
+const NO_AUDITS = {
+  results: 0,
+  audited: 0,
+  lies: 0,
+  recomputed: 0,
+  wrongAtMost: 0,
+  refereed: 0,
+  refereeBudget: 0,
+  corrected: [],
+  summary: '',
+}
+
 describe('large input files', { timeout: 120_000 }, () => {
   it.each([true, false])('CMP-21 keep their encoding and seed (the agent hashes: %s)', async (canHash) => {
     const { agent, run } = await createFixture(['a'], MIB)
@@ -37,9 +49,10 @@ describe('large input files', { timeout: 120_000 }, () => {
   it('CMP-21 are sent again only if they have changed', async () => {
     const { agent, run, write, results } = await createFixture(['a', 'b'], MIB)
     await run(['a', 'b'])
-    await run(['a', 'b'])
+    agent.confidence = NO_AUDITS
+    expect((await run(['a', 'b'])).notes).not.toContain('earlier results')
     write('b', 'c'.repeat(MIB))
-    await run(['a', 'b'])
+    expect((await run(['a', 'b'])).notes).toMatch(/of 3 results audited.*include earlier results/)
     expect(agent.requests.map(({ taskNames }) => taskNames)).toEqual([['a', 'b'], ['b']])
     expect(results()).toMatchObject({ 'a.out': 'a', 'b.out': 'c' })
   })
@@ -56,16 +69,7 @@ describe('large input files', { timeout: 120_000 }, () => {
 
   it('CMP-21 leave a job that is listed as unsent, until a later command completes it and reports on all results', async () => {
     const { agent, run, at } = await createFixture(['a', 'b'], 65 * MIB)
-    const counts = {
-      results: 0,
-      audited: 0,
-      lies: 0,
-      recomputed: 0,
-      wrongAtMost: 0,
-      refereed: 0,
-      refereeBudget: 0,
-    }
-    agent.confidence = { ...counts, corrected: [], summary: '' }
+    agent.confidence = NO_AUDITS
     const listJob = async () => {
       const campaigns = await createControlClient(at('control.sock')).campaigns()
       const parts = campaigns.map((one) => ({ ...one, accepted: 1, job: { ...one.job, id: 'job' } }))

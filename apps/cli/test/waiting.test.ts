@@ -25,7 +25,7 @@ describe('messages while waiting for a campaign', () => {
     ).toBeNull()
     expect(describeMissingVolunteers({ ...any, assurance: 'adaptive' }, { ...NOBODY, ready: 2 })).toBeNull()
     expect(describeMissingVolunteers({ ...any, assurance: 'checked' }, { ...NOBODY, ready: 1 })).toBeNull()
-    expect(describeMissingVolunteers(any, { ...NOBODY, ready: 2 })).not.toBeNull()
+    expect(describeMissingVolunteers(any, { ...NOBODY, ready: 2 })).toMatch(/run with fewer replicas\.$/)
     expect(
       describeMissingVolunteers(diverse, { ...NOBODY, ready: 3, engines: { v8: 2, wasmtime: 1 } }),
     ).toBeNull()

@@ -275,11 +275,15 @@ export function describeMissingVolunteers(
   const vote = f === 0 || assurance === 'checked' ? '' : ` (f = ${f}: ${f + 1} equal results decide)`
   const other =
     known === undefined ? ' with two different engines' : `, one of them with an engine other than ${known}`
+  const meanwhile =
+    ready > f && !lacksEngine
+      ? 'Until more join, tasks run with fewer replicas.'
+      : 'Tasks wait for volunteers until the deadline.'
   const hint =
     ready === 0 && (volunteers.paused ?? 0) > 0
       ? 'Their consent covers the work. It starts when they resume; the owner sees why with: askee why'
       : ready > 0 || UNAVAILABLE_REASONS.some(([why]) => (volunteers[why] ?? 0) > 0)
-        ? 'Tasks wait for volunteers until the deadline.'
+        ? meanwhile
         : `No volunteer has answered. A volunteer may be offline, paused or in use, or its consent may not cover this work (purpose "${escapeTerminalText(purpose)}", kind of work, memory, task duration, storage or network). Its owner sees the cause with: askee why.${proofs} ${formatRecruitingAdvice(mode, purpose)}`
   return `${formatVolunteerCounts(volunteers)}; it needs ${Math.max(full, lacksEngine ? ready + 1 : 0)}${vote}${lacksEngine ? other : ''}. ${hint}`
 }

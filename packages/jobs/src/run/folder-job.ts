@@ -111,7 +111,10 @@ export class FolderJob {
     await results.return(undefined)
   }
 
-  /** Reports the work that these campaigns have lost, and returns how thoroughly their results were verified. */
+  /**
+   * Reports the work that these campaigns have lost, and returns how thoroughly their results were verified.
+   * @param campaigns the campaign of each of the run's tasks
+   */
   async summarize(campaigns: readonly string[]): Promise<string | undefined> {
     // Both are informational, and the agent may have deleted an earlier campaign.
     const overviews = await Promise.all(
@@ -119,7 +122,9 @@ export class FolderJob {
     )
     for (const line of overviews.flatMap((one) => formatLostWork(one?.lost)))
       this.#emit(note('lost-work', line))
-    return mergeConfidenceReports(overviews.map((one) => one?.confidence))?.summary
+    const { results = 0, summary } = mergeConfidenceReports(overviews.map((one) => one?.confidence)) ?? {}
+    if (results <= campaigns.length) return summary
+    return `${summary} These figures include earlier results that this run replaced or did not use.`
   }
 
   async cancel(id: string): Promise<void> {
