@@ -3,7 +3,7 @@
 \* commitments are those of Replication; here a node simply answers. The code is in
 \* packages/requester/src/coordinator/refereed-decision.ts and review.ts. A probe is an Answer to a task that the requester has
 \* computed. An overloaded referee (backlog.ts) is left out: OneHonestAnswerSuffices does not hold while volunteers settle
-\* its disputes.
+\* its disputes. So are runs beyond the budget. Accept allows more than the code, which needs further votes after collusion.
 EXTENDS Naturals, FiniteSets
 
 CONSTANTS
