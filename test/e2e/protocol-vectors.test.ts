@@ -48,6 +48,8 @@ describe('the protocol test vectors', () => {
       sources: imageSources.imageSourcesRequestSchema,
       directedSources: imageSources.imageSourcesRequestSchema,
       chunks: imageSources.imageChunksRequestSchema,
+      programSources: imageSources.imageSourcesRequestSchema,
+      programChunks: imageSources.imageChunksRequestSchema,
       campaignStatus: campaignStatusRequestSchema,
     } satisfies Record<keyof typeof COMPUTE_PROTOCOL_IDS, unknown>
     for (const [name, schema] of Object.entries(requests)) {

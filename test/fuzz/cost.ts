@@ -12,6 +12,7 @@ type ScenarioJob = Scenario['jobs'][number]
 export const COST_LIMITS = {
   nothing: { work: 1.5, duration: 1.6 },
   'volunteers leave': { work: 2, duration: 2 },
+  'slow lines': { work: 2, duration: 2 },
   'tasks fail': { work: 3, duration: 3 },
   faults: { work: 6, duration: 8 },
   cheaters: { work: 12, duration: 40 },
@@ -27,6 +28,9 @@ export interface Cost {
 const START_TICKS = 10
 /** About how many callbacks an agent runs to receive a task and deliver its result. They take time on an overloaded machine. */
 const CALLBACKS_PER_TASK = 20
+/** The same for round trips, including those in which two transfers reach their speed. */
+const ROUND_TRIPS_PER_TASK = 15
+const CONSENT_MBPS = 10
 
 /** Both references include one more computation of the longest task, because even one task may be audited. */
 export function measureCost(scenario: Scenario, { requester, jobs }: ScenarioResult): Cost {
@@ -40,7 +44,12 @@ export function measureCost(scenario: Scenario, { requester, jobs }: ScenarioRes
     0,
     ...scenario.faults.map(({ at, duration }) => (Number.isFinite(duration) ? at + duration : 0)),
   )
-  const simple = faultsEnd + simpleDuration(scenario) + longest + START_TICKS * (scenario.tick ?? SECOND)
+  const simple =
+    faultsEnd +
+    simpleDuration(scenario) +
+    transferTime(scenario) +
+    longest +
+    START_TICKS * (scenario.tick ?? SECOND)
   return {
     trouble: troubleOf(scenario),
     work: requester.accounts.donated / (sum(({ job, time }) => plannedReplicas(job) * time) + longest),
@@ -92,6 +101,23 @@ export function simpleDuration(plan: Plan): Milliseconds {
   return Math.ceil(end)
 }
 
+/** The time that all replicas' data and messages would take, one after the other, over the slowest path within the consent's rate. */
+export function transferTime({ jobs, lines }: Pick<Scenario, 'jobs' | 'lines'>): Milliseconds {
+  if (lines === undefined) return 0
+  const { requester, volunteers } = lines
+  const down = Math.min(CONSENT_MBPS, requester.up, ...volunteers.map((line) => line.down))
+  const up = Math.min(CONSENT_MBPS, requester.down, ...volunteers.map((line) => line.up))
+  const messages =
+    ROUND_TRIPS_PER_TASK * (requester.roundTrip + Math.max(...volunteers.map((line) => line.roundTrip)))
+  const times = jobs.flatMap((job) =>
+    job.tasks.map(
+      ({ inputBytes = 0, outputBytes = 0 }) =>
+        (plannedReplicas(job) * (inputBytes / down + outputBytes / up)) / 125 + messages,
+    ),
+  )
+  return Math.ceil(times.reduce((sum, time) => sum + time, 0))
+}
+
 function jobsOf({ jobs, secondProject }: Plan): readonly ScenarioJob[] {
   return secondProject ? [...jobs, secondProject] : jobs
 }
@@ -115,6 +141,7 @@ function troubleOf(scenario: Scenario): Cost['trouble'] {
     )
   )
     return 'tasks fail'
+  if (scenario.lines) return 'slow lines'
   return faults.length > 0 ? 'volunteers leave' : 'nothing'
 }
 

@@ -3,17 +3,18 @@ import { MIB, MINUTE, SECOND } from '@askee/core/units'
 import type { Fault, Scenario } from '../../packages/simulator/src/mesh/scenario.ts'
 import { SeededRandom } from '../../packages/simulator/src/random.ts'
 import { simpleDuration } from './cost.ts'
+import { drawLines } from './draw-lines.ts'
 import { ASSURANCES, drawCheaters, drawFaults, drawScenario, TIME_LIMIT } from './draw-scenario.ts'
 
 type Volunteer = Scenario['volunteers'][number]
 type ScenarioJob = Scenario['jobs'][number]
 
-export const PROFILES = ['small', 'backlog', 'overload', 'collusion', 'ordinary', 'large'] as const
+export const PROFILES = ['small', 'backlog', 'overload', 'collusion', 'ordinary', 'large', 'lines'] as const
 export type Run = Scenario & { readonly profile: (typeof PROFILES)[number] }
 
 /** Separates these draws from those of `drawScenario`, whose seeds some tests replay. */
 const STREAM = 0x6a6f6273
-const SHARES = { large: 0.01, ordinary: 0.15 }
+const SHARES = { large: 0.01, ordinary: 0.15, lines: 0.04 }
 /** The longest task, and the tick. The shortest task is a hundredth of the longest. */
 const SCALES = [
   { cpuTime: 100 * SECOND, tick: SECOND },
@@ -22,10 +23,11 @@ const SCALES = [
 /** The slowest machine has half the median speed, and still finishes the longest task in time. */
 const SHORT_LIMIT_FACTOR = 2.5
 
-/** Draws the scenario of a seed: an uneven job such as researchers bring, or one of `drawScenario`. */
+/** Draws the scenario of a seed: an uneven job such as researchers bring, a job on home lines, or one of `drawScenario`. */
 export function drawRun(seed: number): Run {
   const random = new SeededRandom((seed ^ STREAM) >>> 0)
   const draw = random.unit()
+  if (draw >= 1 - SHARES.lines) return { seed, profile: 'lines', ...drawLines(random) }
   if (draw >= SHARES.large + SHARES.ordinary) return drawScenario(seed)
   const isLarge = draw < SHARES.large
   return { seed, profile: isLarge ? 'large' : 'ordinary', ...drawOrdinary(random, isLarge) }

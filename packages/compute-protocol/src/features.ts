@@ -40,6 +40,8 @@ export const PROTOCOL_FEATURES = [
   'work-buffer',
   /** The worker stops serving shared data to a volunteer that the requester has removed. */
   'admission',
+  /** The requester waits for the uploads of a paused worker, and volunteers may fetch a program from each other. */
+  'resumable-transfers',
 ] as const satisfies readonly string[]
 
 export type ProtocolFeature = (typeof PROTOCOL_FEATURES)[number]

@@ -62,6 +62,10 @@ export const COMPUTE_PROTOCOL_IDS = {
   campaignStatus: '/askee/compute/campaign-status/1',
   /** worker → worker: asks which chunks of the shared data the peer can serve. Feature `shared-data`. */
   chunks: '/askee/compute/chunks/1',
+  /** Like `directedSources`, for the program, which counts as a single chunk. Feature `resumable-transfers`. */
+  programSources: '/askee/compute/program-sources/1',
+  /** Like `chunks`, for the program. Feature `resumable-transfers`. */
+  programChunks: '/askee/compute/program-chunks/1',
 } as const satisfies Record<string, ProtocolName>
 
 /** Maximum number of entries in any batch. */
@@ -144,5 +148,7 @@ export const PROTOCOL_LIMITS: Readonly<Record<keyof typeof COMPUTE_PROTOCOL_IDS,
   directedSources: { ...OCCASIONAL, maxRequestBytes: 256, maxResponseBytes: 2048 },
   campaignStatus: { ...OCCASIONAL, maxRequestBytes: 256, maxResponseBytes: 256, burst: 20 },
   chunks: { ...OCCASIONAL, maxRequestBytes: 1024, maxResponseBytes: 4096, ratePerSecond: 10 },
+  programSources: { ...OCCASIONAL, maxRequestBytes: 256, maxResponseBytes: 2048 },
+  programChunks: { ...OCCASIONAL, maxRequestBytes: 1024, maxResponseBytes: 256 },
   claims: { ...OCCASIONAL, maxRequestBytes: 256, maxResponseBytes: 2048 },
 }

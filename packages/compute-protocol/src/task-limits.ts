@@ -3,7 +3,7 @@ import { MIN_PROCESS_BYTES } from '@askee/sandbox'
 import type { Manifest } from './manifest.ts'
 import { BASELINE_MAX_OUTPUT_BYTES } from './names.ts'
 
-/** The slowest connection that transfer timeouts are sized for, in bytes per millisecond (1 Mbit/s). */
+/** The line that a lease's initial time allows for, in bytes per ms (1 Mbit/s). Workers up to 0.4 cannot extend that time. */
 export const SLOWEST_BYTES_PER_MS = 125
 
 /** In a campaign with ceilings, a worker reserves this many bytes for each result instead of the maximum output size. */

@@ -22,6 +22,7 @@ export {
 export { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 export { computeResultCommitment } from '@askee/compute-protocol/result'
 export { CAMPAIGN_TOPIC, createCampaignTopicRules } from '@askee/compute-protocol/topic'
+export type { TransferStatus } from '@askee/compute-protocol/transfers'
 export type * from '@askee/requester/api'
 export type { RequesterComponents } from '@askee/requester/components'
 export {

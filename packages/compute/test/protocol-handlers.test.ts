@@ -406,7 +406,9 @@ describe('handling of invalid messages', () => {
       cluster.random.bytes(200),
     ]
     for (const [name, protocol] of Object.entries(COMPUTE_PROTOCOL_IDS)) {
-      const forRequester = !/assign$|^(recall|reveal|settle|trace|claims|chunks|admissionNotice)$/i.test(name)
+      const forRequester = !/(assign|chunks)$|^(recall|reveal|settle|trace|claims|admissionNotice)$/i.test(
+        name,
+      )
       const to = forRequester ? cluster.requesterIdentity.id : volunteer.id
       // Messages from an unknown peer are not even decoded.
       const open = [
@@ -423,7 +425,7 @@ describe('handling of invalid messages', () => {
       const expected = open ? /^codec\// : /^compute\/(not-registered|no-lease|not-offered)$/
       for (const body of bodies) expect(await refusal(mesh.request(to, protocol, body))).toMatch(expected)
       // Software claims are requested only during an offer, and chunks only from a node with shared data.
-      if (open || name === 'claims' || name === 'chunks') continue
+      if (open || name === 'claims' || /chunks$/i.test(name)) continue
       // Known peers get a specific error.
       const from = to === volunteer.id ? requester.mesh : volunteer.mesh
       for (const body of bodies) expect(await refusal(from.request(to, protocol, body))).toMatch(/^codec\//)

@@ -219,19 +219,19 @@ export const MAX_GOSSIP_BYTES = 64 * KIB
  */
 export const MAX_GOSSIP_RPC_BYTES = 4 * MIB
 
-/** Bytes of a block transferred per request. */
+/** Maximum bytes of a block transferred per request. Agents up to 0.4 always transfer this many. */
 export const BLOCK_CHUNK_BYTES = MIB
 /** Default limit on the size of a fetched block. */
 export const DEFAULT_MAX_BLOCK_BYTES = 64 * MIB
 /** Hard limit on the size of a block, equal to the largest allowed task output. */
 export const HARD_MAX_BLOCK_BYTES = 1024 * MIB
-/** Concurrent chunk requests per block. */
-export const CONCURRENT_CHUNKS_PER_BLOCK = 4
-/** Concurrent chunk requests per peer, across all blocks. */
+/** Concurrent requests for whole chunks per peer, across all blocks. */
 export const CONCURRENT_CHUNKS_PER_PEER = 8
-/** Timeout of one chunk request. It is long enough to transfer 1 MiB at 300 kbit/s, or to wait while the provider throttles. */
-export const BLOCK_CHUNK_TIMEOUT_MS = 30 * SECOND
-/** How long one chunk is retried while the provider keeps rate-limiting it. */
+/** Timeout of a request for a whole chunk, which takes 7 minutes at 20 kbit/s. */
+export const BLOCK_CHUNK_TIMEOUT_MS = 10 * MINUTE
+/** Timeout of a request for a piece. A piece takes a fraction of a second, but its provider may delay it twice for 15 s. */
+export const BLOCK_PIECE_TIMEOUT_MS = MINUTE
+/** How long a download continues while a connected provider does not respond at all. */
 export const BLOCK_RETRY_PERIOD_MS = 5 * MINUTE
 /** Initial backoff after a rate-limited chunk request. It doubles on each retry. */
 export const INITIAL_BLOCK_BACKOFF_MS = 200

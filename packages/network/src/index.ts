@@ -4,6 +4,8 @@
  */
 
 export { httpGet } from '#platform'
+export { BlockFetcher } from './blocks/fetching.ts'
+export { BlockServer, type BlockServerInit } from './blocks/serving.ts'
 export { subscriberOf } from './connections/inbound-gate.ts'
 export { type ConnectionStats, resolveConnectionLimit } from './connections/limit.ts'
 export * from './deprecated.ts'

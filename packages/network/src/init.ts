@@ -1,4 +1,5 @@
 import type {
+  BlockProgress,
   BlockStore,
   Clock,
   Digest,
@@ -62,9 +63,11 @@ export interface Libp2pMeshInit {
   readonly mayFetch?: (peer: NodeId, digest: Digest) => boolean
   /**
    * Resolves when `bytes` of a block may be sent to the peer. Default: no throttling.
-   * @throws AskeeError `mesh/rate-limited` if the wait would be too long; the peer then retries
+   * @throws AskeeError `mesh/rate-limited` if the wait would be too long, or `mesh/paused`; the peer then retries
    */
   readonly paceServing?: (peer: NodeId, digest: Digest, bytes: number, signal?: AbortSignal) => Promise<void>
+  /** Called for each piece that is sent to a peer, or postponed. */
+  readonly onServing?: (peer: NodeId, digest: Digest, progress: BlockProgress) => void
   /** Multiaddrs to listen on. Default: a free TCP port on every interface. */
   readonly listen?: readonly string[]
   /** Addresses to announce in addition to the discovered ones. */
@@ -133,6 +136,8 @@ export interface Libp2pMesh extends Mesh {
   isBlocked(peer: NodeId): boolean
   /** Bytes sent and received over WebRTC since the start. Node's socket counters do not include them. */
   directBytes(): number
+  /** The highest recent rate at which this node has served large blocks, in bytes per second, or 0. */
+  uploadRate(): number
   /** Whether the node has just joined a large network. DHT lookups that are not urgent should wait until it has settled. */
   isSettling?(): boolean
   /** Reselects relays immediately. Call it when `chooseRelays` would return a different result. */

@@ -74,6 +74,8 @@ export function createLibp2pMesh(components: Libp2pMeshComponents, init: Libp2pM
     closestPeers: async (key, count, options) => started().closestPeers(key, count, options),
     putBlock: async (bytes) => started().blocks.put(bytes),
     getBlock: async (digest, options) => started().blocks.get(digest, options),
+    downloadBlock: async (digest, options) => started().blocks.download(digest, options),
+    uploadRate: () => running?.blockServer.uploadRate ?? 0,
     directBytes: () => running?.traffic.bytes() ?? 0,
     connectionStats: () => running?.connectionStats() ?? idleConnectionStats(limit),
     relayStats: () => running?.relayStats(),

@@ -1,12 +1,11 @@
-import { errorText, type ListenerSet, type Mesh, type NodeId, type RequestHandler } from '@askee/core'
+import { errorText, type ListenerSet, type Mesh, type NodeId } from '@askee/core'
 import { RELAY_V2_HOP_CODEC } from '@libp2p/circuit-relay-v2'
 import type { PeerId, PeerInfo } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
 import { ListeningPorts, PeerStoreFile, relayStatsOf, startStunServer, webRTCTransport } from '#platform'
 import { BlockFetcher } from './blocks/fetching.ts'
-import { getBlockProtocol } from './blocks/protocol.ts'
-import { createBlockServer } from './blocks/serving.ts'
+import { BlockServer } from './blocks/serving.ts'
 import { BootstrapPeerTracker } from './bootstrap-peer-tracker.ts'
 import { createPeerLookup } from './closest-peers.ts'
 import { monitorConnections, probeConnection } from './connection-monitor.ts'
@@ -76,6 +75,7 @@ export interface RunningMesh
   readonly node: AskeeLibp2pNode
   readonly requests: RequestService
   readonly blocks: BlockFetcher
+  readonly blockServer: BlockServer
   readonly traffic: WebRTCTrafficCounter
   readonly listenFailures: readonly ListenFailure[]
   readonly firstPeers: BootstrapPeerTracker
@@ -171,7 +171,10 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     })
     maintenance.restore(ownRecords)
     const choose = init.chooseRelays ?? preferRelaysInUse
-    const onSwitch = (peer: PeerId): void => requests.move(peer.toString() as NodeId)
+    const onSwitch = (peer: PeerId): void => {
+      requests.move(peer.toString() as NodeId)
+      blocks.forgetPath(peer.toString() as NodeId)
+    }
     const failover = new RelayFailover({
       ...parts,
       choose,
@@ -181,8 +184,10 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     const requests = new RequestService(identity.id, { ...parts, failover, dispatcher, peers })
     const blocks = new BlockFetcher({
       ...parts,
-      request: (to, body, options, protocol) =>
-        requests.request(to, protocol, body, { ...options, repeatable: true }),
+      request: (to, protocol, body, options = {}) => requests.request(to, protocol, body, options),
+      isConnected: (peer) => peers.get(peer) !== undefined,
+      // A browser does not measure its event loop.
+      busyTime: () => performance.eventLoopUtilization?.().active ?? 0,
     })
     const settling = new SettlingPeriod({ ...parts, known })
     const discoverPeers = createPeerDiscovery(dht, lookup, parts)
@@ -241,12 +246,8 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     gossip.start(pubsub)
     const announcer = startAddressAnnouncer(gossip, init.network, parts)
     stops.push(announcer.stop)
-    const serveBlock = createBlockServer(parts, init)
-    for (const isCompressed of [false, true]) {
-      const { name, limits } = getBlockProtocol(isCompressed)
-      const handler: RequestHandler = ({ from, body, signal }) => serveBlock(from, body, signal, isCompressed)
-      stops.push(dispatcher.handle(name, limits, handler))
-    }
+    const blockServer = new BlockServer(parts, init)
+    stops.push(blockServer.open(dispatcher))
     stops.push(() => requests.stop())
     await requests.start()
     stops.push(() => save.end())
@@ -284,6 +285,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       node,
       requests,
       blocks,
+      blockServer,
       traffic,
       listenFailures,
       firstPeers,

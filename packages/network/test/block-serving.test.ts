@@ -2,7 +2,7 @@ import { type Digest, digestOf, type NodeId, silentLogger, systemRandom, utf8 } 
 import { createMemoryBlockStore, VirtualTime } from '@askee/core/testing'
 import { describe, expect, it } from 'vitest'
 import { encodeBlockRequest } from '../src/blocks/protocol.ts'
-import { createBlockServer } from '../src/blocks/serving.ts'
+import { BlockServer, type BlockServerComponents, type BlockServerInit } from '../src/blocks/serving.ts'
 import {
   BLOCK_BURST_BYTES,
   BLOCK_BYTES_PER_SECOND,
@@ -17,6 +17,11 @@ const peer = 'peer' as NodeId
 const other = 'other' as NodeId
 /** Digest of a fake block of the maximum size. It has no data, because copying real bytes would take seconds. */
 const LARGE = digestOf(utf8('large'))
+
+function createBlockServer(components: BlockServerComponents, init: BlockServerInit) {
+  const server = new BlockServer(components, init)
+  return server.serveChunk.bind(server)
+}
 
 function serving() {
   const time = new VirtualTime()
@@ -40,7 +45,7 @@ function serving() {
     store,
     reads,
     offences,
-    serve: createBlockServer({ blocks, offences, clock: time }, {}),
+    serve: createBlockServer({ blocks, offences, clock: time, timers: time }, {}),
   }
 }
 
@@ -100,7 +105,7 @@ describe('serving blocks', () => {
     const paced: [NodeId, number][] = []
     let mayFetch = true
     const serve = createBlockServer(
-      { blocks: store, offences, clock: time },
+      { blocks: store, offences, clock: time, timers: time },
       {
         mayFetch: () => mayFetch,
         paceServing: async (to, _digest, bytes, signal) => {

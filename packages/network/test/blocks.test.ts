@@ -1,24 +1,8 @@
-import {
-  AskeeError,
-  type BlockStore,
-  type Digest,
-  digestOf,
-  silentLogger,
-  systemRandom,
-  utf8,
-} from '@askee/core'
-import { createMemoryBlockStore, eventually, VirtualTime } from '@askee/core/testing'
+import { type BlockStore, type Digest, digestOf, systemRandom, utf8 } from '@askee/core'
+import { createMemoryBlockStore, eventually } from '@askee/core/testing'
 import { afterEach, describe, expect, it } from 'vitest'
-import { BlockFetcher } from '../src/blocks/fetching.ts'
-import {
-  compressChunk,
-  decodeBlockRequest,
-  decompressChunk,
-  encodeBlockResponse,
-} from '../src/blocks/protocol.ts'
-import { BLOCK_CHUNK_BYTES, BLOCK_CHUNK_TIMEOUT_MS, BLOCK_RETRY_PERIOD_MS } from '../src/defaults.ts'
-import { PeerRateLimiter } from '../src/limits.ts'
-import { PeerPenalties } from '../src/peer-penalties.ts'
+import { compressChunk, decompressChunk } from '../src/blocks/protocol.ts'
+import { BLOCK_CHUNK_BYTES } from '../src/defaults.ts'
 import { createLoopbackNode, randomNodeId } from './nodes.ts'
 
 const stops: (() => unknown)[] = []
@@ -102,70 +86,6 @@ describe('fetching blocks', () => {
     }
     expect(client.isBlocked(liar.self)).toBe(true)
     await eventually(() => !client.peers().includes(liar.self))
-  })
-
-  it('NET-5 retries a rate-limited chunk only until the retry period ends', async () => {
-    const time = new VirtualTime()
-    let refusals = 5
-    const asked: number[] = []
-    const store = createMemoryBlockStore()
-    const fetching = new BlockFetcher({
-      blocks: store,
-      offences: new PeerPenalties(time, silentLogger),
-      clock: time,
-      timers: time,
-      logger: silentLogger,
-      request: async () => {
-        asked.push(time.monotonic())
-        if (refusals-- > 0) throw new AskeeError('mesh/refused', 'no', { code: 'mesh/rate-limited' })
-        return encodeBlockResponse(3, utf8('abc'))
-      },
-    })
-    const options = { providers: [randomNodeId()] }
-    const first = fetching.get(digestOf(utf8('abc')), options)
-    await time.advance(BLOCK_CHUNK_TIMEOUT_MS)
-    expect(await first).toEqual(utf8('abc'))
-    expect(asked).toHaveLength(6)
-    refusals = Infinity
-    asked.length = 0
-    const second = fetching.get(digestOf(utf8('other')), options)
-    const failed = expect(second).rejects.toMatchObject({ code: 'mesh/rate-limited' })
-    await time.advance(BLOCK_RETRY_PERIOD_MS)
-    await failed
-    // Few enough retries not to be penalized.
-    expect(asked.length).toBeLessThan(90)
-  })
-
-  it('NET-5 fetches a multi-chunk block over a link so slow that each chunk takes minutes', async () => {
-    const time = new VirtualTime()
-    const large = systemRandom.bytes(6 * BLOCK_CHUNK_BYTES)
-    // At 0.05 Mbit/s a chunk takes almost three minutes.
-    const line = new PeerRateLimiter({ perSecond: 6250, burst: 1.25 * BLOCK_CHUNK_BYTES }, time)
-    const provider = randomNodeId()
-    let asked = 0
-    const fetching = new BlockFetcher({
-      blocks: createMemoryBlockStore(),
-      offences: new PeerPenalties(time, silentLogger),
-      clock: time,
-      timers: time,
-      logger: silentLogger,
-      request: async (_to, body) => {
-        asked++
-        const { offset } = decodeBlockRequest(body)
-        // A volunteer throttles a request for at most this long.
-        for (let waited = 0; waited < 15; waited++) {
-          if (line.take(provider, BLOCK_CHUNK_BYTES))
-            return encodeBlockResponse(large.byteLength, large.slice(offset, offset + BLOCK_CHUNK_BYTES))
-          await time.sleep(1000)
-        }
-        throw new AskeeError('mesh/refused', 'no', { code: 'mesh/rate-limited' })
-      },
-    })
-    const fetched = fetching.get(digestOf(large), { providers: [provider] })
-    fetched.catch(() => undefined)
-    await time.advance(6 * 180_000)
-    expect(digestOf(await fetched)).toBe(digestOf(large))
-    expect(asked).toBeLessThan(100)
   })
 
   it('CMP-9 an unauthorized peer cannot distinguish a stored block from a missing one', async () => {

@@ -13,14 +13,17 @@ import {
 import { storeAndPinBlock } from '@askee/compute-protocol/pinned-block'
 import {
   AskeeError,
+  type BlockProgress,
   type Digest,
   errorCode,
   errorText,
   type Fuel,
+  type GetBlockOptions,
   type LeaseId,
   type NodeId,
 } from '@askee/core'
 import type { Campaign } from './campaign.ts'
+import { CheckpointBudget } from './checkpoint-budget.ts'
 import { handleForRegistered, type RequesterContext, requireLease } from './context.ts'
 import { CheckpointVotes, type ReportedCheckpoint } from './coordinator/checkpoint-votes.ts'
 import type { CoordinatorEffect, EffectOf } from './coordinator/events.ts'
@@ -28,14 +31,19 @@ import type { LeaseRecord } from './coordinator/state.ts'
 
 /** The blocks of one checkpoint. They stay pinned while the task needs them or a node is downloading them. */
 interface Pinned {
+  readonly campaign: Campaign
   readonly pins: Map<Digest, () => void>
   bytes: number
   users: number
 }
 
-/** The slowest accepted download, in bytes per ms (0.25 Mbit/s), so that a slow node cannot block later checkpoints. */
-const MIN_DOWNLOAD_RATE = 31
-const DOWNLOAD_SLACK = 60_000
+/** A download is given up after this long without a complete chunk, so that its node cannot block later checkpoints. */
+const CHUNK_TIMEOUT = 600_000
+const RETRY_DELAY = 5000
+const POSTPONED = new AskeeError(
+  'compute/checkpoint',
+  'the volunteer has paused, or its line is too slow for the saved work',
+)
 
 /** Receives progress reports, downloads checkpoints that f+1 replicas agree on, and serves them to resuming nodes. */
 export class AgreedCheckpointService {
@@ -50,6 +58,8 @@ export class AgreedCheckpointService {
   readonly #downloads = new Map<LeaseId, Digest>()
   /** The checkpoint that each lease handed over last. A failed download is not repeated, because its node is waiting to stop. */
   readonly #handovers = new WeakMap<LeaseRecord, Digest>()
+  /** The rate at which each lease's node uploaded last, in bytes per ms. */
+  readonly #rates = new WeakMap<LeaseRecord, number | undefined>()
   readonly #all = new Set<Pinned>()
   #bytes = 0
 
@@ -80,7 +90,7 @@ export class AgreedCheckpointService {
       const checkpoint = tasks[task]?.checkpoints.agreed
       const index = checkpoint && (await blocks.get(checkpoint.index))
       if (!checkpoint || !index) continue
-      const pinned = this.#create(checkpoint.bytes)
+      const pinned = this.#create(campaign, checkpoint.bytes)
       const digests = new Set([checkpoint.index, ...decodeChunkIndex(index).map(({ digest }) => digest)])
       for (const digest of digests) pinned.pins.set(digest, blocks.pin(digest))
       this.#current.set(keyOf(campaign, task), pinned)
@@ -103,8 +113,12 @@ export class AgreedCheckpointService {
 
   /** Whether the block belongs to a checkpoint that the peer was assigned to resume from. */
   isFor(peer: NodeId, digest: Digest): boolean {
+    return this.campaignOf(peer, digest) !== undefined
+  }
+
+  campaignOf(peer: NodeId, digest: Digest): Campaign | undefined {
     const lent = this.#lent.get(peer)?.values()
-    return lent?.some(({ pins }) => pins.has(digest)) ?? false
+    return lent?.find(({ pins }) => pins.has(digest))?.campaign
   }
 
   /** Deletes the checkpoints that become unnecessary when the given effects decide a task or end a lease. */
@@ -132,28 +146,38 @@ export class AgreedCheckpointService {
     if (agreed === undefined) return
     if (isHandover) this.#handovers.set(lease, checkpoint.index)
     this.#downloads.set(id, checkpoint.index)
-    void this.#download(campaign, lease, agreed).finally(() => {
+    void this.#download(campaign, lease, agreed, isHandover).finally(() => {
       this.#downloads.delete(id)
       votes.downloaded(lease, clock.monotonic())
     })
   }
 
   /** Downloads an agreed checkpoint's missing chunks. Never rejects: on failure the task keeps its older checkpoint. */
-  async #download(campaign: Campaign, lease: LeaseRecord, agreed: ReportedCheckpoint): Promise<void> {
+  async #download(
+    campaign: Campaign,
+    lease: LeaseRecord,
+    agreed: ReportedCheckpoint,
+    isHandover: boolean,
+  ): Promise<void> {
     const { id, node, task } = lease
-    const { mesh, blocks, clock, timers, loop, logger, init } = this.#ctx
-    const timeout = new AbortController()
-    const signal = AbortSignal.any([campaign.abort.signal, timeout.signal])
-    const pinned = this.#create(0)
+    const { blocks, clock, loop, logger, init, transfers } = this.#ctx
+    const pinned = this.#create(campaign, 0)
+    const savedTime = agreed.cpuTime - (campaign.state.tasks[task]?.checkpoints.agreed?.cpuTime ?? 0)
+    const budget = new CheckpointBudget(clock, savedTime, isHandover, this.#rates.get(lease))
+    const subject = { peer: node, direction: 'download', kind: 'checkpoint' } as const
+    let missingBytes = 0
+    const onProgress = (progress: BlockProgress): void => {
+      const { added, limit } = progress
+      budget.record(progress)
+      // A download waits for the end of a pause only if it has begun.
+      if (!budget.allows(missingBytes) || (limit === 'paused' && missingBytes === 0)) throw POSTPONED
+      transfers.update(campaign, subject, id, { added, limit, totalBytes: missingBytes })
+    }
     const fetch = async (digest: Digest, maxBytes: number): Promise<Uint8Array> => {
-      // With f = 0 no honest node vouches for the index, and the mesh reads the local store first.
-      if (campaign.state.config.f === 0 && node !== mesh.self) await this.#assertNotPrivate(digest)
-      // The mesh verifies each block against its digest.
-      const bytes = await mesh.getBlock(digest, { providers: [node], maxBytes, signal, keep: false })
+      const bytes = await this.#fetch(campaign, lease, digest, { maxBytes, onProgress })
       if (!pinned.pins.has(digest)) pinned.pins.set(digest, await storeAndPinBlock(blocks, bytes))
       return bytes
     }
-    let cancelTimeout = (): void => {}
     try {
       const chunks = decodeChunkIndex(await fetch(agreed.index, MAX_CHUNK_INDEX_BYTES))
       const bytes = totalBytes(chunks)
@@ -163,7 +187,9 @@ export class AgreedCheckpointService {
       }
       pinned.bytes = bytes
       this.#bytes += bytes
-      cancelTimeout = timers.after(DOWNLOAD_SLACK + bytes / MIN_DOWNLOAD_RATE, () => timeout.abort())
+      for (const [digest, size] of new Map(chunks.map((chunk) => [chunk.digest, chunk.bytes])))
+        if (!(await blocks.has(digest))) missingBytes += size
+      if (!budget.allows(missingBytes)) throw POSTPONED
       for (const chunk of chunks) {
         if ((await fetch(chunk.digest, MAX_CHUNK_BYTES)).byteLength === chunk.bytes) continue
         throw new AskeeError('compute/checkpoint', 'a chunk has another size than its index states')
@@ -177,11 +203,48 @@ export class AgreedCheckpointService {
     } catch (error) {
       logger.debug({ lease: id, error: errorText(error) }, 'a checkpoint could not be downloaded')
       const code = errorCode(error) ?? 'compute/checkpoint'
-      if (!campaign.abort.signal.aborted && campaign.state.leases.get(id)?.stage === 'live')
+      if (
+        error !== POSTPONED &&
+        !campaign.abort.signal.aborted &&
+        campaign.state.leases.get(id)?.stage === 'live'
+      )
         loop.post(campaign, { type: 'checkpoint-failed', now: clock.now(), code })
     } finally {
-      cancelTimeout()
+      this.#rates.set(lease, budget.bytesPerMs)
+      transfers.end(campaign, subject, id)
       this.#release(pinned)
+    }
+  }
+
+  /** Fetches one block of a checkpoint. It waits out an outage, unless another node has begun to replace the lease. */
+  async #fetch(
+    campaign: Campaign,
+    lease: LeaseRecord,
+    digest: Digest,
+    options: GetBlockOptions,
+  ): Promise<Uint8Array> {
+    const { mesh, timers } = this.#ctx
+    // With f = 0 no honest node vouches for the index, and the mesh reads the local store first.
+    if (campaign.state.config.f === 0 && lease.node !== mesh.self) await this.#assertNotPrivate(digest)
+    const timeout = new AbortController()
+    const cancel = timers.after(CHUNK_TIMEOUT, () => timeout.abort(POSTPONED))
+    const signal = AbortSignal.any([campaign.abort.signal, timeout.signal])
+    try {
+      for (;;) {
+        try {
+          return await mesh.getBlock(digest, { ...options, providers: [lease.node], signal, keep: false })
+        } catch (error) {
+          const { leases, tasks } = campaign.state
+          const isReplaced = tasks[lease.task]?.leases.some(
+            (id) => (leases.get(id)?.issued ?? 0) > (lease.progress?.at ?? lease.issued),
+          )
+          const isOutage = errorCode(error) === 'mesh/unreachable' || errorCode(error) === 'mesh/timeout'
+          if (!isOutage || isReplaced || leases.get(lease.id)?.stage !== 'live') throw error
+        }
+        await timers.sleep(RETRY_DELAY, signal)
+      }
+    } finally {
+      cancel()
     }
   }
 
@@ -197,8 +260,8 @@ export class AgreedCheckpointService {
     throw new AskeeError('compute/checkpoint', text)
   }
 
-  #create(bytes: number): Pinned {
-    const pinned = { pins: new Map(), bytes, users: 1 }
+  #create(campaign: Campaign, bytes: number): Pinned {
+    const pinned = { campaign, pins: new Map(), bytes, users: 1 }
     this.#all.add(pinned)
     this.#bytes += bytes
     return pinned

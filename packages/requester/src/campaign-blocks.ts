@@ -1,4 +1,5 @@
 import { sharedImageOf } from '@askee/compute-protocol/shared-image'
+import type { TransferKind } from '@askee/compute-protocol/transfers'
 import type { Digest, NodeId } from '@askee/core'
 import { isAdmitted } from './admission/campaign-access.ts'
 import type { Campaign } from './campaign.ts'
@@ -30,6 +31,28 @@ export class CampaignBlockIndex {
     }
   }
 
+  /** A campaign for which `peer` may fetch the block, and what the block is in it. */
+  find(
+    ctx: AccessContext,
+    peer: NodeId,
+    digest: Digest,
+  ): { campaign: Campaign; kind: TransferKind } | undefined {
+    const use = this.#uses
+      .get(digest)
+      ?.find(
+        ({ campaign, isCommon }) =>
+          isActiveWorker(ctx, campaign, peer) &&
+          (isCommon ||
+            campaign.state.leases.ofNode(peer).some(({ task }) => campaign.inputs[task] === digest)),
+      )
+    if (use === undefined) return undefined
+    const { campaign, isCommon } = use
+    return {
+      campaign,
+      kind: digest === campaign.signed.manifest.module ? 'program' : isCommon ? 'shared-data' : 'input',
+    }
+  }
+
   digests(): readonly Digest[] {
     return [...this.#uses.keys()]
   }
@@ -40,11 +63,7 @@ export class CampaignBlockIndex {
 
   /** Whether `peer` works for a campaign in which every task needs the block, or holds a lease with the block as its input. */
   isFor(ctx: AccessContext, peer: NodeId, digest: Digest): boolean {
-    return (this.#uses.get(digest) ?? []).some(
-      ({ campaign, isCommon }) =>
-        isActiveWorker(ctx, campaign, peer) &&
-        (isCommon || campaign.state.leases.ofNode(peer).some(({ task }) => campaign.inputs[task] === digest)),
-    )
+    return this.find(ctx, peer, digest) !== undefined
   }
 }
 
@@ -57,8 +76,9 @@ export function isActiveWorker(
   const { state } = campaign
   const node = Object.hasOwn(state.nodes, peer) ? state.nodes[peer] : undefined
   if (node === undefined || state.phase !== 'running' || !isAdmitted(admission, campaign, peer)) return false
-  // A node that takes no new work still needs the inputs of the tasks that it holds.
-  const isAtWork = node.present || node.inFlight > 0
+  // A node that takes no new work still needs the inputs of the tasks that it holds, also on its return from an outage.
+  const isAtWork =
+    node.present || node.inFlight > 0 || state.leases.ofNode(peer).some(({ stage }) => stage === 'live')
   return isAtWork && !node.accused && clock.now() < node.consentExpires
 }
 

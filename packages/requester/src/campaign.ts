@@ -35,6 +35,8 @@ export interface Campaign {
   readonly liveness: LivenessState
   /** Nodes whose offers were refused. Not journaled: they offer again after a restart. */
   readonly turnedAway: Map<NodeId, OfferRefusal>
+  /** The shortest time in which each node has responded to a request. */
+  readonly roundTrips: Map<NodeId, number>
   readonly routes: CampaignRouter
   readonly pacer: CoordinatorPacer
   readonly reconnecting: PendingReconnections
@@ -57,6 +59,7 @@ export function createCampaign(
     latest: parts.state.advancedAt ?? 0,
     liveness: initialLivenessState(silence),
     turnedAway: new Map(),
+    roundTrips: new Map(),
     pacer: new CoordinatorPacer(),
     reconnecting: new PendingReconnections(),
     pending: [],

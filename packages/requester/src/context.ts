@@ -9,6 +9,7 @@ import type { ResolvedRequesterInit } from './init.ts'
 import type { Journal } from './journal.ts'
 import type { CoordinatorLoop } from './loop.ts'
 import type { OutputStore } from './outputs.ts'
+import type { TransferMonitor } from './transfer-monitor.ts'
 
 /** What the services of a started requester share. */
 export interface RequesterContext extends RequesterComponents {
@@ -16,6 +17,7 @@ export interface RequesterContext extends RequesterComponents {
   readonly admission: AdmissionRegistry
   readonly journal: Journal
   readonly outputs: OutputStore
+  readonly transfers: TransferMonitor
   readonly loop: CoordinatorLoop
   /** Returns the campaign if it is still running or has undelivered settlements. */
   readonly find: (id: CampaignId) => Campaign | undefined

@@ -1,19 +1,15 @@
 /** Races concurrent downloads of the same block from different peers. All callers get the bytes of the fastest download. */
-export class BlockDownloadRacer {
-  readonly #waiting = new Map<string, Set<(bytes: Uint8Array) => void>>()
+export class BlockDownloadRacer<T = Uint8Array> {
+  readonly #waiting = new Map<string, Set<(bytes: T) => void>>()
 
   /**
    * Returns the bytes from `fetch` or from a concurrent call with the same name, whichever finishes first.
    * @param fetch downloads from one peer and is aborted if another is faster; if it fails, this call fails
    */
-  async first(
-    name: string,
-    signal: AbortSignal,
-    fetch: (signal: AbortSignal) => Promise<Uint8Array>,
-  ): Promise<Uint8Array> {
+  async first(name: string, signal: AbortSignal, fetch: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const waiting = this.#waiting.get(name) ?? new Set()
     this.#waiting.set(name, waiting)
-    const { promise, resolve } = Promise.withResolvers<Uint8Array>()
+    const { promise, resolve } = Promise.withResolvers<T>()
     waiting.add(resolve)
     const over = new AbortController()
     try {

@@ -2,7 +2,6 @@ import { AdaptiveTimeout } from '@askee/compute-protocol/adaptive-timeout'
 import { MAX_RECEIPTS_PER_DOCUMENT, signSettlement } from '@askee/compute-protocol/documents'
 import { assignmentResponseSchema } from '@askee/compute-protocol/messages'
 import {
-  BATCH_PAYLOAD_BYTES,
   COMPUTE_PROTOCOL_IDS,
   MAX_BATCH_ENTRIES,
   MAX_EMBEDDED_INPUT_BYTES,
@@ -14,6 +13,7 @@ import { decode, encode, type Fuel, getOrInsert, type LeaseId, type NodeId } fro
 import { isAdmitted } from './admission/campaign-access.ts'
 import type { AdmissionService } from './admission/service.ts'
 import type { AgreedCheckpointService } from './agreed-checkpoints.ts'
+import { BatchBudget } from './batch-budget.ts'
 import { BatchQueue } from './batch-queue.ts'
 import type { Campaign } from './campaign.ts'
 import type { LegacyCheckpointService } from './checkpoints.ts'
@@ -36,6 +36,8 @@ import { RevealCollector } from './revealing.ts'
  * as fast as the requester's CPU and uplink allow, instead of timing out together.
  */
 const CONCURRENT_FIRST_ASSIGNMENTS = 16
+/** The size that a node's first reveal assumes for each output. */
+const ASSUMED_OUTPUT_BYTES = 16 * 1024
 
 type Assign = EffectOf<'assign'>
 type Settle = EffectOf<'settle'>
@@ -49,6 +51,9 @@ interface QueuedAssign {
 interface NodeQueues {
   /** The timeout of the requests whose responses the coordinator needs. */
   readonly timeout: AdaptiveTimeout
+  readonly budgets: Record<'inputs' | 'outputs', BatchBudget>
+  /** The size of the node's last reveal response for each requested lease. */
+  bytesPerReveal: number
   readonly assign: BatchQueue<QueuedAssign>
   readonly reveal: BatchQueue<LeaseId>
   readonly recall: BatchQueue<LeaseId>
@@ -75,8 +80,21 @@ export class EffectSender {
     this.#ctx = ctx
     this.#legacy = legacy
     this.#agreed = agreed
-    this.#reveals = new RevealCollector(ctx, (campaign, node, leases) =>
-      this.#ask(campaign, node, 'reveal', { v: 1, campaign: campaign.signed.id, leases }),
+    this.#reveals = new RevealCollector(
+      ctx,
+      async (campaign, node, leases) => {
+        const queues = this.#queuesOf(campaign, node)
+        const response = await this.#ask(campaign, node, 'reveal', {
+          v: 1,
+          campaign: campaign.signed.id,
+          leases,
+        })
+        queues.bytesPerReveal = response.byteLength / leases.length
+        return response
+      },
+      (campaign, { node, id }) => {
+        if (this.#queues.has(campaign)) this.#queuesOf(campaign, node).reveal.push(id)
+      },
     )
   }
 
@@ -118,19 +136,25 @@ export class EffectSender {
 
   #queuesOf(campaign: Campaign, node: NodeId): NodeQueues {
     const nodes = getOrInsert(this.#queues, campaign, () => new Map())
+    const takeReveals = (): number => revealBatch(nodes.get(node) as NodeQueues)
     return getOrInsert(nodes, node, () => ({
       timeout: new AdaptiveTimeout(this.#ctx.clock, this.#ctx.init.requestTimeout),
+      budgets: { inputs: new BatchBudget(), outputs: new BatchBudget() },
+      bytesPerReveal: Math.min(ASSUMED_OUTPUT_BYTES, campaign.signed.manifest.resources.outputBytes),
       assign: this.#createAssignQueue(campaign, node),
-      reveal: new BatchQueue<LeaseId>(revealBatch, async (batch) => {
+      reveal: new BatchQueue<LeaseId>(takeReveals, async (batch) => {
         await campaign.reconnecting.wait(node)
         await this.#reveals.reveal(campaign, node, batch)
       }),
       recall: new BatchQueue<LeaseId>(fullBatch, async (leases) => {
         await campaign.reconnecting.wait(node)
         // If the request fails, the tasks get backup replicas.
-        await this.#request(campaign, node, 'recall', { v: 1, campaign: campaign.signed.id, leases }).catch(
-          () => undefined,
-        )
+        await this.#request(
+          campaign,
+          node,
+          'recall',
+          encode({ v: 1, campaign: campaign.signed.id, leases }),
+        ).catch(() => undefined)
       }),
       settle: new BatchQueue<Settle>(fullBatch, (batch) => this.#sendSettle(campaign, node, batch)),
     }))
@@ -138,7 +162,9 @@ export class EffectSender {
 
   #createAssignQueue(campaign: Campaign, node: NodeId): BatchQueue<QueuedAssign> {
     let isFirst = true
-    return new BatchQueue(assignBatch, (batch) => {
+    const take = (queue: readonly QueuedAssign[]): number =>
+      assignBatch(queue, this.#queues.get(campaign)?.get(node)?.budgets.inputs.bytes ?? 0)
+    return new BatchQueue(take, (batch) => {
       const send = (): Promise<void> => this.#sendAssign(campaign, node, batch)
       if (!isFirst) return send()
       isFirst = false
@@ -241,7 +267,7 @@ export class EffectSender {
     const until = clock.monotonic() + init.retryFor
     for (let failures = 0; !campaign.abort.signal.aborted; failures++) {
       try {
-        await this.#request(campaign, node, 'settle', { v: 1, document })
+        await this.#request(campaign, node, 'settle', encode({ v: 1, document }))
         break
       } catch (error) {
         // The requester has recorded the credit, and the worker drops the lease when it expires.
@@ -252,21 +278,28 @@ export class EffectSender {
     loop.post(campaign, { type: 'settled', now: clock.now(), leases: batch.map(({ lease }) => lease) })
   }
 
-  /** Like `#request`, with a timeout that adapts to the node. */
-  #ask(campaign: Campaign, node: NodeId, protocol: Protocol, body: object): Promise<Uint8Array> {
-    return this.#queuesOf(campaign, node).timeout.run((timeout) =>
-      this.#request(campaign, node, protocol, body, timeout),
-    )
+  /** Like `#request`, with a timeout and batch sizes that adapt to the node. */
+  async #ask(campaign: Campaign, node: NodeId, protocol: Protocol, message: object): Promise<Uint8Array> {
+    const { clock } = this.#ctx
+    const { timeout, budgets } = this.#queuesOf(campaign, node)
+    const [body, sentAt] = [encode(message), clock.monotonic()]
+    const response = await timeout.run((limit) => this.#request(campaign, node, protocol, body, limit))
+    const elapsed = clock.monotonic() - sentAt
+    const roundTrip = campaign.roundTrips.get(node)
+    campaign.roundTrips.set(node, Math.min(elapsed, roundTrip ?? elapsed))
+    budgets.inputs.record(body.byteLength, elapsed - (roundTrip ?? 0))
+    budgets.outputs.record(response.byteLength, elapsed - (roundTrip ?? 0))
+    return response
   }
 
   #request(
     { abort }: Campaign,
     node: NodeId,
     protocol: Protocol,
-    body: object,
+    body: Uint8Array,
     timeout = this.#ctx.init.requestTimeout,
   ): Promise<Uint8Array> {
-    return this.#ctx.mesh.request(node, COMPUTE_PROTOCOL_IDS[protocol], encode(body), {
+    return this.#ctx.mesh.request(node, COMPUTE_PROTOCOL_IDS[protocol], body, {
       signal: abort.signal,
       timeout,
       maxResponseBytes: MAX_MESSAGE_BYTES,
@@ -277,17 +310,20 @@ export class EffectSender {
 }
 
 /** Returns how many queued assignments go into the next batch. A batch must fit into one message and use a single consent. */
-function assignBatch(queue: readonly QueuedAssign[]): number {
+function assignBatch(queue: readonly QueuedAssign[], maxBytes: number): number {
   const consent = queue[0]?.effect.consent
   let size = 0
   let count = 0
   for (const { effect, bytes } of queue) {
     size += bytes?.byteLength ?? 0
-    if (count > 0 && (size > BATCH_PAYLOAD_BYTES || effect.consent !== consent)) break
+    if (count > 0 && (size > maxBytes || effect.consent !== consent)) break
     if (++count === MAX_BATCH_ENTRIES) break
   }
   return count
 }
 
 const fullBatch = (): number => MAX_BATCH_ENTRIES
-const revealBatch = (): number => MAX_RECEIPTS_PER_DOCUMENT
+
+function revealBatch({ budgets, bytesPerReveal }: NodeQueues): number {
+  return Math.max(1, Math.min(MAX_RECEIPTS_PER_DOCUMENT, Math.floor(budgets.outputs.bytes / bytesPerReveal)))
+}

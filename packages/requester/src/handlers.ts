@@ -229,7 +229,15 @@ async function handleCommit(ctx: HandlerContext, from: NodeId, body: Uint8Array)
     if (value.v === 2) assertCommitmentMatches(campaign, value)
     const commits = value.commitments
     named.push(...commits.map(({ lease }) => lease))
-    const event = { type: 'committed', now, node: from, document: digestOf(bytes), commits } as const
+    const roundTrip = campaign.roundTrips.get(from) ?? 0
+    const event = {
+      type: 'committed',
+      now,
+      node: from,
+      document: digestOf(bytes),
+      commits,
+      roundTrip,
+    } as const
     waits.push(ctx.loop.feed(campaign, event, { documents: [{ kind: 'commitment', bytes }] }))
   }
   await Promise.all(waits)

@@ -42,6 +42,10 @@ class Swarm {
     return before
   }
 
+  isComplete(node: NodeId): boolean {
+    return this.#missing.get(node) === 0
+  }
+
   /** The seeds are the earliest volunteers that still work. */
   isSeed(node: NodeId): boolean {
     for (const seed of this.#seeds) if (!this.#isActive(seed)) this.#seeds.delete(seed)
@@ -76,7 +80,7 @@ class Swarm {
 }
 
 /**
- * Introduces the volunteers of a campaign to each other, so that they can exchange its shared data.
+ * Introduces the volunteers of a campaign to each other, so that they can exchange its shared data and its program.
  * @param onSource called when a volunteer first asks for a campaign's sources, and so becomes one
  * @returns a function that unregisters the handlers
  */
@@ -84,31 +88,49 @@ export function registerImageTracker(
   ctx: RequesterContext,
   onSource: (campaign: Campaign, node: NodeId) => void,
 ): () => void {
-  const { identity, clock, random, loop, find } = ctx
-  const swarms = new WeakMap<Campaign, Swarm>()
-  const respond = (from: NodeId, question: z.output<typeof imageSourcesRequestSchema>) => {
+  const { identity, clock, random, transfers, find } = ctx
+  const swarms = { 'shared-data': new WeakMap<Campaign, Swarm>(), program: new WeakMap<Campaign, Swarm>() }
+  const respond = (
+    from: NodeId,
+    question: z.output<typeof imageSourcesRequestSchema>,
+    kind: keyof typeof swarms = 'shared-data',
+  ) => {
     const campaign = find(question.campaign)
     const now = clock.now()
-    if (!campaign || !sharedImageOf(campaign.signed.manifest) || !isActiveWorker(ctx, campaign, from))
-      throw new AskeeError('compute/not-registered', 'the node does not work for a campaign with shared data')
+    const hasData = campaign && (kind === 'program' || sharedImageOf(campaign.signed.manifest))
+    if (!hasData || !isActiveWorker(ctx, campaign, from))
+      throw new AskeeError('compute/not-registered', 'the node does not work for a campaign with such data')
     const create = () => new Swarm((node) => isActiveWorker(ctx, campaign, node))
-    const swarm = getOrInsert(swarms, campaign, create)
+    const swarm = getOrInsert(swarms[kind], campaign, create)
     const before = swarm.report(from, question.missing)
     if (before === undefined) onSource(campaign, from)
     // A download can take hours, during which the campaign has not stalled.
-    if (before !== undefined && question.missing < before) loop.post(campaign, { type: 'downloaded', now })
-    const seed = swarm.isSeed(from)
+    const subject = { peer: from, direction: 'upload', kind } as const
+    const isAdvancing = kind === 'program' ? question.missing > 0 : question.missing < (before ?? 0)
+    if (isAdvancing) transfers.recordActivity(campaign, subject)
+    if (question.missing === 0) transfers.end(campaign, subject, kind)
+    const seed = kind === 'program' || swarm.isSeed(from)
     const candidates = before === undefined && !seed ? swarm.parentsOfNewest() : swarm.sample(random)
-    const sources = candidates.filter((node) => node !== from).slice(0, MAX_SOURCES_PER_RESPONSE)
+    const sources = candidates
+      .filter((node) => node !== from && (kind !== 'program' || swarm.isComplete(node)))
+      .slice(0, MAX_SOURCES_PER_RESPONSE)
     const ticket = {
       campaign: question.campaign,
       node: from,
       expires: Math.floor(now + IMAGE_TICKET_LIFETIME),
     }
-    return { ticket: signImageAccessTicket(identity, ticket), sources, seed, forward: swarm.hasDependents }
+    return {
+      ticket: signImageAccessTicket(identity, ticket),
+      sources,
+      seed,
+      forward: kind === 'program' || swarm.hasDependents,
+    }
   }
   const closers = [
     handleForRegistered(ctx, 'directedSources', imageSourcesRequestSchema, respond),
+    handleForRegistered(ctx, 'programSources', imageSourcesRequestSchema, (from, question) =>
+      respond(from, question, 'program'),
+    ),
     handleForRegistered(ctx, 'sources', imageSourcesRequestSchema, (from, question) => {
       const { ticket, sources } = respond(from, question)
       return { ticket, sources }

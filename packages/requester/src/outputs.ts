@@ -1,11 +1,27 @@
 import { storeAndPinBlock } from '@askee/compute-protocol/pinned-block'
-import { AskeeError, type BlockStore, type CampaignId, type Digest, toFileError } from '@askee/core'
+import {
+  AskeeError,
+  type BlockStore,
+  type CampaignId,
+  type Digest,
+  digestOf,
+  errorCode,
+  type GetBlockOptions,
+  type LeaseId,
+  type Mesh,
+  toFileError,
+  utf8,
+} from '@askee/core'
 import type { StorageProblem } from './api.ts'
 import type { JournalAttachments } from './campaign.ts'
+import type { CampaignRegistry } from './campaigns.ts'
+import { EXIT_RECORD_BYTES } from './catalog.ts'
 import type { Journal } from './journal.ts'
 
 /** Outputs above this many bytes are stored as separate files, and the journal holds only their digests. */
 const MAX_JOURNALED_OUTPUT_BYTES = 64 * 1024
+/** Concurrent downloads share the free space, so each checks it again after this many bytes. */
+const SPACE_CHECK_BYTES = 4 * 1024 * 1024
 
 /** A stored output: either already in its own file, or to be written to the journal with its event. */
 interface StoredOutput {
@@ -36,16 +52,30 @@ export class OutputStore {
   readonly #quota: ResultQuota | undefined
   /** Each campaign's last output, if it could not be stored. */
   readonly #refused = new Map<CampaignId, { readonly bytes: number; readonly problem?: StorageProblem }>()
+  readonly #campaigns: Pick<CampaignRegistry, 'running'> | undefined
+  /** The bytes that each partial file lacks. They do not count as used, or a mere claim to a huge output would block all others. */
+  readonly #unreceived = new Map<Digest, number>()
 
   /** @param files an unbounded store; without it every output goes into the journal */
-  constructor(journal: Journal, files?: BlockStore, quota?: ResultQuota) {
+  constructor(
+    journal: Journal,
+    files?: BlockStore,
+    quota?: ResultQuota,
+    campaigns?: Pick<CampaignRegistry, 'running'>,
+  ) {
+    this.#campaigns = campaigns
     this.#quota = quota
     this.#journal = journal
     this.#files = files
   }
 
   usedBytes(): number {
-    return this.#journal.usedBytes() + (this.#files?.size() ?? 0)
+    let used = this.#journal.usedBytes() + (this.#files?.size() ?? 0)
+    for (const [partial, bytes] of this.#unreceived) {
+      if (this.#files?.partialSizeOf(partial) === undefined) this.#unreceived.delete(partial)
+      else used -= bytes
+    }
+    return used
   }
 
   /** What prevents storing the campaign's next output. By default, that is as large as the one that was last refused. */
@@ -95,6 +125,84 @@ export class OutputStore {
     }
   }
 
+  /**
+   * Downloads a lease's output into its file, continuing an earlier attempt. An output that the campaign has is not downloaded.
+   * @throws AskeeError `compute/journal` if it cannot be stored, `mesh/*`, or the signal's reason
+   */
+  async download(
+    mesh: Mesh,
+    campaign: CampaignId,
+    lease: LeaseId,
+    digest: Digest,
+    options: GetBlockOptions,
+  ): Promise<StoredOutput> {
+    const into = this.#files
+    const journaled = this.#journal.blob(campaign, digest)
+    if (journaled !== undefined || into === undefined) {
+      const admit = async (bytes: number): Promise<void> => this.assertSpace(campaign, bytes)
+      return this.keep(
+        campaign,
+        journaled ?? (await mesh.getBlock(digest, { ...options, keep: false, admit })),
+        digest,
+      )
+    }
+    const partial = partialOf(lease)
+    let [size, checkedUntil] = [0, 0]
+    const checks: Required<Pick<GetBlockOptions, 'admit' | 'onProgress'>> = {
+      admit: async (bytes) => {
+        size = bytes
+        if (into.partialSizeOf(partial) !== bytes) this.assertSpace(campaign, bytes)
+      },
+      onProgress: (progress) => {
+        options.onProgress?.(progress)
+        if (progress.added === 0) return
+        this.#unreceived.set(partial, size - progress.bytes)
+        if (progress.bytes < checkedUntil) return
+        checkedUntil = progress.bytes + SPACE_CHECK_BYTES
+        if (this.shortage(campaign, 0) !== undefined) this.assertSpace(campaign, size)
+      },
+    }
+    try {
+      if (!(await this.has(campaign, digest)))
+        await mesh.downloadBlock(digest, { ...options, ...checks, into, partial })
+      return await this.#pinFile(into, campaign, digest)
+    } catch (cause) {
+      if (options.signal?.aborted || errorCode(cause)?.startsWith('mesh/')) throw cause
+      await this.discardPartial(lease)
+      if (errorCode(cause) === 'compute/journal') throw cause
+      this.#refused.set(campaign, { bytes: size, problem: toStorageProblem(cause) })
+      throw new AskeeError('compute/journal', 'an output could not be written', {}, { cause })
+    }
+  }
+
+  async #pinFile(files: BlockStore, campaign: CampaignId, digest: Digest): Promise<StoredOutput> {
+    const release = files.pin(digest)
+    try {
+      const size = (await files.sizeOf(digest)) ?? 0
+      const tail = await files.readRange(digest, Math.max(0, size - EXIT_RECORD_BYTES), EXIT_RECORD_BYTES)
+      if (tail === undefined)
+        throw new AskeeError('compute/journal', 'an output was deleted before it was journaled')
+      this.#journal.catalog.recordExitCode(campaign, digest, tail)
+      if (this.#refused.get(campaign)?.problem !== undefined) this.#refused.delete(campaign)
+      return { attachments: { files: [digest] }, release }
+    } catch (error) {
+      release()
+      throw error
+    }
+  }
+
+  /** Deletes what has arrived of a lease's output. Never rejects: `tidy` tries again. */
+  async discardPartial(lease: LeaseId): Promise<void> {
+    const partial = partialOf(lease)
+    if (this.#files?.partialSizeOf(partial) !== undefined)
+      await this.#files.remove(partial).catch(() => undefined)
+  }
+
+  /** Whether the campaign has an undamaged copy of the output. */
+  async has(campaign: CampaignId, digest: Digest): Promise<boolean> {
+    return (await this.read(campaign, digest, { offset: 0, length: 0 })) !== undefined
+  }
+
   async read(campaign: CampaignId, digest: Digest, range?: ByteRange): Promise<Uint8Array | undefined> {
     if (this.#journal.hasFile(campaign, digest))
       return range ? this.#files?.readRange(digest, range.offset, range.length) : this.#files?.get(digest)
@@ -110,6 +218,14 @@ export class OutputStore {
 
   /** Deletes files that no campaign refers to. */
   async tidy(): Promise<void> {
-    await this.#files?.removeAllBut(() => this.#journal.files())
+    await this.#files?.removeAllBut(() => {
+      const leases = this.#campaigns?.running().flatMap(({ state }) => [...state.leases.values()]) ?? []
+      const unrevealed = leases.filter(({ stage }) => stage === 'asked' || stage === 'committed')
+      return [...this.#journal.files(), ...unrevealed.map(({ id }) => partialOf(id))]
+    })
   }
+}
+
+function partialOf(lease: LeaseId): Digest {
+  return digestOf(utf8(`partial/${lease}`))
 }

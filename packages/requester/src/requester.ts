@@ -1,5 +1,14 @@
 import { Semaphore } from '@askee/compute-protocol/semaphore'
-import { AskeeError, type CampaignId, type Digest, errorText, ListenerSet, type NodeId } from '@askee/core'
+import type { TransferStatus } from '@askee/compute-protocol/transfers'
+import {
+  AskeeError,
+  type BlockProgress,
+  type CampaignId,
+  type Digest,
+  errorText,
+  ListenerSet,
+  type NodeId,
+} from '@askee/core'
 import { createRouter, type Router } from '@askee/routing'
 import { createDeferredSync, type Database, type DeferredSync, openDatabase } from '@askee/store'
 import { isPrivate, modeOf } from './admission/campaign-access.ts'
@@ -21,6 +30,7 @@ import type {
   VolunteerActivity,
   VolunteerLoad,
 } from './api.ts'
+import { type BlockOwners, mayFetchBlock, recordServing } from './block-access.ts'
 import { type Campaign, createCampaign, untilFinished } from './campaign.ts'
 import { CampaignBlockIndex } from './campaign-blocks.ts'
 import { toCampaignEvent } from './campaign-events.ts'
@@ -57,6 +67,7 @@ import {
 } from './report.ts'
 import { createJournalReputationSource } from './reputation.ts'
 import { restoreCampaign } from './restore.ts'
+import { TransferMonitor } from './transfer-monitor.ts'
 import { changedLoads, listActivities } from './volunteer-activity.ts'
 import { WorkerMonitor } from './worker-monitor.ts'
 
@@ -118,22 +129,13 @@ class JournalingRequester implements Requester {
       init.commitPeriod,
       this.#carryOut.bind(this),
     )
-    const outputs = new OutputStore(journal, components.results, components.quota)
+    const outputs = new OutputStore(journal, components.results, components.quota, this.#campaigns)
     const find = (id: CampaignId): Campaign | undefined => this.#campaigns.current(id)
     const isRegistered = (node: NodeId): boolean => this.#registered.has(node)
     const run = this.#runCooperatively.bind(this)
-    const ctx = {
-      ...components,
-      init,
-      admission,
-      journal,
-      outputs,
-      loop,
-      find,
-      isRegistered,
-      campaigns: this.#campaigns,
-      run,
-    }
+    const transfers = new TransferMonitor(components.clock, loop)
+    const shared = { init, admission, journal, outputs, transfers, loop, find, isRegistered, run }
+    const ctx = { ...components, ...shared, campaigns: this.#campaigns }
     const queue = new JobQueue(ctx)
     const checkpoints = new LegacyCheckpointService(ctx)
     const agreedCheckpoints = new AgreedCheckpointService(ctx)
@@ -144,12 +146,13 @@ class JournalingRequester implements Requester {
     const disputing = new DisputeResolver(ctx, () => checking.executor())
     const referee = new Referee(ctx, () => checking.executor())
     const parts = { delivery, checkpoints, agreedCheckpoints, monitor, checking, disputing, referee }
-    this.#services = { ctx, queue, database, log, journal, outputs, loop, ...parts }
+    const campaignBlocks = this.#campaignBlocks
+    this.#services = { ctx, queue, database, log, journal, outputs, loop, campaignBlocks, ...parts }
     // Volunteers may reconnect while the campaigns are being loaded.
     this.#cleanup.push(mesh.onPeer((peer, state) => monitor[state](peer)))
+    for (const stored of journal.load()) await this.#resume(stored)
     // Delete output files that a crash left without a journal entry.
     await outputs.tidy()
-    for (const stored of journal.load()) await this.#resume(stored)
     this.#reserveStorage()
     // The next start continues where this fails.
     queue
@@ -353,13 +356,16 @@ class JournalingRequester implements Requester {
   }
 
   mayFetch(peer: NodeId, digest: Digest): boolean {
-    if (this.#services === null || this.admission.statusOf(peer, 'anyone') !== 'admitted') return false
-    const { ctx, checkpoints, agreedCheckpoints } = this.#services
-    return (
-      this.#campaignBlocks.isFor(ctx, peer, digest) ||
-      checkpoints.isFor(peer, digest) ||
-      agreedCheckpoints.isFor(peer, digest)
-    )
+    return this.#services !== null && mayFetchBlock(this.#services, peer, digest)
+  }
+
+  onServing(peer: NodeId, digest: Digest, progress: BlockProgress): void {
+    if (this.#services !== null) recordServing(this.#services, peer, digest, progress)
+  }
+
+  transfers(): TransferStatus[] {
+    const all = this.#services?.ctx.transfers.list() ?? []
+    return all.filter(({ campaign }) => this.#campaigns.current(campaign)?.state.phase === 'running')
   }
 
   #started(): Services {
@@ -479,15 +485,13 @@ class JournalingRequester implements Requester {
 }
 
 /** The resources and services that exist between `start` and `stop`. */
-interface Services extends Pick<RequesterContext, 'journal' | 'outputs' | 'loop'> {
+interface Services extends BlockOwners, Pick<RequesterContext, 'journal' | 'outputs' | 'loop'> {
   readonly ctx: JobQueueContext
   readonly queue: JobQueue
   readonly monitor: WorkerMonitor
   readonly database: Database
   readonly log: DeferredSync
   readonly delivery: EffectSender
-  readonly checkpoints: LegacyCheckpointService
-  readonly agreedCheckpoints: AgreedCheckpointService
   readonly checking: ResultChecker
   readonly disputing: DisputeResolver
   readonly referee: Referee

@@ -31,6 +31,7 @@ it('CMP-9 the requester rejects a checkpoint that names one of its private block
     },
     logger: { debug: ({ error }: { error: string }) => outcome.resolve(error) },
     loop: { post: () => {}, feed: async () => outcome.resolve('stored') },
+    transfers: { end: () => {} },
     find: () => campaign,
     isRegistered: () => true,
   }

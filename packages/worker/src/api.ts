@@ -1,6 +1,8 @@
 import type { AdmissionStatus, InheritedTotals, Standing } from '@askee/compute-protocol/admission'
+import type { TransferStatus } from '@askee/compute-protocol/transfers'
 import type { TaskKind } from '@askee/consent'
 import type {
+  BlockProgress,
   CampaignId,
   Digest,
   Fuel,
@@ -17,13 +19,19 @@ export interface Worker extends Startable {
   status(): WorkerStatus
   /** Calls the listener once for each task that this node finishes. The returned function unsubscribes. */
   onCompleted(listener: (task: CompletedTask) => void): () => void
-  /** Whether `peer` may download this block. A requester may get its tasks' outputs; another volunteer may get shared data. */
+  /** Whether `peer` may download this block. A requester may get its tasks' outputs; another volunteer may get shared data or a program. */
   mayFetch(peer: NodeId, digest: Digest): boolean
   /**
    * Resolves when the consent's bandwidth limit allows sending `bytes` of this block to `peer`.
-   * @throws AskeeError `mesh/rate-limited` if the wait would be too long; the peer then retries
+   * @throws AskeeError `mesh/rate-limited` if the wait would be too long, or `mesh/paused`; the peer then retries
    */
   paceServing(peer: NodeId, digest: Digest, bytes: number, signal?: AbortSignal): Promise<void>
+  /** Records that a piece of a block was sent to `peer`, or postponed. */
+  onServing(peer: NodeId, digest: Digest, progress: BlockProgress): void
+  /** The unfinished uploads and downloads. */
+  transfers(): TransferStatus[]
+  /** Makes large transfers wait once this many more bytes have been sent and received. There is no limit at first. */
+  limitTransfers(bytes: number): void
   /** Estimates the progress of the running tasks. Queries their requesters, waiting a few seconds at most. */
   progress(): Promise<RunningTaskProgress[]>
   /** Whether the requester recently announced a campaign that no local consent covers. */
@@ -47,7 +55,8 @@ export interface Worker extends Startable {
   storageUse(consent: string): Promise<ConsentStorageUsage | undefined>
   /**
    * Sets which work is allowed from now on. Tasks that are no longer allowed stop at once. Retained leases stay queued;
-   * the others are handed back as if the consent were suspended. Finished results are kept, and revealed on request.
+   * the others are handed back as if the consent were suspended. Finished results are kept. Small ones are
+   * delivered at every level, and large ones only at `all` and `begun`.
    */
   admit(work: AllowedWorkLevel): void
   /** Limits all tasks together to a percentage of all CPUs (initially 100), if the system can freeze tasks. */

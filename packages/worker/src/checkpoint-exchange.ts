@@ -41,6 +41,7 @@ import {
   SHORT_REPORT_INTERVAL,
   SHORT_TASK,
 } from './timing.ts'
+import { trackDownload } from './track-download.ts'
 
 type Report = Omit<ProgressReport, 'v' | 'campaign'>
 
@@ -53,6 +54,8 @@ export class CheckpointExchange {
   readonly #context: WorkerContext
   /** Each lease's downloadable checkpoints, oldest first. An index digest maps to a function that withdraws that checkpoint. */
   readonly #offered = new Map<LeaseId, Map<Digest, () => void>>()
+  /** The checkpoint of each lease that its requester was last known to be downloading. */
+  readonly #uploading = new Map<LeaseId, Digest>()
   /** Rate limiter for the final reports of short tasks: the monotonic time from which a full burst is allowed again. */
   #refilledAt: Milliseconds = 0
 
@@ -97,7 +100,7 @@ export class CheckpointExchange {
         const message = 'the checkpoint is larger than the memory of a task'
         throw new AskeeError(VOLUNTEER_MEMORY_LIMIT_CODE, message)
       }
-      const checkpoint = await joinCheckpoint(chunks, ({ digest }) => fetch(digest, MAX_CHUNK_BYTES))
+      const checkpoint = await this.#join(permit, saved.index, chunks, signal)
       return { checkpoint, fuel: saved.fuel, spent: 0, inherited: saved.cpuTime }
     } catch (error) {
       if (!['mesh/not-found', 'mesh/too-large', 'compute/checkpoint'].includes(errorCode(error) ?? ''))
@@ -106,6 +109,24 @@ export class CheckpointExchange {
       logger.warn(details, "the requester's checkpoint is missing or damaged and is not used")
       return undefined
     }
+  }
+
+  /** Downloads a checkpoint's chunks. If there is space, they stay on disk until all have arrived, so that an outage loses none. */
+  async #join(
+    permit: Permit,
+    index: Digest,
+    chunks: ReturnType<typeof decodeChunkIndex>,
+    signal: AbortSignal,
+  ): Promise<Uint8Array> {
+    const { gated, storage } = this.#context
+    const keep = storage.room(permit.consent) > 2 * totalBytes(chunks)
+    const { onProgress, end } = trackDownload(this.#context, permit, 'checkpoint', index, totalBytes(chunks))
+    const options = { maxBytes: MAX_CHUNK_BYTES, signal, keep, onProgress }
+    const checkpoint = await joinCheckpoint(chunks, ({ digest }) =>
+      gated.fetch(permit, digest, options),
+    ).finally(end)
+    if (keep) for (const { digest } of chunks) gated.discard(permit.consent, digest)
+    return checkpoint
   }
 
   /** Makes a new checkpoint available for download and notifies the requester. Never rejects. */
@@ -120,10 +141,9 @@ export class CheckpointExchange {
     const bytes = totalBytes(chunks)
     // A checkpoint would reveal the answer that the proof keeps secret.
     if (requiresZkProof(permit.manifest) || signal.aborted) return
-    let keep: Digest | null | undefined
     if (this.acceptsProgress(permit)) {
       this.#share(permit, lease, stored)
-      keep = await this.report(permit, { lease, fuel, cpuTime, checkpoint: { index, fuel, cpuTime } }, signal)
+      await this.report(permit, { lease, fuel, cpuTime, checkpoint: { index, fuel, cpuTime } }, signal)
     } else if (chunks.length === 1 && this.formOf(permit, bytes) === 'whole') {
       this.#share(permit, lease, stored)
       const saved = { checkpoint: chunks[0]?.digest, bytes, spent: cpuTime }
@@ -132,7 +152,7 @@ export class CheckpointExchange {
     const offered = this.#offered.get(lease) ?? new Map()
     for (const [digest, withdraw] of offered) {
       if (digest === index) break
-      if (digest === keep) continue
+      if (digest === this.#uploading.get(lease)) continue
       offered.delete(digest)
       withdraw()
     }
@@ -217,17 +237,28 @@ export class CheckpointExchange {
   withdraw(lease: LeaseId): void {
     for (const withdraw of this.#offered.get(lease)?.values() ?? []) withdraw()
     this.#offered.delete(lease)
+    this.#uploading.delete(lease)
   }
 
-  #share({ consent, manifest: { requester } }: Permit, lease: LeaseId, stored: StoredCheckpoint): void {
+  #share(permit: Permit, lease: LeaseId, stored: StoredCheckpoint): void {
+    const { consent, campaign } = permit
+    const { requester } = permit.manifest
     const { outputs } = this.#context.leaseData
     const offered = this.#offered.get(lease) ?? new Map()
     if (offered.has(stored.index)) return
     const digests = [stored.index, ...stored.chunks.map(({ digest }) => digest)]
+    const output = {
+      kind: 'checkpoint',
+      id: stored.index,
+      campaign,
+      consent,
+      totalBytes: totalBytes(stored.chunks),
+    } as const
     stored.retain()
-    for (const digest of digests) outputs.add(requester, digest, consent)
+    for (const digest of digests) outputs.add(requester, digest, output)
     offered.set(stored.index, () => {
-      for (const digest of digests) outputs.remove(requester, digest, consent)
+      for (const digest of digests) outputs.remove(requester, digest, output)
+      this.#endUpload(permit, stored.index)
       stored.release('delete')
     })
     this.#offered.set(lease, offered)
@@ -237,7 +268,19 @@ export class CheckpointExchange {
     // The fuel of a proven task would reveal something about its answer.
     const fuel = requiresZkProof(permit.manifest) ? 0n : report.fuel
     const answer = await this.#send(permit, protocol, { ...report, fuel }, signal)
-    return decode(answer, progressResponseSchema, PROTOCOL_LIMITS[protocol].maxResponseBytes).keep
+    const { keep } = decode(answer, progressResponseSchema, PROTOCOL_LIMITS[protocol].maxResponseBytes)
+    const previous = this.#uploading.get(report.lease)
+    if (previous !== undefined && previous !== keep) this.#endUpload(permit, previous)
+    if (keep !== null && this.#offered.has(report.lease)) this.#uploading.set(report.lease, keep)
+    else this.#uploading.delete(report.lease)
+    return keep
+  }
+
+  #endUpload({ campaign, manifest }: Permit, index: Digest): void {
+    this.#context.transfers.end(
+      { campaign, peer: manifest.requester, direction: 'upload', kind: 'checkpoint' },
+      index,
+    )
   }
 
   async #send(

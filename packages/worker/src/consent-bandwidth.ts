@@ -1,5 +1,5 @@
 import type { ConsentGate } from '@askee/consent'
-import type { Clock, NodeId, Timers } from '@askee/core'
+import { AskeeError, type Clock, type NodeId, type Timers } from '@askee/core'
 import { RateMeter } from './rate-meter.ts'
 import { TokenBucket, type TransferPriority, type WaitLimit } from './token-bucket.ts'
 
@@ -26,6 +26,8 @@ export class ConsentBandwidthLimiter {
   readonly #components: ConsentBandwidthLimiterComponents
   readonly #accounts = new Map<string, Account>()
   #transferred = 0
+  /** The value of `transferred` at which large transfers wait. */
+  #ceiling = Number.POSITIVE_INFINITY
 
   constructor(components: ConsentBandwidthLimiterComponents) {
     this.#components = components
@@ -70,6 +72,20 @@ export class ConsentBandwidthLimiter {
     const account = this.#accountOf(token)
     await account?.bucket.take(wireBytes(bytes), priority, limit)
     this.#count(account, wireBytes(bytes))
+  }
+
+  /** Like `take`, for a piece of a large transfer. @throws AskeeError `mesh/paused` once the bytes of `limit` are used up */
+  async takePiece(token: string, bytes: number, limit?: WaitLimit): Promise<void> {
+    const account = this.#accountOf(token)
+    await account?.bucket.take(wireBytes(bytes), 'block', limit)
+    if (this.#transferred < this.#ceiling) return this.#count(account, wireBytes(bytes))
+    account?.bucket.refund(wireBytes(bytes))
+    throw new AskeeError('mesh/paused', 'the rules allow no more traffic now')
+  }
+
+  /** Sets how many more bytes may be transferred under all consents before large transfers wait. */
+  limit(bytes: number): void {
+    this.#ceiling = this.#transferred + bytes
   }
 
   /**

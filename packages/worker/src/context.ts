@@ -1,4 +1,5 @@
 import type { ProtocolFeature } from '@askee/compute-protocol/features'
+import type { TransferTracker } from '@askee/compute-protocol/transfers'
 import type { Milliseconds, NodeId } from '@askee/core'
 import type { WorkerComponents } from './components.ts'
 import type { ConsentBandwidthLimiter } from './consent-bandwidth.ts'
@@ -16,6 +17,7 @@ export interface WorkerContext extends WorkerComponents {
   readonly init: Required<WorkerInit>
   readonly gated: ConsentCheckedOperations
   readonly bandwidth: ConsentBandwidthLimiter
+  readonly transfers: TransferTracker
   readonly storage: StorageQuotaManager
   readonly leases: LeaseManager
   readonly leaseData: LeaseDataStore

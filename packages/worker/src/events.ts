@@ -95,8 +95,8 @@ export type WorkerEvent = { readonly now: Timestamp } & (
   | { readonly type: 'slept'; readonly span: number }
   /** Marks leases as renewable: their requesters extend them as long as their tasks make progress. */
   | { readonly type: 'renewable'; readonly leases: readonly LeaseId[]; readonly isBuffered?: boolean }
-  /** Checks for expired leases. */
-  | { readonly type: 'sweep' }
+  /** Checks for expired leases. One that waits for data loses no time while its requester is among `downloading`. */
+  | { readonly type: 'sweep'; readonly downloading?: ReadonlySet<NodeId> }
 )
 
 /** A message to the requester of a lease. It is not sent after `until`. */

@@ -3,25 +3,32 @@ import { enginePolicyOf, type Manifest, requiredFeatures } from '@askee/compute-
 import { storeAndPinBlock } from '@askee/compute-protocol/pinned-block'
 import { sharedImageOf } from '@askee/compute-protocol/shared-image'
 import { getRequiredConsentLimits, reservedOutputBytes } from '@askee/compute-protocol/task-limits'
+import type { TransferTracker } from '@askee/compute-protocol/transfers'
 import type { ConsentPermissions, WorkRequest } from '@askee/consent'
 import {
   AskeeError,
+  type BlockProgress,
   type CampaignId,
   type Digest,
   digestOf,
+  errorCode,
   errorText,
   type LeaseId,
+  MIN_RESUMABLE_BLOCK_BYTES,
   type Milliseconds,
   type NodeId,
+  utf8,
 } from '@askee/core'
 import { HOUR, MIB } from '@askee/core/units'
 import type { ProofClaim } from '@askee/proofs'
 import { type ExecutionRequest, MIN_PROCESS_BYTES, type RunningTaskHandle } from '@askee/sandbox'
+import { WORKER_PAUSED_CODE } from './admitted.ts'
 import type { WorkerComponents } from './components.ts'
 import type { ConsentBandwidthLimiter } from './consent-bandwidth.ts'
 import type { StorageQuotaManager } from './consent-storage.ts'
 import type { DiskReservation } from './storage-quota.ts'
 import { taskCpuPercent } from './task-cpu-percent.ts'
+import { trackDownload } from './track-download.ts'
 
 /** Blocks are compressed only up to this bandwidth, in Mbit/s. On faster links compression takes more time than it saves. */
 const MAX_COMPRESSED_MBPS = 200
@@ -46,6 +53,8 @@ export interface ConsentCheckedOperationsComponents
   > {
   readonly storage: StorageQuotaManager
   readonly bandwidth: ConsentBandwidthLimiter
+  readonly transfers?: TransferTracker
+  readonly isPaused?: () => boolean
   readonly requesterReputation: (requester: NodeId) => number
   /** Number of concurrent tasks, and number of CPUs of this machine. */
   readonly slots: number
@@ -59,6 +68,17 @@ export interface Permit {
   readonly consent: string
   readonly campaign: CampaignId
   readonly manifest: Manifest
+}
+
+export interface FetchOptions {
+  readonly maxBytes: number
+  readonly signal: AbortSignal
+  /** Whether the block is stored. Default: true. */
+  readonly keep?: boolean
+  /** The peer to download from. Default: the requester. */
+  readonly from?: NodeId
+  /** Replaces the default, which shows the block as the download of a program or an input. */
+  onProgress?(progress: BlockProgress): void
 }
 
 /** Builds the query that checks a campaign's tasks against a consent. */
@@ -102,18 +122,10 @@ export class ConsentCheckedOperations {
     }
   }
 
-  /**
-   * Returns a block of the campaign from the local store, or downloads it.
-   * @param options `signal` aborts the download; `keep: false` skips storing the block; `from` is the peer to download
-   *   from, by default the requester
-   */
-  async fetch(
-    permit: Permit,
-    digest: Digest,
-    options: Readonly<{ maxBytes: number; signal: AbortSignal; keep?: boolean; from?: NodeId }>,
-  ): Promise<Uint8Array> {
+  /** Returns a block of the campaign from the local store, or downloads it. An interrupted download continues at the next call. */
+  async fetch(permit: Permit, digest: Digest, options: FetchOptions): Promise<Uint8Array> {
     this.check(permit)
-    const { mesh, storage, bandwidth } = this.#components
+    const { mesh, blocks, storage } = this.#components
     const { consent, manifest } = permit
     const { maxBytes, signal, keep = true, from = manifest.requester } = options
     const key = `${manifest.requester}/${digest}`
@@ -121,7 +133,15 @@ export class ConsentCheckedOperations {
     const downloads = this.#unproven.get(key) ?? new Set()
     const download = {}
     if (skipLocal) this.#unproven.set(key, downloads.add(download))
-    let reservation: DiskReservation | undefined
+    // Each requester has its own partial file, or it could gain another's block by sending only the end.
+    const partial = digestOf(utf8(`partial/${key}`))
+    const tracked = trackDownload(
+      this.#components,
+      permit,
+      digest === manifest.module ? 'program' : 'input',
+      digest,
+    )
+    const reservations: DiskReservation[] = []
     try {
       const block = await mesh.getBlock(digest, {
         skipLocal,
@@ -129,24 +149,32 @@ export class ConsentCheckedOperations {
         maxBytes,
         signal,
         keep,
-        compressed: this.#shouldCompress(permit),
+        partial,
+        onProgress: options.onProgress ?? tracked.onProgress,
+        ...(this.#shouldCompress(permit) && { compressed: true }),
         admit: async (bytes) => {
           const sharedBytes = sharedImageOf(manifest)?.bytes ?? 0
           this.#components.admitDownload?.({ bytes, isModule: digest === manifest.module, sharedBytes })
-          if (keep)
-            reservation ??= await storage.fetched(consent, digest, bytes, reservedOutputBytes(manifest))
+          if (!keep || reservations.length > 0) return
+          const isPartial = bytes >= MIN_RESUMABLE_BLOCK_BYTES && (skipLocal || !(await blocks.has(digest)))
+          reservations.push(
+            await storage.fetched(
+              consent,
+              isPartial ? partial : digest,
+              bytes,
+              reservedOutputBytes(manifest),
+            ),
+          )
+          // The space passes to the block when both reservations are released.
+          if (isPartial) reservations.push(await storage.block(consent, digest, 0))
         },
-        pace: async (bytes) => {
-          await bandwidth.take(consent, bytes, 'block', { signal })
-          // The consent may have ended during the wait.
-          this.check(permit)
-          return (received) => bandwidth.correct(consent, bytes, received)
-        },
+        pace: (bytes, until = signal) => this.#pace(permit, bytes, until),
       })
       this.#unproven.delete(key)
       return block
     } finally {
-      await this.#release(reservation)
+      tracked.end()
+      await Promise.all(reservations.map((reservation) => this.#release(reservation)))
       if (this.#unproven.get(key) === downloads) {
         // The download failed. Its record must not remain, because the block may be stored for another requester.
         await storage.discard(consent, digest).catch(() => undefined)
@@ -155,6 +183,18 @@ export class ConsentCheckedOperations {
       }
       await this.#eraseIfEnded(permit)
     }
+  }
+
+  async #pace(permit: Permit, bytes: number, signal: AbortSignal): Promise<(received: number) => void> {
+    const { bandwidth, isPaused } = this.#components
+    await bandwidth.takePiece(permit.consent, bytes, { signal }).catch((error: unknown) => {
+      // A task that may only finish would wait for its data until the rules change, so it is handed back.
+      if (errorCode(error) !== 'mesh/paused' || !isPaused?.()) throw error
+      throw new AskeeError(WORKER_PAUSED_CODE, errorText(error))
+    })
+    // The consent may have ended during the wait.
+    this.check(permit)
+    return (received) => bandwidth.correct(permit.consent, bytes, received)
   }
 
   /**
@@ -166,7 +206,7 @@ export class ConsentCheckedOperations {
     permit: Permit,
     digest: Digest,
     bytes: number,
-    source?: { readonly from: NodeId; readonly signal: AbortSignal },
+    source?: Omit<FetchOptions, 'maxBytes' | 'keep'>,
   ): Promise<(() => void) | undefined> {
     this.check(permit)
     const { blocks, storage, consents } = this.#components

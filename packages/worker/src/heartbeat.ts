@@ -12,6 +12,7 @@ import { heartbeatListOf } from './admitted.ts'
 import { isUncommitted } from './capacity.ts'
 import type { WorkerContext } from './context.ts'
 import type { WorkerLease } from './state.ts'
+import { isUploadHeld } from './uploads.ts'
 
 const MAX_CAMPAIGNS = 64
 const MAX_REQUESTERS = 256
@@ -110,6 +111,15 @@ export class HeartbeatSender {
     }
   }
 
+  /** A requester up to 0.4 would count a paused upload as withheld, but holds a frozen lease against nobody. */
+  #listOf(lease: WorkerLease): ReturnType<typeof heartbeatListOf> {
+    const { leases, supports } = this.#context
+    const isOlder =
+      supports(lease.requester, 'frozen-tasks') && !supports(lease.requester, 'resumable-transfers')
+    const isHeld = !isUncommitted(lease) && isUploadHeld(leases.state.allowedWork, lease.bytes)
+    return isOlder && isHeld ? 'frozen' : heartbeatListOf(leases.state, lease)
+  }
+
   /** Sends the heartbeat for one consent's leases to their requester. Never rejects. */
   async #beatFor(
     consent: string,
@@ -135,7 +145,7 @@ export class HeartbeatSender {
       campaigns: active = [],
       frozen = [],
       waiting = [],
-    } = Object.groupBy(held, (lease) => heartbeatListOf(leases.state, lease))
+    } = Object.groupBy(held, (lease) => this.#listOf(lease))
     const send = async (protocol: Protocol, listed: WorkerLease[], message: object): Promise<void> => {
       if (listed.length === 0) return
       try {

@@ -52,6 +52,8 @@ export class ImageDownload {
   readonly #banned = new Set<NodeId>()
   /** The volunteers that are sending a chunk. */
   readonly #sending = new Set<NodeId>()
+  /** The volunteers whose last chunk arrived quickly. Concurrent chunks from any other would time out together. */
+  readonly #quick = new Set<NodeId>()
   #isSeed = false
   /** Whether the requester is used because no source delivers. */
   #isStalled = false
@@ -100,9 +102,10 @@ export class ImageDownload {
     const requests = this.#requests
     for (const [peer, offered] of [...this.#offers]) {
       // A source that serves several volunteers gets one request at a time from each.
-      const share = this.#isSeed
-        ? Math.ceil(PEER_REQUESTS / this.#offers.size)
-        : Number(!this.#sending.has(peer))
+      const share =
+        this.#isSeed && this.#quick.has(peer)
+          ? Math.ceil(PEER_REQUESTS / this.#offers.size)
+          : Number(!this.#sending.has(peer))
       for (let i = 0; i < share && requests.peers < PEER_REQUESTS; i++) {
         const index = this.#take(offered)
         this.#offers.delete(peer)
@@ -161,7 +164,9 @@ export class ImageDownload {
     this.#sending.add(peer)
     try {
       await this.#init.fetch(index, peer, AbortSignal.any([this.#over.signal, late.signal]))
-      if (this.#isTooSlow(clock.monotonic() - started)) return this.#drop(peer)
+      const elapsed = clock.monotonic() - started
+      this.#quick[elapsed < PEER_CHUNK_TIMEOUT / PEER_REQUESTS ? 'add' : 'delete'](peer)
+      if (this.#isTooSlow(elapsed)) return this.#drop(peer)
       this.#deliveredAt = clock.monotonic()
       this.#failures = 0
       this.#isStalled = false

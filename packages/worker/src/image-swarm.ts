@@ -49,21 +49,29 @@ const MAX_VOID_TICKETS = 16_384
 /** Approximate size in bytes of a request and its response, excluding the bitmap of available chunks. */
 const MESSAGE_BYTES = 1024
 
-/** Finds other volunteers that have a campaign's shared data, and serves it to them within the consent's bandwidth. */
+const PROTOCOLS = {
+  'shared-data': { sources: 'directedSources', chunks: 'chunks' },
+  program: { sources: 'programSources', chunks: 'programChunks' },
+} as const
+
+/** Finds other volunteers that have a campaign's shared data or program, and serves it to them within the consent's bandwidth. */
 export class ImageSwarm {
+  readonly kind: keyof typeof PROTOCOLS
   readonly #context: WorkerContext
   readonly #seeded = new BoundedMap<CampaignId, SeededImage>(MAX_CAMPAIGNS)
   /** The latest expiry of the void tickets, by keys of the form `requester/campaign/node`. */
   readonly #voided = new BoundedMap<string, Timestamp>(MAX_VOID_TICKETS)
 
-  constructor(context: WorkerContext) {
+  constructor(context: WorkerContext, kind: keyof typeof PROTOCOLS = 'shared-data') {
+    this.kind = kind
     this.#context = context
   }
 
   /** Registers the handler for other volunteers' chunk queries, and returns a function that unregisters it. */
   open(): () => void {
     const { mesh } = this.#context
-    const close = mesh.handle(COMPUTE_PROTOCOL_IDS.chunks, PROTOCOL_LIMITS.chunks, (request) =>
+    const { chunks } = PROTOCOLS[this.kind]
+    const close = mesh.handle(COMPUTE_PROTOCOL_IDS[chunks], PROTOCOL_LIMITS[chunks], (request) =>
       this.#respond(request),
     )
     return () => {
@@ -87,12 +95,12 @@ export class ImageSwarm {
     }
   }
 
-  /** The consent under which the peer may fetch this block now, if any. */
-  consentOf(peer: NodeId, digest: Digest): string | undefined {
+  /** The permit under which the peer may fetch this block now, if any. */
+  permitFor(peer: NodeId, digest: Digest): Permit | undefined {
     const now = this.#context.clock.monotonic()
     for (const image of this.#seeded.values()) {
       const isGranted = image.digests.has(digest) && now < (image.peers.get(peer) ?? now)
-      if (isGranted && this.#isServed(image)) return image.permit.consent
+      if (isGranted && this.#isServed(image)) return image.permit
     }
     return undefined
   }
@@ -104,16 +112,20 @@ export class ImageSwarm {
   async sources(permit: Permit, missing: number, signal: AbortSignal): Promise<ImageSourcesResponse> {
     const request = { campaign: permit.campaign, missing }
     const image = this.#seeded.get(permit.campaign)
-    const ask = (protocol: 'sources' | 'directedSources') =>
+    const ask = (protocol: keyof typeof COMPUTE_PROTOCOL_IDS) =>
       this.#request(permit, permit.manifest.requester, protocol, request, signal)
     const { maxResponseBytes } = PROTOCOL_LIMITS.sources
     if (image?.isLegacy !== true) {
       try {
-        const found = decode(await ask('directedSources'), directedSourcesResponseSchema, maxResponseBytes)
+        const found = decode(
+          await ask(PROTOCOLS[this.kind].sources),
+          directedSourcesResponseSchema,
+          maxResponseBytes,
+        )
         if (image !== undefined) image.isForwarding = found.forward
         return found
       } catch (error) {
-        if (errorCode(error) !== 'mesh/unsupported-protocol') throw error
+        if (errorCode(error) !== 'mesh/unsupported-protocol' || this.kind === 'program') throw error
       }
     }
     const found = decode(await ask('sources'), imageSourcesResponseSchema, maxResponseBytes)
@@ -132,7 +144,7 @@ export class ImageSwarm {
     ticket: Uint8Array,
     signal: AbortSignal,
   ): Promise<(index: number) => boolean> {
-    const response = await this.#request(permit, peer, 'chunks', { ticket }, signal)
+    const response = await this.#request(permit, peer, PROTOCOLS[this.kind].chunks, { ticket }, signal)
     const { chunks } = decode(response, imageChunksResponseSchema, PROTOCOL_LIMITS.chunks.maxResponseBytes)
     return (index) => ((chunks[index >> 3] ?? 0) & (1 << (index & 7))) !== 0
   }
@@ -140,7 +152,7 @@ export class ImageSwarm {
   async #request(
     permit: Permit,
     to: NodeId,
-    protocol: 'sources' | 'directedSources' | 'chunks',
+    protocol: keyof typeof COMPUTE_PROTOCOL_IDS,
     request: object,
     signal: AbortSignal,
   ): Promise<Uint8Array> {

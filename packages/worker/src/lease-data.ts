@@ -5,7 +5,15 @@ import {
   type SignedManifest,
 } from '@askee/compute-protocol/manifest'
 import type { ChunkedCheckpoint, LegacyCheckpointRef } from '@askee/compute-protocol/messages'
-import type { Digest, Fuel, LeaseId, Milliseconds, NodeId } from '@askee/core'
+import {
+  type CampaignId,
+  type Digest,
+  type Fuel,
+  getOrInsert,
+  type LeaseId,
+  type Milliseconds,
+  type NodeId,
+} from '@askee/core'
 import type { TrapCode } from '@askee/wasm'
 import type { Permit } from './gated-work.ts'
 
@@ -49,33 +57,53 @@ export interface CommittedResult {
   readonly release: () => void
 }
 
-/** An index of the outputs that each requester may fetch, with the consents they are stored under. */
+/** A result or a checkpoint that its requester may fetch. */
+export interface ServedOutput {
+  readonly kind: 'result' | 'checkpoint'
+  /** The digest of the result, or of the checkpoint's index. */
+  readonly id: Digest
+  readonly campaign: CampaignId
+  readonly consent: string
+  /** The size of all its blocks together. */
+  readonly totalBytes: number
+}
+
+/** An index of the blocks that each requester may fetch. */
 class ServedOutputIndex {
-  readonly #consents = new Map<string, string[]>()
+  readonly #outputs = new Map<string, ServedOutput[]>()
 
-  add(requester: NodeId, output: Digest, consent: string): void {
-    const key = `${requester}/${output}`
-    const consents = this.#consents.get(key)
-    if (consents === undefined) this.#consents.set(key, [consent])
-    else consents.push(consent)
+  add(requester: NodeId, block: Digest, output: ServedOutput): void {
+    getOrInsert(this.#outputs, `${requester}/${block}`, () => []).push(output)
   }
 
-  /** Removes one reference to the output. */
-  remove(requester: NodeId, output: Digest, consent: string): void {
-    const key = `${requester}/${output}`
-    const consents = this.#consents.get(key) ?? []
-    const at = consents.indexOf(consent)
-    if (at >= 0) consents.splice(at, 1)
-    if (consents.length === 0) this.#consents.delete(key)
+  /** Removes one reference to the block. */
+  remove(requester: NodeId, block: Digest, { id, campaign, consent }: ServedOutput): void {
+    const key = `${requester}/${block}`
+    const outputs = this.#outputs.get(key) ?? []
+    const at = outputs.findIndex(
+      (one) => one.id === id && one.campaign === campaign && one.consent === consent,
+    )
+    if (at >= 0) outputs.splice(at, 1)
+    if (outputs.length === 0) this.#outputs.delete(key)
   }
 
-  /** One of the consents under which the output is stored for the requester. O(1). */
-  consentOf(requester: NodeId, output: Digest): string | undefined {
-    return this.#consents.get(`${requester}/${output}`)?.[0]
+  /** One of the requester's outputs that contain the block. O(1). */
+  get(requester: NodeId, block: Digest): ServedOutput | undefined {
+    return this.#outputs.get(`${requester}/${block}`)?.[0]
   }
 
   clear(): void {
-    this.#consents.clear()
+    this.#outputs.clear()
+  }
+}
+
+function toServedOutput({ signed, consent }: LeaseData, result: CommittedResult): ServedOutput {
+  return {
+    kind: 'result',
+    id: result.outputDigest,
+    campaign: signed.id,
+    consent,
+    totalBytes: result.outputBytes,
   }
 }
 
@@ -102,7 +130,7 @@ export class LeaseDataStore {
   complete(data: LeaseData, result: CommittedResult): void {
     data.result = result
     data.bytes = null
-    this.outputs.add(data.signed.manifest.requester, result.outputDigest, data.consent)
+    this.outputs.add(data.signed.manifest.requester, result.outputDigest, toServedOutput(data, result))
   }
 
   /** Removes and returns a lease's data, and releases its result. */
@@ -110,7 +138,11 @@ export class LeaseDataStore {
     const data = this.#data.get(lease)
     this.#data.delete(lease)
     if (data?.result) {
-      this.outputs.remove(data.signed.manifest.requester, data.result.outputDigest, data.consent)
+      this.outputs.remove(
+        data.signed.manifest.requester,
+        data.result.outputDigest,
+        toServedOutput(data, data.result),
+      )
       data.result.release()
     }
     return data

@@ -317,7 +317,7 @@ function sweep(state: WorkerState, event: Of<'sweep'>, effects: WorkerEffect[]):
   enforceAllowedWork(state, event.now, effects)
   for (const lease of [...state.leases.values()]) {
     if (!isCommitted(lease)) {
-      const code = expiryOf(state, lease, event.now)
+      const code = expiryOf(state, lease, event)
       if (code !== null) fail(state, lease, code, event.now, effects)
     } else if (event.now >= lease.expires + state.config.retention) {
       drop(state, lease, 'expired', effects)
@@ -329,9 +329,14 @@ function sweep(state: WorkerState, event: Of<'sweep'>, effects: WorkerEffect[]):
 function expiryOf(
   { config, timeouts, unreachable }: WorkerState,
   lease: WorkerLease,
-  now: number,
+  { now, downloading }: Of<'sweep'>,
 ): string | null {
-  const isWaiting = unreachable.has(lease.requester) || isWaitingInBuffer(lease) || lease.stage === 'finished'
+  const isDownloading = lease.stage === 'fetching' && downloading?.has(lease.requester)
+  const isWaiting =
+    isDownloading ||
+    unreachable.has(lease.requester) ||
+    isWaitingInBuffer(lease) ||
+    lease.stage === 'finished'
   if (isWaiting || (lease.isRenewable && lease.stage === 'running')) {
     const renewal = isWaiting ? lease.duration : config.leaseSlack
     lease.expires = Math.min(lease.deadline, Math.max(lease.expires, now + renewal))

@@ -34,7 +34,8 @@ export class Maintenance {
     if (span !== 0) leases.step({ type: 'slept', now, span })
     endLeasesWithoutConsent(this.#context, leases.all())
     markRenewableLeases(this.#context)
-    leases.step({ type: 'sweep', now })
+    const downloads = this.#context.transfers.list().filter(({ direction }) => direction === 'download')
+    leases.step({ type: 'sweep', now, downloading: new Set(downloads.map(({ peer }) => peer)) })
     saved.prune((consent) => consents.hasEnded(consent), leases.state.live)
     void storage.trim().catch((error: unknown) => {
       logger.warn(

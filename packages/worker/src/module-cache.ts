@@ -1,11 +1,12 @@
 import { readMemoryGuardLimit } from '@askee/compute-protocol/memory-guard'
-import { MAX_MODULE_BYTES } from '@askee/compute-protocol/names'
 import { Semaphore } from '@askee/compute-protocol/semaphore'
 import { BoundedMap, digestOf, type Milliseconds, utf8 } from '@askee/core'
 import { instrumentInThread, LARGE_MODULE_BYTES, surveyModule } from '@askee/wasm'
 import type { WorkerContext } from './context.ts'
 import type { Permit } from './gated-work.ts'
+import { ImageSwarm } from './image-swarm.ts'
 import { LruCache } from './lru-cache.ts'
+import { ProgramDownload } from './program-download.ts'
 import { type InstrumentedModule, InstrumentedModuleStore } from './stored-modules.ts'
 import { MAX_PROVISIONAL_TIME } from './timing.ts'
 
@@ -20,6 +21,8 @@ const CONCURRENT_PASSES = 1
  * provisional at first, and is upgraded when a task needs checkpoints, or when the faster code of that pass is worth its cost.
  */
 export class ModuleCache {
+  /** Passes programs on to other volunteers. */
+  readonly swarm: ImageSwarm
   readonly #context: WorkerContext
   readonly #stored: InstrumentedModuleStore
   readonly #cache: LruCache<string, InstrumentedModule>
@@ -31,6 +34,7 @@ export class ModuleCache {
   constructor(context: WorkerContext) {
     const { modules: capacity, moduleBytes: maxWeight } = context.init
     this.#context = context
+    this.swarm = new ImageSwarm(context, 'program')
     this.#stored = new InstrumentedModuleStore(context)
     this.#cache = new LruCache({ capacity, maxWeight }, ({ bytes }) => bytes.byteLength)
   }
@@ -79,14 +83,14 @@ export class ModuleCache {
     mayBeProvisional: boolean,
     signal: AbortSignal,
   ): Promise<InstrumentedModule> {
-    const { gated, logger, instrument = instrumentInThread } = this.#context
+    const { logger, instrument = instrumentInThread } = this.#context
     const { module, resources } = permit.manifest
     const provisionalKey = `${key}/provisional`
     const stored =
       (await this.#stored.load(permit, key)) ??
       (mayBeProvisional ? await this.#stored.load(permit, provisionalKey) : undefined)
     if (stored !== undefined) return stored
-    let fetched = await gated.fetch(permit, module, { maxBytes: MAX_MODULE_BYTES, signal })
+    let fetched = await new ProgramDownload(this.#context, this.swarm, permit).run(signal)
     // A guarded module's manifest may state less, for older nodes. The consent bounds the process either way.
     const memoryBytes = Math.max(resources.memoryBytes, readMemoryGuardLimit(fetched) ?? 0)
     const isProvisional =

@@ -10,9 +10,10 @@ import {
 } from '@askee/compute-protocol/shared-image'
 import { AskeeError, type Digest, type NodeId } from '@askee/core'
 import type { SharedImageReader } from '@askee/sandbox'
-import type { Permit } from './gated-work.ts'
+import type { FetchOptions, Permit } from './gated-work.ts'
 import { type ImageContext, ImageDownload } from './image-download.ts'
 import { IMAGE_LINGER } from './timing.ts'
+import { trackDownload } from './track-download.ts'
 
 interface LoadedImage {
   readonly content: string
@@ -135,8 +136,12 @@ export class SharedImageCache {
       for (const release of releases.splice(0)) release()
     }
     signal.addEventListener('abort', releaseAll, { once: true })
-    const pin = async (digest: Digest, bytes: number, from?: NodeId, until = signal): Promise<boolean> => {
-      const release = await gated.pin(permit, digest, bytes, from && { from, signal: until })
+    const pin = async (
+      digest: Digest,
+      bytes: number,
+      source?: Omit<FetchOptions, 'maxBytes'>,
+    ): Promise<boolean> => {
+      const release = await gated.pin(permit, digest, bytes, source)
       if (release !== undefined) {
         releases.push(release)
         pinned.add(digest)
@@ -154,10 +159,12 @@ export class SharedImageCache {
       if (!(await pin(digest, sizeOfChunk(ref, index)))) missing.push(index)
     }
     swarm.seed(permit, chunks, pinned)
+    const missingBytes = missing.reduce((sum, index) => sum + sizeOfChunk(ref, index), 0)
+    const { onProgress, end } = trackDownload(this.#context, permit, 'shared-data', ref.digest, missingBytes)
     const fetch = async (index: number, from: NodeId, until: AbortSignal): Promise<void> => {
-      await pin(chunks[index] as Digest, sizeOfChunk(ref, index), from, until)
+      await pin(chunks[index] as Digest, sizeOfChunk(ref, index), { from, signal: until, onProgress })
     }
-    await new ImageDownload(this.#context, { permit, missing, fetch }).run(signal)
+    await new ImageDownload(this.#context, { permit, missing, fetch }).run(signal).finally(end)
     const reader = createImageReader(ref, chunks, async (digest, offset, length) => {
       const stored = await gated.keptRange(permit, digest, offset, length)
       if (stored !== undefined) return stored

@@ -137,6 +137,8 @@ export const SLOW_CHUNK = { time: 15_000, factor: 16 }
 /** How long a peer may fetch chunks after its last request for the chunk list. */
 export const CHUNK_ACCESS_LIFETIME: Milliseconds = 60_000
 export const SWARM_REQUEST_TIMEOUT: Milliseconds = 10_000
+/** A program's source is judged by what it has delivered in this time. */
+export const PROGRAM_SOURCE_PERIOD: Milliseconds = 5000
 /** The bucket holds at least this many milliseconds of traffic at the full rate, so that late timers do not waste bandwidth. */
 export const BUCKET_SLACK: Milliseconds = 100
 /** Maximum timer delay before the queue is checked again. Timers overflow after 24 days. */

@@ -1,8 +1,9 @@
 import type { AdmissionStatus, Standing } from '@askee/compute-protocol/admission'
 import type { Settlement } from '@askee/compute-protocol/documents'
 import { CAMPAIGN_TOPIC, CAMPAIGN_TOPIC_V2 } from '@askee/compute-protocol/topic'
+import { type TransferStatus, TransferTracker } from '@askee/compute-protocol/transfers'
 import type { EndedTokensNotice } from '@askee/consent'
-import { AskeeError, type Digest, ListenerSet, type NodeId } from '@askee/core'
+import { AskeeError, type BlockProgress, type Digest, ListenerSet, type NodeId } from '@askee/core'
 import type {
   AllowedWorkLevel,
   CompletedTask,
@@ -48,8 +49,9 @@ import { SavedTaskStore } from './saved-tasks.ts'
 import { countUsableSlots } from './scheduler.ts'
 import { SharedImageCache } from './shared-images.ts'
 import { buildWorkerStatus, estimateRunningTaskProgress } from './status.ts'
-import { MAX_SERVING_WAIT, THAW_PERIOD } from './timing.ts'
+import { THAW_PERIOD } from './timing.ts'
 import { TraceService } from './trace-service.ts'
+import { UploadPolicy } from './uploads.ts'
 
 export function createWorker(components: WorkerComponents, init: WorkerInit = {}): Worker {
   return new VolunteerWorker(components, resolveWorkerInit(init))
@@ -57,7 +59,8 @@ export function createWorker(components: WorkerComponents, init: WorkerInit = {}
 
 class VolunteerWorker implements Worker {
   readonly #context: ExecutionContext
-  readonly #swarm: ImageSwarm
+  readonly #swarms: readonly ImageSwarm[]
+  readonly #uploads: UploadPolicy
   readonly #traces: TraceService
   readonly #outboxes: OutboxRegistry
   readonly #heartbeats: HeartbeatSender
@@ -79,6 +82,8 @@ class VolunteerWorker implements Worker {
     const limiters = {
       bandwidth: new ConsentBandwidthLimiter(components),
       storage: new StorageQuotaManager(components),
+      transfers: new TransferTracker(components.clock),
+      isPaused: () => leases.state.allowedWork !== 'all',
     }
     const options = { slots, processors, memoryBytes, requesterReputation }
     const leases = new LeaseManager(components, init, (effect) => this.#runEffect(effect))
@@ -93,11 +98,10 @@ class VolunteerWorker implements Worker {
       runs: new RunRegistry({ leases, clock: components.clock }),
       ledger: () => this.#ledger,
       stopping: () => this.#abort.signal,
-      isPaused: () => leases.state.allowedWork !== 'all',
       supports: (requester, feature) => this.#offers.supports(requester, feature),
       intervalOf: (requester) => this.#heartbeats.intervalOf(requester),
     }
-    this.#swarm = new ImageSwarm(context)
+    const swarm = new ImageSwarm(context)
     const lostWork = new LostWorkReporter(context)
     this.#context = {
       ...context,
@@ -107,12 +111,14 @@ class VolunteerWorker implements Worker {
       exchange: new CheckpointExchange(context),
       saved: new SavedTaskStore({ ...context, lostWork }),
       modules: new ModuleCache(context),
-      images: new SharedImageCache({ ...context, swarm: this.#swarm }),
+      images: new SharedImageCache({ ...context, swarm }),
       throttle: new CpuThrottle(context),
       cpuTimeTracker: new CpuTimeTracker(context),
       nonces: createNonceSource(components.identity),
       completions: new ListenerSet(),
     }
+    this.#swarms = [swarm, this.#context.modules.swarm]
+    this.#uploads = new UploadPolicy(context, this.#swarms, () => this.#allowedWork)
     this.#traces = new TraceService(this.#context)
     this.#outboxes = new OutboxRegistry(this.#context)
     this.#heartbeats = new HeartbeatSender(context)
@@ -142,7 +148,7 @@ class VolunteerWorker implements Worker {
     })
     this.#cleanup.push(
       this.#offers.registerClaimsHandler(),
-      this.#swarm.open(),
+      ...this.#swarms.map((swarm) => swarm.open()),
       registerWorkerHandlers(mesh, {
         holdsLeaseOf: (requester) => leases.state.usage.has(requester) || endedLeases.has(requester),
         offeredTo: (requester) => this.#offers.offeredTo.has(requester),
@@ -156,7 +162,9 @@ class VolunteerWorker implements Worker {
         trace: async (from, request) => this.#traces.answer(leases.of(from, [request.lease])[0], request),
         hasLiveConsent: (requester) =>
           context.hasLiveConsent?.(requester) ?? this.#offers.offeredTo.has(requester),
-        voidTickets: (from, tickets) => this.#swarm.voidTickets(from, tickets),
+        voidTickets: (from, tickets) => {
+          for (const swarm of this.#swarms) swarm.voidTickets(from, tickets)
+        },
         reapply: (from) => {
           this.#offers.invalidate(from)
           this.#finder.refresh(from)
@@ -270,13 +278,23 @@ class VolunteerWorker implements Worker {
   }
 
   mayFetch(peer: NodeId, digest: Digest): boolean {
-    return this.#consentToServe(peer, digest) !== undefined
+    return this.#uploads.mayFetch(peer, digest)
   }
 
-  async paceServing(peer: NodeId, digest: Digest, bytes: number, signal?: AbortSignal): Promise<void> {
-    const consent = this.#consentToServe(peer, digest)
-    if (consent === undefined) return
-    await this.#context.bandwidth.take(consent, bytes, 'block', { within: MAX_SERVING_WAIT, signal })
+  paceServing(peer: NodeId, digest: Digest, bytes: number, signal?: AbortSignal): Promise<void> {
+    return this.#uploads.pace(peer, digest, bytes, signal)
+  }
+
+  onServing(peer: NodeId, digest: Digest, progress: BlockProgress): void {
+    this.#uploads.record(peer, digest, progress)
+  }
+
+  transfers(): TransferStatus[] {
+    return this.#context.transfers.list()
+  }
+
+  limitTransfers(bytes: number): void {
+    this.#context.bandwidth.limit(bytes)
   }
 
   async use(consents: readonly string[]): Promise<ConsentResourceUsage> {
@@ -343,13 +361,9 @@ class VolunteerWorker implements Worker {
     this.#finder.repeat()
   }
 
-  #consentToServe(peer: NodeId, digest: Digest): string | undefined {
-    return this.#context.leaseData.outputs.consentOf(peer, digest) ?? this.#swarm.consentOf(peer, digest)
-  }
-
   /** Executes an effect of the state machine. Other effects are handled by the caller that applied the event. */
   #runEffect(effect: WorkerEffect): void {
-    const { leaseData, endedLeases, storage, journal, runs } = this.#context
+    const { leaseData, endedLeases, storage, journal, runs, transfers } = this.#context
     if (effect.type === 'start') startRun(this.#context, effect.lease)
     else if (effect.type === 'grant') runs.grant(effect.lease)
     else if (effect.type === 'suspend') runs.get(effect.lease)?.suspend()
@@ -366,7 +380,14 @@ class VolunteerWorker implements Worker {
       storage.withdraw(effect.lease)
       this.#traces.forget(effect.lease)
       if (data === undefined) return
-      if (data.result !== null) endedLeases.addFinished(effect.lease, data.signed.id, data)
+      if (data.result !== null) {
+        const { id: campaign, manifest } = data.signed
+        endedLeases.addFinished(effect.lease, campaign, data)
+        transfers.end(
+          { campaign, peer: manifest.requester, direction: 'upload', kind: 'result' },
+          data.result.outputDigest,
+        )
+      }
       endRun(this.#context, effect.lease, data, effect.reason)
       this.#outboxes.cancel(data.signed.id, data.consent, effect.lease)
     }

@@ -28,6 +28,7 @@ it('CMP-21 adds checkpoints to a large module once a task needs them, and prepar
   const context = {
     gated,
     logger: silentLogger,
+    supports: () => false,
     ledger: () => ledger,
     init: { modules: 4, moduleBytes: 2 ** 30 },
   }

@@ -27,6 +27,7 @@ describe('an agent in a simulated environment', () => {
             scoreOf: () => 0,
             isBlocked: () => false,
             directBytes: () => 0,
+            uploadRate: () => 0,
             connectionStats: () => ({
               open: 0,
               limit: 1,

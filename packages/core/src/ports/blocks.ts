@@ -1,5 +1,15 @@
 import type { Digest } from '../ids.ts'
 
+/** A block that arrives in pieces, possibly over several attempts. */
+export interface IncomingBlock {
+  readonly digest: Digest
+  readonly length: number
+  /** Names the partial file. It must differ between senders that may not use each other's data. */
+  readonly partial: Digest
+  /** Returns the block's content from `offset` on. */
+  read(offset: number): AsyncIterable<Uint8Array>
+}
+
 /** Local content-addressed storage with a size limit. */
 export interface BlockStore {
   has(digest: Digest): Promise<boolean>
@@ -28,6 +38,14 @@ export interface BlockStore {
     length: number,
     pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
   ): Promise<void>
+  /**
+   * Like `receive`, but if reading fails, the received part is stored, and a later call continues from there, also after a
+   * restart. A partial file counts with the block's full size. It is evicted and removed like a block, under its own name.
+   * @throws AskeeError `blocks/full`, `blocks/other-bytes`, or the error of `read`
+   */
+  resume(block: IncomingBlock): Promise<void>
+  /** Returns the full size of the block in a partial file, or undefined if there is no such file. */
+  partialSizeOf(partial: Digest): number | undefined
   /**
    * Deletes a block immediately, such as when its consent has ended.
    * @returns `pinned` if it stays because it is in use, or `absent` if it was not stored

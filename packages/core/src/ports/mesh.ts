@@ -1,5 +1,6 @@
 import type { Digest, Milliseconds, NodeId } from '../ids.ts'
 import type { Startable } from '../lifecycle.ts'
+import type { BlockStore } from './blocks.ts'
 
 /** Name of a request protocol, e.g. `/askee/compute/assign/1`. */
 export type ProtocolName = `/askee/${string}`
@@ -11,6 +12,7 @@ export type MeshErrorCode =
   | 'mesh/timeout'
   | 'mesh/refused'
   | 'mesh/rate-limited'
+  | 'mesh/paused'
   | 'mesh/too-large'
   | 'mesh/unsupported-protocol'
   | 'mesh/stale-record'
@@ -62,6 +64,20 @@ export function getAuthorRateLimit(rules: TopicRules): { perSecond: number; burs
   return { perSecond, burst: authorBurst ?? Math.max(1, AUTHOR_BURST_SECONDS * perSecond) }
 }
 
+/** A smaller block is downloaded into memory, and starts over after a failure. */
+export const MIN_RESUMABLE_BLOCK_BYTES = 1024 * 1024 + 1
+
+export interface BlockProgress {
+  /** The bytes that were transferred since the last report. */
+  readonly added: number
+  /** The bytes that the receiver has. */
+  readonly bytes: number
+  /** The block's size, or 0 while it is unknown. */
+  readonly totalBytes: number
+  /** What limits the transfer: the network, or the provider's bandwidth limit, pause or other receivers. */
+  readonly limit: 'line' | 'consent' | 'paused' | 'queued' | 'stalled'
+}
+
 export interface GetBlockOptions {
   /** Nodes to fetch from, tried in order. */
   readonly providers?: readonly NodeId[]
@@ -71,15 +87,27 @@ export interface GetBlockOptions {
   readonly keep?: boolean
   /** Whether a local copy is ignored, so that a provider must prove that it has the block. Default: false. */
   readonly skipLocal?: boolean
-  /** Whether the block travels compressed. Only for providers that are known to support it. Default: false. */
+  /** Names the partial file from which an interrupted download continues. Default: the block's digest. */
+  readonly partial?: Digest
+  /** Called for each piece that arrives, and for each request that must be repeated. */
+  onProgress?(progress: BlockProgress): void
+  /**
+   * Whether the block travels compressed. True is only for providers that are known to support it. By default, it is
+   * compressed on slow lines.
+   */
   readonly compressed?: boolean
   /** Called with the block's size before it is stored. If the promise rejects, the fetch is cancelled and nothing is stored. */
   admit?(bytes: number): Promise<void>
   /**
    * Throttles the download. Before each request, the mesh calls this with the largest possible response size and waits for
-   * the result, which is a function. The mesh then calls that function with the number of bytes that it received.
+   * the result, which is a function. The mesh then calls that function with the number of bytes that it received. If
+   * this throws `mesh/paused`, the mesh tries again later.
    */
-  pace?(bytes: number): Promise<(received: number) => void>
+  pace?(bytes: number, signal?: AbortSignal): Promise<(received: number) => void>
+}
+
+export interface DownloadBlockOptions extends Omit<GetBlockOptions, 'keep' | 'skipLocal'> {
+  readonly into: BlockStore
 }
 
 /** The result of validating a gossip message: forward it, drop it, or drop it and lower the sender's score. */
@@ -184,9 +212,12 @@ export interface Mesh extends Startable {
   /** Stores a block locally and serves it to authorized peers. */
   putBlock(bytes: Uint8Array): Promise<Digest>
   /**
-   * Returns a block from local storage, or else from the first provider that has it, verified against its digest.
+   * Returns a block from local storage, or else from the first provider that has it, verified against its digest. It waits
+   * for as long as a provider reports that it is busy or paused.
    * @throws AskeeError `mesh/not-found` if no provider has it; `mesh/too-large`; a provider's `mesh/rate-limited`,
    * `mesh/unreachable`, `mesh/timeout` or `mesh/refused`; or whatever `admit` throws
    */
   getBlock(digest: Digest, options?: GetBlockOptions): Promise<Uint8Array>
+  /** Like `getBlock`, but streams the block from a provider into a store, and never holds all of it in memory. */
+  downloadBlock(digest: Digest, options: DownloadBlockOptions): Promise<void>
 }

@@ -1,5 +1,4 @@
 import { digestOf } from '../adapters/hash.ts'
-import { concat } from '../bytes.ts'
 import { AskeeError } from '../errors.ts'
 import type { Digest } from '../ids.ts'
 import type { BlockStore } from '../ports/blocks.ts'
@@ -11,14 +10,20 @@ import type { BlockStore } from '../ports/blocks.ts'
 export function createMemoryBlockStore(maxBytes = 256 * 1024 * 1024): BlockStore {
   const blocks = new Map<Digest, Uint8Array>()
   const pins = new Map<Digest, number>()
+  const partials = new Map<Digest, { readonly length: number; readonly pieces: Uint8Array[] }>()
   let storedBytes = 0
 
   const drop = (digest: Digest): void => {
     storedBytes -= blocks.get(digest)?.byteLength ?? 0
     blocks.delete(digest)
+    dropPartial(digest)
+  }
+  const dropPartial = (partial: Digest): void => {
+    storedBytes -= partials.get(partial)?.length ?? 0
+    partials.delete(partial)
   }
   const evict = (needed: number): void => {
-    for (const digest of [...blocks.keys()]) {
+    for (const digest of [...partials.keys(), ...blocks.keys()]) {
       if (storedBytes + needed <= maxBytes) return
       if (!pins.has(digest)) drop(digest)
     }
@@ -45,6 +50,16 @@ export function createMemoryBlockStore(maxBytes = 256 * 1024 * 1024): BlockStore
     return digest
   }
 
+  const receive: BlockStore['receive'] = async (digest, length, pieces) => {
+    const parts: Uint8Array[] = []
+    for await (const piece of pieces) parts.push(piece)
+    const bytes = Buffer.concat(parts)
+    if (bytes.byteLength !== length || digestOf(bytes) !== digest) {
+      throw new AskeeError('blocks/other-bytes', `expected block ${digest} of ${length} bytes`)
+    }
+    await put(bytes)
+  }
+
   return {
     has: async (digest) => blocks.has(digest),
     get: async (digest) => verified(digest),
@@ -52,24 +67,31 @@ export function createMemoryBlockStore(maxBytes = 256 * 1024 * 1024): BlockStore
     // Blocks in memory were verified when they were stored.
     readRange: async (digest, offset, length) => blocks.get(digest)?.slice(offset, offset + length),
     put,
-    receive: async (digest, length, pieces) => {
-      const parts: Uint8Array[] = []
-      for await (const piece of pieces) parts.push(piece)
-      const bytes = concat(...parts)
-      if (bytes.byteLength !== length || digestOf(bytes) !== digest) {
-        throw new AskeeError('blocks/other-bytes', `expected block ${digest} of ${length} bytes`)
-      }
-      await put(bytes)
+    receive,
+    async resume({ digest, length, partial, read }) {
+      const before = partials.get(partial)
+      const pieces = before?.length === length ? [...before.pieces] : []
+      dropPartial(partial)
+      evict(length)
+      partials.set(partial, { length, pieces })
+      storedBytes += length
+      for await (const piece of read(pieces.reduce((sum, { byteLength }) => sum + byteLength, 0)))
+        pieces.push(piece)
+      dropPartial(partial)
+      await receive(digest, length, pieces)
     },
+    partialSizeOf: (partial) => partials.get(partial)?.length,
     remove: async (digest) => {
-      if (!blocks.has(digest)) return 'absent'
+      if (!blocks.has(digest) && !partials.has(digest)) return 'absent'
       if (pins.has(digest)) return 'pinned'
       drop(digest)
       return 'removed'
     },
     removeAllBut: async (kept) => {
       const names = new Set(kept())
-      const rest = [...blocks.keys()].filter((digest) => !names.has(digest) && !pins.has(digest))
+      const rest = [...blocks.keys(), ...partials.keys()].filter(
+        (digest) => !names.has(digest) && !pins.has(digest),
+      )
       rest.forEach(drop)
       return rest.length
     },

@@ -7,6 +7,7 @@ import type { Digest, NodeId } from '../ids.ts'
 import { ListenerSet } from '../listener-set.ts'
 import type { BlockStore } from '../ports/blocks.ts'
 import type {
+  DownloadBlockOptions,
   GetBlockOptions,
   GossipMessage,
   GossipVerdict,
@@ -284,6 +285,10 @@ export class MemoryMeshNode implements Mesh {
     if (found === undefined) throw new AskeeError('mesh/not-found', `no node asked holds ${digest}`)
     if (found.byteLength > maxBytes) throw sizeError(`block ${digest}`, maxBytes, found)
     return found
+  }
+
+  async downloadBlock(digest: Digest, { into, ...options }: DownloadBlockOptions): Promise<void> {
+    await into.put(await this.getBlock(digest, { ...options, keep: false, skipLocal: true }), digest)
   }
 
   /** Serves another node's `getBlock`. Returns undefined if the block is missing or the peer is not authorized. */

@@ -74,14 +74,19 @@ export class InMemoryRequestService {
     const onAbort = (): void => answer.reject(options.signal?.reason)
     options.signal?.addEventListener('abort', onAbort, { once: true })
     this.#pending.add(pending)
-    this.#transport.send(this.#self, to.#self, 'request', () => {
-      void to.#answer(this.#self, protocol, body, deadline).then((result) => {
-        this.#transport.send(to.#self, this.#self, 'response', () => {
-          if ('error' in result) answer.reject(result.error)
-          else answer.resolve(Uint8Array.from(result.body))
-        })
-      })
-    })
+    const respond = (result: Answer): void => {
+      const arrive = (): void =>
+        'error' in result ? answer.reject(result.error) : answer.resolve(Uint8Array.from(result.body))
+      this.#transport.send(
+        to.#self,
+        this.#self,
+        'response',
+        arrive,
+        'body' in result ? result.body.byteLength : 0,
+      )
+    }
+    const serve = (): void => void to.#answer(this.#self, protocol, body, deadline).then(respond)
+    this.#transport.send(this.#self, to.#self, 'request', serve, body.byteLength)
     try {
       const received = await answer.promise
       const limit = options.maxResponseBytes ?? DEFAULT_RESPONSE_BYTES

@@ -9,6 +9,6 @@ export type MeshMessageKind = 'request' | 'response' | 'gossip' | 'record'
 export interface MemoryTransport {
   readonly timers: Timers
   readonly clock: Clock
-  /** Simulates sending a message: calls `arrive` after the latency, unless the message is dropped. */
-  send(from: NodeId, to: NodeId, kind: MeshMessageKind, arrive: () => void): void
+  /** Simulates sending a message: calls `arrive` after the latency, unless the message is dropped. `bytes` is its body's size. */
+  send(from: NodeId, to: NodeId, kind: MeshMessageKind, arrive: () => void, bytes?: number): void
 }

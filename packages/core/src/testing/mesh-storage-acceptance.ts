@@ -153,7 +153,7 @@ export function blockTests(test: VitestFunctions, makeNetwork: () => MeshTestNet
     const pending = b.getBlock('ef'.repeat(32) as Digest, { providers: [a.self], pace })
     expect(await codeOf(pending)).toBe('mesh/not-found')
     expect([received, open]).toEqual([0, 0])
-    await b.getBlock(digest, { providers: [a.self], pace })
+    await b.getBlock(digest, { providers: [a.self], pace, compressed: false })
     expect(received).toBeGreaterThanOrEqual(bytes.byteLength)
     expect(received).toBeLessThan(bytes.byteLength + 100)
     const before = received

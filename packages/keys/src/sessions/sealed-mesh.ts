@@ -101,6 +101,7 @@ export function createSealedMesh(
     closestPeers: (key, count, options) => mesh.closestPeers(key, count, options),
     putBlock: (bytes) => mesh.putBlock(bytes),
     getBlock: (digest, options) => mesh.getBlock(digest, options),
+    downloadBlock: (digest, options) => mesh.downloadBlock(digest, options),
   }
 }
 

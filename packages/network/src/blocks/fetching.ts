@@ -1,49 +1,36 @@
 import {
   AskeeError,
+  type BlockStore,
+  BoundedMap,
   type Digest,
+  type DownloadBlockOptions,
   digestOf,
+  errorCode,
   errorText,
   type GetBlockOptions,
+  type Mesh,
+  MIN_RESUMABLE_BLOCK_BYTES,
   type NodeId,
-  type ProtocolName,
-  type RequestOptions,
 } from '@askee/core'
-import {
-  BAD_RESPONSE_PENALTY,
-  BLOCK_CHUNK_BYTES,
-  BLOCK_CHUNK_TIMEOUT_MS,
-  BLOCK_RETRY_PERIOD_MS,
-  CONCURRENT_CHUNKS_PER_BLOCK,
-  CONCURRENT_CHUNKS_PER_PEER,
-  DEFAULT_MAX_BLOCK_BYTES,
-  HARD_MAX_BLOCK_BYTES,
-  INITIAL_BLOCK_BACKOFF_MS,
-  MAX_BLOCK_BACKOFF_MS,
-} from '../defaults.ts'
+import { BAD_RESPONSE_PENALTY, DEFAULT_MAX_BLOCK_BYTES, HARD_MAX_BLOCK_BYTES } from '../defaults.ts'
 import type { MeshParts } from '../parts.ts'
-import { type ExclusiveAccessAcquirer, PeerSemaphore } from './peer-semaphore.ts'
-import { decodeBlockResponse, decompressChunk, encodeBlockRequest, getBlockProtocol } from './protocol.ts'
+import type { PeerPenalties } from '../peer-penalties.ts'
+import { ProviderLink, type ProviderLinkComponents } from './provider-link.ts'
+import { blockTooLarge, RemoteBlock } from './remote-block.ts'
 
 export interface BlockFetcherComponents
-  extends MeshParts<'blocks' | 'offences' | 'clock' | 'timers' | 'logger'> {
-  readonly request: (
-    to: NodeId,
-    body: Uint8Array,
-    options: RequestOptions,
-    protocol: ProtocolName,
-  ) => Promise<Uint8Array>
+  extends MeshParts<'blocks' | 'timers' | 'logger'>,
+    ProviderLinkComponents,
+    Pick<Mesh, 'isConnected'> {
+  readonly offences: Pick<PeerPenalties, 'penalize'>
 }
 
-/** Error codes that mean that the provider sent no block data. */
-const NO_DATA_CODES = ['mesh/not-found', 'mesh/rate-limited', 'mesh/unreachable', 'mesh/refused']
-
-/** Options of one fetch, with defaults applied. */
-type FetchOptions = GetBlockOptions & Required<Pick<GetBlockOptions, 'maxBytes' | 'admit'>>
+const MAX_LINKS = 4096
 
 /** Stores blocks locally and fetches them from providers. */
 export class BlockFetcher {
   readonly #components: BlockFetcherComponents
-  readonly #semaphore = new PeerSemaphore(CONCURRENT_CHUNKS_PER_PEER)
+  readonly #links = new BoundedMap<NodeId, ProviderLink>(MAX_LINKS)
 
   constructor(components: BlockFetcherComponents) {
     this.#components = components
@@ -57,35 +44,58 @@ export class BlockFetcher {
     return this.#components.blocks.put(bytes)
   }
 
-  /** Implements `Mesh.getBlock`: returns the local block, or fetches it from a provider. */
+  /** Implements `Mesh.getBlock`. */
   async get(digest: Digest, options: GetBlockOptions = {}): Promise<Uint8Array> {
-    const maxBytes = Math.min(options.maxBytes ?? DEFAULT_MAX_BLOCK_BYTES, HARD_MAX_BLOCK_BYTES)
-    const stored = options.skipLocal ? undefined : await this.#components.blocks.get(digest)
+    const { blocks, logger } = this.#components
+    const maxBytes = maxBytesOf(options)
+    const stored = options.skipLocal ? undefined : await blocks.get(digest)
     if (stored !== undefined) {
-      if (stored.byteLength > maxBytes) throw tooLarge(digest, maxBytes, stored.byteLength)
+      if (stored.byteLength > maxBytes) throw blockTooLarge(digest, maxBytes, stored.byteLength)
       await options.admit?.(stored.byteLength)
       return stored
     }
-    let failure: unknown
-    let refusal: { readonly cause: unknown } | undefined
-    const admit = async (bytes: number): Promise<void> => {
-      try {
-        await options.admit?.(bytes)
-      } catch (cause) {
-        refusal = { cause }
-        throw cause
-      }
+    const into = options.keep === false ? undefined : blocks
+    const unstored = await this.#fetchFromAny(digest, options, into)
+    if (unstored !== undefined) {
+      await into?.put(unstored, digest).catch((error: unknown) => {
+        logger.warn({ error: errorText(error) }, 'a fetched block could not be stored')
+      })
+      return unstored
     }
+    const unpin = blocks.pin(digest)
+    const bytes = await blocks.readRange(digest, 0, maxBytes).finally(unpin)
+    if (bytes === undefined)
+      throw new AskeeError('blocks/full', `block ${digest} was evicted before it was read`)
+    return bytes
+  }
+
+  /** Implements `Mesh.downloadBlock`. */
+  async download(digest: Digest, options: DownloadBlockOptions): Promise<void> {
+    const unstored = await this.#fetchFromAny(digest, options, options.into)
+    if (unstored !== undefined) await options.into.put(unstored, digest)
+  }
+
+  /** Discards what was measured about a peer's line, because requests now take another path. */
+  forgetPath(peer: NodeId): void {
+    this.#links.delete(peer)
+  }
+
+  /** Streams a large block into the store, if there is one. Returns any other block instead. */
+  async #fetchFromAny(
+    digest: Digest,
+    options: GetBlockOptions,
+    into?: BlockStore,
+  ): Promise<Uint8Array | undefined> {
+    let failure: unknown
     for (const provider of new Set(options.providers)) {
       try {
-        const bytes = await this.#fetch(provider, digest, { ...options, maxBytes, admit })
-        return options.keep === false ? bytes : await this.#store(bytes, digest)
+        return await this.#fetch(provider, digest, options, into)
       } catch (error) {
         options.signal?.throwIfAborted()
-        // The caller refused the size, which is the same at every provider.
-        if (refusal !== undefined) throw refusal.cause
+        // A local failure would be the same with every provider.
+        if (!errorCode(error)?.startsWith('mesh/')) throw error
         // Prefer an error such as "unreachable" or "too large" to "not found", which is less informative.
-        if (failure === undefined || !isCoded(error, 'mesh/not-found')) failure = error
+        if (failure === undefined || errorCode(error) !== 'mesh/not-found') failure = error
       }
     }
     throw (
@@ -93,127 +103,72 @@ export class BlockFetcher {
     )
   }
 
-  async #store(bytes: Uint8Array, digest: Digest): Promise<Uint8Array> {
-    await this.#components.blocks.put(bytes, digest).catch((error: unknown) => {
-      this.#components.logger.warn({ error: errorText(error) }, 'a fetched block could not be stored')
-    })
-    return bytes
-  }
-
-  async #fetch(from: NodeId, digest: Digest, options: FetchOptions): Promise<Uint8Array> {
-    const { maxBytes } = options
-    const first = await this.#chunk(from, digest, 0, Math.min(BLOCK_CHUNK_BYTES, maxBytes), options)
-    if (first.total > maxBytes) throw tooLarge(digest, maxBytes, first.total)
-    await options.admit(first.total)
-    if (first.chunk.byteLength === first.total) return this.#verified(from, digest, first.chunk)
-    const block = new Uint8Array(first.total)
-    const copyChunk = (offset: number, chunk: Uint8Array, total: number): void => {
-      const expected = Math.min(BLOCK_CHUNK_BYTES, block.byteLength - offset)
-      if (total !== block.byteLength || chunk.byteLength !== expected) throw this.#badBlock(from, digest)
-      block.set(chunk, offset)
-    }
-    copyChunk(0, first.chunk, first.total)
-    let next = BLOCK_CHUNK_BYTES
-    const worker = async (): Promise<void> => {
-      while (next < block.byteLength) {
-        const offset = next
-        next += BLOCK_CHUNK_BYTES
-        try {
-          const maxChunkBytes = Math.min(BLOCK_CHUNK_BYTES, block.byteLength - offset)
-          const { chunk, total } = await this.#chunk(from, digest, offset, maxChunkBytes, options)
-          copyChunk(offset, chunk, total)
-        } catch (error) {
-          next = block.byteLength
-          throw error
-        }
-      }
-    }
-    await Promise.all(Array.from({ length: CONCURRENT_CHUNKS_PER_BLOCK }, worker))
-    return this.#verified(from, digest, block)
-  }
-
-  #verified(from: NodeId, digest: Digest, block: Uint8Array): Uint8Array {
-    if (digestOf(block) !== digest) throw this.#badBlock(from, digest)
-    return block
-  }
-
-  async #chunk(
+  async #fetch(
     from: NodeId,
     digest: Digest,
-    offset: number,
-    maxChunkBytes: number,
-    options: FetchOptions,
-  ): Promise<{ total: number; chunk: Uint8Array }> {
-    const { signal, pace, compressed } = options
-    const body = encodeBlockRequest(digest, offset)
-    // Throttle before acquiring the semaphore, so that a throttled fetch does not block the others.
-    const onReceived = await pace?.(maxChunkBytes)
-    let answer: Uint8Array
+    options: GetBlockOptions,
+    into?: BlockStore,
+  ): Promise<Uint8Array | undefined> {
+    const { partial = digest } = options
+    const remote = this.#remoteBlock(from, digest, options)
+    let resumedAt = 0
+    const read = (offset: number): AsyncIterable<Uint8Array> => {
+      resumedAt = offset
+      return remote.read(offset)
+    }
     try {
-      answer = await this.#semaphore.run(from, signal, (runExclusively) =>
-        this.#requestChunk(from, digest, body, options, runExclusively),
-      )
+      const length = await remote.open()
+      await options.admit?.(length)
+      if (into === undefined || length < MIN_RESUMABLE_BLOCK_BYTES)
+        return await readIntoMemory(remote, digest, length)
+      await into.resume({ digest, length, partial, read })
+      return undefined
     } catch (error) {
-      // The size of an interrupted response is unknown, so the full chunk is charged.
-      onReceived?.(NO_DATA_CODES.some((code) => isCoded(error, code)) ? 0 : maxChunkBytes)
-      throw error
-    }
-    onReceived?.(answer.byteLength)
-    const decoded = decodeBlockResponse(answer)
-    const chunk = decoded && compressed ? await decompressChunk(decoded.chunk) : decoded?.chunk
-    if (decoded === undefined || chunk === undefined) throw this.#badBlock(from, digest)
-    return { total: decoded.total, chunk }
-  }
-
-  /**
-   * Requests a chunk of a block, retrying with exponential backoff while the provider rate-limits this node. After the first
-   * refusal, chunks are requested one at a time, because concurrent requests would all time out on a slow link. Gives up when the
-   * chunk has been retried for `BLOCK_RETRY_PERIOD_MS`, or as soon as a request times out.
-   */
-  async #requestChunk(
-    from: NodeId,
-    digest: Digest,
-    body: Uint8Array,
-    { signal, compressed = false }: FetchOptions,
-    runExclusively: ExclusiveAccessAcquirer,
-  ): Promise<Uint8Array> {
-    const { request, clock, timers } = this.#components
-    const { name: protocol, limits } = getBlockProtocol(compressed)
-    const { maxResponseBytes } = limits
-    let deadline = clock.monotonic() + BLOCK_RETRY_PERIOD_MS
-    for (let wait = INITIAL_BLOCK_BACKOFF_MS; ; wait = Math.min(2 * wait, MAX_BLOCK_BACKOFF_MS)) {
-      try {
-        const timeout = Math.min(BLOCK_CHUNK_TIMEOUT_MS, deadline - clock.monotonic())
-        return await request(from, body, { timeout, maxResponseBytes, ...(signal && { signal }) }, protocol)
-      } catch (error) {
-        const failure = providerError(from, digest, error)
-        if (!isCoded(failure, 'mesh/rate-limited') || clock.monotonic() + wait >= deadline) throw failure
-      }
-      if (await runExclusively()) deadline = clock.monotonic() + BLOCK_RETRY_PERIOD_MS
-      await timers.sleep(wait, signal)
+      if (errorCode(error) !== 'blocks/other-bytes') throw error
+      // The wrong bytes may have come from an earlier provider. The store has deleted them.
+      if (resumedAt > 0 && into?.partialSizeOf(partial) === undefined)
+        return this.#fetch(from, digest, options, into)
+      this.#components.offences.penalize(from, BAD_RESPONSE_PENALTY, 'a block that does not match its digest')
+      throw new AskeeError('mesh/not-found', `${from} sent bytes that do not match block ${digest}`)
     }
   }
 
-  #badBlock(from: NodeId, digest: Digest): AskeeError {
-    this.#components.offences.penalize(from, BAD_RESPONSE_PENALTY, 'a block that does not match its digest')
-    return new AskeeError('mesh/not-found', `${from} sent bytes that do not match block ${digest}`)
+  #remoteBlock(from: NodeId, digest: Digest, options: GetBlockOptions): RemoteBlock {
+    const { clock, timers } = this.#components
+    const resetLink = (isLegacy: boolean): ProviderLink => {
+      const known = this.#links.get(from)
+      const link = isLegacy && known?.isLegacy ? known : new ProviderLink(this.#components, from, isLegacy)
+      this.#links.set(from, link)
+      return link
+    }
+    const link = (): ProviderLink => {
+      const known = this.#links.get(from)
+      return known === undefined || known.isIdle ? resetLink(false) : known
+    }
+    const isConnected = (): boolean => this.#components.isConnected(from)
+    return new RemoteBlock({ clock, timers, link, resetLink, isConnected }, digest, {
+      ...options,
+      maxBytes: maxBytesOf(options),
+    })
   }
 }
 
-/** Unwraps a `mesh/refused` error into the mesh error that the provider's handler threw. */
-function providerError(from: NodeId, digest: Digest, error: unknown): unknown {
-  if (!isCoded(error, 'mesh/refused')) return error
-  const { code } = error.details as { code?: unknown }
-  return code === 'mesh/rate-limited' || code === 'mesh/not-found'
-    ? new AskeeError(code, `${from} does not serve block ${digest}`, {}, { cause: error })
-    : error
+function maxBytesOf({ maxBytes = DEFAULT_MAX_BLOCK_BYTES }: GetBlockOptions): number {
+  return Math.min(maxBytes, HARD_MAX_BLOCK_BYTES)
 }
 
-function isCoded(error: unknown, code: string): error is AskeeError {
-  return error instanceof AskeeError && error.code === code
-}
-
-function tooLarge(digest: Digest, expected: number, received: number): AskeeError {
-  const message = `block ${digest}: expected at most ${expected} bytes, it has ${received}`
-  return new AskeeError('mesh/too-large', message)
+async function readIntoMemory(remote: RemoteBlock, digest: Digest, length: number): Promise<Uint8Array> {
+  let block: Uint8Array | undefined
+  let offset = 0
+  for await (const piece of remote.read(0)) {
+    if (piece.byteLength === length) block = new Uint8Array(piece.buffer, piece.byteOffset, length)
+    else {
+      block ??= new Uint8Array(length)
+      block.set(piece, offset)
+    }
+    offset += piece.byteLength
+  }
+  block ??= new Uint8Array()
+  if (digestOf(block) !== digest) throw new AskeeError('blocks/other-bytes', `expected block ${digest}`)
+  return block
 }

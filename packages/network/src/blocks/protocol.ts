@@ -11,12 +11,12 @@ import {
 import { BLOCK_CHUNK_BYTES, CONCURRENT_CHUNKS_PER_PEER } from '../defaults.ts'
 
 /**
- * The block transfer protocol. A request is a 32-byte digest and a u32 offset. A response is the u32 size of the whole
- * block, then at most 1 MiB from that offset. A missing block and a forbidden block are both refused with
+ * The block transfer protocol of agents up to 0.4. A request is a 32-byte digest and a u32 offset. A response is the u32 size of
+ * the whole block, then at most 1 MiB from that offset. A missing block and a forbidden block are both refused with
  * `mesh/not-found`, so the caller cannot distinguish them. A peer over its byte limit gets `mesh/rate-limited`.
  */
 const BLOCK_PROTOCOL: ProtocolName = '/askee/block/1'
-/** Limits of the block protocol. The limit on requests per second only stops floods; `createBlockServer` limits bytes. */
+/** Limits of the block protocol. The limit on requests per second only stops floods; `BlockServer` limits bytes. */
 const BLOCK_PROTOCOL_LIMITS: ProtocolLimits = {
   maxRequestBytes: 36,
   maxResponseBytes: BLOCK_CHUNK_BYTES + 4,
@@ -38,17 +38,22 @@ export function getBlockProtocol(isCompressed: boolean): { name: ProtocolName; l
     : { name: BLOCK_PROTOCOL, limits: BLOCK_PROTOCOL_LIMITS }
 }
 
-/** Zstandard options. Large output buffers save round trips through Node's thread pool. */
-const ZSTD_OPTIONS = { chunkSize: 256 * 1024 }
-
-export function compressChunk(chunk: Uint8Array): Promise<Uint8Array> {
-  return promisify(zstdCompress)(chunk, ZSTD_OPTIONS)
+/** Large output buffers save round trips through Node's thread pool. */
+function bufferBytesFor(contentBytes: number): number {
+  return Math.min(256 * 1024, contentBytes + 1024)
 }
 
-/** Decompresses a Zstandard frame. Returns undefined if the frame is invalid or its content exceeds the chunk size. */
-export function decompressChunk(frame: Uint8Array): Promise<Uint8Array | undefined> {
+export function compressChunk(chunk: Uint8Array): Promise<Uint8Array> {
+  return promisify(zstdCompress)(chunk, { chunkSize: bufferBytesFor(chunk.byteLength) })
+}
+
+/** Decompresses a Zstandard frame. Returns undefined if the frame is invalid or its content exceeds `maxBytes`. */
+export function decompressChunk(
+  frame: Uint8Array,
+  maxBytes = BLOCK_CHUNK_BYTES,
+): Promise<Uint8Array | undefined> {
   const params = { [constants.ZSTD_d_windowLogMax]: 23 }
-  const options = { ...ZSTD_OPTIONS, params, maxOutputLength: BLOCK_CHUNK_BYTES }
+  const options = { chunkSize: bufferBytesFor(maxBytes), params, maxOutputLength: maxBytes }
   return promisify(zstdDecompress)(frame, options).catch(() => undefined)
 }
 

@@ -1,4 +1,13 @@
-import { AskeeError, type NodeId } from '@askee/core'
+import {
+  AskeeError,
+  type BlockProgress,
+  BoundedMap,
+  errorCode,
+  type Mesh,
+  type Milliseconds,
+  type NodeId,
+} from '@askee/core'
+import { KIB, SECOND } from '@askee/core/units'
 import {
   BLOCK_BURST_BYTES,
   BLOCK_BYTES_PER_SECOND,
@@ -10,45 +19,176 @@ import {
 import type { Libp2pMeshInit } from '../init.ts'
 import { PeerRateLimiter } from '../limits.ts'
 import type { MeshParts } from '../parts.ts'
-import { compressChunk, decodeBlockRequest, encodeBlockResponse } from './protocol.ts'
+import type { PeerPenalties } from '../peer-penalties.ts'
+import {
+  decodePieceRequest,
+  encodePieceResponse,
+  PIECE_PROTOCOL,
+  PIECE_PROTOCOL_LIMITS,
+  type PieceRequest,
+  type PieceResponse,
+} from './piece-protocol.ts'
+import { PieceReader } from './piece-reader.ts'
+import { compressChunk, decodeBlockRequest, encodeBlockResponse, getBlockProtocol } from './protocol.ts'
+import { UploadSlots } from './upload-slots.ts'
+
+export interface BlockServerComponents extends MeshParts<'blocks' | 'clock' | 'timers'> {
+  readonly offences: Pick<PeerPenalties, 'penalize'>
+}
+
+export type BlockServerInit = Pick<Libp2pMeshInit, 'mayFetch' | 'paceServing' | 'onServing'>
+
+/** A smaller block needs no upload slot. */
+const MIN_QUEUED_BLOCK_BYTES = 256 * KIB
+/** A piece that waited for longer than this counts as throttled. */
+const THROTTLED_WAIT: Milliseconds = 5
+/**
+ * An agent up to 0.4 requests a block's first chunk alone, and then four at once, which time out together after 30 s. After a
+ * refusal it requests one at a time. So if its first chunk took `slow` or longer, chunks are served at least `gap` apart.
+ */
+const LEGACY_CHUNK = { slow: 3 * SECOND, gap: SECOND }
+const MAX_LEGACY_UPLOADS = 4096
 
 /**
- * Returns the handler that serves chunks of locally stored blocks, with a byte rate limit per peer. Authorization, existence
- * and the rate limit are checked before any data is read. An unauthorized peer gets the same error as for a missing block.
- * The handler throws `blocks/malformed`, `mesh/not-found` or `mesh/rate-limited`.
+ * Serves locally stored blocks, with a byte rate limit per peer. Authorization, existence and the rate limit are checked before
+ * any data is read. An unauthorized peer gets the same error as for a missing block.
  */
-export function createBlockServer(
-  { blocks, offences, clock }: MeshParts<'blocks' | 'offences' | 'clock'>,
-  { mayFetch = () => true, paceServing }: Pick<Libp2pMeshInit, 'mayFetch' | 'paceServing'>,
-): (from: NodeId, body: Uint8Array, signal?: AbortSignal, isCompressed?: boolean) => Promise<Uint8Array> {
-  const served = new PeerRateLimiter({ perSecond: BLOCK_BYTES_PER_SECOND, burst: BLOCK_BURST_BYTES }, clock)
-  return async (from, body, signal, isCompressed) => {
-    const { digest, offset } = decodeBlockRequest(body)
-    if (!mayFetch(from, digest)) throw notHere()
+export class BlockServer {
+  readonly #components: BlockServerComponents
+  readonly #init: BlockServerInit
+  readonly #served: PeerRateLimiter
+  readonly #reader: PieceReader
+  readonly #slots: UploadSlots
+  readonly #legacyUploads = new BoundedMap<string, { servedAt: Milliseconds; isSlow?: boolean }>(
+    MAX_LEGACY_UPLOADS,
+  )
+  /** The times in responses count from here, so that they do not reveal the computer's uptime. */
+  readonly #epoch: Milliseconds
+
+  constructor(components: BlockServerComponents, init: BlockServerInit) {
+    this.#components = components
+    this.#init = init
+    this.#served = new PeerRateLimiter(
+      { perSecond: BLOCK_BYTES_PER_SECOND, burst: BLOCK_BURST_BYTES },
+      components.clock,
+    )
+    this.#reader = new PieceReader(components)
+    this.#slots = new UploadSlots(components)
+    this.#epoch = components.clock.monotonic()
+  }
+
+  get uploadRate(): number {
+    return this.#slots.bytesPerSecond
+  }
+
+  /** Registers the handlers of all block protocols, and returns a function that unregisters them. */
+  open(mesh: Pick<Mesh, 'handle'>): () => void {
+    const closers = [
+      mesh.handle(PIECE_PROTOCOL, PIECE_PROTOCOL_LIMITS, async ({ from, body, signal }) =>
+        encodePieceResponse(await this.#serve(from, decodePieceRequest(body), signal, false)),
+      ),
+      ...[false, true].map((isCompressed) => {
+        const { name, limits } = getBlockProtocol(isCompressed)
+        return mesh.handle(name, limits, ({ from, body, signal }) =>
+          this.serveChunk(from, body, signal, isCompressed),
+        )
+      }),
+    ]
+    return () => {
+      for (const close of closers) close()
+      this.#reader.clear()
+      this.#slots.stop()
+    }
+  }
+
+  /**
+   * Handles a request of an agent up to 0.4.
+   * @throws AskeeError `blocks/malformed`, `mesh/not-found` or `mesh/rate-limited`
+   */
+  async serveChunk(
+    from: NodeId,
+    body: Uint8Array,
+    signal?: AbortSignal,
+    mayCompress = false,
+  ): Promise<Uint8Array> {
+    const { clock } = this.#components
+    const request = { ...decodeBlockRequest(body), length: BLOCK_CHUNK_BYTES, mayCompress }
+    const key = `${from}/${request.digest}`
+    const upload = request.offset === 0 ? undefined : this.#legacyUploads.get(key)
+    if (upload !== undefined) {
+      const elapsed = clock.monotonic() - upload.servedAt
+      upload.isSlow ??= elapsed >= LEGACY_CHUNK.slow
+      if (upload.isSlow && elapsed < LEGACY_CHUNK.gap) throw slowDown()
+      upload.servedAt = clock.monotonic()
+    }
+    const { total, data } = await this.#serve(from, request, signal, true).catch((error: unknown) => {
+      throw errorCode(error) === 'mesh/paused' ? slowDown() : error
+    })
+    if (request.offset === 0 && total > BLOCK_CHUNK_BYTES)
+      this.#legacyUploads.set(key, { servedAt: clock.monotonic() })
+    return encodeBlockResponse(total, data)
+  }
+
+  async #serve(
+    from: NodeId,
+    request: PieceRequest,
+    signal: AbortSignal | undefined,
+    isLegacy: boolean,
+  ): Promise<PieceResponse> {
+    const { clock } = this.#components
+    const { digest, offset, mayCompress } = request
+    const total = await this.#admit(from, request)
+    const length = Math.min(request.length, total - offset)
+    const report = (added: number, limit: BlockProgress['limit']): void =>
+      this.#init.onServing?.(from, digest, { added, bytes: offset + added, totalBytes: total, limit })
+    const read = async (): Promise<Uint8Array> => {
+      const piece = await this.#reader.read(digest, offset, length, total)
+      if (piece === undefined) throw notHere()
+      return piece
+    }
+    // Whole chunks leave in bursts, which say nothing about the uplink.
+    const needsSlot = !isLegacy && total >= MIN_QUEUED_BLOCK_BYTES
+    try {
+      if (needsSlot) await this.#slots.acquire(from)
+      const plain = mayCompress ? await read() : undefined
+      const frame = plain && (await compressChunk(plain))
+      const isCompressed = frame !== undefined && (isLegacy || frame.byteLength < length)
+      const readyAt = clock.monotonic()
+      await this.#init.paceServing?.(from, digest, isCompressed ? frame.byteLength : length, signal)
+      const isThrottled = clock.monotonic() - readyAt > THROTTLED_WAIT
+      const data = isCompressed ? frame : (plain ?? (await read()))
+      // Access may have been revoked during the wait.
+      if (this.#init.mayFetch?.(from, digest) === false) throw notHere()
+      if (needsSlot) this.#slots.record(from, data.byteLength, offset + length === total)
+      report(length, isThrottled ? 'consent' : 'line')
+      return { total, sentAt: clock.monotonic() - this.#epoch, isCompressed, isThrottled, data }
+    } catch (error) {
+      if (errorCode(error) === 'mesh/paused') report(0, 'paused')
+      else if (errorCode(error) === 'mesh/rate-limited') report(0, 'queued')
+      throw error
+    }
+  }
+
+  /** Checks a request, and returns the size of its block. */
+  async #admit(from: NodeId, { digest, offset, length }: PieceRequest): Promise<number> {
+    const { blocks, offences } = this.#components
+    if (this.#init.mayFetch?.(from, digest) === false) throw notHere()
     const total = await blocks.sizeOf(digest)
     if (total === undefined) throw notHere()
     if (offset > 0 && offset >= total) {
       offences.penalize(from, REFUSED_REQUEST_PENALTY, 'a chunk past the end of its block')
       throw new AskeeError('blocks/malformed', `expected an offset below ${total}, received ${offset}`)
     }
-    const length = Math.min(BLOCK_CHUNK_BYTES, total - offset)
-    if (!served.take(from, length + BLOCK_REQUEST_COST_BYTES)) {
-      offences.penalize(from, BYTE_LIMIT_EXCEEDED_PENALTY, 'more bytes of blocks than allowed')
-      throw new AskeeError('mesh/rate-limited', 'slow down')
-    }
-    const read = async (): Promise<Uint8Array> => {
-      const chunk = await blocks.readRange(digest, offset, length)
-      if (chunk === undefined) throw notHere()
-      return chunk
-    }
-    const compressed = isCompressed ? await compressChunk(await read()) : undefined
-    await paceServing?.(from, digest, compressed?.byteLength ?? length, signal)
-    // Access may have been revoked during the wait.
-    if (!mayFetch(from, digest)) throw notHere()
-    return encodeBlockResponse(total, compressed ?? (await read()))
+    if (this.#served.take(from, Math.min(length, total - offset) + BLOCK_REQUEST_COST_BYTES)) return total
+    offences.penalize(from, BYTE_LIMIT_EXCEEDED_PENALTY, 'more bytes of blocks than allowed')
+    throw slowDown()
   }
 }
 
 function notHere(): AskeeError {
   return new AskeeError('mesh/not-found', 'the block is not here')
+}
+
+function slowDown(): AskeeError {
+  return new AskeeError('mesh/rate-limited', 'slow down')
 }

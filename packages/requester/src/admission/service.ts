@@ -27,6 +27,8 @@ export class AdmissionService {
   readonly #applied = new Set<NodeId>()
   /** Expelled nodes, each with the time until which it may hold a valid ticket for shared data. */
   readonly #voided = new Map<NodeId, Timestamp>()
+  /** The campaigns for which tickets have been issued since the start. */
+  readonly #ticketed = new WeakSet<Campaign>()
   readonly #abort = new AbortController()
 
   constructor(ctx: RequesterContext, campaigns: CampaignRegistry) {
@@ -97,7 +99,7 @@ export class AdmissionService {
       if (losses.length > 0) loop.post(campaign, { type: 'lost', now, losses })
     }
     const holders = expelled.filter((node) => Object.hasOwn(state.nodes, node))
-    if (holders.length === 0 || sharedImageOf(signed.manifest) === undefined) return
+    if (holders.length === 0 || !(sharedImageOf(signed.manifest) || this.#ticketed.has(campaign))) return
     const until = Math.floor(now + IMAGE_TICKET_LIFETIME)
     for (const node of holders) this.#voided.set(node, until)
     for (const source of nodesOf(campaign)) this.#voidTickets(campaign, source, holders, until)
@@ -106,6 +108,7 @@ export class AdmissionService {
   /** Notifies a volunteer that begins to serve shared data of the tickets that are void. */
   addSource(campaign: Campaign, source: NodeId): void {
     const { admission, clock } = this.#ctx
+    this.#ticketed.add(campaign)
     for (const [node, until] of this.#voided) if (until <= clock.now()) this.#voided.delete(node)
     const nodes = [...this.#voided.keys()].filter((node) => !isAdmitted(admission, campaign, node))
     this.#voidTickets(campaign, source, nodes, Math.floor(clock.now() + IMAGE_TICKET_LIFETIME))

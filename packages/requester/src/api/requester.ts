@@ -1,4 +1,5 @@
-import type { CampaignId, Digest, NodeId, Startable, Timestamp } from '@askee/core'
+import type { TransferStatus } from '@askee/compute-protocol/transfers'
+import type { BlockProgress, CampaignId, Digest, NodeId, Startable, Timestamp } from '@askee/core'
 import type { Admission } from './admission.ts'
 import type {
   CampaignAnnotation,
@@ -117,4 +118,8 @@ export interface Requester extends Startable {
    * The block must be its module or shared data, or the input or checkpoint of one of the peer's leases. The check is cheap enough for every block request.
    */
   mayFetch(peer: NodeId, digest: Digest): boolean
+  /** Records that a piece of a block was sent to `peer`, or postponed. */
+  onServing(peer: NodeId, digest: Digest, progress: BlockProgress): void
+  /** The unfinished uploads and downloads of the running campaigns. */
+  transfers(): TransferStatus[]
 }

@@ -44,6 +44,15 @@ export function backUpSlowReplica(
   }
   const [slow, minSpeed = 0] = isStalled ? [late[0]] : chooseLongReplica(ctx, task, running)
   if (slow === undefined || countMissingReplicas(ctx.state, task) > 0 || !takeIdleSlot(minSpeed)) return
+  replace(ctx, task, slow)
+}
+
+/** Replaces a replica whose result arrives too slowly. Its upload continues, and counts if it ends first. */
+export function backUpSlowUpload(ctx: StepContext, task: OpenTask, lease: LeaseRecord): void {
+  if (!lease.isReplaced) replace(ctx, task, lease)
+}
+
+function replace(ctx: StepContext, task: OpenTask, slow: LeaseRecord): void {
   updateLease(ctx, slow, { isReplaced: true })
   if (task.replication.kind === 'single' || task.replication.kind === 'held') requireQuorum(ctx, task)
   requestReplicas(ctx, task, 0)

@@ -59,7 +59,8 @@ export function acceptResult(
     const node = ctx.state.nodes[id as NodeId]
     if (node && !isVolunteerLimitCode(code)) updateNode(ctx, node, { verified: 0, hasRefutedFailure: true })
   }
-  for (const { node, isReplaced } of leasesOf(ctx.state, task)) if (isReplaced) clearRecord(ctx, node)
+  for (const { node, stage, isReplaced } of leasesOf(ctx.state, task))
+    if (isReplaced && stage === 'live') clearRecord(ctx, node)
   const isOwn = task.reference === null && hasOwnVote(ctx.state, task, winners)
   if (task.review.isOwnDraw && task.reference === null && !isOwn)
     updateTaskPart(ctx, task, 'review', { isOwnDraw: false })

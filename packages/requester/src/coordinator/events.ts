@@ -44,15 +44,21 @@ export type CoordinatorEvent = { readonly now: Timestamp } & Readonly<
   /** A worker refused these leases. */
   | { type: 'refused'; node: NodeId; refusals: List<{ lease: LeaseId; code: string }> }
   /** `document` is the digest of the signed document that contains the commitments. */
-  | { type: 'committed'; node: NodeId; document: Digest; commits: List<{ lease: LeaseId; hash: Digest }> }
+  | {
+      type: 'committed'
+      node: NodeId
+      document: Digest
+      commits: List<{ lease: LeaseId; hash: Digest }>
+      roundTrip?: Milliseconds
+    }
   /** `document` is the digest of the signed receipts, whose signature, campaign, task, module and input have been checked. */
   | { type: 'revealed'; node: NodeId; document: Digest; reveals: readonly RevealedResult[] }
   /** The checker has finished with a revealed result. `remark` explains a missing verdict. */
   | { type: 'checked'; node: NodeId; lease: LeaseId; verdict: CheckerVerdict; remark: string }
-  /** The node is transferring large outputs, so its reveal timeouts restart. */
-  | { type: 'progressed'; node: NodeId }
-  /** A volunteer has received more of the shared data. */
-  | { type: 'downloaded' }
+  /** The node is transferring large outputs, so its reveal timeouts restart. Those of the `overdue` leases advance too slowly. */
+  | { type: 'progressed'; node: NodeId; overdue?: readonly LeaseId[] }
+  /** A transfer from or to a volunteer has advanced. */
+  | { type: 'downloaded'; node?: NodeId }
   /** These leases will yield no result, for example because they expired or their node is unreachable. */
   | { type: 'lost'; losses: List<{ lease: LeaseId; node: NodeId; reason: string }> }
   /** The node left or its consent ended. It gets no work until it offers again. */

@@ -143,6 +143,7 @@ export function isLagging(ctx: StepContext, node: NodeId): boolean {
   const leases = ctx.state.leases.ofNode(node)
   if (typicalTurnaround(ctx.state) === undefined && leases.some((lease) => wasJustStarved(ctx, lease)))
     return true
+  if (leases.some(({ stage, isReplaced }) => stage === 'asked' && isReplaced)) return true
   const live = leases.filter(({ stage }) => stage === 'live')
   const running = live.filter((lease) => !isRecallable(ctx, lease))
   return (running.length > 0 ? running : live).some((lease) => isLate(ctx, lease))

@@ -12,7 +12,7 @@ import {
   recordFailure,
 } from './failures.ts'
 import { recordLostWork } from './losses.ts'
-import { isReconnecting } from './outages.ts'
+import { isReconnecting, wasTransferring } from './outages.ts'
 import { backOffAfterFailure, backOffBusyNode, penalizeNode } from './pool.ts'
 import type { LeaseRecord, NodeRecord, SettlementRecord } from './state.ts'
 import type { TaskRecord } from './task.ts'
@@ -97,7 +97,11 @@ export function handleLostLease(
 ): void {
   const task = ctx.state.tasks[lease.task]
   const node = ctx.state.nodes[lease.node]
-  const isExcused = lease.progress !== undefined || node?.bufferLimit !== undefined || isReconnecting(ctx)
+  const isExcused =
+    lease.progress !== undefined ||
+    node?.bufferLimit !== undefined ||
+    isReconnecting(ctx) ||
+    wasTransferring(ctx, lease)
   const reported = isFailurePlausible(ctx, lease, cause) ? cause : 'implausible-failure'
   const reason = blame === 'away' && cause !== 'frozen' && isExcused ? 'interrupted' : reported
   const sparesNode = blame === 'failure' && isTaskAtFault(ctx, lease, reason)

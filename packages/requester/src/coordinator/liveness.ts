@@ -196,6 +196,12 @@ export function renewLease(state: LivenessState, id: LeaseId, by: Milliseconds, 
     lease.expires = Math.max(lease.expires, Math.min(lease.expires + by, now + MAX_RENEWAL))
 }
 
+/** Postpones a lease's expiry by the time that it has waited for its data. */
+export function extendLease(state: LivenessState, id: LeaseId, by: Milliseconds): void {
+  const lease = state.leases.get(id)
+  if (lease !== undefined) lease.expires += by
+}
+
 export function recordContact(state: LivenessState, node: NodeId, now: number): void {
   const { nodes } = state
   const contact = nodes.get(node)

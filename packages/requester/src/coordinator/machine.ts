@@ -1,6 +1,7 @@
 import { computeResultCommitment } from '@askee/compute-protocol/result'
 import { fromHex, type LeaseId } from '@askee/core'
 import { reviewBacklog } from './backlog.ts'
+import { backUpSlowUpload } from './backups.ts'
 import { hasConsentEnded, NOT_ADMITTED } from './blame.ts'
 import { recordCheckerVerdict } from './checks.ts'
 import type { StepContext } from './context.ts'
@@ -69,7 +70,7 @@ const HANDLERS: { [Type in CoordinatorEvent['type']]: (ctx: StepContext, event: 
   revealed,
   checked,
   progressed,
-  downloaded: restartStallTimeout,
+  downloaded,
   lost,
   departed,
   readmitted: readmitNode,
@@ -147,7 +148,7 @@ function committed(ctx: StepContext, event: EventOf<'committed'>): void {
     ctx.verification.arbiter.onCommitted?.(ctx)
     const took = ctx.now - startOf(lease)
     ctx.effects.push({ type: 'committed', task: lease.task, node: event.node, lease: id, took })
-    adjustLeaseWindow(ctx, node, took)
+    adjustLeaseWindow(ctx, node, took, event.roundTrip)
     restartStallTimeout(ctx)
     if (lease.isProbe) requestReveal(ctx, lease)
     else evaluateTask(ctx, lease.task)
@@ -165,7 +166,7 @@ function revealed(ctx: StepContext, event: EventOf<'revealed'>): void {
     if (hash !== lease.commitment.hash) handleBrokenCommitment(ctx, lease)
     else if (reveal.failure !== undefined) handleLostLease(ctx, lease, reveal.failure)
     else {
-      updateLease(ctx, lease, { stage: 'revealed', vote: reveal.vote })
+      updateLease(ctx, lease, { stage: 'revealed', vote: reveal.vote, isReplaced: undefined })
       const node = ctx.state.nodes[event.node]
       if (node?.refusals !== undefined) updateNode(ctx, node, { refusals: undefined })
       if (reveal.isResumed && ctx.state.tasks[lease.task]?.checkpoints.resumers.includes(lease.node))
@@ -175,6 +176,11 @@ function revealed(ctx: StepContext, event: EventOf<'revealed'>): void {
     }
   }
   for (const index of touched) evaluateTask(ctx, index)
+  // On a slow line, the node's other results wait behind these.
+  const half = ctx.state.config.policy.revealTimeout / 2
+  for (const lease of touched.size > 0 ? ctx.state.leases.ofNode(event.node) : [])
+    if (lease.stage === 'asked' && ctx.now - lease.askedAt > half)
+      updateLease(ctx, lease, { askedAt: ctx.now })
 }
 
 function checked(ctx: StepContext, event: EventOf<'checked'>): void {
@@ -210,6 +216,20 @@ function progressed(ctx: StepContext, event: EventOf<'progressed'>): void {
     if (lease.stage !== 'asked') continue
     updateLease(ctx, lease, { askedAt: ctx.now })
   }
+  for (const id of event.overdue ?? []) {
+    const lease = findLeaseHeldBy(ctx, id, event.node)
+    if (lease?.stage !== 'asked') continue
+    const task = ctx.state.tasks[lease.task]
+    if (task?.status === 'open') backUpSlowUpload(ctx, task, lease)
+    else cancelStraggler(ctx, lease)
+    evaluateTask(ctx, lease.task)
+  }
+}
+
+function downloaded(ctx: StepContext, event: EventOf<'downloaded'>): void {
+  restartStallTimeout(ctx)
+  const node = event.node && ctx.state.nodes[event.node]
+  if (node) updateNode(ctx, node, { transferredAt: ctx.now })
 }
 
 function lost(ctx: StepContext, event: EventOf<'lost'>): void {
@@ -224,6 +244,8 @@ function lost(ctx: StepContext, event: EventOf<'lost'>): void {
 /** Replaces the reason for a timeout that the node did not cause: the lease had no slot, or the requester was away. */
 function excuseLoss(ctx: StepContext, lease: LeaseRecord, reason: string): string {
   if (reason === 'withheld' && isReconnecting(ctx)) return 'interrupted'
+  // A requester that is starting serves no blocks yet.
+  if (reason === 'mesh/not-found' && isReconnecting(ctx)) return 'compute/queued'
   const isExpired = reason === 'expired' || reason === 'compute/expired'
   return isExpired && (lease.isWaiting || isReconnecting(ctx)) ? 'compute/queued' : reason
 }

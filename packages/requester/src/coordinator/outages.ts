@@ -2,7 +2,7 @@ import type { Milliseconds, Timestamp } from '@askee/core'
 import type { StepContext } from './context.ts'
 import type { LeaseRecord } from './state.ts'
 import type { OpenTask } from './task.ts'
-import { RECONNECT_TIME } from './timing.ts'
+import { RECONNECT_TIME, TRANSFER_GRACE } from './timing.ts'
 import { updateCampaign, updateLease, updateNode, updateTask, updateTaskPart } from './updates.ts'
 
 /** Keeps the time in which the requester slept or was shut down from counting against the campaign, its tasks or its nodes. */
@@ -67,4 +67,9 @@ export function moveFutureTimesBack(ctx: StepContext, span: Milliseconds): void 
 export function isReconnecting({ state, now }: StepContext, lease?: LeaseRecord): boolean {
   const reportedAt = lease?.progress?.at ?? Number.NEGATIVE_INFINITY
   return now < (state.reconnectUntil ?? 0) && now - reportedAt >= RECONNECT_TIME.min
+}
+
+/** Whether the lease's node has lately been transferring the campaign's data. */
+export function wasTransferring({ state, now }: StepContext, { node }: LeaseRecord): boolean {
+  return now - (state.nodes[node]?.transferredAt ?? Number.NEGATIVE_INFINITY) < TRANSFER_GRACE
 }

@@ -48,7 +48,7 @@ export function lacksVolunteers(ctx: StepContext, task: OpenTask): boolean {
     isEligibleForCampaign(state, node, now) &&
     isEligibleForTask(state, task, node.id) &&
     !isLagging(ctx, node.id)
-  if (asked.length > 0 || live.some(isTimely)) return false
+  if (asked.some(({ isReplaced }) => !isReplaced) || live.some(isTimely)) return false
   return task.replicas - task.wanted >= 2 * MAX_REPLACEMENTS || !someNodeMatches(ctx, isCandidate)
 }
 

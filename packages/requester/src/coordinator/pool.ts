@@ -22,6 +22,9 @@ const MAX_WINDOW = 256
 const MIN_CONSENT_LEFT: Milliseconds = 60_000
 /** A worker hands back a lease that has waited this long. A node whose slots become free more rarely gets no spare lease. */
 export const SPARE_LEASE_WAIT: Milliseconds = 30_000
+/** A lease waits for the previous assignment and commitment, and for its own messages. More leases hide that time. */
+const ROUND_TRIPS_PER_TASK = 4
+const MAX_ROUND_TRIP: Milliseconds = 2000
 /** A node may refuse this often between two results before its backoff grows. */
 const USUAL_REFUSALS = 4
 
@@ -185,13 +188,14 @@ function backoff({ backoffBase, backoffCap }: CoordinatorPolicy, times: number):
 }
 
 /** Clears a node's strikes when it commits to a result, and grows or shrinks its lease window depending on how fast it was. */
-export function adjustLeaseWindow(ctx: StepContext, node: NodeRecord, took: number): void {
+export function adjustLeaseWindow(ctx: StepContext, node: NodeRecord, took: number, roundTrip = 0): void {
+  const working = took - ROUND_TRIPS_PER_TASK * Math.min(MAX_ROUND_TRIP, roundTrip)
   const { policy } = ctx.state.config
   const defaultWindow = Math.min(node.queue, node.slots + policy.prefetch)
   let window = node.strikes > 0 ? Math.max(node.window, defaultWindow) : node.window
   if (took > SPARE_LEASE_WAIT * node.slots) window = Math.min(node.queue, node.slots)
-  else if (took <= policy.quickTurnaround) window = Math.min(node.queue, window + 1)
-  else if (took > policy.slowTurnaround) window = Math.max(defaultWindow, window - 1)
+  else if (working <= policy.quickTurnaround) window = Math.min(node.queue, window + 1)
+  else if (working > policy.slowTurnaround) window = Math.max(defaultWindow, window - 1)
   updateNode(ctx, node, { window, strikes: 0, cramped: undefined })
   limitBuffer(ctx, node, (node.bufferLimit ?? 0) + node.slots)
 }

@@ -322,6 +322,8 @@ export interface NodeRecord {
   /** Number of leases that the node has lost since its last commitment. */
   readonly strikes: number
   readonly backoffUntil: Timestamp
+  /** When a transfer from or to the node was last known to advance. */
+  readonly transferredAt?: Timestamp
   /** How often the node has handed leases back unasked since it last revealed a result. */
   readonly refusals?: number
   /** Set if the node's consent allows too little disk space for the last task that it tried. */

@@ -18,6 +18,8 @@ export const MAX_RESERVATION: Milliseconds = 3 * DAY
 export const RECALL_TIMEOUT: Milliseconds = 30 * SECOND
 /** The time that a returning node gets to report its progress and results, before surplus replicas are cancelled. */
 export const REPORT_TIME: Milliseconds = 10 * SECOND
+/** A node that is lost within this time of a transfer is not blamed, because its line was in use for the campaign. */
+export const TRANSFER_GRACE: Milliseconds = 10 * MINUTE
 /** The CPU time that a buffer holds for each slot: a night, with a margin for machines that are faster than most. */
 export const BUFFER_TIME: Milliseconds = 16 * HOUR
 /** Maximum interval between two checks of a campaign's timeouts. */

@@ -38,7 +38,7 @@ export function leasesByStage(state: CoordinatorState, task: TaskRecord): Leases
 
 /** The replicas whose nodes are reachable and have not revealed a result yet, without those that were replaced. */
 export function outstandingLeases({ live, committed, asked }: LeasesByStage): LeaseRecord[] {
-  return [...live.filter(({ isReplaced }) => !isReplaced), ...committed, ...asked]
+  return [...live, ...committed, ...asked].filter(({ isReplaced }) => !isReplaced)
 }
 
 /** The registered nodes that hold a replica of the task. */

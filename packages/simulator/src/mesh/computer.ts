@@ -26,6 +26,7 @@ import {
 } from '@askee/core'
 import { MINUTE } from '@askee/core/units'
 import { createIdentity, type Identity } from '@askee/keys'
+import type { BlockServerInit } from '@askee/network'
 import type { Database } from '@askee/store'
 import type { SeededRandom } from '../random.ts'
 import { SimulatedDisk } from './disk.ts'
@@ -53,7 +54,7 @@ export interface AgentParts {
   readonly exchange: RevocationExchange
 }
 
-export interface Service extends Startable {
+export interface Service extends Startable, Pick<BlockServerInit, 'paceServing' | 'onServing'> {
   mayFetch(peer: NodeId, digest: Digest): boolean
 }
 
@@ -246,8 +247,13 @@ export abstract class Computer<S extends Service> {
     const ports = { clock: process, timers: process, random, logger }
     const blocks = disk.openBlocks('blocks')
     const topics = new Map([...createCampaignTopicRules(process), ...createConsentTopicRules(process)])
-    const mayFetch = (peer: NodeId, digest: Digest): boolean => service.mayFetch(peer, digest)
-    const mesh = this.#network.createMesh(identity.id, process, link, { topics, blocks, mayFetch })
+    const mesh = this.#network.createMesh(identity.id, process, link, {
+      topics,
+      blocks,
+      mayFetch: (peer, digest) => service.mayFetch(peer, digest),
+      paceServing: async (...piece) => service.paceServing?.(...piece),
+      onServing: (...piece) => service.onServing?.(...piece),
+    })
     const { openDatabase } = disk
     const database = openDatabase('consents', CONSENT_MIGRATIONS)
     const consents = createConsentRegistry(
@@ -275,7 +281,7 @@ export abstract class Computer<S extends Service> {
       revocations,
       exchange,
     }
-    const service = this.createService(parts, sandbox)
+    const service: S = this.createService(parts, sandbox)
     const agent: Agent<S> = { process, sandbox, consents, service, state: 'starting' }
     this.agent = agent
     startAll([exchange, service]).then(

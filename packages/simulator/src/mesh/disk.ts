@@ -59,6 +59,7 @@ export class SimulatedDisk {
       ...blocks,
       put: (bytes, digest) => write(() => blocks.put(bytes, digest)),
       receive: (digest, length, pieces) => write(() => blocks.receive(digest, length, pieces)),
+      resume: (block) => write(() => blocks.resume(block)),
       remove: (digest) => write(() => blocks.remove(digest), false),
       removeAllBut: (kept) => write(() => blocks.removeAllBut(kept), false),
       pin(digest) {

@@ -1,6 +1,15 @@
-import { getOrInsert, type Mesh, type Milliseconds, type NodeId } from '@askee/core'
+import {
+  type BlockStore,
+  getOrInsert,
+  type Mesh,
+  type Milliseconds,
+  type NodeId,
+  silentLogger,
+} from '@askee/core'
 import { MemoryMeshNode, type MemoryMeshNodeInit } from '@askee/core/testing'
 import { SECOND } from '@askee/core/units'
+import { BlockFetcher, BlockServer, type BlockServerInit } from '@askee/network'
+import type { SimulatedLine } from './line.ts'
 import type { SimulatedProcess } from './process.ts'
 import type { World } from './world.ts'
 
@@ -14,7 +23,11 @@ export interface Link {
   readonly latency: Milliseconds
   /** The number of reasons for which no packet passes, such as sleep and partitions. */
   outages: number
+  /** Either all machines have a line or none. Without lines, messages have no size and blocks arrive at once. */
+  line?: SimulatedLine
 }
+
+type TransferInit = BlockServerInit & { readonly blocks: BlockStore }
 
 interface Endpoint {
   readonly node: MemoryMeshNode
@@ -64,7 +77,12 @@ export class SimulatedNetwork {
   }
 
   /** Creates the mesh of a process. It gets connections between `attach` and `detach`. */
-  createMesh(id: NodeId, process: SimulatedProcess, link: Link, init: MemoryMeshNodeInit): Mesh {
+  createMesh(
+    id: NodeId,
+    process: SimulatedProcess,
+    link: Link,
+    init: MemoryMeshNodeInit & TransferInit,
+  ): Mesh {
     const peers = new Map<NodeId, Connection>()
     const peerOf = ({ ends }: Connection): MemoryMeshNode => ends[ends[0].link === link ? 1 : 0].node
     const node: MemoryMeshNode = new MemoryMeshNode(id, init, {
@@ -72,7 +90,7 @@ export class SimulatedNetwork {
       timers: process,
       reachable: () => [...peers.values()].map(peerOf),
       find: (_, to) => (peers.has(to) ? peerOf(peers.get(to) as Connection) : undefined),
-      send: (from, to, _, arrive) => this.#send(peers.get(from === id ? to : from), to, arrive),
+      send: (from, to, _, arrive, bytes) => this.#send(peers.get(from === id ? to : from), to, arrive, bytes),
       changed() {},
     })
     node.started = true
@@ -91,6 +109,19 @@ export class SimulatedNetwork {
     node.publish = (topic, body) => {
       if (this.#stars.get(link)?.requester?.node === node) this.onMessage?.(undefined, topic, body)
       return publish(topic, body)
+    }
+    if (link.line !== undefined) {
+      const offences = {
+        penalize: (_: NodeId, __: number, reason: string) =>
+          this.#world.violated(`a peer was penalized for ${reason}`),
+      }
+      const parts = { blocks: init.blocks, clock: process, timers: process, logger: silentLogger, offences }
+      const fetcher = new BlockFetcher({ ...parts, request, isConnected: (peer) => peers.has(peer) })
+      new BlockServer(parts, init).open(node)
+      // Compression runs on other threads, outside of virtual time.
+      node.getBlock = (digest, options) => fetcher.get(digest, { ...options, compressed: false })
+      node.downloadBlock = (digest, options) => fetcher.download(digest, { ...options, compressed: false })
+      return node
     }
     const getBlock = node.getBlock.bind(node)
     node.getBlock = async (digest, options) => {
@@ -198,15 +229,21 @@ export class SimulatedNetwork {
     this.#dial(star, wasFull ? star.waiting : [volunteer])
   }
 
-  #send(connection: Connection | undefined, to: NodeId, arrive: () => void): void {
+  #send(connection: Connection | undefined, to: NodeId, arrive: () => void, bytes = 0): void {
     if (!connection?.isOpen) return
     const [requester, volunteer] = connection.ends
-    const latency = requester.link.latency + volunteer.link.latency
-    this.#world.time.after(latency + this.#world.random.below(latency), () => {
+    const [sender, receiver] = requester.node.self === to ? [volunteer, requester] : [requester, volunteer]
+    const { time, random } = this.#world
+    const deliver = (): void => {
       if (!connection.isOpen) return
-      if (isCut(connection)) connection.delayed.push(() => this.#send(connection, to, arrive))
-      else (requester.node.self === to ? requester : volunteer).process.deliver(arrive)
-    })
+      if (isCut(connection)) connection.delayed.push(() => this.#send(connection, to, arrive, bytes))
+      else receiver.process.deliver(arrive)
+    }
+    const cross = ({ link }: Endpoint, direction: 'up' | 'down'): Milliseconds =>
+      link.line?.transmit(direction, bytes, this.#world.elapsed) ?? 0
+    const latency = requester.link.latency + volunteer.link.latency
+    if (sender.link.line === undefined) time.after(latency + random.below(latency), deliver)
+    else time.after(cross(sender, 'up'), () => time.after(cross(receiver, 'down'), deliver))
   }
 }
 

@@ -21,15 +21,28 @@ export interface SimulatedTask {
   readonly memoryBytes: number
   /** Whether the engine crashes at the task's end, on every machine. */
   readonly crashes: boolean
+  /** Default: a few bytes. */
+  readonly inputBytes?: number
+  readonly outputBytes?: number
 }
 
-export function encodeTask({ id, cpuTime, memoryBytes, crashes }: SimulatedTask): Uint8Array {
-  return new Uint8Array(Float64Array.of(id, cpuTime, memoryBytes, Number(crashes)).buffer)
+export function encodeTask({
+  id,
+  cpuTime,
+  memoryBytes,
+  crashes,
+  inputBytes,
+  outputBytes,
+}: SimulatedTask): Uint8Array {
+  const fields = [id, cpuTime, memoryBytes, Number(crashes), ...(outputBytes ? [outputBytes] : [])]
+  return padded(Float64Array.from(fields).buffer, inputBytes)
 }
 
 export function decodeTask(input: Uint8Array): SimulatedTask {
-  const [id = 0, cpuTime = 0, memoryBytes = 0, crashes] = new Float64Array(Uint8Array.from(input).buffer)
-  return { id, cpuTime, memoryBytes, crashes: crashes === 1 }
+  const [id = 0, cpuTime = 0, memoryBytes = 0, crashes, outputBytes] = new Float64Array(
+    Uint8Array.from(input.subarray(0, 40)).buffer,
+  )
+  return { id, cpuTime, memoryBytes, crashes: crashes === 1, ...(outputBytes && { outputBytes }) }
 }
 
 export function fuelOf({ cpuTime }: SimulatedTask): number {
@@ -38,6 +51,12 @@ export function fuelOf({ cpuTime }: SimulatedTask): number {
 
 /** @param lie 0 for the right result. Nodes that use the same other number agree on a wrong one. */
 export function resultOf(task: SimulatedTask, lie = 0): TaskResult {
-  const output = new Uint8Array(Uint32Array.of(task.id, lie).buffer)
+  const output = padded(Uint32Array.of(task.id, lie).buffer, task.outputBytes)
   return { output, trap: null, fuel: BigInt(fuelOf(task)) as Fuel }
+}
+
+function padded(head: ArrayBuffer, length = 0): Uint8Array {
+  const bytes = new Uint8Array(Math.max(length, head.byteLength))
+  bytes.set(new Uint8Array(head))
+  return bytes
 }

@@ -161,6 +161,7 @@ export class SimulatedRequester extends Computer<Requester> {
         routes: createTrustBasedRouter(this.#trust),
         verifyToken: createTokenVerifier({ clock, revocations, statuses: exchange }),
         checkExecutor,
+        ...(this.link.line && { results: this.disk.openBlocks('results') }),
       },
       {
         journal: DEFAULTS.journal,
@@ -193,6 +194,7 @@ export class SimulatedRequester extends Computer<Requester> {
   #send(agent: Agent<Requester>, job: Job): void {
     const { service, process } = agent
     const { tasks, timeLimit, submittedAt: _, ...verification } = job
+    const outputBytes = tasks.reduce((max, task) => Math.max(max, task.outputBytes ?? 0), 1024)
     const request = {
       ...verification,
       idempotencyKey: `job-${this.jobs.indexOf(job)}`,
@@ -200,7 +202,7 @@ export class SimulatedRequester extends Computer<Requester> {
       kind: 'scientific-compute',
       module: MODULE,
       inputs: tasks.map(encodeTask),
-      resources: { fuel: (2n ** 62n) as Fuel, memoryBytes: 2 * GIB, outputBytes: 1024, wallTime: timeLimit },
+      resources: { fuel: (2n ** 62n) as Fuel, memoryBytes: 2 * GIB, outputBytes, wallTime: timeLimit },
       limits: 'ceilings',
       deadline: 7 * DAY,
       deadlineFrom: 'progress',

@@ -2,6 +2,7 @@ import type { createWorker } from '@askee/compute'
 import { errorText, type Milliseconds } from '@askee/core'
 import { type AdmissionPlan, MEMBERS_SECRET, SimulatedAdmission } from './admission.ts'
 import type { Computer, Service } from './computer.ts'
+import { type LineInit, SimulatedLine } from './line.ts'
 import { ProjectChecks } from './project-checks.ts'
 import { type Job, type JobInit, SimulatedRequester } from './requester.ts'
 import { SimulatedVolunteer, type VolunteerInit } from './volunteer.ts'
@@ -35,6 +36,8 @@ export interface Scenario extends Pick<WorldInit, 'seed' | 'tick'> {
   readonly secondProject?: JobInit & { readonly at: Milliseconds }
   readonly volunteers: readonly (VolunteerInit & { readonly joinsAt: Milliseconds })[]
   readonly faults: readonly Fault[]
+  /** The machines' internet lines. Default: unlimited ones. */
+  readonly lines?: { readonly requester: LineInit; readonly volunteers: readonly LineInit[] }
   /** The time by which every job must have ended. */
   readonly deadline: Milliseconds
   /** The most CPU time that the volunteers may use, as a multiple of one computation of each task. Default: unlimited. */
@@ -71,6 +74,11 @@ export async function runScenario(
     (init, index) =>
       new SimulatedVolunteer(requester, `v${index}`, { ...init, secrets }, options.createReleasedWorker),
   )
+  if (scenario.lines) {
+    const lines = [scenario.lines.requester, ...scenario.lines.volunteers]
+    for (const [index, { link }] of [requester, ...volunteers].entries())
+      link.line = new SimulatedLine(lines[index] as LineInit)
+  }
   const admission = plan && new SimulatedAdmission(requester, volunteers, plan)
   const machines = [...volunteers, ...(admission?.outsiders.keys() ?? [])]
   const checks = new ProjectChecks(

@@ -79,7 +79,8 @@ export class BlockFiles {
     if (!existsSync(this.#folder(name))) mkdirSync(this.#folder(name), { recursive: true, mode: 0o700 })
     const file = openSync(temporary, 'wx', 0o600)
     try {
-      for await (const buffers of contents) await writeAll(file, buffers)
+      let position = 0
+      for await (const buffers of contents) position = await writeAll(file, buffers, position)
       await fsyncAsync(file)
     } catch (error) {
       closeSync(file)
@@ -107,15 +108,19 @@ export class BlockFiles {
   }
 }
 
-/** Writes all buffers, continuing after a partial write, so that a full disk throws instead of truncating the file. */
-async function writeAll(file: number, buffers: Uint8Array[]): Promise<void> {
+/**
+ * Writes all buffers, continuing after a partial write, so that a full disk throws instead of truncating the file.
+ * @returns the position after the last byte
+ */
+export async function writeAll(file: number, buffers: Uint8Array[], position: number): Promise<number> {
   const length = buffers.reduce((sum, buffer) => sum + buffer.byteLength, 0)
-  if (length === 0) return
+  if (length === 0) return position
   const written =
     length <= SYNCHRONOUS_WRITE_BYTES
-      ? writevSync(file, buffers)
-      : (await writevAsync(file, buffers)).bytesWritten
-  if (written < length) await writeAll(file, [Buffer.concat(buffers).subarray(written)])
+      ? writevSync(file, buffers, position)
+      : (await writevAsync(file, buffers, position)).bytesWritten
+  if (written === length) return position + length
+  return writeAll(file, [Buffer.concat(buffers).subarray(written)], position + written)
 }
 
 /** Removes a folder if it is empty. It is synchronous, so that it cannot race with the `mkdir` of a later write. */

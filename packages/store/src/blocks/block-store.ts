@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
+import { mkdirSync } from 'node:fs'
 import { mkdir, open, readdir, readFile, stat, unlink, utimes } from 'node:fs/promises'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import {
   AskeeError,
   type BlockStore,
@@ -9,6 +10,7 @@ import {
   digestOf,
   errorCode,
   errorText,
+  type IncomingBlock,
   isDigest,
   type Random,
   renameWithRetrySync,
@@ -20,6 +22,7 @@ import { BlockFiles, removeIfEmpty } from './block-files.ts'
 import { BlockIndex, type IndexEntry } from './block-index.ts'
 import { plaintextBlockFormat } from './format.ts'
 import { checkBlockStoreKey } from './key-check.ts'
+import { completePartialFile, PARTIAL_FILE_SUFFIX } from './partial-file.ts'
 import { type ByteChunkStream, verifyStream } from './pieces.ts'
 import { createEncryptedBlockFormat } from './sealed-format.ts'
 
@@ -46,7 +49,7 @@ export interface ReservableBlockStore extends BlockStore {
 
 /**
  * Opens a store with one file for each block. A file gets its final name only when it is complete and synced, so a
- * crash leaves at most temporary files, which the next start removes.
+ * crash leaves at most temporary files, which the next start removes, and partial files, which `resume` continues.
  * @throws AskeeError `store/wrong-key` if the blocks were encrypted with another key, or are encrypted and no key is
  *   given
  */
@@ -71,6 +74,8 @@ export async function createBlockStore(
   const exclusive = new SerialQueue()
   let reservedBytes = 0
   const blockOf = (digest: Digest): Block => ({ digest, name: format.nameOf(digest) })
+  const partialNameOf = (partial: Digest): string => `${format.nameOf(partial)}${PARTIAL_FILE_SUFFIX}`
+  const isOwnFile = (name: string): boolean => format.owns(name.replace(PARTIAL_FILE_SUFFIX, ''))
 
   /** Indexes the block files on disk, oldest first, and deletes temporary files. */
   async function scan(): Promise<void> {
@@ -79,8 +84,8 @@ export async function createBlockStore(
       const path = join(directory, folder)
       if (!(await stat(path)).isDirectory()) continue
       const names = await readdir(path)
-      await Promise.all(names.filter(format.owns).map((name) => indexFile(name, join(path, name), lastUse)))
-      for (const name of names.filter((name) => !format.owns(name))) {
+      await Promise.all(names.filter(isOwnFile).map((name) => indexFile(name, join(path, name), lastUse)))
+      for (const name of names.filter((name) => !isOwnFile(name))) {
         if (isDigest(name)) await encryptPlaintext(blockOf(name), join(path, name), lastUse)
         await unlink(join(path, name))
       }
@@ -95,7 +100,7 @@ export async function createBlockStore(
     const length = format.contentBytes(size)
     if (length === undefined) {
       await settled(unlink(path))
-      reportDamaged(name, new Error(`invalid block size: ${size} bytes`))
+      if (format.owns(name)) reportDamaged(name, new Error(`invalid block size: ${size} bytes`))
       return
     }
     files.reserve(name, length)
@@ -193,6 +198,53 @@ export async function createBlockStore(
       durable.resolve(true)
       if (!isIndexed) files.release(name, length)
     }
+  }
+
+  async function resume(incoming: IncomingBlock): Promise<void> {
+    const { digest, length } = incoming
+    const partial = partialNameOf(incoming.partial)
+    const unpin = await exclusive.run(() => openPartial(partial, length))
+    if (unpin === undefined)
+      return store(blockOf(digest), length, verifyStream(digest, length, incoming.read(0)))
+    try {
+      await completePartialFile(files.path(partial), format, incoming)
+      const { synced } = await exclusive.run(async () => ({
+        synced: promote(partial, format.nameOf(digest), length),
+      }))
+      await synced
+    } catch (error) {
+      if (errorCode(error) === 'blocks/other-bytes') await exclusive.run(() => deleteBlock(partial))
+      throw error
+    } finally {
+      unpin()
+    }
+  }
+
+  /** Reserves and pins a partial file. Returns undefined if another download is writing it. */
+  async function openPartial(name: string, length: number): Promise<(() => void) | undefined> {
+    const entry = index.get(name)
+    if (entry !== undefined && entry.pins > 0) return undefined
+    if (entry?.length !== length) {
+      await deleteBlock(name)
+      await evictFor(name, length)
+      files.reserve(name, length)
+      index.add(name, { length, pins: 0 })
+    }
+    return index.pin(name)
+  }
+
+  /** Turns a complete partial file into a block, synchronously. Resolves when that is durable. */
+  function promote(partial: string, name: string, length: number): Promise<void> {
+    mkdirSync(dirname(files.path(name)), { recursive: true, mode: 0o700 })
+    renameWithRetrySync(files.path(partial), files.path(name))
+    const synced = files.syncFolder(name)
+    if (index.get(name) === undefined) {
+      files.reserve(name, length)
+      index.add(name, { length, pins: 0, verified: settled(synced).then(() => true) })
+    }
+    index.delete(partial)
+    files.release(partial, length)
+    return synced
   }
 
   /** Evicts the least recently used blocks until the new block fits. Evicts nothing if the new block clearly cannot fit. */
@@ -300,9 +352,12 @@ export async function createBlockStore(
       if (await isIntact(block)) for await (const _ of pieces);
       else await store(block, length, verifyStream(digest, length, pieces))
     },
+    resume,
+    partialSizeOf: (partial) => index.get(partialNameOf(partial))?.length,
     remove: (digest) =>
       afterPuts(async () => {
-        const name = format.nameOf(digest)
+        const complete = format.nameOf(digest)
+        const name = index.get(complete) ? complete : partialNameOf(digest)
         const entry = index.get(name)
         if (entry === undefined) return 'absent'
         if (entry.pins > 0) return 'pinned'
@@ -312,7 +367,7 @@ export async function createBlockStore(
     removeAllBut: (kept) =>
       afterPuts(async () => {
         const names = new Set([...kept()].map((digest) => format.nameOf(digest)))
-        const rest = [...index.unpinned()].filter((name) => !names.has(name))
+        const rest = [...index.unpinned()].filter((name) => !names.has(name.replace(PARTIAL_FILE_SUFFIX, '')))
         const failures: unknown[] = []
         for (const name of rest) {
           // It may have been pinned while others were deleted.

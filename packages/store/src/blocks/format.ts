@@ -11,8 +11,16 @@ export interface BlockFormat {
   contentBytes(fileBytes: number): number | undefined
   /** The file size for a block of the given length. */
   fileBytes(contentBytes: number): number
-  /** Encodes a block of `length` bytes as file contents. Each yielded array of buffers is meant for one write. */
-  encode(digest: Digest, length: number, pieces: ByteChunkStream): AsyncIterable<Uint8Array[]>
+  /**
+   * Encodes a block of `length` bytes as file contents. Each yielded array of buffers is meant for one write.
+   * @param after a file to continue, and the number of bytes that `read` has yielded from it
+   */
+  encode(
+    digest: Digest,
+    length: number,
+    pieces: ByteChunkStream,
+    after?: { readonly file: FileHandle; readonly offset: number },
+  ): AsyncIterable<Uint8Array[]>
   /**
    * Yields up to `length` bytes of the block from `offset` on.
    * @throws Error if a chunk fails authentication

@@ -1,20 +1,27 @@
-import { createHash } from 'node:crypto'
+import { createHash, type Hash } from 'node:crypto'
 import { AskeeError, type Digest } from '@askee/core'
 
 /** A byte stream, in chunks of any size. */
 export type ByteChunkStream = Iterable<Uint8Array> | AsyncIterable<Uint8Array>
 
+export interface HashedPrefix {
+  readonly hash: Hash
+  readonly offset: number
+}
+
 /**
  * Passes a stream through while verifying its length and digest.
+ * @param prefix the hash and the length of the part that precedes the stream
  * @throws AskeeError `blocks/other-bytes` at the end, or as soon as it is too long
  */
 export async function* verifyStream(
   digest: Digest,
   length: number,
   pieces: ByteChunkStream,
+  prefix: HashedPrefix = { hash: createHash('sha256'), offset: 0 },
 ): AsyncGenerator<Uint8Array> {
-  const hash = createHash('sha256')
-  let received = 0
+  const { hash } = prefix
+  let received = prefix.offset
   const mismatch = (what: string): AskeeError =>
     new AskeeError('blocks/other-bytes', `expected block ${digest} of ${length} bytes, received ${what}`)
   for await (const piece of pieces) {

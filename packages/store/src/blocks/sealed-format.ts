@@ -35,17 +35,23 @@ export function createEncryptedBlockFormat(storeKey: Uint8Array, random: Random)
     contentBytes: contentBytesOf,
     fileBytes: (bytes) => HEADER_BYTES + bytes + Math.max(1, Math.ceil(bytes / CHUNK_BYTES)) * TAG_BYTES,
 
-    async *encode(digest, length, pieces) {
-      const salt = random.bytes(SALT_BYTES)
+    async *encode(digest, length, pieces, after) {
+      const salt = after ? (await readHeader(after.file)).salt : random.bytes(SALT_BYTES)
       const key = fileKey(digest, salt)
       const context = contextOf(digest, length)
-      let pending: Uint8Array[] = [concat(MAGIC, salt)]
-      let i = 0
-      for await (const chunk of splitStream(pieces, CHUNK_BYTES)) {
-        pending.push(...aeadEncryptDetached(key, nonceOf(i++), context, chunk))
-        if (i % CHUNKS_AT_ONCE > 0) continue
+      let pending: Uint8Array[] = after ? [] : [concat(MAGIC, salt)]
+      let i = (after?.offset ?? 0) / CHUNK_BYTES
+      try {
+        for await (const chunk of splitStream(pieces, CHUNK_BYTES)) {
+          pending.push(...aeadEncryptDetached(key, nonceOf(i++), context, chunk))
+          if (i % CHUNKS_AT_ONCE > 0) continue
+          yield pending
+          pending = []
+        }
+      } catch (error) {
+        // A partial file keeps the chunks that have arrived.
         yield pending
-        pending = []
+        throw error
       }
       yield pending
     },
@@ -55,11 +61,13 @@ export function createEncryptedBlockFormat(storeKey: Uint8Array, random: Random)
       const key = fileKey(digest, salt)
       const context = contextOf(digest, size)
       const end = Math.min(size, offset + length)
+      let buffer: Buffer | undefined
       for (let at = offset; at < end || (size === 0 && at === 0); ) {
         const first = Math.floor(at / CHUNK_BYTES)
         const count = Math.min(CHUNKS_AT_ONCE, Math.floor(Math.max(end - 1, 0) / CHUNK_BYTES) - first + 1)
         const position = HEADER_BYTES + first * SEALED_CHUNK_BYTES
-        const sealed = await readFully(file, Buffer.allocUnsafeSlow(count * SEALED_CHUNK_BYTES), position)
+        buffer ??= Buffer.allocUnsafeSlow(count * SEALED_CHUNK_BYTES)
+        const sealed = await readFully(file, buffer.subarray(0, count * SEALED_CHUNK_BYTES), position)
         for (let i = 0; i < count; i++) {
           const chunk = sealed.subarray(i * SEALED_CHUNK_BYTES, (i + 1) * SEALED_CHUNK_BYTES)
           const plain = aeadDecrypt(key, nonceOf(first + i), context, chunk)

@@ -16,14 +16,15 @@ import type { AgentStores } from '../../runtime/stores.ts'
 import type { KnownPeers } from './known-peers.ts'
 
 /** Decides which peers may fetch a block from this node, and how fast. Until `delegateTo` is called, it refuses all peers. */
-export interface BlockServingPolicy extends Required<Pick<Libp2pMeshInit, 'mayFetch' | 'paceServing'>> {
+export interface BlockServingPolicy
+  extends Required<Pick<Libp2pMeshInit, 'mayFetch' | 'paceServing' | 'onServing'>> {
   /** Hands the decisions to the requester and the worker. They need the mesh, and so are created after it and its policy. */
   delegateTo(owners: BlockOwners): void
 }
 
 interface BlockOwners {
-  readonly requester: Pick<Requester, 'mayFetch'>
-  readonly worker: Pick<Worker, 'mayFetch' | 'paceServing'>
+  readonly requester: Pick<Requester, 'mayFetch' | 'onServing'>
+  readonly worker: Pick<Worker, 'mayFetch' | 'paceServing' | 'onServing'>
 }
 
 export function createBlockServingPolicy(): BlockServingPolicy {
@@ -37,6 +38,10 @@ export function createBlockServingPolicy(): BlockServingPolicy {
       (owners.requester.mayFetch(peer, digest) || owners.worker.mayFetch(peer, digest)),
     paceServing: async (peer, digest, bytes, signal) =>
       owners?.worker.paceServing(peer, digest, bytes, signal),
+    onServing(peer, digest, progress) {
+      owners?.requester.onServing(peer, digest, progress)
+      owners?.worker.onServing(peer, digest, progress)
+    },
   }
 }
 
@@ -87,6 +92,7 @@ export function createAgentMesh(
       ]),
       mayFetch: blockAccess.mayFetch,
       paceServing: blockAccess.paceServing,
+      onServing: blockAccess.onServing,
       chooseRelays: (known, count, taken) => routes.relays(known, count, taken),
     },
   )

@@ -34,7 +34,7 @@ function evaluateVotes(ctx: StepContext, task: OpenTask): void {
   const [leading = [], second = []] = groupVotes(stages.revealed)
   if (leading.length > config.f) {
     // Two groups of f+1 need 2f+2 votes; with fewer, no unrevealed vote can contradict the leading group.
-    const hidden = stages.committed.length + stages.asked.length
+    const hidden = stages.committed.length + stages.asked.filter(({ isReplaced }) => !isReplaced).length
     if (hidden > 0 && hidden + stages.revealed.length > 2 * config.f + 1) {
       for (const lease of stages.committed) requestReveal(ctx, lease)
       return

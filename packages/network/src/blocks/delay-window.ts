@@ -1,0 +1,135 @@
+import type { Milliseconds } from '@askee/core'
+import { KIB, MIB, MINUTE } from '@askee/core/units'
+import { BLOCK_CHUNK_BYTES } from '../defaults.ts'
+
+export interface WindowProfile {
+  /** The queueing delay that a transfer may add. */
+  readonly target: Milliseconds
+  readonly minPiece: number
+  readonly minWindow: number
+  readonly initialWindow: number
+}
+
+/** The target is well below what LEDBAT (RFC 6817) allows, because it applies to the least delayed piece. */
+export const PIECE_WINDOW: WindowProfile = {
+  target: 40,
+  minPiece: 2 * KIB,
+  minWindow: 4 * KIB,
+  initialWindow: 32 * KIB,
+}
+/** Whole chunks cannot keep a home's queue short. On a slow line they travel one at a time. */
+export const CHUNK_WINDOW: WindowProfile = { target: 1000, minPiece: MIB, minWindow: MIB, initialWindow: MIB }
+
+const MAX_WINDOW_BYTES = 8 * MIB
+/** How long one piece should occupy the line. */
+const PIECE_TIME: Milliseconds = 20
+/** A lost packet delays the pieces behind it, but only a queue delays all pieces for this long. */
+const FILTER_PERIOD: Milliseconds = 500
+/** Delays that are not in the data's direction, such as the provider's throttling, count this many times less. */
+const OTHER_DELAY_DIVISOR = 8
+/** The delay of an empty line is the minimum of the last one or two such periods, so that it follows a change of route. */
+const BASE_PERIOD: Milliseconds = MINUTE
+/** Pieces that shrink more than this do not grow the window, because the next ones may not shrink at all. */
+const MAX_COMPRESSION_RATIO = 8
+
+export interface DelaySample {
+  readonly requestedAt: Milliseconds
+  readonly receivedAt: Milliseconds
+  /** The time of sending by the provider's clock. Only differences between samples matter. */
+  readonly sentAt: Milliseconds
+  /** How much of the delay this process caused by being busy. */
+  readonly localDelay: Milliseconds
+  readonly bytes: number
+  readonly wireBytes: number
+  /** Whether the window was in use when the piece was requested. Otherwise it must not grow. */
+  readonly wasFull: boolean
+}
+
+/**
+ * Decides how many bytes may be requested from one peer at once. As in receiver-side LEDBAT (RFC 9840), the window shrinks when
+ * pieces wait in a queue. So a transfer fills an idle line, yields to other traffic, and does not delay heartbeats.
+ */
+export class DelayWindow {
+  readonly #profile: WindowProfile
+  readonly #baseOneWay = new RollingMinimum()
+  readonly #baseRoundTrip = new RollingMinimum()
+  #bytes: number
+  #roundTrip: Milliseconds = 0
+  /** The minimum delays of the pieces that were requested since the last adjustment. */
+  #period = createPeriod(Number.NEGATIVE_INFINITY)
+
+  constructor(profile: WindowProfile) {
+    this.#profile = profile
+    this.#bytes = profile.initialWindow
+  }
+
+  get bytes(): number {
+    return this.#bytes
+  }
+
+  /** The size of the next piece, a power of two. */
+  get pieceBytes(): number {
+    const count = Math.min(32, Math.max(4, this.#roundTrip / PIECE_TIME))
+    const bytes = 2 ** Math.round(Math.log2(this.#bytes / count))
+    return Math.min(BLOCK_CHUNK_BYTES, Math.max(this.#profile.minPiece, bytes))
+  }
+
+  record({ requestedAt, receivedAt: now, sentAt, localDelay, bytes, wireBytes, wasFull }: DelaySample): void {
+    const { target } = this.#profile
+    const roundTrip = now - requestedAt
+    const total = this.#baseRoundTrip.excessOf(roundTrip, now)
+    // The round trip bounds the one-way delay, which makes a drift or a jump of the provider's clock harmless.
+    const queued = Math.min(total, this.#baseOneWay.excessOf(now - sentAt, now))
+    const delay = Math.max(queued, total / OTHER_DELAY_DIVISOR)
+    const mayGrow = wasFull && wireBytes * MAX_COMPRESSION_RATIO >= bytes
+    this.#roundTrip ||= roundTrip - total
+    // Without a queue, the window doubles in each round trip.
+    if (mayGrow && delay < target / 2) this.#resize(this.#bytes + wireBytes)
+
+    const period = this.#period
+    if (requestedAt < period.start) return
+    period.end ??= now + FILTER_PERIOD
+    period.delay = Math.min(period.delay, delay)
+    period.localDelay = Math.min(period.localDelay, localDelay)
+    period.roundTrip = Math.min(period.roundTrip, roundTrip)
+    period.mayGrow ||= mayGrow
+    if (now < period.end) return
+    const queueing = Math.max(0, period.delay - period.localDelay)
+    const factor = 1 + (target - queueing) / Math.max(target, period.roundTrip)
+    if (factor < 1 || period.mayGrow) this.#resize(this.#bytes * Math.max(1 / 4, factor))
+    this.#roundTrip = period.roundTrip
+    this.#period = createPeriod(now)
+  }
+
+  #resize(bytes: number): void {
+    this.#bytes = Math.min(MAX_WINDOW_BYTES, Math.max(this.#profile.minWindow, bytes))
+  }
+}
+
+interface Period {
+  readonly start: Milliseconds
+  end?: Milliseconds
+  delay: Milliseconds
+  localDelay: Milliseconds
+  roundTrip: Milliseconds
+  mayGrow: boolean
+}
+
+function createPeriod(start: Milliseconds): Period {
+  const unknown = Number.POSITIVE_INFINITY
+  return { start, delay: unknown, localDelay: unknown, roundTrip: unknown, mayGrow: false }
+}
+
+class RollingMinimum {
+  #current = Number.POSITIVE_INFINITY
+  #previous = Number.POSITIVE_INFINITY
+  #until = Number.NEGATIVE_INFINITY
+
+  /** Records a value, and returns by how much it exceeds the recent minimum. */
+  excessOf(value: number, now: Milliseconds): number {
+    if (now >= this.#until)
+      [this.#previous, this.#current, this.#until] = [this.#current, value, now + BASE_PERIOD]
+    this.#current = Math.min(this.#current, value)
+    return value - Math.min(this.#previous, this.#current)
+  }
+}
