@@ -80,6 +80,7 @@ it('CMP-21 serves a provisional module that exceeds the cache while its upgrade 
     executor: { describe: () => ({ name: 'native' }) },
     init: { modules: 4, moduleBytes: 1 },
     ledger: () => null,
+    supports: () => false,
     instrument,
   } as never)
   const permit = { consent: 'c', manifest: { module: 'm', resources: { memoryBytes: 2 ** 25 } } } as never

@@ -54,7 +54,7 @@ export class DelayWindow {
   readonly #baseOneWay = new RollingMinimum()
   readonly #baseRoundTrip = new RollingMinimum()
   #bytes: number
-  #roundTrip: Milliseconds = 0
+  #roundTrip: Milliseconds | undefined
   /** The minimum delays of the pieces that were requested since the last adjustment. */
   #period = createPeriod(Number.NEGATIVE_INFINITY)
 
@@ -67,8 +67,9 @@ export class DelayWindow {
     return this.#bytes
   }
 
-  /** The size of the next piece, a power of two. */
+  /** The size of the next piece, a power of two. The first is the smallest, so that it measures the empty line. */
   get pieceBytes(): number {
+    if (this.#roundTrip === undefined) return this.#profile.minPiece
     const count = Math.min(32, Math.max(4, this.#roundTrip / PIECE_TIME))
     const bytes = 2 ** Math.round(Math.log2(this.#bytes / count))
     return Math.min(BLOCK_CHUNK_BYTES, Math.max(this.#profile.minPiece, bytes))
@@ -82,7 +83,7 @@ export class DelayWindow {
     const queued = Math.min(total, this.#baseOneWay.excessOf(now - sentAt, now))
     const delay = Math.max(queued, total / OTHER_DELAY_DIVISOR)
     const mayGrow = wasFull && wireBytes * MAX_COMPRESSION_RATIO >= bytes
-    this.#roundTrip ||= roundTrip - total
+    this.#roundTrip ??= roundTrip
     // Without a queue, the window doubles in each round trip.
     if (mayGrow && delay < target / 2) this.#resize(this.#bytes + wireBytes)
 

@@ -1,6 +1,6 @@
 import {
   type CampaignEvent,
-  type CampaignReport,
+  type CampaignOverview,
   type CampaignSpec,
   createRequester,
   createTrustBasedRouter,
@@ -11,8 +11,8 @@ import {
 import { resolveRequesterInit } from '@askee/compute/machines'
 import { createTokenVerifier } from '@askee/consent'
 import {
-  bytesEqual,
   type CampaignId,
+  digestOf,
   errorText,
   type Fuel,
   getOrInsert,
@@ -49,7 +49,7 @@ export interface Job extends JobInit {
 
 export interface JobEnd {
   readonly at: Milliseconds
-  readonly report: CampaignReport
+  readonly report: CampaignOverview
   /** The number of accepted results, and of the wrong ones among them. */
   readonly accepted: number
   readonly wrong: number
@@ -248,10 +248,17 @@ export class SimulatedRequester extends Computer<Requester> {
 
   #checkEnd(requester: Requester, job: Job): void {
     if (job.campaign === undefined || job.end !== undefined) return
-    const report = requester.report(job.campaign)
-    if (report.state === 'running') return
+    // If the requester stops meanwhile, its next start checks again.
+    requester.overview(job.campaign).then(
+      (report) => this.#recordEnd(job, report),
+      () => undefined,
+    )
+  }
+
+  #recordEnd(job: Job, report: CampaignOverview): void {
+    if (report.state === 'running' || job.end !== undefined) return
     const results = report.tasks.flatMap(({ result, index }) =>
-      result ? [bytesEqual(result.output, resultOf(job.tasks[index] as SimulatedTask).output)] : [],
+      result ? [result.output === digestOf(resultOf(job.tasks[index] as SimulatedTask).output)] : [],
     )
     const wrong = results.filter((isRight) => !isRight).length
     job.end = { at: this.world.elapsed, report, accepted: results.length, wrong }

@@ -114,7 +114,8 @@ export class VolunteerChecks {
       return
     }
     this.#mustNotLast('exceeds its memory limit', agent.sandbox.runs.size > 1 && this.#freeMemory() < 0)
-    this.#mustNotLast(IDLE_SLOT, canDownload && this.#hasIdleSlot())
+    const isDownloading = agent.service.transfers().some(({ direction }) => direction === 'download')
+    this.#mustNotLast(IDLE_SLOT, canDownload && !isDownloading && this.#hasIdleSlot())
   }
 
   #freeMemory(): number {
