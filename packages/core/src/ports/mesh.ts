@@ -89,7 +89,7 @@ export interface GetBlockOptions {
   readonly skipLocal?: boolean
   /** Names the partial file from which an interrupted download continues. Default: the block's digest. */
   readonly partial?: Digest
-  /** Called for each piece that arrives, and for each request that must be repeated. */
+  /** Called at the first request, for each piece that arrives, and for each request that must be repeated. */
   onProgress?(progress: BlockProgress): void
   /**
    * Whether the block travels compressed. True is only for providers that are known to support it. By default, it is

@@ -56,6 +56,7 @@ export class RemoteBlock {
 
   /** Requests the first piece, and returns the block's size. */
   async open(): Promise<number> {
+    this.#report(0, 0, 'line')
     this.#first = await this.#next(0)
     return this.#first.total
   }
