@@ -191,7 +191,8 @@ export class ProjectChecks {
         !isWaiting ||
         !isReady ||
         volunteer.agent?.sandbox.runs.size !== 0 ||
-        volunteer.hasComputedSincePoll()
+        volunteer.hasComputedSincePoll() ||
+        volunteer.agent.service.transfers().length > 0
       ) {
         this.#idleSince.delete(volunteer)
         continue
