@@ -1,7 +1,13 @@
-import { AskeeError, errorText, type Milliseconds } from '@askee/core'
-import type { AbortOptions, Connection, Libp2p } from '@libp2p/interface'
-import { CONNECTION_PING_INTERVAL_MS, CONNECTION_PING_TIMEOUT_MS } from './defaults.ts'
+import { AskeeError, type Milliseconds } from '@askee/core'
+import type { Connection, Libp2p } from '@libp2p/interface'
+import {
+  CONNECTION_PING_INTERVAL_MS,
+  CONNECTION_PING_TIMEOUT_MS,
+  SUPERSEDED_PING_TIMEOUT_MS,
+} from './defaults.ts'
 import type { MeshParts } from './parts.ts'
+import { observeTraffic } from './patches/connection-traffic.ts'
+import { isDirect } from './reach/addresses.ts'
 
 const PING_PROTOCOL = '/ipfs/ping/1.0.0'
 /** Pings are sent in batches that are spread over the interval, so that thousands of them do not block the event loop. */
@@ -14,17 +20,20 @@ const MAX_SLOWDOWN = 3
 
 /** A stream multiplexer that may offer yamux's cheap `ping` method, which libp2p's own interface does not declare. */
 interface Muxer {
-  ping?(options: AbortOptions): Promise<number>
+  ping?(): Promise<number>
 }
+
+type MonitorParts = MeshParts<'timers' | 'logger'> & { readonly libp2p: Pick<Libp2p, 'getConnections'> }
+
+/** The unanswered ping of each connection. Probes share it, because libp2p allows only one ping stream. */
+const pendingPings = new WeakMap<Connection, Promise<void>>()
 
 /**
  * Periodically pings all connections to detect dead ones and measure latency. libp2p's own monitor opens a stream per
  * ping, which would dominate the CPU use of an idle node.
  * @returns a function that stops the monitor
  */
-export function monitorConnections(
-  parts: MeshParts<'timers' | 'logger'> & { libp2p: Pick<Libp2p, 'getConnections'> },
-): () => void {
+export function monitorConnections(parts: MonitorParts): () => void {
   const { libp2p, timers } = parts
   let cancelBatch = (): void => {}
   const probe = (connections: Connection[], pause: number, timeout: number): void => {
@@ -49,34 +58,56 @@ export function monitorConnections(
   }
 }
 
-/** Pings a connection and returns whether it responded. An unresponsive connection is aborted. */
+/** Probes the other direct connections of a peer that has dialled again. Requests would otherwise keep using a dead one. */
+export function probeSuperseded(opened: Connection, parts: MonitorParts): void {
+  if (opened.direction !== 'inbound') return
+  for (const other of parts.libp2p.getConnections(opened.remotePeer)) {
+    if (other !== opened && isDirect(other)) void probeConnection(other, parts, SUPERSEDED_PING_TIMEOUT_MS)
+  }
+}
+
+/**
+ * Pings a connection, and returns whether it is alive. Any traffic counts, because the ping can queue behind bulk data.
+ * A silent connection is aborted.
+ */
 export async function probeConnection(
   connection: Connection,
   { timers, logger }: MeshParts<'timers' | 'logger'>,
   timeout: Milliseconds = CONNECTION_PING_TIMEOUT_MS,
 ): Promise<boolean> {
-  const deadline = new AbortController()
-  const expire = (): void => deadline.abort(new AskeeError('mesh/timeout', `no answer within ${timeout} ms`))
+  const answered = Promise.withResolvers<boolean>()
+  const giveUp = (): void => answered.resolve(false)
   // Two steps, because after a stall of this process timers run before the waiting answer is read.
   let cancel = timers.after(timeout / 2, () => {
-    cancel = timers.after(timeout / 2, expire)
+    cancel = timers.after(timeout / 2, giveUp)
   })
-  try {
-    await ping(connection, deadline.signal)
-    return true
-  } catch (error) {
-    const details = { peer: connection.remotePeer.toString(), error: errorText(error) }
-    logger.debug(details, 'a connection does not answer')
-    connection.abort(error as Error)
-    return false
-  } finally {
-    cancel()
-  }
+  const endObservation = observeTraffic(connection)
+  const pending =
+    pendingPings.get(connection) ?? ping(connection).finally(() => pendingPings.delete(connection))
+  pendingPings.set(connection, pending)
+  // A ping can also fail on a live connection, if the peer stops waiting for its stream.
+  pending.then(
+    () => answered.resolve(true),
+    () => connection.status === 'open' || giveUp(),
+  )
+  const isAnswered = await answered.promise
+  cancel()
+  const hasTraffic = endObservation()
+  if (isAnswered || (hasTraffic && connection.status === 'open')) return true
+  logger.debug({ peer: connection.remotePeer.toString(), timeout }, 'a connection does not answer')
+  connection.abort(new AskeeError('mesh/timeout', `no answer within ${timeout} ms`))
+  return false
 }
 
-async function ping(connection: Connection, signal: AbortSignal): Promise<void> {
+async function ping(connection: Connection): Promise<void> {
   const { muxer } = connection as { muxer?: Muxer }
-  if (muxer?.ping !== undefined) connection.rtt = await muxer.ping({ signal })
-  // WebRTC has no muxer ping. Negotiating a stream proves that the peer is alive.
-  else await (await connection.newStream(PING_PROTOCOL, { signal, runOnLimitedConnection: true })).close()
+  // A ping is never cancelled, because yamux closes the connection when the answer to a cancelled ping arrives.
+  if (muxer?.ping !== undefined) {
+    // The minimum excludes queueing, which would make a node leave the relay that carries its transfer.
+    connection.rtt = Math.min(await muxer.ping(), connection.rtt ?? Number.POSITIVE_INFINITY)
+  } else {
+    // WebRTC has no muxer ping. Negotiating a stream proves that the peer is alive.
+    const signal = AbortSignal.timeout(MAX_SLOWDOWN * CONNECTION_PING_INTERVAL_MS)
+    await (await connection.newStream(PING_PROTOCOL, { signal, runOnLimitedConnection: true })).close()
+  }
 }

@@ -105,10 +105,19 @@ export const MAX_REDIAL_BACKOFF_MS = 10 * MINUTE
 export const SHORT_OUTAGE_BACKOFF_MS = 40 * SECOND
 /** The number of failures for which that maximum applies. They take about ten minutes. */
 export const SHORT_OUTAGE_FAILURES = 24
+/** Maximum backoff for those failures while the node's own line seems to be down. `SHORT_OUTAGE_BACKOFF_MS` applies afterwards. */
+export const OFFLINE_BACKOFF_MS = 8 * SECOND
 /** Maximum peers dialled in one redial round. */
 export const REDIALS_PER_ROUND = 5
-/** Timeout of a dial, including name resolution and the handshake. */
+/** A dial fails if none of the peer's addresses responds for this long. */
 export const DIAL_TIMEOUT_MS = 10 * SECOND
+/** The same for one address. A relay often has two. If it stalls both, there is still time to try the other relay. */
+export const ADDRESS_TIMEOUT_MS = 3300
+/** Time limit of a dial that keeps making progress. A dial through a relay takes about ten round trips. */
+export const MAX_DIAL_TIME_MS = 40 * SECOND
+/** Timeout of one identify exchange, which takes two round trips and may queue behind other data. */
+export const IDENTIFY_TIMEOUT_MS = 20 * SECOND
+export const IDENTIFY_ATTEMPTS = 3
 /** If a timer fires this late, the machine is assumed to have been asleep. */
 export const SLEEP_DETECTION_THRESHOLD_MS = 20 * SECOND
 /** After the machine wakes from sleep, a connection that does not answer a ping within this time is considered dead. */
@@ -119,8 +128,10 @@ export const WAKE_PING_TIMEOUT_PER_CONNECTION_MS = 10
 export const CONNECTION_PING_INTERVAL_MS = 20 * SECOND
 /** Interval of yamux's keep-alive pings. It is long because only the first is needed; `monitorConnections` sends the rest. */
 export const MUXER_PING_INTERVAL_MS = DAY
-/** Timeout of a ping that checks a suspect connection, long enough to tolerate a stall on a busy machine. */
-export const CONNECTION_PING_TIMEOUT_MS = 10 * SECOND
+/** A pinged connection is dead if it delivers nothing for this long. That tolerates a stalled line or machine. */
+export const CONNECTION_PING_TIMEOUT_MS = 20 * SECOND
+/** The same for a direct connection whose peer has connected again, and so has probably lost it. */
+export const SUPERSEDED_PING_TIMEOUT_MS = 8 * SECOND
 
 /**
  * Interval at which kad-dht looks up this node's own id. The interval is long because each such lookup opens many connections.
@@ -131,8 +142,10 @@ export const DHT_SELF_QUERY_INTERVAL_MS = HOUR
 export const DHT_REPLICATION_FACTOR = 20
 /** Timeout of a whole DHT operation, including its wait for `MAX_DHT_DIALS` behind other operations. */
 export const DHT_TIMEOUT_MS = 40 * SECOND
-/** Timeout of one DHT message, which bounds the delay that a dead peer adds to a lookup. */
-export const DHT_MESSAGE_TIMEOUT_MS = 3 * SECOND
+/** Timeout of each step of a DHT message, which bounds the delay that a dead peer adds to a lookup. */
+export const DHT_STEP_TIMEOUT_MS = 3 * SECOND
+/** Time limit of a DHT message. With a new connection, it takes six round trips. */
+export const DHT_MESSAGE_TIMEOUT_MS = 12 * SECOND
 /** Maximum concurrent DHT messages that need a new connection. */
 export const MAX_DHT_DIALS = 8
 /** How long such a message counts against `MAX_DHT_DIALS` on a crowded node, unless a connection closes sooner. */
@@ -186,10 +199,10 @@ export const MAX_PEER_INBOUND_BYTES = 16 * MIB
 export const MAX_TOTAL_INBOUND_BYTES = 256 * MIB
 /** Request bytes that each peer may use even when `MAX_TOTAL_INBOUND_BYTES` is reached, so that a few peers cannot starve the rest. */
 export const GUARANTEED_PEER_INBOUND_BYTES = 2 * MIB
-/** Time limit for receiving the rest of a frame, in addition to its transfer time at `MIN_LINK_BYTES_PER_SECOND`. */
-export const FRAME_TIMEOUT_MS = 20 * SECOND
-/** Bandwidth of the slowest supported link: 128 kbit/s. */
-export const MIN_LINK_BYTES_PER_SECOND = 16 * KIB
+/** A stream is aborted if a frame makes no progress for this long. The connection monitor detects an outage sooner. */
+export const FRAME_TIMEOUT_MS = MINUTE
+/** The bytes of a frame that count as progress, so that a trickle cannot tie up memory. */
+export const FRAME_PROGRESS_BYTES = 32 * KIB
 /** Maximum request streams per connection: one for small bodies, one for bulk, and a replacement for each. */
 export const MAX_REQUEST_STREAMS = 4
 
@@ -245,8 +258,5 @@ export const BLOCK_REQUEST_COST_BYTES = 4 * KIB
 
 /** Rate limit for STUN responses, across all clients. A connection attempt needs a few. */
 export const STUN_RATE_LIMIT = { perSecond: 200, burst: 1000 }
-/**
- * Timeout of an attempt to connect directly to a peer that is reached through a relay. It includes the wait in the dial queue.
- * The handshake itself is limited to a third of `DIAL_TIMEOUT_MS`.
- */
-export const DIRECT_DIAL_TIMEOUT_MS = 20 * SECOND
+/** Timeout of an attempt to connect directly to a peer that is reached through a relay, including the wait in the dial queue. */
+export const DIRECT_DIAL_TIMEOUT_MS = 30 * SECOND

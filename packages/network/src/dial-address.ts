@@ -3,15 +3,14 @@ import type { Connection } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import type { BootstrapPeerTracker } from './bootstrap-peer-tracker.ts'
-import { withDeadline } from './deadline.ts'
-import { DIAL_TIMEOUT_MS } from './defaults.ts'
+import { withDialDeadline } from './dial-deadline.ts'
 import { explainDialFailure } from './dial-failures.ts'
 import type { TrustedAddresses } from './gater.ts'
 import type { MeshParts } from './parts.ts'
 import type { PeerManager } from './peer-manager.ts'
 import { getTargetPeerId, isRelayed } from './reach/addresses.ts'
 
-interface DialComponents extends MeshParts<'libp2p' | 'timers'> {
+interface DialComponents extends MeshParts<'libp2p' | 'clock' | 'timers'> {
   readonly trusted: TrustedAddresses
   readonly firstPeers: BootstrapPeerTracker
   readonly peerManager: PeerManager
@@ -22,12 +21,12 @@ interface DialComponents extends MeshParts<'libp2p' | 'timers'> {
  * @throws AskeeError `mesh/unreachable`, with a `DialFailure` as its details
  */
 export async function dialAddress(
-  { libp2p, trusted, firstPeers, peerManager, timers }: DialComponents,
+  { libp2p, trusted, firstPeers, peerManager, clock, timers }: DialComponents,
   address: string,
   signal: AbortSignal | undefined,
 ): Promise<NodeId> {
   const dial = (to: Multiaddr): Promise<Connection> =>
-    withDeadline(timers, DIAL_TIMEOUT_MS, signal, (limit) => libp2p.dial(to, { signal: limit }))
+    withDialDeadline({ clock, timers }, (options) => libp2p.dial(to, options), { signal })
   let target: Multiaddr | undefined
   try {
     target = multiaddr(address)

@@ -3,7 +3,7 @@ import type { Identity } from '@askee/keys'
 import { autoNAT } from '@libp2p/autonat'
 import { privateKeyFromRaw } from '@libp2p/crypto/keys'
 import type { GossipSub } from '@libp2p/gossipsub'
-import { identify, identifyPush } from '@libp2p/identify'
+import { identifyPush } from '@libp2p/identify'
 import type { ConnectionGater, Libp2p, Listener, PeerInfo, PrivateKey } from '@libp2p/interface'
 import { type KadDHT, kadDHT, passthroughMapper, removePrivateAddressesMapper } from '@libp2p/kad-dht'
 import { type Ping, ping } from '@libp2p/ping'
@@ -20,14 +20,17 @@ import {
   DHT_PROTOCOL,
   DHT_REPLICATION_FACTOR,
   DHT_SELF_QUERY_INTERVAL_MS,
-  DIAL_TIMEOUT_MS,
+  IDENTIFY_TIMEOUT_MS,
+  MAX_DIAL_TIME_MS,
   MAX_PARALLEL_DIALS,
   MAX_PROTOCOL_STREAMS,
   MUXER_PING_INTERVAL_MS,
   PEER_RETENTION_MS,
 } from './defaults.ts'
 import { createGossipService } from './gossip-service.ts'
+import { identifyWithRetries } from './identify.ts'
 import type { Libp2pMeshInit, OnOffSetting } from './init.ts'
+import { abandonSilentAddresses } from './patches/address-timeout.ts'
 import { withNewConnectionPerProbe, withoutDhtPings } from './patches/components.ts'
 import { overrideConnectionManager } from './patches/connection-manager.ts'
 import { multicastDiscovery } from './patches/mdns.ts'
@@ -138,16 +141,17 @@ export async function buildLibp2pOptions(
     connectionMonitor: { enabled: false },
     connectionManager: {
       maxParallelDials: MAX_PARALLEL_DIALS,
-      dialTimeout: DIAL_TIMEOUT_MS,
+      dialTimeout: MAX_DIAL_TIME_MS,
       addressSorter: createDialComparator(init.chooseRelays),
-      // A relay often has two addresses. If it stalls both dials, there is still time to try the other relay.
-      addressDialTimeout: Math.floor(DIAL_TIMEOUT_MS / 3),
+      // `abandonSilentAddresses` gives up much sooner on an address that does not respond.
+      addressDialTimeout: MAX_DIAL_TIME_MS,
     },
     transportManager: { faultTolerance: 1 },
     services: {
       admission: overrideConnectionManager(createInboundGate(components.clock, createOverloadDetector())),
-      identify: identify({ runOnLimitedConnection: true }),
-      identifyPush: identifyPush({ runOnLimitedConnection: true }),
+      addressTimeout: abandonSilentAddresses,
+      identify: identifyWithRetries,
+      identifyPush: identifyPush({ runOnLimitedConnection: true, timeout: IDENTIFY_TIMEOUT_MS }),
       ping: ping(),
       listening: ({ transportManager, addressManager }) => ({
         addresses: () => transportManager.getAddrs().map(String),

@@ -3,13 +3,12 @@ import { BoundedMap, errorText, type Milliseconds, shuffled } from '@askee/core'
 import type { Address, Connection, PeerId } from '@libp2p/interface'
 import { isMultiaddr, type Multiaddr } from '@multiformats/multiaddr'
 import type { BootstrapPeerTracker } from './bootstrap-peer-tracker.ts'
-import { withDeadline } from './deadline.ts'
 import {
-  DIAL_TIMEOUT_MS,
   INITIAL_REDIAL_BACKOFF_MS,
   MAX_REDIAL_BACKOFF_MS,
   MAX_STORED_PEERS,
   MIN_PEERS_WHILE_SETTLING,
+  OFFLINE_BACKOFF_MS,
   REDIALS_PER_ROUND,
   RELEASED_PEER_BACKOFF_MS,
   SHORT_OUTAGE_BACKOFF_MS,
@@ -18,6 +17,8 @@ import {
   WAKE_PING_TIMEOUT_MS,
   WAKE_PING_TIMEOUT_PER_CONNECTION_MS,
 } from './defaults.ts'
+import { withDialDeadline } from './dial-deadline.ts'
+import { explainDialFailure } from './dial-failures.ts'
 import type { MeshParts } from './parts.ts'
 import { type PeerEvictionTracker, peerDatastoreKey, peerIdFromDatastoreKey } from './peer-eviction.ts'
 import { createDialComparator, getTargetPeerId } from './reach/addresses.ts'
@@ -260,21 +261,29 @@ export class PeerManager {
       : address.encapsulate(`/p2p/${target}`)
   }
 
+  /** Returns the backoff limit of a pinned peer. It is low while the line is down, because only a dial shows that it is back. */
+  #maxPinnedBackoff(failures: number, error: unknown): Milliseconds {
+    const isOffline =
+      this.#components.libp2p.getConnections().length === 0 &&
+      ['timeout', 'no-route', 'name-not-found'].includes(explainDialFailure(error).cause)
+    if (failures <= SHORT_OUTAGE_FAILURES) return isOffline ? OFFLINE_BACKOFF_MS : SHORT_OUTAGE_BACKOFF_MS
+    return isOffline ? SHORT_OUTAGE_BACKOFF_MS : MAX_REDIAL_BACKOFF_MS
+  }
+
   async #dial(name: string, target: PeerId | Multiaddr): Promise<void> {
-    const { libp2p, firstPeers, timers, clock, random } = this.#components
+    const { libp2p, firstPeers, clock, random } = this.#components
     const reported = await this.#reportedAddress(target)
     try {
-      const connection = await withDeadline(timers, DIAL_TIMEOUT_MS, this.#stopping.signal, (signal) =>
-        libp2p.dial(target, { signal }),
-      )
+      const connection = await withDialDeadline(this.#components, (options) => libp2p.dial(target, options), {
+        signal: this.#stopping.signal,
+      })
       this.#backoffs.delete(name)
       if (reported !== undefined) firstPeers.succeeded(reported, connection.remotePeer.toString())
       if (isMultiaddr(target)) this.pin(connection.remotePeer)
     } catch (error) {
       if (reported !== undefined) firstPeers.failed(reported, error)
       const failures = (this.#backoffs.get(name)?.failures ?? 0) + 1
-      const isShortOutage = reported !== undefined && failures <= SHORT_OUTAGE_FAILURES
-      const maxWait = isShortOutage ? SHORT_OUTAGE_BACKOFF_MS : MAX_REDIAL_BACKOFF_MS
+      const maxWait = reported === undefined ? MAX_REDIAL_BACKOFF_MS : this.#maxPinnedBackoff(failures, error)
       const wait = Math.min(maxWait, INITIAL_REDIAL_BACKOFF_MS * 2 ** (failures - 1))
       // Jitter, so that the whole network does not redial at the same moment.
       const notBefore = clock.monotonic() + wait / 2 + random.below(wait / 2 + 1)

@@ -8,7 +8,7 @@ import { BlockFetcher } from './blocks/fetching.ts'
 import { BlockServer } from './blocks/serving.ts'
 import { BootstrapPeerTracker } from './bootstrap-peer-tracker.ts'
 import { createPeerLookup } from './closest-peers.ts'
-import { monitorConnections, probeConnection } from './connection-monitor.ts'
+import { monitorConnections, probeConnection, probeSuperseded } from './connection-monitor.ts'
 import { ConnectedPeers } from './connections/connected-peers.ts'
 import { FullPeers } from './connections/full-peers.ts'
 import type { ConnectionLimit, ConnectionStats } from './connections/limit.ts'
@@ -219,6 +219,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       peerListeners.emit(peer.toString() as NodeId, state)
     node.addEventListener('peer:connect', ({ detail }) => emitPeer(detail, 'connected'))
     node.addEventListener('peer:disconnect', ({ detail }) => emitPeer(detail, 'disconnected'))
+    node.addEventListener('connection:open', ({ detail }) => probeSuperseded(detail, parts))
     node.addEventListener('peer:identify', ({ detail: { peerId, connection, protocols } }) => {
       if (connection.direction === 'outbound') known.reached(peerId, clock.now())
       save.soon(known.size)

@@ -2,9 +2,15 @@ import { silentLogger } from '@askee/core'
 import { eventually, VirtualTime } from '@askee/core/testing'
 import type { Connection } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
+import { multiaddr } from '@multiformats/multiaddr'
 import { afterEach, expect, it } from 'vitest'
-import { monitorConnections } from '../src/connection-monitor.ts'
-import { CONNECTION_PING_INTERVAL_MS } from '../src/defaults.ts'
+import { monitorConnections, probeConnection, probeSuperseded } from '../src/connection-monitor.ts'
+import {
+  CONNECTION_PING_INTERVAL_MS,
+  CONNECTION_PING_TIMEOUT_MS,
+  REQUEST_PROTOCOL,
+  SUPERSEDED_PING_TIMEOUT_MS,
+} from '../src/defaults.ts'
 import { connectTo, startHostileNode } from './hostile.ts'
 import { createLoopbackNode, randomNodeId } from './nodes.ts'
 
@@ -17,21 +23,26 @@ afterEach(async () => {
  * Creates a fake connection that calls `ping` when it is probed. `over` selects whether the probe is a ping of the stream
  * multiplexer or a new stream.
  */
-function connection(ping: (options: { signal: AbortSignal }) => Promise<number>, over: 'muxer' | 'stream') {
+function connection(ping: () => Promise<number>, over: 'muxer' | 'stream') {
   const aborted: Error[] = []
   return {
     aborted,
+    status: 'open',
+    direction: 'inbound',
+    remoteAddr: multiaddr('/ip4/127.0.0.1/tcp/1'),
+    maConn: new EventTarget(),
+    streams: [],
     remotePeer: peerIdFromString(randomNodeId()),
     muxer: over === 'muxer' ? { ping } : {},
     newStream: async () => ({ close: ping }),
     abort: (error: Error) => aborted.push(error),
-  } as unknown as Connection & { aborted: Error[] }
+  } as unknown as Connection & { aborted: Error[]; maConn: EventTarget }
 }
+
+const silence = (): Promise<number> => new Promise(() => {})
 
 it('NET-4 the connection monitor aborts only the connections that do not answer a ping', async () => {
   const time = new VirtualTime()
-  const silence = ({ signal }: { signal: AbortSignal }) =>
-    new Promise<number>((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)))
   const dead = [connection(silence, 'muxer'), connection(() => Promise.reject(new Error('gone')), 'stream')]
   const alive = [connection(async () => 7, 'muxer'), connection(async () => 7, 'stream')]
   const libp2p = { getConnections: () => [...dead, ...alive] }
@@ -44,12 +55,46 @@ it('NET-4 the connection monitor aborts only the connections that do not answer 
   expect(alive[0]?.rtt).toBe(7)
 })
 
+it.for(['receives bytes', 'receives over WebRTC', 'sends over WebRTC'] as const)(
+  'NET-8 a connection that %s is alive while its ping waits',
+  async (activity) => {
+    const time = new VirtualTime()
+    const busy = connection(silence, activity === 'receives bytes' ? 'muxer' : 'stream')
+    const channel = { bufferedAmount: 2 }
+    const stream = Object.assign(new EventTarget(), {
+      channel,
+      status: 'open',
+      protocol: REQUEST_PROTOCOL,
+      listenerCount: () => 1,
+    })
+    Object.assign(busy, { streams: [stream] })
+    const probe = () => probeConnection(busy, { timers: time, logger: silentLogger })
+    const during = probe()
+    if (activity === 'sends over WebRTC') channel.bufferedAmount--
+    else (activity === 'receives bytes' ? busy.maConn : stream).dispatchEvent(new Event('message'))
+    await time.advance(CONNECTION_PING_TIMEOUT_MS)
+    expect([await during, busy.aborted.length]).toEqual([true, 0])
+    const afterwards = probe()
+    await time.advance(CONNECTION_PING_TIMEOUT_MS)
+    expect([await afterwards, busy.aborted.length]).toEqual([false, 1])
+  },
+)
+
+it('NET-8 a dead connection is dropped early when its peer connects again', async () => {
+  const time = new VirtualTime()
+  const opened = connection(silence, 'muxer')
+  const all = [connection(silence, 'muxer'), connection(async () => 7, 'muxer'), opened]
+  probeSuperseded(opened, { libp2p: { getConnections: () => all }, timers: time, logger: silentLogger })
+  await time.advance(SUPERSEDED_PING_TIMEOUT_MS)
+  expect(all.map(({ aborted }) => aborted.length)).toEqual([1, 0, 0])
+})
+
 it('NET-7 the connection monitor of a crowd pings less often, and waits longer for an answer', async () => {
   const time = new VirtualTime()
   let pings = 0
-  const slow = async ({ signal }: { signal: AbortSignal }) => {
+  const slow = async () => {
     pings++
-    await time.sleep(2 * CONNECTION_PING_INTERVAL_MS, signal)
+    await time.sleep(2 * CONNECTION_PING_INTERVAL_MS)
     return 7
   }
   const crowd = Array.from({ length: 300 }, () => connection(slow, 'muxer'))

@@ -130,35 +130,41 @@ describe('a volunteer', () => {
     expect(second.peers().length).toBeLessThanOrEqual(8)
   })
 
-  it('NET-7 redials its bootstrap peer within a minute throughout an outage of five minutes', async () => {
-    const time = new VirtualTime()
-    const dials: number[] = []
-    const libp2p = {
-      getConnections: () => [],
-      async dial() {
-        dials.push(time.monotonic())
-        throw new Error('refused')
-      },
-    } as unknown as Libp2p
-    const manager = new PeerManager(
-      {
-        libp2p,
-        clock: time,
-        timers: time,
-        random: systemRandom,
-        logger: silentLogger,
-        known: new PeerEvictionTracker(randomNodeId()),
-        firstPeers: new BootstrapPeerTracker([], time),
-        ping: async () => {},
-        discoverPeers: async () => {},
-      },
-      { bootstrap: [multiaddr('/ip4/127.0.0.1/tcp/1')], minimumPeers: 0, period: REDIAL_INTERVAL_MS },
-    )
-    manager.start()
-    await time.advance(360_000)
-    await manager.stop()
-    const gaps = [...dials.slice(1), time.monotonic()].map((at, i) => at - (dials[i] as number))
-    expect(Math.max(...gaps)).toBeLessThan(60_000)
-    expect(dials.length).toBeLessThan(25)
-  })
+  it.for([
+    { outage: 'the peer', error: 'refused', duration: 360_000, maxGap: 60_000, maxDials: 25 },
+    { outage: 'its own line', error: 'timeout', duration: 120_000, maxGap: 15_000, maxDials: 26 },
+  ])(
+    'NET-7 NET-8 redials its bootstrap peer within $maxGap ms during an outage of $outage',
+    async ({ error, duration, maxGap, maxDials }) => {
+      const time = new VirtualTime()
+      const dials: number[] = []
+      const libp2p = {
+        getConnections: () => [],
+        async dial() {
+          dials.push(time.monotonic())
+          throw new Error(error)
+        },
+      } as unknown as Libp2p
+      const manager = new PeerManager(
+        {
+          libp2p,
+          clock: time,
+          timers: time,
+          random: systemRandom,
+          logger: silentLogger,
+          known: new PeerEvictionTracker(randomNodeId()),
+          firstPeers: new BootstrapPeerTracker([], time),
+          ping: async () => {},
+          discoverPeers: async () => {},
+        },
+        { bootstrap: [multiaddr('/ip4/127.0.0.1/tcp/1')], minimumPeers: 0, period: REDIAL_INTERVAL_MS },
+      )
+      manager.start()
+      await time.advance(duration)
+      await manager.stop()
+      const gaps = [...dials.slice(1), time.monotonic()].map((at, i) => at - (dials[i] as number))
+      expect(Math.max(...gaps)).toBeLessThan(maxGap)
+      expect(dials.length).toBeLessThan(maxDials)
+    },
+  )
 })

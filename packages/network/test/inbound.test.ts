@@ -8,15 +8,15 @@ import {
 } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import type { Stream } from '@libp2p/interface'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import {
+  FRAME_PROGRESS_BYTES,
   FRAME_TIMEOUT_MS,
   GUARANTEED_PEER_INBOUND_BYTES,
   MALFORMED_FRAME_PENALTY,
   MAX_FRAME_BYTES,
   MAX_PEER_INBOUND_BYTES,
   MAX_TOTAL_INBOUND_BYTES,
-  MIN_LINK_BYTES_PER_SECOND,
   PENALTY_BAN_THRESHOLD,
 } from '../src/defaults.ts'
 import { PeerPenalties } from '../src/peer-penalties.ts'
@@ -98,9 +98,9 @@ describe('resource exhaustion by requests', () => {
     end.arrive(concat(upload(1, 10), new Uint8Array(10)))
     await turn()
     expect(end.sent).toHaveLength(1)
-    await time.advance(FRAME_TIMEOUT_MS)
+    await time.advance(FRAME_TIMEOUT_MS - 1)
     expect(end.aborted).toBeUndefined()
-    await time.advance(10_000)
+    await time.advance(1)
     expect(end.aborted).toMatch(/the peer has read nothing/)
   })
 
@@ -152,9 +152,9 @@ describe('resource exhaustion by requests', () => {
     expect(offences.isBlocked(peer)).toBe(true)
   })
 
-  it('NET-5 aborts a stream on which a message arrives more slowly than on the slowest supported link', async () => {
+  it('NET-5 aborts a stream on which a message only trickles', async () => {
     const { time, stream } = answering()
-    const bytes = 10 * MIN_LINK_BYTES_PER_SECOND
+    const bytes = 10 * FRAME_PROGRESS_BYTES
     const [header, body] = [stream(), stream()]
     header.arrive(upload(1, bytes).subarray(0, 3))
     body.arrive(concat(upload(1, bytes), new Uint8Array(300)))
@@ -165,9 +165,34 @@ describe('resource exhaustion by requests', () => {
     expect([header.aborted, body.aborted]).toEqual([undefined, undefined])
     await time.advance(1500)
     expect(header.aborted).toMatch(/still incomplete/)
-    expect(body.aborted).toBeUndefined()
-    await time.advance(10_000)
     expect(body.aborted).toMatch(/still incomplete/)
+  })
+
+  it('NET-8 receives 1 MiB over a sixteenth of 0.5 Mbit/s', async () => {
+    const { time, stream, gate } = answering()
+    const end = stream()
+    gate.resolve()
+    end.arrive(upload(1, 16 * 65_536))
+    for (let piece = 0; piece < 16; piece++) {
+      await time.advance(17_000)
+      end.arrive(new Uint8Array(65_536))
+    }
+    await turn()
+    expect([end.aborted, end.sent.length]).toEqual([undefined, 1])
+  })
+
+  it('NET-8 does not penalize an outage in the middle of a request or a response', async () => {
+    const { time, stream, offences } = answering()
+    const penalize = vi.spyOn(offences, 'penalize')
+    const [inbound, outbound] = [stream(), new StreamEnd()]
+    const channel = new RequestChannel(peer, outbound as unknown as Stream, offences, time)
+    const answer = channel.request(UPLOAD, new Uint8Array(1), { timeout: 600_000 }).catch(({ code }) => code)
+    inbound.arrive(upload(1, 1000))
+    outbound.arrive(encodeFrameHead(FRAME_KINDS.answer, 1, new Uint8Array(300), 1000))
+    await time.advance(FRAME_TIMEOUT_MS)
+    expect(await answer).toBe('mesh/unreachable')
+    expect(inbound.aborted).toMatch(/still incomplete/)
+    expect(penalize).not.toHaveBeenCalled()
   })
 
   it('NET-5 keeps a stream open as long as each of its messages arrives in time', async () => {

@@ -9,16 +9,18 @@ const RELAY = '@libp2p/circuit-relay-v2@4.2.13'
 
 /** For each patch: the versions whose source it was written against, and the private members that it uses. */
 const PATCHES: Record<string, Record<string, string>> = {
+  'address-timeout.ts': { 'libp2p@3.3.11': 'transportManager addressDialTimeout' },
   'components.ts': {
     [DHT]: 'ping',
     [RELAY]: 'randomWalk confirmObservedAddr removeObservedAddr getConnections',
     '@libp2p/autonat@3.0.28': 'randomWalk openConnection',
-    '@libp2p/webrtc@6.0.33': 'upgradeInbound peerConnection',
+    '@libp2p/webrtc@6.0.33': 'createInboundAbortSignal upgradeInbound peerConnection',
   },
   'connection-manager.ts': {
     'libp2p@3.3.11':
       'connectionPruner reconnectQueue afterStart acceptIncomingConnection afterUpgradeInbound getConnectionsMap',
   },
+  'connection-traffic.ts': { 'libp2p@3.3.11': 'maConn', '@libp2p/webrtc@6.0.33': 'channel' },
   'dht-connections.ts': { [DHT]: 'routingTable routingTableRefresh refreshTable network sendRequest' },
   'dht-discovery.ts': { [DHT]: '_writeReadMessage safeDispatchEvent closestPeers' },
   'dht-rate-limits.ts': { [DHT]: 'rpc handlers' },
@@ -32,7 +34,9 @@ const PATCHES: Record<string, Record<string, string>> = {
   'relay-transport.ts': { [RELAY]: 'onStop' },
   'tcp.ts': { '@libp2p/tcp@11.0.28': '_connect' },
   'websocket.ts': { '@libp2p/websockets@10.1.21': '_connect server wsServer onWsServerConnection' },
-  'window-updates.ts': { '@libp2p/yamux@8.0.3': 'recvWindow recvWindowCapacity sendWindowUpdate' },
+  'window-updates.ts': {
+    '@libp2p/yamux@8.0.3': 'recvWindow recvWindowCapacity maxStreamWindowSize onData sendWindowUpdate',
+  },
 }
 
 function readLibrary(name: string) {

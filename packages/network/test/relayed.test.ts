@@ -1,6 +1,7 @@
 import { silentLogger, systemClock, systemRandom } from '@askee/core'
 import { eventually } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
+import type { Stream } from '@libp2p/interface'
 import { multiaddr } from '@multiformats/multiaddr'
 import { MemoryDatastore } from 'datastore-core'
 import { describe, expect, it, onTestFinished } from 'vitest'
@@ -53,6 +54,11 @@ const listenAt = (node: AskeeLibp2pNode, relay: AskeeLibp2pNode) =>
 const dialOver = (relay: AskeeLibp2pNode, from: AskeeLibp2pNode, to: AskeeLibp2pNode) =>
   eventually(() => from.dial(over(relay, to)))
 
+/** Returns the stream to the relay that carries a node's relayed connection. */
+const circuitOf = (node: AskeeLibp2pNode): Stream =>
+  (node.getConnections().find((one) => !isDirect(one)) as unknown as { maConn: { stream: Stream } }).maConn
+    .stream
+
 describe('relayed connections', () => {
   it('RTE-3 classifies a connection as relayed even if its relay is connected by WebRTC', () => {
     const [relay, peer] = [randomNodeId(), randomNodeId()]
@@ -96,6 +102,44 @@ describe('relayed connections', () => {
       ?.newStream('/ipfs/ping/1.0.0', { runOnLimitedConnection: true })
     expect(new Set(connections().map(isDirect))).toEqual(new Set([false]))
   })
+
+  it('NET-8 a dial that the relay refuses leaves no WebRTC connection open', async ({ skip }) => {
+    const traffic = new WebRTCTrafficCounter()
+    const transport = await webRTCTransport(() => [], traffic, silentLogger)
+    if (transport === undefined) skip('no WebRTC on this system')
+    const [relay, dialer, absent] = [await started(RELAY), await started({}, transport), await started()]
+    await expect(dialer.dial(over(relay, absent, '/webrtc'))).rejects.toThrow()
+    expect(traffic.open).toBe(0)
+  })
+
+  it.for(['dialer', 'dialed'])(
+    'NET-8 a relay slows the %s while the other end does not read',
+    async (role) => {
+      const [relay, dialer, dialed] = [await started(RELAY), await started(), await started()]
+      await listenAt(dialed, relay)
+      await dialOver(relay, dialer, dialed)
+      await eventually(() => dialed.getConnections(dialer.peerId).length > 0)
+      const [sender, receiver] = role === 'dialer' ? [dialer, dialed] : [dialed, dialer]
+      const [source, sink] = [circuitOf(sender), circuitOf(receiver)]
+      // The test takes over the circuit, so that the windows of the connection inside it set no limit.
+      let received = 0
+      const count = (event: Event): void => {
+        received += (event as MessageEvent<Uint8Array>).data?.byteLength ?? 0
+      }
+      Object.assign(sink, { dispatchEvent: count, maxReadBufferLength: Number.POSITIVE_INFINITY }).pause()
+      const bytes = 32 * 1024 * 1024
+      source.send(new Uint8Array(bytes))
+      let unsent: number
+      do {
+        unsent = source.writeBufferLength
+        for (const node of [sender, receiver, sender]) await node.services.ping.ping(relay.peerId)
+      } while (source.writeBufferLength < unsent)
+      expect(bytes - unsent - sink.readBufferLength).toBeLessThan(bytes / 4)
+      sink.resume()
+      await eventually(() => received >= bytes)
+      Reflect.deleteProperty(sink, 'dispatchEvent')
+    },
+  )
 
   it('RTE-3 a relay that has both a direct and a relayed connection to a peer forwards over the direct one', async () => {
     const [relay, other, dialer, dialed] = [

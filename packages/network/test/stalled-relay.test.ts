@@ -32,6 +32,7 @@ function peerOfTwoRelays() {
       peerStore: { get: async () => ({ addresses: [{ multiaddr: silent }, { multiaddr: other }] }) },
     } as unknown as Libp2p,
     choose: preferRelaysInUse,
+    clock: time,
     timers: time,
     logger: silentLogger,
     ping: async ({ remoteAddr }) => (remoteAddr === silent ? awake.promise : new Promise<boolean>(() => {})),

@@ -1,5 +1,7 @@
+import { systemTimers } from '@askee/core'
 import type { Connection, PeerId } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
+import { DIRECT_DIAL_TIMEOUT_MS } from '../defaults.ts'
 import { isDirect, lacksRelayHost } from '../reach/addresses.ts'
 
 /** Returns a proxy of `original` with some members overridden. */
@@ -80,7 +82,10 @@ export const withDirectConnectionsFirst = overriding(({ connectionManager }: Con
 })
 
 interface Upgrading {
-  readonly upgrader: { upgradeInbound(connection: never, options: never): Promise<void> }
+  readonly upgrader: {
+    upgradeInbound(connection: never, options: never): Promise<void>
+    createInboundAbortSignal(signal: AbortSignal): AbortSignal
+  }
 }
 
 /**
@@ -96,5 +101,11 @@ export const withoutFailedWebRTCConnections = overriding(({ upgrader }: Upgradin
     if (state !== 'connected') throw new Error(`expected a WebRTC connection, but it is ${state}`)
     await upgrader.upgradeInbound(connection as never, options)
   }
-  return { upgrader: withOverrides(upgrader, { upgradeInbound }) }
+  // Signaling, ICE, DTLS and SCTP take more round trips than libp2p's timeout of an inbound handshake allows.
+  const createInboundAbortSignal = (stopping: AbortSignal): AbortSignal => {
+    const timeout = new AbortController()
+    const clear = systemTimers.after(DIRECT_DIAL_TIMEOUT_MS, () => timeout.abort())
+    return Object.assign(AbortSignal.any([stopping, timeout.signal]), { clear })
+  }
+  return { upgrader: withOverrides(upgrader, { createInboundAbortSignal, upgradeInbound }) }
 })

@@ -2,7 +2,14 @@ import { AskeeError, type NodeId } from '@askee/core'
 import type { PeerId } from '@libp2p/interface'
 import type { KadDHT, QueryEvent } from '@libp2p/kad-dht'
 import type { ConnectedPeers } from '../connections/connected-peers.ts'
-import { CROWDED_SPARE_PEERS, DHT_CONNECTION_HOLD_MS, DHT_PROTOCOL, MAX_DHT_DIALS } from '../defaults.ts'
+import {
+  CROWDED_SPARE_PEERS,
+  DHT_CONNECTION_HOLD_MS,
+  DHT_PROTOCOL,
+  DHT_STEP_TIMEOUT_MS,
+  MAX_DHT_DIALS,
+} from '../defaults.ts'
+import { startDialDeadline } from '../dial-deadline.ts'
 import type { MeshParts } from '../parts.ts'
 import { needsRelay } from '../reach/relayed-peers.ts'
 
@@ -27,7 +34,7 @@ interface DhtInternals {
 export function limitDhtConnections(
   dht: KadDHT,
   peers: ConnectedPeers,
-  { libp2p, timers }: MeshParts<'libp2p' | 'timers'>,
+  { libp2p, clock, timers }: MeshParts<'libp2p' | 'clock' | 'timers'>,
 ): void {
   const { routingTable, routingTableRefresh, network } = dht as unknown as DhtInternals
   if (routingTable === undefined || routingTableRefresh === undefined || network === undefined) {
@@ -61,9 +68,11 @@ export function limitDhtConnections(
   const sendRequest = network.sendRequest.bind(network)
   const send: typeof sendRequest = async function* (to, message, options) {
     const end = peers.beginRequest(to.toString() as NodeId, DHT_PROTOCOL)
+    const deadline = startDialDeadline({ clock, timers }, DHT_STEP_TIMEOUT_MS, options)
     try {
-      yield* sendRequest(to, message, options)
+      yield* sendRequest(to, message, { ...options, ...deadline.options })
     } finally {
+      deadline.clear()
       end()
     }
   }

@@ -6,13 +6,15 @@ import type { Multiaddr } from '@multiformats/multiaddr'
 import {
   CIRCUITS_PER_CONNECTION,
   GUARANTEED_CIRCUITS_PER_PEER,
+  RELAY_BACKLOG_BYTES,
   RELAY_DATA_LIMIT_BYTES,
   RELAY_DURATION_LIMIT_MS,
+  RELAY_WINDOW_BYTES,
   RESERVATION_RENEWAL_MS,
 } from '../reach/defaults.ts'
 import type { RelayStats } from '../reach/relay-stats.ts'
 import { withDirectConnectionsFirst } from './components.ts'
-import { batchWindowUpdates } from './window-updates.ts'
+import { applyBackpressure, batchWindowUpdates, limitWindow } from './window-updates.ts'
 
 interface ConnectRequest {
   readonly connection: Connection
@@ -84,6 +86,12 @@ function reserveWhileConnected(
   })
 }
 
+/** Slows one direction of a circuit to the speed of its receiver. */
+function paceSender(source: Stream, sink: Stream): void {
+  limitWindow(source, RELAY_WINDOW_BYTES)
+  applyBackpressure(source, sink, RELAY_BACKLOG_BYTES)
+}
+
 /** Counts circuits and their bytes. Beyond `maxCircuits`, only peers that have opened few circuits get another. */
 function meterCircuits(server: ServerInternals, maxCircuits: number): () => Omit<RelayStats, 'reservations'> {
   const stats = { circuits: 0, circuitsOpened: 0, circuitsRefused: 0, bytes: 0 }
@@ -125,9 +133,14 @@ function meterCircuits(server: ServerInternals, maxCircuits: number): () => Omit
     }
     if (destination?.status !== 'open') return destination
     stats.circuitsOpened++
-    batchWindowUpdates(countSentBytes(destination))
+    const outgoing = batchWindowUpdates(countSentBytes(destination))
     const unwrap = stream.unwrap.bind(stream)
-    stream.unwrap = () => batchWindowUpdates(countSentBytes(unwrap()))
+    stream.unwrap = () => {
+      const incoming = batchWindowUpdates(countSentBytes(unwrap()))
+      paceSender(incoming, outgoing)
+      paceSender(outgoing, incoming)
+      return incoming
+    }
     destination.addEventListener('close', () => count(source, -1), { once: true })
     return destination
   }

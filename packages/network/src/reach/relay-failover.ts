@@ -1,8 +1,7 @@
 import { errorText, type NodeId } from '@askee/core'
 import type { Connection, PeerId, Stream } from '@libp2p/interface'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
-import { withDeadline } from '../deadline.ts'
-import { DIAL_TIMEOUT_MS } from '../defaults.ts'
+import { withDialDeadline } from '../dial-deadline.ts'
 import type { RelayCandidate } from '../init.ts'
 import type { MeshParts } from '../parts.ts'
 import { isDirect, type RelaySelector, toRelayCandidate } from './addresses.ts'
@@ -11,7 +10,7 @@ import { RELAY_PROBE_DELAY_MS, RELAY_PROBE_TIMEOUT_MS, RELAY_SPREAD_DELAY_MS } f
 /** Maximum interval between checks of a connection with a pending request, in multiples of `RELAY_PROBE_DELAY_MS`. */
 const MAX_PROBE_BACKOFF = 8
 
-export interface RelayFailoverComponents extends MeshParts<'libp2p' | 'timers' | 'logger'> {
+export interface RelayFailoverComponents extends MeshParts<'libp2p' | 'clock' | 'timers' | 'logger'> {
   readonly choose: RelaySelector
   /** Pings a connection and resolves to whether the other end responded. */
   readonly ping: (connection: Connection) => Promise<boolean>
@@ -130,7 +129,8 @@ export class RelayFailover {
     const { ping, timers } = this.#components
     const before = this.#activity.get(connection)
     const answered = ping(connection)
-    const isAlive = await Promise.race([answered, timers.sleep(RELAY_PROBE_TIMEOUT_MS).then(() => false)])
+    const timeout = RELAY_PROBE_TIMEOUT_MS + Math.min(connection.rtt ?? 0, RELAY_PROBE_TIMEOUT_MS)
+    const isAlive = await Promise.race([answered, timers.sleep(timeout).then(() => false)])
     if (isAlive || this.#activity.get(connection) !== before) return false
     this.#suspect(connection)
     return this.#openOther(connection)
@@ -170,11 +170,14 @@ export class RelayFailover {
 
   /** Opens another connection to the peer. Returns whether that succeeded. */
   async #dialOver(peer: PeerId, { path, addresses }: Relay): Promise<boolean> {
-    const { libp2p, timers, logger } = this.#components
+    const { libp2p, logger } = this.#components
     const details = { peer: peer.toString(), relay: path.node }
     try {
-      const dial = (signal: AbortSignal) => libp2p.dial(addresses, { signal, force: true })
-      this.#placed.add(await withDeadline(timers, DIAL_TIMEOUT_MS, undefined, dial))
+      this.#placed.add(
+        await withDialDeadline(this.#components, (options) =>
+          libp2p.dial(addresses, { ...options, force: true }),
+        ),
+      )
       logger.info(details, 'a peer is reached over another relay')
       return true
     } catch (error) {

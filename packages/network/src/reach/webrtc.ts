@@ -3,7 +3,7 @@ import type { WebRTCTransportInit } from '@libp2p/webrtc'
 import type { DescriptionType } from 'node-datachannel'
 import { withoutFailedWebRTCConnections } from '../patches/components.ts'
 import { removePrivateCandidates, sanitizeIceCandidate } from './candidates.ts'
-import { MAX_WEBRTC_CONNECTIONS } from './defaults.ts'
+import { MAX_WEBRTC_CONNECTIONS, WEBRTC_BACKLOG_BYTES } from './defaults.ts'
 import type { WebRTCTrafficCounter } from './direct-traffic.ts'
 
 /**
@@ -57,11 +57,27 @@ export async function webRTCTransport(
     }
   }
 
-  const rtcConfiguration = () => {
+  const assertCapacity = (): void => {
     if (traffic.open >= MAX_WEBRTC_CONNECTIONS) throw new Error('too many WebRTC connections')
-    const iceServers = stunServers().map((server) => `stun:${server}`)
-    // Only Node's WebRTC polyfill reads `peerConnection`, so libp2p's types do not include it.
-    return { iceServers: [], peerConnection: new PublicPeerConnection('askee', { iceServers }) }
   }
-  return withoutFailedWebRTCConnections(webRTC({ rtcConfiguration } satisfies WebRTCTransportInit))
+  const open = (): PublicPeerConnection => {
+    assertCapacity()
+    return new PublicPeerConnection('askee', { iceServers: stunServers().map((server) => `stun:${server}`) })
+  }
+  const rtcConfiguration = () => {
+    assertCapacity()
+    let opened: PublicPeerConnection | undefined
+    return {
+      iceServers: [],
+      // Only Node's WebRTC polyfill reads this, once the relay has reached the peer. libp2p closes nothing if a dial fails sooner.
+      get peerConnection(): PublicPeerConnection {
+        opened ??= open()
+        return opened
+      },
+    }
+  }
+  const dataChannel = { maxBufferedAmount: WEBRTC_BACKLOG_BYTES }
+  return withoutFailedWebRTCConnections(
+    webRTC({ rtcConfiguration, dataChannel } satisfies WebRTCTransportInit),
+  )
 }

@@ -54,7 +54,8 @@ export class RequestChannel implements FrameSink {
     const frameTimeout = receiveFrames(stream, this, timers, (error) => {
       const failure = error instanceof AskeeError ? error : malformedFrameError(errorText(error))
       if (failure.code === 'mesh/malformed') offences.penalize(to, MALFORMED_FRAME_PENALTY, failure.message)
-      this.#fail(new AskeeError('mesh/unreachable', `${to} broke the protocol`, {}, { cause: failure }))
+      const what = failure.code === 'mesh/timeout' ? 'stopped sending' : 'broke the protocol'
+      this.#fail(new AskeeError('mesh/unreachable', `${to} ${what}`, {}, { cause: failure }))
       stream.abort(failure)
     })
     const lost = (): void => {

@@ -1,7 +1,7 @@
-import type { Timers } from '@askee/core'
+import { AskeeError, type Timers } from '@askee/core'
 import type { Stream } from '@libp2p/interface'
-import { FRAME_TIMEOUT_MS, MIN_LINK_BYTES_PER_SECOND } from '../defaults.ts'
-import { FrameReader, type FrameSink, malformedFrameError } from './frames.ts'
+import { FRAME_PROGRESS_BYTES, FRAME_TIMEOUT_MS } from '../defaults.ts'
+import { FrameReader, type FrameSink } from './frames.ts'
 
 /** The timeout of a partially received frame, which keeps a sender from tying up a request slot and memory. */
 export interface FrameTimeout {
@@ -12,42 +12,51 @@ export interface FrameTimeout {
 
 /**
  * Passes the frames of a stream to `sink`.
- * @param onViolation called if the sink throws, or a frame is malformed or takes longer than on the slowest supported link
+ * @param onError called if the sink throws or a frame is malformed, and with `mesh/timeout` if a frame stalls. An outage
+ * causes that too, so it is no offence
  */
 export function receiveFrames(
   stream: Stream,
   sink: FrameSink,
   timers: Timers,
-  onViolation: (error: unknown) => void,
+  onError: (error: unknown) => void,
 ): FrameTimeout {
   const reader = new FrameReader(sink)
-  let watched: { frame: number; bytes: number; cancel: () => void } | undefined
+  let received = 0
+  let watched: { frame: number; received: number; cancel: () => void } | undefined
   const stop = (): void => {
     watched?.cancel()
     watched = undefined
   }
   const fail = (error: unknown): void => {
     stop()
-    onViolation(error)
+    onError(error)
   }
   const update = (): void => {
-    const { unfinished } = reader
-    if (unfinished?.frame === watched?.frame && unfinished?.bytes === watched?.bytes) return
+    const frame = reader.unfinished
+    if (
+      watched !== undefined &&
+      watched.frame === frame &&
+      received - watched.received < FRAME_PROGRESS_BYTES
+    )
+      return
     stop()
-    if (unfinished === undefined) return
-    const { frame, bytes } = unfinished
-    const limit = FRAME_TIMEOUT_MS + (bytes / MIN_LINK_BYTES_PER_SECOND) * 1000
+    if (frame === undefined) return
     const expire = (): void =>
       fail(
-        malformedFrameError(`a frame of ${bytes} bytes was still incomplete after ${Math.round(limit)} ms`),
+        new AskeeError(
+          'mesh/timeout',
+          `a frame was still incomplete after ${FRAME_TIMEOUT_MS} ms without progress`,
+        ),
       )
     // Two steps, because after a stall of this process timers run before the rest of the frame is read.
-    let cancel = timers.after(limit - FRAME_TIMEOUT_MS / 2, () => {
+    let cancel = timers.after(FRAME_TIMEOUT_MS / 2, () => {
       cancel = timers.after(FRAME_TIMEOUT_MS / 2, expire)
     })
-    watched = { frame, bytes, cancel: () => cancel() }
+    watched = { frame, received, cancel: () => cancel() }
   }
   stream.addEventListener('message', ({ data }) => {
+    received += data.byteLength
     try {
       for (const piece of data instanceof Uint8Array ? [data] : data) reader.push(piece)
       if (stream.readStatus !== 'paused') update()

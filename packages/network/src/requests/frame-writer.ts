@@ -1,14 +1,12 @@
 import { concat, type Timers } from '@askee/core'
 import type { Stream } from '@libp2p/interface'
-import { FRAME_TIMEOUT_MS, MAX_WRITE_BACKLOG_BYTES, MIN_LINK_BYTES_PER_SECOND } from '../defaults.ts'
+import { FRAME_TIMEOUT_MS, MAX_WRITE_BACKLOG_BYTES } from '../defaults.ts'
 
 /**
  * Maximum bytes per stream write, so that back-pressure applies to large bodies. With the yamux header and the
  * authentication tag, this fills exactly one Noise message.
  */
 const PIECE_BYTES = 65_535 - 12 - 16
-/** Timeout for writing one piece. A peer that never reads would otherwise pin our queued data in memory. */
-const STALLED_MS = FRAME_TIMEOUT_MS + (PIECE_BYTES / MIN_LINK_BYTES_PER_SECOND) * 1000
 
 /** Writes frames in order. Batching the small frames of one event loop tick saves most encryption and system calls under load. */
 export class FrameWriter {
@@ -20,7 +18,7 @@ export class FrameWriter {
   #pump: Promise<void> | undefined
   #capacity: PromiseWithResolvers<void> | undefined
 
-  /** @param stalled called if the peer reads nothing for longer than one write would take on the slowest supported link */
+  /** @param stalled called if the peer reads nothing for `FRAME_TIMEOUT_MS`, which would pin the queued data in memory */
   constructor(stream: Stream, timers: Timers, stalled: (what: string) => void) {
     this.#stream = stream
     this.#timers = timers
@@ -85,8 +83,8 @@ export class FrameWriter {
     if (stream.status !== 'open' && stream.status !== 'closing') throw new Error('the stream has closed')
     const { promise, resolve } = Promise.withResolvers<unknown>()
     for (const event of ['drain', 'close'] as const) stream.addEventListener(event, resolve)
-    const cancel = this.#timers.after(STALLED_MS, () =>
-      this.#stalled(`the peer has read nothing for ${STALLED_MS / 1000} s`),
+    const cancel = this.#timers.after(FRAME_TIMEOUT_MS, () =>
+      this.#stalled(`the peer has read nothing for ${FRAME_TIMEOUT_MS / 1000} s`),
     )
     await promise
     cancel()

@@ -119,17 +119,15 @@ export class FrameReader {
   #skip = 0
   /** Number of completed frames. */
   #ended = 0
-  #size = 0
   #open: { head: FrameHead; payload: Uint8Array; filled: number } | undefined
 
   constructor(sink: FrameSink) {
     this.#sink = sink
   }
 
-  /** The partially received frame, if any: its index in the stream, and its size (an estimate until its header is parsed). */
-  get unfinished(): { frame: number; bytes: number } | undefined {
-    if (this.#open !== undefined || this.#skip > 0) return { frame: this.#ended, bytes: this.#size }
-    return this.#peeked > 0 ? { frame: this.#ended, bytes: PEEK_BYTES } : undefined
+  /** The index in the stream of the partially received frame, if any. */
+  get unfinished(): number | undefined {
+    return this.#open !== undefined || this.#skip > 0 || this.#peeked > 0 ? this.#ended : undefined
   }
 
   /**
@@ -205,7 +203,6 @@ export class FrameReader {
     const head = headOf(frame, total)
     const first = frame.subarray(FRAME_HEADER_BYTES)
     const wanted = this.#sink.open(head) === 'keep'
-    this.#size = total
     if (frame.byteLength === total) {
       this.#ended++
       if (wanted) this.#sink.frame(head, first)

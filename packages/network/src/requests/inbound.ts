@@ -1,4 +1,4 @@
-import { AskeeError, errorText, type NodeId } from '@askee/core'
+import { AskeeError, errorCode, errorText, type NodeId } from '@askee/core'
 import type { Stream } from '@libp2p/interface'
 import type { ConnectedPeers } from '../connections/connected-peers.ts'
 import {
@@ -46,7 +46,8 @@ export function serveRequestStream(
   const writer = new FrameWriter(stream, timers, (what) => stream.abort(new Error(what)))
   const frameTimeout = receiveFrames(stream, { open, frame }, timers, (error) => {
     releaseReceiving?.()
-    offences.penalize(from, MALFORMED_FRAME_PENALTY, errorText(error))
+    if (errorCode(error) !== 'mesh/timeout')
+      offences.penalize(from, MALFORMED_FRAME_PENALTY, errorText(error))
     stream.abort(error instanceof Error ? error : new Error(String(error)))
   })
   stream.addEventListener('remoteCloseWrite', () => void stream.close().catch(() => undefined))

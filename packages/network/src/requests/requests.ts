@@ -13,10 +13,11 @@ import {
   REQUEST_PROTOCOL,
   REQUEST_TIMEOUT_MS,
 } from '../defaults.ts'
+import { type DialProgressOptions, startDialDeadline } from '../dial-deadline.ts'
 import { explainDialFailure } from '../dial-failures.ts'
 import { refusalToError, toDialError } from '../errors.ts'
 import type { MeshParts } from '../parts.ts'
-import { batchWindowUpdates } from '../patches/window-updates.ts'
+import { batchWindowUpdates, limitWindow } from '../patches/window-updates.ts'
 import { isDirect } from '../reach/addresses.ts'
 import type { RelayFailover } from '../reach/relay-failover.ts'
 import { RequestChannel } from './channel.ts'
@@ -72,6 +73,8 @@ export class RequestService {
       const abortAll = serveRequestStream(from, stream, this.#components, this.#quota)
       this.#inbound.add(abortAll)
       batchWindowUpdates(stream)
+      // A paused stream is aborted if the peer's window is larger than its buffer.
+      limitWindow(stream, stream.maxReadBufferLength)
       failover.follow(connection, stream)
       stream.addEventListener('close', () => this.#inbound.delete(abortAll))
     }
@@ -201,12 +204,9 @@ export class RequestService {
   }
 
   async #dial(to: NodeId, kind: string, forget: () => void): Promise<RequestChannel> {
-    const deadline = new AbortController()
-    const cancelTimer = this.#components.timers.after(DIAL_TIMEOUT_MS, () =>
-      deadline.abort(new AskeeError('mesh/unreachable', `${to} did not accept the connection`)),
-    )
+    const deadline = startDialDeadline(this.#components, DIAL_TIMEOUT_MS, {})
     try {
-      const { connection, stream } = await this.#connect(peerIdFromString(to), kind, deadline.signal)
+      const { connection, stream } = await this.#connect(peerIdFromString(to), kind, deadline.options)
       // libp2p writes to its peer store before it returns a stream. One that closed meanwhile emits no further event.
       if (stream.status !== 'open') throw new Error('the connection was closed')
       stream.addEventListener('remoteCloseWrite', forget)
@@ -219,7 +219,7 @@ export class RequestService {
     } catch (error) {
       throw toDialError(to, error)
     } finally {
-      cancelTimer()
+      deadline.clear()
     }
   }
 
@@ -227,14 +227,15 @@ export class RequestService {
   async #connect(
     peer: PeerId,
     kind: string,
-    signal: AbortSignal,
+    options: DialProgressOptions,
     mayTryAgain = true,
   ): Promise<{ connection: Connection; stream: Stream }> {
     const { failover } = this.#components
+    const { signal } = options
     let connection: Connection | undefined
     try {
       // Check open connections first: libp2p would redial a peer that is connected over a relay.
-      connection = failover.best(peer) ?? (await this.#dialUnlessBusy(peer, signal))
+      connection = failover.best(peer) ?? (await this.#dialUnlessBusy(peer, options))
       const replaced = new AbortController()
       const opening = connection.newStream(kind, {
         signal: AbortSignal.any([signal, replaced.signal]),
@@ -244,23 +245,23 @@ export class RequestService {
       const stream = await failover.unlessReplaced(connection, opening)
       if (stream !== undefined) return { connection, stream }
       replaced.abort()
-      return this.#connect(peer, kind, signal, mayTryAgain)
+      return this.#connect(peer, kind, options, mayTryAgain)
     } catch (error) {
       const isClosed = connection
         ? connection.status !== 'open'
         : error instanceof Error && error.name === 'ConnectionClosedError'
       if (!isClosed || !mayTryAgain || signal.aborted) throw error
-      return this.#connect(peer, kind, signal, false)
+      return this.#connect(peer, kind, options, false)
     }
   }
 
   /** Leaves a busy peer alone for a while. Otherwise each retry of each of its volunteers would be another connection. */
-  async #dialUnlessBusy(peer: PeerId, signal: AbortSignal): Promise<Connection> {
+  async #dialUnlessBusy(peer: PeerId, options: DialProgressOptions): Promise<Connection> {
     const { libp2p, clock, random } = this.#components
     if (clock.monotonic() < (this.#busyUntil.get(peer.toString()) ?? 0))
       throw new Error('it is receiving too many new connections')
     try {
-      return await libp2p.dial(peer, { signal })
+      return await libp2p.dial(peer, options)
     } catch (error) {
       const until = clock.monotonic() + BUSY_PEER_BACKOFF_MS + random.below(BUSY_PEER_BACKOFF_MS)
       if (explainDialFailure(error).cause === 'busy') this.#busyUntil.set(peer.toString(), until)

@@ -1,0 +1,15 @@
+import { type Identify, type IdentifyComponents, identify } from '@libp2p/identify'
+import type { Connection } from '@libp2p/interface'
+import { IDENTIFY_ATTEMPTS, IDENTIFY_TIMEOUT_MS } from './defaults.ts'
+
+/** libp2p's identify service with retries. Without its result, a connection gets no gossip, reservation or direct upgrade. */
+export function identifyWithRetries(components: IdentifyComponents): Identify {
+  const init = { runOnLimitedConnection: true, runOnConnectionOpen: false, timeout: IDENTIFY_TIMEOUT_MS }
+  const service = identify(init)(components)
+  const attempt = (connection: Connection, left: number): void => {
+    if (left > 0 && connection.status === 'open')
+      service.identify(connection).catch(() => attempt(connection, left - 1))
+  }
+  components.events.addEventListener('connection:open', ({ detail }) => attempt(detail, IDENTIFY_ATTEMPTS))
+  return service
+}
