@@ -99,7 +99,8 @@ const DEBOUNCE: Milliseconds = 2000
 /** How long to skip a node that refused to store a fragment or does not support the protocol. */
 const DECLINE_BACKOFF: Milliseconds = 60_000
 const MAX_DECLINED = 1000
-const TIMEOUT: Milliseconds = 3000
+/** Timeout of a request to a holder. With a new connection, it takes six round trips. */
+const TIMEOUT: Milliseconds = 10_000
 /** Tolerated clock skew between two machines of one owner. */
 const CLOCK_TOLERANCE: Milliseconds = 60_000
 

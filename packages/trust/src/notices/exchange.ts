@@ -38,6 +38,8 @@ const BATCH_DELAY: Milliseconds = 1000
 /** Minimum interval between two notices of this node. */
 const NOTICE_INTERVAL: Milliseconds = 5000
 const NOTICES_PER_RESPONSE = 64
+/** Request timeout, enough for a full response over a third of 0.5 Mbit/s. */
+const TIMEOUT_MS = 60_000
 const MAX_RESPONSES = (2 * NOTICE_QUOTA) / NOTICES_PER_RESPONSE
 const MAX_KNOWN = 8 * NOTICE_QUOTA
 const LIMITS: ProtocolLimits = {
@@ -102,7 +104,11 @@ export function createNoticeExchange(components: NoticeExchangeComponents): Noti
     for (let responses = 0; responses < MAX_RESPONSES; responses++) {
       const known = store.list().map(({ id }) => new Uint8Array(Buffer.from(id, 'hex')))
       const body = encode({ v: 1, known: known.slice(0, MAX_KNOWN) })
-      const response = await mesh.request(peer, NOTICES_PROTOCOL, body, { signal, maxResponseBytes })
+      const response = await mesh.request(peer, NOTICES_PROTOCOL, body, {
+        signal,
+        maxResponseBytes,
+        timeout: TIMEOUT_MS,
+      })
       const { notices } = decode(response, responseSchema, maxResponseBytes)
       const hasNew = notices.map((bytes) => store.add(bytes)).includes(true)
       if (!hasNew || notices.length < NOTICES_PER_RESPONSE) return

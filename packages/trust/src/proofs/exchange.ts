@@ -28,6 +28,8 @@ export const PROOFS_PROTOCOL: ProtocolName = '/askee/trust/proofs/1'
 
 /** Maximum proofs per response, which keeps it within 1 MiB. */
 const MAX_PROOFS_PER_RESPONSE = 16
+/** Request timeout, enough for a full response over a third of 0.5 Mbit/s. */
+const TIMEOUT_MS = 60_000
 /** Number of responses needed to transfer a full proof table. */
 const MAX_RESPONSES = Math.ceil(MAX_PROOFS / MAX_PROOFS_PER_RESPONSE)
 const LIMITS: ProtocolLimits = {
@@ -107,7 +109,11 @@ export function createProofExchange(components: ProofExchangeComponents): ProofE
     for (let responses = 0; isNew && responses < MAX_RESPONSES && !signal.aborted; responses++) {
       const known = store.convicted().map(shortIdOf)
       const body = encode({ v: 1, known })
-      const response = await mesh.request(peer, PROOFS_PROTOCOL, body, { signal, maxResponseBytes })
+      const response = await mesh.request(peer, PROOFS_PROTOCOL, body, {
+        signal,
+        maxResponseBytes,
+        timeout: TIMEOUT_MS,
+      })
       const { proofs } = decode(response, responseSchema, maxResponseBytes)
       isNew = proofs.map(accept).includes(true)
     }

@@ -2,7 +2,8 @@ import { COMPUTE_PROTOCOL_IDS } from '@askee/compute'
 import { errorCode, type Mesh, type NodeId } from '@askee/core'
 
 const SAMPLE_PEERS = 32
-const PROBE_TIMEOUT_MS = 1000
+/** Enough to open a stream and ask at a round trip of one second. */
+const PROBE_TIMEOUT_MS = 3000
 
 /**
  * Returns a function that checks whether a sample of the connected peers accepts large outputs. A node that does not cannot

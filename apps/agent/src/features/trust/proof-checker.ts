@@ -21,6 +21,8 @@ import { FRAUD_PROOF_PROTOCOL, MAX_PUBLISHED_PROOF_BYTES } from './proof-publish
 const UNKNOWN_ISSUER_RATE = { burst: 4, perSecond: 1 / 1800 }
 const TIME_LIMIT: Milliseconds = MINUTE
 const MAX_MEMORY_BYTES = 2 * GIB
+/** Enough for the largest proof at 0.5 Mbit/s. */
+const DOWNLOAD_TIMEOUT: Milliseconds = 5 * MINUTE
 const RETRY_DELAY: Milliseconds = HOUR
 const MAX_TRACKED = 100_000
 
@@ -68,7 +70,7 @@ export function createProofChecker(components: ProofCheckerComponents): Startabl
   async function check(issuer: NodeId, accused: NodeId): Promise<void> {
     const { signal } = stopping
     if (signal.aborted || isIsolated(accused)) return
-    const options = { signal, timeout: TIME_LIMIT, maxResponseBytes: MAX_PUBLISHED_PROOF_BYTES }
+    const options = { signal, timeout: DOWNLOAD_TIMEOUT, maxResponseBytes: MAX_PUBLISHED_PROOF_BYTES }
     const proof = await mesh.request(issuer, FRAUD_PROOF_PROTOCOL, utf8(accused), options)
     const executor = chooseExecutor({ clock, timers, logger }, { policy: init.executor })
     try {
