@@ -124,7 +124,7 @@ describe('relayed connections', () => {
       // The test takes over the circuit, so that the windows of the connection inside it set no limit.
       let received = 0
       const count = (event: Event): void => {
-        received += (event as MessageEvent<Uint8Array>).data?.byteLength ?? 0
+        received += (event as Event & { data?: Uint8Array }).data?.byteLength ?? 0
       }
       Object.assign(sink, { dispatchEvent: count, maxReadBufferLength: Number.POSITIVE_INFINITY }).pause()
       const bytes = 32 * 1024 * 1024
