@@ -24,6 +24,7 @@ import { measureFirstSimulation } from './first-minute.ts'
 import { measureFragmentStorage } from './fragments.ts'
 import { measureInterruptions } from './interruptions.ts'
 import { measureLargeInputs } from './large-inputs.ts'
+import { measureLines } from './lines.ts'
 import {
   type BenchmarkResult,
   benchmarkVerdict,
@@ -69,7 +70,7 @@ const { values, positionals: selected } = parseArgs({
     minutes: { type: 'string', default: '3' },
     // M-21: size of the data.
     megabytes: { type: 'string', default: benchmarkSize('200', '1') },
-    // M-24: size of the crowd. M-24 and M-31: a comma-separated subset of the runs.
+    // M-24: size of the crowd. M-24, M-31 and M-32: a comma-separated subset of the runs.
     volunteers: { type: 'string', default: benchmarkSize('1000', '4') },
     runs: { type: 'string' },
   },
@@ -114,6 +115,7 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-28': [measureOwnMachines],
   'M-30': [measureRealJobs, measureUnevenJob],
   'M-31': [(log) => measurePeers(log, values.runs?.split(','))],
+  'M-32': [(log) => measureLines(log, values.runs?.split(','))],
   'NET-7': [measureSharedCrowd, measureCrowdViews, measureCrowdRecords],
   'CMP-10': [(log) => measureLargeInputs(log, tasks)],
   'CMP-21': [measureDataFlow],

@@ -16,7 +16,7 @@ export interface BenchmarkResult {
   readonly what: string
   readonly value: number
   readonly unit: string
-  /** The worst acceptable value. */
+  /** The worst acceptable value. It is infinite if the measure has only a target, which the control must then miss. */
   readonly least: number
   /** The target value. */
   readonly aim: number
@@ -42,7 +42,8 @@ const COLUMNS = ['measure', 'figure', 'minimum', 'target', 'reference', 'ratio',
  * the verdict is a failure.
  */
 export function benchmarkVerdict(measure: BenchmarkResult): keyof typeof VERDICTS {
-  if (reaches(measure, measure.control.value, measure.least)) return 'CONTROL NOT FLAGGED'
+  const bound = Number.isFinite(measure.least) ? measure.least : measure.aim
+  if (reaches(measure, measure.control.value, bound)) return 'CONTROL NOT FLAGGED'
   if (reaches(measure, measure.value, measure.aim)) return 'aim reached'
   return reaches(measure, measure.value, measure.least) ? 'least reached' : 'MISSED'
 }
@@ -55,7 +56,7 @@ export function formatBenchmarkTable(measures: readonly BenchmarkResult[]): stri
   const rows = measures.map((measure) => [
     `${measure.id} ${measure.what}`,
     `${formatFigure(measure.value)} ${measure.unit}`,
-    formatFigure(measure.least),
+    Number.isFinite(measure.least) ? formatFigure(measure.least) : 'none',
     formatFigure(measure.aim),
     formatReferences(measure.references),
     formatRatio(measure),

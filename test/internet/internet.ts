@@ -118,6 +118,20 @@ export class SimulatedInternet {
     )
   }
 
+  /**
+   * Leads a home's traffic through two tap devices of the host `net`, between which a line emulator forwards. The home loses
+   * IPv6. It and the first public host use CUBIC, as most computers do, whatever this machine's default is.
+   */
+  insertLine(home: number, homeTap: string, netTap: string): void {
+    this.#ip('net', `link add line${home} up type bridge`)
+    this.#ip('net', `link set router${home} master line${home}`)
+    this.#ip('net', `link set ${homeTap} master line${home} txqueuelen 10000 up`)
+    this.#ip('net', `link set ${netTap} master br0 txqueuelen 10000 up`)
+    this.#in(`home${home}`, 'sysctl', '-qw', 'net.ipv6.conf.eth0.disable_ipv6=1')
+    this.#ip(`home${home}`, `route replace default via 192.168.${home}.1 congctl cubic`)
+    this.#ip('public1', `route replace 20.0.0.10${home} dev eth0 congctl cubic`)
+  }
+
   /** Removes a host's IPv4 addresses. */
   onlyIPv6(host: string): void {
     this.#ip(host, '-4 addr flush dev eth0')
