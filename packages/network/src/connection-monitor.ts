@@ -1,5 +1,6 @@
-import { AskeeError, type Milliseconds } from '@askee/core'
+import { AskeeError, type Milliseconds, type Timers } from '@askee/core'
 import type { Connection, Libp2p } from '@libp2p/interface'
+import { withDeadline } from './deadline.ts'
 import {
   CONNECTION_PING_INTERVAL_MS,
   CONNECTION_PING_TIMEOUT_MS,
@@ -83,7 +84,7 @@ export async function probeConnection(
   })
   const endObservation = observeTraffic(connection)
   const pending =
-    pendingPings.get(connection) ?? ping(connection).finally(() => pendingPings.delete(connection))
+    pendingPings.get(connection) ?? ping(connection, timers).finally(() => pendingPings.delete(connection))
   pendingPings.set(connection, pending)
   // A ping can also fail on a live connection, if the peer stops waiting for its stream.
   pending.then(
@@ -99,7 +100,7 @@ export async function probeConnection(
   return false
 }
 
-async function ping(connection: Connection): Promise<void> {
+async function ping(connection: Connection, timers: Timers): Promise<void> {
   const { muxer } = connection as { muxer?: Muxer }
   // A ping is never cancelled, because yamux closes the connection when the answer to a cancelled ping arrives.
   if (muxer?.ping !== undefined) {
@@ -107,7 +108,12 @@ async function ping(connection: Connection): Promise<void> {
     connection.rtt = Math.min(await muxer.ping(), connection.rtt ?? Number.POSITIVE_INFINITY)
   } else {
     // WebRTC has no muxer ping. Negotiating a stream proves that the peer is alive.
-    const signal = AbortSignal.timeout(MAX_SLOWDOWN * CONNECTION_PING_INTERVAL_MS)
-    await (await connection.newStream(PING_PROTOCOL, { signal, runOnLimitedConnection: true })).close()
+    const stream = await withDeadline(
+      timers,
+      MAX_SLOWDOWN * CONNECTION_PING_INTERVAL_MS,
+      undefined,
+      (signal) => connection.newStream(PING_PROTOCOL, { signal, runOnLimitedConnection: true }),
+    )
+    await stream.close()
   }
 }
