@@ -34,8 +34,14 @@ export interface ProjectInit {
   readonly display?: string | undefined
 }
 
-const RULES =
-  'away: full; away after: 3 s; processor: off; network: off; memory: off; battery: off; temperature: off; metered: work'
+const RULES = `away: full
+away after: 3 s
+processor: off
+network: off
+memory: off
+battery: off
+temperature: off
+metered: work`
 
 export interface Job {
   /** The bytes on the volunteer's line since the job was submitted. */
