@@ -115,12 +115,12 @@ async function measureTransfer({ project, household, direction }: Trial): Promis
 }
 
 async function measureHousehold({ project, household, direction, display }: Trial): Promise<Row[]> {
-  const sample = async (): Promise<{ ping: number; rate: number }> => {
+  const sample = async (): Promise<{ ping: number; rate: number; load: number }> => {
     await sleep(SETTLING_MS)
-    return {
-      ping: await household('ping', SAMPLE_SECONDS / 2),
-      rate: await household('rate', SAMPLE_SECONDS),
-    }
+    const [bytes, start] = [project.line.startCounting(), performance.now()]
+    const ping = await household('ping', SAMPLE_SECONDS / 2)
+    const load = (8 * bytes()[direction]) / 1000 / (performance.now() - start)
+    return { ping, load, rate: await household('rate', SAMPLE_SECONDS) }
   }
   const { client } = project.volunteer()
   const alone = await sample()
@@ -143,7 +143,7 @@ async function measureHousehold({ project, household, direction, display }: Tria
   household(direction, Number.POSITIVE_INFINITY).catch(() => {})
   const plain = await sample()
   const control = 'beside plain TCP'
-  return [...samples].flatMap(([state, { ping, rate }]): Row[] => [
+  return [...samples].flatMap(([state, { ping, rate, load }]): Row[] => [
     {
       what: `household's download, ${state}`,
       value: (100 * rate) / alone.rate,
@@ -155,7 +155,7 @@ async function measureHousehold({ project, household, direction, display }: Tria
       control: { what: control, value: (100 * plain.rate) / alone.rate },
     },
     {
-      what: `added ping, ${state}`,
+      what: `added ping, ${state} (Askee moves ${load.toFixed(2)} Mbit/s)`,
       value: ping - alone.ping,
       unit: 'ms',
       least: Number.POSITIVE_INFINITY,
