@@ -8,4 +8,11 @@ export * from './deprecated.ts'
 export { computeImageLayout, type ImageFile, type ImageLayout } from './image.ts'
 export { encodeProgramInput, encodeProgramInputParts, type ProgramFile, type ProgramInput } from './input.ts'
 export { decodeProgramOutput, isProgramOutput, type ProgramOutput } from './output.ts'
+export {
+  indexProgramOutput,
+  type OutputPart,
+  type OutputSource,
+  type ProgramOutputIndex,
+  sliceOutput,
+} from './output-index.ts'
 export { type PreparedTask, type PrepareOptions, prepareTask } from './prepare.ts'

@@ -12,11 +12,11 @@ export interface ProgramOutput {
   readonly exitCode: number | null
 }
 
-const EXIT = 0
-const STDOUT = 1
-const STDERR = 2
-const FILE = 3
-const HEAD_BYTES = 5
+export const EXIT = 0
+export const STDOUT = 1
+export const STDERR = 2
+export const FILE = 3
+export const HEAD_BYTES = 5
 
 /**
  * Decodes the output of a module that was prepared with `input: 'described'`. The output is a sequence of records, each with a
@@ -67,7 +67,7 @@ function joined(pieces: readonly Uint8Array[]): Uint8Array {
   return whole
 }
 
-function fileOf(record: Uint8Array): ProgramFile {
+export function fileOf(record: Uint8Array): ProgramFile {
   if (record.byteLength < 4) throw badOutput()
   const length = new DataView(record.buffer, record.byteOffset).getUint32(0, true)
   if (length > record.byteLength - 4) throw badOutput()
@@ -86,6 +86,6 @@ function pathOf(name: Buffer): string {
     .replace(strange, (character) => `%${Buffer.from(character, 'latin1').toString('hex').toUpperCase()}`)
 }
 
-function badOutput(): AskeeError<'wasi/output'> {
+export function badOutput(): AskeeError<'wasi/output'> {
   return new AskeeError('wasi/output', 'expected the output of a program, received something else')
 }

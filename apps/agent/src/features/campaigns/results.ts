@@ -2,13 +2,15 @@ import { Readable } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
 import type { ResultStreamLineView } from '@askee/client'
 import type { Requester, TaskOverview } from '@askee/compute'
-import type { CampaignId } from '@askee/core'
+import { AskeeError, type CampaignId } from '@askee/core'
 import type { FastifyReply } from 'fastify'
 import { createDisconnectSignal } from '../../http/register-routes.ts'
 import { toCampaignOverviewView, toTaskOverviewView } from '../../http/views.ts'
 
 /** The largest output that is included in the result stream. */
 const MAX_INLINE_OUTPUT_BYTES = 64 * 1024
+/** A multiple of three, so that the encoded pieces need no padding. */
+const BASE64_PIECE_BYTES = 3 * 256 * 1024
 
 /** Streams a campaign's results as lines of JSON. Only one output is in memory at a time. */
 export function sendResultStream(
@@ -111,12 +113,26 @@ export async function sendCampaignJson(
   const pieces = async function* (): AsyncGenerator<string> {
     yield `${JSON.stringify(toCampaignOverviewView(rest)).slice(0, -1)},"tasks":[`
     for (const [i, task] of tasks.entries()) {
+      if (i > 0) yield ','
       const view = toTaskOverviewView(task)
-      const output =
-        outputs === 'whole' && task.result !== null
-          ? base64((await requester.output(id, task.result.output)) ?? new Uint8Array())
-          : task.result?.output
-      yield `${i === 0 ? '' : ','}${JSON.stringify({ ...view, result: view.result && { ...view.result, output } })}`
+      if (outputs === 'omitted' || task.result === null) {
+        yield JSON.stringify({
+          ...view,
+          result: view.result && { ...view.result, output: task.result?.output },
+        })
+        continue
+      }
+      const { result, ...others } = view
+      // The output is the last field, so that it can follow in pieces.
+      yield `${JSON.stringify({ ...others, result: { ...result, output: undefined } }).slice(0, -2)},"output":"`
+      for (let offset = 0; ; offset += BASE64_PIECE_BYTES) {
+        const piece = await requester.output(id, task.result.output, { offset, length: BASE64_PIECE_BYTES })
+        if (piece === undefined && offset > 0)
+          throw new AskeeError('control/not-found', `the output of task ${i} is lost`)
+        yield base64(piece ?? new Uint8Array())
+        if (piece?.byteLength !== BASE64_PIECE_BYTES) break
+      }
+      yield '"}}'
     }
     yield ']}'
   }

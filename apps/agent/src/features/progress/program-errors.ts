@@ -1,7 +1,8 @@
 import type { CampaignProgressView } from '@askee/client'
 import type { Requester } from '@askee/compute'
-import { BoundedMap, type CampaignId, type Digest, errorCode } from '@askee/core'
-import { decodeProgramOutput } from '@askee/wasi'
+import { BoundedMap, type CampaignId, type Digest } from '@askee/core'
+import type { OutputSource } from '@askee/wasi'
+import { openOutput, tryIndexProgramOutput } from '../campaigns/stored-output.ts'
 
 /** How many bytes of task output one search for failed programs may read. Each output counts as at least `MIN_OUTPUT_BYTES`. */
 const BUDGET_BYTES = 64 * 1024 * 1024
@@ -15,7 +16,7 @@ const SAMPLES = 5
  * available only for WASI programs.
  */
 export function createProgramErrorFinder(
-  requester: Pick<Requester, 'overview' | 'output'>,
+  requester: Pick<Requester, 'overview' | 'output' | 'outputSize'>,
 ): (campaign: CampaignId) => Promise<Omit<CampaignProgressView, 'throughput'>> {
   const exitCodes = new BoundedMap<Digest, number | null>(250_000)
   const samples = new BoundedMap<Digest, string>(2000)
@@ -25,8 +26,8 @@ export function createProgramErrorFinder(
     const counts = new Map<string | number | null, number>()
     let budget = BUDGET_BYTES
     const read = async (digest: Digest): Promise<{ exitCode: number | null; stderr: string }> => {
-      const output = (await requester.output(campaign, digest)) ?? new Uint8Array()
-      budget -= Math.max(MIN_OUTPUT_BYTES, output.byteLength)
+      const output = await openOutput(requester, campaign, digest)
+      budget -= Math.max(MIN_OUTPUT_BYTES, output?.size ?? 0)
       return endingOf(output)
     }
     const { tasks, job } = await requester.overview(campaign)
@@ -49,12 +50,12 @@ export function createProgramErrorFinder(
   }
 }
 
-function endingOf(output: Uint8Array): { exitCode: number | null; stderr: string } {
-  try {
-    const { exitCode, stderr } = decodeProgramOutput(output)
-    return { exitCode, stderr: new TextDecoder().decode(stderr.subarray(-MAX_STDERR_BYTES)) }
-  } catch (error) {
-    if (errorCode(error) === 'wasi/output') return { exitCode: null, stderr: '' }
-    throw error
-  }
+async function endingOf(
+  output: OutputSource | undefined,
+): Promise<{ exitCode: number | null; stderr: string }> {
+  const program = output && (await tryIndexProgramOutput(output))
+  let tail = Buffer.alloc(0)
+  for await (const piece of program?.stderr.read() ?? [])
+    tail = Buffer.concat([tail, piece.subarray(-MAX_STDERR_BYTES)]).subarray(-MAX_STDERR_BYTES)
+  return { exitCode: program?.exitCode ?? null, stderr: new TextDecoder().decode(tail) }
 }

@@ -11,7 +11,9 @@ const tasks = [
 const requester = {
   overview: async () => ({ job: { format: 'task' }, tasks }),
   taskNames: () => undefined,
-  output: async (_: string, text: string) => Buffer.from(text),
+  outputSize: async (_: string, text: string) => Buffer.byteLength(text),
+  output: async (_: string, text: string, { offset, length }: { offset: number; length: number }) =>
+    Buffer.from(text).subarray(offset, offset + length),
 } as unknown as Requester
 
 it.each([
