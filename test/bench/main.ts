@@ -24,6 +24,7 @@ import { measureFirstSimulation } from './first-minute.ts'
 import { measureFragmentStorage } from './fragments.ts'
 import { measureInterruptions } from './interruptions.ts'
 import { measureLargeInputs } from './large-inputs.ts'
+import { measureLargeResult } from './large-result.ts'
 import {
   type BenchmarkResult,
   benchmarkVerdict,
@@ -115,6 +116,7 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-30': [measureRealJobs, measureUnevenJob],
   'M-31': [(log) => measurePeers(log, values.runs?.split(','))],
   'NET-7': [measureSharedCrowd, measureCrowdViews, measureCrowdRecords],
+  'NET-8': [measureLargeResult],
   'CMP-10': [(log) => measureLargeInputs(log, tasks)],
   'CMP-21': [measureDataFlow],
   'STO-1': [measureDatabaseEncryption],

@@ -1,5 +1,5 @@
 import { requiresZkProof } from '@askee/compute-protocol/manifest'
-import { MAX_MODULE_BYTES } from '@askee/compute-protocol/names'
+import { MAX_INPUT_BYTES, MAX_MODULE_BYTES } from '@askee/compute-protocol/names'
 import { Semaphore } from '@askee/compute-protocol/semaphore'
 import { AskeeError, type CampaignId, concat, type Digest, errorCode, errorText } from '@askee/core'
 import type { ProofClaim } from '@askee/proofs'
@@ -69,6 +69,9 @@ export class ResultChecker {
 
   async #judge(campaign: Campaign, { node, task, output }: EffectOf<'check'>): Promise<Verdict> {
     const { id, manifest } = campaign.signed
+    const bytes = (await this.#ctx.outputs.sizeOf(id, output)) ?? 0
+    if (bytes > MAX_INPUT_BYTES)
+      return noVerdict(`expected an answer of at most ${MAX_INPUT_BYTES} bytes, received ${bytes}`)
     const [input, answer] = await Promise.all([
       readInput(this.#ctx, campaign, task),
       this.#ctx.outputs.read(id, output),

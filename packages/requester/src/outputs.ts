@@ -1,4 +1,4 @@
-import { storeAndPinBlock } from '@askee/compute-protocol/pinned-block'
+import { storeAndPinOutput, type TaskOutput } from '@askee/compute-protocol/task-output'
 import {
   AskeeError,
   type BlockStore,
@@ -108,14 +108,15 @@ export class OutputStore {
   }
 
   /** Writes a large output to its file. Throws `compute/journal` if that fails. */
-  async keep(campaign: CampaignId, bytes: Uint8Array, digest: Digest): Promise<StoredOutput> {
+  async keep(campaign: CampaignId, bytes: TaskOutput, digest: Digest): Promise<StoredOutput> {
     const files = this.#files
     if (files === undefined || bytes.byteLength <= MAX_JOURNALED_OUTPUT_BYTES) {
-      return { attachments: { outputs: [bytes] }, release: () => undefined }
+      const whole = 'digest' in bytes ? Buffer.concat(await Array.fromAsync(bytes.read())) : bytes
+      return { attachments: { outputs: [whole] }, release: () => undefined }
     }
     try {
-      this.#journal.catalog.recordExitCode(campaign, digest, bytes)
-      const release = await storeAndPinBlock(files, bytes, () => files.put(bytes, digest))
+      this.#journal.catalog.recordExitCode(campaign, digest, 'digest' in bytes ? bytes.tail : bytes)
+      const release = await storeAndPinOutput(files, bytes, digest)
       // Another output may have been refused for its size meanwhile.
       if (this.#refused.get(campaign)?.problem !== undefined) this.#refused.delete(campaign)
       return { attachments: { files: [digest] }, release }

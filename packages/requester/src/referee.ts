@@ -2,7 +2,8 @@ import { readMemoryGuardLimit } from '@askee/compute-protocol/memory-guard'
 import { ResidentImage } from '@askee/compute-protocol/resident-image'
 import { Semaphore } from '@askee/compute-protocol/semaphore'
 import { programDigestOf } from '@askee/compute-protocol/shared-image'
-import { type CampaignId, digestOf, errorText, type Milliseconds } from '@askee/core'
+import { digestOfOutput } from '@askee/compute-protocol/task-output'
+import { type CampaignId, errorText, type Milliseconds } from '@askee/core'
 import type { ExecutionOutcome, Executor } from '@askee/sandbox'
 import { instrumentInThread } from '@askee/wasm'
 import { type Campaign, openCampaignSharedData, readInput } from './campaign.ts'
@@ -69,11 +70,15 @@ export class Referee {
       const execute = () => this.#execute(campaign, task, signal)
       const { outcome, cpuTime, engine } = await this.#semaphore.use(1, execute, signal)
       if (outcome.kind === 'fault') fault = { failure: outcome.code, cpuTime }
+      if (outcome.kind === 'killed') throw new Error(outcome.reason)
       if (outcome.kind !== 'completed')
         throw new Error(outcome.kind === 'fault' ? outcome.message : outcome.kind)
-      const { output, trap, fuel } = outcome.result
-      const vote = { output: digestOf(output), trap, fuel: `${fuel}` }
-      const stored = await outputs.keep(campaign.signed.id, output, vote.output)
+      const { trap, fuel } = outcome.result
+      const output = outcome.spooled ?? outcome.result.output
+      const vote = { output: digestOfOutput(output), trap, fuel: `${fuel}` }
+      const stored = await outputs
+        .keep(campaign.signed.id, output, vote.output)
+        .finally(outcome.spooled?.close)
       const event = {
         type: 'refereed',
         now: clock.now(),
@@ -109,6 +114,8 @@ export class Referee {
       limits: { fuel, memoryBytes, outputBytes, wallTime },
       compiled: 'not-kept',
       series: 'referee',
+      // The storage limit does not apply: the output usually equals a stored one, and then takes no lasting space.
+      reserveOutput: () => undefined,
       ...(shared && { shared: this.#image.open(programDigestOf(manifest), shared) }),
       ...(campaign.state.config.engines === 'diverse' && { engine: 'described' }),
     })

@@ -6,11 +6,9 @@ import {
   MIN_SPOOLED_BYTES,
   type SpooledCheckpoint,
 } from './executor.ts'
+import { createPayloadStream, joinParts } from './payload-stream.ts'
 import { type SavedStateLimits, SavedStateValidator } from './saved-state.ts'
 import type { TaskProcess } from './task-process.ts'
-
-/** How much of a checkpoint may wait for the spool before the runner has to wait. */
-const MAX_BUFFERED_BYTES = 1024 * 1024
 
 /** Turns the state that a runner sends into a checkpoint, piece by piece. */
 export interface CheckpointReceiver {
@@ -30,44 +28,24 @@ export function receiveCheckpoint(
   const validator = new SavedStateValidator(bounds)
   const { header, hash } = beginCheckpoint(module, input)
   let left = stateBytes
-  let queue: ReadableStreamDefaultController<Uint8Array>
-  const parts = new ReadableStream<Uint8Array>(
-    {
-      start(controller) {
-        queue = controller
-        queue.enqueue(header)
-      },
-      pull: () => process.setReading(true),
-    },
-    { highWaterMark: MAX_BUFFERED_BYTES, size: (part) => part.byteLength },
-  )
-  const collect = async (all: AsyncIterable<Uint8Array>, bytes: number): Promise<Checkpoint> => {
-    const checkpoint = new Uint8Array(bytes)
-    let offset = 0
-    for await (const part of all) {
-      checkpoint.set(part, offset)
-      offset += part.byteLength
-    }
-    return markAsSealedHere(checkpoint, module, input)
-  }
+  const stream = createPayloadStream(process)
+  stream.push(header)
+  const collect = async (parts: AsyncIterable<Uint8Array>, bytes: number): Promise<Checkpoint> =>
+    markAsSealedHere(await joinParts(parts, bytes), module, input)
   const store = spool !== undefined && stateBytes >= MIN_SPOOLED_BYTES ? spool : collect
   return {
-    checkpoint: store(parts.values({ preventCancel: true }), stateBytes + ENVELOPE_BYTES),
+    checkpoint: store(stream.parts, stateBytes + ENVELOPE_BYTES),
     push(piece) {
       validator.push(piece)
       hash.update(piece)
-      queue.enqueue(piece)
+      stream.push(piece)
       left -= piece.byteLength
-      process.setReading(left === 0 || (queue.desiredSize ?? 0) > 0)
       if (left > 0) return undefined
       const fuel = validator.end() as Fuel
-      queue.enqueue(hash.digest())
-      queue.close()
+      stream.push(hash.digest())
+      stream.end()
       return fuel
     },
-    close() {
-      queue.error(new Error('the task ended before its checkpoint was complete'))
-      process.setReading(true)
-    },
+    close: () => stream.abort('the task ended before its checkpoint was complete'),
   }
 }

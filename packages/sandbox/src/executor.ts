@@ -66,6 +66,23 @@ export interface SpooledCheckpoint {
 /** The size from which a state goes to the request's `spool`. */
 export const MIN_SPOOLED_BYTES = 16 * 1024 * 1024
 
+/** The size from which an output may be spooled. A smaller one stays in memory, which takes less CPU time. */
+export const MIN_SPOOLED_OUTPUT_BYTES = 32 * 1024 * 1024
+
+/** An output in encrypted temporary files. Its receiver must close it. */
+export interface SpooledOutput {
+  readonly byteLength: number
+  readonly digest: Digest
+  /** The last bytes of the output, where a program's exit code is. */
+  readonly tail: Uint8Array
+  /** Yields the output once, and frees its disk space on the way. The caller must verify the bytes against `digest`. */
+  read(): AsyncIterable<Uint8Array>
+  /** Frees the disk space of whatever has not been read. Never rejects. */
+  close(): Promise<void>
+}
+
+export type OutputSpool = (parts: AsyncIterable<Uint8Array>) => Promise<SpooledOutput>
+
 /** The image: a campaign's shared files as one read-only range of bytes. */
 export interface SharedImageReader {
   readonly size: number
@@ -102,6 +119,11 @@ export interface ExecutionRequest {
     bytes: number,
   ) => Promise<SpooledCheckpoint | Checkpoint>
   /**
+   * Reserves disk space for a large output. If this is set and the executor has a spool, such an output is returned as `spooled`.
+   * If it throws, the task is killed.
+   */
+  readonly reserveOutput?: (bytes: number) => void | Promise<void>
+  /**
    * The task stops with a checkpoint after the step in which its total fuel reaches this amount. At least one step runs. Ignored
    * unless the task is stepwise.
    */
@@ -132,7 +154,12 @@ export type FaultCode =
   | 'fault/shared-data'
 
 export type ExecutionOutcome =
-  | { readonly kind: 'completed'; readonly result: TaskResult }
+  | {
+      readonly kind: 'completed'
+      /** Its output is empty if that is `spooled`, which only a request with `reserveOutput` allows. */
+      readonly result: TaskResult
+      readonly spooled?: SpooledOutput
+    }
   | {
       readonly kind: 'checkpointed'
       /** Empty if the checkpoint is `spooled`. */
@@ -141,7 +168,12 @@ export type ExecutionOutcome =
       readonly fuel: Fuel
     }
   | { readonly kind: 'fault'; readonly code: FaultCode; readonly message: string }
-  | { readonly kind: 'killed'; readonly reason: string }
+  | {
+      readonly kind: 'killed'
+      readonly reason: string
+      /** The error, if the task was killed because its output could not be spooled. */
+      readonly outputError?: unknown
+    }
 
 export interface TaskResourceUsage {
   readonly cpuTime: Milliseconds

@@ -1,4 +1,5 @@
 import { AskeeError, toHex } from '@askee/core'
+import { MIN_SPOOLED_OUTPUT_BYTES } from './executor.ts'
 
 /** Bytes before every payload: magic `AK`, version, type, u32 length (little endian). See FRAMES.md. */
 const FRAME_HEADER_BYTES = 8
@@ -38,8 +39,8 @@ export interface Frame<Name extends string = FrameName> {
 const FIRST_BUFFER_BYTES = 64 * 1024
 /** Growth factor of a payload buffer. It is large because growing copies the data, and unused pages cost nothing. */
 const GROWTH = 32
-/** A larger CHECKPOINT is passed on in pieces, because it can take gigabytes. */
-const MAX_WHOLE_CHECKPOINT_BYTES = 1024 * 1024
+/** Larger frames of these types are passed on in pieces, because they can take gigabytes. */
+const MAX_WHOLE_BYTES: FrameSizeLimits<string> = { checkpoint: 1024 * 1024, result: MIN_SPOOLED_OUTPUT_BYTES }
 
 /** Encodes the header of a FRAMES.md frame with `length` payload bytes. */
 export function buildFrameHeader(name: FrameName, length: number): Uint8Array {
@@ -105,7 +106,7 @@ export class FrameReader<Name extends string = FrameName> {
       } else {
         const part = chunk.subarray(offset, offset + this.#length - this.#filled)
         offset += part.byteLength
-        if (this.#name === 'checkpoint' && this.#length > MAX_WHOLE_CHECKPOINT_BYTES) {
+        if (this.#name !== null && this.#length > (MAX_WHOLE_BYTES[this.#name] ?? this.#length)) {
           this.#filled += part.byteLength
           if (this.#isComplete()) this.#headerFilled = 0
           yield { name: this.#name, payload: part, totalBytes: this.#length }

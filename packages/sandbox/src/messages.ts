@@ -18,7 +18,7 @@ const HELLO_BYTES = 4096
 const PROGRESS_BYTES = 24
 const READ_BYTES = 12
 const MAX_DATA_BYTES = 1024 * 1024
-const RESULT_HEADER_BYTES = 25
+export const RESULT_HEADER_BYTES = 25
 const FAULT_BYTES = 1024
 
 /** The faults that a runner may report about itself. On the wire, a fault is encoded as its index in this list. */

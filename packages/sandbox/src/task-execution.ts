@@ -6,6 +6,7 @@ import type {
   ExecutionOutcome,
   ExecutionRequest,
   FaultCode,
+  OutputSpool,
   RunningTaskHandle,
   SpooledCheckpoint,
   TaskResourceUsage,
@@ -24,6 +25,7 @@ import {
   MAX_LOG_BYTES,
   MIN_BYTES_CHARGED_PER_LOG_LINE,
 } from './messages.ts'
+import { type ResultReceiver, receiveResult } from './result-receiver.ts'
 import { type Stopwatch, startStopwatch } from './stopwatch.ts'
 import type { ProcessUsage, TaskProcess } from './task-process.ts'
 import type { PreparedTask } from './task-request.ts'
@@ -47,6 +49,8 @@ export interface TaskExecutionComponents {
   readonly logger: Logger
   /** Freezes all tasks on user input, even when this process's event loop is blocked. */
   readonly freezer?: Pick<Freezer, 'hold'>
+  /** Takes the large outputs of requests with `reserveOutput`. Without it, all outputs are returned in memory. */
+  readonly outputSpool?: OutputSpool
 }
 
 export interface TaskExecutionInit extends PreparedTask {
@@ -72,6 +76,7 @@ export class TaskExecution implements RunningTaskHandle {
   #isSuspending = false
   #isSealing = false
   #receiver: CheckpointReceiver | null = null
+  #resultReceiver: ResultReceiver | null = null
   /** Whether GO has been sent, after which SUSPEND may follow. */
   #hasStarted = false
   #isReading = false
@@ -185,8 +190,8 @@ export class TaskExecution implements RunningTaskHandle {
       void this.#onRead(decodeReadRequest(frame.payload))
       return
     }
-    // The pieces of a checkpoint are one frame.
-    if (this.#receiver === null) this.#frames += 1
+    // The pieces of a checkpoint or a result are one frame.
+    if (this.#receiver === null && this.#resultReceiver === null) this.#frames += 1
     const seconds = (this.#stopwatch.timeIn('running') + this.#stopwatch.timeIn('frozen')) / 1000
     if (this.#frames > FRAMES_AT_ONCE + FRAMES_PER_SECOND * seconds) {
       throw new AskeeError('sandbox/frame', `expected fewer frames than ${this.#frames} in ${seconds} s`)
@@ -198,7 +203,8 @@ export class TaskExecution implements RunningTaskHandle {
     else if (frame.name === 'fault') {
       const { code, message } = decodeFault(frame.payload)
       this.#fault(code, message)
-    } else {
+    } else if (frame.totalBytes !== undefined) this.#onResultPiece(frame.payload, frame.totalBytes)
+    else {
       const { result, self } = decodeResult(frame.payload, limits.fuel)
       this.#self = self
       this.#decide({ kind: 'completed', result })
@@ -227,6 +233,18 @@ export class TaskExecution implements RunningTaskHandle {
     if (now - this.#lastProgress < PROGRESS_PERIOD) return
     this.#lastProgress = now
     this.#emit(() => this.#init.request.onProgress?.({ fuel }))
+  }
+
+  #onResultPiece(piece: Uint8Array, frameBytes: number): void {
+    if (this.#resultReceiver === null) {
+      const { outputSpool } = this.#components
+      this.#resultReceiver = receiveResult(this.#init.request, outputSpool, this.#process, frameBytes)
+      void this.#resultReceiver.outcome.then((outcome) => this.#decide(outcome))
+    }
+    const self = this.#resultReceiver.push(piece)
+    if (self === undefined) return
+    this.#self = self
+    this.#decide(this.#resultReceiver.outcome)
   }
 
   #onCheckpoint({ payload, totalBytes = payload.byteLength }: Frame): void {
@@ -265,15 +283,17 @@ export class TaskExecution implements RunningTaskHandle {
     this.#decide({ kind: 'fault', code, message })
   }
 
-  #decide(outcome: ExecutionOutcome): void {
+  #decide(outcome: ExecutionOutcome | Promise<ExecutionOutcome>): void {
     if (this.#decided) return
     this.#decided = true
     this.#stopwatch.enter('stopped')
     this.#stopTimeLimit()
     this.#receiver?.close()
+    this.#resultReceiver?.close()
     const gone = this.#process.kill()
-    if (outcome.kind === 'completed' || outcome.kind === 'checkpointed') this.#outcome.resolve(outcome)
-    else void gone.then(() => this.#outcome.resolve(outcome))
+    if ('then' in outcome || outcome.kind === 'completed' || outcome.kind === 'checkpointed')
+      this.#outcome.resolve(outcome)
+    else void Promise.all([gone, this.#resultReceiver?.outcome]).then(() => this.#outcome.resolve(outcome))
   }
 
   /** Calls a listener and catches its exceptions, so that they cannot crash the agent or the task. */

@@ -120,6 +120,7 @@ function leaseProcess(process: ReusableProcess, start: Start, onFree: OnFree): T
   const earlierCpuTime = start === 'first' ? 0 : (process.used?.cpuTime ?? 0)
   let isClean = true
   let hasResult = false
+  let resultBytes = 0
   let pausedAt: CheckpointId | undefined
   let ended: Promise<void> | null = null
   /** This task's final usage, saved when the process is released for reuse. */
@@ -140,7 +141,8 @@ function leaseProcess(process: ReusableProcess, start: Start, onFree: OnFree): T
     listen: ({ onFrame, onFault }) =>
       process.listen({
         onFrame(frame) {
-          hasResult = frame.name === 'result'
+          if (frame.name === 'result') resultBytes += frame.payload.byteLength
+          hasResult = frame.name === 'result' && resultBytes >= (frame.totalBytes ?? 0)
           try {
             onFrame(frame)
           } catch (error) {

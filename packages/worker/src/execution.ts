@@ -4,8 +4,9 @@ import { requiresZkProof } from '@askee/compute-protocol/manifest'
 import { MAX_EMBEDDED_OUTPUT_BYTES, MAX_INPUT_BYTES } from '@askee/compute-protocol/names'
 import { computeResultCommitment, digestOfResultClaim } from '@askee/compute-protocol/result'
 import { programDigestOf } from '@askee/compute-protocol/shared-image'
+import { digestOfOutput, type TaskOutput } from '@askee/compute-protocol/task-output'
 import { AskeeError, digestOf, type ListenerSet, type Milliseconds } from '@askee/core'
-import type { ExecutionOutcome, RunningTaskHandle, TaskResult } from '@askee/sandbox'
+import type { ExecutionOutcome, RunningTaskHandle, SpooledOutput, TaskResult } from '@askee/sandbox'
 import { referenceDigestOf, surveyModule } from '@askee/wasm'
 import type { CompletedTask } from './api.ts'
 import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
@@ -39,7 +40,7 @@ export async function executeLease(
   data: LeaseData,
 ): Promise<CommittedResult> {
   const { lease, signal } = run
-  const { manifest, id: campaign } = data.signed
+  const { manifest } = data.signed
   const { gated, prefetcher, leases, clock } = context
   const permit = permitOf(data)
   context.executor.prepare?.(manifest.resources.wallTime)
@@ -54,7 +55,8 @@ export async function executeLease(
   const onStart = (): void => {
     if (!signal.aborted) leases.step({ type: 'started', now: clock.now(), lease: lease.id })
   }
-  const result = await context.images.use(permit, signal, async (shared) => {
+  let spooled: SpooledOutput | undefined
+  const computing = context.images.use(permit, signal, async (shared) => {
     const task = { permit, run, data, ...module, input, shared }
     await run.takeSlot('ready')
     const cannotBeSaved = module.lacksCheckpoints || requiresZkProof(manifest)
@@ -64,16 +66,33 @@ export async function executeLease(
         'the task has no checkpoints, and may outlast this node',
       )
     const { outcome, spent, ...origin } = await new TaskRun(context, task).run(onStart)
+    if (outcome.kind === 'completed') spooled = outcome.spooled
     const result = resultOf(outcome)
     // Unpin the checkpoint, so that it can be evicted if the output needs its space.
     context.saved.detach(lease)
     if (!requiresZkProof(manifest)) return { ...result, ...origin }
     return { ...(await proven(context, task, result, manifest.resources.wallTime - spent)), ...origin }
   })
-  if (run.isLeased) leases.step({ type: 'finished', now: clock.now(), lease: lease.id })
-  run.releaseSlot()
-  const { output, trap, fuel, isResumed, cpuTime } = result
-  const outputDigest = digestOf(output)
+  try {
+    const result = await computing
+    if (run.isLeased) leases.step({ type: 'finished', now: clock.now(), lease: lease.id })
+    run.releaseSlot()
+    return await storeResult(context, run, data, result, spooled ?? result.output)
+  } finally {
+    if (spooled !== undefined) await spooled.close()
+  }
+}
+
+/** Computes a result's commitment, and stores its output unless that is small enough to be sent with the reveal. */
+async function storeResult(
+  context: ExecutionContext,
+  { lease }: Run,
+  data: LeaseData,
+  { trap, fuel, isResumed, cpuTime }: Pick<CommittedResult, 'trap' | 'fuel' | 'isResumed' | 'cpuTime'>,
+  output: TaskOutput,
+): Promise<CommittedResult> {
+  const { manifest, id: campaign } = data.signed
+  const outputDigest = digestOfOutput(output)
   const nonce = context.nonces(campaign, lease.id, data.input)
   const program = programDigestOf(manifest)
   const claim = digestOfResultClaim({ module: program, input: data.input, output: outputDigest, trap, fuel })
@@ -88,8 +107,13 @@ export async function executeLease(
     isResumed,
     cpuTime,
   }
-  if (output.byteLength <= MAX_EMBEDDED_OUTPUT_BYTES) return { ...summary, output, release: () => {} }
-  return { ...summary, output: null, release: await gated.keep(permit, lease.id, output, outputDigest) }
+  if (!('digest' in output) && output.byteLength <= MAX_EMBEDDED_OUTPUT_BYTES)
+    return { ...summary, output, release: () => {} }
+  return {
+    ...summary,
+    output: null,
+    release: await context.gated.keep(permitOf(data), lease.id, output, outputDigest),
+  }
 }
 
 /** Prepares the task of a finished lease to be replayed up to a trace point. `bytes` is the input, if it was sent inline. */

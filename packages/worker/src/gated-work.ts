@@ -1,8 +1,8 @@
 import { channel } from 'node:diagnostics_channel'
 import { enginePolicyOf, type Manifest, requiredFeatures } from '@askee/compute-protocol/manifest'
-import { storeAndPinBlock } from '@askee/compute-protocol/pinned-block'
 import { sharedImageOf } from '@askee/compute-protocol/shared-image'
 import { getRequiredConsentLimits, reservedOutputBytes } from '@askee/compute-protocol/task-limits'
+import { digestOfOutput, storeAndPinOutput, type TaskOutput } from '@askee/compute-protocol/task-output'
 import type { TransferTracker } from '@askee/compute-protocol/transfers'
 import type { ConsentPermissions, WorkRequest } from '@askee/consent'
 import {
@@ -260,8 +260,8 @@ export class ConsentCheckedOperations {
   async keep(
     permit: Permit,
     lease: LeaseId | null,
-    bytes: Uint8Array,
-    digest = digestOf(bytes),
+    bytes: TaskOutput,
+    digest = digestOfOutput(bytes),
   ): Promise<() => void> {
     const { blocks, storage, consents } = this.#components
     this.check(permit)
@@ -274,7 +274,7 @@ export class ConsentCheckedOperations {
     try {
       // Stored without announcing it: the digest would leak the result before the reveal.
       // A closure over `bytes` would share its scope with `release`, and keep them in memory until the block is unpinned.
-      unpin = await storeAndPinBlock(blocks, bytes, (block) => blocks.put(block, digest))
+      unpin = await storeAndPinOutput(blocks, bytes, digest)
     } catch (error) {
       release()
       throw error

@@ -3,6 +3,7 @@ import {
   VOLUNTEER_MEMORY_LIMIT_CODE,
   VOLUNTEER_TIME_LIMIT_CODE,
 } from '@askee/compute-protocol/failure-codes'
+import { requiresZkProof } from '@askee/compute-protocol/manifest'
 import { AskeeError, errorText, type Fuel, type Milliseconds } from '@askee/core'
 import type {
   Checkpoint,
@@ -110,6 +111,7 @@ export class TaskRun {
     const { lease, signal } = run
     signal.throwIfAborted()
     const { outcome, spent } = await this.#runSegment(onStart)
+    if ('outputError' in outcome) throw outcome.outputError
     if (outcome.kind === 'killed' && isProvisional && !this.#task.isProvisional) {
       lostWork.add(permit, {
         task: lease.task,
@@ -196,6 +198,7 @@ export class TaskRun {
       ...(this.#context.exchange.formOf(permit, last?.bytes ?? 0) === 'chunks' && {
         spool: (parts, bytes) => this.#spool(parts, bytes),
       }),
+      ...(!requiresZkProof(permit.manifest) && { reserveOutput: (bytes) => this.#reserveOutput(bytes) }),
       onProgress: ({ fuel }) => {
         this.#fuel = fuel
       },
@@ -295,6 +298,36 @@ export class TaskRun {
     })
   }
 
+  /**
+   * Raises the lease's disk reservation to the size of its output. Storing the result takes the reservation over.
+   * @throws AskeeError `consent/*`
+   */
+  async #reserveOutput(bytes: number): Promise<void> {
+    const { gated, storage, saved } = this.#context
+    const { permit, run } = this.#task
+    const needed = storage.resultBytes(bytes)
+    if (storage.room(permit.consent) < needed) {
+      // The task has finished, so its checkpoint may be evicted.
+      const checkpoint = this.#spooled
+      this.#spooled = undefined
+      saved.detach(run.lease)
+      await checkpoint?.then((stored) => stored?.release('delete'))
+      this.#context.exchange.withdraw(run.lease.id)
+      await storage.settled()
+    }
+    gated.check(permit)
+    // Nothing would withdraw the reservation of a lease that has ended.
+    if (!run.isLeased) throw new AskeeError('compute/dropped', 'the lease has ended')
+    storage.withdraw(run.lease.id)
+    const available = storage.room(permit.consent)
+    if (available < needed) {
+      const message = `the result needs ${needed} bytes on disk, and the consent has ${available} left`
+      throw new AskeeError('consent/storage', message)
+    }
+    storage.promise(run.lease.id, permit.consent, needed)
+    await storage.trim()
+  }
+
   #spool(parts: AsyncIterable<Uint8Array>, bytes: number): Promise<StoredCheckpoint | Checkpoint> {
     void this.#spooled?.then((previous) => previous?.release('delete'))
     const spooling = this.#context.saved.spool(this.#task.permit, this.#counted(parts), bytes)
@@ -362,7 +395,10 @@ export function startTask(
   gated: ConsentCheckedOperations,
   { permit, run, digest, bytes, input, shared, memoryBytes }: RunnableTask,
   cpuTime: Milliseconds,
-  options: Pick<ExecutionRequest, 'resumeFrom' | 'resumeFromSpool' | 'spool' | 'stopAt' | 'onProgress'>,
+  options: Pick<
+    ExecutionRequest,
+    'resumeFrom' | 'resumeFromSpool' | 'spool' | 'reserveOutput' | 'stopAt' | 'onProgress'
+  >,
 ): Promise<RunningTaskHandle> {
   const { fuel, outputBytes } = permit.manifest.resources
   const limits = { fuel, memoryBytes, outputBytes, wallTime: cpuTime }

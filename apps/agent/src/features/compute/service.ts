@@ -21,7 +21,7 @@ import type { PersonalityService } from '@askee/personality/node'
 import { createSleepInhibitor } from '@askee/profile'
 import { createProver } from '@askee/proofs'
 import type { Router } from '@askee/routing'
-import { chooseExecutor, type Executor } from '@askee/sandbox'
+import { chooseExecutor, createOutputSpool, type Executor } from '@askee/sandbox'
 import type { ProofExchange, ReportExchange, TrustStore } from '@askee/trust'
 import type { AgentContext, FaultInjectionWrappers } from '../../runtime/context.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
@@ -194,20 +194,21 @@ export interface NodeExecutors {
 }
 
 export function createExecutors(
-  { init, paths, secrets, clock, timers, logger, scriptedActivity }: AgentContext,
+  { init, paths, secrets, clock, timers, logger, random, scriptedActivity }: AgentContext,
   decorators: FaultInjectionWrappers,
 ): NodeExecutors {
   const freezer =
     init.signals === 'watch'
       ? createFreezer({ timers, logger }, { program: init.inputWatcher, scriptedInput: scriptedActivity })
       : null
+  const outputSpool = createOutputSpool(paths.directory, random)
   const executor = chooseExecutor(
-    { clock, timers, logger, ...(freezer && { freezer }) },
+    { clock, timers, logger, outputSpool, ...(freezer && { freezer }) },
     { policy: init.executor, cache: { directory: paths.compiled, key: secrets.compiledKey } },
   )
   return {
     executor: decorators.executor?.(executor) ?? executor,
-    checkExecutor: chooseExecutor({ clock, timers, logger }, { policy: init.executor }),
+    checkExecutor: chooseExecutor({ clock, timers, logger, outputSpool }, { policy: init.executor }),
     freezer,
   }
 }
