@@ -112,7 +112,7 @@ describe('the consent text', () => {
       /^Storage: +up to 1 GB on disk .*more is refused$/m,
       /^ +\(logs are not counted; the agent also has its own limit for all consents together\)$/m,
       /^Network: +up to 10 Mbit\/s to and from that node together, .*more waits$/m,
-      /^ +\(shared files may also travel to and from its other volunteers, within this limit\)$/m,
+      /^ +\(programs and shared files may also travel to and from its other volunteers, within this limit\)$/m,
       /^ +\(the upkeep of the mesh is not counted: connections, keys, news and records of others\)$/m,
       /^What leaves: +results and saved states of the tasks/m,
       /^Others learn: +the IP address of this machine/m,
@@ -184,6 +184,13 @@ describe('the consent text', () => {
     expect(hashes.filter((hash) => resolveAcceptedTextDigest(wider, hash) !== undefined)).toEqual([])
   })
 
+  it('CON-2 grants the same for the hash of 0.4.0, which did not say that programs are passed on', () => {
+    const text = textOf(SAMPLE_CONSENT_TERMS)
+    const released = digestOfConsentText(text.replace('(programs and shared', '(shared'))
+    expect(released).not.toBe(digestOfConsentText(text))
+    expect(resolveAcceptedTextDigest(text, released)).toBe(digestOfConsentText(text))
+  })
+
   it('CON-2 CON-3 leaves the number of whole CPUs to the rules, and still accepts the hash of the percentage', () => {
     const { permissions } = SAMPLE_CONSENT_TERMS
     const resources = { ...permissions.resources, cpuPercentMax: 100 }
@@ -191,7 +198,10 @@ describe('the consent text', () => {
     expect(text).toContain('it may use as many processors as your rules allow, 64 MiB')
     const half = textOf(SAMPLE_CONSENT_TERMS)
     const released = digestOfConsentText(
-      half.replace(/\n.*reports on reliability.*/, '').replaceAll('50 %', '100 %'),
+      half
+        .replace(/\n.*reports on reliability.*/, '')
+        .replace('(programs and shared', '(shared')
+        .replaceAll('50 %', '100 %'),
     )
     expect(resolveAcceptedTextDigest(text, released)).toBe(digestWithoutNotices(text))
     expect(resolveAcceptedTextDigest(text, digestOfConsentText(half))).toBeUndefined()

@@ -5,7 +5,10 @@
  */
 type Rewording = readonly (readonly [newer: RegExp, older: string])[]
 
-/** Turns the current consent text into its fourth version, which did not list what reports on reliability contain. */
+/** Turns the current consent text into its fifth version, which did not name programs among the files that are passed on. */
+const TO_FIFTH: Rewording = [[/^(Network: .*\n +\()programs and /m, '$1']]
+
+/** Turns the fifth version of the consent text into the fourth, which did not list what reports on reliability contain. */
 const TO_FOURTH: Rewording = [[/^(Others learn: .*)\n +\(reports on reliability .*$/m, '$1']]
 
 /** Turns the fourth version of the consent text into the third, which gave whole CPUs as a percentage. */
@@ -74,9 +77,14 @@ const TO_FIRST: Rewording = [
   [/^(Ending it: .*) Running work stops/m, '$1 Running work dies'],
 ]
 
+/** Returns a consent text as Askee 0.4.0 showed it. Agreeing to that wording grants the same permissions. */
+export function toFifthConsentText(text: string): string {
+  return reword(text, TO_FIFTH)
+}
+
 /** Returns a consent text as its fourth, third and second version read. */
 export function listRecentWordings(text: string): string[] {
-  const fourth = reword(text, TO_FOURTH)
+  const fourth = reword(text, [...TO_FIFTH, ...TO_FOURTH])
   const third = reword(fourth, TO_THIRD)
   return [fourth, third, reword(third, TO_SECOND)]
 }
@@ -86,7 +94,7 @@ export function listRecentWordings(text: string): string[] {
  * 0.1 did not show.
  */
 export function toOldestConsentText(text: string): string {
-  return reword(text, [...TO_FOURTH, ...TO_THIRD, ...TO_SECOND, ...TO_FIRST])
+  return reword(text, [...TO_FIFTH, ...TO_FOURTH, ...TO_THIRD, ...TO_SECOND, ...TO_FIRST])
 }
 
 function reword(text: string, rewording: Rewording): string {

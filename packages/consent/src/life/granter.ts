@@ -4,7 +4,7 @@ import { applyChoicesToTerms, assertTermsWithin, diffTerms, intersectTerms } fro
 import type { ConsentTerms } from '../terms.ts'
 import { grantConsent, renewConsent } from '../token/grant.ts'
 import { type Consent, getGrantedTerms, getTokenIds, toConsentEntry } from './consents.ts'
-import { listRecentWordings } from './earlier-text.ts'
+import { listRecentWordings, toFifthConsentText } from './earlier-text.ts'
 import type { EffectRunner, RegistryContext } from './effect-runner.ts'
 import { allowsWork, INITIAL_CONSENT_STATE, transitionConsent } from './machine.ts'
 import { signConsentManifest, verifyConsentManifest } from './manifest.ts'
@@ -145,6 +145,8 @@ export function createGranter(context: RegistryContext, { act }: EffectRunner): 
     grant(id, accepted) {
       const consent = consents.find(id)
       const text = shownTexts.get(consent)
+      if (text !== undefined && accepted === digestOfConsentText(toFifthConsentText(text)))
+        return grant(consent, digestOfConsentText(text))
       const isPrevious =
         text !== undefined && listRecentWordings(text).map(digestOfConsentText).includes(accepted)
       return grant(consent, isPrevious ? digestWithoutNotices(text) : accepted)

@@ -2,7 +2,7 @@ import { replaceInvisible } from '@askee/core/text'
 import { HOUR } from '@askee/core/units'
 import { type ConsentTerms, type DataCategory, flattenLimits, type TaskKind } from '../terms.ts'
 import { digestOfText } from '../token/jws.ts'
-import { listRecentWordings, toOldestConsentText } from './earlier-text.ts'
+import { listRecentWordings, toFifthConsentText, toOldestConsentText } from './earlier-text.ts'
 import type { ConsentManifest } from './manifest.ts'
 
 const KIND_WORDS: Readonly<Record<TaskKind, string>> = {
@@ -91,7 +91,8 @@ export function digestWithoutNotices(text: string): string {
  */
 export function resolveAcceptedTextDigest(text: string, accepted: string): string | undefined {
   const earlier = toOldestConsentText(text)
-  if (accepted === digestOfConsentText(text)) return accepted
+  if ([text, toFifthConsentText(text)].map(digestOfConsentText).includes(accepted))
+    return digestOfConsentText(text)
   if ([...listRecentWordings(text), earlier].map(digestOfConsentText).includes(accepted))
     return digestWithoutNotices(text)
   const released = digestOfConsentText(earlier.slice(earlier.indexOf('\n\n') + 2))
@@ -161,7 +162,7 @@ function details(
           '                (logs are not counted; the agent also has its own limit for all consents together)',
         ]),
     `Network:        up to ${resources.bandwidthMbpsMax} Mbit/s to and from that node together, in bursts of 1.25 MiB or a tenth of a second; more waits`,
-    '                (shared files may also travel to and from its other volunteers, within this limit)',
+    '                (programs and shared files may also travel to and from its other volunteers, within this limit)',
     '                (the upkeep of the mesh is not counted: connections, keys, news and records of others)',
     isTab
       ? 'While you work: a tab cannot notice you or other programs, and keeps working'

@@ -3,6 +3,7 @@ import {
   type ConsentChoices,
   type ConsentEntry,
   type ConsentRegistry,
+  resolveAcceptedTextDigest,
   verifyConsentManifest,
 } from '@askee/consent'
 import { flattenLimits } from '@askee/consent/terms'
@@ -22,7 +23,11 @@ export interface ExpiryComponents {
   /** The newest token of each consent that the user has chosen to let expire. */
   readonly dismissed: { read(): string[] | undefined; write(tokens: string[]): void }
   /** @param wasConfirmed whether the text calls the project's domain confirmed; default: as of the last lookup */
-  review(id: string, choices: ConsentChoices, wasConfirmed?: boolean): { readonly textDigest: string }
+  review(
+    id: string,
+    choices: ConsentChoices,
+    wasConfirmed?: boolean,
+  ): { readonly text: string; readonly textDigest: string }
   agree(id: string, textDigest: string): Promise<ConsentEntry>
   /** Uses a renewal of a live or an expired consent. */
   renew(id: string): ConsentEntry
@@ -99,12 +104,12 @@ export function createExpiryService(components: ExpiryComponents): ExpiryService
     )
   }
 
-  /** Returns the digest to grant if the invitation yields, word for word, the text that the user agreed to before. */
+  /** Returns the digest to grant if the invitation yields the text that the user agreed to before, or an equivalent wording. */
   const matchAgreedText = (entry: ConsentEntry, invitation: string): string | undefined => {
     const { lifetime, maxRenewals, ...limits } = toChoices(entry)
     for (const wasConfirmed of [true, false]) {
-      const { textDigest } = review(invitation, { ...limits, lifetime, maxRenewals }, wasConfirmed)
-      if (textDigest !== entry.claims?.textDigest) continue
+      const { text, textDigest } = review(invitation, { ...limits, lifetime, maxRenewals }, wasConfirmed)
+      if (resolveAcceptedTextDigest(text, entry.claims?.textDigest ?? '') !== textDigest) continue
       if (!isTrialConsent(entry)) return textDigest
       // The user saw the full duration and the renewals on the screen that started the trial.
       const shown = entry.manifest.terms
