@@ -84,6 +84,7 @@ function renderConsents(): string {
 | --- | --- | --- | --- | --- |
 ${rows.join('\n')}
 
+With \`--own\` or \`--site\`, an invitation's default for the network is ${consent.OWN_BANDWIDTH_MBPS.toLocaleString('en')} Mbit/s.
 The processor limit is each task's share of one CPU. A consent to an invitation lasts ${duration(consent.INVITATION_LIFETIME_MS)} by default (\`--hours\`).
 One grant has at most ${duration(consent.MAX_CONSENT_LIFETIME_MS)}, ${consent.MAX_RENEWALS} renewals, and ${consent.MAX_PURPOSES} purposes of ${consent.MAX_PURPOSE_LENGTH} characters.`
 }

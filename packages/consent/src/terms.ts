@@ -123,6 +123,8 @@ export const INVITATION_LIMITS: ConsentLimitValues = {
   storageGbMax: 10,
   maxDurationHours: 8,
 }
+/** The default bandwidth of an invitation for the researcher's own machines or a site, which share no household's line. */
+export const OWN_BANDWIDTH_MBPS = 1000
 /** How long a consent to a new invitation lasts by default. */
 export const INVITATION_LIFETIME_MS: Milliseconds = 90 * 24 * 3600_000
 

@@ -1,5 +1,10 @@
 import type { ConsentView, ControlClient } from '@askee/client'
-import { INVITATION_LIFETIME_MS, INVITATION_LIMITS, mapLimits } from '@askee/consent/terms'
+import {
+  INVITATION_LIFETIME_MS,
+  INVITATION_LIMITS,
+  mapLimits,
+  OWN_BANDWIDTH_MBPS,
+} from '@askee/consent/terms'
 import { AskeeError } from '@askee/core'
 import { DAY } from '@askee/core/units'
 import type { JSX } from 'preact'
@@ -26,6 +31,10 @@ const STEPS = {
   maxDurationHours: [1, 8, 24, 48],
 }
 const DEFAULT_TERMS = { ...INVITATION_LIMITS, lifetimeMs: INVITATION_LIFETIME_MS, validForMs: 30 * DAY }
+
+function defaultBandwidth(isOwn: boolean): number {
+  return isOwn ? OWN_BANDWIDTH_MBPS : INVITATION_LIMITS.bandwidthMbpsMax
+}
 
 /** Lets a researcher create invitations, hand them out and withdraw them. */
 export function InviteScreen(): JSX.Element {
@@ -72,6 +81,11 @@ function InvitationForm({ version, onCreated }: { version: string; onCreated(): 
     maxDurationHours: `${limits.maxDurationHours.name} (${limits.maxDurationHours.note})`,
   }
   const isPrivate = own || admission.value?.mode === 'invited'
+  const changeOwn = (isOwn: boolean): void => {
+    setOwn(isOwn)
+    if (terms.bandwidthMbpsMax === defaultBandwidth(own))
+      setTerms({ ...terms, bandwidthMbpsMax: defaultBandwidth(isOwn) })
+  }
   const create = async (agent: ControlClient): Promise<void> => {
     if (purpose.trim() === '' || kinds.length === 0) throw new AskeeError('invite/no-purpose', '')
     if (name.trim() === '') throw new AskeeError('invite/no-name', '')
@@ -143,7 +157,7 @@ function InvitationForm({ version, onCreated }: { version: string; onCreated(): 
         </ul>
       </fieldset>
       <AdmissionSetting version={version} onChange={admission.reload} />
-      <Checkbox id="own" label={text.own} checked={own} onChange={setOwn} />
+      <Checkbox id="own" label={text.own} checked={own} onChange={changeOwn} />
       {isPrivate && (
         <TextField
           id="places"

@@ -17,6 +17,8 @@ export const invitationRequestSchema = manifestRequestSchema.extend({
   lifetimeMs: manifestRequestSchema.shape.lifetimeMs.default(INVITATION_LIFETIME_MS),
   maxRenewals: manifestRequestSchema.shape.maxRenewals.unwrap().default(3),
   ...mapLimits((name) => CONSENT_LIMIT_DEFINITIONS[name].schema.default(INVITATION_LIMITS[name])),
+  /** The default is higher for own machines and sites. */
+  bandwidthMbpsMax: CONSENT_LIMIT_DEFINITIONS.bandwidthMbpsMax.schema.optional(),
   validForMs: manifestRequestSchema.shape.validForMs.default(30 * 24 * HOUR),
   /** Adds a secret that admits its holders. A project whose admission was never set becomes `invited`. */
   private: z

@@ -1,6 +1,6 @@
 import type { invitationRoutes, OwnInvitationView } from '@askee/client'
 import { type ConsentRegistry, verifyConsentManifest } from '@askee/consent'
-import { flattenLimits } from '@askee/consent/terms'
+import { flattenLimits, INVITATION_LIMITS, OWN_BANDWIDTH_MBPS } from '@askee/consent/terms'
 import { AskeeError } from '@askee/core'
 import {
   buildFullLink,
@@ -50,7 +50,14 @@ export function createInvitationHandlers(
   return {
     ...createInboxHandlers(components),
     createInvitation: ({ body: { private: limits, ...terms } }) => {
-      const manifest = signOwnManifest(components, { ...terms, domain: terms.domain ?? init.domain })
+      const isOwnOrSite = limits?.own === true || limits?.site !== undefined
+      const { bandwidthMbpsMax = isOwnOrSite ? OWN_BANDWIDTH_MBPS : INVITATION_LIMITS.bandwidthMbpsMax } =
+        terms
+      const manifest = signOwnManifest(components, {
+        ...terms,
+        bandwidthMbpsMax,
+        domain: terms.domain ?? init.domain,
+      })
       const { id, until } = verifyConsentManifest(manifest).manifest
       const secret = limits && createInvitationSecret(components.random, limits.site !== undefined)
       invitations.add({ id, manifest, until, ...(secret && { secret }) })
