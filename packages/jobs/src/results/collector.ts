@@ -6,8 +6,8 @@ import type { Emit } from '../events.ts'
 import type { RunOptions } from '../options.ts'
 import type { PlannedTask } from '../planning/tasks.ts'
 import { describeRevision, discardResult } from './doubt.ts'
+import { receiveOutcome } from './large-output.ts'
 import {
-  decodeOutcome,
   describeFailure,
   ignoreAcceptedExitCode,
   readStoredOutput,
@@ -60,10 +60,17 @@ export class ResultCollector {
       return isDue ? [name, entry] : undefined
     }
     const take = async (result: AcceptedResult, pieces: OutputChunks): Promise<void> => {
+      if (entryFor(result.index, result.corrected && result.digest) === undefined) return
+      const ending = await this.#decode(result, pieces)
+      try {
+        save(result, ending)
+      } finally {
+        if (typeof ending !== 'string') ending.staged?.close()
+      }
+    }
+    const save = (result: AcceptedResult, ending: TaskOutcome | string): void => {
       const { index, cpuTimeMs, tolerates, own } = result
       const corrected = result.corrected && result.digest
-      if (entryFor(index, corrected) === undefined) return
-      const ending = await this.#decode(result, pieces)
       // Another command may have given the name to another task meanwhile.
       this.#record.refresh()
       const [name, entry] = entryFor(index, corrected) ?? []
@@ -72,8 +79,11 @@ export class ResultCollector {
       if (corrected && corrected !== entry.corrected) this.#emit(describeRevision('corrected', name))
       const failure = typeof ending === 'string' ? ending : this.#store(name, ending)
       if (failure === 'out-of-fuel') this.outOfFuelAfter ??= cpuTimeMs
-      const output = typeof ending === 'string' ? undefined : ending.output
-      const written = output && { stdout: digestOf(output.stdout), hasFiles: output.files.length > 0 }
+      const { output, staged }: Partial<TaskOutcome> = typeof ending === 'string' ? {} : ending
+      const written = output && {
+        stdout: staged?.stdoutDigest ?? digestOf(output.stdout),
+        hasFiles: output.files.length > 0,
+      }
       this.#record.save([[name, { ...entry, failure, cpuTimeMs, corrected, tolerates, own, written }]])
       this.#plan.onResult?.(name)
     }
@@ -121,9 +131,8 @@ export class ResultCollector {
 
   /** Decodes a task's output. Returns an error message if the output is malformed. */
   async #decode(result: AcceptedResult, pieces: OutputChunks): Promise<TaskOutcome | string> {
-    const output = Buffer.concat(await Array.fromAsync(pieces))
     try {
-      return await decodeOutcome(this.#plan.task.kind, { output, trap: result.trap })
+      return await receiveOutcome(this.#plan.task.kind, result.trap, pieces, this.#plan.options.outputDir)
     } catch (error) {
       // With f = 0 a single volunteer can send anything, which must not abort the collection of other results.
       if (errorCode(error) === 'wasi/output') return (error as Error).message

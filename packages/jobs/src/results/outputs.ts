@@ -1,8 +1,22 @@
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { createHash } from 'node:crypto'
+import {
+  closeSync,
+  existsSync,
+  fstatSync,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  readSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { digestOf, fileErrorReason, renameWithRetrySync } from '@askee/core'
+import { type Digest, fileErrorReason, renameWithRetrySync } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
+import { MIB } from '@askee/core/units'
 import type { PreparedTask, ProgramFile, ProgramOutput } from '@askee/wasi'
 import { type Emit, note, warning } from '../events.ts'
 import { walkFiles } from '../inputs/task-paths.ts'
@@ -15,6 +29,13 @@ export const RESULT_SUFFIXES = ['.out', '.err', '.files', '.failed'] as const
 export interface TaskOutcome {
   readonly output: ProgramOutput
   readonly trap: string | null
+  /** Set if the output waits on disk. The byte arrays in `output` then hold only the end of each stream. */
+  readonly staged?: {
+    /** The whole content for each of those arrays. */
+    readonly contents: ReadonlyMap<Uint8Array, () => Iterable<Uint8Array>>
+    readonly stdoutDigest: Digest
+    close(): void
+  }
 }
 
 export async function decodeOutcome(
@@ -95,13 +116,13 @@ export function writeOutcome(
   const path = join(directory, name)
   removeOutput(directory, name)
   mkdirSync(dirname(path), { recursive: true })
-  const problem = writeFiles(`${path}.files`, files)
+  const problem = writeFiles(`${path}.files`, files, ending.staged)
   // A file that could not be written fails the task, even if `--ok-exit` accepts its exit code.
   const failure = ending.trap ?? ([describeFailure(ending), problem].filter(Boolean).join('; ') || null)
-  if (stderr.byteLength > 0) writeFileSync(`${path}.err`, stderr)
+  if (stderr.byteLength > 0) writeContent(`${path}.err`, stderr, ending.staged)
   const part = join(dirname(path), `.askee-${process.pid}.part`)
   try {
-    writeFileSync(part, stdout)
+    writeContent(part, stdout, ending.staged)
     if (ignoreAcceptedExitCode(failure, okExit) === null) renameWithRetrySync(part, `${path}.out`)
     else moveOutputToFailed(directory, name, part)
   } catch (error) {
@@ -152,20 +173,51 @@ function isFailedFolder(path: string): boolean {
 }
 
 /** Writes the files that a task created. Returns an error message for the first that could not be written, or null. */
-function writeFiles(folder: string, files: readonly ProgramFile[]): string | null {
+function writeFiles(
+  folder: string,
+  files: readonly ProgramFile[],
+  staged?: TaskOutcome['staged'],
+): string | null {
   let problem: string | null = null
   for (const file of files) {
     const target = join(folder, file.path)
     try {
       mkdirSync(dirname(target), { recursive: true })
       // Exclusive: on some disks two of the program's names are the same file.
-      writeFileSync(target, file.bytes, { flag: 'wx' })
+      writeContent(target, file.bytes, staged, 'wx')
     } catch (error) {
       if (!NAME_ERRORS.includes((error as NodeJS.ErrnoException).code ?? '')) throw error
       problem ??= `its file ${escapeTerminalText(file.path)} was not written: ${fileErrorReason(error)}`
     }
   }
   return problem
+}
+
+function writeContent(path: string, bytes: Uint8Array, staged: TaskOutcome['staged'], flag = 'w'): void {
+  writeFileSync(path, staged === undefined ? bytes : '', { flag })
+  for (const piece of staged?.contents.get(bytes)?.() ?? []) writeFileSync(path, piece, { flag: 'a' })
+}
+
+/** Yields a range of an open file. Each piece overwrites the previous one. */
+export function* readPieces(file: number, start: number, end: number): Generator<Uint8Array> {
+  const buffer = new Uint8Array(Math.min(4 * MIB, end - start))
+  for (let at = start; at < end; ) {
+    const length = readSync(file, buffer, 0, Math.min(buffer.byteLength, end - at), at)
+    if (length === 0) return
+    yield buffer.subarray(0, length)
+    at += length
+  }
+}
+
+function digestOfFile(path: string): string {
+  const file = openSync(path, 'r')
+  try {
+    const hash = createHash('sha256')
+    for (const piece of readPieces(file, 0, fstatSync(file).size)) hash.update(piece)
+    return hash.digest('hex')
+  } finally {
+    closeSync(file)
+  }
 }
 
 /** Returns the paths of a result's files and folders that exist on disk. */
@@ -193,7 +245,7 @@ export function detectResultChange(
   if (written === undefined) return undefined
   const path = join(directory, name)
   try {
-    if (digestOf(readFileSync(`${path}.out`)) !== written.stdout) return 'was changed after it was written'
+    if (digestOfFile(`${path}.out`) !== written.stdout) return 'was changed after it was written'
   } catch (error) {
     return `cannot be read: ${fileErrorReason(error)}`
   }
