@@ -18,6 +18,7 @@ import { failureToReport } from './coordinator/failures.ts'
 import { assuranceLevelOf } from './coordinator/policies/index.ts'
 import { furthestReplicaProgress } from './coordinator/progress.ts'
 import { isProvisional } from './coordinator/provisional.ts'
+import { countStrandedTasks } from './coordinator/shortage.ts'
 import type { AccusationRecord, CoordinatorState } from './coordinator/state.ts'
 import type { AcceptedTask, TaskRecord } from './coordinator/task.ts'
 import type { Vote } from './coordinator/types.ts'
@@ -52,7 +53,7 @@ export function buildCampaignSummary(
     provisional: state.tasks.filter((task) => isProvisional(state, task)).length,
     refused: countRejectedResults(state),
     undecided: state.tasks.filter((task) => task.outcome?.kind === 'undecidable').length,
-    ...buildQueueEntry(state),
+    ...buildQueueEntry(state, now),
     ...(doubted > 0 && { doubted }),
     ...(failed > 0 && { failed }),
     ...(failure && { failure }),
@@ -60,15 +61,18 @@ export function buildCampaignSummary(
   }
 }
 
-function buildQueueEntry({
-  config: { job },
-  phase,
-  isHeld,
-  priority = 0,
-  losses,
-}: CoordinatorState): QueueEntry {
+function buildQueueEntry(state: CoordinatorState, now: Timestamp): QueueEntry {
+  const {
+    config: { job },
+    phase,
+    isHeld,
+    priority = 0,
+    losses,
+  } = state
+  const stranded = countStrandedTasks(state, now)
   const entry = {
     ...(job && { job }),
+    ...(stranded > 0 && { stranded }),
     ...(priority !== 0 && { priority }),
     ...(isHeld && phase === 'running' && { held: true }),
   }
@@ -108,7 +112,7 @@ export function buildCampaignOverview(
     f: signed.manifest.f,
     engines: enginePolicyOf(signed.manifest),
     assurance: assuranceLevelOf(state.config) as CampaignOverview['assurance'],
-    ...buildQueueEntry(state),
+    ...buildQueueEntry(state, now),
     ...(confidence && { confidence }),
     tasks: state.tasks.map((task, index) => buildTaskOverview(campaign, task, index)),
     accused: state.accusations.map((record) => buildAccusation(journal, signed.id, record)),

@@ -105,6 +105,8 @@ export interface QueueEntry extends CampaignSchedule {
   readonly lost?: LostWork
   /** Why a running campaign cannot advance. */
   readonly stalled?: StallCause
+  /** Number of tasks that none of the present volunteers can finish. */
+  readonly stranded?: number
 }
 
 /** The parameters of a campaign. The requester's node turns them into a signed manifest. */

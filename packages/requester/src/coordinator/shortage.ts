@@ -1,3 +1,4 @@
+import type { Milliseconds, Timestamp } from '@askee/core'
 import type { StepContext } from './context.ts'
 import { describeMissingEngine, excludedEngine, isEngineAllowed, meetsEnginePolicy } from './engines.ts'
 import { isOverdue } from './lateness.ts'
@@ -7,6 +8,21 @@ import type { OpenTask } from './task.ts'
 import { updateCampaign, updateTask } from './updates.ts'
 import { countVolunteers, describeVolunteerCounts, engineSharedByVolunteers } from './volunteers.ts'
 import { countMissingReplicas, leasesByStage } from './votes.ts'
+
+/** A shorter lack of eligible nodes is routine, as when a node reconnects. */
+const STRANDED_AFTER: Milliseconds = 10_000
+
+/** Counts the tasks for which nodes are present, but none is eligible. */
+export function countStrandedTasks(state: CoordinatorState, now: Timestamp): number {
+  if (state.phase !== 'running' || state.present.size === 0) return 0
+  const isLasting = (since: Timestamp | null): boolean => since !== null && now - since >= STRANDED_AFTER
+  const begun = Object.keys(state.active)
+    .map((index) => state.tasks[Number(index)])
+    .filter(
+      (task) => task?.status === 'open' && task.replication.kind !== 'single' && isLasting(task.stuckSince),
+    )
+  return begun.length + (isLasting(state.stuckSince) ? state.config.count - state.nextFresh : 0)
+}
 
 /** Whether some task has no eligible node, so that the campaign needs more volunteers. */
 export function hasTaskWithoutVolunteers({ stuckSince, active, tasks }: CoordinatorState): boolean {
