@@ -23,6 +23,8 @@ export interface GovernorComponents {
 /** Decides whether this machine works now. Every call re-evaluates the state against the clock. */
 export interface Governor {
   verdict(): GovernorVerdict
+  /** The user's override, if there is one. */
+  override(): UserOverride | null
   /**
    * Stops all work until the given time, or until `resume` if it is null.
    * @throws if the override cannot be stored; the pause then applies until the next restart
@@ -79,6 +81,7 @@ export function createGovernor({ clock, memory, admit }: GovernorComponents): Go
       feed({ type: 'Look', now: clock.now() })
       return state.verdict
     },
+    override: () => state.wish,
     pause: (until) => feed({ type: 'Pause', now: clock.now(), until }),
     finish: () => feed({ type: 'Finish', now: clock.now() }),
     resume: () => feed({ type: 'Resume', now: clock.now() }),

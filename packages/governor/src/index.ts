@@ -9,5 +9,5 @@ export { createGovernor, type Governor, type GovernorComponents } from './govern
 export * from './history.ts'
 export { initialGovernorState, stepGovernorState } from './machine.ts'
 export * from './state.ts'
-export { evaluateTrafficCap } from './traffic.ts'
+export { computeTransferAllowance, evaluateTrafficCap } from './traffic.ts'
 export { computeVerdict } from './verdict.ts'
