@@ -12,7 +12,7 @@ import type { EngineDescription } from '@askee/sandbox'
 
 /** A campaign as the control API shows it, without its tasks. */
 export function toCampaignOverviewView(
-  report: Omit<CampaignOverview, 'tasks'>,
+  report: Omit<CampaignOverview, 'tasks'> & Pick<CampaignOverviewView, 'transfers'>,
 ): Omit<CampaignOverviewView, 'tasks'> {
   return {
     id: report.id,
@@ -20,6 +20,8 @@ export function toCampaignOverviewView(
     kind: report.kind,
     state: report.state,
     cancelled: report.cancelled,
+    ...(report.stranded && { stranded: report.stranded }),
+    ...(report.transfers && { transfers: report.transfers }),
     volunteers: { ...report.volunteers, engines: { ...report.volunteers.engines } },
     f: report.f,
     engines: report.engines,

@@ -6,6 +6,7 @@ import { auditHealthSchema } from './audit.ts'
 import { campaignListSchema } from './campaigns.ts'
 import { decimalStringSchema, queryInteger } from './common.ts'
 import { deviceKeySchema } from './keys.ts'
+import { transfersSchema } from './transfers.ts'
 import { workStateSchema } from './work.ts'
 
 const usageSchema = z.object({ used: z.number(), allowed: z.number() })
@@ -92,6 +93,10 @@ export const statusSchema = z.object({
     worked: z.record(z.string(), z.number()).optional(),
   }),
   storage: z.object({ bytes: z.number(), maxBytes: z.number() }),
+  /** The transfers of this node as a volunteer. Those of its own jobs are in `campaigns`. */
+  transfers: transfersSchema,
+  /** The recent peak rate at which this node has sent data, or 0 if it is unknown. Older agents omit it. */
+  uploadBytesPerSecond: z.number().optional(),
   /** Bytes sent and received by calendar month, and the monthly cap of the rules. Older agents omit it. */
   traffic: z
     .object({

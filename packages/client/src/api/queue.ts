@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { admissionModeSchema } from './admission.ts'
 import { hexDigestSchema } from './common.ts'
+import { transfersSchema } from './transfers.ts'
 
 export const MAX_CAMPAIGN_PRIORITY = 100
 export const MAX_CAMPAIGN_NAME_LENGTH = 200
@@ -58,6 +59,9 @@ export const queueEntrySchema = z.object({
   admission: admissionModeSchema.optional(),
   /** Why a running campaign cannot advance. */
   stalled: z.enum(STALL_CAUSES).optional(),
+  /** How many tasks none of the present volunteers can finish, although there are enough volunteers. */
+  stranded: z.int().optional(),
+  transfers: transfersSchema,
   /** Work that has to be repeated although no task failed. */
   lost: z
     .object({

@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { get } from '../route.ts'
 import { ADMISSION_STATUSES, admissionRoutes, standingSchema } from './admission.ts'
 import { queryInteger } from './common.ts'
+import { transfersSchema } from './transfers.ts'
 
 export * from './admission.ts'
 
@@ -66,6 +67,7 @@ const volunteerSchema = z.object({
   own: z.literal(true).optional(),
   /** Set for a site, whose nodes share this entry: how many of them are connected. */
   siteNodes: z.number().int().optional(),
+  transfers: transfersSchema,
 })
 export type VolunteerView = z.output<typeof volunteerSchema>
 

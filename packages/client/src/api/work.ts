@@ -1,6 +1,7 @@
 import { DAY } from '@askee/core/units'
 import { z } from 'zod'
 import { get, post } from '../route.ts'
+import { transfersSchema } from './transfers.ts'
 
 const at = z.number()
 const measure = z.union([z.number(), z.string()]).nullable()
@@ -56,6 +57,7 @@ export const workStateSchema = z.object({
   /** The reasons for the state, the decisive one first. Never empty. */
   reasons: z.array(stateReasonSchema),
   running: z.array(runningTaskSchema),
+  transfers: transfersSchema,
 })
 export type WorkStateView = z.output<typeof workStateSchema>
 

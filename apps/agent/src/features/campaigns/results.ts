@@ -5,6 +5,7 @@ import type { Requester, TaskOverview } from '@askee/compute'
 import { AskeeError, type CampaignId } from '@askee/core'
 import type { FastifyReply } from 'fastify'
 import { createDisconnectSignal } from '../../http/register-routes.ts'
+import { withTransfers } from '../../http/transfer-views.ts'
 import { toCampaignOverviewView, toTaskOverviewView } from '../../http/views.ts'
 
 /** The largest output that is included in the result stream. */
@@ -109,7 +110,7 @@ export async function sendCampaignJson(
   id: CampaignId,
   outputs: 'whole' | 'omitted' = 'whole',
 ): Promise<FastifyReply> {
-  const { tasks, ...rest } = await requester.overview(id)
+  const { tasks, ...rest } = withTransfers(await requester.overview(id), requester.transfers())
   const pieces = async function* (): AsyncGenerator<string> {
     yield `${JSON.stringify(toCampaignOverviewView(rest)).slice(0, -1)},"tasks":[`
     for (const [i, task] of tasks.entries()) {

@@ -12,6 +12,7 @@ import { AskeeError, type Digest, type Fuel, isDigest } from '@askee/core'
 import { prepareTask } from '@askee/wasi'
 import type { Uses } from '../../http/components.ts'
 import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
+import { listCampaignsWithTransfers } from '../../http/transfer-views.ts'
 import { archiveJobResults } from './archive.ts'
 import { createLargeOutputProbe } from './peer-features.ts'
 import { sendCampaignJson, sendResultStream } from './results.ts'
@@ -39,7 +40,7 @@ export function createCampaignHandlers(
   const withTimeLeft = (campaign: CampaignSummary): CampaignSummaryView => {
     const { id, state, stalled, submitted: start, tasks, accepted: done, undecided } = campaign
     const open = tasks - done - undecided
-    if (state !== 'running' || stalled || open === 0) return campaign
+    if (state !== 'running' || stalled || campaign.stranded || open === 0) return campaign
     return {
       ...campaign,
       timeLeftMs: estimateRemainingTime([throughput.of(id)], { start, done, open }, clock.now()),
@@ -122,7 +123,7 @@ export function createCampaignHandlers(
       })
       return { id }
     },
-    campaigns: () => requester.list().map(withTimeLeft),
+    campaigns: () => listCampaignsWithTransfers(requester).map(withTimeLeft),
     scheduleCampaign: async ({ params, body }) =>
       withTimeLeft(await requester.schedule(requester.find(params.id), body)),
     annotateCampaign: async ({ params, body }) =>

@@ -5,6 +5,7 @@ import type { Mesh, Milliseconds, Startable, Timestamp } from '@askee/core'
 import { openStateFile } from '@askee/data-directory'
 import type { Freezer } from '@askee/freezer'
 import {
+  computeTransferAllowance,
   createGovernor,
   findExceededPressureThresholds,
   type Governor,
@@ -18,6 +19,7 @@ import { percentDuringOverride } from '@askee/governor/rules'
 import type { Libp2pMesh } from '@askee/network'
 import { createOwnTrafficCounter, createSleepInhibitor, readMemoryPressure } from '@askee/profile'
 import { z } from 'zod'
+import { toTransfersField } from '../../http/transfer-views.ts'
 import type { AgentContext } from '../../runtime/context.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
 import type { AuditMonitor } from '../audit/monitor.ts'
@@ -128,15 +130,27 @@ export function createGovernorService(
     // The sockets miss work that passes through a proxy or tunnel on this machine.
     transferred: () => Math.max(sockets.bytes() + mesh.directBytes(), worker.transferredBytes()),
   })
+  const monthBytes = (): number => traffic.update().monthBytes
+  const limitTransfers = (): void =>
+    worker.limitTransfers(
+      computeTransferAllowance(
+        rulesService.rules(),
+        monthBytes,
+        governor.verdict(),
+        governor.override(),
+        clock.now(),
+      ),
+    )
   const rulesService = createRulesService(base, {
     datagrams: () => mesh.directBytes(),
-    monthBytes: () => traffic.update().monthBytes,
+    monthBytes,
     onEvaluation({ safety, rules, processor }) {
       tooHot = safety
       allowed = processor
       applyLimits()
       governor.report('safety', safetyReports())
       governor.report('rules', rules)
+      limitTransfers()
       if (hasRules) return
       hasRules = true
       worker.admit(governor.verdict().admitted)
@@ -160,6 +174,7 @@ export function createGovernorService(
   }
   const onVerdictChange = (): void => {
     freezer?.heed(!isAnyway())
+    limitTransfers()
     applyLimits()
   }
 
@@ -179,11 +194,14 @@ export function createGovernorService(
       hasUncovered: (requester) => worker.hasUncovered(requester),
       reputation: requesterReputation,
     })
-    governor.report('work', [idleReason])
+    const transfers = worker.transfers()
+    const isTransferring = transfers.some(({ peer }) => mesh.isConnected(peer))
+    governor.report('work', [isTransferring ? createIdleReason('work/transferring') : idleReason])
     governor.run(leases.length)
     const { admitted: _, reasons, next, ...verdict } = governor.verdict()
     return {
       ...verdict,
+      ...toTransfersField(transfers),
       next: next === null ? null : rulesService.nextAllowedTime(next),
       reasons: addStandings(reasons, entries, (requester) => worker.standingWith(requester)),
       running: leases.map(({ lease, campaign, requester, purpose, kind, since, wallTime, ends, consent }) => {
@@ -210,7 +228,7 @@ export function createGovernorService(
     // Evaluate even without listeners, because the end of a pause admits work.
     if (listeners.size === 0) return void governor.verdict()
     const now = state()
-    const text = JSON.stringify(now)
+    const text = toChangeKey(now)
     if (text === lastEmitted) return
     lastEmitted = text
     for (const listener of listeners) listener(now)
@@ -227,7 +245,7 @@ export function createGovernorService(
     stayAwake: () => (rulesService.rules().stayAwake ? inhibitor.state() : undefined),
     onState(listener) {
       // Only the first listener sets the baseline, so later ones receive the changes that happened without listeners.
-      if (lastEmitted === '') lastEmitted = JSON.stringify(state())
+      if (lastEmitted === '') lastEmitted = toChangeKey(state())
       listeners.add(listener)
       return () => listeners.delete(listener)
     },
@@ -265,6 +283,11 @@ export function createGovernorService(
       sockets.close()
     },
   }
+}
+
+/** Leaves out the transfers' figures, which change every second. Clients poll for those. */
+function toChangeKey({ transfers = [], ...state }: WorkStateView): string {
+  return JSON.stringify([state, transfers.map(({ direction, kind }) => `${direction}/${kind}`).sort()])
 }
 
 /** Returns a report for each measure of system overload that exceeds its threshold. Work continues at a lower CPU share. */

@@ -10,6 +10,7 @@ import {
 import type { PersonalityService } from '@askee/personality/node'
 import type { Uses } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
+import { listCampaignsWithTransfers } from '../../http/transfer-views.ts'
 import { AGENT_VERSION } from '../../version.ts'
 import { summarizeBackups } from '../node/routes.ts'
 
@@ -51,7 +52,7 @@ function metricsOf(components: Components): string[] {
   const fuel = [...credit.values()].reduce((sum, own) => sum + own, 0n)
   const tasks = leases.filter((lease) => lease.state === 'running')
   const live = consents.list().filter((consent) => consent.live)
-  const jobs = groupJobs(requester.list())
+  const jobs = groupJobs(listCampaignsWithTransfers(requester))
   const campaigns = jobs.flatMap(({ running }) => running)
   return [
     gauge('askee_info', 'Version and engine.', [[{ version: AGENT_VERSION, engine, tier }, 1]]),

@@ -3,6 +3,7 @@ import { assertSecretFileReadable } from '@askee/data-directory'
 import type { BackupService } from '@askee/recovery/node'
 import type { Uses } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
+import { listCampaignsWithTransfers, toTransfersField } from '../../http/transfer-views.ts'
 import { summarizeCampaigns, summarizeConsents, toDecimalStrings, toExecutorView } from '../../http/views.ts'
 import { AGENT_VERSION } from '../../version.ts'
 import { toAuditHealthView } from '../audit/views.ts'
@@ -64,12 +65,14 @@ export function createNodeHandlers(
           bytes: components.blocks.size() + components.requester.storedBytes(),
           maxBytes: init.storageBytes,
         },
+        ...toTransfersField(components.worker.transfers()),
+        uploadBytesPerSecond: mesh.uploadRate(),
         traffic: governorService.traffic(),
         stayAwake: governorService.stayAwake(),
         backups: summarizeBackups(components.backups),
         keyAlarms: components.keyUsage.alarms(),
         consents: await summarizeConsents(components.consents.list(), components.worker),
-        campaigns: summarizeCampaigns(components.requester.list()),
+        campaigns: summarizeCampaigns(listCampaignsWithTransfers(components.requester)),
         audit: toAuditHealthView(components.audit.log, components.audit.watch),
       }
     },

@@ -1,6 +1,7 @@
 import { packTasks, type progressRoutes } from '@askee/client'
 import type { Uses } from '../../http/components.ts'
 import type { RouteHandlers } from '../../http/register-routes.ts'
+import { withTransfers } from '../../http/transfer-views.ts'
 import { toCampaignOverviewView } from '../../http/views.ts'
 import { previewResult } from '../campaigns/archive.ts'
 import { createProgramErrorFinder } from './program-errors.ts'
@@ -16,7 +17,10 @@ export function createProgressHandlers(
       return { ...(await findErrors(id)), throughput: throughput.of(id) }
     },
     compactCampaign: async ({ params }) => {
-      const overview = await requester.overview(requester.find(params.id))
+      const overview = withTransfers(
+        await requester.overview(requester.find(params.id)),
+        requester.transfers(),
+      )
       const { credit: _credit, accused: _accused, ...campaign } = toCampaignOverviewView(overview)
       return { ...campaign, tasks: packTasks(overview.tasks) }
     },

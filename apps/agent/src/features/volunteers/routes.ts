@@ -10,11 +10,12 @@ import {
 import type { Member, Requester, Standing, VolunteerActivity } from '@askee/compute'
 import type { Clock, Mesh, NodeId } from '@askee/core'
 import type { RouteHandlers } from '../../http/register-routes.ts'
+import { toTransfersField } from '../../http/transfer-views.ts'
 import type { VolunteerRoster } from './roster.ts'
 
 interface VolunteerComponents {
   readonly roster: Pick<VolunteerRoster, 'list'>
-  readonly requester: Pick<Requester, 'list' | 'volunteerActivities'> & {
+  readonly requester: Pick<Requester, 'list' | 'transfers' | 'volunteerActivities'> & {
     readonly admission: Pick<Requester['admission'], 'members'>
   }
   readonly mesh: Pick<Mesh, 'isConnected'>
@@ -96,6 +97,11 @@ export function createVolunteerHandlers(
 function listVolunteers({ roster, requester, mesh, clock }: VolunteerComponents): VolunteerView[] {
   const now = clock.now()
   const states = statesInCampaigns(requester)
+  const transfers = Map.groupBy(requester.transfers(), ({ peer }) => peer)
+  for (const [node, own] of transfers) {
+    if (['no-task', 'no-offer', 'backoff'].includes(states.get(node) ?? 'no-offer'))
+      states.set(node, own.every(({ limit }) => limit === 'paused') ? 'paused' : 'working')
+  }
   const hasWork = states.size > 0 || requester.list().some(({ state }) => state === 'running')
   const records = new Map(roster.list().map((record) => [record.node, record]))
   // Nodes that were paused or refused from their first contact have no record.
@@ -133,6 +139,7 @@ function listVolunteers({ roster, requester, mesh, clock }: VolunteerComponents)
       ...(invitation && { invitation }),
       ...(decision === 'approved' && { approved: true }),
       ...(isOwn && { own: true }),
+      ...toTransfersField(transfers.get(node)),
     }
   }
   const members = requester.admission.members([...records.keys(), ...unrecorded])
@@ -163,6 +170,7 @@ function sumUpSite(
     lastSeen: nodes.reduce((last, { lastSeen }) => Math.max(last, lastSeen), 0),
     consentEnds: null,
     siteNodes: connected.length,
+    ...toTransfersField(nodes.flatMap(({ transfers = [] }) => transfers)),
   }
 }
 

@@ -42,6 +42,7 @@ async function createFixture(capacity?: number) {
     onVolunteerLoad: loads.add.bind(loads),
     volunteerActivities: () => activities as [NodeId, VolunteerActivity][],
     list: () => [],
+    transfers: () => [],
     admission: {
       members: (nodes: Iterable<NodeId> = []) =>
         Array.from(new Set(nodes), (node) => {
