@@ -30,6 +30,18 @@ export function formatDuration(duration: Milliseconds): string {
   return parts.join('') || '0s'
 }
 
+/** Writes a number of bytes with three significant digits: `12 kB`, `1.5 GB`. */
+export function formatDataSize(bytes: number): string {
+  const rounded = Number(bytes.toPrecision(3))
+  const power = Math.min(3, Math.floor(Math.log10(Math.max(1, rounded)) / 3))
+  return `${rounded / 1000 ** power} ${['B', 'kB', 'MB', 'GB'][power]}`
+}
+
+/** Writes a rate in the unit of consents and internet lines: `0.96 Mbit/s`. */
+export function formatBitRate(bytesPerSecond: number): string {
+  return `${Number((Math.round(bytesPerSecond / 1250) / 100).toPrecision(3))} Mbit/s`
+}
+
 /** Like {@link formatDuration}, but durations below ten seconds have two decimals. */
 export function formatCpuTime(duration: Milliseconds): string {
   return duration < 10_000 ? `${(duration / 1000).toFixed(2)}s` : formatDuration(duration)

@@ -49,6 +49,7 @@ export type NoticeCode =
   | 'table-encoding'
   | 'table-header'
   | 'task-failed'
+  | 'transfer-time'
   | 'undecided'
   | 'unmatched-pattern'
   | 'unread-pipe'

@@ -21,6 +21,7 @@ import { type CampaignInput, LEGACY_MAX_INLINE_TOTAL_BYTES, sendInputs } from '.
 import { DEFAULT_MEMORY_AND_TIME, type MemoryAndTimeLimits, readExplicitLimits } from './limits.ts'
 import { retryAcrossAgentRestarts } from './restarts.ts'
 import type { CampaignTerms } from './terms.ts'
+import { type JobData, noteTransferTime } from './transfer-time.ts'
 
 export const MAX_CAMPAIGN_TASKS = 100_000
 /** The largest module that agents of earlier versions accept. */
@@ -88,6 +89,8 @@ export interface SendOptions {
   readonly idempotencyKey?: string | undefined
   /** Called after the uploads, before each attempt to submit. If it throws, the attempt is not made. */
   readonly beforeSubmit?: () => void
+  /** The inputs whose transfer time is estimated, if the command sends several campaigns. Default: this campaign's. */
+  readonly estimated?: readonly Pick<CampaignInput, 'length'>[]
   /** What makes the campaign a part of a job. It is left out for an agent without the feature `jobs`. */
   readonly part?: Pick<CampaignSubmission, 'job' | 'held' | 'taskNames'>
 }
@@ -117,12 +120,22 @@ export async function submitCampaign(
   plan: CampaignDraft,
   inputs: readonly CampaignInput[],
   emit: Emit,
-  { status, idempotencyKey, beforeSubmit, part }: SendOptions & { readonly status: NodeStatusView },
+  {
+    status,
+    idempotencyKey,
+    beforeSubmit,
+    part,
+    estimated = inputs,
+  }: SendOptions & { readonly status: NodeStatusView },
 ): Promise<string> {
   const { task, options } = plan
   assertAgentHasOptions(status, options)
   if (part?.job?.id === undefined)
     for (const notice of await listAudienceNotes(client, status, options, inputs.length)) emit(notice)
+  const slow =
+    estimated.length > 0 &&
+    (await noteTransferTime(client, status, await measureJob(client, status, plan, estimated)))
+  if (slow) emit(slow)
   const queued = buildQueueFields(plan.program, options)
   const job: JobLabelsView = { ...queued.job, ...buildJobRules(options), format: 'task', ...part?.job }
   const inlineBytes = hasAgentFeature(status, 'large-requests') ? undefined : LEGACY_MAX_INLINE_TOTAL_BYTES
@@ -142,6 +155,30 @@ export async function submitCampaign(
   })
   emit({ type: 'submitted', campaign: id })
   return id
+}
+
+async function measureJob(
+  client: ControlClient,
+  status: NodeStatusView,
+  { task, shared, work, limits, options }: CampaignDraft,
+  inputs: NonNullable<SendOptions['estimated']>,
+): Promise<JobData> {
+  let commonBytes = shared?.size ?? 0
+  if ('module' in task) commonBytes += task.module.byteLength
+  // A stored program, such as Python, serves many campaigns, and volunteers download it for the first.
+  else if (status.campaigns.over + status.campaigns.running.length === 0)
+    commonBytes += ((await client.blockSize(task.stored.module)) ?? 0) + (task.stored.shared?.bytes ?? 0)
+  const { f } = options
+  return {
+    purpose: work.purpose,
+    tasks: inputs.length,
+    replicas: { strict: 2 * f + 1, audited: f + 1, adaptive: f + 1, checked: 1 }[
+      selectAssuranceLevel(options)
+    ],
+    inputBytes: inputs.reduce((sum, { length }) => sum + length, 0),
+    commonBytes,
+    maxTaskTime: limits.wallTime,
+  }
 }
 
 /** @throws AskeeError `cli/usage` if the agent is too old for one of the options */

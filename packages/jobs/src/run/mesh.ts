@@ -369,7 +369,8 @@ class MeshRun {
       taskNames: tasks.map(({ name }) => name),
       ...(this.#isHeld && { held: true }),
     }
-    const sending = { status, idempotencyKey, beforeSubmit, part }
+    const isFirst = tasks.length + unsent === this.#unsent.length
+    const sending = { status, idempotencyKey, beforeSubmit, part, estimated: isFirst ? this.#unsent : [] }
     const campaign = await sendCampaign(this.#client, this.#plan, tasks, this.#emit, sending)
     this.#record.save(entries({ campaign }))
     this.#job.id ??= campaign
