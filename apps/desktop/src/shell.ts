@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { type ControlClient, createControlClient } from '@askee/client'
 import { errorText, systemClock, systemTimers } from '@askee/core'
 import type { DesktopBridge, DesktopSettings } from '@askee/dashboard/desktop'
-import { getMessages, type Messages, selectLanguage } from '@askee/dashboard/i18n'
+import { getMessages, type Language, type Messages, selectLanguage } from '@askee/dashboard/i18n'
 import { linkScreen, performAction } from './actions.ts'
 import { type AgentMonitor, monitorAgent } from './agent/monitor.ts'
 import type { AgentLaunchSettings } from './agent/process.ts'
@@ -143,8 +143,9 @@ export async function runDesktopApp(
   }
 
   const settings = openSettings(join(app.getPath('userData'), 'settings.json'))
+  const language = (): Language => selectLanguage([settings.get().language, app.getLocale()])
   const loadMessages = (): Messages => {
-    const loaded = getMessages(selectLanguage([settings.get().language, app.getLocale()]))
+    const loaded = getMessages(language())
     Menu.setApplicationMenu(Menu.buildFromTemplate(buildApplicationMenu(loaded, quit)))
     return loaded
   }
@@ -224,7 +225,16 @@ export async function runDesktopApp(
     if (process.env.TZ === undefined) delete process.env.TZ
     const [status, now] = [agent.status(), systemClock.now()]
     const questions = listQuestions(status, messages, now)
-    tray.draw(buildTrayModel(status, { messages, settings: readSettings(), questions, hasKeyAlarm, now }))
+    tray.draw(
+      buildTrayModel(status, {
+        messages,
+        language: language(),
+        settings: readSettings(),
+        questions,
+        hasKeyAlarm,
+        now,
+      }),
+    )
     // An invitation may be on screen in the prompt. It is announced if it is still unanswered when the prompt has closed.
     const unseen = questions.filter(({ type }) => type !== 'invitation' || !prompt.isOpen())
     notifier.announceQuestions(unseen, messages)

@@ -62,6 +62,26 @@ function labels(items: readonly TrayItem[]): string[] {
 }
 
 describe('the tray', () => {
+  it('NET-8 names a transfer in the menu, and has its changing figures only in the tooltip', () => {
+    const reasons = [{ ...inUse, code: 'work/transferring', source: 'work', action: 'wait' } as const]
+    const transfer = {
+      direction: 'upload',
+      kind: 'result',
+      count: 1,
+      totalBytes: 3e7,
+      bytesPerSecond: 250_000,
+      limit: 'line',
+    } as const
+    const at = (bytes: number): TrayModel =>
+      modelOf(answers({ reasons, transfers: [{ ...transfer, bytes }] }))
+    expect(labels(at(5e6).items).slice(0, 2)).toEqual([
+      'Your computer is transferring data.',
+      'Sending results. Limited by the network.',
+    ])
+    expect(at(5e6).tip).toContain('5 MB of 30 MB · 2 Mbit/s')
+    expect(at(6e6).items).toEqual(at(5e6).items)
+  })
+
   it('DSK-1 DIS-5 offers to review or decline a waiting invitation, but not an answered, expired or self-written one', () => {
     const invitation = {
       ...consent,

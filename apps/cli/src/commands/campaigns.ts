@@ -4,6 +4,7 @@ import {
   type CampaignSummaryView,
   groupJobs,
   hasAgentFeature,
+  mergeTransfers,
   type QueuedJob,
 } from '@askee/client'
 import { AskeeError, errorCode } from '@askee/core'
@@ -17,6 +18,7 @@ import { extractAgentOptions, printNpxHint, withNpxPrefix } from '../terminal/hi
 import { escapeTerminalText, printJson, printResult, printToStdout } from '../terminal/output.ts'
 import { alignRight, formatTable } from '../terminal/table.ts'
 import { formatLocalTime } from '../terminal/time.ts'
+import { formatTransfer } from '../terminal/transfers.ts'
 import { formatTaskFailure } from '../terminal/traps.ts'
 import { PRIORITY_HELP, parsePriority } from './campaign-options.ts'
 import { createWaitingCommand } from './campaigns-waiting.ts'
@@ -26,6 +28,7 @@ import { printCampaign } from './results.ts'
 import {
   formatHold,
   formatStorageRemedy,
+  formatStrandedTasks,
   formatUnsentTasks,
   formatVolunteerCounts,
   STALL_LABELS,
@@ -99,16 +102,21 @@ async function list(words: readonly string[], options: ClientOptions & JobFilter
 function listProblems(job: QueuedJob): string[] {
   const { id, running, state } = job
   if (state === 'unsent') return [formatUnsentTasks(job)]
+  const transfers = mergeTransfers(running).map((one) => `${shortId(id)} is ${formatTransfer(one)}`)
   return running
-    .flatMap(({ held, stalled, volunteers, failure, lost }) => [
+    .flatMap(({ held, stalled, stranded, volunteers, failure, lost }) => [
       formatStorageRemedy(stalled),
+      stranded && formatStrandedTasks(id, stranded),
       held
         ? formatHold(id)
-        : volunteers.ready === 0 && `${shortId(id)} waits: ${formatVolunteerCounts(volunteers)}`,
+        : volunteers.ready === 0 &&
+          transfers.length === 0 &&
+          `${shortId(id)} waits: ${formatVolunteerCounts(volunteers)}`,
       failure && `${shortId(id)} has a failed task: ${formatTaskFailure(failure)}`,
       ...formatLostWork(lost).map((line) => `${shortId(id)}: ${line}`),
     ])
     .filter((line) => typeof line === 'string')
+    .concat(transfers)
 }
 
 /**

@@ -4,6 +4,7 @@ import { formatCount } from '../terminal/count.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
 import { escapeTerminalText, printJson, printToStdout } from '../terminal/output.ts'
 import { formatUtcMinute } from '../terminal/time.ts'
+import { formatTransfer } from '../terminal/transfers.ts'
 import { formatBootstrapPeers } from './bootstrap-peers.ts'
 import { type ClientOptions, createClient } from './client.ts'
 import { STALL_LABELS } from './waiting.ts'
@@ -55,6 +56,7 @@ function statusLines(status: NodeStatusView, mode: Mode, suspended: readonly Con
     `tasks     ${worker.completed} completed, ${worker.failed} failed, ${worker.refused} refused since the agent started`,
     ...processorLines(worker),
     ...leaseLines(worker.leases),
+    ...(status.transfers ?? []).map((transfer) => `transfer  ${formatTransfer(transfer)}`),
     ...campaignLines(status.campaigns, mode),
     `storage   ${(storage.bytes / 1e6).toFixed(1)} of ${megabytes} MB`,
     ...trafficLines(status.traffic),
@@ -163,8 +165,22 @@ function campaignLines({ running, over }: NodeStatusView['campaigns'], mode: Mod
     ...listSome(
       running,
       'askee campaigns',
-      ({ id, held, stalled, outcomes, accepted, provisional, tasks, volunteers, purpose }) => [
+      ({
+        id,
+        held,
+        stalled,
+        outcomes,
+        accepted,
+        provisional,
+        tasks,
+        volunteers,
+        purpose,
+        stranded,
+        transfers = [],
+      }) => [
         `          ${id.slice(0, 12)}  ${stalled ? `${STALL_LABELS[stalled]}, ` : held ? 'held, ' : ''}${accepted} of ${formatCount(tasks, 'task')} accepted, ${outcomes?.failed ? `${outcomes.failed} failed, ` : ''}${provisional === 0 ? '' : `${provisional} provisional, `}${formatCount(volunteers.ready, 'volunteer')}, "${escapeTerminalText(purpose)}"`,
+        ...(stranded ? [`            no present volunteer can finish ${formatCount(stranded, 'task')}`] : []),
+        ...transfers.map((transfer) => `            ${formatTransfer(transfer)}`),
       ],
     ),
   ]

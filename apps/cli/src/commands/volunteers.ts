@@ -15,6 +15,7 @@ import { makeCommandsPasteable } from '../terminal/hints.ts'
 import { escapeTerminalText, printResult } from '../terminal/output.ts'
 import { alignRight, formatTable } from '../terminal/table.ts'
 import { formatUtcMinute } from '../terminal/time.ts'
+import { formatTransfer } from '../terminal/transfers.ts'
 import { type ClientOptions, createClient, createClientCommand } from './client.ts'
 import { createIntegerParser } from './options.ts'
 import { createAdmissionCommands } from './volunteers-admit.ts'
@@ -24,7 +25,7 @@ type Options = ClientOptions &
   Pick<VolunteerQuery, 'state' | 'sort'> & { readonly offset: number; readonly limit: number }
 
 const MEANINGS: Readonly<Record<VolunteerState, string>> = {
-  working: 'has tasks',
+  working: 'has tasks, or transfers their data',
   'in-use': 'its owner is using it, so its tasks are frozen',
   paused: 'paused by its owner or its rules',
   'no-task': 'ready, but there is no task for it',
@@ -100,7 +101,14 @@ function formatVolunteers({ totals, matches, volunteers }: VolunteerPageView, of
       ? []
       : `\n\n${node}: ${describeStanding(standing)}`,
   )
-  return `${summary}\n\n${table}${position}${standings.join('')}`
+  const transfers = volunteers
+    .flatMap(({ node, transfers = [] }) =>
+      transfers.map(
+        (one) => `\n${one.direction === 'upload' ? 'to' : 'from'} ${node}: ${formatTransfer(one)}`,
+      ),
+    )
+    .join('')
+  return `${summary}\n\n${table}${position}${transfers && `\n${transfers}`}${standings.join('')}`
 }
 
 /** The volunteer's own name comes last and in quotation marks, so that it cannot pass for the researcher's marks. */

@@ -1,11 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type {
-  AdmissionModeView,
-  CampaignSummaryView,
-  ControlClient,
-  QueuedJob,
-  StallCauseView,
-  VolunteerCountsView,
+import {
+  type AdmissionModeView,
+  type CampaignSummaryView,
+  type ControlClient,
+  mergeTransfers,
+  type QueuedJob,
+  type StallCauseView,
+  type VolunteerCountsView,
 } from '@askee/client'
 import { shellQuote } from '@askee/core'
 import { formatDuration } from '@askee/core/text'
@@ -15,6 +16,7 @@ import { extractAgentOptions, printNpxHint } from '../terminal/hints.ts'
 import { escapeTerminalText } from '../terminal/output.ts'
 import { ProgressLine } from '../terminal/progress-line.ts'
 import { formatTimeLeft } from '../terminal/time.ts'
+import { formatTransfer } from '../terminal/transfers.ts'
 import { describeUnadmitted, readAdmissionMode } from './volunteers-admit.ts'
 
 /** The waiting times after which a note says which volunteers are still needed. An unchanged note is not repeated. */
@@ -68,7 +70,8 @@ async function report(
     const elapsed = performance.now() - started
     const running = campaigns.filter(({ state }) => state === 'running')
     awaited.onPoll?.(campaigns)
-    for (const { id, held, lost, failure, stalled } of running) {
+    for (const { id, held, lost, failure, stalled, stranded } of running) {
+      if (stranded) noteOnce('stranded', formatStrandedTasks(id, stranded))
       const remedy = formatStorageRemedy(stalled)
       if (remedy !== undefined) noteOnce(remedy, remedy)
       if (held) noteOnce(id, formatHold(id))
@@ -79,7 +82,11 @@ async function report(
       noteOnce(failure.cause, `A task failed at a volunteer: ${formatTaskFailure(failure, awaited.context)}`)
     }
     const first = running.find(({ held }) => !held)
-    if (first !== undefined && elapsed >= (reportTimes[0] ?? Infinity)) {
+    if (
+      first !== undefined &&
+      !running.some(({ transfers }) => transfers) &&
+      elapsed >= (reportTimes[0] ?? Infinity)
+    ) {
       reportTimes.shift()
       const mode = first.admission ?? (await readAdmissionMode(client))
       const text =
@@ -148,6 +155,10 @@ export function formatUnsentTasks({ id, labels: { unsent = 0 } }: QueuedJob): st
   return `${shortId(id)} lacks ${formatCount(unsent, 'task')}. If its command has ended, repeat it to send the rest.`
 }
 
+export function formatStrandedTasks(id: string, count: number): string {
+  return `${shortId(id)} has ${formatCount(count, 'task')} that no present volunteer can finish: each has failed at it too often, allows too little, has the wrong engine, or has answered already. The job waits for another volunteer. See who is here: askee volunteers${extractAgentOptions(process.argv)}`
+}
+
 export function formatHold(id: string): string {
   return `${shortId(id)} is held: begun tasks finish, and no other starts. To continue: askee campaigns release ${shortId(id)}${extractAgentOptions(process.argv)}`
 }
@@ -193,8 +204,10 @@ export function createProgressFormatter(): ProgressFormatter {
       .filter(({ state }) => state === 'running')
       .map(({ held, stalled }) => stalled ?? (held ? 'held' : undefined))
     const cause = causes.every(Boolean) ? causes[0] : undefined
+    const stranded = sum((c) => c.stranded)
+    const transfers = mergeTransfers(campaigns)
     const parts = [
-      formatCount(ready, 'volunteer'),
+      (ready > 0 || transfers.length === 0) && formatCount(ready, 'volunteer'),
       frozen > 0 && `${frozen} in use by the owner`,
       paused > 0 && `${paused} more paused`,
       unconsented > 0 && `${unconsented} more whose consent has ended`,
@@ -204,9 +217,12 @@ export function createProgressFormatter(): ProgressFormatter {
       provisional > 0 && `${provisional} provisional`,
       refused > 0 && `${formatCount(refused, 'answer')} not right`,
       longest > 0 && `longest task at ${formatDuration(longest)} of CPU time`,
-      cause ? `waiting: ${STALL_LABELS[cause]}` : formatTimeLeft(done, tasks - before, lastDoneAt, elapsed),
+      stranded > 0 && `${stranded} that no present volunteer can finish`,
+      cause
+        ? `waiting: ${STALL_LABELS[cause]}`
+        : stranded === 0 && formatTimeLeft(done, tasks - before, lastDoneAt, elapsed),
     ]
-    return parts.filter(Boolean).join(', ')
+    return [parts.filter(Boolean).join(', '), ...transfers.map(formatTransfer)].join('; ')
   }
 }
 

@@ -6,6 +6,7 @@ import { formatCount } from '../terminal/count.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
 import { escapeTerminalText, type JsonOption, printResult } from '../terminal/output.ts'
 import { formatLocalTime } from '../terminal/time.ts'
+import { formatTransfer } from '../terminal/transfers.ts'
 import { type ClientOptions, createClient, createClientCommand } from './client.ts'
 import { ADMISSION_REASONS } from './join-admission.ts'
 
@@ -57,6 +58,7 @@ const REASONS: Readonly<Record<string, string>> = {
   'rules/beside-you': 'Your rules allow a little work beside you.',
   'safety/log-held': 'The data on its disk is older than other nodes remember.',
   'work/running': 'Somebody you help has work for it.',
+  'work/transferring': 'Data of a task is on its way.',
   'work/asking': 'It is asking those you help for work. See what comes of it with: askee why',
   'work/none': 'Nobody you help has work for it now.',
   'work/uncovered':
@@ -92,10 +94,22 @@ const REMEDIES: Readonly<Record<string, string>> = {
 }
 
 /** Explains in sentences whether this machine is working, since and until when, why, and which tasks are running. */
-export function formatWorkState({ state, since, until, next, running, reasons }: WorkStateView): string[] {
+export function formatWorkState({
+  state,
+  since,
+  until,
+  next,
+  running,
+  reasons,
+  transfers = [],
+}: WorkStateView): string[] {
+  let headline = STATES[state]
+  if (reasons[0]?.code === 'work/transferring') headline = 'This computer is transferring data.'
+  else if (state === 'paused' && transfers.length > 0) headline = 'This computer is paused.'
   return [
-    `${STATES[state]} Since ${formatLocalTime(since)}${until === null ? '' : `, until ${formatLocalTime(until)}`}.`,
+    `${headline} Since ${formatLocalTime(since)}${until === null ? '' : `, until ${formatLocalTime(until)}`}.`,
     ...reasons.map(reasonLine),
+    ...transfers.map((transfer) => `  ${formatTransfer(transfer)}`),
     ...(state === 'waiting' && next !== null
       ? [`It may continue at ${formatLocalTime(next)}, if nothing else comes up.`]
       : []),

@@ -4,6 +4,14 @@ const REDRAW_MS = 200
 /** When output goes to a pipe or a file, the interval between progress lines grows over time, starting at this minimum. */
 const MIN_INTERVAL_MS = 5000
 const MAX_INTERVAL_MS = 600_000
+const SEPARATOR = '; '
+const TURN_MS = 3000
+
+/** If a line is too wide, its parts between semicolons take turns. */
+function fitLine(line: string, width: number, now: number): string {
+  const parts = line.length <= width ? [line] : line.split(SEPARATOR)
+  return (parts[Math.floor(now / TURN_MS) % parts.length] ?? line).slice(0, width)
+}
 
 /** Shows progress on standard error: as one redrawn line on a terminal, and as periodic new lines otherwise. */
 export class ProgressLine {
@@ -17,12 +25,12 @@ export class ProgressLine {
     const now = performance.now()
     if (now < this.#due) return
     const line = text()
-    if (line === this.#shown) return
+    if (line === this.#shown && !(this.#isRedrawn && line.includes(SEPARATOR))) return
     this.#shown = line
     const interval = Math.min(MAX_INTERVAL_MS, Math.max(MIN_INTERVAL_MS, (now - this.#started) / 4))
     this.#due = now + (this.#isRedrawn ? REDRAW_MS : interval)
     // A line that wraps cannot be redrawn.
-    if (this.#isRedrawn) redrawStderrLine(line.slice(0, (process.stderr.columns || Infinity) - 1))
+    if (this.#isRedrawn) redrawStderrLine(fitLine(line, (process.stderr.columns || Infinity) - 1, now))
     else printNote(line)
   }
 

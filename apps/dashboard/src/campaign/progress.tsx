@@ -1,9 +1,11 @@
-import { type ConfidenceView, mergeConfidenceReports } from '@askee/client'
+import { type ConfidenceView, mergeConfidenceReports, mergeTransfers } from '@askee/client'
 import type { JSX } from 'preact'
 import { usePolledQuery } from '../agent/polling.ts'
 import { BarChart } from '../components/bar-chart.tsx'
 import { Headline, ListRow, Section } from '../components/basics.tsx'
+import { TransferList } from '../components/transfers.tsx'
 import { count, messages, moment, roughSpan, span } from '../i18n/index.ts'
+import { describeTransfer } from '../i18n/status-text.ts'
 import { InvitationCard } from '../volunteers/invitation.tsx'
 import { WaitingVolunteers } from '../volunteers/manage.tsx'
 import { FailedTasks } from './failed-tasks.tsx'
@@ -54,6 +56,12 @@ function outlook(work: CampaignsWithTasks, waiting: number): string {
   if (stalled === 'disk-full' || stalled === 'disk-error' || stalled === 'storage-limit')
     return text.waitsForSpace(text.stalled[stalled])
   if (campaign.held) return text.queue.isHeld
+  const left = estimateTimeLeft(work, Date.now())
+  const [transfer] = mergeTransfers(work.campaigns)
+  if (transfer !== undefined && stalled === undefined)
+    return left ? text.left(roughSpan(left)) : describeTransfer(transfer, messages)
+  const stranded = work.campaigns.reduce((sum, { stranded = 0 }) => sum + stranded, 0)
+  if (stranded > 0) return text.stranded(stranded)
   const { ready, paused = 0, frozen = 0, unconsented = 0 } = campaign.volunteers
   const missing = requiredVolunteerCount(campaign) - ready
   if (missing > 0 && waiting > 0) return `${messages.admission.waiting(waiting)}.`
@@ -61,7 +69,6 @@ function outlook(work: CampaignsWithTasks, waiting: number): string {
   if (ready === frozen) return paused + frozen > 0 ? text.waitsForPaused : text.waits
   if (missing > 0) return text.waitsForMore(missing)
   if (countTasksInStates(work, 'running', 'pending') === 0) return text.auditing
-  const left = estimateTimeLeft(work, Date.now())
   return left === undefined ? text.noPace : text.left(roughSpan(left))
 }
 
@@ -107,6 +114,7 @@ export function ProgressDetails(props: {
           <ListRow name={<b>{text.all}</b>} value={<b>{count(work.tasks.length)}</b>} />
         </ul>
         {work.campaigns.some(({ isComplete }) => !isComplete) && <p role="status">{text.reading}</p>}
+        <TransferList transfers={mergeTransfers(work.campaigns)} />
         <FailedTasks tasks={work.tasks} />
         {campaign.state === 'running' && <VolunteerSummary campaign={campaign} waiting={waiting} />}
         <TaskList tasks={work.tasks} onReplace={onReplace} />

@@ -29,7 +29,7 @@ export function VolunteerSummary(props: { campaign: CompactCampaignView; waiting
   const isSurplus =
     volunteers.ready > needed && campaign.tasks.statuses.every(({ state }) => state !== 'pending')
   let note: string | undefined
-  if (volunteers.ready < needed && waiting === 0)
+  if (volunteers.ready < needed && waiting === 0 && campaign.transfers === undefined)
     note = reasons.length + volunteers.ready > 0 ? text.idle.few(needed) : text.idle.none
   else if (isSurplus) note = text.idle.handedOut
   const rows = [

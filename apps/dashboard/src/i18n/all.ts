@@ -7,8 +7,13 @@ import type { StatusMessages } from './types/status.ts'
 import type { TrayMessages } from './types/tray.ts'
 
 export { createFormatters } from './formats.ts'
-export { selectLanguage } from './languages.ts'
-export { describeWorkState, type StatusText } from './status-text.ts'
+export { type Language, selectLanguage } from './languages.ts'
+export {
+  describeTransfer,
+  describeWorkState,
+  formatTransferProgress,
+  type StatusText,
+} from './status-text.ts'
 
 export type Messages = CommonMessages & StatusMessages & TrayMessages
 

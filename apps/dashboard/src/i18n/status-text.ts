@@ -1,4 +1,5 @@
-import type { StateReasonView, WorkStateView } from '@askee/client'
+import type { StateReasonView, TransferView, WorkStateView } from '@askee/client'
+import type { createFormatters } from './formats.ts'
 import type { CommonMessages } from './types/common.ts'
 import type { StatusMessages } from './types/status.ts'
 
@@ -43,7 +44,7 @@ export function describeStanding(
 
 /** Like `describeWorkState`, for a screen that lists the standings itself. */
 export function describeActivity(
-  { state, until, next, running, reasons }: WorkStateView,
+  { state, until, next, running, reasons, transfers: [transfer] = [] }: WorkStateView,
   messages: Messages,
   shown: (name: string) => string,
 ): StatusText {
@@ -62,6 +63,13 @@ export function describeActivity(
     const why = code === 'consent/none' ? undefined : messages.reasons[code]
     return { say: text.unused, because: why ?? text.unusedWhy }
   }
+  // A task has no end time until its data has arrived.
+  const isOnlyTransferring =
+    state === 'working'
+      ? running.every(({ ends }) => ends === null)
+      : reasons[0]?.code === 'work/transferring'
+  if (transfer !== undefined && isOnlyTransferring)
+    return { say: messages.transfers.say, because: describeTransfer(transfer, messages) }
   if (state === 'working') {
     const projects = new Map(running.map(({ name, requester }) => [name ?? requester, name]))
     const [name = null] = projects.values()
@@ -73,6 +81,23 @@ export function describeActivity(
   if (reason.code.startsWith('admission/')) return { say: text.waiting, because: '' }
   const why = messages.reasons[reason.code] ?? reason.code
   return { say: text.waiting, because: [why, ...endOf(reason, next, messages)].join(' ') }
+}
+
+/** Names a transfer and what limits it. The text has no figures, so that it suits the tray's menu. */
+export function describeTransfer({ direction, kind, limit }: TransferView, { transfers }: Messages): string {
+  return transfers.sentence({ what: transfers[direction][kind], limit: transfers.limits[limit] })
+}
+
+/** Formats a transfer's progress, and its rate while it moves. */
+export function formatTransferProgress(
+  { bytes: done, totalBytes, bytesPerSecond, limit }: TransferView,
+  { transfers }: Messages,
+  { bytes, count }: Pick<ReturnType<typeof createFormatters>, 'bytes' | 'count'>,
+): string {
+  const progress =
+    totalBytes === 0 ? bytes(done) : transfers.progress({ done: bytes(done), total: bytes(totalBytes) })
+  if (limit !== 'line' && limit !== 'consent') return progress
+  return `${progress} · ${count(Number((bytesPerSecond / 125_000).toPrecision(2)))} Mbit/s`
 }
 
 /** Describes when work resumes. The text has no countdown, because updating the tray's text would close its open menu. */

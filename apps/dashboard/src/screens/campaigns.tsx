@@ -1,4 +1,10 @@
-import { type CampaignSummaryView, groupJobs, type JobSummaryView, type QueuedJob } from '@askee/client'
+import {
+  type CampaignSummaryView,
+  groupJobs,
+  type JobSummaryView,
+  mergeTransfers,
+  type QueuedJob,
+} from '@askee/client'
 import type { JSX } from 'preact'
 import { usePolledQuery } from '../agent/polling.ts'
 import { formatPriority } from '../campaign/queue-controls.tsx'
@@ -100,6 +106,10 @@ function describeJob({ running, failed, priority, stalled, timeLeftMs }: QueuedJ
     failed > 0 && text.failedCount(failed),
     running.length > 0 && priority !== 0 && text.queue.withPriority(formatPriority(priority)),
     stalled !== undefined && stalled !== 'held' && text.stalled[stalled],
+    running.some(({ stranded }) => stranded) && text.needsAnother,
+    ...mergeTransfers(running)
+      .slice(0, 1)
+      .map(({ direction, kind }) => messages.transfers[direction][kind]),
     timeLeftMs !== undefined && text.queue.left(roughSpan(timeLeftMs)),
   ].filter((detail) => detail !== false)
 }

@@ -5,6 +5,7 @@ import { useActionRunner } from '../components/actions.tsx'
 import { Caption, ErrorAlert, Headline, ListSection, Loading, Section } from '../components/basics.tsx'
 import { LinkButton } from '../components/controls.tsx'
 import { Timeline } from '../components/timeline.tsx'
+import { OwnTransfers } from '../components/transfers.tsx'
 import { messages, requesterName } from '../i18n/index.ts'
 import { describeActivity } from '../i18n/status-text.ts'
 import { ProjectHomes } from '../project/helped.tsx'
@@ -51,6 +52,7 @@ export function StatusScreen(): JSX.Element {
           ))}
         </ListSection>
       )}
+      {state.value.transfers !== undefined && <OwnTransfers />}
       <ProjectHomes running={state.value.running} actions={act} />
       {isUnused && waiting.length === 0 && (
         <ListSection title={text.uninvited} class="tasks offers">

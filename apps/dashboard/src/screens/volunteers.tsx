@@ -12,7 +12,8 @@ import { usePolledQuery } from '../agent/polling.ts'
 import { Caption, Headline, ListSection, Loading, Section } from '../components/basics.tsx'
 import { ConnectionLimitAlert } from '../components/connection-limit.tsx'
 import { Button, Choice, LinkButton, optionsOf } from '../components/controls.tsx'
-import { count, duration, messages, moment, shortId } from '../i18n/index.ts'
+import { bytes, count, duration, messages, moment, shortId } from '../i18n/index.ts'
+import { describeTransfer, formatTransferProgress } from '../i18n/status-text.ts'
 import { AdmissionSetting } from '../volunteers/admission.tsx'
 import { volunteerName, WaitingVolunteers } from '../volunteers/manage.tsx'
 
@@ -161,7 +162,7 @@ function Table({ volunteers }: { volunteers: readonly VolunteerView[] }): JSX.El
 
 function Row({ volunteer }: { volunteer: VolunteerView }): JSX.Element {
   const { columns, states } = messages.volunteers
-  const { node, state, cpus, taskTimeMs, lastSeen } = volunteer
+  const { node, state, cpus, taskTimeMs, lastSeen, transfers: [transfer] = [] } = volunteer
   const name = volunteerName(volunteer)
   return (
     <tr>
@@ -169,7 +170,15 @@ function Row({ volunteer }: { volunteer: VolunteerView }): JSX.Element {
         <a href={`#volunteer/${node}`}>{name ?? <code>{shortId(node)}</code>}</a>{' '}
         {name !== undefined && <code class="quiet">{shortId(node)}</code>}
       </th>
-      <td class={state === 'working' ? 'is-working' : undefined}>{states[state][0]}</td>
+      <td class={state === 'working' ? 'is-working' : undefined}>
+        {states[state][0]}
+        {transfer && (
+          <div class="quiet">
+            {describeTransfer(transfer, messages)}{' '}
+            {formatTransferProgress(transfer, messages, { bytes, count })}
+          </div>
+        )}
+      </td>
       <td class="number" data-label={columns.cpus}>
         {cpus > 0 ? count(cpus) : '–'}
       </td>

@@ -5,6 +5,7 @@ import { ActionButton, type ActionRunner, useActionRunner } from '../components/
 import { Caption, ErrorAlert, Headline, ListSection, Loading, Section } from '../components/basics.tsx'
 import { LinkButton } from '../components/controls.tsx'
 import { type ChartInterval, DayChart } from '../components/day-chart.tsx'
+import { OwnTransfers } from '../components/transfers.tsx'
 import { count, duration, messages } from '../i18n/index.ts'
 import { describeStanding, describeWorkState } from '../i18n/status-text.ts'
 
@@ -40,6 +41,7 @@ export function IdleReasonsScreen(): JSX.Element {
           </li>
         ))}
       </ListSection>
+      {value.transfers !== undefined && <OwnTransfers />}
       {forecast.value !== undefined && value.state !== 'unused' && <Next forecast={forecast.value} />}
     </>
   )

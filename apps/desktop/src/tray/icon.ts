@@ -30,6 +30,7 @@ export function createTrayView(
   let menu: Menu | undefined
   let hasImage = false
   let drawn = ''
+  let shownTip = ''
   let lastUsedAt: Point | undefined
 
   const menuItem = (item: TrayItem): MenuItemConstructorOptions => {
@@ -48,14 +49,15 @@ export function createTrayView(
     return isChecked === undefined ? { label, click } : { label, click, type: 'checkbox', checked: isChecked }
   }
   return {
-    draw(model) {
+    draw({ tip, ...model }) {
+      if (tip !== shownTip) tray.setToolTip(tip)
+      shownTip = tip
       // Replacing the menu would close it if it is open.
       if (JSON.stringify(model) === drawn) return
       drawn = JSON.stringify(model)
       const image = picture(model.icon)
       hasImage = !image.isEmpty()
       tray.setImage(image)
-      tray.setToolTip(model.tip)
       menu = Menu.buildFromTemplate(model.items.map(menuItem))
       tray.setContextMenu(menu)
     },

@@ -1,7 +1,13 @@
 import type { PauseRequest } from '@askee/client'
 import { MINUTE } from '@askee/core/units'
 import type { DesktopSettings, DesktopSettingsChange } from '@askee/dashboard/desktop'
-import type { Messages } from '@askee/dashboard/i18n'
+import {
+  createFormatters,
+  describeTransfer,
+  formatTransferProgress,
+  type Language,
+  type Messages,
+} from '@askee/dashboard/i18n'
 import type { AgentStatus } from '../agent/status.ts'
 import type { Question } from './questions.ts'
 import { describeStatus, quoteRequesterName } from './status-text.ts'
@@ -35,6 +41,8 @@ export interface TrayModel {
 
 export interface TrayContext {
   readonly messages: Messages
+  /** The language of `messages`. Default: English. */
+  readonly language?: Language
   readonly settings: DesktopSettings
   readonly questions: readonly Question[]
   /** Whether the owner has yet to answer an alarm about the use of this computer's keys. */
@@ -90,8 +98,18 @@ export function buildTrayModel(status: AgentStatus, context: TrayContext): TrayM
   if (isAlarmed) return { icon: 'problem', tip: `${tray.keyAlarm}\n${say}`, items }
   const asked = questions.find(({ type }) => type !== 'trial')
   const icon = iconOf(status)
-  if (asked === undefined || icon === 'problem') return { icon, tip: `${say}\n${because}`, items }
+  if (asked === undefined || icon === 'problem')
+    return { icon, tip: `${say}\n${transferTip(status, context) ?? because}`, items }
   return { icon: 'asking', tip: `${asked.text}\n${say}`, items }
+}
+
+/** A transfer's figures are only in the tooltip, because updating the menu would close it. */
+function transferTip(status: AgentStatus, { messages, language = 'en' }: TrayContext): string | undefined {
+  const transfer = status.agent === 'answers' ? status.state.transfers?.[0] : undefined
+  return (
+    transfer &&
+    `${describeTransfer(transfer, messages)}\n${formatTransferProgress(transfer, messages, createFormatters(language))}`
+  )
 }
 
 /** The second row: the first open question, or else the reason for the state. What does not fit is in its submenu. */

@@ -275,7 +275,9 @@ class Campaign(Iterator[Result], Queued):
         if campaign.get("held"):
             yield f"Campaign {self.id[:12]} is held. To continue: release(), or askee campaigns release {self.id[:12]}"
             return
-        is_short = volunteers["ready"] < self._needed and not volunteers.get("own")
+        if campaign.get("stranded"):
+            yield "No present volunteer can finish some tasks. They wait for another volunteer"
+        is_short = volunteers["ready"] < self._needed and not volunteers.get("own") and "transfers" not in campaign
         if is_short and volunteers.get("unconsented"):
             yield f"The consent of {volunteers['unconsented']} of your volunteers has ended. They can renew it, or accept a new invitation"
         if is_short and campaign["accepted"] == 0:

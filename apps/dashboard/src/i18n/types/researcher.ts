@@ -18,6 +18,7 @@ export type ResearcherMessages = MessagesOf<typeof english, {
     }
     done: (values: { name: string | number; percent: number }) => string
     left: (time: string | number) => string
+    stranded: (tasks: number) => string
     waitsForMore: (more: number) => string
     peak: (values: { interval: string | number; results: number }) => string
     confidence: {

@@ -5,6 +5,10 @@ import type english from '../en/status.json'
 
 export type StatusMessages = MessagesOf<typeof english, {
   reasons: Record<string, string>
+  transfers: {
+    sentence: (values: { limit: string | number; what: string | number }) => string
+    progress: (values: { done: string | number; total: string | number }) => string
+  }
   now: {
     upgraded: (version: string | number) => string
     newVersion: (version: string | number) => string
