@@ -51,7 +51,7 @@ function invitationLink(now = Date.now()): string {
     id,
     now,
     requester: researcher.id,
-    terms: toConsentTerms(terms),
+    terms: toConsentTerms({ ...terms, bandwidthMbpsMax: terms.bandwidthMbpsMax ?? 10 }),
     validFor: validForMs,
   }
   return `askee://join/1/${signConsentManifest(researcher, asked)}`
