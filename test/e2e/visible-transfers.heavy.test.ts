@@ -47,7 +47,7 @@ async function received() {
   return (await requester.client.campaigns())[0]?.transfers?.find(({ kind }) => kind === 'result')
 }
 
-it('NET-8 the commands of both sides show a result on its way', async () => {
+it('GOV-9 the commands of both sides show a result on its way', async () => {
   await startUpload(0.5)
   const figures = 'a result: .* of 41.9 MB at .* Mbit/s, limited by the'
   for (const name of ['why', 'status'])
@@ -61,7 +61,7 @@ it('NET-8 the commands of both sides show a result on its way', async () => {
   expect(await command('volunteer', 'why')).toMatch(/is paused.*sending a result: .* paused/s)
 })
 
-it.skipIf(!isChromiumInstalled)('NET-8 the windows of both sides show a result on its way', async () => {
+it.skipIf(!isChromiumInstalled)('GOV-9 the windows of both sides show a result on its way', async () => {
   const id = await startUpload(0.5)
   const browser = await openChromium()
   onTestFinished(() => browser.close())

@@ -62,7 +62,7 @@ function labels(items: readonly TrayItem[]): string[] {
 }
 
 describe('the tray', () => {
-  it('NET-8 names a transfer in the menu, and has its changing figures only in the tooltip', () => {
+  it('GOV-9 names a transfer in the menu, and has its changing figures only in the tooltip', () => {
     const reasons = [{ ...inUse, code: 'work/transferring', source: 'work', action: 'wait' } as const]
     const transfer = {
       direction: 'upload',

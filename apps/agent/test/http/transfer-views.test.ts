@@ -15,7 +15,7 @@ const moving: TransferStatus = {
   limit: 'line',
 }
 
-it('NET-8 a campaign sums its own transfers, and names the limit of those that move', () => {
+it('GOV-9 a campaign sums its own transfers, and names the limit of those that move', () => {
   const all = [{ ...moving, limit: 'queued' } as const, moving, { ...moving, campaign: 'b' as CampaignId }]
   expect(withTransfers(campaign, all).transfers).toEqual([
     {
@@ -37,7 +37,7 @@ it.each([
   ['volunteers-paused', 'paused', 'volunteers-paused'],
   ['disk-full', 'line', 'disk-full'],
 ] as const)(
-  'NET-8 the stall %s beside a transfer with the limit %s is reported as %s',
+  'GOV-9 the stall %s beside a transfer with the limit %s is reported as %s',
   (stalled, limit, expected) => {
     expect(withTransfers({ ...campaign, stalled }, [{ ...moving, limit }]).stalled).toBe(expected)
     expect(withTransfers({ ...campaign, stalled }, [])).toEqual({ ...campaign, stalled })
