@@ -3,7 +3,7 @@ import type { JSX } from 'preact'
 import { usePolledQuery } from '../agent/polling.ts'
 import { bytes, count, messages } from '../i18n/index.ts'
 import { formatTransferProgress } from '../i18n/status-text.ts'
-import { ListRow, ListSection } from './basics.tsx'
+import { Caption, ListSection } from './basics.tsx'
 
 /** Shows each transfer's direction, progress, rate and limit. */
 export function TransferList({
@@ -14,14 +14,12 @@ export function TransferList({
   if (transfers.length === 0) return null
   const text = messages.transfers
   return (
-    <ListSection title={text.title}>
+    <ListSection title={text.title} class="tasks">
       {transfers.map((transfer) => (
-        <ListRow
-          key={`${transfer.direction}/${transfer.kind}`}
-          name={text[transfer.direction][transfer.kind]}
-          note={text.limits[transfer.limit]}
-          value={formatTransferProgress(transfer, messages, { bytes, count })}
-        />
+        <li key={`${transfer.direction}/${transfer.kind}`}>
+          <Caption text={text[transfer.direction][transfer.kind]} note={text.limits[transfer.limit]} />
+          <span>{formatTransferProgress(transfer, messages, { bytes, count })}</span>
+        </li>
       ))}
     </ListSection>
   )

@@ -160,6 +160,9 @@ function Table({ volunteers }: { volunteers: readonly VolunteerView[] }): JSX.El
   )
 }
 
+/** A row describes the volunteer, and the API has the direction of this agent. */
+const OPPOSITE = { upload: 'download', download: 'upload' } as const
+
 function Row({ volunteer }: { volunteer: VolunteerView }): JSX.Element {
   const { columns, states } = messages.volunteers
   const { node, state, cpus, taskTimeMs, lastSeen, transfers: [transfer] = [] } = volunteer
@@ -174,7 +177,7 @@ function Row({ volunteer }: { volunteer: VolunteerView }): JSX.Element {
         {states[state][0]}
         {transfer && (
           <div class="quiet">
-            {describeTransfer(transfer, messages)}{' '}
+            {describeTransfer({ ...transfer, direction: OPPOSITE[transfer.direction] }, messages)}{' '}
             {formatTransferProgress(transfer, messages, { bytes, count })}
           </div>
         )}

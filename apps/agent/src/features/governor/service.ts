@@ -287,7 +287,10 @@ export function createGovernorService(
 
 /** Leaves out the transfers' figures, which change every second. Clients poll for those. */
 function toChangeKey({ transfers = [], ...state }: WorkStateView): string {
-  return JSON.stringify([state, transfers.map(({ direction, kind }) => `${direction}/${kind}`).sort()])
+  return JSON.stringify([
+    state,
+    transfers.map(({ direction, kind, limit }) => `${direction}/${kind}/${limit}`).sort(),
+  ])
 }
 
 /** Returns a report for each measure of system overload that exceeds its threshold. Work continues at a lower CPU share. */
