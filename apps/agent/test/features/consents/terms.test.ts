@@ -100,10 +100,19 @@ describe('the terms of consents and invitations', () => {
     expect(consent).toMatchObject({ kinds: ['ml-training'], data: ['task'] })
   })
 
+  it('CON-2 a volunteer can accept an invitation with the hash that 0.4.0 showed', async () => {
+    const id = await open()
+    const { text, textDigest } = await volunteer.review(id, {})
+    const released = digestOfConsentText(text.replace('(programs and shared', '(shared'))
+    expect(await volunteer.agree(id, released)).toMatchObject({ live: true, textDigest })
+  })
+
   it('CON-2 a volunteer can accept an invitation with the hash of an earlier Askee version’s wording of the consent text', async () => {
     const id = await open()
     const { text } = await volunteer.review(id, {})
-    const withoutNotices = text.replace(/\n.*reports on reliability.*/, '')
+    const withoutNotices = text
+      .replace(/\n.*reports on reliability.*/, '')
+      .replace('(programs and shared', '(shared')
     const previous = withoutNotices
       .replace('as many processors as your rules allow', 'up to 100 % of the processor')
       .replace(/ of processor time (and .*)\n.*\n.*/, ' $1')
