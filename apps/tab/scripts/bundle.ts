@@ -79,6 +79,19 @@ const trimDht: Plugin = {
   load: { filter: { id: /kad-dht.*generated-prefix-list/ }, handler: () => 'export default []' },
 }
 
+/** Removes gossipsub's metrics, which the mesh never turns on. */
+const trimGossip: Plugin = {
+  name: 'trim-gossip',
+  transform: {
+    filter: { id: /gossipsub.dist.src.gossipsub\.js$/ },
+    handler: (code) =>
+      code
+        .replace('options.metricsRegister != null', 'false')
+        .replaceAll('this.metrics?.', 'null?.')
+        .replace(/^ {4}onScrapeMetrics\(.*?^ {4}\}$/ms, ''),
+  },
+}
+
 /** Removes zod's conversion to JSON Schema, which only the API reference uses. */
 const trimZod: Plugin = {
   name: 'trim-zod',
@@ -109,6 +122,7 @@ export async function bundleForWorker(
       deduplicate(/^uint8arraylist$/),
       trimSqlite,
       trimDht,
+      trimGossip,
       trimZod,
     ],
     resolve: { alias, conditionNames: ['worker', 'browser', 'import', 'default'] },
