@@ -406,10 +406,8 @@ describe('handling of invalid messages', () => {
       cluster.random.bytes(200),
     ]
     for (const [name, protocol] of Object.entries(COMPUTE_PROTOCOL_IDS)) {
-      const forRequester = !/(assign|chunks)$|^(recall|reveal|settle|trace|claims|admissionNotice)$/i.test(
-        name,
-      )
-      const to = forRequester ? cluster.requesterIdentity.id : volunteer.id
+      const ofWorker = /(assign|chunks)$|^(recall|reveal|settle|trace|claims|admissionNotice)$/i
+      const to = ofWorker.test(name) ? volunteer.id : cluster.requesterIdentity.id
       // Messages from an unknown peer are not even decoded.
       const open = [
         'offer',

@@ -42,6 +42,8 @@ export interface FreezerInit {
 export interface Freezer extends Startable {
   /** Registers a task's process. It is frozen immediately if all tasks are frozen. */
   hold(process: TaskProcess): TaskHandle
+  /** Watches for input as if a task had just ended. Call it repeatedly during other work that must yield to the user. */
+  watch(): void
   /** Sets whether user input freezes tasks. Default: true. */
   heed(input: boolean): void
   /** Freezes all tasks, including those registered later. */
@@ -74,7 +76,7 @@ const DISPLAY_VARIABLES = [
 /** Size of the watcher process's libuv thread pool. Each pending read of an input device blocks one thread. */
 const THREADS = '64'
 
-/** Creates a freezer. Its watcher process runs only while there are tasks, so it costs an idle agent nothing. */
+/** Creates a freezer. Its watcher process runs only while there is work, so it costs an idle agent nothing. */
 export function createFreezer({ timers, logger }: FreezerComponents, init: FreezerInit = {}): Freezer {
   const tasks = new Map<number, RegisteredTask>()
   const inputListeners = new ListenerSet<[at: Timestamp]>()
@@ -100,7 +102,10 @@ export function createFreezer({ timers, logger }: FreezerComponents, init: Freez
     if (tasks.get(pid) !== task) return
     tasks.delete(pid)
     send({ type: 'release', pid })
-    if (tasks.size > 0) return
+    if (tasks.size === 0) endWatcherWhenIdle()
+  }
+
+  function endWatcherWhenIdle(): void {
     cancelTimer()
     cancelTimer = timers.after(init.idle ?? IDLE, endWatcher)
   }
@@ -165,6 +170,11 @@ export function createFreezer({ timers, logger }: FreezerComponents, init: Freez
         thaw: () => setFrozen(task, false),
         release: () => release(task),
       }
+    },
+    watch() {
+      if (tasks.size > 0) return
+      if (watcher === null) startWatcher()
+      endWatcherWhenIdle()
     },
     heed(input) {
       freezesOnInput = input

@@ -64,6 +64,13 @@ describe.skipIf(!isXvfbInstalled())('the watcher process (needs Xvfb)', () => {
     ])
   })
 
+  it('GOV-9 reports input on request while there is no task', async () => {
+    await freezer.stop()
+    freezer.watch()
+    await touched()
+    expect(tasks.some(isStopped)).toBe(false)
+  })
+
   it('GOV-5 freezes current and new tasks on input until they are thawed', async () => {
     await touched()
     await expect.poll(() => tasks.map(isStopped)).toEqual([true, true])

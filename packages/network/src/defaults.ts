@@ -242,7 +242,7 @@ export const HARD_MAX_BLOCK_BYTES = 1024 * MIB
 export const CONCURRENT_CHUNKS_PER_PEER = 8
 /** Timeout of a request for a whole chunk, which takes 7 minutes at 20 kbit/s. */
 export const BLOCK_CHUNK_TIMEOUT_MS = 10 * MINUTE
-/** Timeout of a request for a piece. A piece takes a fraction of a second, but its provider may delay it twice for 15 s. */
+/** Timeout of a request for a piece. A piece takes a fraction of a second, but its provider may delay it for 20 s. */
 export const BLOCK_PIECE_TIMEOUT_MS = MINUTE
 /** How long a download continues while a connected provider does not respond at all. */
 export const BLOCK_RETRY_PERIOD_MS = 5 * MINUTE

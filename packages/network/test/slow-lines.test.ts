@@ -228,7 +228,12 @@ describe('a block on a slow line', () => {
 describe('the piece protocol', () => {
   it('NET-5 decodes what it encodes', () => {
     const digest = digestOf(new Uint8Array())
-    const request = fc.record({ offset: fc.nat(), length: fc.nat(MIB), mayCompress: fc.boolean() })
+    const request = fc.record({
+      offset: fc.nat(),
+      length: fc.nat(MIB),
+      mayCompress: fc.boolean(),
+      isThrottled: fc.boolean(),
+    })
     fc.assert(
       fc.property(
         request,

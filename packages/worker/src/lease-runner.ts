@@ -1,5 +1,12 @@
 import { classifyFailure } from '@askee/compute-protocol/failure-codes'
-import { AskeeError, errorCode, errorText, type LeaseId, toFileError } from '@askee/core'
+import {
+  AskeeError,
+  errorCode,
+  errorText,
+  type LeaseId,
+  MIN_RESUMABLE_BLOCK_BYTES,
+  toFileError,
+} from '@askee/core'
 import { isRetained, WORKER_PAUSED_CODE } from './admitted.ts'
 import { type ExecutionContext, executeLease } from './execution.ts'
 import { type CommittedResult, type LeaseData, permitOf } from './lease-data.ts'
@@ -66,7 +73,8 @@ async function commit(
   const { outputBytes, fuel, cpuTime } = result
   storage.withdraw(lease.id)
   leaseData.complete(data, result)
-  if (cpuTime >= MIN_CPU_TIME_TO_STORE || data.saved !== null || isRetained(leases.state, lease, clock.now()))
+  const isCostly = cpuTime >= MIN_CPU_TIME_TO_STORE || outputBytes >= MIN_RESUMABLE_BLOCK_BYTES
+  if (isCostly || data.saved !== null || isRetained(leases.state, lease, clock.now()))
     await journal.save([lease])
   // Delete the checkpoint before committing: a second run under this lease could contradict the commitment.
   saved.forget(lease)

@@ -136,7 +136,7 @@ export const FORWARDED_CHUNK_TIMEOUT: Milliseconds = 60_000
 export const SLOW_CHUNK = { time: 15_000, factor: 16 }
 /** How long a peer may fetch chunks after its last request for the chunk list. */
 export const CHUNK_ACCESS_LIFETIME: Milliseconds = 60_000
-export const SWARM_REQUEST_TIMEOUT: Milliseconds = 10_000
+export const SWARM_REQUEST_TIMEOUT: Milliseconds = 20_000
 /** A program's source is judged by what it has delivered in this time. */
 export const PROGRAM_SOURCE_PERIOD: Milliseconds = 5000
 /** The bucket holds at least this many milliseconds of traffic at the full rate, so that late timers do not waste bandwidth. */

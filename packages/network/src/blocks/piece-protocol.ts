@@ -19,6 +19,8 @@ import { decodeBlockRequest, encodeBlockRequest } from './protocol.ts'
 export const PIECE_PROTOCOL: ProtocolName = '/askee/block/3'
 /** Maximum concurrent requests to one peer. */
 export const MAX_PIECES_IN_FLIGHT = 64
+/** A piece that waited for longer than this counts as throttled. */
+export const THROTTLED_WAIT: Milliseconds = 5
 
 const REQUEST_BYTES = 41
 const HEADER_BYTES = 9
@@ -37,6 +39,8 @@ export interface PieceRequest {
   readonly offset: number
   readonly length: number
   readonly mayCompress: boolean
+  /** Whether the request had to wait for the receiver's bandwidth limit. */
+  readonly isThrottled: boolean
 }
 
 export interface PieceResponse {
@@ -50,11 +54,17 @@ export interface PieceResponse {
   readonly data: Uint8Array
 }
 
-export function encodePieceRequest({ digest, offset, length, mayCompress }: PieceRequest): Uint8Array {
+export function encodePieceRequest({
+  digest,
+  offset,
+  length,
+  mayCompress,
+  isThrottled,
+}: PieceRequest): Uint8Array {
   const body = new Uint8Array(REQUEST_BYTES)
   body.set(encodeBlockRequest(digest, offset))
   viewOf(body).setUint32(36, length)
-  body[40] = mayCompress ? FLAGS.compressed : 0
+  body[40] = (mayCompress ? FLAGS.compressed : 0) | (isThrottled ? FLAGS.throttled : 0)
   return body
 }
 
@@ -70,7 +80,8 @@ export function decodePieceRequest(body: Uint8Array): PieceRequest {
       `expected a length up to ${BLOCK_CHUNK_BYTES}, received ${length}`,
     )
   const mayCompress = (view.getUint8(40) & FLAGS.compressed) !== 0
-  return { ...decodeBlockRequest(body.subarray(0, 36)), length, mayCompress }
+  const isThrottled = (view.getUint8(40) & FLAGS.throttled) !== 0
+  return { ...decodeBlockRequest(body.subarray(0, 36)), length, mayCompress, isThrottled }
 }
 
 export function encodePieceResponse({

@@ -9,7 +9,7 @@ import {
 import { KIB, MIB } from '@askee/core/units'
 import { BLOCK_RETRY_PERIOD_MS, INITIAL_BLOCK_BACKOFF_MS, MAX_BLOCK_BACKOFF_MS } from '../defaults.ts'
 import type { MeshParts } from '../parts.ts'
-import type { PieceResponse } from './piece-protocol.ts'
+import { type PieceResponse, THROTTLED_WAIT } from './piece-protocol.ts'
 import { decompressChunk } from './protocol.ts'
 import type { ProviderLink } from './provider-link.ts'
 
@@ -146,9 +146,12 @@ export class RemoteBlock {
     const isWorthwhile =
       !link.isLegacy && link.pieceBytes <= MAX_COMPRESSED_PIECE_BYTES && offset >= this.#compressFrom
     const mayCompress = compressed ?? isWorthwhile
+    const { clock } = this.#components
+    const readyAt = clock.monotonic()
     const onReceived = await pace?.(length, signal)
+    const hasWaited = clock.monotonic() - readyAt > THROTTLED_WAIT
     const response = await link
-      .request({ digest, offset, length, mayCompress }, signal, isRetry)
+      .request({ digest, offset, length, mayCompress, isThrottled: hasWaited }, signal, isRetry)
       .catch((error: unknown) => {
         // The size of an interrupted response is unknown, so the whole piece is charged.
         onReceived?.(signal.aborted || errorCode(error) === 'mesh/timeout' ? length : 0)

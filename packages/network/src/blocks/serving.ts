@@ -27,6 +27,7 @@ import {
   PIECE_PROTOCOL_LIMITS,
   type PieceRequest,
   type PieceResponse,
+  THROTTLED_WAIT,
 } from './piece-protocol.ts'
 import { PieceReader } from './piece-reader.ts'
 import { compressChunk, decodeBlockRequest, encodeBlockResponse, getBlockProtocol } from './protocol.ts'
@@ -40,8 +41,6 @@ export type BlockServerInit = Pick<Libp2pMeshInit, 'mayFetch' | 'paceServing' | 
 
 /** A smaller block needs no upload slot. */
 const MIN_QUEUED_BLOCK_BYTES = 256 * KIB
-/** A piece that waited for longer than this counts as throttled. */
-const THROTTLED_WAIT: Milliseconds = 5
 /**
  * An agent up to 0.4 requests a block's first chunk alone, and then four at once, which time out together after 30 s. After a
  * refusal it requests one at a time. So if its first chunk took `slow` or longer, chunks are served at least `gap` apart.
@@ -112,7 +111,12 @@ export class BlockServer {
     mayCompress = false,
   ): Promise<Uint8Array> {
     const { clock } = this.#components
-    const request = { ...decodeBlockRequest(body), length: BLOCK_CHUNK_BYTES, mayCompress }
+    const request = {
+      ...decodeBlockRequest(body),
+      length: BLOCK_CHUNK_BYTES,
+      mayCompress,
+      isThrottled: false,
+    }
     const key = `${from}/${request.digest}`
     const upload = request.offset === 0 ? undefined : this.#legacyUploads.get(key)
     if (upload !== undefined) {
@@ -160,7 +164,7 @@ export class BlockServer {
       // Access may have been revoked during the wait.
       if (this.#init.mayFetch?.(from, digest) === false) throw notHere()
       if (needsSlot) this.#slots.record(from, data.byteLength, offset + length === total)
-      report(length, isThrottled ? 'consent' : 'line')
+      report(length, isThrottled || request.isThrottled ? 'consent' : 'line')
       return { total, sentAt: clock.monotonic() - this.#epoch, isCompressed, isThrottled, data }
     } catch (error) {
       if (errorCode(error) === 'mesh/paused') report(0, 'paused')

@@ -225,6 +225,7 @@ export function createGovernorService(
   let lastEmitted = ''
   const poll = (): void => {
     applyStayAwake()
+    if (worker.transfers().some(({ limit }) => limit === 'line' || limit === 'consent')) freezer?.watch()
     // Evaluate even without listeners, because the end of a pause admits work.
     if (listeners.size === 0) return void governor.verdict()
     const now = state()
