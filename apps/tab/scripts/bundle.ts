@@ -79,16 +79,12 @@ const trimDht: Plugin = {
   load: { filter: { id: /kad-dht.*generated-prefix-list/ }, handler: () => 'export default []' },
 }
 
-/** Removes gossipsub's metrics, which the mesh never turns on. */
-const trimGossip: Plugin = {
-  name: 'trim-gossip',
+/** Removes libp2p's debug messages, which a tab cannot turn on. */
+const trimLogs: Plugin = {
+  name: 'trim-logs',
   transform: {
-    filter: { id: /gossipsub.dist.src.gossipsub\.js$/ },
-    handler: (code) =>
-      code
-        .replace('options.metricsRegister != null', 'false')
-        .replaceAll('this.metrics?.', 'null?.')
-        .replace(/^ {4}onScrapeMetrics\(.*?^ {4}\}$/ms, ''),
+    filter: { id: /node_modules.@?libp2p.*\.js$/ },
+    handler: (code) => code.replace(/^( +)((\w+\.)?log(\.trace|\.error)?\()/gm, '$1false && $2'),
   },
 }
 
@@ -122,7 +118,7 @@ export async function bundleForWorker(
       deduplicate(/^uint8arraylist$/),
       trimSqlite,
       trimDht,
-      trimGossip,
+      trimLogs,
       trimZod,
     ],
     resolve: { alias, conditionNames: ['worker', 'browser', 'import', 'default'] },

@@ -68,7 +68,7 @@ describe.skipIf(!isXvfbInstalled())('the watcher process (needs Xvfb)', () => {
     await freezer.stop()
     freezer.watch()
     await touched()
-    expect(tasks.some(isStopped)).toBe(false)
+    expect(inputs).toBeGreaterThan(0)
   })
 
   it('GOV-5 freezes current and new tasks on input until they are thawed', async () => {

@@ -186,8 +186,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       ...parts,
       request: (to, protocol, body, options = {}) => requests.request(to, protocol, body, options),
       isConnected: (peer) => peers.get(peer) !== undefined,
-      // A browser does not measure its event loop.
-      busyTime: () => performance.eventLoopUtilization?.().active ?? 0,
+      busyTime: () => performance.eventLoopUtilization().active,
     })
     const settling = new SettlingPeriod({ ...parts, known })
     const discoverPeers = createPeerDiscovery(dht, lookup, parts)
