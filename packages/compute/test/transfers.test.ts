@@ -1,4 +1,4 @@
-import { concat, type Fuel } from '@askee/core'
+import { AskeeError, concat, digestOf, type Fuel } from '@askee/core'
 import { createMemoryBlockStore } from '@askee/core/testing'
 import { HOUR, KIB, MIB, MINUTE, SECOND } from '@askee/core/units'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -169,4 +169,27 @@ it('NET-8 volunteers pass a program on, so that a thin uplink sends few copies',
   )
   expect(cluster.uplink().sent).toBeLessThan(3.5 * SIZE)
   expect(marks).toEqual([])
+})
+
+it('CMP-9 a stalled download gives its requester no claim to the block', async () => {
+  const { volunteer } = await untilHalf('input')
+  expect(volunteer.holdings.holdersOf(digestOf(new Uint8Array(SIZE)))).toEqual([])
+})
+
+it('NET-8 partial results do not fill the storage limit after a restart', async () => {
+  const { requester, results } = await untilHalf('result')
+  const before = requester.storedBytes()
+  await Promise.all([requester.stop(), requester.mesh.stop()])
+  expect((await startRequester(results)).storedBytes()).toBeLessThanOrEqual(before)
+})
+
+it('NET-8 an upload that keeps breaking off gets a backup', async () => {
+  const { requester, volunteer, id } = await untilHalf('result')
+  let pieces = 0
+  volunteer.worker.paceServing = async () => {
+    if (pieces++ % 2 === 1) throw new AskeeError('mesh/not-found', 'gone')
+  }
+  await cluster.volunteer(task)
+  await expectFinished(requester, id)
+  expect(computations).toBe(2)
 })

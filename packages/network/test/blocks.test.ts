@@ -70,6 +70,14 @@ describe('fetching blocks', () => {
     expect([sent, received].map((bytes) => Math.round(bytes / BLOCK_CHUNK_BYTES))).toEqual([1, 1])
   })
 
+  it('NET-8 fetches a large block into a store that cannot resume, such as a tab’s', async () => {
+    const { resume: _, partialSizeOf: __, ...store } = createMemoryBlockStore()
+    const [provider, client] = [await started(), await started(store)]
+    await client.dial(provider.addresses()[0] as string)
+    await client.getBlock(await provider.putBlock(block), { providers: [provider.self] })
+    expect(await store.has(digest)).toBe(true)
+  })
+
   it('NET-5 refuses a compressed chunk that is invalid or decompresses to more than the chunk size', async () => {
     expect(await decompressChunk(await compressChunk(new Uint8Array(BLOCK_CHUNK_BYTES + 1)))).toBeUndefined()
     expect(await decompressChunk(block.subarray(0, 100))).toBeUndefined()

@@ -6,6 +6,9 @@ import type { Campaign } from './campaign.ts'
 import { handleForRegistered, type RequesterContext, requireLease } from './context.ts'
 import type { LeaseRecord } from './coordinator/state.ts'
 
+/** The largest checkpoint takes 18 minutes at 0.5 Mbit/s. */
+const DOWNLOAD_TIMEOUT = 20 * 60_000
+
 /**
  * Handles checkpoints from workers without the feature `long-tasks`, which send each checkpoint as one block. No other replica
  * confirms these checkpoints, so they are used only with f = 0. A node that resumed from a forged checkpoint would vote for a
@@ -17,6 +20,8 @@ export class LegacyCheckpointService {
   readonly #pins = new Map<string, () => void>()
   /** The task for which a node may download a checkpoint, by keys of the form `node/digest`. */
   readonly #given = new Map<string, { readonly campaign: CampaignId; readonly task: number }>()
+  /** The leases whose checkpoint is being downloaded. Newer ones are skipped meanwhile. */
+  readonly #downloading = new Set<LeaseRecord>()
 
   constructor(ctx: RequesterContext) {
     this.#ctx = ctx
@@ -61,11 +66,15 @@ export class LegacyCheckpointService {
   /** Downloads and pins a checkpoint. Never rejects: on failure, the next node runs the task from the start. */
   async #download(campaign: Campaign, lease: LeaseRecord, saved: LegacyCheckpointRef): Promise<void> {
     const { id, node, task } = lease
-    const { mesh, blocks, clock, loop, logger } = this.#ctx
+    const { mesh, blocks, clock, timers, loop, logger } = this.#ctx
+    if (this.#downloading.has(lease)) return
+    this.#downloading.add(lease)
+    const timeout = new AbortController()
+    const cancelTimeout = timers.after(DOWNLOAD_TIMEOUT, () => timeout.abort())
     try {
       // The mesh reads the local store first, so a node could name a private block and have it served to the next one.
       if (node !== mesh.self && (await blocks.has(saved.checkpoint))) return
-      const { signal } = campaign.abort
+      const signal = AbortSignal.any([campaign.abort.signal, timeout.signal])
       const options = { providers: [node], maxBytes: MAX_LEGACY_CHECKPOINT_BYTES, signal }
       await mesh.getBlock(saved.checkpoint, options)
       // The campaign ended meanwhile, so nothing would unpin the block.
@@ -78,6 +87,9 @@ export class LegacyCheckpointService {
       this.#pins.set(key, unpin)
     } catch (error) {
       logger.debug({ lease: id, error: errorText(error) }, 'a checkpoint could not be fetched')
+    } finally {
+      cancelTimeout()
+      this.#downloading.delete(lease)
     }
   }
 }

@@ -104,6 +104,11 @@ export class EffectSender {
     const { liveness } = campaign
     const inputs = new Map<number, Uint8Array | null>()
     for (const effect of effects) {
+      if (
+        (effect.type === 'settle' || effect.type === 'lease-lost') &&
+        !campaign.state.leases.get(effect.lease)
+      )
+        void this.#ctx.outputs.discardPartial(effect.lease)
       if (effect.type === 'assign') this.#assign(campaign, effect, inputs)
       else if (effect.type === 'reveal') this.#queuesOf(campaign, effect.node).reveal.push(effect.lease)
       else if (effect.type === 'recall') this.#queuesOf(campaign, effect.node).recall.push(effect.lease)

@@ -3,6 +3,7 @@ import {
   AskeeError,
   type BlockProgress,
   type Digest,
+  errorCode,
   getOrInsert,
   type Milliseconds,
   type NodeId,
@@ -10,6 +11,7 @@ import {
 import { HOUR, MINUTE } from '@askee/core/units'
 import type { Campaign, JournalAttachments } from './campaign.ts'
 import type { RequesterContext } from './context.ts'
+import { activeTimeOf } from './coordinator/liveness.ts'
 import type { LeaseRecord } from './coordinator/state.ts'
 import { startOf } from './coordinator/votes.ts'
 import { BlockDownloadRacer } from './download-race.ts'
@@ -19,13 +21,15 @@ import { BlockDownloadRacer } from './download-race.ts'
  * the time that the received bytes would take at 128 kbit/s up to `maxEarned`. Each earlier backup of the task doubles it.
  */
 const PATIENCE = { grace: 3 * MINUTE, maxComputing: HOUR, bytesPerMs: 16, maxEarned: 3 * HOUR }
+/** A differing result of a decided task delays the end of its job, and earns less time. */
+const MAX_EARNED_AFTER_DECISION: Milliseconds = 10 * MINUTE
 /** With more uploads than this, the requester's own line may be the limit, and the expected rate is shared among them. */
 const MAX_INDEPENDENT_UPLOADS = 8
 
 /** The outputs that one node is to upload for one campaign. They travel one at a time, so that the first is complete early. */
 interface Lane {
   readonly turn: Semaphore
-  readonly uploads: Map<LeaseRecord, AbortController>
+  readonly uploads: Map<LeaseRecord, { readonly digest: Digest; readonly ended: AbortController }>
   /** The bytes received since the last review. */
   received: number
   readonly stopReviews: () => void
@@ -35,8 +39,8 @@ interface Lane {
 export class OutputDownloads {
   readonly #ctx: RequesterContext
   readonly #lanes = new Map<string, Lane>()
-  /** The time that each lease's upload has taken and earned, over all attempts. */
-  readonly #accounts = new WeakMap<LeaseRecord, { spent: Milliseconds; earned: Milliseconds }>()
+  /** When each lease's upload first began, and the time that it has earned since. */
+  readonly #accounts = new WeakMap<LeaseRecord, { readonly since: Milliseconds; earned: Milliseconds }>()
   /** Races downloads of the same output, so that a slow worker cannot delay an output that another worker also has. */
   readonly #racer = new BlockDownloadRacer<LeaseRecord>()
 
@@ -62,7 +66,8 @@ export class OutputDownloads {
     const lane = getOrInsert(this.#lanes, key, () => this.#createLane(campaign, lease.node))
     if (lane.uploads.has(lease)) return
     const ended = new AbortController()
-    lane.uploads.set(lease, ended)
+    lane.uploads.set(lease, { digest, ended })
+    this.#accountOf(campaign, lease)
     const subject = { peer: lease.node, direction: 'download', kind: 'result' } as const
     const onProgress = (progress: BlockProgress): void => {
       lane.received += progress.added
@@ -85,6 +90,11 @@ export class OutputDownloads {
       let own: Promise<unknown> | undefined
       const winner = await this.#racer.first(`${id}/${digest}`, signal, (over) => (own = store(over)))
       if (winner !== lease) await own?.catch(() => store(signal))
+    } catch (error) {
+      // A full local disk is not the worker's delay. Other attempts may each end before the periodic review.
+      if (errorCode(error) === 'compute/journal') this.#accounts.delete(lease)
+      else if (!campaign.abort.signal.aborted) this.#review(campaign, lease.node, lane)
+      throw error
     } finally {
       transfers.end(campaign, subject, lease.id)
       lane.uploads.delete(lease)
@@ -93,30 +103,46 @@ export class OutputDownloads {
     }
   }
 
+  #accountOf(
+    { liveness }: Campaign,
+    lease: LeaseRecord,
+  ): { readonly since: Milliseconds; earned: Milliseconds } {
+    return getOrInsert(this.#accounts, lease, () => ({
+      since: activeTimeOf(liveness, this.#ctx.clock.monotonic()),
+      earned: 0,
+    }))
+  }
+
   #createLane(campaign: Campaign, node: NodeId): Lane {
     const period = Math.max(1, Math.floor(campaign.state.config.policy.revealTimeout / 6))
-    const stopReviews = this.#ctx.timers.every(period, () => this.#review(campaign, node, lane, period))
+    const stopReviews = this.#ctx.timers.every(period, () => this.#review(campaign, node, lane))
     const lane: Lane = { turn: new Semaphore(1), uploads: new Map(), received: 0, stopReviews }
     return lane
   }
 
   /** Restarts the node's reveal timeouts, reports its overdue uploads, and ends those that are no longer needed. */
-  #review(campaign: Campaign, node: NodeId, lane: Lane, elapsed: Milliseconds): void {
+  #review(campaign: Campaign, node: NodeId, lane: Lane): void {
     const { loop, clock } = this.#ctx
     const earned =
       (lane.received / PATIENCE.bytesPerMs) * Math.max(1, this.#lanes.size / MAX_INDEPENDENT_UPLOADS)
     lane.received = 0
-    const overdue = [...lane.uploads].flatMap(([lease, ended]) => {
+    const overdue = [...lane.uploads].flatMap(([lease, { digest, ended }]) => {
       if (!isAwaited(campaign, lease)) ended.abort(new AskeeError('compute/dropped', 'the lease has ended'))
-      const account = getOrInsert(this.#accounts, lease, () => ({ spent: 0, earned: 0 }))
-      account.spent += elapsed
+      const account = this.#accountOf(campaign, lease)
+      const spent = activeTimeOf(campaign.liveness, clock.monotonic()) - account.since
       // A fast start does not pay for a later stall.
-      account.earned = Math.min(PATIENCE.maxEarned, account.spent, account.earned + earned)
+      account.earned = Math.min(PATIENCE.maxEarned, spent, account.earned + earned)
       const task = campaign.state.tasks[lease.task]
-      if (task?.status !== 'open') return account.spent > PATIENCE.grace ? [lease.id] : []
+      if (task?.status === 'accepted' && task.outcome.vote.output === digest) {
+        // The referee has stored the same output, which the next attempt finds.
+        ended.abort(new AskeeError('compute/busy', 'the output is already stored'))
+        return []
+      }
+      if (task?.status !== 'open')
+        return spent > PATIENCE.grace + Math.min(MAX_EARNED_AFTER_DECISION, account.earned) ? [lease.id] : []
       const backups = task.leases.filter((id) => campaign.state.leases.get(id)?.isReplaced).length
       const computing = Math.min(PATIENCE.maxComputing, lease.committedAt - startOf(lease))
-      return account.spent > (PATIENCE.grace + computing + account.earned) * 2 ** backups ? [lease.id] : []
+      return spent > (PATIENCE.grace + computing + account.earned) * 2 ** backups ? [lease.id] : []
     })
     loop.post(campaign, { type: 'progressed', now: clock.now(), node, overdue })
   }

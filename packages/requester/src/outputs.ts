@@ -1,16 +1,15 @@
+import { partialNameOf } from '@askee/compute-protocol/partial-name'
 import { storeAndPinOutput, type TaskOutput } from '@askee/compute-protocol/task-output'
 import {
   AskeeError,
   type BlockStore,
   type CampaignId,
   type Digest,
-  digestOf,
   errorCode,
   type GetBlockOptions,
   type LeaseId,
   type Mesh,
   toFileError,
-  utf8,
 } from '@askee/core'
 import type { StorageProblem } from './api.ts'
 import type { JournalAttachments } from './campaign.ts'
@@ -72,7 +71,7 @@ export class OutputStore {
   usedBytes(): number {
     let used = this.#journal.usedBytes() + (this.#files?.size() ?? 0)
     for (const [partial, bytes] of this.#unreceived) {
-      if (this.#files?.partialSizeOf(partial) === undefined) this.#unreceived.delete(partial)
+      if (this.#files?.partialSizeOf?.(partial) === undefined) this.#unreceived.delete(partial)
       else used -= bytes
     }
     return used
@@ -147,12 +146,12 @@ export class OutputStore {
         digest,
       )
     }
-    const partial = partialOf(lease)
+    const partial = partialNameOf(lease)
     let [size, checkedUntil] = [0, 0]
     const checks: Required<Pick<GetBlockOptions, 'admit' | 'onProgress'>> = {
       admit: async (bytes) => {
         size = bytes
-        if (into.partialSizeOf(partial) !== bytes) this.assertSpace(campaign, bytes)
+        if (into.partialSizeOf?.(partial) !== bytes) this.assertSpace(campaign, bytes)
       },
       onProgress: (progress) => {
         options.onProgress?.(progress)
@@ -169,7 +168,7 @@ export class OutputStore {
       return await this.#pinFile(into, campaign, digest)
     } catch (cause) {
       if (options.signal?.aborted || errorCode(cause)?.startsWith('mesh/')) throw cause
-      await this.discardPartial(lease)
+      await into.remove(partial).catch(() => undefined)
       if (errorCode(cause) === 'compute/journal') throw cause
       this.#refused.set(campaign, { bytes: size, problem: toStorageProblem(cause) })
       throw new AskeeError('compute/journal', 'an output could not be written', {}, { cause })
@@ -194,8 +193,9 @@ export class OutputStore {
 
   /** Deletes what has arrived of a lease's output. Never rejects: `tidy` tries again. */
   async discardPartial(lease: LeaseId): Promise<void> {
-    const partial = partialOf(lease)
-    if (this.#files?.partialSizeOf(partial) !== undefined)
+    if (this.#unreceived.size === 0) return
+    const partial = partialNameOf(lease)
+    if (this.#files?.partialSizeOf?.(partial) !== undefined)
       await this.#files.remove(partial).catch(() => undefined)
   }
 
@@ -222,11 +222,12 @@ export class OutputStore {
     await this.#files?.removeAllBut(() => {
       const leases = this.#campaigns?.running().flatMap(({ state }) => [...state.leases.values()]) ?? []
       const unrevealed = leases.filter(({ stage }) => stage === 'asked' || stage === 'committed')
-      return [...this.#journal.files(), ...unrevealed.map(({ id }) => partialOf(id))]
+      const partials = unrevealed.map(({ id }) => partialNameOf(id))
+      // After a restart, a partial file's progress is unknown until its download continues.
+      for (const partial of partials)
+        if (!this.#unreceived.has(partial))
+          this.#unreceived.set(partial, this.#files?.partialSizeOf?.(partial) ?? 0)
+      return [...this.#journal.files(), ...partials]
     })
   }
-}
-
-function partialOf(lease: LeaseId): Digest {
-  return digestOf(utf8(`partial/${lease}`))
 }

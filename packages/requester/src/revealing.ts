@@ -12,7 +12,7 @@ import { HOUR } from '@askee/core/units'
 import type { Campaign, JournalAttachments } from './campaign.ts'
 import type { RequesterContext } from './context.ts'
 import type { RevealedResult } from './coordinator/events.ts'
-import { allowanceOf, isInContact } from './coordinator/liveness.ts'
+import { activeTimeOf, allowanceOf, isInContact } from './coordinator/liveness.ts'
 import type { LeaseRecord } from './coordinator/state.ts'
 import { retryDelayOf } from './init.ts'
 import { OutputDownloads } from './output-downloads.ts'
@@ -136,9 +136,8 @@ export class RevealCollector {
     return { since: this.#activeTime(campaign), failures: 0 }
   }
 
-  /** The monotonic time without this node's own stalls, which do not count against a worker. */
   #activeTime({ liveness }: Campaign): Milliseconds {
-    return this.#ctx.clock.monotonic() - liveness.suspended
+    return activeTimeOf(liveness, this.#ctx.clock.monotonic())
   }
 
   #lacksSpace({ signed, state, abort }: Campaign): boolean {

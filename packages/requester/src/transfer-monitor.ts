@@ -14,9 +14,10 @@ import {
   type Milliseconds,
   type NodeId,
 } from '@askee/core'
-import { MINUTE, SECOND } from '@askee/core/units'
+import { DAY, MINUTE, SECOND } from '@askee/core/units'
 import type { Campaign } from './campaign.ts'
 import { extendLease } from './coordinator/liveness.ts'
+import { startOf } from './coordinator/votes.ts'
 import type { CoordinatorLoop } from './loop.ts'
 
 /** A node's leases are extended at most this often. */
@@ -25,6 +26,8 @@ const EXTENSION_PERIOD: Milliseconds = SECOND
 const MAX_GAP: Milliseconds = MINUTE
 /** Interval at which the coordinator is notified of a transfer. */
 const NOTICE_PERIOD: Milliseconds = 30 * SECOND
+/** A node can feign a transfer, so an older lease gains nothing by one. The largest shared data takes 38 hours at 1 Mbit/s. */
+const MAX_LEASE_AGE: Milliseconds = 2 * DAY
 
 type Subject = Omit<TransferSubject, 'campaign'>
 
@@ -50,7 +53,10 @@ export class TransferMonitor {
 
   update(campaign: Campaign, subject: Subject, id: string, update: TransferUpdate): void {
     this.#tracker.update({ ...subject, campaign: campaign.signed.id }, id, update)
-    const isActive = update.added > 0 ? update.added < update.totalBytes : update.limit === 'queued'
+    const isActive =
+      update.added > 0
+        ? update.added < update.totalBytes
+        : update.limit === 'queued' && subject.direction === 'upload'
     if (isActive) this.recordActivity(campaign, subject)
   }
 
@@ -83,15 +89,20 @@ export class TransferMonitor {
     const now = this.#clock.monotonic()
     const nodes = getOrInsert(this.#nodes, campaign, () => new Map())
     const node = getOrInsert(nodes, peer, () => ({ extendedAt: now, notifiedAt: Number.NEGATIVE_INFINITY }))
+    const leases = () =>
+      campaign.state.leases
+        .ofNode(peer)
+        .filter((lease) => this.#clock.now() - (lease.committedAt || startOf(lease)) < MAX_LEASE_AGE)
     if (now - node.notifiedAt >= NOTICE_PERIOD) {
       node.notifiedAt = now
-      this.#loop.post(campaign, { type: 'downloaded', now: this.#clock.now(), node: peer })
+      if (leases().length > 0)
+        this.#loop.post(campaign, { type: 'downloaded', now: this.#clock.now(), node: peer })
     }
     const elapsed = now - node.extendedAt
     if (direction === 'download' || elapsed < EXTENSION_PERIOD) return
     node.extendedAt = now
     if (elapsed > MAX_GAP) return
-    for (const { id, progress } of campaign.state.leases.ofNode(peer))
+    for (const { id, progress } of leases())
       if (progress === undefined) extendLease(campaign.liveness, id, elapsed)
   }
 }

@@ -21,7 +21,10 @@ const open = (maxBytes = 64 * MIB) =>
 const partialFiles = () => globSync('*/*.part', { cwd: directory }).map((name) => join(directory, name))
 
 /** Returns the offset from which the store asked for data. */
-async function send(store: BlockStore, { until = content.length, bytes = content, name = partial } = {}) {
+async function send(
+  store: Required<BlockStore>,
+  { until = content.length, bytes = content, name = partial } = {},
+) {
   let start = -1
   async function* read(offset: number) {
     start = offset

@@ -1,5 +1,6 @@
 import { channel } from 'node:diagnostics_channel'
 import { enginePolicyOf, type Manifest, requiredFeatures } from '@askee/compute-protocol/manifest'
+import { partialNameOf } from '@askee/compute-protocol/partial-name'
 import { sharedImageOf } from '@askee/compute-protocol/shared-image'
 import { getRequiredConsentLimits, reservedOutputBytes } from '@askee/compute-protocol/task-limits'
 import { digestOfOutput, storeAndPinOutput, type TaskOutput } from '@askee/compute-protocol/task-output'
@@ -10,14 +11,12 @@ import {
   type BlockProgress,
   type CampaignId,
   type Digest,
-  digestOf,
   errorCode,
   errorText,
   type LeaseId,
   MIN_RESUMABLE_BLOCK_BYTES,
   type Milliseconds,
   type NodeId,
-  utf8,
 } from '@askee/core'
 import { HOUR, MIB } from '@askee/core/units'
 import type { ProofClaim } from '@askee/proofs'
@@ -125,7 +124,7 @@ export class ConsentCheckedOperations {
   /** Returns a block of the campaign from the local store, or downloads it. An interrupted download continues at the next call. */
   async fetch(permit: Permit, digest: Digest, options: FetchOptions): Promise<Uint8Array> {
     this.check(permit)
-    const { mesh, blocks, storage } = this.#components
+    const { mesh, blocks, storage, holdings, consents } = this.#components
     const { consent, manifest } = permit
     const { maxBytes, signal, keep = true, from = manifest.requester } = options
     const key = `${manifest.requester}/${digest}`
@@ -134,14 +133,16 @@ export class ConsentCheckedOperations {
     const download = {}
     if (skipLocal) this.#unproven.set(key, downloads.add(download))
     // Each requester has its own partial file, or it could gain another's block by sending only the end.
-    const partial = digestOf(utf8(`partial/${key}`))
+    const partial = partialNameOf(key)
     const tracked = trackDownload(
       this.#components,
       permit,
       digest === manifest.module ? 'program' : 'input',
       digest,
     )
-    const reservations: DiskReservation[] = []
+    const { onProgress = tracked.onProgress } = options
+    let reservation: DiskReservation | undefined
+    let isPartial = false
     try {
       const block = await mesh.getBlock(digest, {
         skipLocal,
@@ -150,37 +151,46 @@ export class ConsentCheckedOperations {
         signal,
         keep,
         partial,
-        onProgress: options.onProgress ?? tracked.onProgress,
+        onProgress(progress) {
+          onProgress(progress)
+          // The record must precede the block, so that the block is erased with the consent. It also grants access after a
+          // crash, so a requester must not get it by stalling a download.
+          if (isPartial && progress.bytes === progress.totalBytes) holdings.note(consent, digest)
+        },
         ...(this.#shouldCompress(permit) && { compressed: true }),
         admit: async (bytes) => {
           const sharedBytes = sharedImageOf(manifest)?.bytes ?? 0
           this.#components.admitDownload?.({ bytes, isModule: digest === manifest.module, sharedBytes })
-          if (!keep || reservations.length > 0) return
-          const isPartial = bytes >= MIN_RESUMABLE_BLOCK_BYTES && (skipLocal || !(await blocks.has(digest)))
-          reservations.push(
-            await storage.fetched(
-              consent,
-              isPartial ? partial : digest,
-              bytes,
-              reservedOutputBytes(manifest),
-            ),
+          if (!keep || reservation !== undefined) return
+          isPartial = bytes >= MIN_RESUMABLE_BLOCK_BYTES && (skipLocal || !(await blocks.has(digest)))
+          reservation = await storage.fetched(
+            consent,
+            isPartial ? partial : digest,
+            bytes,
+            reservedOutputBytes(manifest),
           )
-          // The space passes to the block when both reservations are released.
-          if (isPartial) reservations.push(await storage.block(consent, digest, 0))
         },
         pace: (bytes, until = signal) => this.#pace(permit, bytes, until),
       })
       this.#unproven.delete(key)
+      if (isPartial) {
+        // Both are queued together, so that the partial file's space passes to the block.
+        void this.#release(reservation)
+        reservation = await storage.block(consent, digest, block.byteLength)
+      }
       return block
     } finally {
       tracked.end()
-      await Promise.all(reservations.map((reservation) => this.#release(reservation)))
+      await this.#release(reservation)
       if (this.#unproven.get(key) === downloads) {
         // The download failed. Its record must not remain, because the block may be stored for another requester.
         await storage.discard(consent, digest).catch(() => undefined)
+        if (isPartial && this.#unproven.has(key)) holdings.drop([consent], digest)
         downloads.delete(download)
         if (downloads.size === 0 && this.#unproven.get(key) === downloads) this.#unproven.delete(key)
       }
+      // An erasure skips a file that is being written.
+      if (isPartial && consents.hasEnded(consent)) await blocks.remove(partial)
       await this.#eraseIfEnded(permit)
     }
   }

@@ -1,5 +1,5 @@
 import { MAX_MODULE_BYTES } from '@askee/compute-protocol/names'
-import { type BlockProgress, errorCode, errorText, MIN_RESUMABLE_BLOCK_BYTES, type NodeId } from '@askee/core'
+import { type BlockProgress, errorText, MIN_RESUMABLE_BLOCK_BYTES, type NodeId } from '@askee/core'
 import { SECOND } from '@askee/core/units'
 import type { WorkerContext } from './context.ts'
 import type { Permit } from './gated-work.ts'
@@ -39,13 +39,16 @@ export class ProgramDownload {
     const { gated, logger } = this.#context
     const { module } = this.#permit.manifest
     const tracked = trackDownload(this.#context, this.#permit, 'program', module)
+    let from = this.#requester
+    let maxBytes = MAX_MODULE_BYTES
     const onProgress = (progress: BlockProgress): void => {
       this.#received += progress.added
       if (progress.totalBytes > 0) this.#missingBytes = progress.totalBytes - progress.bytes
+      if (progress.totalBytes > 0 && from === this.#requester) maxBytes = progress.totalBytes
       tracked.onProgress(progress)
     }
     for (let next = this.#requester; ; ) {
-      const from = next
+      from = next
       next = this.#requester
       const ended = new AbortController()
       const until = AbortSignal.any([signal, ended.signal])
@@ -56,7 +59,7 @@ export class ProgramDownload {
       this.#awaitBetterSource(from, until).then(moveTo, () => undefined)
       try {
         const program = await gated.fetch(this.#permit, module, {
-          maxBytes: MAX_MODULE_BYTES,
+          maxBytes,
           signal: until,
           from,
           onProgress,
@@ -66,7 +69,7 @@ export class ProgramDownload {
       } catch (error) {
         signal.throwIfAborted()
         if (ended.signal.aborted) continue
-        if (from === this.#requester || !errorCode(error)?.startsWith('mesh/')) throw error
+        if (from === this.#requester) throw error
         logger.debug({ peer: from, error: errorText(error) }, 'a volunteer did not send a program')
       } finally {
         ended.abort()

@@ -215,7 +215,7 @@ export class StorageQuota {
   async #measure(kind: FileRequest['kind'], digest: Digest): Promise<number> {
     const { blocks, executor } = this.#components
     if (kind === 'code') return (await executor.keptBytes?.(digest)) ?? 0
-    const bytes = (await blocks.sizeOf(digest)) ?? blocks.partialSizeOf(digest)
+    const bytes = (await blocks.sizeOf(digest)) ?? blocks.partialSizeOf?.(digest)
     return bytes === undefined ? 0 : blocks.diskBytes(bytes)
   }
 

@@ -41,11 +41,12 @@ export interface BlockStore {
   /**
    * Like `receive`, but if reading fails, the received part is stored, and a later call continues from there, also after a
    * restart. A partial file counts with the block's full size. It is evicted and removed like a block, under its own name.
+   * Downloads into a store without this method use `receive`, and start over.
    * @throws AskeeError `blocks/full`, `blocks/other-bytes`, or the error of `read`
    */
-  resume(block: IncomingBlock): Promise<void>
+  resume?(block: IncomingBlock): Promise<void>
   /** Returns the full size of the block in a partial file, or undefined if there is no such file. */
-  partialSizeOf(partial: Digest): number | undefined
+  partialSizeOf?(partial: Digest): number | undefined
   /**
    * Deletes a block immediately, such as when its consent has ended.
    * @returns `pinned` if it stays because it is in use, or `absent` if it was not stored

@@ -96,7 +96,10 @@ export interface GetBlockOptions {
    * compressed on slow lines.
    */
   readonly compressed?: boolean
-  /** Called with the block's size before it is stored. If the promise rejects, the fetch is cancelled and nothing is stored. */
+  /**
+   * Called with the block's size before it is stored. A block that is too small to resume has been verified by then. If the
+   * promise rejects, the fetch is cancelled and nothing is stored.
+   */
   admit?(bytes: number): Promise<void>
   /**
    * Throttles the download. Before each request, the mesh calls this with the largest possible response size and waits for

@@ -111,23 +111,27 @@ export class BlockFetcher {
   ): Promise<Uint8Array | undefined> {
     const { partial = digest } = options
     const remote = this.#remoteBlock(from, digest, options)
-    let resumedAt = 0
+    let [length, resumedAt] = [0, 0]
     const read = (offset: number): AsyncIterable<Uint8Array> => {
       resumedAt = offset
       return remote.read(offset)
     }
     try {
-      const length = await remote.open()
+      length = await remote.open()
+      if (length < MIN_RESUMABLE_BLOCK_BYTES) {
+        const block = await readIntoMemory(remote, digest, length)
+        await options.admit?.(length)
+        return block
+      }
       await options.admit?.(length)
-      if (into === undefined || length < MIN_RESUMABLE_BLOCK_BYTES)
-        return await readIntoMemory(remote, digest, length)
-      await into.resume({ digest, length, partial, read })
+      if (into === undefined) return await readIntoMemory(remote, digest, length)
+      await (into.resume?.({ digest, length, partial, read }) ?? into.receive(digest, length, read(0)))
       return undefined
     } catch (error) {
       if (errorCode(error) !== 'blocks/other-bytes') throw error
       // The wrong bytes may have come from an earlier provider. The store has deleted them.
-      if (resumedAt > 0 && into?.partialSizeOf(partial) === undefined)
-        return this.#fetch(from, digest, options, into)
+      if (resumedAt > 0 && into?.partialSizeOf?.(partial) === undefined)
+        return this.#fetch(from, digest, { ...options, maxBytes: length }, into)
       this.#components.offences.penalize(from, BAD_RESPONSE_PENALTY, 'a block that does not match its digest')
       throw new AskeeError('mesh/not-found', `${from} sent bytes that do not match block ${digest}`)
     }

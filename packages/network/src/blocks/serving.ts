@@ -20,6 +20,7 @@ import type { Libp2pMeshInit } from '../init.ts'
 import { PeerRateLimiter } from '../limits.ts'
 import type { MeshParts } from '../parts.ts'
 import type { PeerPenalties } from '../peer-penalties.ts'
+import { InboundRequestQuota } from '../requests/inbound-quota.ts'
 import {
   decodePieceRequest,
   encodePieceResponse,
@@ -56,6 +57,8 @@ export class BlockServer {
   readonly #components: BlockServerComponents
   readonly #init: BlockServerInit
   readonly #served: PeerRateLimiter
+  /** Limits the memory of the pieces that wait to be sent. */
+  readonly #pending = new InboundRequestQuota()
   readonly #reader: PieceReader
   readonly #slots: UploadSlots
   readonly #legacyUploads = new BoundedMap<string, { servedAt: Milliseconds; isSlow?: boolean }>(
@@ -84,7 +87,7 @@ export class BlockServer {
   open(mesh: Pick<Mesh, 'handle'>): () => void {
     const closers = [
       mesh.handle(PIECE_PROTOCOL, PIECE_PROTOCOL_LIMITS, async ({ from, body, signal }) =>
-        encodePieceResponse(await this.#serve(from, decodePieceRequest(body), signal, false)),
+        this.#servePiece(from, decodePieceRequest(body), signal),
       ),
       ...[false, true].map((isCompressed) => {
         const { name, limits } = getBlockProtocol(isCompressed)
@@ -98,6 +101,12 @@ export class BlockServer {
       this.#reader.clear()
       this.#slots.stop()
     }
+  }
+
+  async #servePiece(from: NodeId, request: PieceRequest, signal: AbortSignal): Promise<Uint8Array> {
+    const release = this.#pending.take(from, request.length)
+    if (release === undefined) throw slowDown()
+    return encodePieceResponse(await this.#serve(from, request, signal, false).finally(release))
   }
 
   /**

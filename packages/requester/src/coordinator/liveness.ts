@@ -202,6 +202,11 @@ export function extendLease(state: LivenessState, id: LeaseId, by: Milliseconds)
   if (lease !== undefined) lease.expires += by
 }
 
+/** The monotonic time without this node's own stalls, which do not count against a worker. */
+export function activeTimeOf({ suspended }: LivenessState, now: number): Milliseconds {
+  return now - suspended
+}
+
 export function recordContact(state: LivenessState, node: NodeId, now: number): void {
   const { nodes } = state
   const contact = nodes.get(node)

@@ -221,7 +221,7 @@ function progressed(ctx: StepContext, event: EventOf<'progressed'>): void {
     if (lease?.stage !== 'asked') continue
     const task = ctx.state.tasks[lease.task]
     if (task?.status === 'open') backUpSlowUpload(ctx, task, lease)
-    else cancelStraggler(ctx, lease)
+    else handleLostLease(ctx, lease, 'withheld')
     evaluateTask(ctx, lease.task)
   }
 }

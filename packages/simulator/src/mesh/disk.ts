@@ -12,7 +12,7 @@ export class SimulatedDisk {
   /** While this is set, writes of new data fail as on a full disk. */
   isFull = false
   readonly #databases = new Map<string, Database>()
-  readonly #blocks = new Map<string, BlockStore>()
+  readonly #blocks = new Map<string, Required<BlockStore>>()
   /** The files of the current process. */
   #process = { isAlive: true, pins: new Set<() => void>() }
 

@@ -37,7 +37,7 @@ export interface BlockStoreInit {
   readonly onDamaged?: (error: AskeeError) => void
 }
 
-export interface ReservableBlockStore extends BlockStore {
+export interface ReservableBlockStore extends Required<BlockStore> {
   /**
    * Sets how much of the limit other data takes, and evicts blocks in the background to make up for it.
    * @returns how much more could be reserved. It is negative if the pinned blocks and `bytes` exceed the limit
