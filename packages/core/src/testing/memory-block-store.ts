@@ -7,7 +7,7 @@ import type { BlockStore } from '../ports/blocks.ts'
  * Creates an in-memory block store that evicts the oldest unpinned block first.
  * @param maxBytes maximum total size
  */
-export function createMemoryBlockStore(maxBytes = 256 * 1024 * 1024): Required<BlockStore> {
+export function createMemoryBlockStore(maxBytes = 256 * 1024 * 1024): BlockStore {
   const blocks = new Map<Digest, Uint8Array>()
   const pins = new Map<Digest, number>()
   const partials = new Map<Digest, { readonly length: number; readonly pieces: Uint8Array[] }>()

@@ -12,7 +12,7 @@ export class SimulatedDisk {
   /** While this is set, writes of new data fail as on a full disk. */
   isFull = false
   readonly #databases = new Map<string, Database>()
-  readonly #blocks = new Map<string, Required<BlockStore>>()
+  readonly #blocks = new Map<string, BlockStore>()
   /** The files of the current process. */
   #process = { isAlive: true, pins: new Set<() => void>() }
 
@@ -59,7 +59,7 @@ export class SimulatedDisk {
       ...blocks,
       put: (bytes, digest) => write(() => blocks.put(bytes, digest)),
       receive: (digest, length, pieces) => write(() => blocks.receive(digest, length, pieces)),
-      resume: (block) => write(() => blocks.resume(block)),
+      resume: (block) => write(async () => blocks.resume?.(block)),
       remove: (digest) => write(() => blocks.remove(digest), false),
       removeAllBut: (kept) => write(() => blocks.removeAllBut(kept), false),
       pin(digest) {

@@ -339,7 +339,9 @@ export async function createBlockStore(
       const block = blockOf(digest)
       const entry = index.get(block.name)
       if (entry === undefined || !(await isIntact(block))) return undefined
-      const range = new Uint8Array(Math.max(0, Math.min(count, entry.length - offset)))
+      const range = new Uint8Array(
+        Buffer.allocUnsafeSlow(Math.max(0, Math.min(count, entry.length - offset))).buffer,
+      )
       // Reading fails if the block was evicted meanwhile, or damaged after its verification: the next `get` detects that.
       const length = await settled(read(block, offset, range.byteLength, (piece, at) => range.set(piece, at)))
       return length === range.byteLength ? range : undefined

@@ -12,7 +12,7 @@ export interface BlockFormat {
   /** The file size for a block of the given length. */
   fileBytes(contentBytes: number): number
   /**
-   * Encodes a block of `length` bytes as file contents. Each yielded array of buffers is meant for one write.
+   * Encodes a block of `length` bytes as file contents. Each yielded array of buffers is for one write, and valid until the next.
    * @param after a file to continue, and the number of bytes that `read` has yielded from it
    */
   encode(
@@ -22,7 +22,7 @@ export interface BlockFormat {
     after?: { readonly file: FileHandle; readonly offset: number },
   ): AsyncIterable<Uint8Array[]>
   /**
-   * Yields up to `length` bytes of the block from `offset` on.
+   * Yields up to `length` bytes of the block from `offset` on. Each piece is valid until the next is requested.
    * @throws Error if a chunk fails authentication
    */
   read(file: FileHandle, digest: Digest, offset: number, length: number): AsyncIterable<Uint8Array>

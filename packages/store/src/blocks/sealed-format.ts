@@ -46,6 +46,7 @@ export function createEncryptedBlockFormat(storeKey: Uint8Array, random: Random)
           pending.push(...aeadEncryptDetached(key, nonceOf(i++), context, chunk))
           if (i % CHUNKS_AT_ONCE > 0) continue
           yield pending
+          for (const written of pending) free(written)
           pending = []
         }
       } catch (error) {
@@ -74,12 +75,19 @@ export function createEncryptedBlockFormat(storeKey: Uint8Array, random: Random)
           if (plain === undefined) throw notAuthentic(`its chunk ${first + i} does not authenticate`)
           const start = (first + i) * CHUNK_BYTES
           yield plain.subarray(Math.max(at - start, 0), Math.min(end - start, plain.byteLength))
+          free(plain)
         }
         at = (first + count) * CHUNK_BYTES
         if (size === 0) return
       }
+      if (buffer !== undefined) free(buffer)
     },
   }
+}
+
+/** Frees a chunk at once, so that the next one reuses its memory. New pages and garbage collections cost more than the cipher. */
+function free({ buffer, byteLength }: Uint8Array): void {
+  if (byteLength >= CHUNK_BYTES && byteLength === buffer.byteLength) (buffer as ArrayBuffer).transfer(0)
 }
 
 function contentBytesOf(fileBytes: number): number | undefined {
