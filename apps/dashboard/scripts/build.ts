@@ -1,30 +1,14 @@
 /** Builds the window into `build/`, and the assets of the static invitation page into `build/invitation/`. */
-import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { buildIfChanged, listRecursively } from '@askee/build-tools'
 import type { Plugin } from 'rolldown'
 import { LANGUAGES } from '../src/i18n/languages.ts'
 import { type Area, PAGE_AREAS, readCatalog, WINDOW_AREAS } from './catalogs.ts'
+import { buildPageStyles, buildWindowStyles } from './styles.ts'
 
 const root = fileURLToPath(new URL('../', import.meta.url))
-/** The style sheets in cascade order: among rules of equal specificity, the later one wins. */
-const STYLES = [
-  'tokens',
-  'text',
-  'frame',
-  'controls',
-  'lists',
-  'plots',
-  'join',
-  'consent',
-  'asking',
-  'jobs',
-  'volunteers',
-  'mesh',
-  'project',
-  '../src/prompt/prompt',
-]
 
 /** Removes the route summaries from the bundle, because only the API documentation uses them. */
 const dropRouteSummaries: Plugin = {
@@ -53,9 +37,6 @@ function writeTranslations(folder: string, areas: readonly Area[]): void {
     writeFileSync(`${folder}/messages-${language}.json`, JSON.stringify(readCatalog(areas, language)))
 }
 
-/** The style sheets of the static invitation page. */
-const PAGE_STYLES = ['tokens', 'text', 'controls', 'lists', 'invitation-page']
-
 async function bundle(
   input: string,
   format: 'esm' | 'iife',
@@ -76,11 +57,8 @@ async function bundle(
   return { code: output[0].code, sources }
 }
 
-function styles(names: readonly string[]): string {
-  return names.map((name) => readFileSync(`${root}style/${name}.css`, 'utf8')).join('\n')
-}
-
 await buildIfChanged(`${root}build`, async () => {
+  const styles = buildWindowStyles()
   const app = await bundle('main.tsx', 'esm')
   // Not a module, so that the page can be previewed from a disk.
   const invitation = await bundle('invitation-page/main.tsx', 'iife', dropWindowMessages)
@@ -89,10 +67,10 @@ await buildIfChanged(`${root}build`, async () => {
   mkdirSync(`${root}build/invitation`, { recursive: true })
   cpSync(`${root}page`, `${root}build`, { recursive: true })
   writeFileSync(`${root}build/app.js`, app.code)
-  writeFileSync(`${root}build/style.css`, styles(STYLES))
+  writeFileSync(`${root}build/style.css`, styles)
   cpSync(`${root}page/icon.svg`, `${root}build/invitation/askee.svg`)
   writeFileSync(`${root}build/invitation/invitation.js`, invitation.code)
-  writeFileSync(`${root}build/invitation/invitation.css`, styles(PAGE_STYLES))
+  writeFileSync(`${root}build/invitation/invitation.css`, buildPageStyles())
   writeTranslations(`${root}build`, WINDOW_AREAS)
   writeTranslations(`${root}build/invitation`, [...SHARED_AREAS, ...PAGE_AREAS])
   const folders = ['page', 'scripts', 'style', 'src'].flatMap((folder) => listRecursively(`${root}${folder}`))

@@ -87,7 +87,7 @@ export function ProgressDetails(props: {
   const confidence = mergeConfidenceReports(work.campaigns.map((one) => one.confidence))
   const states = TASK_STATES.filter((state) => state !== 'undecidable' || countTasksInStates(work, state) > 0)
   return (
-    <div class={invitation === undefined ? 'progress' : 'progress pair'}>
+    <div class={invitation === undefined ? 'progress' : 'progress with-invitation'}>
       <div>
         {waiting > 0 && <WaitingVolunteers />}
         <TaskBar

@@ -103,7 +103,7 @@ export function MeshPicture({ nodes, fragment, traffic, focus, onSelect }: MeshP
           <g class="busy">{packets.map(line)}</g>
         </svg>
         {fragment && (
-          <p class="origin" style={{ top: `${50 - RADIUS}%` }}>
+          <p class="ring-start" style={{ top: `${50 - RADIUS}%` }}>
             {fragment.name}
           </p>
         )}

@@ -100,7 +100,7 @@ export function InvitationConsentForm({ id, manifest }: { id: string; manifest: 
         {login.row !== null && <li>{login.row}</li>}
         <StayAwakeRow checked={stayAwake ?? rules?.stayAwake ?? false} onChange={setStayAwake} />
       </ul>
-      <div class="answer">
+      <div class="impartial answer">
         <ErrorAlert error={act.error ?? error} />
         <ActionButton text={text.decline} class="button" disabled={act.busy} actions={act} act={decline} />
         {choices.kinds?.length === 0 ? (

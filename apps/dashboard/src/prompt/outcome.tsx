@@ -31,7 +31,7 @@ export function PromptOutcome({ consent, face }: { consent: ConsentView; face: P
     <>
       <ProjectHeading face={consent.live ? {} : face} say={describeConsent(consent, expiring)} />
       {consent.live && (
-        <p class={state.state === 'working' ? 'state is-working' : 'state'} role="status">
+        <p class="state" data-state={state.state} role="status">
           <Icon name={state.state === 'working' ? 'working' : 'waiting'} />
           <span>
             {say} <span class="quiet">{because}</span>
@@ -50,7 +50,7 @@ export function PromptOutcome({ consent, face }: { consent: ConsentView; face: P
       )}
       <ErrorAlert error={actions.error} />
       <ProjectHomes running={state.running} only={consent.requester} actions={actions} />
-      <footer class="last">
+      <footer class="bottom">
         <WindowLink text={messages.tray.open} screen="now" />
         <Button text={text.close} onClick={() => window.close()} />
       </footer>

@@ -85,7 +85,7 @@ export function PromptReview(props: {
       <TranslationNote />
       {login.row}
       <ErrorAlert error={actions.error} />
-      <div class="pair">
+      <div class="impartial pair">
         <ActionButton class="button" text={text.decline} actions={actions} act={decline} />
         <ActionButton class="button" text={text.agree} {...agreeing} act={(agent) => agree(agent, false)} />
       </div>

@@ -57,7 +57,7 @@ export function PromptScan({ link, isForbidden }: { link?: string; isForbidden?:
         <ActionButton class="button" text={messages.tray.scanScreen} actions={actions} act={scanScreen} />
         <Button text={messages.tray.scanCamera} onClick={() => setFilming(true)} />
       </div>
-      <footer class="last">
+      <footer class="bottom">
         <WindowLink text={messages.tray.paste} screen="join" />
         <Button text={text.close} onClick={() => window.close()} />
       </footer>

@@ -127,7 +127,7 @@ function RulesForm(props: { saved: RulesView; reload: () => void; first: string 
       <SleepAndTraffic rules={rules} change={change} />
       <PerConsent />
       {(isChanged || isSaved || contradictions.length > 0 || act.error !== undefined) && (
-        <div class="answer">
+        <div class="impartial answer">
           {contradictions.map((code) => (
             <div key={code} class="clash" role="status">
               <Icon name="problem" size={22} />

@@ -169,7 +169,7 @@ function Row({ volunteer }: { volunteer: VolunteerView }): JSX.Element {
         <a href={`#volunteer/${node}`}>{name ?? <code>{shortId(node)}</code>}</a>{' '}
         {name !== undefined && <code class="quiet">{shortId(node)}</code>}
       </th>
-      <td class={state === 'working' ? 'is-working' : undefined}>{states[state][0]}</td>
+      <td data-state={state}>{states[state][0]}</td>
       <td class="number" data-label={columns.cpus}>
         {cpus > 0 ? count(cpus) : '–'}
       </td>

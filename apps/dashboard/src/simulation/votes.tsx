@@ -63,7 +63,7 @@ export function Votes({ tasks, campaigns, maxRows, labelOf }: VotesProps): JSX.E
       <ul class="legend">
         {rows.length > 0 &&
           (['same', 'other'] as const).map((verdict) => (
-            <li key={verdict} data-verdict={verdict}>
+            <li key={verdict} class="ballot" data-verdict={verdict}>
               <Icon name={verdict} />
               {text.ballot[verdict]}
             </li>
@@ -96,7 +96,7 @@ function Ballot(props: {
     isLiar && hasAnswered ? 'other' : isDecided && answer && answer === accepted ? 'same' : undefined
   const waiting = state === 'assigned' ? text.assigned : !isDecided && !isLiar && text.committed
   return (
-    <li data-verdict={verdict}>
+    <li class="ballot" data-verdict={verdict}>
       <b>{label}</b>
       {verdict && <Icon name={verdict} />}
       <span>{answer ? count(Number(answer)) : waiting}</span>

@@ -128,7 +128,7 @@ function Code({ invitation, url }: { invitation: OwnInvitationView; url: string 
         <Button text={text.reveal} onClick={() => setShown(true)} />
       )}
       {isShown && url !== undefined && <p class="website small">{url}</p>}
-      <p class="links">
+      <p>
         <Button text={isCopied ? text.copied : text.copy} class="link small" onClick={() => void copy()} />{' '}
         <Button text={text.save} class="link small" onClick={() => savePicture(code)} />
       </p>

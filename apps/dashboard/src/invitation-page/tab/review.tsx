@@ -56,7 +56,7 @@ export function TabReview(props: Props & { terms: string; taskMemoryBytes: reado
           onChange={setProcessors}
         />
       </ul>
-      <div class="acts decision">
+      <div class="acts impartial decision">
         <Button text={text.decline} class="button" onClick={() => session.decline()} />
         <Button text={text.agree} class="button" onClick={agree} />
       </div>
