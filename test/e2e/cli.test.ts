@@ -195,21 +195,25 @@ describe('the agent', () => {
 })
 
 describe('the agent on disk', () => {
-  it('KEY-1 makes keys, socket and data inaccessible to other users', async () => {
-    const data = join(mesh.directory, 'c')
-    const mode = (name: string): number => statSync(join(data, name)).mode & 0o077
-    const names = [
-      '.',
-      'keys',
-      'keys/device.key',
-      'keys/secrets',
-      'control.sock',
-      'blocks',
-      'audit.db',
-      'peers',
-    ]
-    expect(names.map(mode)).toEqual(names.map(() => 0))
-  })
+  // Windows has no file modes.
+  it.skipIf(process.platform === 'win32')(
+    'KEY-1 makes keys, socket and data inaccessible to other users',
+    async () => {
+      const data = join(mesh.directory, 'c')
+      const mode = (name: string): number => statSync(join(data, name)).mode & 0o077
+      const names = [
+        '.',
+        'keys',
+        'keys/device.key',
+        'keys/secrets',
+        'control.sock',
+        'blocks',
+        'audit.db',
+        'peers',
+      ]
+      expect(names.map(mode)).toEqual(names.map(() => 0))
+    },
+  )
 
   it('CLI-1 STO-2 refuses a data directory that is in use or corrupt, but accepts one whose previous agent was killed', async () => {
     const data = join(mesh.directory, 'c')

@@ -116,9 +116,12 @@ describe('askee doctor', () => {
         { engine: 'wasmtime', tier: diagnosis.executor?.tier, problem: null },
         { engine: 'v8', problem: null },
       ])
-      expect(diagnosis.executor?.report.length).toBeGreaterThan(10)
+      expect(diagnosis.executor?.report.length).toBeGreaterThan(process.platform === 'darwin' ? 9 : 10)
       expect(diagnosis.executor?.report).toContainEqual(
-        expect.objectContaining({ name: 'no-new-privileges', state: 'enforced' }),
+        expect.objectContaining({
+          name: process.platform === 'linux' ? 'no-new-privileges' : 'parent-death',
+          state: 'enforced',
+        }),
       )
       expectRemedies(diagnosis)
     },

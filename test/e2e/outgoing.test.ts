@@ -1,4 +1,3 @@
-import { execFileSync, spawnSync } from 'node:child_process'
 import dns from 'node:dns'
 import { once } from 'node:events'
 import { createServer as createProxy } from 'node:http'
@@ -12,39 +11,38 @@ import { fetchWellKnownFile } from '../../packages/discovery/src/domains/website
 import { downloadPage } from '../../packages/discovery/src/page.ts'
 import { callFleetServer } from '../../packages/fleet/src/connection.ts'
 import { checkInResponseSchema } from '../../packages/fleet/src/documents.ts'
+import { createCertificate } from '../../packages/server/test/support.ts'
 import { openRepository } from '../../packages/updates/src/repository.ts'
 
-it.skipIf(spawnSync('openssl', ['version']).status !== 0)(
-  'NET-4 updates, domains, pages and fleets use the same proxy and the authorities of the system (needs openssl)',
-  async ({ signal }) => {
-    const request = 'req -x509 -newkey ed25519 -nodes -keyout - -subj /CN=lab.example'
-    const pem = execFileSync('openssl', request.split(' '), { encoding: 'utf8', stdio: 'pipe' })
-    const website = createServer({ key: pem, cert: pem }, (_, response) => response.end('hello'))
-    const proxy = createProxy().on('connect', (_, socket) => {
-      socket.write('HTTP/1.1 200 OK\r\n\r\n', () => website.emit('connection', socket))
-    })
-    await once(proxy.listen(0, '127.0.0.1'), 'listening')
-    onTestFinished(() => {
-      proxy.close()
-      vi.unstubAllEnvs().restoreAllMocks()
-    })
-    vi.stubEnv('https_proxy', `127.0.0.1:${(proxy.address() as AddressInfo).port}`).stubEnv(
-      'no_proxy',
-      'other.example',
-    )
-    vi.spyOn(tls, 'getCACertificates').mockImplementation((store) => (store === 'system' ? [pem] : []))
-    // Only the proxy knows the name.
-    const lookup = (host: string, _: unknown, done: (error: Error) => void): void => done(new Error(host))
-    vi.spyOn(dns, 'lookup').mockImplementation(lookup as never)
+it('NET-4 updates, domains, pages and fleets use the same proxy and the authorities of the system', async ({
+  signal,
+}) => {
+  const pem = Object.values(createCertificate(1, 'lab.example')).join('')
+  const website = createServer({ key: pem, cert: pem }, (_, response) => response.end('hello'))
+  const proxy = createProxy().on('connect', (_, socket) => {
+    socket.write('HTTP/1.1 200 OK\r\n\r\n', () => website.emit('connection', socket))
+  })
+  await once(proxy.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => {
+    proxy.close()
+    vi.unstubAllEnvs().restoreAllMocks()
+  })
+  vi.stubEnv('https_proxy', `127.0.0.1:${(proxy.address() as AddressInfo).port}`).stubEnv(
+    'no_proxy',
+    'other.example',
+  )
+  vi.spyOn(tls, 'getCACertificates').mockImplementation((store) => (store === 'system' ? [pem] : []))
+  // Only the proxy knows the name.
+  const lookup = (host: string, _: unknown, done: (error: Error) => void): void => done(new Error(host))
+  vi.spyOn(dns, 'lookup').mockImplementation(lookup as never)
 
-    expect(String(await openRepository('https://lab.example', systemTimers).read('file', 5))).toBe('hello')
-    expect(await fetchWellKnownFile('lab.example', signal)).toBe('hello')
-    expect(await downloadPage('https://lab.example/', signal)).toBe('hello')
-    // A fleet's server is identified by its key, so a trusted certificate is not enough.
-    const identity = createIdentity(systemRandom)
-    const to = { at: 'lab.example:7443', service: identity.id, identity, certificate: null }
-    await expect(callFleetServer(to, '/', {}, checkInResponseSchema)).rejects.toMatchObject({
-      code: 'fleet/impostor',
-    })
-  },
-)
+  expect(String(await openRepository('https://lab.example', systemTimers).read('file', 5))).toBe('hello')
+  expect(await fetchWellKnownFile('lab.example', signal)).toBe('hello')
+  expect(await downloadPage('https://lab.example/', signal)).toBe('hello')
+  // A fleet's server is identified by its key, so a trusted certificate is not enough.
+  const identity = createIdentity(systemRandom)
+  const to = { at: 'lab.example:7443', service: identity.id, identity, certificate: null }
+  await expect(callFleetServer(to, '/', {}, checkInResponseSchema)).rejects.toMatchObject({
+    code: 'fleet/impostor',
+  })
+})

@@ -1,11 +1,12 @@
 /**
- * `npm run test:windows [-- app|command|idle|native|signed|packages [FILE…]]`: tests Askee for Windows under Wine. The default is the first five.
+ * `npm run test:windows [-- app|command|idle|native|signed|packages [FILE…]|apps]`: tests Askee for Windows under Wine. The default is the first five.
  * - `app`: the installer and the desktop app, from installation to removal. Screenshots go to `dist/screenshots`.
  * - `command`: the README's first command, the installed command line and, if micromamba is installed, the Python client.
  * - `idle`: a busy, sending or named program stops the work, and Askee's own load does not.
  * - `native`: tasks in the warden and the runner, and renames of locked files. It needs rustup.
  * - `signed`: the signatures of a signed installer, and `askee self-test`.
  * - `packages`: the packages' own tests, except those in `wine-gaps.ts`. The log goes to `dist/windows-packages.log`.
+ * - `apps`: the same for the tests in `apps/`.
  *
  * After the downloads, everything runs on a virtual screen and in a network namespace that has only loopback.
  */
@@ -22,26 +23,17 @@ import {
 } from './prepare.ts'
 import { WINE_DRIVE_DIRECTORY } from './wine.ts'
 
-const TOOLS = [
-  'wine',
-  'makensis',
-  'x86_64-w64-mingw32-gcc',
-  'xvfb-run',
-  'openbox',
-  'import',
-  'ip',
-  'osslsigncode',
-  'sbverify',
-  '7z',
-]
+const TOOLS = ['wine', 'x86_64-w64-mingw32-gcc', 'xvfb-run', 'openbox', 'ip']
+const INSTALLER_TOOLS = ['makensis', 'import', 'osslsigncode', 'sbverify', '7z']
 const PACKAGES =
   'wine wine64 fonts-wine nsis gcc-mingw-w64-x86-64 xvfb xauth openbox imagemagick iproute2 osslsigncode sbsigntool p7zip-full'
-const [part, ...files] = process.argv.slice(2)
+const [part, ...files] = process.argv[2] === 'apps' ? ['packages', 'apps/'] : process.argv.slice(2)
 const parts = part === undefined ? ['app', 'command', 'idle', 'native', 'signed'] : [part]
 
 if (!parts.every((name) => ['app', 'command', 'idle', 'native', 'signed', 'packages'].includes(name)))
-  fail(`expected app, command, idle, native, signed or packages, received ${part}`)
-const missing = TOOLS.filter((name) => spawnSync('which', [name]).status !== 0)
+  fail(`expected app, command, idle, native, signed, packages or apps, received ${part}`)
+const tools = part === 'packages' ? TOOLS : [...TOOLS, ...INSTALLER_TOOLS]
+const missing = tools.filter((name) => spawnSync('which', [name]).status !== 0)
 if (missing.length > 0) fail(`${missing.join(', ')} missing. On Debian: apt install ${PACKAGES}`)
 
 mkdirSync(WINE_DRIVE_DIRECTORY, { recursive: true, mode: 0o700 })

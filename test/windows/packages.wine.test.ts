@@ -32,12 +32,12 @@ const named: readonly string[] = JSON.parse(process.env.ASKEE_WINE_TESTS ?? '[]'
 
 afterAll(shutDownWine)
 
-it("CLI-1 the packages' tests pass under Wine, except those that need something that Wine lacks", {
+it("CLI-1 the workspaces' tests pass under Wine, except those that need something that Wine lacks", {
   timeout: 4 * 3_600_000,
 }, async () => {
   rmSync(REPORT, { force: true })
   await bootWine()
-  await runInWine([WINDOWS_NODE_EXECUTABLE, 'scripts/build.ts', '--quiet', '--no-window'], {
+  await runInWine([WINDOWS_NODE_EXECUTABLE, 'scripts/build.ts', '--quiet'], {
     cwd: WINDOWS_CHECKOUT,
   })
   const vitest = [

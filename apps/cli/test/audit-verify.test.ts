@@ -3,6 +3,7 @@ import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { AuditVerificationView } from '@askee/client'
+import { controlAddress } from '@askee/client'
 import { describe, expect, it } from 'vitest'
 import { createAuditVerifyCommand, formatVerification } from '../src/commands/audit/verify.ts'
 
@@ -98,7 +99,7 @@ it('AUD-1 askee audit verify fails if an agent of version 0.1.0 ignores the --ke
   const socket = join(directory, 'control.sock')
   const former = { ...ALONE, verdict: 'whole', seals: undefined, sealed: undefined, key: undefined }
   const agent = createServer((_, answer) => answer.end(JSON.stringify(former)))
-  await new Promise<void>((resolve) => agent.listen(socket, resolve))
+  await new Promise<void>((resolve) => agent.listen(controlAddress(socket), resolve))
   try {
     const run = createAuditVerifyCommand().parseAsync(['--key', KEY, '--control', socket], { from: 'user' })
     await expect(run).rejects.toThrow('start it again')

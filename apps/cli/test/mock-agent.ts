@@ -6,6 +6,7 @@ import {
   type CampaignSubmission,
   type ConfidenceView,
   campaignOverviewSchema,
+  controlAddress,
   createControlClient,
   ROUTES,
   statusSchema,
@@ -90,7 +91,7 @@ export class MockAgent {
 
   async listen(socket: string): Promise<void> {
     this.#socket = socket
-    await once(this.#server.listen(socket), 'listening')
+    await once(this.#server.listen(controlAddress(socket)), 'listening')
   }
 
   /** Drops the connection of the next submission, after its campaign is created. */

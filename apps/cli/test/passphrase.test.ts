@@ -49,14 +49,21 @@ describe('askee keys passphrase', () => {
     expect(readdirSync(join(data, 'keys'))).toEqual(['device.passphrase'])
   })
 
-  it('KEY-2 changes the passphrase of the real backup file when given a symbolic link to it', async () => {
-    const context = 'askee/key-backup/1'
-    const backup = fileOf('backup', await lockWithPassphrase(Uint8Array.of(2), LOSSY, context, systemRandom))
-    symlinkSync(backup, join(folder, 'link'))
-    await change(latin1, decomposed, { backup: join(folder, 'link') })
-    const opened = await unlockWithPassphrase(readFileSync(backup), 'caf\u00e9', context, systemRandom)
-    expect(opened).toEqual(Uint8Array.of(2))
-  })
+  // On Windows an ordinary user cannot link to a file.
+  it.skipIf(process.platform === 'win32')(
+    'KEY-2 changes the passphrase of the real backup file when given a symbolic link to it',
+    async () => {
+      const context = 'askee/key-backup/1'
+      const backup = fileOf(
+        'backup',
+        await lockWithPassphrase(Uint8Array.of(2), LOSSY, context, systemRandom),
+      )
+      symlinkSync(backup, join(folder, 'link'))
+      await change(latin1, decomposed, { backup: join(folder, 'link') })
+      const opened = await unlockWithPassphrase(readFileSync(backup), 'caf\u00e9', context, systemRandom)
+      expect(opened).toEqual(Uint8Array.of(2))
+    },
+  )
 
   it.runIf(process.geteuid?.() === 0)(
     'KEY-2 does not change a backup file’s owner when run with sudo (needs root)',

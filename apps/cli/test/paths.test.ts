@@ -19,8 +19,8 @@ const before = process.cwd()
 beforeAll(() => {
   mkdirSync(join(home, 'deep'), { recursive: true })
   mkdirSync(join(root, '~/old'), { recursive: true })
-  symlinkSync(join(home, 'deep'), join(root, 'link'))
-  vi.stubEnv('HOME', home)
+  symlinkSync(join(home, 'deep'), join(root, 'link'), 'junction')
+  vi.stubEnv('HOME', home).stubEnv('USERPROFILE', home)
   process.chdir(root)
 })
 

@@ -44,7 +44,7 @@ describe('result names of askee run', () => {
     renameSync(at('x'), at('moved'))
     await run(['moved/a'])
     expect(agent.requests).toHaveLength(1)
-    symlinkSync(at('moved'), at('link'))
+    symlinkSync(at('moved'), at('link'), 'junction')
     write('moved/a', '2')
     await run(['link/a'])
     expect(results()).toEqual({ 'a.out': '2' })

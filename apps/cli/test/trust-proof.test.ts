@@ -2,6 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { controlAddress } from '@askee/client'
 import { expect, it } from 'vitest'
 import { askee } from '../../../test/e2e/askee.ts'
 
@@ -15,7 +16,7 @@ it('CMP-8 trust verify checks a fraud proof without an agent', async () => {
   const agent = createServer(({ url }, answer) =>
     answer.writeHead(url === `/v1/trust/${LIAR}/proof` ? 200 : 404).end(PROOF),
   )
-  await new Promise<void>((resolve) => agent.listen(socket, resolve))
+  await new Promise<void>((resolve) => agent.listen(controlAddress(socket), resolve))
   try {
     expect(await askee(['trust', 'proof', LIAR, file, '--control', socket])).toMatchObject({ code: 0 })
     const { stdout } = await askee(['trust', 'verify', file, '--executor', 'portable', '--json'])

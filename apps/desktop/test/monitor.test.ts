@@ -147,9 +147,11 @@ describe('the agent process', () => {
   })
 
   it('DSK-1 is reported as gone only when it crashes, not when it is asked to stop', async () => {
+    const recordPid = join(folder, 'record-pid.cjs')
+    writeFileSync(recordPid, `require('node:fs').writeFileSync(${JSON.stringify(pid)}, String(process.pid))`)
     const seen: AgentStatus[] = []
     const agent = monitorAgent(client, {
-      command: ['sh', '-c', 'echo $$ >"$0"; exec "$@"', pid, process.execPath, ASKEE],
+      command: [process.execPath, '--require', recordPid, ASKEE],
       dataDirectory: folder,
       options: OPTIONS,
     })
@@ -175,7 +177,9 @@ describe('the agent process', () => {
     await shows('stopped')
     reopened.close()
     agent.close()
-    expect(seen.filter(({ agent }) => agent === 'gone')).toMatchObject([{ why: 'SIGKILL' }])
+    // Windows has no signals to report.
+    const why = process.platform === 'win32' ? expect.any(String) : 'SIGKILL'
+    expect(seen.filter(({ agent }) => agent === 'gone')).toMatchObject([{ why }])
   })
 
   it('DSK-1 keeps running after `npm run app` exits, until the app stops it', async () => {

@@ -60,7 +60,7 @@ it.each(['./v', 'v/', 'v/../v', 'link', 'link/'])(
   'DSK-2 erases the data directory when its path is given as %s',
   (spelling) => {
     mkdirSync(join(root, 'v/keys'), { recursive: true })
-    symlinkSync('v', join(root, 'link'))
+    symlinkSync('v', join(root, 'link'), 'junction')
     const before = process.cwd()
     process.chdir(root)
     try {
@@ -75,7 +75,7 @@ it.each(['./v', 'v/', 'v/../v', 'link', 'link/'])(
 it('DSK-2 fails and names the link target when the keys are behind a symbolic link', () => {
   mkdirSync(join(root, 'v/blocks'), { recursive: true })
   mkdirSync(join(root, 'stick'))
-  symlinkSync('../stick', join(root, 'v/keys'))
+  symlinkSync('../stick', join(root, 'v/keys'), 'junction')
   expect(() => eraseData(join(root, 'v'))).toThrow(/was not erased: .*v[\\/]keys\..* rm -r \S*stick$/)
   expect(readdirSync(join(root, 'v'))).toEqual(['keys'])
 })

@@ -34,7 +34,8 @@ function agent(maxBytes = 2 ** 30) {
 }
 
 describe('input files', () => {
-  it('CLI-1 are opened one at a time', () => {
+  // Windows has no adjustable limit on open files.
+  it.skipIf(process.platform === 'win32')('CLI-1 are opened one at a time', () => {
     const paths = Array.from({ length: 300 }, (_, i) => file(`many ${i}`, new Uint8Array(20_000).fill(i)))
     const list = file('list.json', JSON.stringify(paths))
     const module = new URL('../src/campaign/inputs.ts', import.meta.url).href

@@ -47,22 +47,26 @@ it('CMP-9 explains why there are no inputs', async () => {
   )
 })
 
-it('CMP-9 accepts a symbolic link as an input only if its target exists', async () => {
-  const linked = join(directory, 'linked')
-  mkdirSync(linked)
-  symlinkSync(join(directory, 'a.csv'), join(linked, 'a.csv'))
-  symlinkSync(directory, join(linked, 'folder'))
-  symlinkSync(join(directory, 'gone'), join(linked, 'gone.csv'))
-  expect(await names({ inputDir: [linked] })).toEqual(['a.csv', 'gone.csv'])
-  expect(await names({ each: [join(linked, '*')] })).toEqual(['a.csv', 'gone.csv'])
-  const [there, typo, latin] = ['a.csv', 'c.csv', 'm\u{fffd}ll.csv'].map((name) => join(directory, name))
-  await expect(findInputs({ each: [there, typo] as string[] }, context)).rejects.toThrow(
-    /c\.csv: there is no such/,
-  )
-  await expect(findInputs({ each: [there, latin] as string[] }, context)).rejects.toThrow(
-    /not in UTF-8\. Rename it/,
-  )
-})
+// On Windows an ordinary user cannot link to a file.
+it.skipIf(process.platform === 'win32')(
+  'CMP-9 accepts a symbolic link as an input only if its target exists',
+  async () => {
+    const linked = join(directory, 'linked')
+    mkdirSync(linked)
+    symlinkSync(join(directory, 'a.csv'), join(linked, 'a.csv'))
+    symlinkSync(directory, join(linked, 'folder'))
+    symlinkSync(join(directory, 'gone'), join(linked, 'gone.csv'))
+    expect(await names({ inputDir: [linked] })).toEqual(['a.csv', 'gone.csv'])
+    expect(await names({ each: [join(linked, '*')] })).toEqual(['a.csv', 'gone.csv'])
+    const [there, typo, latin] = ['a.csv', 'c.csv', 'm\u{fffd}ll.csv'].map((name) => join(directory, name))
+    await expect(findInputs({ each: [there, typo] as string[] }, context)).rejects.toThrow(
+      /c\.csv: there is no such/,
+    )
+    await expect(findInputs({ each: [there, latin] as string[] }, context)).rejects.toThrow(
+      /not in UTF-8\. Rename it/,
+    )
+  },
+)
 
 it('CMP-9 refuses a file that is too large, without reading it', async () => {
   const path = join(directory, 'large')

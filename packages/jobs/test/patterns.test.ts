@@ -19,7 +19,7 @@ for (const name of [
   mkdirSync(dirname(join(directory, name)), { recursive: true })
   writeFileSync(join(directory, name), '')
 }
-symlinkSync(join(directory, 'may'), join(directory, 'linked'))
+symlinkSync(join(directory, 'may'), join(directory, 'linked'), 'junction')
 
 const expand = async (...names: string[]): Promise<string[]> =>
   (

@@ -166,10 +166,7 @@ describe('relays', () => {
   })
 
   it('RTE-1 RTE-3 a node moves its relay reservations as soon as the selection of relays changes', async () => {
-    // Each relay is in its own /16.
-    const relays = [0, 1, 2].map((i) =>
-      createLoopbackNode({ relayServer: 'on', listen: [`/ip4/127.${i}.0.1/tcp/0`] }),
-    )
+    const relays = [0, 1, 2].map(() => createLoopbackNode({ relayServer: 'on' }))
     for (const relay of relays) {
       await relay.start()
       stops.push(() => relay.stop())

@@ -76,7 +76,7 @@ describe('executor selection', () => {
     },
   )
 
-  it.skipIf('missing' in locateNativeBinaries())(
+  it.skipIf(process.platform !== 'linux' || 'missing' in locateNativeBinaries())(
     'GOV-7 reports why the cgroup named in ASKEE_CGROUP cannot be used',
     async () => {
       vi.stubEnv('ASKEE_CGROUP', '/nowhere/askee')

@@ -79,11 +79,14 @@ describe.skipIf('missing' in binaries)('the native executor with a real warden',
   it('SBX-3 reports which layers are enforced and which are missing', async () => {
     const { tier, layers, report, engineVersion } = (await started()).describe()
     const enforced = report?.filter((layer) => layer.state === 'enforced').map(({ name }) => name)
-    expect(enforced).toContain('no-new-privileges')
+    expect(enforced).toContain(process.platform === 'linux' ? 'no-new-privileges' : 'parent-death')
     expect(layers.length).toBeGreaterThanOrEqual(enforced?.length ?? 0)
     expect(engineVersion).toMatch(/^36\./)
+    const isolating: Record<string, string[]> = { darwin: ['sandbox'], win32: ['app-container'] }
     if (tier === 'contained')
-      expect(enforced).toEqual(expect.arrayContaining(['seccomp', 'network-namespace']))
+      expect(enforced).toEqual(
+        expect.arrayContaining(isolating[process.platform] ?? ['seccomp', 'network-namespace']),
+      )
   })
 
   it('SBX-5 delivers an input larger than the send window, even if the task is frozen meanwhile', async () => {

@@ -1,4 +1,3 @@
-import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { createServer, type RequestListener } from 'node:http'
@@ -8,6 +7,20 @@ import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { fetchRenewalTime, orderCertificate } from '../src/index.ts'
 import { createCertificate, DOMAIN } from './support.ts'
+
+/** From OpenSSL, with the serial number 0x87654321. */
+const CERTIFICATE = `-----BEGIN CERTIFICATE-----
+MIIBezCCASCgAwIBAgIFAIdlQyEwCgYIKoZIzj0EAwIwGjEYMBYGA1UEAwwPcHJv
+amVjdC5leGFtcGxlMB4XDTI3MDEwMTA2MTUxOFoXDTI3MDQwMTA2MTUxOFowGjEY
+MBYGA1UEAwwPcHJvamVjdC5leGFtcGxlMFkwEwYHKoZIzj0CAQYIKoZIzj0DAQcD
+QgAEaReGYuVscmePVIA1lTADEB/NXeHwi0CNzM6oNE4cByzD15hZ62CUv16KX/pV
+DrQk86gThXvVaID7lvm0Qrq2jKNTMFEwHQYDVR0OBBYEFALaFIphA+ULgFlBWnUo
+YcqNXcw1MB8GA1UdIwQYMBaAFALaFIphA+ULgFlBWnUoYcqNXcw1MA8GA1UdEwEB
+/wQFMAMBAf8wCgYIKoZIzj0EAwIDSQAwRgIhAP/tVU7gdwxAeei4OAvQdxmyxHZt
+WCSi9KeB0V9aJJ9aAiEA1iYGDPpDUe4tdTwbiM5R/wKn1MN1fv01VO82roCyQvo=
+-----END CERTIFICATE-----`
+/** As `openssl x509 -ext authorityKeyIdentifier` prints it. */
+const ISSUER_KEY = '02da148a6103e50b8059415a752861ca8d5dcc35'
 
 /** Starts a fake certificate authority, and returns the URL of its directory. */
 async function startAuthority(respond: RequestListener): Promise<string> {
@@ -42,12 +55,8 @@ it('OPS-3 reports a rate limit with its reason and duration', async () => {
 })
 
 it("OPS-3 asks for a certificate's renewal window by its issuer's key and its serial number", async () => {
-  const certificate = createCertificate(90, DOMAIN, '-set_serial', '0x87654321')
-  const extension = execFileSync('openssl', ['x509', '-noout', '-ext', 'authorityKeyIdentifier'], {
-    input: certificate.cert,
-    encoding: 'utf8',
-  })
-  const key = Buffer.from(extension.match(/\b[\dA-F]{2}\b/g)?.join('') ?? '', 'hex').toString('base64url')
+  const certificate = { key: '', cert: CERTIFICATE }
+  const key = Buffer.from(ISSUER_KEY, 'hex').toString('base64url')
   const suggestedWindow = { start: '2030-01-02T00:00:00Z', end: '2030-01-04T00:00:00Z' }
   const directoryUrl = await startAuthority(({ url }, response) =>
     response.end(JSON.stringify(url === `/renewal/${key}.AIdlQyE` ? { suggestedWindow } : {})),

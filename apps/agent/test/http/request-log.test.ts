@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { request } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { controlAddress } from '@askee/client'
 import { type Logger, silentLogger, systemRandom } from '@askee/core'
 import { afterAll, describe, expect, it } from 'vitest'
 import { keysFeature } from '../../src/features/keys/feature.ts'
@@ -28,7 +29,7 @@ describe('the log of the control API', () => {
   it('STO-1 records the error code of a failed request but none of its content', async () => {
     const lines: string[] = []
     const logger: Logger = { ...silentLogger, warn: (...line) => void lines.push(JSON.stringify(line)) }
-    const socket = join(folder, 'control.sock')
+    const socket = controlAddress(join(folder, 'control.sock'))
     const parts = {
       logger,
       random: systemRandom,

@@ -18,7 +18,7 @@ import { lockDirectory } from '@askee/store'
 import { afterAll, describe, expect, it, vi } from 'vitest'
 import { DEFAULT_AGENT_INIT, startAgent } from '../../src/index.ts'
 
-const folder = realpathSync(mkdtempSync(join(tmpdir(), 'askee-agent-device-key-')))
+const folder = realpathSync(mkdtempSync(join(tmpdir(), 'askee-key-')))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
 const software = { provider: 'software' } as const
@@ -82,7 +82,7 @@ describe('the device key of an agent', () => {
   it('KEY-2 uses the same keychain entry for all paths that lead to the same data directory', async () => {
     const real = join(folder, 'data')
     mkdirSync(real)
-    symlinkSync(real, join(folder, 'link'))
+    symlinkSync(real, join(folder, 'link'), 'junction')
     const typed = [real, `${real}/`, join(folder, 'link'), relative(process.cwd(), real), `${folder}/./data`]
     for (const directory of typed) {
       const none = { account: real, formerAccounts: [] }

@@ -88,7 +88,7 @@ it('REC-1 counts a folder and a symbolic link to it as one backup target', async
   const { backups } = await openBackups('with-link')
   const [disk, link] = [join(folder, 'disk'), join(folder, 'link')]
   mkdirSync(disk)
-  symlinkSync(disk, link)
+  symlinkSync(disk, link, 'junction')
   await backups.use(disk)
   await backups.use(link)
   expect(backups.view().places).toMatchObject([{ place: disk }])
