@@ -128,7 +128,7 @@ export class Machine {
   /** The host's process ids of the running `askee lend` commands. */
   listNodes(): number[] {
     return descendantsOf(this.pid).filter((pid) =>
-      /^\S*node\0\S*askee(\.js)?\0lend\0/.test(readProcess(pid, 'cmdline')),
+      /^\S*node\0(--disable-sigusr1\0)?\S*askee(\.js)?\0lend\0/.test(readProcess(pid, 'cmdline')),
     )
   }
 

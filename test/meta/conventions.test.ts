@@ -42,6 +42,15 @@ describe('the codebase', () => {
     expect(offenders).toEqual([])
   })
 
+  it('starts Node only with the flag that keeps SIGUSR1 from opening its debugger', () => {
+    const startsNode = /\bfork\(|(?:(?:spawn|execFile)\w*\)?\(\s*|file: )process\.execPath/g
+    const count = (file: string, pattern: RegExp): number => withoutComments(file).match(pattern)?.length ?? 0
+    const offenders = code
+      .filter((file) => /^(?:apps|packages)\/[\w-]+\/src\//.test(file))
+      .filter((file) => count(file, startsNode) > count(file, /--disable-sigusr1/g))
+    expect(offenders).toEqual([])
+  })
+
   it('keeps state machines free of await, ports and Node modules', () => {
     const machines = packageSources.filter((file) => file.endsWith('machine.ts'))
     expect(machines.length).toBeGreaterThan(1)

@@ -7,12 +7,23 @@ file=$(readlink -f "$0")
 folder=${file%/*}
 while [ -n "$folder" ]; do
   for node in "$folder"/node_modules/node-*64/bin/node; do
-    if [ -x "$node" ]; then exec "$node" "$file" "$@"; fi
+    if [ -x "$node" ]; then exec "$node" --disable-sigusr1 "$file" "$@"; fi
   done
   folder=${folder%/*}
 done
 exec node "$file" "$@"
 */
+
+// SIGUSR1 opens Node's debugger, which has no password, and clusters send it as a warning. `node askee.js` lacks the flag
+// against that. A listener replaces the default, and a debugger that opened before this line is closed.
+if (!process.execArgv.includes('--disable-sigusr1')) {
+  process.on('SIGUSR1', () => undefined)
+  const isRequested = `${process.execArgv} ${process.env.NODE_OPTIONS}`.includes('--inspect')
+  if (process.features.inspector && !isRequested) {
+    const inspector = await import('node:inspector')
+    if (inspector.url() !== undefined) inspector.close()
+  }
+}
 
 // npm forwards signals only to its shell, and SIGKILL is never forwarded. So stop when the parent process is gone.
 const { npm_lifecycle_event: npm, ASKEE_ENDS_WITH_STARTER: older } = process.env

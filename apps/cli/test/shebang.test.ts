@@ -35,7 +35,7 @@ describe.skipIf(process.platform === 'win32')('the shebang line of askee.js', ()
   afterAll(() => rmSync(folder, { recursive: true }))
 
   it('CLI-1 runs the command with the Node that npm installed', () => {
-    expect(output(link, ...ARGS)).toEqual([String(process.pid), script, ...ARGS])
+    expect(output(link, ...ARGS)).toEqual([String(process.pid), '--disable-sigusr1', script, ...ARGS])
   })
 
   it('CLI-1 starts the Node that npm installed, even when the line is split into arguments as on macOS', () => {
@@ -43,7 +43,12 @@ describe.skipIf(process.platform === 'win32')('the shebang line of askee.js', ()
       .slice(2)
       .replace(/#.*/, '')
       .split(/[ \t]+/)
-    expect(output(interpreter, ...words, link, ...ARGS)).toEqual([String(process.pid), script, ...ARGS])
+    expect(output(interpreter, ...words, link, ...ARGS)).toEqual([
+      String(process.pid),
+      '--disable-sigusr1',
+      script,
+      ...ARGS,
+    ])
   })
 
   it('CLI-1 resolves to the command node in the wrapper script that npm generates for Git Bash', () => {

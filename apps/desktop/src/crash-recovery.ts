@@ -21,7 +21,7 @@ export function startWatchdog(
   script: string,
   init: Omit<WatchdogInit, 'startedAt'>,
 ): () => void {
-  const args = [script, JSON.stringify({ ...init, startedAt: systemClock.now() })]
+  const args = ['--disable-sigusr1', script, JSON.stringify({ ...init, startedAt: systemClock.now() })]
   // A shell waits in a fraction of Node's memory. Windows has none that could start Node without a console window.
   const child =
     process.platform === 'win32'

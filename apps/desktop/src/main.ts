@@ -5,4 +5,7 @@ import { startDesktopApp } from './start.ts'
 declare const require: (name: 'electron') => ElectronApi
 declare const __dirname: string
 
+// Without a listener, this signal opens Node's debugger. The fuse against that is set only in an installed app.
+process.on('SIGUSR1', () => undefined)
+
 void startDesktopApp(require('electron'), __dirname)

@@ -58,7 +58,7 @@ export interface Freezer extends Startable {
 
 const PROGRAM = fileURLToPath(new URL('./process/main.ts', import.meta.url))
 /** Node flags for the watcher process, which needs only a small heap. */
-const FLAGS = ['--max-semi-space-size=1', '--max-old-space-size=32', '--no-warnings']
+const FLAGS = ['--max-semi-space-size=1', '--max-old-space-size=32', '--no-warnings', '--disable-sigusr1']
 const IDLE: Milliseconds = 30_000
 /** Delay before restarting a watcher process that died. */
 const RESTART_DELAY_MS: Milliseconds = 1000

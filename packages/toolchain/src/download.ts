@@ -101,7 +101,7 @@ function fetchUrl(url: string, path: string): Promise<string | undefined> {
   return new Promise((resolve) => {
     execFile(
       process.execPath,
-      ['--eval', DOWNLOAD_SCRIPT, url, path],
+      ['--disable-sigusr1', '--eval', DOWNLOAD_SCRIPT, url, path],
       { env, windowsHide: true },
       (error, stdout) =>
         resolve(error === null ? undefined : stdout.trim() || 'the download was interrupted'),

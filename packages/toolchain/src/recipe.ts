@@ -104,7 +104,11 @@ async function runScript(name: string, script: string, prefix: string): Promise<
   const env = { ...Object.fromEntries(inherited), PREFIX: prefix, MAKEFLAGS: `-j${availableParallelism()}` }
   const args = [process.argv[1] as string, 'build', 'sh', '-ec', script]
   const cwd = join(prefix, 'source')
-  const child = spawn(process.execPath, args, { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] })
+  const child = spawn(process.execPath, ['--disable-sigusr1', ...args], {
+    cwd,
+    env,
+    stdio: ['ignore', 'pipe', 'pipe'],
+  })
   let log = ''
   for (const stream of [child.stdout, child.stderr])
     stream.on('data', (bytes) => {

@@ -82,7 +82,9 @@ export class SimulatedFleet {
     setup: object,
   ): Promise<{ agent: FleetAgent; child: ChildProcess }> {
     if (this.#stopping) throw new AskeeError('simulate/start', 'the simulation has ended')
-    const child = spawn(process.execPath, [program], { stdio: ['pipe', 'pipe', 'inherit', 'ipc'] })
+    const child = spawn(process.execPath, ['--disable-sigusr1', program], {
+      stdio: ['pipe', 'pipe', 'inherit', 'ipc'],
+    })
     this.#children.set(name, child)
     child.send({ ...setup, directory: this.#directoryOf(name) }, () => undefined)
     return { agent: await this.#register(child, { name, faults: [] }), child }
@@ -138,7 +140,10 @@ export class SimulatedFleet {
     } else args.push('--seed', `${seed}`, '--faults', faults.join(','), '--replicas', `${replicas}`)
     for (const address of bootstrap) args.push('--bootstrap', address)
     const { ASKEE_UNATTENDED: _, ...env } = process.env
-    const child = spawn(process.execPath, args, { env, stdio: ['pipe', 'pipe', 'inherit'] })
+    const child = spawn(process.execPath, ['--disable-sigusr1', ...args], {
+      env,
+      stdio: ['pipe', 'pipe', 'inherit'],
+    })
     this.#children.set(name, child)
     return child
   }

@@ -16,7 +16,11 @@ export function runUnderSupervisor(args: readonly string[]): never {
   process.on('SIGINT', () => undefined)
   const env = { ...process.env, [SUPERVISOR]: String(process.pid) }
   for (;;) {
-    const { status, error } = spawnSync(process.execPath, args, { stdio: 'inherit', env, windowsHide: true })
+    const { status, error } = spawnSync(process.execPath, ['--disable-sigusr1', ...args], {
+      stdio: 'inherit',
+      env,
+      windowsHide: true,
+    })
     if (error !== undefined) throw error
     if (status !== RESTART_EXIT_CODE) process.exit(status ?? 1)
   }

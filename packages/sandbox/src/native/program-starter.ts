@@ -3,7 +3,7 @@ import type { Socket } from 'node:net'
 import { errorText } from '@askee/core'
 
 /** Node flags for the helper process, which needs only a small heap. */
-const FLAGS = ['--max-semi-space-size=1', '--max-old-space-size=32', '--no-warnings']
+const FLAGS = ['--max-semi-space-size=1', '--max-old-space-size=32', '--no-warnings', '--disable-sigusr1']
 
 export interface ProgramLifecycleListener {
   /** Called when the program has started, with the pipes to its standard input and output. */

@@ -36,6 +36,7 @@ export async function runBuiltinProgram(
 ): Promise<RunningTaskHandle> {
   const flags = [
     '--no-warnings',
+    '--disable-sigusr1',
     '--permission',
     '--allow-worker',
     '--allow-addons',

@@ -23,6 +23,7 @@ export const COMPILER_FLAGS = [
 export function runnerFlags(folder: string, more: readonly string[]): string[] {
   return [
     '--no-warnings',
+    '--disable-sigusr1',
     '--disable-proto=delete',
     // V8 runs a full GC whenever memories and buffers grow by half of this. The runner's own heap stays at a few MiB.
     '--max-old-space-size=1024',
@@ -38,7 +39,7 @@ export function runnerFlags(folder: string, more: readonly string[]): string[] {
 export function sandboxedRunnerNodeFlags(more: readonly string[]): string[] {
   // The script stays in its own folder where the warden cannot build a root.
   const own = [`--allow-fs-read=${RUNNER_SCRIPT_DIRECTORY}*`, '--allow-addons', '--v8-pool-size=1']
-  return runnerFlags(RUNNER_FOLDER_IN_SANDBOX, [...own, '--disable-sigusr1', ...more])
+  return runnerFlags(RUNNER_FOLDER_IN_SANDBOX, [...own, ...more])
 }
 
 /** The configuration that a runner with these flags must report in HELLO. */

@@ -33,7 +33,12 @@ export async function attemptUnderWarden(
   // Root's runner is another user, whom an agent's umask would shut out.
   await chmod(join(child, 'main.cjs'), 0o644)
   const [program, seal] = [await realpath(process.execPath), join(dirname(warden), 'libaskee_seal.so')]
-  const engine = await buildV8PolicyLines({ program, child, seal, flags: ['--no-warnings'] })
+  const engine = await buildV8PolicyLines({
+    program,
+    child,
+    seal,
+    flags: ['--no-warnings', '--disable-sigusr1'],
+  })
   const policy = buildBasePolicy({ tier: 'process', engine, overheadBytes: 0, priority: 'normal' })
   const init = { start, warden, policy, tier: 'process', startTimeout: undefined, acceptHello() {} } as const
   const { process: runner, ready } = startWarden(timers, init)

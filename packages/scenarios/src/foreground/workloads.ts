@@ -155,6 +155,9 @@ export async function openForegroundWorkloads(): Promise<Record<ForegroundWorklo
     memory: memory(),
     disk: disk(),
     network: await network(),
-    launch: () => timed(() => spawnSync(process.execPath, ['--eval', APPLICATION], { stdio: 'ignore' })),
+    launch: () =>
+      timed(() =>
+        spawnSync(process.execPath, ['--disable-sigusr1', '--eval', APPLICATION], { stdio: 'ignore' }),
+      ),
   }
 }

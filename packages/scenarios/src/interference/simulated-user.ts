@@ -20,7 +20,7 @@ export class SimulatedUser {
 
   static async start(script: string): Promise<SimulatedUser> {
     // Detached into its own session, like a real user's programs.
-    const programs = fork(script, { execPath: process.execPath, detached: true })
+    const programs = fork(script, { execArgv: ['--disable-sigusr1'], detached: true })
     await messageOf(programs)
     return new SimulatedUser(programs)
   }

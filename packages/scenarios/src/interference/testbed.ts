@@ -255,7 +255,7 @@ export class InterferenceTestbed {
 /** Starts a process that keeps one CPU busy, at normal or at the lowest priority. */
 function startBusyLoop(condition: 'control-normal' | 'control-nice'): ChildProcess {
   const isNice = condition === 'control-nice'
-  const child = spawn(process.execPath, ['--eval', BUSY_LOOP], {
+  const child = spawn(process.execPath, ['--disable-sigusr1', '--eval', BUSY_LOOP], {
     stdio: ['ignore', 'pipe', 'ignore'],
     detached: isNice,
   })

@@ -63,7 +63,10 @@ function serveCalls(folder: string): () => Promise<void> {
   const workers = new Map<ChildProcess, string | undefined>()
   const startWorker = (): ChildProcess => {
     const stdio = ['ignore', 'inherit', 'inherit', 'ipc'] as const
-    const worker = fork(process.argv[1] as string, [BUILD_WORKER_COMMAND], { stdio: [...stdio] })
+    const worker = fork(process.argv[1] as string, [BUILD_WORKER_COMMAND], {
+      stdio: [...stdio],
+      execArgv: [...process.execArgv, '--disable-sigusr1'],
+    })
     worker.on('message', () => workers.set(worker, undefined))
     // A failed send is followed by the exit.
     worker.on('error', () => undefined)

@@ -28,7 +28,7 @@ const MESON_COMMANDS =
 
 /** The client's side of a call; `worker.ts` has the other. It is a shell script, because Node would start slower than clang. */
 function forwardingScript(tool: string): string {
-  const askee = [process.execPath, process.argv[1] as string].map(shellQuote).join(' ')
+  const askee = [process.execPath, '--disable-sigusr1', process.argv[1] as string].map(shellQuote).join(' ')
   const readsInput =
     tool === 'run'
       ? 'if [ -f /dev/stdin ] || [ -p /dev/stdin ]; then cat; fi > "$call.in"'

@@ -14,7 +14,7 @@ export function startProcess(bytes: Uint8Array, options: InstrumentationOptions)
   const program = fileURLToPath(new URL('./process.ts', import.meta.url))
   const child = spawn(
     process.execPath,
-    [...HEAP_FLAGS, program, String(bytes.byteLength), JSON.stringify(options)],
+    [...HEAP_FLAGS, '--disable-sigusr1', program, String(bytes.byteLength), JSON.stringify(options)],
     {
       // glibc would otherwise raise this threshold, and then keep freed buffers.
       env: { MALLOC_MMAP_THRESHOLD_: '1048576' },

@@ -76,7 +76,11 @@ async function probeLauncher(folder: string): Promise<string> {
       `await require('node:events').once(require('node:net').connect(${port}, '127.0.0.1').resume(), 'end')`,
     ]
     // The control: both succeed without the launcher.
-    await promisify(execFile)(process.execPath, ['-e', `(async () => { ${attempts.join(';')} })()`])
+    await promisify(execFile)(process.execPath, [
+      '--disable-sigusr1',
+      '-e',
+      `(async () => { ${attempts.join(';')} })()`,
+    ])
     const [read, connect] = await Promise.all(
       attempts.map((code) => attemptUnderWarden(systemTimers, code, folder)),
     )
