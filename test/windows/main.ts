@@ -26,7 +26,7 @@ import { WINE_DRIVE_DIRECTORY } from './wine.ts'
 const TOOLS = ['wine', 'x86_64-w64-mingw32-gcc', 'xvfb-run', 'openbox', 'ip']
 const INSTALLER_TOOLS = ['makensis', 'import', 'osslsigncode', 'sbverify', '7z']
 const PACKAGES =
-  'wine wine64 fonts-wine nsis gcc-mingw-w64-x86-64 xvfb xauth openbox imagemagick iproute2 osslsigncode sbsigntool p7zip-full'
+  'wine wine64 wine64-preloader fonts-wine nsis gcc-mingw-w64-x86-64 xvfb xauth openbox imagemagick iproute2 osslsigncode sbsigntool p7zip-full'
 const [part, ...files] = process.argv[2] === 'apps' ? ['packages', 'apps/'] : process.argv.slice(2)
 const parts = part === undefined ? ['app', 'command', 'idle', 'native', 'signed'] : [part]
 

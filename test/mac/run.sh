@@ -1,0 +1,21 @@
+#!/bin/sh
+# `npm run test:suite -- mac [FILE…]`: runs the quick tests on Linux, as an ordinary user, with those traits of a Mac that
+# tests tend to trip over. It cannot imitate a Mac's system calls or programs.
+set -eu
+node scripts/build.ts --quiet
+
+folder=$(mktemp -d /tmp/askee-mac-XXXXXX)
+trap 'rm -rf "$folder"' EXIT
+trap 'exit 130' INT TERM
+# A Mac's temporary folder has 48 characters, and its real path begins with a further "/private".
+TMPDIR=$(printf '%s/%048d' "$folder" 0 | cut -c1-48)
+mkdir "$TMPDIR-private" "$folder/home"
+ln -s "$TMPDIR-private" "$TMPDIR"
+
+# A Mac's loopback has one IPv4 address, where Linux has all of 127.0.0.0/8.
+TMPDIR=$TMPDIR/ HOME=$folder/home ASKEE_SLOW_TESTS=skip unshare --map-root-user --net sh -ec '
+  ip link set lo up
+  ip address del 127.0.0.1/8 dev lo
+  ip address add 127.0.0.1/32 dev lo
+  exec unshare --map-user=501 --map-group=20 node node_modules/vitest/vitest.mjs run "$@"
+' mac "$@"
