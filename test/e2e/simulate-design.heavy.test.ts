@@ -4,6 +4,8 @@ import { askee } from './askee.ts'
 
 it('SIM-4 npm run simulate shows every mechanism of the design', async () => {
   const { code, stdout } = await askee(['simulate', '--design-by-default'])
-  expect(stdout.match(/(?<=^✓ )\w+/gm), stdout).toEqual(DESIGN_STEPS)
+  const isLauncherChecked = stdout.includes('the launcher refused a file')
+  const marked = DESIGN_STEPS.map((name) => `${name !== 'sandbox' || isLauncherChecked ? '✓' : '?'} ${name}`)
+  expect(stdout.match(/^[✓?✗] \w+/gm), stdout).toEqual(marked)
   expect(code).toBe(0)
 })

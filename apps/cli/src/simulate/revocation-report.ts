@@ -41,6 +41,10 @@ export function formatRevocationReport(report: RevocationReport): string {
       .map(([reason, times]) => `${times} ${reason}`)
       .join(', ')}; accused: ${report.accused === 0 ? 'nobody' : report.accused}`,
     '',
-    ...(report.passed ? ['Every revocation held.'] : ['NOT held:', ...listFailures(report)]),
+    ...(report.passed
+      ? [
+          `Every revocation held${report.leftProcesses === null ? ', but leftover processes were not checked' : ''}.`,
+        ]
+      : ['NOT held:', ...listFailures(report)]),
   ].join('\n')
 }

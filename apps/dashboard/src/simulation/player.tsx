@@ -1,4 +1,9 @@
-import { DESIGN_STEPS, type SimulatedNodeView, type SimulationAction } from '@askee/client'
+import {
+  DESIGN_STEPS,
+  type DesignStepView,
+  type SimulatedNodeView,
+  type SimulationAction,
+} from '@askee/client'
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { useActionRunner } from '../components/actions.tsx'
@@ -12,6 +17,7 @@ import { Votes } from './votes.tsx'
 
 /** How long a frame is shown: a base, and the time to read each character of its caption. */
 const FRAME_MS = { base: 900, perCharacter: 30 }
+const STEP_ICONS = { passed: 'confirmed', unchecked: 'caution', failed: 'problem' } as const
 const MARKS = { project: '', volunteer: '', replacement: '′', impostor: '?' }
 
 /** Plays the design scenario frame by frame, and offers actions once its mesh stays. */
@@ -63,8 +69,9 @@ export function Player({ story, onStop }: { story: Story; onStop: (() => void) |
     <div class="player">
       <div class="chapter">
         <Headline
-          say={frames.length === 0 ? text.starting(nodes.length) : text.titles[name]}
-          because={frames.length === 0 ? text.real : text.explanations[name]}
+          {...(frames.length === 0
+            ? { say: text.starting(nodes.length), because: text.real }
+            : introduce(name, steps[chapter]))}
         />
       </div>
       <div class="acts transport">
@@ -84,8 +91,13 @@ export function Player({ story, onStop }: { story: Story; onStop: (() => void) |
         </span>
         {onStop && <Button class="link small" text={messages.simulation.stop} onClick={onStop} />}
       </div>
-      <p class="happening" role="status" data-type={caption?.type}>
-        {caption?.type === 'step' && <Icon name={failed ? 'problem' : 'confirmed'} />}
+      <p
+        class="happening"
+        role="status"
+        data-type={caption?.type}
+        data-outcome={caption?.type === 'step' ? outcomeOf(caption.step) : undefined}
+      >
+        {caption?.type === 'step' && <Icon name={STEP_ICONS[outcomeOf(caption.step)]} />}
         {caption?.type === 'messages' && <span class="packet" data-kind={caption.kind} />}
         <span>
           {sentence} {isLast && onStop && !story.isReady && <span class="quiet">{text.waiting}</span>}
@@ -124,7 +136,11 @@ export function Player({ story, onStop }: { story: Story; onStop: (() => void) |
               {startOf(at) < 0 ? (
                 <span class="quiet">{text.titles[step]}</span>
               ) : (
-                <Button class="link" text={text.titles[step]} onClick={() => go(startOf(at), true)} />
+                <Button
+                  class="link"
+                  text={introduce(step, steps[at]).say}
+                  onClick={() => go(startOf(at), true)}
+                />
               )}
               <span class="quiet small">
                 {steps[at] && describe({ ...frame, caption: { type: 'step', step: steps[at] } })}
@@ -135,6 +151,21 @@ export function Player({ story, onStop }: { story: Story; onStop: (() => void) |
       </Section>
     </div>
   )
+}
+
+function outcomeOf({ passed, unchecked }: DesignStepView): keyof typeof STEP_ICONS {
+  return !passed ? 'failed' : unchecked === undefined ? 'passed' : 'unchecked'
+}
+
+/** Returns a chapter's headline. The launcher is the only thing that a step can leave unchecked. */
+function introduce(
+  name: DesignStepView['name'] | 'yours',
+  step: DesignStepView | undefined,
+): { say: string; because: string } {
+  const { titles, explanations, unchecked } = meshMessages
+  return step?.unchecked === undefined
+    ? { say: titles[name], because: explanations[name] }
+    : { say: unchecked.title, because: unchecked.explanation(String(step.facts.executor)) }
 }
 
 function nameOf({ role, label }: SimulatedNodeView): string {

@@ -50,7 +50,10 @@ export const DESIGN_STEPS = [
 
 const designStep = z.object({
   name: z.enum(DESIGN_STEPS),
+  /** Whether no check failed. */
   passed: z.boolean(),
+  /** What could not be checked on this computer, and why, in English. Such a step must not be shown as passed. */
+  unchecked: z.string().optional(),
   /** What the step saw, or why it failed, in English. */
   observed: z.string(),
   /** The names and figures in `observed`, for translations. */

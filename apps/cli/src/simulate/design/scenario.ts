@@ -179,8 +179,16 @@ async function runStep(
   try {
     signal.throwIfAborted()
     bed.facts = {}
+    bed.unchecked = undefined
     const observed = await Promise.race([show(), timeOut()])
-    return { name, passed: true, observed, facts: bed.facts, seconds: secondsSince(startedAt) }
+    return {
+      name,
+      passed: true,
+      unchecked: bed.unchecked,
+      observed,
+      facts: bed.facts,
+      seconds: secondsSince(startedAt),
+    }
   } catch (error) {
     if (await isInterrupted(signal)) throw error
     // All agents are on loopback, so the usual advice for a connection that timed out would mislead.

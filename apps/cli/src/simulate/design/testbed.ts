@@ -50,6 +50,8 @@ export class Testbed {
   awaited = 'the agents to start'
   /** The names and figures that the current step has found. */
   facts: DesignStepView['facts'] = {}
+  /** What the current step could not check. */
+  unchecked: DesignStepView['unchecked']
   /** The machine whose core fragment the picture shows. */
   fragmentOwner: Machine | undefined
   observer: { receive(event: MachineEvent): void; refresh(): Promise<void> } | undefined

@@ -18,6 +18,9 @@ export type MeshMessages = MessagesOf<typeof english, {
       standing: (reputation: string | number) => string
       audit: (values: { entries: number; entry: number }) => string
     }
+    unchecked: {
+      explanation: (executor: string | boolean) => string
+    }
     accused: (values: { name: string | number; refereed: string | boolean }) => string
     excluded: (values: { cause: string | boolean; name: string | number; project: string | number }) => string
     change: (values: { name: string | number; state: string | boolean }) => string

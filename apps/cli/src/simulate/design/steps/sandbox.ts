@@ -12,6 +12,8 @@ import { check, type Participants, type Testbed } from '../testbed.ts'
 
 /** How the system refuses. A crash or any other error proves nothing. */
 const REFUSAL = /^(ENOENT|EACCES|EPERM|ENETUNREACH)$|filter forbids/
+const NO_LAUNCHER =
+  'tasks run without one here. To get one, install Rust (https://rustup.rs) and run npm run build:native in the checkout. askee doctor has details'
 const MISBEHAVING_TASKS = [
   { what: 'an endless loop', module: ENDLESS_LOOP, trap: 'out-of-fuel' },
   { what: 'a wild write', module: WILD_WRITE, trap: 'memory-out-of-bounds' },
@@ -43,19 +45,19 @@ export async function showSandbox(
   check(layers > 0, 'the sandbox enforces no layer')
   bed.awaited = 'the launcher to refuse a file and a socket'
   let probed: string | undefined
-  let obstacle = 'that needs askee-warden on Linux'
+  let obstacle = name === 'portable' ? NO_LAUNCHER : 'this check needs Linux'
   try {
     if (name !== 'portable' && process.platform === 'linux') probed = await probeLauncher(folder)
   } catch (error) {
     if (!errorCode(error)?.startsWith('sandbox/')) throw error
     obstacle = errorText(error)
   }
-  bed.facts = { wall: probed === undefined ? 'engine' : 'launcher' }
+  bed.facts = { wall: probed === undefined ? 'engine' : 'launcher', executor: name }
+  if (probed === undefined) bed.unchecked = `the launcher: ${obstacle}`
   return [
     `stopped ${stopped.join(' and ')}`,
-    probed ??
-      `${await checkSandbox(executor, folder)}. The launcher was not tried without the engine: ${obstacle}`,
-    `launcher: ${name === 'portable' ? 'a Node process' : 'askee-warden'} on ${process.platform}, with ${engine}; askee doctor --layers lists ${layers} layers`,
+    probed ?? (await checkSandbox(executor, folder)),
+    `launcher: ${name === 'portable' ? 'none' : 'askee-warden'} on ${process.platform}, with ${engine}; askee doctor --layers lists ${layers} layers`,
   ].join('\n')
 }
 
