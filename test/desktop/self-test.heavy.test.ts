@@ -34,6 +34,7 @@ interface Damage {
 const DAMAGES: readonly Readonly<Record<string, Damage>>[] = [
   {
     tray: { run: `rm -r ${APP}/pictures` },
+    consent: { run: `echo '.origin { white-space: nowrap }' >> $(find ${LIBRARY} -name style.css)` },
     notification: {
       session: 'kill $notifier; wait $notifier',
       run: 'rm /usr/share/dbus-1/services/*[dD]unst*',

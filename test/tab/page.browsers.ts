@@ -1,4 +1,5 @@
 /** The page on a static website, for a requester behind a relay. Screenshots go to dist/screenshots. */
+
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
@@ -8,6 +9,7 @@ import { extname, join } from 'node:path'
 import type { Page } from 'playwright-core'
 import { expect, it, onTestFinished } from 'vitest'
 import { findAccessibilityViolations } from '../e2e/browser/chromium.ts'
+import { findHiddenText } from '../e2e/browser/hidden-text.ts'
 import { grantTestConsent } from '../e2e/mesh.ts'
 import { BROWSERS, type BrowserName, launchBrowser } from './launch.ts'
 import { createFixture, invite, PURPOSE, runLua, startServer, tcpAddresses } from './project.ts'
@@ -63,6 +65,7 @@ async function inspect(page: Page, name: string): Promise<void> {
         path: `dist/screenshots/tab-${name}-${screen}-${colorScheme}.png`,
         fullPage: true,
       })
+      expect(await findHiddenText(page)).toEqual([])
       expect(await findAccessibilityViolations(page)).toEqual([])
       expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(size.width)
     }

@@ -24,6 +24,7 @@ const SCOPED_SHEETS: Readonly<Record<string, readonly string[]>> = {
     'consent/introduction.tsx',
     'volunteers/invitation.tsx',
   ],
+  audit: ['screens/audit.tsx'],
   prompt: ['prompt/*'],
 }
 

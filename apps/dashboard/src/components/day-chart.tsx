@@ -55,7 +55,7 @@ export function DayChart(props: {
 function hoursOf(from: number, now: 'first' | 'last'): readonly number[] {
   const first = new Date(from)
   first.setMinutes(60, 0, 0)
-  const [left, right] = now === 'first' ? [3.5, 1] : [1, 3.5]
+  const [left, right] = now === 'first' ? [7, 1.5] : [1.5, 7]
   return Array.from({ length: 24 }, (_, hour) => first.getTime() + hour * HOUR).filter(
     (at) =>
       new Date(at).getHours() % LABEL_INTERVAL_HOURS === 0 &&

@@ -46,7 +46,7 @@ export function AuditScreen(): JSX.Element {
       ))}
       <ErrorAlert error={act.error ?? page.error} />
       <Section title={text.newest}>
-        <table>
+        <table class="log">
           <thead>
             <tr>
               <th scope="col">{text.when}</th>

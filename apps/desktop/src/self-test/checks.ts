@@ -169,11 +169,13 @@ async function checkConsent({ desktop, plan, waitFor, screenshot }: CheckContext
   const button = `[...document.querySelectorAll('button:enabled:not([aria-disabled=true])')].find((one) => one.textContent.trim() === ${JSON.stringify(desktop.messages().prompt.agree)})`
   await waitFor('the terms', () => opened.webContents.executeJavaScript(`${button} !== undefined`))
   await screenshot(opened, 'consent')
+  const hidden: string[] = await opened.webContents.executeJavaScript('askeeFindHiddenText()')
   if (await isLive()) throw new Error('the consent was granted before the click on Agree')
   await opened.webContents.executeJavaScript(`${button}.click()`)
   await waitFor('the consent', isLive)
   opened.destroy()
-  return "the tray's window showed the terms, and Agree granted the consent"
+  if (hidden.length > 0) throw new Error(`the tray's window hides text: ${hidden.join('; ')}`)
+  return "the tray's window showed the terms with no text cut off or covered, and Agree granted the consent"
 }
 
 async function checkNotification({ desktop, waitFor }: CheckContext): ReturnType<Check> {
