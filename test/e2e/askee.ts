@@ -68,12 +68,32 @@ async function untilDone(stream: Readable): Promise<{ text: string; code: number
  * Runs the askee command. Once the command prints the text `when`, sends Ctrl-C to its whole process group, as a terminal would.
  */
 export function runAskeeAndInterrupt(args: readonly string[], when: string): Promise<FinishedCommand> {
-  const stdio = ['ignore', 'pipe', 'pipe'] as const
-  const child = spawn(process.execPath, [ASKEE_BIN_PATH, ...args], { stdio: [...stdio], detached: true })
-  child.stderr.on('data', (chunk) => {
-    if (String(chunk).includes(when) && child.pid !== undefined) process.kill(-child.pid, 'SIGINT')
+  const { child, signal } = startInterruptible(args)
+  child.stderr?.on('data', (chunk) => {
+    if (String(chunk).includes(when)) signal('SIGINT')
   })
   return waitForCommandExit(child)
+}
+
+/** Windows cannot send a signal to another process, so there this module raises it on request. */
+const SIGNAL_RELAY =
+  'data:text/javascript,import{isMainThread}from"node:worker_threads";if(isMainThread)process.on("message",(name)=>process.emit(name,name)||process.exit(1)).channel.unref()'
+
+/** Starts the askee command in a process group of its own. `signal` reaches that whole group. */
+export function startInterruptible(args: readonly string[]): {
+  child: ChildProcess
+  signal(name: NodeJS.Signals): void
+} {
+  const stdio = ['ignore', 'pipe', 'pipe'] as const
+  if (process.platform === 'win32') {
+    const child = fork(ASKEE_BIN_PATH, args, {
+      stdio: [...stdio, 'ipc'],
+      execArgv: ['--import', SIGNAL_RELAY],
+    })
+    return { child, signal: (name) => child.send(name, () => undefined) }
+  }
+  const child = spawn(process.execPath, [ASKEE_BIN_PATH, ...args], { stdio: [...stdio], detached: true })
+  return { child, signal: (name) => process.kill(-Number(child.pid), name) }
 }
 
 /**

@@ -105,10 +105,12 @@ describe('the data directory', () => {
             ].map((clear) => `${file}: ${clear.slice(0, 40)}`)
           }),
         )
-      // Suspend the agents, so that no file is replaced during the scan.
-      const wakes = [requester, worker].map((agent) => agent.sleep())
-      expect(found()).toEqual([])
-      for (const wake of wakes) wake()
+      // Suspend the agents, so that no file is replaced during the scan. Windows has no signal for that.
+      if (process.platform !== 'win32') {
+        const wakes = [requester, worker].map((agent) => agent.sleep())
+        expect(found()).toEqual([])
+        for (const wake of wakes) wake()
+      }
       await Promise.all([requester, worker].map((agent) => agent.kill()))
       expect(found()).toEqual([])
       if ('warden' in locateNativeBinaries())
@@ -152,7 +154,6 @@ describe('the data directory', () => {
       const behind = ['--device-key', 'passphrase', '--passphrase-file', file]
       const first = await mesh.start('behind', [], behind)
       await first.kill()
-      expect(statSync(join(mesh.directory, 'behind', 'keys')).mode & 0o077).toBe(0)
       const deviceKey = { provider: 'passphrase', passphraseFile: file } as const
       expect((await mesh.host('behind', [], { deviceKey })).node).toBe(first.node)
       await mesh.stopAgents()
@@ -167,8 +168,11 @@ describe('the data directory', () => {
       ]
       writeFileSync(file, 'another\n')
       expect(JSON.parse((await askee([...start, ...behind])).stdout).error.code).toBe('keys/wrong-passphrase')
-      chmodSync(file, 0o644)
-      expect(JSON.parse((await askee([...start, ...behind])).stdout).error.code).toBe('agent/secret-file')
+      if (process.platform !== 'win32') {
+        expect(statSync(join(mesh.directory, 'behind', 'keys')).mode & 0o077).toBe(0)
+        chmodSync(file, 0o644)
+        expect(JSON.parse((await askee([...start, ...behind])).stdout).error.code).toBe('agent/secret-file')
+      }
       expect((await askee([...start, '--device-key', 'passphrase'])).code).toBe(2)
     },
     DEADLINE_MS,

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { afterAll, describe, expect, it } from 'vitest'
 import { DAY, generateEvents, MINUTE, SHOP_TRAFFIC } from '../../packages/behavior/test/events.ts'
-import { askee, runAskeeInReusedProcess, startAskee, waitForCommandExit } from './askee.ts'
+import { askee, runAskeeInReusedProcess, startInterruptible, waitForCommandExit } from './askee.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'askee-monitor-'))
 afterAll(() => rmSync(directory, { recursive: true, force: true }))
@@ -54,7 +54,7 @@ describe('askee monitor watch', () => {
   it('MON-4 reports an attack as soon as it is logged, and does not read the same events again after a restart', async () => {
     const folder = siteFolder('watch')
     const watch = ['monitor', 'watch', folder, '--json', '--state', join(directory, 'watch.json')]
-    const child = startAskee(watch)
+    const { child, signal } = startInterruptible(watch)
     const end = waitForCommandExit(child)
     const output = createInterface({ input: child.stdout! })
     expect(JSON.parse((await once(output, 'line'))[0])).toMatchObject({ sources: [{ state: 'usual' }] })
@@ -63,7 +63,7 @@ describe('askee monitor watch', () => {
       events: attack.length,
       sources: [{ state: 'odd', tier: 3 }],
     })
-    child.kill('SIGTERM')
+    signal('SIGTERM')
     expect((await end).code).toBe(0)
     expect(JSON.parse((await runAskeeInReusedProcess([...watch, '--once'])).stdout)).toMatchObject({
       events: 0,

@@ -80,7 +80,7 @@ campaign.cancel()`
   const { stderr } = await waitForCommandExit(
     spawn('python3', ['-Bc', code, modules.path('echo'), data()], { env }),
   )
-  expect(stderr).toMatch(/^Campaign \w+ stays held.*\nCampaign \w+ goes on.*\n$/)
+  expect(stderr).toMatch(/^Campaign \w+ stays held.*\r?\nCampaign \w+ goes on.*\r?\n$/)
   expect((await requester.client.campaigns())[0]).toMatchObject({ priority: 4, job: { name: 'notebook' } })
 })
 

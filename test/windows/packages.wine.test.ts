@@ -44,6 +44,7 @@ it("CLI-1 the workspaces' tests pass under Wine, except those that need somethin
     WINDOWS_NODE_EXECUTABLE,
     'node_modules/vitest/vitest.mjs',
     'run',
+    '--config=test/windows/workspaces.config.ts',
     '--maxWorkers=2',
     '--reporter=verbose',
     '--reporter=json',

@@ -1,11 +1,12 @@
-/** Failures of the packages' tests that Wine 8 causes. Each pattern matches `FILE: TEST NAME: MESSAGE`. */
+/** Failures of the workspaces' tests that Wine 8 causes. Each pattern matches `FILE: TEST NAME: MESSAGE`. */
 export const KNOWN_WINE_FAILURE_PATTERNS: readonly RegExp[] = [
   // `fetch` cannot connect, because it sets the socket option TCP_KEEPALIVE, which Wine rejects.
   /^packages\/network\/test\/firewalls.*requests of fetch/,
   /^packages\/server\/test\/web-server.*(cached file|resumes a download)/,
   /^packages\/updates\/test\/releases.*(tuf-js client|slow retrieval)/,
+  /^apps\/agent\/test\/features\/simulation\/routes.*fetch failed/,
   // A socket write of more than 1,024 buffers fails with EMSGSIZE, because Wine passes them all to one `sendmsg`.
   /^packages\/network\/test\/gossip.*burst of 1,000 messages/,
-  // Creating a symbolic link reports success and does nothing.
-  /^packages\/data-directory\/test\/erase-data.*(given as link|symbolic link)/,
+  // Wine has no junctions.
+  /ENOTSUP: .*, symlink /,
 ]

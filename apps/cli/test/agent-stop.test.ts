@@ -25,7 +25,8 @@ const SLOW_STOP =
   'data:text/javascript,process.once(`SIGTERM`,()=>Atomics.wait(new(Int32Array)(new(SharedArrayBuffer)(4)),0,0,1500))'
 
 describe('askee agent', () => {
-  it.each([
+  // Windows cannot send a signal to another process.
+  it.skipIf(process.platform === 'win32').each([
     ['SIGINT', 'this Node', []],
     ['SIGTERM', 'this Node', []],
     ['SIGTERM', 'an outdated Node that started a newer one', ['--import', OLD_NODE]],

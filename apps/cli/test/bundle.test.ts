@@ -6,13 +6,14 @@ import {
   mkdirSync,
   mkdtempSync,
   readdirSync,
+  realpathSync,
   renameSync,
   rmSync,
   statSync,
   writeFileSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
@@ -23,7 +24,7 @@ let checkout: string
 
 /** Creates a checkout with one bundled program. The source and the bundle print different texts. */
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'askee-bundle-'))
+  folder = realpathSync(mkdtempSync(join(tmpdir(), 'askee-bundle-')))
   checkout = join(folder, 'checkout')
   mkdirSync(join(checkout, 'apps/cli/bin'), { recursive: true })
   mkdirSync(join(checkout, 'node_modules/.cache/askee/bundle-1'), { recursive: true, mode: 0o700 })
@@ -44,7 +45,7 @@ function note(root: string): void {
     import { cache, stampOf } from './apps/cli/bin/bundle.js'
     const sources = { 'program.ts': stampOf('program.ts') }
     const outputs = { 'program.mjs': statSync(cache + 'bundle-1/program.mjs').size }
-    writeFileSync(cache + 'bundle.json', JSON.stringify({ root: ${JSON.stringify(`${root}/`)}, folder: 'bundle-1', sources, outputs }))`
+    writeFileSync(cache + 'bundle.json', JSON.stringify({ root: ${JSON.stringify(root + sep)}, folder: 'bundle-1', sources, outputs }))`
   expect(node(root, script).stderr).toBe('')
 }
 

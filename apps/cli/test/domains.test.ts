@@ -2,6 +2,7 @@ import type { DomainLookupResultView } from '@askee/client'
 import { describe, expect, it } from 'vitest'
 import { formatZoneFileLine } from '../src/commands/announce.ts'
 import { formatDiscoveredDomain, formatDiscoveryProblems } from '../src/commands/discover.ts'
+import { withLocalQuotes } from './quotes.ts'
 
 const asks = { name: 'Reef Atlas', purpose: 'count corals', kinds: ['data-processing' as const], expires: 0 }
 const participant: DomainLookupResultView['participants'][number] = {
@@ -31,7 +32,7 @@ describe('the output of askee discover and askee announce', () => {
     )
     expect(found({ ...participant, confirmed: false })).toContain('NOT CONFIRMED')
     // With two invitations, the domain is ambiguous, so the link is shown.
-    expect(found(participant, participant)).toContain("askee join 'askee://join/1/x?peer=y'")
+    expect(found(participant, participant)).toContain(withLocalQuotes("askee join 'askee://join/1/x?peer=y'"))
     expect(found()).toBe('uni.example names no computer that takes part in Askee.')
   })
 

@@ -2,6 +2,7 @@ import { assessMachine } from '@askee/agent/fleet'
 import { describe, expect, it } from 'vitest'
 import { formatMachines, summarizeMachines } from '../src/commands/fleet/overview.ts'
 import { formatPolicy } from '../src/commands/fleet/policy.ts'
+import { withLocalQuotes } from './quotes.ts'
 
 const report = { host: 'lab-1', version: '0.1.0', problems: [], policy: 3 }
 
@@ -48,7 +49,7 @@ describe('the output of askee fleet', () => {
     const rules = 'metered: work\naway: \x1b[31mfull\n'
     const link = 'askee://join/1/x?peer=a&b'
     expect(formatPolicy({ ...policy, rules, invitations: [link] }).slice(1)).toEqual([
-      `--invitation '${link}'`,
+      withLocalQuotes(`--invitation '${link}'`),
       '--peer /ip4/127.0.0.1/tcp/1',
       '--rules, a file with:',
       'metered: work',

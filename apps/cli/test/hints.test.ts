@@ -2,6 +2,7 @@ import type { Command } from 'commander'
 import { expect, it } from 'vitest'
 import { createProgram } from '../src/program.ts'
 import { withInheritedOptions } from '../src/terminal/hints.ts'
+import { withLocalQuotes } from './quotes.ts'
 
 /**
  * Commands that inherit no options when a message suggests them. They are meant for another machine or directory, or messages
@@ -41,7 +42,9 @@ it.each([
 })
 
 it('CLI-1 a suggested command inherits the last --data value, even if it contains dollar signs', () => {
-  expect(withInheritedOptions('askee why', ['--data', '/a', '--data=/$&b'])).toBe("askee why --data '/$&b'")
+  expect(withInheritedOptions('askee why', ['--data', '/a', '--data=/$&b'])).toBe(
+    withLocalQuotes("askee why --data '/$&b'"),
+  )
 })
 
 it('CLI-1 a suggested command that needs encrypted keys inherits the options that unlock those keys', () => {

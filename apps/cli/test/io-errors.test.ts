@@ -19,7 +19,7 @@ const AGENT = ['--network', 'local', '--no-mdns', '--executor', 'portable', '--l
 
 // A full disk for a whole agent, and another user: io-errors.heavy.test.ts
 describe('a command that hits an I/O error', () => {
-  it.each([
+  it.for<[string, string[], RegExp]>([
     ['a file in place of the data directory', ['agent', '--data', file], /a file where a folder is needed/],
     [
       'host:port instead of a multiaddr',
@@ -39,15 +39,16 @@ describe('a command that hits an I/O error', () => {
     [
       'a passphrase in a file that is not there',
       ['keys', 'backup', join(folder, 'new'), '--passphrase-file', missing],
-      /missing\/file cannot be read: .*does not exist/,
+      /missing[\\/]file cannot be read: .*does not exist/,
     ],
-    ['a folder that is not there', ['authority', 'lists', missing], /missing\/file/],
+    ['a folder that is not there', ['authority', 'lists', missing], /missing[\\/]file/],
     [
       'a data directory that is a file',
       ['doctor', '--data', join(file, 'data')],
       /a file where a folder is needed/,
     ],
-  ])('CLI-1 explains the error for %s', async (_what, args, expected) => {
+  ])('CLI-1 explains the error for %s', async ([, args, expected], { skip }) => {
+    skip(process.platform === 'win32' && args.includes('--control'), 'a named pipe has no folder')
     const { stderr, stdout } = await askee(args)
     expect(stderr + stdout).toMatch(expected)
     expect(stderr + stdout).not.toMatch(/\bE[A-Z]{4,}\b|Error:/)

@@ -14,7 +14,7 @@ const usage = { code: 'cli/usage' }
 
 describe('OutputFolder', () => {
   it('CLI-1 resumes after an interrupted command', async () => {
-    const path = join(directory, 'new folder', 'it\'s "here"')
+    const path = join(directory, 'new folder', process.platform === 'win32' ? "it's here" : 'it\'s "here"')
     const first = await OutputFolder.open(path)
     await first.belongTo(ONE)
     await first.write(0, [utf8('an'), utf8('swer')])

@@ -1,6 +1,6 @@
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, sep } from 'node:path'
 import type { Command } from 'commander'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { normalizePath, optionPlaceholder, pathKindOfPlaceholder } from '../src/paths.ts'
@@ -19,7 +19,8 @@ const before = process.cwd()
 beforeAll(() => {
   mkdirSync(join(home, 'deep'), { recursive: true })
   mkdirSync(join(root, '~/old'), { recursive: true })
-  symlinkSync(join(home, 'deep'), join(root, 'link'), 'junction')
+  // Windows resolves `..` before it follows a link.
+  if (process.platform !== 'win32') symlinkSync(join(home, 'deep'), join(root, 'link'))
   vi.stubEnv('HOME', home).stubEnv('USERPROFILE', home)
   process.chdir(root)
 })
@@ -48,24 +49,24 @@ test.each([
   ['./v/', 'v'],
   ['home/../v', 'v'],
   ['../v', '../v'],
-  ['link/../v', join(home, 'v')],
+  ['link/../v', process.platform === 'win32' ? 'v' : join(home, 'v')],
   ['./~/new', './~/new'],
   ['~no-such-user/v', './~no-such-user/v'],
   ['./-v', './-v'],
   ['/', '/'],
 ])('CLI-1 the directory %s is normalized', (typed, expected) => {
-  expect(normalizePath(typed, 'directory')).toBe(expected)
+  expect(normalizePath(typed, 'directory')).toBe(expected.replaceAll('/', sep))
 })
 
 test('CLI-1 a path that starts with ~ still refers to a folder literally named ~ if an earlier version created one', () => {
-  expect(normalizePath('~/old', 'directory')).toBe('./~/old')
+  expect(normalizePath('~/old', 'directory')).toBe(['.', '~', 'old'].join(sep))
 })
 
 test('CLI-1 erasing is refused if ~ in a path could mean either the home folder or a folder named ~', async () => {
   for (const parent of [home, join(root, '~')]) mkdirSync(join(parent, 'both'))
   const [, options] = await received('leave', '--data=~/both')
   expect(options.data).toBe(join(home, 'both'))
-  expect(printNote).toHaveBeenLastCalledWith(expect.stringMatching(/~\/both, which also exists/))
+  expect(printNote).toHaveBeenLastCalledWith(expect.stringMatching(/~[\\/]both, which also exists/))
   await expect(received('leave', '--data=~/both', '--erase')).rejects.toThrow('name one by its full path')
 })
 

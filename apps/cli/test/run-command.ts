@@ -1,6 +1,6 @@
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join, relative } from 'node:path'
+import { dirname, join, relative, sep } from 'node:path'
 import type { Command } from 'commander'
 import { onTestFinished, vi } from 'vitest'
 import { runProgramCommand } from '../src/commands/run.ts'
@@ -51,7 +51,7 @@ export async function createResearcherFixture(files: Readonly<Record<string, str
       readdirSync(at('out'), { recursive: true, withFileTypes: true })
         .filter((entry) => entry.isFile() && !entry.name.startsWith('.'))
         .map(({ parentPath, name }) => join(parentPath, name))
-        .map((path) => [relative(at('out'), path), readFileSync(path, 'utf8')]),
+        .map((path) => [relative(at('out'), path).replaceAll(sep, '/'), readFileSync(path, 'utf8')]),
     )
   return { at, write, agent, call, run, results }
 }

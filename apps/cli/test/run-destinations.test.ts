@@ -14,7 +14,7 @@ vi.mock('../src/terminal/output.ts', async (original) => ({
 it('CMP-9 --results writes the successful results, warns of outdated ones, and restores deleted ones', async () => {
   const { run, at, write, agent } = await createResearcherFixture({ 'a.in': '1', 'b.in': '2' })
   agent.answer = (stdin) => ({ output: encodeProgramOutput(stdin, Number(stdin === 'bad')) })
-  const runAll = () => run(['a.in', 'b.in'], '--results', at('sums/{/.}-{#}.txt'))
+  const runAll = () => run(['a.in', 'b.in'], '--results', `${at('')}/sums/{/.}-{#}.txt`)
   expect((await runAll()).code).toBe(0)
   expect(readFileSync(at('sums/b-2.txt'), 'utf8')).toBe('2')
   write('b.in', 'bad')
@@ -26,20 +26,22 @@ it('CMP-9 --results writes the successful results, warns of outdated ones, and r
 it('CMP-9 --results removes a result that is withdrawn', async () => {
   const { run, at, agent } = await createResearcherFixture({ 'a.in': '1' })
   agent.later = [{ type: 'undecidable', index: 0, reason: 'test', withdrawn: true }]
-  await run(['a.in'], '--results', at('sums/{/}'))
+  await run(['a.in'], '--results', `${at('')}/sums/{/}`)
   expect([existsSync(at('sums')), existsSync(at('sums/a.in'))]).toEqual([true, false])
 })
 
 it('CMP-9 --results leaves an earlier file while its task is unfinished', async () => {
   const { run, at, agent } = await createResearcherFixture({ 'a.in': '1', 'sums/a.in': 'earlier' })
   agent.isStalled = true
-  await expect(run(['a.in'], '--results', at('sums/{/}'))).rejects.toThrow()
+  await expect(run(['a.in'], '--results', `${at('')}/sums/{/}`)).rejects.toThrow()
   expect(readFileSync(at('sums/a.in'), 'utf8')).toBe('earlier')
 })
 
 it('CMP-9 --results refuses a file inside an input folder', async () => {
   const { run, at } = await createResearcherFixture({ 'sample/reads.txt': '1' })
-  await expect(run(['sample'], '--results', at('{/}/reads.txt'), '--', '{}')).rejects.toThrow(/is an input/)
+  await expect(run(['sample'], '--results', `${at('')}/{/}/reads.txt`, '--', '{}')).rejects.toThrow(
+    /is an input/,
+  )
 })
 
 it.each([
@@ -49,7 +51,7 @@ it.each([
   ['sums/{#}/', /must name a file/],
 ])('CMP-9 --results %s is refused before anything is sent', async (pattern, message) => {
   const { run, at, agent } = await createResearcherFixture({ 'a.in': '1', 'b.in': '2' })
-  await expect(run(['a.in', 'b.in'], '--results', at(pattern))).rejects.toThrow(message)
+  await expect(run(['a.in', 'b.in'], '--results', `${at('')}/${pattern}`)).rejects.toThrow(message)
   expect(agent.requests).toEqual([])
 })
 

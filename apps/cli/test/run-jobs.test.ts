@@ -16,6 +16,13 @@ vi.mock('../src/terminal/output.ts', async (original) => ({
   writeStdout: vi.fn(),
 }))
 
+/** Converts Windows' quotes, and the paths of local files. A task's own arguments must not depend on the system. */
+function toPosixCommand(line: string): string {
+  return line
+    .replace(/ [<#] .*/, (files) => files.replaceAll('\\', '/').replace(/"([\w./]+)"/g, '$1'))
+    .replaceAll('"', "'")
+}
+
 /** Sets up a researcher's folder, and makes it the current directory. */
 async function inFolder(files: Record<string, string> = {}) {
   const one = await createResearcherFixture(files)
@@ -26,7 +33,8 @@ async function inFolder(files: Record<string, string> = {}) {
   const commands = async (line: string): Promise<string[]> => {
     vi.mocked(printToStdout).mockClear()
     await run(`--dry-run ${line}`)
-    return vi.mocked(printToStdout).mock.calls.flat()
+    const lines = vi.mocked(printToStdout).mock.calls.flat()
+    return process.platform === 'win32' ? lines.map(toPosixCommand) : lines
   }
   /** The inputs of the last campaign. */
   const inputs = (): Buffer[] =>

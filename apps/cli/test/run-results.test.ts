@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import { appendFileSync, renameSync, rmSync, statSync, symlinkSync, utimesSync } from 'node:fs'
+import { normalize } from 'node:path'
 import { concat, digestOf, utf8 } from '@askee/core'
 import { RunRecord } from '@askee/jobs'
 import { encodeProgramInput } from '@askee/wasi'
@@ -32,8 +33,10 @@ describe('result names of askee run', () => {
   it('CMP-9 differ for inputs with the same file name in separate runs', async () => {
     const { run, results, agent } = await createResearcherFixture({ 'x/a': '1', 'y/a': '2' })
     await run(['x/a'])
-    expect((await run(['y/a'])).notes).toMatch(/out\/a\.out belongs to another input.*out\/y\/a\.out/)
-    expect((await run(['x/a', 'y/a'])).notes).toMatch(/a\.out belongs to another input, \S*x\/a; /)
+    expect((await run(['y/a'])).notes).toMatch(
+      /out[\\/]a\.out belongs to another input.*out[\\/]y[\\/]a\.out/,
+    )
+    expect((await run(['x/a', 'y/a'])).notes).toMatch(/a\.out belongs to another input, \S*x[\\/]a; /)
     expect(results()).toEqual({ 'a.out': '1', 'y/a.out': '2' })
     expect(agent.requests).toHaveLength(2)
   })
@@ -56,7 +59,7 @@ describe('result names of askee run', () => {
     renameSync(at('x'), at('moved'))
     write('moved/b', '3')
     const { notes } = await run(['moved/a', 'moved/b'], '--', 'other')
-    const [, aside] = /moved \S*b\.out to \S*out\/(\S+):/.exec(notes) ?? []
+    const [, aside] = /moved \S*b\.out to \S*out[\\/](\S+):/.exec(notes) ?? []
     expect(results()).toEqual({ 'a.out': '1', 'b.out': '3', [`${aside}/b.out`]: '2' })
   })
 
@@ -136,7 +139,7 @@ describe('askee run with an existing output folder', () => {
         utf8(`${digestOf(ARGUMENT_PRINTER_PROGRAM)},${input},10000000000,1024,256,1,any,strict`),
       )
       write(`out/${name}.out`, 'old')
-      return [name, { key, campaign: 'gone', index, failure: failures[index] }]
+      return [normalize(name), { key, campaign: 'gone', index, failure: failures[index] }]
     })
     write('out/.askee-run.json', JSON.stringify(Object.fromEntries(entries)))
     await run(['y/a'])
@@ -164,7 +167,7 @@ describe('askee run with an existing output folder', () => {
     await expect(run(['y/a'])).rejects.toThrow(/a\.failed already exists/)
     expect(results()).toEqual({ 'a.out': 'of x/a', 'a.failed/notes': 'mine' })
     rmSync(at('out/a.failed'), { recursive: true })
-    const [, aside] = /moved \S*a\.out to \S*out\/(\S+):/.exec((await run(['y/a'])).notes) ?? []
+    const [, aside] = /moved \S*a\.out to \S*out[\\/](\S+):/.exec((await run(['y/a'])).notes) ?? []
     expect(results()).toEqual({ 'a.out': '2', [`${aside}/a.out`]: 'of x/a' })
   })
 
@@ -258,8 +261,10 @@ describe('failed tasks of askee run', () => {
     agent.answer = (stdin) => ({ output: outputs[Number(stdin)] as Uint8Array })
     const { notes } = await run(names)
     expect(notes).toMatch(
-      /0: .*something else\n1: its file a\/b was not written.*\n2: .*too long.*\n3: .*something else/,
+      /0: .*something else\n1: its file a\/b was not written.*\n2: .*was not written.*\n3: .*something else/,
     )
+    // Windows reports a name that is too long as a missing file.
+    if (process.platform !== 'win32') expect(notes).toMatch(/\n2: .*too long/)
     expect(Object.keys(results()).filter((name) => name.endsWith('.out'))).toEqual(['4.out'])
   })
 })

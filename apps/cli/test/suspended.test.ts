@@ -15,7 +15,7 @@ it('REC-1 CON-5 askee recovery restore and askee status print the resume command
   const consents = ids.map((id) => ({ id, requester: '12D3KooWabc', purpose: 'counting\nreefs' }))
   const [first] = formatSuspendedConsents(consents)
   expect(withInheritedOptions(first ?? '', ['--data', '/a b'])).toMatch(
-    /00000000 {2}suspended for .*"counting\\u\{a\}reefs": askee consent resume --data '\/a b' 00000000$/,
+    /00000000 {2}suspended for .*"counting\\u\{a\}reefs": askee consent resume --data (['"])\/a b\1 00000000$/,
   )
   expect(formatSuspendedConsents(consents).at(-1)).toContain('and 2 more')
 })

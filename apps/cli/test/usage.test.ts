@@ -7,6 +7,7 @@ import { describe, expect, it } from 'vitest'
 import { createInterruptedError } from '../../../packages/scenarios/src/revoke/report.ts'
 import { isJsonOutputRequested } from '../src/arguments.ts'
 import { withInheritedOptions } from '../src/terminal/hints.ts'
+import { withLocalQuotes } from './quotes.ts'
 
 const MAIN = fileURLToPath(new URL('../bin/askee.js', import.meta.url))
 
@@ -26,7 +27,9 @@ describe('an invalid command line', () => {
     const { stderr } = spawnSync(process.execPath, [MAIN, 'status', '--data', '/a\n\u001b[2J'], {
       encoding: 'utf8',
     })
-    expect(stderr).toMatch(/^askee: client\/unreachable: no agent answers at \/a\n {2}\\u\{1b\}\[2J/)
+    // Windows names a pipe first, and the folder only in the suggested command.
+    const text = stderr.replace(/\\\\\.\\pipe.*--data "/, '')
+    expect(text).toMatch(/^askee: client\/unreachable: no agent answers at \/a\n {2}\\u\{1b\}\[2J/)
   })
 
   it('CLI-1 suggests ./ for a file name that looks like an option', () => {
@@ -49,7 +52,9 @@ describe('a command that an error suggests', () => {
     const text = 'Start it with: askee agent. Or: askee data accept-restored, or askee audit accept'
     expect(withInheritedOptions(text, ['askee', 'status'])).toBe(text)
     expect(withInheritedOptions(text, ['askee', 'status', '--data', '/a b'])).toBe(
-      "Start it with: askee agent --data '/a b'. Or: askee data accept-restored --data '/a b', or askee audit accept --data '/a b'",
+      withLocalQuotes(
+        "Start it with: askee agent --data '/a b'. Or: askee data accept-restored --data '/a b', or askee audit accept --data '/a b'",
+      ),
     )
     expect(withInheritedOptions('Open it with: askee join LINK', ['askee', 'why', '--data', '/a'])).toBe(
       'Open it with: askee join --data /a LINK',

@@ -1,6 +1,6 @@
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join, relative } from 'node:path'
+import { dirname, join, relative, sep } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { expandInputs } from '../src/inputs/patterns.ts'
 import { emit } from './context.ts'
@@ -8,18 +8,19 @@ import { emit } from './context.ts'
 const directory = mkdtempSync(join(tmpdir(), 'askee-input-files-'))
 afterAll(() => rmSync(directory, { recursive: true }))
 
+/** Windows allows no `*` in a file's name. */
+const STARRED = process.platform === 'win32' ? [] : ['x/y/*.txt']
 for (const name of [
   'may/01.txt',
   'may/02.txt',
   'may/.hidden.txt',
   'run [1]/a.txt',
-  'x/y/*.txt',
+  ...STARRED,
   'x/y/z.txt',
 ]) {
   mkdirSync(dirname(join(directory, name)), { recursive: true })
   writeFileSync(join(directory, name), '')
 }
-symlinkSync(join(directory, 'may'), join(directory, 'linked'), 'junction')
 
 const expand = async (...names: string[]): Promise<string[]> =>
   (
@@ -27,20 +28,24 @@ const expand = async (...names: string[]): Promise<string[]> =>
       names.map((name) => join(directory, name)),
       emit,
     )
-  ).map((path) => relative(directory, path))
+  ).map((path) => relative(directory, path).replaceAll(sep, '/'))
 
 it.each([
-  ['*/01.txt', ['linked/01.txt', 'may/01.txt']],
   ['may/*.txt', ['may/01.txt', 'may/02.txt']],
   ['may/{02..01}.txt', ['may/02.txt', 'may/01.txt']],
-  ['{may,linked}/?2.*', ['may/02.txt', 'linked/02.txt']],
   ['x/{y..x}/z.txt', ['x/y/z.txt']],
   ['may/0{0..2..2}.txt', ['may/02.txt']],
   ['run [1]/*.txt', ['run [1]/a.txt']],
   ['x/**/z.txt', ['x/y/z.txt']],
-  ['x/y/*.txt', ['x/y/*.txt']],
+  ...STARRED.map((name): [string, string[]] => [name, [name]]),
 ])('CMP-9 expands the input pattern %s', async (pattern, files) => {
   expect(await expand(pattern)).toEqual(files)
+})
+
+it('CMP-9 expands a pattern through a linked folder', async () => {
+  symlinkSync(join(directory, 'may'), join(directory, 'linked'), 'junction')
+  expect(await expand('*/01.txt')).toEqual(['linked/01.txt', 'may/01.txt'])
+  expect(await expand('{may,linked}/?2.*')).toEqual(['may/02.txt', 'linked/02.txt'])
 })
 
 it.each([
@@ -53,7 +58,7 @@ it.each([
 })
 
 it.each([
-  ['may/*.{txt,tsv}', /no file matches \S*may\/\*\.tsv$/],
+  ['may/*.{txt,tsv}', /no file matches \S*may[\\/]\*\.tsv$/],
   ['may/{01..03}.txt', /no file matches \S*03\.txt$/],
 ])('CMP-9 warns if one alternative in the braces of %s matches no file', async (pattern, warning) => {
   expect(await expand(pattern)).toEqual(['may/01.txt', 'may/02.txt'])

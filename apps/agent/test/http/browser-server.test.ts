@@ -156,7 +156,7 @@ describe('the browser server', () => {
   it('DSH-2 requires an open page to log in again with its resume secret after a restart', async () => {
     const token = await logIn()
     const [id = '', secret = ''] = (await ask('/resume-secret', {}, token)).text.split('.')
-    expect(statSync(runtime).mode & 0o777).toBe(0o600)
+    if (process.platform !== 'win32') expect(statSync(runtime).mode & 0o777).toBe(0o600)
     expect(readFileSync(runtime, 'utf8')).not.toContain(token.split('.')[1])
     const last = port
     await browserServer.stop()

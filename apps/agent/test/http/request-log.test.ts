@@ -34,7 +34,7 @@ describe('the log of the control API', () => {
       logger,
       random: systemRandom,
       init: {},
-      paths: {},
+      paths: { directory: folder },
       nodeKeys: {},
     } as never
     const server = createControlServer(parts, socket, [keysFeature])

@@ -83,10 +83,10 @@ it('REC-1 the primary stops signing while it cannot renew its lease at the backu
   await time.sleep(1.1 * LEASE)
   expect(first.sign()).toBe(64)
 
-  // After a short stop, the next agent continues the lease.
+  // After a short stop, the next agent continues the lease. That needs a boot ID, which only Linux has.
   const second = await openLease('agent')
   await first.leaderLease.close()
-  await second.leaderLease.begin(WITHOUT_WAITING)
+  await second.leaderLease.begin(process.platform === 'linux' ? WITHOUT_WAITING : undefined)
   expect(second.sign()).toBe(64)
 
   // As with an unmounted disk, the folder exists but is empty.
