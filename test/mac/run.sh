@@ -11,9 +11,12 @@ trap 'exit 130' INT TERM
 TMPDIR=$(printf '%s/%048d' "$folder" 0 | cut -c1-48)
 mkdir "$TMPDIR-private" "$folder/home"
 ln -s "$TMPDIR-private" "$TMPDIR"
+# Node and D-Bus look the user up.
+{ echo "mac:x:501:20::$folder/home:/bin/sh"; cat /etc/passwd; } >"$folder/passwd"
 
 # A Mac's loopback has one IPv4 address, where Linux has all of 127.0.0.0/8.
-TMPDIR=$TMPDIR/ HOME=$folder/home ASKEE_SLOW_TESTS=skip unshare --map-root-user --net sh -ec '
+TMPDIR=$TMPDIR/ HOME=$folder/home ASKEE_SLOW_TESTS=skip unshare --map-root-user --net --mount sh -ec '
+  mount --bind "$HOME/../passwd" /etc/passwd
   ip link set lo up
   ip address del 127.0.0.1/8 dev lo
   ip address add 127.0.0.1/32 dev lo

@@ -85,11 +85,14 @@ test("CLI-1 askee run expands ~ in its own paths and leaves the program's argume
   expect(options.purpose).toBe('~/why')
 })
 
-test('CLI-1 a ~ in XDG_DATA_HOME is expanded in the default data directory', async () => {
-  vi.stubEnv('XDG_DATA_HOME', '~/share')
-  const [, options] = await received('leave')
-  expect(options.data).toBe(join(home, 'share/askee'))
-})
+test.runIf(process.platform === 'linux')(
+  'CLI-1 a ~ in XDG_DATA_HOME is expanded in the default data directory',
+  async () => {
+    vi.stubEnv('XDG_DATA_HOME', '~/share')
+    const [, options] = await received('leave')
+    expect(options.data).toBe(join(home, 'share/askee'))
+  },
+)
 
 test('CLI-1 an empty path is a usage error instead of the current directory', async () => {
   await expect(received('leave', '--erase', '--data', '')).rejects.toThrow('--data <directory> is empty')
