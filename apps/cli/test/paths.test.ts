@@ -80,8 +80,8 @@ test.each(['-', './-', 'data/*.csv', '~$report.docx', 'a~/b', 'https://example.o
 test("CLI-1 askee run expands ~ in its own paths and leaves the program's arguments unchanged", async () => {
   const own = ['~/p.wasm', '--output-dir=~/res/', '--each', '~/a', 'b', '--purpose', '~/why']
   const [args, options] = await received('run', ...own, '--', '~/x', '--data=~/y', '', 'link/../z')
-  expect(args).toEqual([join(home, 'p.wasm'), ['~/x', '--data=~/y', '', 'link/../z']])
-  expect(options).toMatchObject({ outputDir: join(home, 'res'), each: [join(home, 'a'), 'b'] })
+  expect(args).toEqual([`${home}/p.wasm`, ['~/x', '--data=~/y', '', 'link/../z']])
+  expect(options).toMatchObject({ outputDir: join(home, 'res'), each: [`${home}/a`, 'b'] })
   expect(options.purpose).toBe('~/why')
 })
 

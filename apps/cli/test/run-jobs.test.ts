@@ -213,7 +213,7 @@ it.for([
   agent.verification = { tolerates: 0 }
   const { notes } = await run(`--each a --output-dir out ${one.after}`)
   const [backup = ''] = /\.askee-replaced-\w+/.exec(notes) ?? []
-  const moved = one.campaigns === 2 && { [join(backup || 'unannounced', 'a.out')]: '1' }
+  const moved = one.campaigns === 2 && { [`${backup || 'unannounced'}/a.out`]: '1' }
   expect([agent.requests.length, results()]).toEqual([one.campaigns, { 'a.out': '1', ...moved }])
 })
 

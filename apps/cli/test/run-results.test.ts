@@ -36,7 +36,7 @@ describe('result names of askee run', () => {
     expect((await run(['y/a'])).notes).toMatch(
       /out[\\/]a\.out belongs to another input.*out[\\/]y[\\/]a\.out/,
     )
-    expect((await run(['x/a', 'y/a'])).notes).toMatch(/a\.out belongs to another input, \S*x[\\/]a; /)
+    expect((await run(['x/a', 'y/a'])).notes).toMatch(/a\.out belongs to another input, .*?x[\\/]a; /)
     expect(results()).toEqual({ 'a.out': '1', 'y/a.out': '2' })
     expect(agent.requests).toHaveLength(2)
   })
@@ -59,7 +59,7 @@ describe('result names of askee run', () => {
     renameSync(at('x'), at('moved'))
     write('moved/b', '3')
     const { notes } = await run(['moved/a', 'moved/b'], '--', 'other')
-    const [, aside] = /moved \S*b\.out to \S*out[\\/](\S+):/.exec(notes) ?? []
+    const [, aside] = /moved .*?b\.out to .*?out[\\/](\S+):/.exec(notes) ?? []
     expect(results()).toEqual({ 'a.out': '1', 'b.out': '3', [`${aside}/b.out`]: '2' })
   })
 
@@ -167,7 +167,7 @@ describe('askee run with an existing output folder', () => {
     await expect(run(['y/a'])).rejects.toThrow(/a\.failed already exists/)
     expect(results()).toEqual({ 'a.out': 'of x/a', 'a.failed/notes': 'mine' })
     rmSync(at('out/a.failed'), { recursive: true })
-    const [, aside] = /moved \S*a\.out to \S*out[\\/](\S+):/.exec((await run(['y/a'])).notes) ?? []
+    const [, aside] = /moved .*?a\.out to .*?out[\\/](\S+):/.exec((await run(['y/a'])).notes) ?? []
     expect(results()).toEqual({ 'a.out': '2', [`${aside}/a.out`]: 'of x/a' })
   })
 

@@ -17,6 +17,9 @@ const [, script = '', ...args] = process.argv
 const program = resolveAgentLaunchSettings(join(script, '../..'), args)
 const client = createControlClient(join(program.dataDirectory, 'control.sock'))
 
+// Without a listener, this signal opens Node's debugger.
+process.on('SIGUSR1', () => undefined)
+
 void (args.includes('--stop-agent') ? stopAgent() : openInBrowser()).catch((error: unknown) => {
   process.stderr.write(`${errorText(error)}\n`)
   process.exitCode = 1

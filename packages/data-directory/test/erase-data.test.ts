@@ -60,7 +60,7 @@ it.each(['./v', 'v/', 'v/../v', 'link', 'link/'])(
   'DSK-2 erases the data directory when its path is given as %s',
   (spelling) => {
     mkdirSync(join(root, 'v/keys'), { recursive: true })
-    symlinkSync('v', join(root, 'link'), 'junction')
+    if (spelling.startsWith('link')) symlinkSync('v', join(root, 'link'), 'junction')
     const before = process.cwd()
     process.chdir(root)
     try {
@@ -76,7 +76,7 @@ it('DSK-2 fails and names the link target when the keys are behind a symbolic li
   mkdirSync(join(root, 'v/blocks'), { recursive: true })
   mkdirSync(join(root, 'stick'))
   symlinkSync('../stick', join(root, 'v/keys'), 'junction')
-  expect(() => eraseData(join(root, 'v'))).toThrow(/was not erased: .*v[\\/]keys\..* rm -r \S*stick$/)
+  expect(() => eraseData(join(root, 'v'))).toThrow(/was not erased: .*v[\\/]keys\..* rm -r .*stick['"]?$/)
   expect(readdirSync(join(root, 'v'))).toEqual(['keys'])
 })
 

@@ -58,8 +58,8 @@ it.each([
 })
 
 it.each([
-  ['may/*.{txt,tsv}', /no file matches \S*may[\\/]\*\.tsv$/],
-  ['may/{01..03}.txt', /no file matches \S*03\.txt$/],
+  ['may/*.{txt,tsv}', /no file matches [^{,]*may[\\/]\*\.tsv$/],
+  ['may/{01..03}.txt', /no file matches [^{,]*03\.txt$/],
 ])('CMP-9 warns if one alternative in the braces of %s matches no file', async (pattern, warning) => {
   expect(await expand(pattern)).toEqual(['may/01.txt', 'may/02.txt'])
   expect(emit).toHaveBeenLastCalledWith(

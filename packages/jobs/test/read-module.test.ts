@@ -1,9 +1,11 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { shellQuote } from '@askee/core'
 import { afterAll, describe, expect, it } from 'vitest'
 import { readModule } from '../src/program/read.ts'
 
+const QUOTE = process.platform === 'win32' ? '"' : "'"
 const directory = mkdtempSync(join(tmpdir(), 'askee-files-'))
 afterAll(() => rmSync(directory, { recursive: true }))
 
@@ -23,7 +25,9 @@ describe('a module that the command line names', () => {
     ]) {
       await expect(readModule(path)).rejects.toMatchObject({
         code: 'cli/usage',
-        message: expect.stringMatching(new RegExp(`npx wat2wasm ${path} -o .*\\.wasm$`)),
+        message: expect.stringMatching(
+          new RegExp(`npx wat2wasm ${RegExp.escape(shellQuote(path))} -o .*\\.wasm['"]?$`),
+        ),
       })
     }
   })
@@ -32,7 +36,9 @@ describe('a module that the command line names', () => {
     'CLI-1 is refused if it is a C file, with a compile command that quotes the name %s correctly',
     async (name) => {
       const path = file(`${name}.c`, 'int main() {}')
-      await expect(readModule(path)).rejects.toThrow(`-o '${name}.wasm' '${path}'`)
+      await expect(readModule(path)).rejects.toThrow(
+        `-o ${QUOTE}${name}.wasm${QUOTE} ${QUOTE}${path}${QUOTE}`,
+      )
     },
   )
 
@@ -49,11 +55,11 @@ describe('a module that the command line names', () => {
   })
 
   it.each([
-    ['hello.c', 'int main() {}', /source code.*askee cc -O2 -o hello\.wasm \S+hello\.c/],
+    ['hello.c', 'int main() {}', /source code.*askee cc -O2 -o hello\.wasm .+hello\.c/],
     [
       'two words.rs',
       'fn main() {}',
-      /rustc -O --target wasm32-wasip1 -o 'two words\.wasm' '.*two words\.rs'/,
+      /rustc -O --target wasm32-wasip1 -o (['"])two words\.wasm\1 \1.*two words\.rs\1/,
     ],
     ['native', Buffer.from('7f454c4602010100', 'hex'), /a native executable.*askee cc/],
     ['query.py', 'print(1)', /a script.*interpreter/],

@@ -1,6 +1,6 @@
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, resolve, sep } from 'node:path'
 import { expect, it } from 'vitest'
 import { assignResultNames, type FileNameRules, probeNameRules } from '../src/results/names.ts'
 import { RunRecord } from '../src/results/record.ts'
@@ -8,8 +8,10 @@ import { RunRecord } from '../src/results/record.ts'
 const LINUX: FileNameRules = { ignoresCase: false, normalizesUnicode: false, hasReservedNames: false }
 
 function namesOf(names: readonly string[], rules: Partial<FileNameRules> = {}): string[] {
-  const inputs = names.map((name) => ({ path: `/in/${name}`, isTaskOf: () => false }))
-  return assignResultNames(inputs, '/out', new Map(), { ...LINUX, ...rules }).map(({ name }) => name)
+  const inputs = names.map((name) => ({ path: resolve(`/in/${name}`), isTaskOf: () => false }))
+  return assignResultNames(inputs, '/out', new Map(), { ...LINUX, ...rules }).map(({ name }) =>
+    name.replaceAll(sep, '/'),
+  )
 }
 
 it.each([
@@ -62,8 +64,8 @@ it('CMP-9 renames an input’s result if another input now has a result name tha
     ['a', entry('/y/a')],
   ])
   writeFileSync(join(directory, 'a.out'), '')
-  const inputs = ['/x/A', '/y/a'].map((path) => ({ path, isTaskOf: () => false }))
+  const inputs = ['/x/A', '/y/a'].map((path) => ({ path: resolve(path), isTaskOf: () => false }))
   const names = assignResultNames(inputs, directory, record.entries, { ...LINUX, ignoresCase: true })
-  expect(names.map(({ name }) => name)).toEqual(['x/A', 'a'])
+  expect(names.map(({ name }) => name.replaceAll(sep, '/'))).toEqual(['x/A', 'a'])
   rmSync(directory, { recursive: true })
 })

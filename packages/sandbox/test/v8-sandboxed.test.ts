@@ -65,8 +65,13 @@ describe.skipIf('missing' in found)('V8 under a warden', () => {
     const { name, engine, tier, report, engineVersion } = v8.describe()
     expect({ name, engine, tier }).toEqual({ name: 'v8', engine: 'v8', tier: native.describe().tier })
     expect(engineVersion).toBe(process.versions.v8)
+    // Linux lets ordinary users set an autogroup's priority only ten times a second, so the warden may report a retry.
+    const isRetried = (layer: { name: string; detail: string }): boolean =>
+      layer.name === 'autogroup' && layer.detail.endsWith('(os error 11); tried again')
     const names = (one: Executor, state: string) =>
-      (one.describe().report ?? []).filter((layer) => layer.state === state).map((layer) => layer.name)
+      (one.describe().report ?? [])
+        .filter((layer) => (isRetried(layer) ? 'enforced' : layer.state) === state)
+        .map((layer) => layer.name)
     const less = ['no-new-code', 'compiling-apart', 'one-thread', 'no-clock']
     expect(names(v8, 'missing')).toEqual(expect.arrayContaining(less))
     const roots = (all: string[]) => all.map((each) => (each === 'listed-root' ? 'empty-root' : each)).sort()
