@@ -57,7 +57,13 @@ it.runIf(process.platform === 'linux')(
 it('CMP-9 renames an input’s result if another input now has a result name that differs only in letter case', () => {
   const directory = mkdtempSync(join(tmpdir(), 'askee-names-'))
   const record = new RunRecord(directory)
-  const entry = (source: string) => ({ source, key: 'k', campaign: 'c', index: 0, failure: null })
+  const entry = (source: string) => ({
+    source: resolve(source),
+    key: 'k',
+    campaign: 'c',
+    index: 0,
+    failure: null,
+  })
   record.save([
     ['a', entry('/w/a')],
     ['A', entry('/x/A')],
