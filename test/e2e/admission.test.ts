@@ -41,7 +41,7 @@ describe('a private project', () => {
     const { stdout, stderr } = await invite()
     expect(stdout).toMatch(/^askee:\/\/join\/1\//)
     expect(stderr).toMatch(
-      /Anyone who finds this project .* read its programs and data; .* askee volunteers admit --data \S+ invited/,
+      /Anyone who finds this project .* read its programs and data; .* askee volunteers admit --data .+ invited/,
     )
     await lab.client.withdrawInvitation((await lab.client.invitations())[0]?.id ?? '')
   })
