@@ -16,6 +16,13 @@ vi.mock('../src/terminal/output.ts', async (original) => ({
   writeStdout: vi.fn(),
 }))
 
+/** Converts Windows' quotes, and the paths of local files. A task's own arguments must not depend on the system. */
+function toPosixCommand(line: string): string {
+  return line
+    .replace(/ [<#] .*/, (files) => files.replaceAll('\\', '/').replace(/"([\w./]+)"/g, '$1'))
+    .replaceAll('"', "'")
+}
+
 /** Sets up a researcher's folder, and makes it the current directory. */
 async function inFolder(files: Record<string, string> = {}) {
   const one = await createResearcherFixture(files)
@@ -26,7 +33,8 @@ async function inFolder(files: Record<string, string> = {}) {
   const commands = async (line: string): Promise<string[]> => {
     vi.mocked(printToStdout).mockClear()
     await run(`--dry-run ${line}`)
-    return vi.mocked(printToStdout).mock.calls.flat()
+    const lines = vi.mocked(printToStdout).mock.calls.flat()
+    return process.platform === 'win32' ? lines.map(toPosixCommand) : lines
   }
   /** The inputs of the last campaign. */
   const inputs = (): Buffer[] =>
@@ -205,7 +213,7 @@ it.for([
   agent.verification = { tolerates: 0 }
   const { notes } = await run(`--each a --output-dir out ${one.after}`)
   const [backup = ''] = /\.askee-replaced-\w+/.exec(notes) ?? []
-  const moved = one.campaigns === 2 && { [join(backup || 'unannounced', 'a.out')]: '1' }
+  const moved = one.campaigns === 2 && { [`${backup || 'unannounced'}/a.out`]: '1' }
   expect([agent.requests.length, results()]).toEqual([one.campaigns, { 'a.out': '1', ...moved }])
 })
 

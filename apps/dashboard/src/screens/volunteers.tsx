@@ -173,7 +173,7 @@ function Row({ volunteer }: { volunteer: VolunteerView }): JSX.Element {
         <a href={`#volunteer/${node}`}>{name ?? <code>{shortId(node)}</code>}</a>{' '}
         {name !== undefined && <code class="quiet">{shortId(node)}</code>}
       </th>
-      <td class={state === 'working' ? 'is-working' : undefined}>
+      <td data-state={state}>
         {states[state][0]}
         {transfer && (
           <div class="quiet">
