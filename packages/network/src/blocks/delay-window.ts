@@ -1,4 +1,4 @@
-import type { Milliseconds } from '@askee/core'
+import type { Milliseconds, Timestamp } from '@askee/core'
 import { KIB, MIB, MINUTE } from '@askee/core/units'
 import { BLOCK_CHUNK_BYTES } from '../defaults.ts'
 
@@ -12,7 +12,7 @@ export interface WindowProfile {
 
 /** The target is well below what LEDBAT (RFC 6817) allows, because it applies to the least delayed piece. */
 export const PIECE_WINDOW: WindowProfile = {
-  target: 40,
+  target: 25,
   minPiece: 2 * KIB,
   minWindow: 4 * KIB,
   initialWindow: 32 * KIB,
@@ -22,13 +22,20 @@ export const CHUNK_WINDOW: WindowProfile = { target: 1000, minPiece: MIB, minWin
 
 const MAX_WINDOW_BYTES = 8 * MIB
 /** How long one piece should occupy the line. */
-const PIECE_TIME: Milliseconds = 20
+const PIECE_TIME: Milliseconds = 15
 /** A lost packet delays the pieces behind it, but only a queue delays all pieces for this long. */
 const FILTER_PERIOD: Milliseconds = 500
+/** The share of the estimated error that one adjustment corrects. Correcting all of it makes the window oscillate. */
+const GAIN = 0.75
 /** Delays that are not in the data's direction, such as the provider's throttling, count this many times less. */
-const OTHER_DELAY_DIVISOR = 8
+const OTHER_DELAY_DIVISOR = 5
 /** The delay of an empty line is the minimum of the last one or two such periods, so that it follows a change of route. */
 const BASE_PERIOD: Milliseconds = MINUTE
+/**
+ * Once in each period, the window briefly shrinks by `time` of data, or a transfer's own queue would come to count as part of the
+ * line. The periods follow the wall clock, so that transfers that share a line do this together.
+ */
+const DRAIN = { period: MINUTE / 2, time: 125 }
 /** Pieces that shrink more than this do not grow the window, because the next ones may not shrink at all. */
 const MAX_COMPRESSION_RATIO = 8
 
@@ -55,6 +62,8 @@ export class DelayWindow {
   readonly #baseRoundTrip = new RollingMinimum()
   #bytes: number
   #roundTrip: Milliseconds | undefined
+  /** Whether the last period had hardly any queue. The window then doubles in each round trip, until pieces begin to wait. */
+  #isLineFree = true
   /** The minimum delays of the pieces that were requested since the last adjustment. */
   #period = createPeriod(Number.NEGATIVE_INFINITY)
 
@@ -65,6 +74,12 @@ export class DelayWindow {
 
   get bytes(): number {
     return this.#bytes
+  }
+
+  /** How many bytes may be in flight at this time. */
+  limitAt(now: Timestamp): number {
+    const roundTrip = Math.max(DRAIN.time, this.#roundTrip ?? 0)
+    return now % DRAIN.period < 2 * roundTrip ? this.#bytes * (1 - DRAIN.time / roundTrip) : this.#bytes
   }
 
   /** The size of the next piece, a power of two. The first is the smallest, so that it measures the empty line. */
@@ -84,8 +99,7 @@ export class DelayWindow {
     const delay = Math.max(queued, total / OTHER_DELAY_DIVISOR)
     const mayGrow = wasFull && wireBytes * MAX_COMPRESSION_RATIO >= bytes
     this.#roundTrip ??= roundTrip
-    // Without a queue, the window doubles in each round trip.
-    if (mayGrow && delay < target / 2) this.#resize(this.#bytes + wireBytes)
+    if (mayGrow && this.#isLineFree && delay < target) this.#resize(this.#bytes + wireBytes)
 
     const period = this.#period
     if (requestedAt < period.start) return
@@ -93,11 +107,13 @@ export class DelayWindow {
     period.delay = Math.min(period.delay, delay)
     period.localDelay = Math.min(period.localDelay, localDelay)
     period.roundTrip = Math.min(period.roundTrip, roundTrip)
+    period.isFree &&= delay - localDelay < target
     period.mayGrow ||= mayGrow
     if (now < period.end) return
     const queueing = Math.max(0, period.delay - period.localDelay)
-    const factor = 1 + (target - queueing) / Math.max(target, period.roundTrip)
+    const factor = 1 + (GAIN * (target - queueing)) / Math.max(target, period.roundTrip)
     if (factor < 1 || period.mayGrow) this.#resize(this.#bytes * Math.max(1 / 4, factor))
+    this.#isLineFree = period.isFree || (this.#isLineFree && factor >= 1)
     this.#roundTrip = period.roundTrip
     this.#period = createPeriod(now)
   }
@@ -114,11 +130,13 @@ interface Period {
   localDelay: Milliseconds
   roundTrip: Milliseconds
   mayGrow: boolean
+  /** Whether no piece has exceeded the target. */
+  isFree: boolean
 }
 
 function createPeriod(start: Milliseconds): Period {
   const unknown = Number.POSITIVE_INFINITY
-  return { start, delay: unknown, localDelay: unknown, roundTrip: unknown, mayGrow: false }
+  return { start, delay: unknown, localDelay: unknown, roundTrip: unknown, mayGrow: false, isFree: true }
 }
 
 class RollingMinimum {

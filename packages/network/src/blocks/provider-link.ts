@@ -19,11 +19,6 @@ export interface ProviderLinkComponents extends MeshParts<'clock'>, Pick<Mesh, '
   readonly busyTime?: () => Milliseconds
 }
 
-/**
- * The window runs empty once in this period, or a transfer's own queue would come to count as part of the line. The periods
- * follow the wall clock, so that transfers that share a line do this together.
- */
-const DRAIN_PERIOD: Milliseconds = 30 * SECOND
 /** What was measured on a link is forgotten after this long without a request. */
 const IDLE_TIMEOUT: Milliseconds = 30 * SECOND
 /** A longer delay shrinks the window even if this process was busy, because a real queue may hide behind it. */
@@ -38,7 +33,6 @@ export class ProviderLink {
   readonly #window: DelayWindow
   readonly #waiting = new Set<{ readonly bytes: number; readonly grant: () => void }>()
   readonly #inFlight = { bytes: 0, pieces: 0 }
-  #drainedIn = 0
   /** The peer's refusal of the protocol. It penalizes each such request, so the waiting ones are not sent. */
   #unsupported: unknown
   #usedAt: Milliseconds
@@ -144,12 +138,10 @@ export class ProviderLink {
 
   #grant(): void {
     const inFlight = this.#inFlight
-    const period = Math.floor(this.#components.clock.now() / DRAIN_PERIOD)
-    if (inFlight.pieces === 0) this.#drainedIn = period
-    if (this.#drainedIn !== period) return
+    const limit = this.#window.limitAt(this.#components.clock.now())
     const maxPieces = this.isLegacy ? CONCURRENT_CHUNKS_PER_PEER : MAX_PIECES_IN_FLIGHT
     for (const waiter of this.#waiting) {
-      const isFull = inFlight.bytes + waiter.bytes > this.#window.bytes || inFlight.pieces >= maxPieces
+      const isFull = inFlight.bytes + waiter.bytes > limit || inFlight.pieces >= maxPieces
       if (isFull && inFlight.pieces > 0) return
       inFlight.bytes += waiter.bytes
       inFlight.pieces++

@@ -7,6 +7,8 @@ import { FRAME_TIMEOUT_MS, MAX_WRITE_BACKLOG_BYTES } from '../defaults.ts'
  * authentication tag, this fills exactly one Noise message.
  */
 const PIECE_BYTES = 65_535 - 12 - 16
+/** A part of this size ends a write. Noise delivers only whole messages, so on a slow line it would wait for the later parts. */
+const BATCH_END_BYTES = 2048
 
 /** Writes frames in order. Batching the small frames of one event loop tick saves most encryption and system calls under load. */
 export class FrameWriter {
@@ -72,8 +74,12 @@ export class FrameWriter {
 
   /** Dequeues the data for the next write. Small parts are concatenated; a large part is passed on without copying. */
   #next(): Uint8Array {
-    const large = this.#batch.findIndex(({ byteLength }) => byteLength >= PIECE_BYTES)
-    const parts = this.#batch.splice(0, large < 0 ? this.#batch.length : Math.max(1, large))
+    const last = this.#batch.findIndex(({ byteLength }) => byteLength >= BATCH_END_BYTES)
+    const isLarge = (this.#batch[last]?.byteLength ?? 0) >= PIECE_BYTES
+    const parts = this.#batch.splice(
+      0,
+      last < 0 ? this.#batch.length : isLarge ? Math.max(1, last) : last + 1,
+    )
     return parts.length === 1 ? (parts[0] as Uint8Array) : concat(...parts)
   }
 
