@@ -5,11 +5,11 @@
  * `ASKEE_RELEASE_ROOT` names the root of trust for updates (docs/operators/updates.md). If the variable is not set, `askee
  * update` asks the user for a root of trust.
  */
-import { cpSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join, relative } from 'node:path'
 import { renameWithRetrySync } from '@askee/core'
+import { create } from 'tar'
 import { ROOT } from './bundling.ts'
-import { runNpm } from './npm.ts'
 import { createShrinkwrap, PLATFORM_DEPENDENCIES } from './third-party.ts'
 
 const { STAGING_FOLDER } = await import('./package.ts')
@@ -29,16 +29,33 @@ const published = {
   optionalDependencies: PLATFORM_DEPENDENCIES,
 }
 writeFileSync(join(FOLDER, 'package.json'), `${JSON.stringify(published, null, 2)}\n`)
-writeFileSync(
-  join(FOLDER, 'npm-shrinkwrap.json'),
-  `${JSON.stringify(createShrinkwrap(published), null, 2)}\n`,
-)
+// npm 12 reads only the first file. Released updaters compare the second.
+for (const file of ['package-lock.json', 'npm-shrinkwrap.json'])
+  writeFileSync(join(FOLDER, file), `${JSON.stringify(createShrinkwrap(published), null, 2)}\n`)
 const root = process.env.ASKEE_RELEASE_ROOT
 if (root !== undefined) cpSync(root, join(FOLDER, 'lib/apps/cli/release-root.json'))
 for (const file of ['README.md', 'LICENSE-APACHE', 'LICENSE-MIT'])
   cpSync(join(ROOT, file), join(FOLDER, file))
 
-const name = runNpm(ROOT, 'pack', FOLDER, '--silent', '--pack-destination', STAGING_FOLDER).trim()
+const name = `askee-${version}.tgz`
+const files = readdirSync(FOLDER, { recursive: true, withFileTypes: true })
+  .filter((entry) => entry.isFile())
+  .map((entry) => relative(STAGING_FOLDER, join(entry.parentPath, entry.name)))
+// `npm pack` would leave out the lock files.
+await create(
+  {
+    file: join(STAGING_FOLDER, name),
+    cwd: STAGING_FOLDER,
+    gzip: true,
+    portable: true,
+    // The archive depends neither on the time of packing, nor on the umask. Windows has no executable bit.
+    mtime: new Date('2000-01-01'),
+    onWriteEntry({ path, stat }): void {
+      if (stat) stat.mode = stat.mode & 0o100 || path.endsWith(published.bin.askee) ? 0o100755 : 0o100644
+    },
+  },
+  files.sort(),
+)
 const [path = join(ROOT, 'dist', name)] = process.argv.slice(2)
 renameWithRetrySync(join(STAGING_FOLDER, name), path)
 process.stdout.write(`${path}\n`)

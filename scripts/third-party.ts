@@ -2,19 +2,21 @@ import { existsSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 
+const NODE_PACKAGES = manifestOf('apps/cli').optionalDependencies ?? {}
+
 /**
  * Versions of the platform-specific dependencies, which npm selects at install time: Node, the keychain, WebRTC and
  * system calls.
  */
 export const PLATFORM_DEPENDENCIES: Readonly<Record<string, string>> = {
-  ...manifestOf('apps/cli').optionalDependencies,
+  ...NODE_PACKAGES,
   ...manifestOf('packages/profile').optionalDependencies,
   ...manifestOf('node_modules/node-datachannel').optionalDependencies,
   '@napi-rs/keyring': manifestOf('packages/keys').dependencies?.['@napi-rs/keyring'] ?? '',
 }
 
 /**
- * Builds `npm-shrinkwrap.json`, which pins the platform-specific dependencies by digest, so that verifying the `askee` package
+ * Builds the package's lock file, which pins the platform-specific dependencies by digest, so that verifying the `askee` package
  * also verifies these dependencies.
  */
 export function createShrinkwrap(manifest: Readonly<Record<string, unknown>>): object {
@@ -24,6 +26,8 @@ export function createShrinkwrap(manifest: Readonly<Record<string, unknown>>): o
     const path = `node_modules/${name}`
     if (path in packages || lock.packages[path] === undefined) return
     const { dev: _, ...entry } = lock.packages[path]
+    // Restores what engines.ts removed. An updater reuses the installed dependencies only if their entries are identical.
+    if (name in NODE_PACKAGES) entry.bin ??= { node: 'bin/node' }
     packages[path] = entry
     for (const needed of Object.keys({ ...entry.dependencies, ...entry.optionalDependencies })) visit(needed)
   }

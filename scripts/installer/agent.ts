@@ -55,7 +55,7 @@ export function stageAgent(folder: string, target: BuildTarget): void {
 /** Throws if a platform-specific package is missing. npm silently skips optional packages that it cannot download. */
 function assertComplete(askee: string, { platform, arch }: BuildTarget): void {
   const lock: { packages: Record<string, Record<'os' | 'cpu', string | string[] | undefined>> } = JSON.parse(
-    readFileSync(join(askee, 'npm-shrinkwrap.json'), 'utf8'),
+    readFileSync(join(askee, 'package-lock.json'), 'utf8'),
   )
   const missing = Object.entries(lock.packages)
     .filter(
