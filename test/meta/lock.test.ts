@@ -8,5 +8,5 @@ it('OPS-2 installing the locked packages with an older Node prints no engine war
     (path) => path.includes('node_modules/') && packages[path]?.engines !== undefined,
   )
   expect(withEngines, 'run node scripts/engines.ts').toEqual([])
-  expect(packages['']?.engines).toEqual({ node: '>=20', npm: '>=11' })
+  expect(packages['']?.engines).toEqual({ node: '>=20', npm: '>=10' })
 })
