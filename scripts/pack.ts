@@ -48,10 +48,12 @@ await create(
     cwd: STAGING_FOLDER,
     gzip: true,
     portable: true,
-    // The archive depends neither on the time of packing, nor on the umask. Windows has no executable bit.
     mtime: new Date('2000-01-01'),
-    onWriteEntry({ path, stat }): void {
-      if (stat) stat.mode = stat.mode & 0o100 || path.endsWith(published.bin.askee) ? 0o100755 : 0o100644
+    // The modes must not depend on the umask, and Windows has no executable bit.
+    filter(path, stat): boolean {
+      const isExecutable = (stat.mode ?? 0) & 0o100 || path.endsWith(published.bin.askee)
+      stat.mode = isExecutable ? 0o100755 : 0o100644
+      return true
     },
   },
   files.sort(),

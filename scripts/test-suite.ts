@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process'
 /** The older npm script of each suite is `test:NAME`. It builds what the suite needs. */
 const SUITES: Readonly<Record<string, string>> = {
   programs: 'third-party programs in C, C++ and Fortran give their native output',
+  stock: "the README's commands work with each Node and npm, without build tools",
   tutorial: 'the tutorial works word for word',
   tab: 'the browser tab works in Chromium and Firefox',
   windows: 'the installer, the app and the command work under Wine',
