@@ -1,5 +1,7 @@
 import { globSync, readFileSync } from 'node:fs'
 import { defineConfig } from 'vitest/config'
+import { listPassedFiles } from './test/tiers/progress.ts'
+import { listSlowFiles } from './test/tiers/tiers.ts'
 
 /** Test files that measure tasks. Tasks run at idle priority, so at most two of these files run at a time. */
 const TASKS = [
@@ -13,31 +15,13 @@ const MOCKING = globSync('{apps,packages}/*/test/**/*.test.ts', { cwd: import.me
   .map((file) => file.replaceAll('\\', '/'))
 /** Test files that need a process of their own. The keychain library keeps its first bus address until the process ends. */
 const ISOLATED = [...MOCKING, 'packages/keys/test/{device-key,no-keychain}.test.ts']
-/**
- * Test files that take more than ten seconds each, and whose mechanism another test covers in CI. Plain `npm test` and CI skip
- * them; `npm test -- --heavy` and `npx vitest` run them.
- */
-const SLOW = [
-  'apps/agent/test/features/recovery/{leader-lease,service}.test.ts',
-  'apps/agent/test/features/trust/trust.test.ts',
-  'apps/cli/test/{agent-stop,io-errors}.test.ts',
-  'packages/network/test/{peers,relay-capacity}.test.ts',
-  'packages/sandbox/test/{portable,warm-runners}.test.ts',
-  'packages/simulator/test/{light-model,week}.test.ts',
-  'packages/trust/test/resistance.test.ts',
-  'packages/wasm/test/resumable.test.ts',
-  'test/e2e/{disk,large,monitor,queue,trust,window,window-jobs,window-login,window-rules}.test.ts',
-]
-const exclude = [
-  '**/*.heavy.test.ts',
-  '**/node_modules/**',
-  ...(process.env.ASKEE_SLOW_TESTS === 'skip' ? SLOW : []),
-]
+const tier = process.env.ASKEE_TEST_TIER ?? (process.env.ASKEE_SLOW_TESTS === 'skip' ? 'quick' : 'all')
+const exclude = ['**/*.heavy.test.ts', '**/node_modules/**', ...listSlowFiles(tier), ...listPassedFiles()]
 
 const common = {
   exclude,
-  // Agents ignore the user's activity.
-  env: { ASKEE_UNATTENDED: '1' },
+  // Agents ignore the user's activity. A test that starts vitest itself must not inherit this run's progress.
+  env: { ASKEE_UNATTENDED: '1', ASKEE_TEST_PROGRESS: '' },
   // The default of one second is too short on a busy machine.
   expect: { poll: { timeout: 60_000 } },
   setupFiles: 'test/seed.ts',
@@ -57,6 +41,8 @@ const shared = { ...common, isolate: false, experimental: { viteModuleRunner: fa
 export default defineConfig({
   test: {
     globalSetup: 'test/memory-disk.ts',
+    // A package may have no file in a tier.
+    passWithNoTests: process.env.ASKEE_TEST_TIER !== undefined,
     projects: [
       {
         test: {

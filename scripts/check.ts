@@ -1,17 +1,22 @@
 /**
- * `npm test`: build, lint, types, unused code and the quick tests. CI (`CI=true`) adds the heavy tests. `--heavy` adds those, the slow tests
- * and more random cases. The last lines name the failures and count the tests.
+ * `npm test`: build, lint, types, unused code and the quick tests. CI (`CI=true`) adds the tests that it requires. The last lines
+ * name the failures and count the tests.
+ * - `--heavy`: adds those, the slow tests and more random cases.
+ * - `--long`: also adds the long tests. It resumes an unfinished run on the same sources, unless `--restart` is given.
+ * - `--record`: updates the recorded durations.
  */
 import { type StdioOptions, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { listPassedFiles, locateProgressFile } from '../test/tiers/progress.ts'
 
 const directory = mkdtempSync(join(tmpdir(), 'askee-check-'))
 const reports: string[] = []
 const isCi = process.env.CI === 'true'
-const isThorough = process.argv.includes('--heavy')
+const progress = process.argv.includes('--long') ? locateProgressFile() : undefined
+const isThorough = progress !== undefined || process.argv.includes('--heavy')
 const isHeavy = isThorough || isCi
 
 type Step = readonly [name: string, command: string, ...args: string[]]
@@ -19,12 +24,16 @@ type Step = readonly [name: string, command: string, ...args: string[]]
 const BUILD: Step = ['build', 'node', 'scripts/build.ts', '--all', '--quiet']
 /** Checks that read only source files, and so can run during the build. */
 const CHECKS: readonly Step[] = [
-  ['format and lint', 'biome', 'check', '--error-on-warnings', '.'],
-  ['types', 'tsc', '--noEmit', '-p', 'tsconfig.json'],
-  ['types of the browser tab', 'tsc', '--noEmit', '-p', 'apps/tab/tsconfig.json'],
-  ['types of the window', 'tsc', '--noEmit', '-p', 'apps/dashboard/tsconfig.json'],
-  ['unused code', 'knip', '--no-progress', '--no-config-hints'],
-  ['code that only tests use', 'knip', '--production', '--config', 'knip.production.config.ts'],
+  [
+    'lint, types and unused code',
+    'node',
+    'scripts/turbo.ts',
+    'lint',
+    'typecheck',
+    'unused',
+    'unused:production',
+    '--filter=//',
+  ],
   ['requirements page', 'node', 'scripts/requirements.ts'],
 ]
 const TESTS: Step = ['tests', ...vitest()]
@@ -43,20 +52,53 @@ const TEST_PROGRAMS: Step = [
 const OTHER_LINTERS: Step = ['ruff, mypy and clippy', 'node', 'scripts/lint-python-rust.ts']
 const SYSTEM_PACKAGES: Step = ['system packages', 'node', 'scripts/system-packages.ts']
 const HEAVY: Step = ['heavy tests', ...vitest('--config', 'vitest.heavy.config.ts', '--project=heavy')]
+const LONG: Step = [
+  'long tests',
+  ...vitest('--config', 'vitest.heavy.config.ts', '--project=long', '--project=long-alone'),
+]
+const STOCK: Step = [
+  'Node 20 and npm 10 without build tools',
+  'node',
+  'test/stock/main.ts',
+  '--first',
+  'node-20',
+]
+const cases = process.env.ASKEE_CASES
 if (isThorough) process.env.ASKEE_CASES ??= 'thorough'
 else process.env.ASKEE_SLOW_TESTS ??= 'skip'
 if (isCi) {
+  if (process.env.ASKEE_SLOW_TESTS === 'skip') process.env.ASKEE_TEST_TIER ??= 'ci'
   // Building the second model checker, or a fully optimized wasmtime, would take too long. Tasks compile to the same code.
   process.env.ASKEE_SECOND_CHECKER ??= 'skip'
   process.env.CARGO_PROFILE_RELEASE_OPT_LEVEL ??= '1'
   process.env.CARGO_PROFILE_RELEASE_LTO ??= 'off'
 }
 
+if (progress !== undefined) {
+  if (process.argv.includes('--restart')) rmSync(progress, { force: true })
+  process.env.ASKEE_TEST_PROGRESS = progress
+}
+const resumed = listPassedFiles().length
+if (resumed > 0)
+  process.stdout.write(`Resuming: ${resumed} test files have passed already. --restart runs them again.\n`)
+
 let failed = ''
 if (isCi) await run([SYSTEM_PACKAGES])
 await Promise.all([run([BUILD]), run(CHECKS)])
-await Promise.all([run(isHeavy ? [TEST_PROGRAMS] : []), run(isCi ? [OTHER_LINTERS] : [])])
+const hasWarden =
+  process.env.ASKEE_NATIVE !== 'skip' && existsSync('native-sandbox/target/release/askee-warden')
+await Promise.all([
+  run(isHeavy || (hasWarden && process.platform === 'linux') ? [TEST_PROGRAMS] : []),
+  run(isCi ? [OTHER_LINTERS] : []),
+])
 await run(isHeavy ? [TESTS, HEAVY] : [TESTS])
+if (progress !== undefined) {
+  // The long tests use their default number of cases.
+  if (cases === undefined) delete process.env.ASKEE_CASES
+  await run([LONG])
+  if (failed === '') rmSync(progress, { force: true })
+}
+if (isCi && process.getuid?.() === 0) await run([STOCK])
 
 const results = reports.flatMap(resultsIn)
 const count = (...kinds: readonly string[]) => results.filter(({ status }) => kinds.includes(status)).length
@@ -73,7 +115,7 @@ for (const { fullName, failureMessages } of results.filter(({ status }) => statu
   process.stdout.write(`- ${fullName}: ${why.replace(/\s+/g, ' ').slice(0, 200)}\n`)
 }
 process.stdout.write(`\nTests: ${tests.passed} passed, ${tests.failed} failed, ${tests.skipped} skipped\n`)
-process.exit(failed === '' && tests.passed > 0 ? 0 : 1)
+process.exit(failed === '' && tests.passed + resumed > 0 ? 0 : 1)
 
 /** Runs the steps in order, until any step fails. */
 async function run(steps: readonly Step[]): Promise<void> {
@@ -104,6 +146,9 @@ function vitest(...args: readonly string[]): [command: string, ...args: string[]
     'run',
     ...args,
     `--reporter=${reporter}`,
+    '--silent=passed-only',
+    ...(progress === undefined ? [] : ['--reporter=./test/tiers/progress.reporter.ts', '--passWithNoTests']),
+    ...(process.argv.includes('--record') ? ['--reporter=./test/tiers/durations.reporter.ts'] : []),
     '--reporter=json',
     `--outputFile.json=${report}`,
   ]
