@@ -1,11 +1,12 @@
 /** Code signing. installers/README.md lists its environment variables. */
 import { execFileSync } from 'node:child_process'
 import { closeSync, openSync, readdirSync, readSync } from 'node:fs'
-import { join, sep } from 'node:path'
+import { basename, join, sep } from 'node:path'
 import { renameWithRetrySync } from '@askee/core'
 import { ROOT, runTool } from './build.ts'
 
 const ENTITLEMENTS = join(ROOT, 'installers/macos/entitlements.plist')
+const NODE_ENTITLEMENTS = join(ROOT, 'installers/macos/node-entitlements.plist')
 /** The first bytes of a Mach-O file for one 64-bit CPU, and of one for several. */
 const MACH_O = ['cffaedfe', 'cafebabe']
 
@@ -66,8 +67,10 @@ export function signMacosApp(app: string): void {
     .filter((entry) => entry.isDirectory() && /\.(?:app|framework)$/.test(entry.name))
     .map(({ parentPath, name }) => join(parentPath, name))
   const deepestFirst = [...programs, ...bundles].sort((a, b) => b.split(sep).length - a.split(sep).length)
-  for (const path of [...deepestFirst, app])
-    runTool('codesign', '--force', '--sign', ...options, '--entitlements', ENTITLEMENTS, path)
+  for (const path of [...deepestFirst, app]) {
+    const entitlements = basename(path) === 'node' ? NODE_ENTITLEMENTS : ENTITLEMENTS
+    runTool('codesign', '--force', '--sign', ...options, '--entitlements', entitlements, path)
+  }
 }
 
 /** Signs a disk image, has Apple notarize it, and attaches the ticket. Does nothing without an identity. */

@@ -120,6 +120,18 @@ describe.skipIf(process.platform === 'win32')('the macOS bundle, with stubs for 
       expect(call).toMatch(/--sign Lab --options runtime --timestamp --entitlements/)
   })
 
+  it('DSK-7 lets only Node load the libraries of other vendors', () => {
+    const calls = stubAppleTools()
+    for (const name of ['node', 'askee-warden']) write(`Askee.app/Contents/Resources/${name}`, EXECUTABLE)
+    signMacosApp(join(stage, 'Askee.app'))
+    const exempt = calls().filter((call) =>
+      readFileSync(/--entitlements (.*\.plist)/.exec(call)![1]!, 'utf8').includes(
+        'disable-library-validation',
+      ),
+    )
+    expect(exempt).toEqual([expect.stringMatching(/\/node$/)])
+  })
+
   it('DSK-7 notarizes the disk image, and attaches the ticket', () => {
     const calls = stubAppleTools()
     notarizeDiskImage('Askee.dmg')
