@@ -7,11 +7,13 @@
  */
 import { type StdioOptions, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { listPassedFiles, locateProgressFile } from '../test/tiers/progress.ts'
 
+/** Receives the output of the quick tests and of the programs that they start. It is printed only after a failure. */
+const LOG = 'test.log'
 const directory = mkdtempSync(join(tmpdir(), 'askee-check-'))
 const reports: string[] = []
 const isCi = process.env.CI === 'true'
@@ -115,21 +117,23 @@ for (const { fullName, failureMessages } of results.filter(({ status }) => statu
   process.stdout.write(`- ${fullName}: ${why.replace(/\s+/g, ' ').slice(0, 200)}\n`)
 }
 process.stdout.write(`\nTests: ${tests.passed} passed, ${tests.failed} failed, ${tests.skipped} skipped\n`)
-process.exit(failed === '' && tests.passed + resumed > 0 ? 0 : 1)
+process.exitCode = failed === '' && tests.passed + resumed > 0 ? 0 : 1
 
 /** Runs the steps in order, until any step fails. */
 async function run(steps: readonly Step[]): Promise<void> {
   for (const [name, command, ...args] of steps) {
     if (failed !== '') return
     const begun = performance.now()
-    process.stdout.write(`── ${name}\n`)
-    const stdio: StdioOptions = ['ignore', 'inherit', 'inherit']
+    const log = name === TESTS[0] && !isHeavy ? openSync(LOG, 'w') : undefined
+    process.stdout.write(`── ${name}${log === undefined ? '' : ` (output in ${LOG})`}\n`)
+    const stdio: StdioOptions = ['ignore', log ?? 'inherit', log ?? 'inherit']
     // Windows needs a shell for npm's commands, and the shell does not quote arguments.
     const child =
       process.platform === 'win32'
         ? spawn([command, ...args.map((arg) => `"${arg}"`)].join(' '), { stdio, shell: true })
         : spawn(command, args, { stdio })
     const [status] = await once(child, 'close')
+    if (status !== 0 && log !== undefined) process.stdout.write(readFileSync(LOG))
     const seconds = ((performance.now() - begun) / 1000).toFixed(1)
     process.stdout.write(`   ${name}: ${status === 0 ? 'ok' : 'FAILED'} in ${seconds} s\n`)
     if (status !== 0) failed ||= name
@@ -146,7 +150,6 @@ function vitest(...args: readonly string[]): [command: string, ...args: string[]
     'run',
     ...args,
     `--reporter=${reporter}`,
-    '--silent=passed-only',
     ...(progress === undefined ? [] : ['--reporter=./test/tiers/progress.reporter.ts', '--passWithNoTests']),
     ...(process.argv.includes('--record') ? ['--reporter=./test/tiers/durations.reporter.ts'] : []),
     '--reporter=json',
