@@ -43,6 +43,42 @@ jobs:
           # The quick suite, as on a contributor's machine. The heavy one needs root on Debian.
           CI: 'false'
 
+  first-command:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [ubuntu-24.04, windows-2025, macos-15]
+        versions:
+          - { node: 20, npm: bundled }
+          - { node: 22, npm: bundled }
+          - { node: 24, npm: bundled }
+          - { node: 24, npm: 12 }
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    defaults:
+      run:
+        shell: bash
+        working-directory: my projects
+    env:
+      # The runners have build tools, which a stock computer lacks.
+      ASKEE_NATIVE: skip
+      NODE_GYP_FORCE_PYTHON: missing
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          path: my projects
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: ${{ matrix.versions.node }}
+          check-latest: true
+          package-manager-cache: false
+      - if: matrix.versions.npm != 'bundled'
+        run: npm install --global npm@${{ matrix.versions.npm }}
+      - run: npm ci && npm run simulate
+      - run: npm run pack && npm install -g ./dist/askee-*.tgz
+      - run: askee simulate --nodes 3 --workload primes
+
   installer:
     strategy:
       fail-fast: false

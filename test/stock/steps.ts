@@ -54,6 +54,7 @@ export const FURTHER_STEPS: readonly Step[] = [
     network: 'host',
   },
   { name: 'compute with that installation', script: 'askee simulate --nodes 3 --workload primes' },
+  { name: 'update from 0.4.0', script: '. test/stock/update.sh', network: 'host' },
 ]
 
 /** Returns the README's commands that match a pattern. */

@@ -43,7 +43,7 @@ function reportFailedStart(error: unknown): undefined {
 
 async function openInBrowser(): Promise<number> {
   process.stderr.write('Askee opens in your browser\n')
-  const [code] = await run(process.execPath, `${build}launcher.js`)
+  const [code] = await run(process.execPath, '--disable-sigusr1', `${build}launcher.js`)
   return code ?? 1
 }
 
