@@ -15,7 +15,7 @@ const MOCKING = globSync('{apps,packages}/*/test/**/*.test.ts', { cwd: import.me
   .map((file) => file.replaceAll('\\', '/'))
 /** Test files that need a process of their own. The keychain library keeps its first bus address until the process ends. */
 const ISOLATED = [...MOCKING, 'packages/keys/test/{device-key,no-keychain}.test.ts']
-const tier = process.env.ASKEE_TEST_TIER ?? (process.env.ASKEE_SLOW_TESTS === 'skip' ? 'quick' : 'all')
+const tier = process.env.ASKEE_TEST_TIER ?? (process.env.ASKEE_SLOW_TESTS === 'skip' ? 'ci' : 'all')
 const exclude = ['**/*.heavy.test.ts', '**/node_modules/**', ...listSlowFiles(tier), ...listPassedFiles()]
 
 const common = {

@@ -2,8 +2,6 @@ import { defineConfig } from 'vitest/config'
 import { listPassedFiles } from './test/tiers/progress.ts'
 import { LongestFirst, REQUIRED_IN_CI } from './test/tiers/tiers.ts'
 
-const IN_CI = REQUIRED_IN_CI.filter((pattern) => pattern.endsWith('.heavy.test.ts'))
-
 /** Test files that measure time or use every CPU, and so must run alone. */
 const ALONE = [
   'packages/sandbox/test/differential.heavy.test.ts',
@@ -38,8 +36,8 @@ export default defineConfig({
   test: {
     sequence: { sequencer: LongestFirst },
     projects: [
-      project('heavy', 'parallel', IN_CI),
-      project('long', 'parallel', HEAVY, [...IN_CI, ...ALONE]),
+      project('heavy', 'parallel', [...REQUIRED_IN_CI]),
+      project('long', 'parallel', HEAVY, [...REQUIRED_IN_CI, ...ALONE]),
       project('long-alone', 'alone', ALONE),
     ],
   },

@@ -68,8 +68,8 @@ const STOCK: Step = [
 const cases = process.env.ASKEE_CASES
 if (isThorough) process.env.ASKEE_CASES ??= 'thorough'
 else process.env.ASKEE_SLOW_TESTS ??= 'skip'
+if (!isHeavy && process.env.ASKEE_SLOW_TESTS === 'skip') process.env.ASKEE_TEST_TIER ??= 'quick'
 if (isCi) {
-  if (process.env.ASKEE_SLOW_TESTS === 'skip') process.env.ASKEE_TEST_TIER ??= 'ci'
   // Building the second model checker, or a fully optimized wasmtime, would take too long. Tasks compile to the same code.
   process.env.ASKEE_SECOND_CHECKER ??= 'skip'
   process.env.CARGO_PROFILE_RELEASE_OPT_LEVEL ??= '1'

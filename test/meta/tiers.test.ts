@@ -14,16 +14,20 @@ function createFolder(files: Record<string, string>): string {
 }
 
 describe('test tiers', () => {
-  const required = 'packages/network/test/gossip.test.ts'
-  const durations = { a: 0.5, b: 5, c: 500, [required]: 500, 'test/chaos/escape.test.ts': 500 }
+  const files = Array.from({ length: 20 }, (_, seconds) => `${seconds}.test.ts`)
+  const durations = {
+    'test/chaos/escape.test.ts': 500,
+    'a.heavy.test.ts': 500,
+    ...Object.fromEntries(files.map((file, seconds) => [file, seconds]).reverse()),
+  }
 
   it.each([
-    ['instant', ['b', 'c', required]],
-    ['quick', ['c', required]],
-    ['ci', ['c']],
-    ['all', []],
-  ])('%s omits %j', (tier, omitted) => {
-    expect(listSlowFiles(tier, durations)).toEqual(omitted)
+    ['instant', 10],
+    ['quick', 19],
+    ['ci', 20],
+    ['all', 20],
+  ])('%s keeps the escape tests, and the fastest %i of 20 files', (tier, count) => {
+    expect(listSlowFiles(tier, durations).filter((file) => file in durations)).toEqual(files.slice(count))
   })
 
   it('require only files that exist, so that renaming one cannot drop it from CI', () => {

@@ -6,7 +6,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node'
 /** Seconds by test file. */
 export type Durations = Record<string, number>
 
-/** Test files that CI runs however long they take. Those without a recorded duration start in this order. */
+/** The heavy test files that CI runs. Those without a recorded duration start in this order. */
 export const REQUIRED_IN_CI: readonly string[] = [
   'test/fuzz/seeds.heavy.test.ts',
   'apps/cli/test/fortran.heavy.test.ts',
@@ -14,14 +14,23 @@ export const REQUIRED_IN_CI: readonly string[] = [
   'test/desktop/tray.heavy.test.ts',
   'test/e2e/{protocol-vectors,recovery,released,released-upgrade,restart,revoke,simulate-design,tab}.heavy.test.ts',
   'test/specs/{machines,traces}.heavy.test.ts',
-  'packages/freezer/test/freezer.test.ts',
-  'packages/network/test/{gossip,relay-failover}.test.ts',
-  'packages/sandbox/test/native.test.ts',
+]
+/** Slow files whose mechanism another test covers in CI. CI runs all others, so that no measurement can remove a test from it. */
+const OMITTED_FROM_CI: readonly string[] = [
+  'apps/agent/test/features/recovery/{leader-lease,service}.test.ts',
+  'apps/agent/test/features/trust/trust.test.ts',
+  'apps/cli/test/{agent-stop,io-errors}.test.ts',
+  'packages/network/test/{peers,relay-capacity}.test.ts',
+  'packages/sandbox/test/{portable,warm-runners}.test.ts',
+  'packages/simulator/test/{light-model,week}.test.ts',
+  'packages/trust/test/resistance.test.ts',
+  'packages/wasm/test/resumable.test.ts',
+  'test/e2e/{disk,large,monitor,queue,trust,window,window-jobs,window-login,window-rules}.test.ts',
 ]
 /** The native escape tests, which are in every tier. */
 const ESCAPE_TESTS = 'test/chaos/escape.test.ts'
-/** The longest recorded duration of a file in each tier. */
-const MAX_SECONDS: Readonly<Record<string, number>> = { instant: 1, quick: 10, ci: 10, all: Infinity }
+/** The share of the recorded files in each tier, fastest first. Unlike a limit in seconds, it suits a recording from any machine. */
+const SHARES: Readonly<Record<string, number>> = { instant: 0.5, quick: 0.95, ci: 1 }
 
 export const ROOT: string = join(import.meta.dirname, '../..')
 export const DURATIONS_FILE: string = join(import.meta.dirname, 'durations.json')
@@ -30,15 +39,17 @@ export function readDurations(): Durations {
   return JSON.parse(readFileSync(DURATIONS_FILE, 'utf8'))
 }
 
-/** Lists the files that are too slow for a tier. A file without a recorded duration is never among them. */
+/** Lists the files and patterns that are too slow for a tier. A new file runs until its duration is recorded. */
 export function listSlowFiles(tier: string, durations: Durations = readDurations()): string[] {
-  const limit = MAX_SECONDS[tier]
-  if (limit === undefined)
-    throw new Error(`expected one of the test tiers ${Object.keys(MAX_SECONDS).join(', ')}, received ${tier}`)
-  return Object.entries(durations)
-    .filter(([file, seconds]) => seconds > limit && file !== ESCAPE_TESTS)
+  if (tier === 'all') return []
+  const share = SHARES[tier]
+  if (share === undefined)
+    throw new Error(`expected the test tier ${Object.keys(SHARES).join(', ')} or all, received ${tier}`)
+  const fastestFirst = Object.entries(durations)
+    .sort(([, a], [, b]) => a - b)
     .map(([file]) => file)
-    .filter((file) => tier !== 'ci' || indexInRequired(file) < 0)
+    .filter((file) => file !== ESCAPE_TESTS && !file.endsWith('.heavy.test.ts'))
+  return [...fastestFirst.slice(Math.ceil(share * fastestFirst.length)), ...OMITTED_FROM_CI]
 }
 
 /** A path relative to the checkout, with forward slashes on every system. */
