@@ -31,8 +31,9 @@ for (const [name, versions] of Object.entries(PAIRS)) {
   console.log(`Node ${versions.node}, npm ${versions.npm}`)
   using computer = new StockComputer()
   await computer.install(versions)
-  const steps = values.first ? FIRST_STEPS : [...FIRST_STEPS, ...tests, ...FURTHER_STEPS]
-  if (!steps.every((step) => tryStep(computer, step))) process.exitCode = 1
+  if (!FIRST_STEPS.every((step) => tryStep(computer, step))) process.exitCode = 1
+  else if (!values.first)
+    for (const step of [...tests, ...FURTHER_STEPS]) if (!tryStep(computer, step)) process.exitCode = 1
 }
 
 function tryStep(computer: StockComputer, { name, script, network = 'own' }: Step): boolean {

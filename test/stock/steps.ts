@@ -40,7 +40,9 @@ export const FURTHER_STEPS: readonly Step[] = [
     name: 'ask for work, and give it',
     script: quote(/^askee .*/gm)
       .map((line) =>
-        line.replace(/^askee agent/, "start 'agent ready' $& --json").replace(/^askee join/, '$& --yes'),
+        line
+          .replace(/^askee agent/, "start 'agent ready' $& --json")
+          .replace(/^askee join.*/, "echo yes | script -qec '$&' /dev/null"),
       )
       .join('\n'),
   },
