@@ -9,6 +9,7 @@ export type Durations = Record<string, number>
 /** The heavy test files that CI runs. Those without a recorded duration start in this order. */
 export const REQUIRED_IN_CI: readonly string[] = [
   'test/fuzz/seeds.heavy.test.ts',
+  'test/internet/slow-line.heavy.test.ts',
   'apps/cli/test/fortran.heavy.test.ts',
   'packages/sandbox/test/{acceptance,cross-engine}.heavy.test.ts',
   'test/desktop/tray.heavy.test.ts',

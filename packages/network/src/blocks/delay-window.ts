@@ -27,6 +27,8 @@ const PIECE_TIME: Milliseconds = 15
 const FILTER_PERIOD: Milliseconds = 500
 /** The share of the estimated error that one adjustment corrects. Correcting all of it makes the window oscillate. */
 const GAIN = 0.75
+/** After this many periods without a queue, the window doubles in each round trip until pieces begin to wait. */
+const FREE_PERIODS_TO_DOUBLE = 3
 /** Delays that are not in the data's direction, such as the provider's throttling, count this many times less. */
 const OTHER_DELAY_DIVISOR = 5
 /** The delay of an empty line is the minimum of the last one or two such periods, so that it follows a change of route. */
@@ -62,8 +64,8 @@ export class DelayWindow {
   readonly #baseRoundTrip = new RollingMinimum()
   #bytes: number
   #roundTrip: Milliseconds | undefined
-  /** Whether the last period had hardly any queue. The window then doubles in each round trip, until pieces begin to wait. */
-  #isLineFree = true
+  /** The number of periods without a queue since the window last shrank. */
+  #freePeriods = FREE_PERIODS_TO_DOUBLE
   /** The minimum delays of the pieces that were requested since the last adjustment. */
   #period = createPeriod(Number.NEGATIVE_INFINITY)
 
@@ -99,7 +101,8 @@ export class DelayWindow {
     const delay = Math.max(queued, total / OTHER_DELAY_DIVISOR)
     const mayGrow = wasFull && wireBytes * MAX_COMPRESSION_RATIO >= bytes
     this.#roundTrip ??= roundTrip
-    if (mayGrow && this.#isLineFree && delay < target) this.#resize(this.#bytes + wireBytes)
+    if (mayGrow && this.#freePeriods >= FREE_PERIODS_TO_DOUBLE && delay < target)
+      this.#resize(this.#bytes + wireBytes)
 
     const period = this.#period
     if (requestedAt < period.start) return
@@ -113,7 +116,7 @@ export class DelayWindow {
     const queueing = Math.max(0, period.delay - period.localDelay)
     const factor = 1 + (GAIN * (target - queueing)) / Math.max(target, period.roundTrip)
     if (factor < 1 || period.mayGrow) this.#resize(this.#bytes * Math.max(1 / 4, factor))
-    this.#isLineFree = period.isFree || (this.#isLineFree && factor >= 1)
+    this.#freePeriods = factor < 1 ? 0 : this.#freePeriods + Number(period.isFree)
     this.#roundTrip = period.roundTrip
     this.#period = createPeriod(now)
   }
