@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process'
 import { chmodSync, existsSync, readFileSync } from 'node:fs'
 import { createControlClient } from '@askee/client'
 import { DEFAULT_RUN_OPTIONS, planJob, runJobOnMesh } from '@askee/jobs'
@@ -10,6 +11,8 @@ vi.mock('../src/terminal/output.ts', async (original) => ({
   printNote: vi.fn(),
   writeStdout: vi.fn(),
 }))
+
+const hasPython = spawnSync('python3', ['--version']).status === 0
 
 /** The mock agent's tasks print their input. The native program is a shell script. */
 async function withNative(script: string) {
@@ -98,7 +101,7 @@ describe.skipIf(process.platform === 'win32')('the native check of askee run', (
     expect((await compare(['a'], '--compare-time', '1s')).notes).toContain('took more than 1s')
   })
 
-  it.each([
+  it.runIf(hasPython).each([
     ['shutil.rmtree(FOLDER)', 'outside of its folder'],
     ['open(FOLDER + "/b", "w")', 'outside of its folder'],
     [
@@ -116,18 +119,21 @@ describe.skipIf(process.platform === 'win32')('the native check of askee run', (
     expect(emit.mock.calls.map(([event]) => event.message).join()).toContain(expected)
   })
 
-  it('WSM-9 runs a script natively only if the caller asks, which the window does not', async () => {
-    const { at, write } = await withNative('')
-    write('s.py', `import os; os.system("touch '${at('ran')}'")`)
-    for (const compare of [undefined, false, 'warn'] as const) {
-      const options = {
-        ...DEFAULT_RUN_OPTIONS,
-        runtime: at('p.wasm'),
-        ...(compare !== undefined && { compare }),
+  it.runIf(hasPython)(
+    'WSM-9 runs a script natively only if the caller asks, which the window does not',
+    async () => {
+      const { at, write } = await withNative('')
+      write('s.py', `import os; os.system("touch '${at('ran')}'")`)
+      for (const compare of [undefined, false, 'warn'] as const) {
+        const options = {
+          ...DEFAULT_RUN_OPTIONS,
+          runtime: at('p.wasm'),
+          ...(compare !== undefined && { compare }),
+        }
+        const job = await planJob(at('s.py'), [], options, { emit: vi.fn(), root: at('.'), usesStdio: false })
+        await runJobOnMesh(job, createControlClient(at('control.sock')))
+        expect(existsSync(at('ran'))).toBe(compare === 'warn')
       }
-      const job = await planJob(at('s.py'), [], options, { emit: vi.fn(), root: at('.'), usesStdio: false })
-      await runJobOnMesh(job, createControlClient(at('control.sock')))
-      expect(existsSync(at('ran'))).toBe(compare === 'warn')
-    }
-  })
+    },
+  )
 })

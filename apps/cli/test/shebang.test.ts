@@ -12,6 +12,7 @@ import {
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { createShrinkwrap } from '../../../scripts/third-party.ts'
 import { nodePackage } from '../bin/node-package.js'
 
 const SOURCE = new URL('../bin/askee.js', import.meta.url)
@@ -64,5 +65,7 @@ it.each([
   )
   const { name, program } = nodePackage(os, cpu)
   expect(packages['apps/cli'].optionalDependencies).toHaveProperty(name)
-  expect(packages[`node_modules/${name}`]).toMatchObject({ os, cpu, bin: { node: program } })
+  expect(createShrinkwrap({})).toMatchObject({
+    packages: { [`node_modules/${name}`]: { os, cpu, bin: { node: program } } },
+  })
 })

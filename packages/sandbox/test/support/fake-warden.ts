@@ -28,7 +28,9 @@ export async function writeFakeWarden(script: string): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'askee-fake-warden-'))
   FOLDERS.push(folder)
   const path = join(folder, 'askee-warden')
-  const code = `#!${process.execPath}
+  // Node's path may contain a space, which the first line cannot. To Node, the second line is a string and a comment.
+  const code = `#!/bin/sh
+    ':' //; exec "${process.execPath}" "$0" "$@"
     const fs = require('node:fs')
     const say = (hex) => fs.writeSync(1, Buffer.from(hex, 'hex'))
     const log = ${JSON.stringify(join(folder, 'started'))}
