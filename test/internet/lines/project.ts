@@ -32,6 +32,8 @@ export interface ProjectInit {
   readonly path: Path
   /** An X display on which the volunteer detects its user, who is away after three seconds. Default: there is no user. */
   readonly display?: string | undefined
+  /** The `askee` command of an agent at home. Default: this checkout's. */
+  readonly commands?: Partial<Record<Role, string>>
 }
 
 const RULES = `away: full
@@ -86,14 +88,20 @@ export async function withProject<T>(init: ProjectInit, use: (project: Project) 
 async function startProject(
   agents: SimulatedInternetAgents,
   line: Line,
-  { path, display }: ProjectInit,
+  { path, display, commands }: ProjectInit,
 ): Promise<Project> {
   const relay = await agents.relay()
   const bootstrap = ['--bootstrap', relay.addresses.find((at) => at.startsWith('/ip4/20.')) as string]
   const start: Record<Role, () => Promise<RunningAgent>> = {
-    researcher: () => (path === 'tcp' ? agents.relay() : agents.start('home2', bootstrap)),
+    researcher: () =>
+      path === 'tcp' ? agents.relay() : agents.start('home2', bootstrap, {}, commands?.researcher),
     volunteer: () =>
-      agents.start('home1', bootstrap, display ? { DISPLAY: display, ASKEE_UNATTENDED: '' } : {}),
+      agents.start(
+        'home1',
+        bootstrap,
+        display ? { DISPLAY: display, ASKEE_UNATTENDED: '' } : {},
+        commands?.volunteer,
+      ),
   }
   const running = {
     researcher: path === 'tcp' ? relay : await start.researcher(),

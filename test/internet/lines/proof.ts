@@ -7,9 +7,11 @@ import { parseArgs } from 'node:util'
 import { errorText } from '@askee/core'
 import { raiseNestedSandboxPriority } from '../../../packages/sandbox/test/support/sandbox-priority.ts'
 import { waitForCondition } from '../../e2e/mesh.ts'
+import { buildReleasedVersion } from '../../e2e/released.ts'
 import { checkInterruptedJob, formatRatios } from './interrupted-job.ts'
 import { Line, PROFILES } from './line.ts'
-import { MB, PATHS, type Path, type Project, withProject } from './project.ts'
+import { MAX_BYTES_RATIO, MB, PATHS, type Path, type Project, type Role, withProject } from './project.ts'
+import { checkRealJobs } from './real-jobs.ts'
 
 const SIZE = 20 * MB
 /** Long enough for connections to be closed as dead. */
@@ -56,7 +58,29 @@ async function checkRevocation({ submit, researcher, volunteer, marks }: Project
   return figures
 }
 
+/** Moves 6 MB each way over DSL, with one side on 0.4.0. Two agents of 0.4.0 never deliver that result. */
+async function checkReleased(role: Role): Promise<string> {
+  const { main, remove } = buildReleasedVersion('3255629b')
+  const size = 6 * MB
+  return withProject(
+    { line: PROFILES.dsl, path: 'relay', commands: { [role]: main } },
+    async ({ submit, marks }) => {
+      const job = await submit({ down: size, up: size })
+      await job.finished()
+      const figures = formatRatios(job.bytes(), size)
+      assert(Math.max(job.bytes().up, job.bytes().down) <= MAX_BYTES_RATIO * size, figures)
+      assert.deepEqual(await marks(), [])
+      return figures
+    },
+  ).finally(remove)
+}
+
 const CASES: readonly Case[] = [
+  { name: 'real-jobs', run: checkRealJobs },
+  ...(['volunteer', 'researcher'] as const).map((role) => ({
+    name: `released/${role}`,
+    run: () => checkReleased(role),
+  })),
   ...(Object.keys(PROFILES) as Profile[]).flatMap((profile) =>
     onEachPath(
       'outage',
