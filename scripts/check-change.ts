@@ -18,3 +18,7 @@ process.exitCode =
   (await runTurbo(['lint', 'typecheck', 'test:meta', '--filter=//', '--concurrency=2'])) ||
   (await runTurbo(['test', `--filter=${changed}`], { ASKEE_TEST_TIER: 'quick' })) ||
   (await runTurbo(['test', ...dependents], { ASKEE_TEST_TIER: 'instant' }))
+if (process.exitCode === 0)
+  console.log(
+    `Only the quick tests of TypeScript packages changed since ${changed} have run. npm test covers the rest.`,
+  )

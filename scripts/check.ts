@@ -101,6 +101,7 @@ if (progress !== undefined) {
   if (failed === '') rmSync(progress, { force: true })
 }
 if (isCi && process.getuid?.() === 0) await run([STOCK])
+else if (isCi) process.stdout.write(`── ${STOCK[0]}: not run, because it needs root\n`)
 
 const results = reports.flatMap(resultsIn)
 const count = (...kinds: readonly string[]) => results.filter(({ status }) => kinds.includes(status)).length

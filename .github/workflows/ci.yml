@@ -40,8 +40,9 @@ jobs:
       - run: npm run simulate
       - run: npm test
         env:
-          # The quick suite, as on a contributor's machine. The heavy one needs root on Debian.
+          # The quick and slow tests. The heavy ones need root on Debian.
           CI: 'false'
+          ASKEE_TEST_TIER: ci
 
   first-command:
     strategy:

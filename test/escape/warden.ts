@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 
 const TARGET = fileURLToPath(new URL('../../native-sandbox/target/', import.meta.url))
 
-/** The programs built by `node scripts/build-native.ts --escape`. */
+/** The programs built by `npx node scripts/build-native.ts --escape`. */
 export const NATIVE_BINARY_PATHS = {
   warden: `${TARGET}release/askee-warden`,
   runner: `${TARGET}release/askee-runner`,
@@ -17,7 +17,7 @@ export const NATIVE_BINARY_PATHS = {
 export function nativeTestSkipReason(): string | null {
   if (process.platform !== 'linux' || process.arch !== 'x64') return 'written for Linux on x86-64'
   const missing = Object.values(NATIVE_BINARY_PATHS).filter((path) => !existsSync(path))
-  return missing.length === 0 ? null : 'not built: node scripts/build-native.ts --escape'
+  return missing.length === 0 ? null : 'not built: npx node scripts/build-native.ts --escape'
 }
 
 /**

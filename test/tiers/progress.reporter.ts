@@ -8,8 +8,10 @@ export default class ProgressReporter implements Reporter {
   readonly #file: string = process.env.ASKEE_TEST_PROGRESS ?? ''
   readonly #passedEarlier: readonly string[] = listPassedFiles()
   #isCancelled = false
+  #vitest: Vitest | undefined
 
   onInit(vitest: Vitest): void {
+    this.#vitest = vitest
     // A cancelled run skips the remaining tests of a file, which then looks as if it had passed.
     vitest.onCancel(() => {
       this.#isCancelled = true
@@ -17,7 +19,10 @@ export default class ProgressReporter implements Reporter {
   }
 
   onTestModuleEnd(module: TestModule): void {
-    if (module.state() === 'passed' && !this.#isCancelled)
+    const errors = this.#vitest?.state.getUnhandledErrors() ?? []
+    // The run may be killed before it ends.
+    if (errors.length > 0) this.onTestRunEnd([], errors)
+    else if (module.state() === 'passed' && !this.#isCancelled)
       appendFileSync(this.#file, `${toProjectPath(module.moduleId)}\n`)
   }
 

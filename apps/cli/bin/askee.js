@@ -45,7 +45,7 @@ if (major > 24 || (major === 24 && minor >= 15)) {
   await run('apps/cli/src/main.ts')
 } else {
   const { runOnInstalledNode } = await import('./installed-node.js')
-  runOnInstalledNode(process.argv.slice(1))
+  runOnInstalledNode(['--disable-sigusr1', ...process.argv.slice(1)])
 }
 
 function terminate() {

@@ -10,8 +10,6 @@ import { getElectronBuild } from './electron.ts'
 
 type Exit = [code: number | null, signal: NodeJS.Signals | null]
 
-/** A failure after this time is a crash of the running app, which its watchdog handles. */
-const START_UP_MS = 60_000
 const STOP_SIGNALS: readonly unknown[] = ['SIGINT', 'SIGTERM', 'SIGHUP']
 const REMEDY =
   process.platform === 'linux'
@@ -30,10 +28,8 @@ async function runInElectron(): Promise<number | undefined> {
   process.stderr.write(`Askee opens in ${electron.program}\n`)
   // Chromium refuses to run as root with its sandbox.
   const flags = process.getuid?.() === 0 ? ['--no-sandbox'] : []
-  const started = performance.now()
   const [code, signal] = await run(electron.program, ...flags, build)
-  if (code === 0 || STOP_SIGNALS.includes(signal) || performance.now() - started > START_UP_MS)
-    return code ?? 1
+  if (code === 0 || STOP_SIGNALS.includes(signal)) return code ?? 1
   throw new Error(`it ended with ${signal ?? `code ${code}`}`)
 }
 
