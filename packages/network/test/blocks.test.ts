@@ -78,6 +78,16 @@ describe('fetching blocks', () => {
     expect(await store.has(digest)).toBe(true)
   })
 
+  it('NET-8 keeps measuring the line with data that compresses to almost nothing', async () => {
+    const sent: number[] = []
+    const paceServing = async (_peer: unknown, _digest: unknown, bytes: number) => void sent.push(bytes)
+    const [provider, client] = [await started(undefined, { paceServing }), await started()]
+    await client.dial(provider.addresses()[0] as string)
+    const zeros = await provider.putBlock(new Uint8Array(8 * BLOCK_CHUNK_BYTES))
+    await client.getBlock(zeros, { providers: [provider.self], compressed: true })
+    expect(sent.filter((bytes) => bytes >= 2048)).toHaveLength(Math.floor(sent.length / 8))
+  })
+
   it('NET-5 refuses a compressed chunk that is invalid or decompresses to more than the chunk size', async () => {
     expect(await decompressChunk(await compressChunk(new Uint8Array(BLOCK_CHUNK_BYTES + 1)))).toBeUndefined()
     expect(await decompressChunk(block.subarray(0, 100))).toBeUndefined()

@@ -38,8 +38,6 @@ const BASE_PERIOD: Milliseconds = MINUTE
  * line. The periods follow the wall clock, so that transfers that share a line do this together.
  */
 const DRAIN = { period: MINUTE / 2, time: 125 }
-/** Pieces that shrink more than this do not grow the window, because the next ones may not shrink at all. */
-const MAX_COMPRESSION_RATIO = 8
 
 export interface DelaySample {
   readonly requestedAt: Milliseconds
@@ -49,7 +47,6 @@ export interface DelaySample {
   /** How much of the delay this process caused by being busy. */
   readonly localDelay: Milliseconds
   readonly bytes: number
-  readonly wireBytes: number
   /** Whether the window was in use when the piece was requested. Otherwise it must not grow. */
   readonly wasFull: boolean
 }
@@ -92,17 +89,16 @@ export class DelayWindow {
     return Math.min(BLOCK_CHUNK_BYTES, Math.max(this.#profile.minPiece, bytes))
   }
 
-  record({ requestedAt, receivedAt: now, sentAt, localDelay, bytes, wireBytes, wasFull }: DelaySample): void {
+  record({ requestedAt, receivedAt: now, sentAt, localDelay, bytes, wasFull }: DelaySample): void {
     const { target } = this.#profile
     const roundTrip = now - requestedAt
     const total = this.#baseRoundTrip.excessOf(roundTrip, now)
     // The round trip bounds the one-way delay, which makes a drift or a jump of the provider's clock harmless.
     const queued = Math.min(total, this.#baseOneWay.excessOf(now - sentAt, now))
     const delay = Math.max(queued, total / OTHER_DELAY_DIVISOR)
-    const mayGrow = wasFull && wireBytes * MAX_COMPRESSION_RATIO >= bytes
     this.#roundTrip ??= roundTrip
-    if (mayGrow && this.#freePeriods >= FREE_PERIODS_TO_DOUBLE && delay < target)
-      this.#resize(this.#bytes + wireBytes)
+    if (wasFull && this.#freePeriods >= FREE_PERIODS_TO_DOUBLE && delay < target)
+      this.#resize(this.#bytes + bytes)
 
     const period = this.#period
     if (requestedAt < period.start) return
@@ -111,7 +107,7 @@ export class DelayWindow {
     period.localDelay = Math.min(period.localDelay, localDelay)
     period.roundTrip = Math.min(period.roundTrip, roundTrip)
     period.isFree &&= delay - localDelay < target
-    period.mayGrow ||= mayGrow
+    period.mayGrow ||= wasFull
     if (now < period.end) return
     const queueing = Math.max(0, period.delay - period.localDelay)
     const factor = 1 + (GAIN * (target - queueing)) / Math.max(target, period.roundTrip)

@@ -79,8 +79,8 @@ export class ProviderLink {
       const busy = busyTime() - busyBefore
       const idle = receivedAt - requestedAt - busy
       const localDelay = Math.min(MAX_LOCAL_DELAY, Math.max(0, busy - idle))
-      const sizes = { bytes: Math.min(piece.length, response.total), wireBytes: response.data.byteLength }
-      this.#window.record({ requestedAt, receivedAt, sentAt: response.sentAt, localDelay, wasFull, ...sizes })
+      const bytes = Math.min(piece.length, response.total)
+      this.#window.record({ requestedAt, receivedAt, sentAt: response.sentAt, localDelay, wasFull, bytes })
       return response
     } finally {
       this.#usedAt = clock.monotonic()

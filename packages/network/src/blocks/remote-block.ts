@@ -28,6 +28,11 @@ type Piece = Pick<PieceResponse, 'total' | 'data' | 'isThrottled'>
 const MAX_COMPRESSED_PIECE_BYTES = 256 * KIB
 /** After a piece that did not shrink, this much of the block is requested uncompressed. */
 const COMPRESSION_BACKOFF_BYTES = MIB / 4
+/**
+ * While pieces shrink by more than this factor, one in as many is requested uncompressed. Otherwise the window would grow without
+ * measuring the line, and flood it when the data stops shrinking.
+ */
+const MAX_COMPRESSION_RATIO = 8
 /** The errors after which a download continues, and what they mean for it. */
 const LIMITS: Readonly<Record<string, BlockProgress['limit']>> = {
   'mesh/rate-limited': 'queued',
@@ -47,6 +52,8 @@ export class RemoteBlock {
   #first: Piece | undefined
   #requestedUntil = 0
   #compressFrom = 0
+  #isShrinkingGreatly = false
+  #requests = 0
 
   constructor(components: RemoteBlockComponents, digest: Digest, options: Options) {
     this.#components = components
@@ -145,7 +152,9 @@ export class RemoteBlock {
     const { pace, compressed, maxBytes } = this.#options
     const isWorthwhile =
       !link.isLegacy && link.pieceBytes <= MAX_COMPRESSED_PIECE_BYTES && offset >= this.#compressFrom
-    const mayCompress = compressed ?? isWorthwhile
+    const isProbe =
+      ++this.#requests % MAX_COMPRESSION_RATIO === 0 && this.#isShrinkingGreatly && !link.isLegacy
+    const mayCompress = !isProbe && (compressed ?? isWorthwhile)
     const { clock } = this.#components
     const readyAt = clock.monotonic()
     const onReceived = await pace?.(length, signal)
@@ -161,6 +170,7 @@ export class RemoteBlock {
     if (response === undefined || (response.isCompressed && !mayCompress)) throw invalidPiece()
     const { total, isCompressed, isThrottled } = response
     if (total > maxBytes) throw blockTooLarge(digest, maxBytes, total)
+    if (mayCompress) this.#isShrinkingGreatly = response.data.byteLength * MAX_COMPRESSION_RATIO < length
     if (mayCompress && !isCompressed) this.#compressFrom = offset + COMPRESSION_BACKOFF_BYTES
     const data = isCompressed ? await decompressChunk(response.data, Math.max(1, length)) : response.data
     if (data?.byteLength !== Math.min(length, total - offset) || total !== (this.#first?.total ?? total))
