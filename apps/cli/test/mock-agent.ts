@@ -113,6 +113,8 @@ export class MockAgent {
     const [, , route, id, action] = (request.url ?? '').split(/[/?]/)
     if (route === 'status') return this.#status()
     if (route === 'runs') return this.#run(id, body)
+    if (route === 'blocks' && request.method === 'GET')
+      return { bytes: this.#blocks.get(id ?? '')?.byteLength ?? null }
     if (route === 'blocks' || route === 'inputs') {
       this.#blocks.set(digestOf(body), body)
       return { digest: digestOf(body) }
