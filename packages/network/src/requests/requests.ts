@@ -17,6 +17,7 @@ import { type DialProgressOptions, startDialDeadline } from '../dial-deadline.ts
 import { explainDialFailure } from '../dial-failures.ts'
 import { refusalToError, toDialError } from '../errors.ts'
 import type { MeshParts } from '../parts.ts'
+import { joinLengthPrefixes } from '../patches/webrtc-messages.ts'
 import { batchWindowUpdates, limitWindow } from '../patches/window-updates.ts'
 import { isDirect } from '../reach/addresses.ts'
 import type { RelayFailover } from '../reach/relay-failover.ts'
@@ -73,6 +74,7 @@ export class RequestService {
       const abortAll = serveRequestStream(from, stream, this.#components, this.#quota)
       this.#inbound.add(abortAll)
       batchWindowUpdates(stream)
+      joinLengthPrefixes(stream)
       // A paused stream is aborted if the peer's window is larger than its buffer.
       limitWindow(stream, stream.maxReadBufferLength)
       failover.follow(connection, stream)
@@ -212,6 +214,7 @@ export class RequestService {
       stream.addEventListener('remoteCloseWrite', forget)
       stream.addEventListener('close', forget)
       batchWindowUpdates(stream)
+      joinLengthPrefixes(stream)
       this.#components.failover.follow(connection, stream)
       const channel = new RequestChannel(to, stream, this.#components.offences, this.#components.timers)
       if (!isDirect(connection)) this.#relayed.set(channel, connection)
