@@ -26,6 +26,8 @@ type Piece = Pick<PieceResponse, 'total' | 'data' | 'isThrottled'>
 
 /** Larger pieces mean a line of over 100 Mbit/s, on which compression takes more time than it saves. */
 const MAX_COMPRESSED_PIECE_BYTES = 256 * KIB
+/** Smaller pieces of data that shrinks to half would not fill a packet. */
+const MIN_COMPRESSED_PIECE_BYTES = 8 * KIB
 /** After a piece that did not shrink, this much of the block is requested uncompressed. */
 const COMPRESSION_BACKOFF_BYTES = MIB / 4
 /**
@@ -52,7 +54,8 @@ export class RemoteBlock {
   #first: Piece | undefined
   #requestedUntil = 0
   #compressFrom = 0
-  #isShrinkingGreatly = false
+  /** The factor by which the last compressible piece shrank. */
+  #ratio = 1
   #requests = 0
 
   constructor(components: RemoteBlockComponents, digest: Digest, options: Options) {
@@ -128,10 +131,11 @@ export class RemoteBlock {
     if (this.#pending.length === 0) this.#requestedUntil = offset
     const total = this.#first?.total ?? this.#options.maxBytes
     const until = isRetry || this.#first === undefined ? 0 : Math.min(total, offset + link.windowBytes)
+    const size = Math.max(link.pieceBytes, this.#ratio >= 2 ? MIN_COMPRESSED_PIECE_BYTES : 0)
     while (this.#pending.length === 0 || this.#requestedUntil < until) {
       const at = this.#requestedUntil
       // Aligned pieces let the provider decrypt each part of its file once.
-      const length = Math.min(total - at, link.pieceBytes - (link.isLegacy ? 0 : at % link.pieceBytes))
+      const length = Math.min(total - at, size - (link.isLegacy ? 0 : at % size))
       const abort = new AbortController()
       const piece = this.#request(link, at, length, abort.signal, isRetry)
       // The error is handled when it is the piece's turn.
@@ -153,7 +157,7 @@ export class RemoteBlock {
     const isWorthwhile =
       !link.isLegacy && link.pieceBytes <= MAX_COMPRESSED_PIECE_BYTES && offset >= this.#compressFrom
     const isProbe =
-      ++this.#requests % MAX_COMPRESSION_RATIO === 0 && this.#isShrinkingGreatly && !link.isLegacy
+      ++this.#requests % MAX_COMPRESSION_RATIO === 0 && this.#ratio > MAX_COMPRESSION_RATIO && !link.isLegacy
     const mayCompress = !isProbe && (compressed ?? isWorthwhile)
     const { clock } = this.#components
     const readyAt = clock.monotonic()
@@ -170,7 +174,7 @@ export class RemoteBlock {
     if (response === undefined || (response.isCompressed && !mayCompress)) throw invalidPiece()
     const { total, isCompressed, isThrottled } = response
     if (total > maxBytes) throw blockTooLarge(digest, maxBytes, total)
-    if (mayCompress) this.#isShrinkingGreatly = response.data.byteLength * MAX_COMPRESSION_RATIO < length
+    if (mayCompress) this.#ratio = length / Math.max(1, response.data.byteLength)
     if (mayCompress && !isCompressed) this.#compressFrom = offset + COMPRESSION_BACKOFF_BYTES
     const data = isCompressed ? await decompressChunk(response.data, Math.max(1, length)) : response.data
     if (data?.byteLength !== Math.min(length, total - offset) || total !== (this.#first?.total ?? total))
