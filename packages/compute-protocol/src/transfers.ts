@@ -38,6 +38,11 @@ export interface TransferUpdate {
   readonly limit: TransferLimit
 }
 
+type PauseCheck = (
+  subject: TransferSubject,
+  state: { readonly totalBytes: number; readonly idleTime: Milliseconds },
+) => boolean
+
 interface Entry {
   readonly subject: TransferSubject
   readonly startedAt: Milliseconds
@@ -83,13 +88,18 @@ export class TransferTracker {
     this.#entries.delete(keyOf(subject, id))
   }
 
-  /** The unfinished transfers, oldest first. */
-  list(): TransferStatus[] {
+  /**
+   * The unfinished transfers, oldest first.
+   * @param isPaused whether a pause has stopped a transfer, which then gets no update that says so
+   */
+  list(isPaused: PauseCheck = () => false): TransferStatus[] {
     const now = this.#clock.monotonic()
     this.#prune(now)
     return [...this.#entries.values()]
       .sort((a, b) => a.startedAt - b.startedAt)
       .map(({ subject, startedAt, updatedAt, bytes, totalBytes, limit, recentBytes }) => {
+        if (isPaused(subject, { totalBytes, idleTime: now - updatedAt }))
+          return { ...subject, bytes, totalBytes, bytesPerSecond: 0, limit: 'paused' }
         const span = RATE_PERIOD * (1 - decay(Math.max(1000, now - startedAt)))
         const bytesPerSecond = Math.round((1000 * recentBytes * decay(now - updatedAt)) / span)
         const isStalled = now - updatedAt > STALLED_AFTER && limit !== 'paused'

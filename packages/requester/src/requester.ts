@@ -364,7 +364,10 @@ class JournalingRequester implements Requester {
   }
 
   transfers(): TransferStatus[] {
-    const all = this.#services?.ctx.transfers.list() ?? []
+    const all =
+      this.#services?.ctx.transfers.list(
+        ({ campaign, peer }) => this.#campaigns.current(campaign)?.state.nodes[peer]?.paused === true,
+      ) ?? []
     return all.filter(({ campaign }) => this.#campaigns.current(campaign)?.state.phase === 'running')
   }
 

@@ -24,6 +24,8 @@ import type { CoordinatorLoop } from './loop.ts'
 const EXTENSION_PERIOD: Milliseconds = SECOND
 /** A longer gap between two pieces is no part of a download. */
 const MAX_GAP: Milliseconds = MINUTE
+/** A paused volunteer may still finish its tasks, so its transfer counts as paused only after this time without a piece. */
+const PAUSED_AFTER: Milliseconds = 2 * SECOND
 /** Interval at which the coordinator is notified of a transfer. */
 const NOTICE_PERIOD: Milliseconds = 30 * SECOND
 /** A node can feign a transfer, so an older lease gains nothing by one. The largest shared data takes 38 hours at 1 Mbit/s. */
@@ -47,8 +49,8 @@ export class TransferMonitor {
     this.#tracker = new TransferTracker(clock)
   }
 
-  list(): TransferStatus[] {
-    return this.#tracker.list()
+  list(isPaused: (subject: TransferSubject) => boolean): TransferStatus[] {
+    return this.#tracker.list((subject, { idleTime }) => idleTime > PAUSED_AFTER && isPaused(subject))
   }
 
   update(campaign: Campaign, subject: Subject, id: string, update: TransferUpdate): void {

@@ -51,7 +51,7 @@ import { SharedImageCache } from './shared-images.ts'
 import { buildWorkerStatus, estimateRunningTaskProgress } from './status.ts'
 import { THAW_PERIOD } from './timing.ts'
 import { TraceService } from './trace-service.ts'
-import { UploadPolicy } from './uploads.ts'
+import { isUploadHeld, UploadPolicy } from './uploads.ts'
 
 export function createWorker(components: WorkerComponents, init: WorkerInit = {}): Worker {
   return new VolunteerWorker(components, resolveWorkerInit(init))
@@ -290,7 +290,13 @@ class VolunteerWorker implements Worker {
   }
 
   transfers(): TransferStatus[] {
-    return this.#context.transfers.list()
+    const { transfers, leases } = this.#context
+    const { allowedWork } = leases.state
+    return transfers.list(({ direction }, { totalBytes }) =>
+      direction === 'upload'
+        ? isUploadHeld(allowedWork, totalBytes)
+        : allowedWork === 'frozen' || allowedWork === 'nothing',
+    )
   }
 
   limitTransfers(bytes: number): void {

@@ -136,7 +136,7 @@ function trafficLines(traffic: NodeStatusView['traffic']): string[] {
     bytes < 1e9 ? `${decimal(bytes / 1e6)} MB` : `${decimal(bytes / 1e9)} GB`
   const cap = capBytes === null ? 'no cap' : `cap ${size(capBytes)}`
   return [
-    `traffic   ${size(monthBytes)} this month (${cap}), ${size(previousMonthBytes)} last month, ${size(totalBytes)} in all`,
+    `traffic   ${size(monthBytes)} this month (${cap}), ${size(previousMonthBytes)} last month, ${size(totalBytes)} in all, as a volunteer`,
   ]
 }
 
