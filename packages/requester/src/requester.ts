@@ -364,11 +364,7 @@ class JournalingRequester implements Requester {
   }
 
   transfers(): TransferStatus[] {
-    const all =
-      this.#services?.ctx.transfers.list(
-        ({ campaign, peer }) => this.#campaigns.current(campaign)?.state.nodes[peer]?.paused === true,
-      ) ?? []
-    return all.filter(({ campaign }) => this.#campaigns.current(campaign)?.state.phase === 'running')
+    return this.#services?.ctx.transfers.list((id) => this.#campaigns.current(id)) ?? []
   }
 
   #started(): Services {

@@ -8,6 +8,7 @@ import {
 } from '@askee/compute-protocol/transfers'
 import {
   type BlockProgress,
+  type CampaignId,
   type Clock,
   type Digest,
   getOrInsert,
@@ -49,8 +50,13 @@ export class TransferMonitor {
     this.#tracker = new TransferTracker(clock)
   }
 
-  list(isPaused: (subject: TransferSubject) => boolean): TransferStatus[] {
-    return this.#tracker.list((subject, { idleTime }) => idleTime > PAUSED_AFTER && isPaused(subject))
+  /** The unfinished transfers of running campaigns. */
+  list(find: (id: CampaignId) => Campaign | undefined): TransferStatus[] {
+    const isPaused = ({ campaign, peer }: TransferSubject): boolean =>
+      find(campaign)?.state.nodes[peer]?.paused === true
+    return this.#tracker
+      .list((subject, { idleTime }) => idleTime > PAUSED_AFTER && isPaused(subject))
+      .filter(({ campaign }) => find(campaign)?.state.phase === 'running')
   }
 
   update(campaign: Campaign, subject: Subject, id: string, update: TransferUpdate): void {

@@ -290,9 +290,8 @@ class VolunteerWorker implements Worker {
   }
 
   transfers(): TransferStatus[] {
-    const { transfers, leases } = this.#context
-    const { allowedWork } = leases.state
-    return transfers.list(({ direction }, { totalBytes }) =>
+    const allowedWork = this.#allowedWork
+    return this.#context.transfers.list(({ direction }, { totalBytes }) =>
       direction === 'upload'
         ? isUploadHeld(allowedWork, totalBytes)
         : allowedWork === 'frozen' || allowedWork === 'nothing',
