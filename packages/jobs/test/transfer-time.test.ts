@@ -19,7 +19,7 @@ async function noteFor(bandwidthMbpsMax: number, uploadBytesPerSecond: number, j
   return (await noteTransferTime(client, { uploadBytesPerSecond }, { ...JOB, ...job }))?.message
 }
 
-it('NET-8 a job is told how long its data takes, and what limits it', async () => {
+it('NET-8 reports the transfer time of a job, and what limits it', async () => {
   expect(await noteFor(10, 0)).toMatch(
     /200 MB takes about 1m20s, .*invitation.* 10 Mbit.*unless a task takes more than 40s/,
   )
