@@ -17,12 +17,12 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { UP, DOWN, RTT, QUEUE, LOSS, STALL, EVERY, CUT, SETTINGS };
-static const char *names[] = { "up", "down", "rtt", "queue", "loss", "stall", "every", "cut" };
-static double set[SETTINGS] = { 1000, 1000, 0, 100, 0, 0, 30, 0 };
+enum { UP, DOWN, RTT, QUEUE, LOSS, STALL, EVERY, CUT, PERIODIC, SETTINGS };
+static const char *names[] = { "up", "down", "rtt", "queue", "loss", "stall", "every", "cut", "periodic" };
+static double set[SETTINGS] = { 1000, 1000, 0, 100, 0, 0, 30, 0, 0 };
 
 typedef struct Frame { struct Frame *next; double due; int size; unsigned char bytes[]; } Frame;
-typedef struct { int from, to; Frame *first, *last; double busyUntil; long bytes, udpBytes; } Direction;
+typedef struct { int from, to; Frame *first, *last; double busyUntil; long frames, bytes, udpBytes; } Direction;
 static Direction directions[2];
 static double start;
 
@@ -51,6 +51,10 @@ static int protocolOf(const unsigned char *b) { return b[12] == 0x86 ? b[20] : b
 /* ARP, neighbor discovery and multicast belong to the bridge and would not cross a real line. They pass at once, uncounted. */
 static int isLinkLocal(const unsigned char *b) { return b[0] & 1 || b[13] == 6 || (protocolOf(b) == 58 && b[54] >= 130); }
 
+static int isLost(Direction *d) {
+  return (set[PERIODIC] ? fmod(++d->frames * set[LOSS], 100) : drand48() * 100) < set[LOSS];
+}
+
 static void receive(Direction *d, double mbps) {
   unsigned char b[2048];
   for (int count = 0; count < 256; count++) {
@@ -59,7 +63,7 @@ static void receive(Direction *d, double mbps) {
     if (size < 0) return;
     if (isLinkLocal(b)) { (void)!write(d->to, b, size); continue; }
     double t = toLineTime(now()), sent = fmax(t, d->busyUntil) + size * 8 / (mbps * 1e6);
-    if (set[CUT] || sent - t > set[QUEUE] / 1e3 || drand48() * 100 < set[LOSS]) continue;
+    if (set[CUT] || sent - t > set[QUEUE] / 1e3 || isLost(d)) continue;
     Frame *f = malloc(sizeof *f + size);
     *f = (Frame){ NULL, toRealTime(sent) + set[RTT] / 2e3, size };
     memcpy(f->bytes, b, size);

@@ -16,6 +16,8 @@ export interface LineSettings {
   readonly queue: number
   /** Percentage of the packets that are lost in each direction. */
   readonly loss?: number
+  /** Spaces the lost packets evenly instead of randomly. */
+  readonly periodic?: 1
   /** Packets wait for `stall` seconds in each period of `every` seconds. */
   readonly stall?: number
   readonly every?: number

@@ -1,6 +1,7 @@
 /**
  * `npx node test/internet/lines/proof.ts [--parallel N] [FILTER…]`: moves 20 MB each way over every line and path, across outages
- * and restarts, and revokes a consent during an upload. A filter is a part of a case's name, such as `outage/dsl` or `webrtc`.
+ * and restarts, measures the household's download, and revokes a consent during an upload.
+ * A filter is a part of a case's name, such as `outage/dsl` or `webrtc`.
  */
 import assert from 'node:assert/strict'
 import { parseArgs } from 'node:util'
@@ -12,6 +13,7 @@ import { checkInterruptedJob, formatRatios } from './interrupted-job.ts'
 import { Line, PROFILES } from './line.ts'
 import { MAX_BYTES_RATIO, MB, PATHS, type Path, type Project, type Role, withProject } from './project.ts'
 import { checkRealJobs } from './real-jobs.ts'
+import { checkYielding } from './yielding.ts'
 
 const SIZE = 20 * MB
 /** Long enough for connections to be closed as dead. */
@@ -96,6 +98,12 @@ const CASES: readonly Case[] = [
         interruptedBy(({ restart }) => restart(role, how)),
       ),
     ),
+  ),
+  ...PATHS.flatMap((path) =>
+    Object.entries(PROFILES).map(([profile, line]) => ({
+      name: `household/${profile}/${path}`,
+      run: () => checkYielding(line, path),
+    })),
   ),
   ...onEachPath('revocation', 'dsl', checkRevocation),
 ]
