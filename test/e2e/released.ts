@@ -1,8 +1,9 @@
 import { execFileSync, spawnSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { runNpm } from '../../scripts/npm.ts'
 
 /** Commit of the first release. Every later version must open its data and interoperate with it. */
 const RELEASED = 'a6873c7'
@@ -13,6 +14,7 @@ export const RECENT_RELEASES = {
   'the third release': '5ffb351b',
   '0.2.0': '4a1aef72',
   '0.3.0': '5bd05d41',
+  '0.4.0': '3255629b',
 } as const
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))
 
@@ -30,8 +32,36 @@ export function releasedVersionSkipReason(): string | undefined {
   return status === 0 ? undefined : `this checkout has no history back to ${RELEASED} (git fetch --unshallow)`
 }
 
+function extract(commit: string, folder: string): void {
+  const parts = ['apps', 'packages', 'scripts', 'package.json', 'package-lock.json']
+  const archive = execFileSync('git', ['-C', ROOT, 'archive', commit, ...parts], {
+    maxBuffer: 256 * 1024 * 1024,
+  })
+  execFileSync('tar', ['-x', '-C', folder], { input: archive })
+}
+
+/** Installs the locked dependencies of 0.4.0 once, so that released agents run their own libp2p. Returns their folder. */
+function installReleasedDependencies(): string {
+  const cache = join(ROOT, 'node_modules/.cache/askee')
+  const installed = join(cache, 'released-0.4.0')
+  if (!existsSync(installed)) {
+    mkdirSync(cache, { recursive: true })
+    const folder = mkdtempSync(`${installed}-`)
+    try {
+      extract(RECENT_RELEASES['0.4.0'], folder)
+      runNpm(folder, 'ci', '--ignore-scripts', '--prefer-offline', '--no-audit')
+      renameSync(folder, installed)
+    } catch (error) {
+      rmSync(folder, { recursive: true, force: true })
+      // A concurrent test may have finished first.
+      if (!existsSync(installed)) throw error
+    }
+  }
+  return join(installed, 'node_modules')
+}
+
 /**
- * Extracts a released commit and builds it with this checkout's dependencies. Agents start three times faster from a build than
+ * Extracts a released commit and builds it with the dependencies of 0.4.0. Agents start three times faster from a build than
  * from the sources.
  * @param buildScripts further scripts of that commit to run
  */
@@ -40,16 +70,13 @@ export function buildReleasedVersion(
   buildScripts: readonly string[] = [],
 ): ReleasedVersion {
   const folder = mkdtempSync(join(tmpdir(), 'askee-released-'))
-  const parts = ['apps', 'packages', 'scripts', 'package.json']
-  const archive = execFileSync('git', ['-C', ROOT, 'archive', commit, ...parts], {
-    maxBuffer: 256 * 1024 * 1024,
-  })
-  execFileSync('tar', ['-x', '-C', folder], { input: archive })
+  extract(commit, folder)
+  const dependencies = installReleasedDependencies()
   const modules = join(folder, 'node_modules')
   mkdirSync(join(modules, '@askee'), { recursive: true })
-  for (const name of readdirSync(join(ROOT, 'node_modules'))) {
+  for (const name of readdirSync(dependencies)) {
     if ((!name.startsWith('.') || name === '.package-lock.json') && name !== '@askee') {
-      symlinkSync(join(ROOT, 'node_modules', name), join(modules, name))
+      symlinkSync(join(dependencies, name), join(modules, name))
     }
   }
   for (const place of ['packages', 'apps']) {
