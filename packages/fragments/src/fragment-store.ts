@@ -3,11 +3,7 @@ import { type Fragment, fragmentDhtKey } from './document.ts'
 import { FRAGMENT_KINDS } from './kinds.ts'
 
 export type FragmentErrorCode =
-  | 'fragments/declined'
-  | 'fragments/foreign'
-  | 'fragments/stale'
-  | 'fragments/too-many'
-  | 'fragments/full'
+  'fragments/declined' | 'fragments/foreign' | 'fragments/stale' | 'fragments/too-many' | 'fragments/full'
 
 /** Total memory for other nodes' fragments. */
 export const MAX_STORED_FRAGMENT_BYTES = 4 * 1024 * 1024

@@ -1,7 +1,6 @@
 import { type Clock, type NodeId, sha256, type TopicName, type TopicRules } from '@askee/core'
 import { type GossipsubOpts, gossipsub, StrictSign } from '@libp2p/gossipsub'
 import { MAX_GOSSIP_RPC_BYTES } from './defaults.ts'
-import { limitGossipControl } from './patches/gossip-control.ts'
 import { PRUNE_BACKOFF_MS, patchGossipForCrowds } from './patches/gossip-crowds.ts'
 import { encodeSequenceNumber, patchGossipForInterop } from './patches/gossip-interop.ts'
 import { peerScoreOptions } from './scoring.ts'
@@ -47,7 +46,6 @@ export function createGossipService(
     const pubsub = create(components)
     onArrival = patchGossipForInterop(pubsub)
     patchGossipForCrowds(pubsub, clock)
-    limitGossipControl(pubsub)
     return pubsub
   }
 }

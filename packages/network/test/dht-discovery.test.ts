@@ -111,13 +111,15 @@ describe('peers advertised in DHT responses', () => {
     const { node, datastore, addressesOf } = await startRawNode()
     const honest = randomNodeId()
     const peer = peerIdFromString(honest)
-    for (let i = 0; i < 150; i++) {
-      const multiaddrs = Array.from({ length: 8 }, (_, at) => address(8 * i + at))
+    // libp2p limits the number of addresses to 100, but not their length.
+    const padding = `/tls/sni/${'a'.repeat(250)}`
+    for (let i = 0; i < 20; i++) {
+      const multiaddrs = Array.from({ length: 8 }, (_, at) => address(8 * i + at).encapsulate(padding))
       await node.peerStore.merge(peer, { multiaddrs }).catch(() => undefined)
     }
     const sizes = [...datastore._all()].map(({ value }) => value.byteLength)
     expect(Math.max(...sizes)).toBeLessThanOrEqual(MAX_PEER_ENTRY_BYTES)
-    expect(await addressesOf(honest)).toBeGreaterThan(100)
+    expect(await addressesOf(honest)).toBe(56)
     // The peer's own addresses replace all of them.
     await node.peerStore.patch(peer, { multiaddrs: [address(1)] })
     expect(await addressesOf(honest)).toBe(1)

@@ -4,35 +4,34 @@ import { describe, expect, it } from 'vitest'
 
 const PACKAGE = join(import.meta.dirname, '..')
 const DHT = '@libp2p/kad-dht@16.4.5'
-const GOSSIP = '@libp2p/gossipsub@17.1.1'
+const GOSSIP = '@libp2p/gossipsub@17.2.9'
 const RELAY = '@libp2p/circuit-relay-v2@4.2.13'
 
 /** For each patch: the versions whose source it was written against, and the private members that it uses. */
 const PATCHES: Record<string, Record<string, string>> = {
-  'address-timeout.ts': { 'libp2p@3.3.11': 'transportManager addressDialTimeout' },
+  'address-timeout.ts': { 'libp2p@3.6.2': 'transportManager addressDialTimeout' },
   'components.ts': {
     [DHT]: 'ping',
-    [RELAY]: 'randomWalk confirmObservedAddr removeObservedAddr getConnections',
+    [RELAY]: 'randomWalk getConnections',
     '@libp2p/autonat@3.0.28': 'randomWalk openConnection',
     '@libp2p/webrtc@6.0.33': 'createInboundAbortSignal upgradeInbound peerConnection',
   },
   'connection-manager.ts': {
-    'libp2p@3.3.11':
+    'libp2p@3.6.2':
       'connectionPruner reconnectQueue afterStart acceptIncomingConnection afterUpgradeInbound getConnectionsMap',
   },
-  'connection-traffic.ts': { 'libp2p@3.3.11': 'maConn', '@libp2p/webrtc@6.0.33': 'channel' },
+  'connection-traffic.ts': { 'libp2p@3.6.2': 'maConn', '@libp2p/webrtc@6.0.33': 'channel' },
   'dht-connections.ts': { [DHT]: 'routingTable routingTableRefresh refreshTable network sendRequest' },
   'dht-discovery.ts': { [DHT]: '_writeReadMessage safeDispatchEvent closestPeers' },
   'dht-rate-limits.ts': { [DHT]: 'rpc handlers' },
-  'gossip-control.ts': { [GOSSIP]: 'handleControlMessage' },
   'gossip-crowds.ts': { [GOSSIP]: 'topics backoff heartbeat selectPeersToForward createOutboundStream' },
   'gossip-interop.ts': { [GOSSIP]: 'gossipTracer seenCache sendRpc' },
   'gossip-streams.ts': { [GOSSIP]: 'protocols streamsOutbound onPeerConnected' },
-  'mdns.ts': { '@libp2p/mdns@12.0.32': '_onMdnsQuery' },
+  'mdns.ts': { '@libp2p/mdns@12.0.34': '_onMdnsQuery' },
   'noise.ts': { '@chainsafe/libp2p-noise@17.0.0': 'crypto decoder lengthDecoder' },
   'relay-server.ts': { [RELAY]: 'reservationStore handleConnect stopHop' },
   'relay-transport.ts': { [RELAY]: 'onStop' },
-  'tcp.ts': { '@libp2p/tcp@11.0.28': '_connect' },
+  'tcp.ts': { '@libp2p/tcp@11.0.30': '_connect' },
   'webrtc-messages.ts': { '@libp2p/webrtc@6.0.33': '_sendMessage' },
   'websocket.ts': { '@libp2p/websockets@10.1.21': '_connect server wsServer onWsServerConnection' },
   'window-updates.ts': {

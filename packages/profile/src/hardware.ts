@@ -24,7 +24,7 @@ export interface HardwareDescription {
 export async function readHardware(): Promise<HardwareDescription> {
   // Imported lazily: the library is half a megabyte, and most agents never need it.
   const info = await import('systeminformation')
-  const [chip, heat, memory, disks, screens, power, networks, system] = await Promise.all([
+  const [chip, heat, memory, disks, screens, [power], networks, system] = await Promise.all([
     info.cpu(),
     info.cpuTemperature(),
     info.mem(),
@@ -46,7 +46,8 @@ export async function readHardware(): Promise<HardwareDescription> {
     memoryBytes: memory.total,
     storage: disk === undefined ? null : { bytes: disk.size, freeBytes: disk.available },
     graphics: screens.controllers.map(({ model, vram }) => ({ model, memoryMb: vram })),
-    battery: power.hasBattery ? { percent: power.percent, isCharging: power.isCharging } : null,
+    battery:
+      typeof power?.percent === 'number' ? { percent: power.percent, isCharging: power.isCharging } : null,
     networks: [networks]
       .flat()
       .filter(({ internal, virtual, operstate }) => !internal && !virtual && operstate === 'up')

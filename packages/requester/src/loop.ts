@@ -12,15 +12,7 @@ import { reportLeasesToRouter } from './routing-feedback.ts'
 import { SharedSlots } from './shared-slots.ts'
 
 type LoopComponent =
-  | 'clock'
-  | 'timers'
-  | 'random'
-  | 'logger'
-  | 'trusted'
-  | 'familiar'
-  | 'stopped'
-  | 'notices'
-  | 'mayWorkAlone'
+  'clock' | 'timers' | 'random' | 'logger' | 'trusted' | 'familiar' | 'stopped' | 'notices' | 'mayWorkAlone'
 
 export interface CoordinatorLoopComponents extends Pick<RequesterComponents, LoopComponent> {
   /** The researcher's own machines. */

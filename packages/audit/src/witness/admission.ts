@@ -11,8 +11,7 @@ export interface WitnessedNode {
 }
 
 export type WitnessAdmissionDecision =
-  | { readonly state: 'admitted'; readonly evict: NodeId | null }
-  | { readonly state: 'refused' }
+  { readonly state: 'admitted'; readonly evict: NodeId | null } | { readonly state: 'refused' }
 
 /**
  * Decides whether a witness accepts a new node. If the witness's table is full, also decides which node to evict.

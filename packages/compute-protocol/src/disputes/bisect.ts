@@ -18,6 +18,7 @@ export function nextBisectionPoints({ from, until, isClosed }: DivergenceInterva
   const first = (from?.reached ?? 0n) + 1n
   const [one, other] = until
   // A task may use far less fuel than its limit.
+  // biome-ignore lint/complexity/useMathMinMax: Math.max does not take bigints
   const used = one.reached > other.reached ? one.reached : other.reached
   const end = one.end && other.end && used < one.at ? used + 1n : one.at
   const span = end - first

@@ -106,12 +106,4 @@ export type ActionRejectionCode =
 
 /** Life cycle events that the history records (CON-7). */
 export type ConsentEventType =
-  | 'invited'
-  | 'reviewed'
-  | 'granted'
-  | 'refused'
-  | 'renewed'
-  | 'suspended'
-  | 'resumed'
-  | 'revoked'
-  | 'expired'
+  'invited' | 'reviewed' | 'granted' | 'refused' | 'renewed' | 'suspended' | 'resumed' | 'revoked' | 'expired'

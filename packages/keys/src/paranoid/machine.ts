@@ -40,10 +40,7 @@ export type ParanoidEffect =
   | { readonly type: 'refused'; readonly code: AlertErrorCode }
 
 export type AlertErrorCode =
-  | 'paranoid/alert-for-another'
-  | 'paranoid/alert-signer'
-  | 'paranoid/alert-replayed'
-  | 'paranoid/alert-stale'
+  'paranoid/alert-for-another' | 'paranoid/alert-signer' | 'paranoid/alert-replayed' | 'paranoid/alert-stale'
 
 export const INITIAL_PARANOID_STATE: ParanoidState = {
   mode: 'normal',

@@ -1,8 +1,7 @@
 import { systemTimers } from '@askee/core'
 import type { Connection, PeerId } from '@libp2p/interface'
-import type { Multiaddr } from '@multiformats/multiaddr'
 import { DIRECT_DIAL_TIMEOUT_MS } from '../defaults.ts'
-import { isDirect, lacksRelayHost } from '../reach/addresses.ts'
+import { isDirect } from '../reach/addresses.ts'
 
 /** Returns a proxy of `original` with some members overridden. */
 function withOverrides<T extends object>(original: T, members: Partial<Record<keyof T, unknown>>): T {
@@ -42,26 +41,8 @@ export const withoutDhtPings = overriding((components: Dialing) => ({
  */
 const noWalk = { walk: async function* () {} }
 
-interface Addressing {
-  readonly addressManager: {
-    confirmObservedAddr(address: Multiaddr, options?: object): void
-    removeObservedAddr(address: Multiaddr, options?: object): void
-  }
-}
-
-/**
- * Wraps the relay transport to drop addresses without a host, which result from a reservation over WebRTC. libp2p
- * cannot store them, and its error would crash the process.
- */
-export const withoutHostlessAddresses = overriding(({ addressManager }: Addressing) => ({
-  randomWalk: noWalk,
-  addressManager: withOverrides(addressManager, {
-    confirmObservedAddr: (address: Multiaddr, options?: object) =>
-      lacksRelayHost(address) ? undefined : addressManager.confirmObservedAddr(address, options),
-    removeObservedAddr: (address: Multiaddr, options?: object) =>
-      lacksRelayHost(address) ? undefined : addressManager.removeObservedAddr(address, options),
-  }),
-}))
+/** Wraps the relay transport so that it does not search the DHT for relays. */
+export const withoutRandomWalk = overriding(() => ({ randomWalk: noWalk }))
 
 /** Wraps AutoNAT so that each probe dials a new connection, instead of reusing and then closing an existing one. */
 export const withNewConnectionPerProbe = overriding(({ connectionManager }: Dialing) => {

@@ -2,7 +2,7 @@ import { circuitRelayTransport } from '@libp2p/circuit-relay-v2'
 import type { StreamHandler, TopologyFilter } from '@libp2p/interface'
 import type { Libp2pOptions } from 'libp2p'
 import { MAX_PEERS_ON_PROBATION } from '../defaults.ts'
-import { withDirectConnectionsFirst, withoutHostlessAddresses } from './components.ts'
+import { withDirectConnectionsFirst, withoutRandomWalk } from './components.ts'
 import { batchWindowUpdates } from './window-updates.ts'
 
 /**
@@ -19,7 +19,7 @@ export function createRelayTransport(
   // On a relay, libp2p applies this outbound limit (default 300) to the circuits to one peer, and ignores that of the server.
   const streams = { maxInboundStopStreams: maxPeers, maxOutboundStopStreams: maxPeers }
   const init = { discoveryFilter: NO_DISCOVERY, ...streams }
-  const create = withDirectConnectionsFirst(withoutHostlessAddresses(circuitRelayTransport(init)))
+  const create = withDirectConnectionsFirst(withoutRandomWalk(circuitRelayTransport(init)))
   return (components) => {
     const transport = create(components)
     const dial = transport.dial.bind(transport)

@@ -18,8 +18,6 @@ export function batchWindowUpdates(stream: Stream): Stream {
   const send = internals.sendWindowUpdate?.bind(stream)
   if (send === undefined) return stream
   internals.sendWindowUpdate = () => {
-    // yamux forgets a pause that begins while the stream is being resumed.
-    if (stream.readStatus === 'paused') return
     if (internals.recvWindow - internals.recvWindowCapacity >= MIN_UPDATE_BYTES) send()
   }
   return stream

@@ -13,8 +13,7 @@ import { createRequestLimiter } from '../limits.ts'
 import type { PeerPenalties } from '../peer-penalties.ts'
 
 export type RequestHandlerReply =
-  | { readonly body: Uint8Array }
-  | { readonly origin: 'mesh' | 'handler'; readonly code: string }
+  { readonly body: Uint8Array } | { readonly origin: 'mesh' | 'handler'; readonly code: string }
 
 interface Handled {
   readonly limits: ProtocolLimits

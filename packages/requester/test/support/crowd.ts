@@ -39,15 +39,7 @@ export const CORRECT_RESULTS_UNTIL_TRUSTED = 10
  * - `crasher`: loses half of its tasks at random, and goes offline for a while each time
  */
 export type CrowdNodeBehavior =
-  | 'honest'
-  | 'liar'
-  | 'colluder'
-  | 'turncoat'
-  | 'sneak'
-  | 'oscillator'
-  | 'dodger'
-  | 'silent'
-  | 'crasher'
+  'honest' | 'liar' | 'colluder' | 'turncoat' | 'sneak' | 'oscillator' | 'dodger' | 'silent' | 'crasher'
 
 export interface CrowdInit {
   readonly seed: number

@@ -58,7 +58,7 @@ function frames(): TimedIteration {
   let due = performance.now()
   return () => {
     const now = performance.now()
-    due = now > due + FRAME_MS ? now : due + FRAME_MS
+    due = Math.max(now, due + FRAME_MS)
     Atomics.wait(nap, 0, 0, Math.max(0, due - now))
     spin(FRAME_ROUNDS)
     return performance.now() - due

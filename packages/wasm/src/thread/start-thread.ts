@@ -4,8 +4,7 @@ import type { InstrumentationOptions, InstrumentedParts } from '../pass.ts'
 
 /** The worker's reply. Errors lose their class between threads, so an admission error is sent as its fields. */
 export type InstrumentationReply<Result = InstrumentedParts> =
-  | Result
-  | Pick<WasmError, 'code' | 'message' | 'details'>
+  Result | Pick<WasmError, 'code' | 'message' | 'details'>
 
 export interface RunningPass {
   /** Rejects if the thread or process fails. */
