@@ -22,14 +22,21 @@ interface Attempt {
 export class BootstrapPeerTracker {
   readonly #clock: Clock
   /** The latest dial attempt for each bootstrap address. */
-  readonly #bootstrap: Map<string, Attempt>
+  #bootstrap = new Map<string, Attempt>()
   /** The latest attempt for each explicitly dialled peer. The key is the peer id, because one peer can have several addresses. */
   readonly #dialled = new BoundedMap<string, Attempt>(MAX_DIALLED)
 
   constructor(bootstrap: readonly Multiaddr[], clock: Clock) {
     this.#clock = clock
+    this.setBootstrap(bootstrap)
+  }
+
+  setBootstrap(bootstrap: readonly Multiaddr[]): void {
     this.#bootstrap = new Map(
-      bootstrap.map((address) => [`${address}`, { address, peer: getTargetPeerId(address), at: 0 }]),
+      bootstrap.map((address) => [
+        `${address}`,
+        this.#bootstrap.get(`${address}`) ?? { address, peer: getTargetPeerId(address), at: 0 },
+      ]),
     )
   }
 

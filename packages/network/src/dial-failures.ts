@@ -19,8 +19,7 @@ const REMEDIES: Readonly<Record<DialFailureCause, string>> = {
   refused: `Check that the agent there runs and listens on this port. If a firewall rejects the port, ${PORT_443}.`,
   timeout: `The computer is off, or a firewall blocks the port. Behind a firewall, ${PORT_443}, and set HTTPS_PROXY if this network requires a proxy.`,
   'private-address': 'If you trust this address, pass it to the agent with --bootstrap.',
-  'unsupported-address':
-    'Use an address like /ip4/HOST/tcp/PORT/p2p/ID or /dns4/NAME/tcp/443/tls/ws/p2p/ID. Addresses with /p2p-circuit need --network public.',
+  'unsupported-address': 'Use an address like /ip4/HOST/tcp/PORT/p2p/ID or /dns4/NAME/tcp/443/tls/ws/p2p/ID.',
   certificate:
     "Check this computer's clock, and tell the relay's operator. If your network inspects TLS, name its certificate file in NODE_EXTRA_CA_CERTS.",
   'not-websocket':

@@ -15,10 +15,13 @@ export type {
   Libp2pMeshComponents,
   Libp2pMeshInit,
   OnOffSetting,
+  RelayTest,
   TlsCertificate,
 } from './init.ts'
 export type { ListenFailure } from './listen-failures.ts'
 export { createLibp2pMesh } from './mesh.ts'
+export { DEFAULT_RELAY_PORT } from './reach/defaults.ts'
+export { explainPath, type PeerPath } from './reach/paths.ts'
 export type { RelayStats } from './reach/relay-stats.ts'
 export type { MeshStorage, MeshStorageCipher } from './sealed-file.ts'
 export { hasPublicAddress, isPrivateHost, isPublicWssAddress, mayBePrivate } from './special-addresses.ts'

@@ -14,8 +14,9 @@ import type {
 } from '@askee/core'
 import type { Identity } from '@askee/keys'
 import type { ConnectionStats } from './connections/limit.ts'
-import type { BootstrapPeerStatus } from './dial-failures.ts'
+import type { BootstrapPeerStatus, DialFailure } from './dial-failures.ts'
 import type { ListenFailure } from './listen-failures.ts'
+import type { PeerPath } from './reach/paths.ts'
 import type { RelayStats } from './reach/relay-stats.ts'
 import type { MeshStorage } from './sealed-file.ts'
 import type { ProxySettings } from './transports/proxy-settings.ts'
@@ -78,13 +79,15 @@ export interface Libp2pMeshInit {
   readonly proxy?: ProxySettings | undefined
   /** Multiaddrs of the bootstrap peers, each ending in `/p2p/<id>`. */
   readonly bootstrap?: readonly string[]
+  /** STUN servers as `HOST:PORT`, in addition to those of Askee relays. Only public addresses are contacted. Default: none. */
+  readonly stun?: readonly string[]
   /** Storage for the peer store, this node's DHT records and its listen ports. Without it nothing survives a restart. */
   readonly memory?: MeshStorage
   /** Peer discovery by mDNS. Default: on. */
   readonly mdns?: OnOffSetting
   /** UDP port for mDNS. Only tests change it. */
   readonly mdnsPort?: number
-  /** Dialling and listening through relays. Default: on in public networks, off in local ones. */
+  /** Dialling and listening through relays. Default: on, but a local network listens only at those of `setRelays`. */
   readonly relayClient?: OnOffSetting
   /** Whether this node acts as a circuit relay for other peers. Default: off. */
   readonly relayServer?: OnOffSetting
@@ -142,6 +145,18 @@ export interface Libp2pMesh extends Mesh {
   isSettling?(): boolean
   /** Reselects relays immediately. Call it when `chooseRelays` would return a different result. */
   reroute(): void
+  /** Replaces `init.stun`. A new server makes the node retry its direct connections at once. */
+  setStunServers(servers: readonly string[]): void
+  /**
+   * Replaces the relays at which the node listens in addition to its bootstrap peers. It may be called before `start`.
+   * @throws AskeeError `mesh/invalid-address`
+   */
+  setRelays(addresses: readonly string[]): void
+  /** Tests a relay without starting to use it. */
+  testRelay(address: string, options?: RelayTestOptions): Promise<RelayTest>
+  /** Returns how each peer is reached. Peers with a `signaling` path do not count as connected. */
+  paths(): PeerPath[]
+  pathTo(peer: NodeId): PeerPath | undefined
   /** Returns the number of connected peers, their limit, and how many were turned away. */
   connectionStats(): ConnectionStats
   /** Returns the usage of this node's relay service, or undefined if the node is not a running relay. */
@@ -162,3 +177,23 @@ export interface RequestStats {
   readonly messages: number
   readonly bytes: number
 }
+
+export interface RelayTestOptions {
+  /** STUN servers to probe in addition to the relay's own. */
+  readonly stun?: readonly string[]
+  readonly signal?: AbortSignal
+}
+
+export type RelayTest =
+  | ({ readonly state: 'unreachable' } & DialFailure)
+  | { readonly state: 'not-a-relay' }
+  | { readonly state: 'refused' }
+  | {
+      readonly state: 'ok'
+      /** Whether the relay's limits allow only signaling. */
+      readonly limited: boolean
+      /** Whether the relay has a public address. */
+      readonly public: boolean
+      /** Whether a STUN server answered. */
+      readonly stun: boolean
+    }

@@ -80,7 +80,7 @@ export interface Libp2pNodeComponents {
 
 type TransportFactory = NonNullable<Libp2pOptions['transports']>[number]
 
-/** Whether the node dials and listens through relays. */
+/** Whether the node listens at the relays that it finds. */
 export function usesRelays({ relayClient, network }: Libp2pMeshInit): boolean {
   return relayClient === undefined ? network === 'public' : relayClient === 'on'
 }
@@ -106,6 +106,9 @@ export async function buildLibp2pOptions(
   // A certificate names a host, so a TLS listener is announced by that name if there is one.
   const isReplaced = (address: Multiaddr): boolean =>
     announce.some(isPublicWssAddress) && /^\/ip[46]\/[^/]+\/tcp\/\d+\/tls\/ws\//.test(`${address}`)
+  // A standard relay also reports addresses for QUIC and other transports that agents lack.
+  const isUndialable = (address: Multiaddr): boolean =>
+    lacksRelayHost(address) || `${address}`.includes('/udp/')
   return {
     privateKey: signingAs(identity),
     datastore: components.datastore,
@@ -115,14 +118,14 @@ export async function buildLibp2pOptions(
     addresses: {
       listen: [...(init.listen ?? DEFAULT_LISTEN_ADDRESSES), ...(direct === undefined ? [] : ['/webrtc'])],
       announceFilter(addresses) {
-        const usable = addresses.filter((one) => !(isRelayed(one) ? lacksRelayHost(one) : isReplaced(one)))
+        const usable = addresses.filter((one) => !(isRelayed(one) ? isUndialable(one) : isReplaced(one)))
         return open ? filterPrivateRelays(usable) : usable
       },
       appendAnnounce: [...announce],
     },
     transports: [
       ...createTransports(dialPolicy, init.tls).map((create) => reportingBindErrors(create, onListenError)),
-      ...(usesRelays(init) || isRelay ? [createRelayTransport(maxConnections)] : []),
+      ...(init.relayClient !== 'off' || isRelay ? [createRelayTransport(maxConnections)] : []),
       ...(direct === undefined ? [] : [direct]),
     ],
     connectionEncrypters: [fastNoiseEncrypter],

@@ -1,10 +1,12 @@
-import { AskeeError, ListenerSet, type NodeId } from '@askee/core'
+import { AskeeError, ListenerSet, MAX_STUN_SERVERS, type NodeId } from '@askee/core'
+import type { Multiaddr } from '@multiformats/multiaddr'
 import { idleConnectionStats, resolveConnectionLimit } from './connections/limit.ts'
 import { GossipTopicService } from './gossip.ts'
 import type { Libp2pMesh, Libp2pMeshComponents, Libp2pMeshInit } from './init.ts'
 import { PeerPenalties } from './peer-penalties.ts'
 import { spreadOverRelays } from './reach/addresses.ts'
 import { ADDRESSES_TOPIC, addressTopicRules } from './reach/addresses-topic.ts'
+import { parseRelayAddress } from './reach/relay-address.ts'
 import { RequestDispatcher } from './requests/serving.ts'
 import type { PeerEvent, RunningMesh } from './running.ts'
 
@@ -17,6 +19,8 @@ export function createLibp2pMesh(components: Libp2pMeshComponents, init: Libp2pM
   const gossip = new GossipTopicService(identity.id, topics, clock, logger)
   const peerListeners = new ListenerSet<PeerEvent>()
   const limit = resolveConnectionLimit(init.maxConnections)
+  let stunServers = (init.stun ?? []).slice(0, MAX_STUN_SERVERS)
+  let relays: readonly Multiaddr[] = []
   const context = {
     components,
     init: { ...init, topics, chooseRelays: spreadOverRelays(identity.id, init.chooseRelays) },
@@ -25,6 +29,7 @@ export function createLibp2pMesh(components: Libp2pMeshComponents, init: Libp2pM
     offences,
     gossip,
     peerListeners,
+    stunServers: () => stunServers,
   }
   let running: RunningMesh | undefined
   // libp2p's own `getPeers` decodes every peer id on each call.
@@ -45,6 +50,7 @@ export function createLibp2pMesh(components: Libp2pMeshComponents, init: Libp2pM
       // Imported lazily, so that a program that never starts a mesh does not load libp2p.
       const { startMesh } = await import('./running.ts')
       running = await startMesh(context, signal)
+      running.setRelays(relays)
     },
     async stop() {
       const stopping = running
@@ -81,6 +87,18 @@ export function createLibp2pMesh(components: Libp2pMeshComponents, init: Libp2pM
     relayStats: () => running?.relayStats(),
     isSettling: () => running?.settling.isRunning ?? true,
     reroute: () => running?.reroute(),
+    setStunServers(servers) {
+      const before = stunServers
+      stunServers = servers.slice(0, MAX_STUN_SERVERS)
+      if (stunServers.some((server) => !before.includes(server))) running?.restartUpgrades()
+    },
+    setRelays(addresses) {
+      relays = addresses.map(parseRelayAddress)
+      running?.setRelays(relays)
+    },
+    testRelay: async (address, options) => started().testRelay(address, options),
+    paths: () => running?.paths.list() ?? [],
+    pathTo: (peer) => running?.paths.get(peer),
     exchanged: () => running?.requests.exchanged ?? { messages: 0, bytes: 0 },
     excluded: init.excluded,
     scoreOf: (peer) => gossip.score(peer),

@@ -64,7 +64,7 @@ interface Backoff {
  * - After sleep or an address change, dead connections are detected by ping and all backoffs are reset.
  */
 export class PeerManager {
-  readonly #init: PeerManagerInit
+  #init: PeerManagerInit
   readonly #components: PeerManagerComponents
   readonly #backoffs = new Map<string, Backoff>()
   /** When each peer whose connection was closed by agreement may be dialled again, on the monotonic clock. */
@@ -98,6 +98,17 @@ export class PeerManager {
     this.#cancel()
     this.#stopping.abort()
     await this.#round
+  }
+
+  /** Replaces the bootstrap peers, and dials the new ones at once. */
+  setBootstrap(bootstrap: readonly Multiaddr[]): void {
+    const added = bootstrap.filter((address) => !this.#isBootstrap(address))
+    this.#init = { ...this.#init, bootstrap }
+    for (const address of added) void this.#dial(address.toString(), address)
+  }
+
+  #isBootstrap(address: Multiaddr): boolean {
+    return this.#init.bootstrap.some((one) => one.equals(address))
   }
 
   /** Pins the peer: it is never pruned, and is redialled when its connection is lost. */
@@ -279,7 +290,7 @@ export class PeerManager {
       })
       this.#backoffs.delete(name)
       if (reported !== undefined) firstPeers.succeeded(reported, connection.remotePeer.toString())
-      if (isMultiaddr(target)) this.pin(connection.remotePeer)
+      if (isMultiaddr(target) && this.#isBootstrap(target)) this.pin(connection.remotePeer)
     } catch (error) {
       if (reported !== undefined) firstPeers.failed(reported, error)
       const failures = (this.#backoffs.get(name)?.failures ?? 0) + 1

@@ -2,8 +2,8 @@ import { errorText, type ListenerSet, type Mesh, type NodeId } from '@askee/core
 import { RELAY_V2_HOP_CODEC } from '@libp2p/circuit-relay-v2'
 import type { PeerId, PeerInfo } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
-import { multiaddr } from '@multiformats/multiaddr'
-import { ListeningPorts, PeerStoreFile, relayStatsOf, startStunServer, webRTCTransport } from '#platform'
+import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
+import { ListeningPorts, PeerStoreFile, relayStatsOf, startStunServer, testRelay } from '#platform'
 import { BlockFetcher } from './blocks/fetching.ts'
 import { BlockServer } from './blocks/serving.ts'
 import { BootstrapPeerTracker } from './bootstrap-peer-tracker.ts'
@@ -24,7 +24,7 @@ import {
 import { dialAddress } from './dial-address.ts'
 import { connectionGater, TrustedAddresses } from './gater.ts'
 import type { GossipTopicService } from './gossip.ts'
-import type { Libp2pMeshComponents, Libp2pMeshInit } from './init.ts'
+import type { Libp2pMesh, Libp2pMeshComponents, Libp2pMeshInit } from './init.ts'
 import { type AskeeLibp2pNode, createLibp2pNode, usesRelays } from './libp2p-node.ts'
 import {
   assertFixedPortsFree,
@@ -42,9 +42,13 @@ import { PeerManager } from './peer-manager.ts'
 import type { PeerPenalties } from './peer-penalties.ts'
 import { createSaver } from './peer-store-saver.ts'
 import { startAddressAnnouncer } from './reach/address-announcer.ts'
-import { getStunServers, getTargetPeerId, isDirect, preferRelaysInUse } from './reach/addresses.ts'
+import { getTargetPeerId, isDirect, preferRelaysInUse } from './reach/addresses.ts'
 import { DirectConnectionUpgrader } from './reach/direct.ts'
-import { WebRTCTrafficCounter } from './reach/direct-traffic.ts'
+import type { WebRTCTrafficCounter } from './reach/direct-traffic.ts'
+import { createHolePunching } from './reach/hole-punching.ts'
+import { NamedRelays } from './reach/named-relays.ts'
+import { PathDiagnosis } from './reach/path-diagnosis.ts'
+import { PathTracker } from './reach/path-tracker.ts'
 import { RelayFailover } from './reach/relay-failover.ts'
 import { createRelayRefresher } from './reach/relay-reservations.ts'
 import type { RelayStats } from './reach/relay-stats.ts'
@@ -67,6 +71,7 @@ export interface MeshContext {
   readonly offences: PeerPenalties
   readonly gossip: GossipTopicService
   readonly peerListeners: ListenerSet<PeerEvent>
+  readonly stunServers: () => readonly string[]
 }
 
 /** The parts of a started mesh. */
@@ -80,6 +85,10 @@ export interface RunningMesh
   readonly listenFailures: readonly ListenFailure[]
   readonly firstPeers: BootstrapPeerTracker
   readonly settling: SettlingPeriod
+  readonly paths: PathTracker
+  readonly testRelay: Libp2pMesh['testRelay']
+  setRelays(addresses: readonly Multiaddr[]): void
+  restartUpgrades(): void
   reroute(): void
   connectionStats(): ConnectionStats
   relayStats(): RelayStats | undefined
@@ -117,12 +126,11 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     await assertFixedPortsFree(listen)
     const listenFailures: ListenFailure[] = []
     let multicastFound: (peer: PeerInfo) => void = () => {}
-    const usesWebRTC = usesRelays(init) && init.network === 'public'
-    const traffic = new WebRTCTrafficCounter()
-    const webRTC = usesWebRTC
-      ? await webRTCTransport(() => getStunServers(node.getMultiaddrs()), traffic, logger)
-      : undefined
-    const node = await createLibp2pNode(
+    const holePunching = await createHolePunching(
+      { ...components, namedServers: context.stunServers, ownAddresses: () => node.getMultiaddrs() },
+      usesRelays(init) && init.network === 'public',
+    )
+    const node: AskeeLibp2pNode = await createLibp2pNode(
       {
         identity,
         clock,
@@ -134,7 +142,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
         }),
         isTrusted: (address) => trusted.allows(address, undefined),
         topics: init.topics,
-        direct: webRTC,
+        direct: holePunching.transport,
         onListenError: (address, error) => {
           const failure = explainBindFailure(address.toString(), error)
           if (failure !== undefined) listenFailures.push(failure)
@@ -181,11 +189,18 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       onSwitch,
       ping: (one) => probeConnection(one, parts),
     })
-    const requests = new RequestService(identity.id, { ...parts, failover, dispatcher, peers })
+    const paths = new PathTracker({
+      ...parts,
+      best: (peer) => failover.best(peer),
+      onPeer: (peer, state) => peerListeners.emit(peer, state),
+    })
+    const requests = new RequestService(identity.id, { ...parts, failover, paths, dispatcher, peers })
+    const request: Mesh['request'] = (to, protocol, body, options = {}) =>
+      requests.request(to, protocol, body, options)
     const blocks = new BlockFetcher({
       ...parts,
-      request: (to, protocol, body, options = {}) => requests.request(to, protocol, body, options),
-      isConnected: (peer) => peers.get(peer) !== undefined,
+      request,
+      isConnected: (peer) => paths.isConnected(peer),
       busyTime: () => performance.eventLoopUtilization().active,
     })
     const settling = new SettlingPeriod({ ...parts, known })
@@ -204,9 +219,26 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     )
     const named = new Set(bootstrap.map(getTargetPeerId))
     const isDeclaredReachable = init.relayServer === 'on' || (init.announce ?? []).length > 0
-    const refreshRelays = createRelayRefresher({ ...parts, ...listening, choose, named, isDeclaredReachable })
+    const relays = new NamedRelays({ ...parts, trusted, known, firstPeers, peerManager }, bootstrap)
+    const refreshRelays = createRelayRefresher({
+      ...parts,
+      ...listening,
+      choose,
+      named,
+      isDeclaredReachable,
+      choiceOf: (relay) => relays.choiceOf(relay) ?? (usesRelays(init) ? undefined : 'never'),
+    })
+    const diagnosis = new PathDiagnosis({
+      ...parts,
+      paths,
+      request,
+      isKnown,
+      findObstacle: holePunching.findObstacle,
+    })
     const direct = new DirectConnectionUpgrader({
       ...parts,
+      diagnosis,
+      hasWebRTC: holePunching.transport !== undefined,
       onDirect: onSwitch,
       isUsed: (connection) => requests.usesConnection(connection),
     })
@@ -214,19 +246,15 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
 
     multicastFound = createNeighborDialer({ ...parts, peers, trusted, peerManager }, minimumPeers)
     offences.onBlock((peer) => void node.hangUp(peerIdFromString(peer)).catch(() => undefined))
-    const emitPeer = (peer: PeerId, state: PeerEvent[1]): void =>
-      peerListeners.emit(peer.toString() as NodeId, state)
-    node.addEventListener('peer:connect', ({ detail }) => emitPeer(detail, 'connected'))
-    node.addEventListener('peer:disconnect', ({ detail }) => emitPeer(detail, 'disconnected'))
     node.addEventListener('connection:open', ({ detail }) => probeSuperseded(detail, parts))
     node.addEventListener('peer:identify', ({ detail: { peerId, connection, protocols } }) => {
       if (connection.direction === 'outbound') known.reached(peerId, clock.now())
       save.soon(known.size)
-      if (usesRelays(init)) {
-        if (protocols.includes(RELAY_V2_HOP_CODEC)) void refreshRelays()
-        void direct.identified(connection, protocols)
-        failover.spread(connection)
-      }
+      if (protocols.includes(RELAY_V2_HOP_CODEC)) void refreshRelays()
+      if (connection.direction === 'outbound' && !isDirect(connection))
+        holePunching.onCircuit(connection.remoteAddr)
+      void direct.identified(connection, protocols)
+      failover.spread(connection)
       // Skip a peer that has disconnected: opening a stream would dial whatever address it advertised.
       const isOpen = isDirect(connection) && connection.status === 'open'
       if (isOpen && protocols.includes(REQUEST_PROTOCOL)) requests.prepare(peerId.toString() as NodeId)
@@ -247,7 +275,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     const announcer = startAddressAnnouncer(gossip, init.network, parts)
     stops.push(announcer.stop)
     const blockServer = new BlockServer(parts, init)
-    stops.push(blockServer.open(dispatcher))
+    stops.push(blockServer.open(dispatcher), diagnosis.open(dispatcher))
     stops.push(() => requests.stop())
     await requests.start()
     stops.push(() => save.end())
@@ -260,7 +288,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
         ...parts,
         peers,
         dispatcher,
-        request: (to, protocol, body, options = {}) => requests.request(to, protocol, body, options),
+        request,
         onReleased: (peer) => peerManager.avoid(peer),
         onFull: (peer) => fullPeers.add(peer),
       },
@@ -271,9 +299,9 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     const repairGossipStreams = createGossipStreamRepairer(node, pubsub)
     const refresh = (): void => {
       repairGossipStreams()
-      if (!usesRelays(init)) return
       void refreshRelays()
       direct.refresh()
+      diagnosis.refresh()
     }
     stops.push(timers.every(period, refresh))
     if (init.relayServer === 'on') stops.push(await startStunServer(listening.addresses(), parts))
@@ -286,12 +314,18 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       requests,
       blocks,
       blockServer,
-      traffic,
+      traffic: holePunching.traffic,
       listenFailures,
       firstPeers,
       settling,
+      paths,
+      testRelay: (address, options) => testRelay({ ...parts, relays }, address, options),
+      setRelays(addresses) {
+        relays.set(addresses)
+        void refreshRelays()
+      },
+      restartUpgrades: () => direct.restart(),
       reroute() {
-        if (!usesRelays(init)) return
         void refreshRelays()
         void failover.reroute()
       },

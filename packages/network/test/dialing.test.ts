@@ -38,6 +38,7 @@ function createAsker(
     unlessReplaced: (_: Connection, opening: unknown) => opening,
   } as unknown as RelayFailover
   const requests = new RequestService(self, {
+    paths: { untilConnected: async () => {} },
     libp2p: { dial } as unknown as Libp2p,
     failover: paths,
     dispatcher: {} as RequestDispatcher,

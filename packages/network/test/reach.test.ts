@@ -209,6 +209,7 @@ describe('relay outages', () => {
     stops.push(() => node.stop())
     const refresh = createRelayRefresher({
       libp2p: node,
+      clock: systemClock,
       ...node.services.listening,
       choose: (known) => known.map(({ node }) => node),
       logger: silentLogger,

@@ -70,14 +70,16 @@ describe('node reachability', () => {
     expect(hidden.addresses().every((address) => address.includes('/p2p-circuit'))).toBe(true)
     const client = await started({ relayClient: 'on' })
     const body = new Uint8Array(900_000).fill(3)
-    hidden.handle('/askee/test/x/1', LIMITS, async ({ from }) => (from === client.self ? body : utf8('?')))
+    hidden.handle('/askee/discovery/invitation/1', LIMITS, async ({ from }) =>
+      from === client.self ? body : utf8('?'),
+    )
     expect(await client.dial(hidden.addresses()[0] as string)).toBe(hidden.self)
-    expect(await client.request(hidden.self, '/askee/test/x/1', utf8('x'))).toEqual(body)
+    expect(await client.request(hidden.self, '/askee/discovery/invitation/1', utf8('x'))).toEqual(body)
   })
 })
 
 describe('third-party relays', () => {
-  it('NET-1 carries small requests over a relay that limits data and time', async () => {
+  it('NET-1 carries an invitation over a relay that limits data and time', async () => {
     const relay = await createLibp2p({
       addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
       transports: [tcp()],
@@ -90,9 +92,11 @@ describe('third-party relays', () => {
     const hidden = await started({ relayClient: 'on', listen: [`${relay.getMultiaddrs()[0]}/p2p-circuit`] })
     await eventually(() => hidden.addresses().length > 0)
     const client = await started({ relayClient: 'on' })
-    hidden.handle('/askee/test/x/1', LIMITS, async ({ body }) => body)
+    hidden.handle('/askee/discovery/invitation/1', LIMITS, async ({ body }) => body)
     await client.dial(hidden.addresses()[0] as string)
-    expect(await client.request(hidden.self, '/askee/test/x/1', utf8('small'))).toEqual(utf8('small'))
+    expect(await client.request(hidden.self, '/askee/discovery/invitation/1', utf8('small'))).toEqual(
+      utf8('small'),
+    )
   })
 })
 
@@ -120,11 +124,11 @@ describe('enabled libp2p services', () => {
     expect(options.peerDiscovery).toHaveLength(1)
   })
 
-  it('NET-1 disables UPnP, AutoNAT and relays in a local network', async () => {
+  it('NET-1 disables UPnP and AutoNAT in a local network, which can still dial through a relay', async () => {
     const { options, names } = await services({ network: 'local' })
     expect(names).not.toContain('upnp')
     expect(names).not.toContain('autonat')
-    expect(options.transports).toHaveLength(2)
+    expect(options.transports).toHaveLength(3)
   })
 
   it('NET-1 lets options override the default of each service', async () => {

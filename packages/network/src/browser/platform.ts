@@ -19,6 +19,10 @@ export const createTransports: Platform['createTransports'] = (policy) => [
 ]
 
 export const webRTCTransport: Platform['webRTCTransport'] = async () => undefined
+export const createStunSelector: Platform['createStunSelector'] = () => ({
+  select: async () => [],
+  check: async () => 'none',
+})
 export const relayStatsOf: Platform['relayStatsOf'] = () => undefined
 
 function unavailable(): never {
@@ -27,6 +31,7 @@ function unavailable(): never {
 
 export const createRelayServer: Platform['createRelayServer'] = unavailable
 export const startStunServer: Platform['startStunServer'] = unavailable
+export const testRelay: Platform['testRelay'] = unavailable
 export const httpGet: Platform['httpGet'] = unavailable
 export const ListeningPorts = unavailable as unknown as Platform['ListeningPorts']
 export const PeerStoreFile = unavailable as unknown as Platform['PeerStoreFile']

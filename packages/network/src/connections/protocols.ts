@@ -20,5 +20,5 @@ export const CONNECTION_PROTOCOL_LIMITS: ProtocolLimits = {
 
 /** Whether a request of this protocol shows that the connection is in use. */
 export function countsAsActivity(protocol: string): boolean {
-  return protocol !== RELEASE_PROTOCOL && protocol !== FULL_PROTOCOL
+  return !protocol.startsWith('/askee/connection/')
 }

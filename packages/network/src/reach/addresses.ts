@@ -2,7 +2,8 @@ import { digestOf, type NodeId, utf8 } from '@askee/core'
 import type { Address, Connection } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Libp2pMeshInit, RelayCandidate } from '../init.ts'
-import { isPublicWssAddress, mayBePrivate } from '../special-addresses.ts'
+import { isLocalHost, isPublicWssAddress, mayBePrivate } from '../special-addresses.ts'
+import { DEFAULT_RELAY_PORT } from './defaults.ts'
 
 export type RelaySelector = NonNullable<Libp2pMeshInit['chooseRelays']>
 
@@ -43,6 +44,12 @@ export function isDirect({ remoteAddr }: Pick<Connection, 'remoteAddr'>): boolea
   return !CIRCUIT_SUFFIX_PATTERN.test(remoteAddr.toString())
 }
 
+/** Whether the other end of a connection is on this machine or its local network. */
+export function isLocalConnection({ remoteAddr }: Pick<Connection, 'remoteAddr'>): boolean {
+  const host = /^\/(?:ip[46]|dns[46]?)\/([^/]+)/.exec(`${remoteAddr}`)?.[1]
+  return host !== undefined && !isRelayed(remoteAddr) && isLocalHost(host)
+}
+
 /** Whether a relayed address lacks the relay's host, as happens when this node is connected to the relay by WebRTC. */
 export function lacksRelayHost(address: Multiaddr): boolean {
   return address.toString().startsWith('/webrtc/')
@@ -59,12 +66,13 @@ export function getNetworkPrefix(address: Multiaddr): string {
   return kind.startsWith('ip') ? host.split(/[.:]/, 2).join('.') : host
 }
 
-/** Returns the IPv4 `host:port` of each relay in these addresses. A relay serves STUN on the same port. IPv6 needs no STUN. */
+/** Returns the `host:port` at which each relay in these addresses serves STUN, if it is an Askee relay. IPv6 needs no STUN. */
 export function getStunServers(addresses: readonly Multiaddr[]): string[] {
-  const servers = addresses.map((address) =>
-    /^\/ip4\/([^/]+)\/tcp\/(\d+)\/p2p\/[^/]+\/p2p-circuit/.exec(`${address}`),
-  )
-  return [...new Set(servers.flatMap((found) => (found === null ? [] : [`${found[1]}:${found[2]}`])))]
+  const servers = addresses.filter(isRelayed).flatMap((address) => {
+    const [, host, port, next] = /^\/(?:ip4|dns4?)\/([^/]+)\/tcp\/(\d+)\/([^/]+)/.exec(`${address}`) ?? []
+    return host === undefined ? [] : [`${host}:${next === 'p2p' ? port : DEFAULT_RELAY_PORT}`]
+  })
+  return [...new Set(servers)]
 }
 
 /** Describes the relay of a relayed address as a candidate for selection. */

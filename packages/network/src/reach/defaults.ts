@@ -29,3 +29,11 @@ export const WEBRTC_BACKLOG_BYTES = 128 * KIB
 export const RELAY_DATA_LIMIT_BYTES = 1024 * MIB
 /** Duration limit of a relayed connection. One must be set, or libp2p would treat the connection as a direct one. */
 export const RELAY_DURATION_LIMIT_MS = 12 * HOUR
+/** A circuit with a lower data limit is used only for signaling. Standard relays allow 128 KiB. */
+export const MIN_WORK_CIRCUIT_BYTES = 16 * MIB
+/** The same for its duration. Standard relays allow two minutes. */
+export const MIN_WORK_CIRCUIT_SECONDS = 600
+/** The TCP and STUN port of `askee serve`. It is also assumed for a relay that is known by its secure WebSocket. */
+export const DEFAULT_RELAY_PORT = 4001
+/** Delay before a relay that refused a reservation is asked again. */
+export const REFUSED_RESERVATION_BACKOFF_MS = 60 * SECOND

@@ -6,6 +6,7 @@ import { DIRECT_DIAL_TIMEOUT_MS } from '../defaults.ts'
 import type { MeshParts } from '../parts.ts'
 import { mayBePrivate } from '../special-addresses.ts'
 import { CIRCUIT_SUFFIX_PATTERN, isDirect, isRelayed } from './addresses.ts'
+import type { PathDiagnosis } from './path-diagnosis.ts'
 
 /** The protocol over which two peers negotiate a WebRTC connection. */
 const SIGNALING_PROTOCOL = '/webrtc-signaling/0.0.1'
@@ -14,8 +15,18 @@ const SETTLED_MS = 10_000
 /** Initial delay before retrying a direct connection. It doubles on each retry. */
 const RETRY_MS = 30_000
 
+interface Upgrade {
+  /** When to try next, on the monotonic clock. It is infinite during an attempt. */
+  after: number
+  backoff: number
+  readonly cancel: AbortController
+}
+
 export interface DirectConnectionUpgraderComponents
   extends MeshParts<'libp2p' | 'clock' | 'timers' | 'logger'> {
+  readonly diagnosis: PathDiagnosis
+  /** Whether this node has the WebRTC transport. */
+  readonly hasWebRTC: boolean
   /** Called when requests to the peer should move to the direct connection. */
   readonly onDirect: (peer: PeerId) => void
   /** Whether requests still run over a connection. */
@@ -29,8 +40,7 @@ export interface DirectConnectionUpgraderComponents
 export class DirectConnectionUpgrader {
   readonly #components: DirectConnectionUpgraderComponents
 
-  /** For each outbound relayed connection: when to try a direct connection next (monotonic time), and the current backoff. */
-  readonly #tries = new WeakMap<Connection, { after: number; wait: number }>()
+  readonly #upgrades = new WeakMap<Connection, Upgrade>()
 
   constructor(components: DirectConnectionUpgraderComponents) {
     this.#components = components
@@ -38,16 +48,28 @@ export class DirectConnectionUpgrader {
 
   /** Starts the upgrade to a direct connection, if possible, once libp2p's identify exchange has completed. */
   async identified(connection: Connection, protocols: readonly string[]): Promise<void> {
-    const { libp2p, onDirect } = this.#components
+    const { libp2p, onDirect, diagnosis, hasWebRTC } = this.#components
     const peer = connection.remotePeer
     const others = libp2p.getConnections(peer).filter((other) => other !== connection)
     if (isDirect(connection)) {
       if (!others.every(isDirect)) onDirect(peer)
       return
     }
-    if (connection.direction !== 'outbound' || !protocols.includes(SIGNALING_PROTOCOL)) return
-    this.#tries.set(connection, { after: 0, wait: RETRY_MS })
-    await this.#try(connection)
+    const isPeerCapable = protocols.includes(SIGNALING_PROTOCOL)
+    if (!hasWebRTC || !isPeerCapable) diagnosis.unsupported(connection)
+    if (connection.direction !== 'outbound' || !isPeerCapable) return
+    // A peer is identified again when its addresses change, which is a reason to retry.
+    if (this.#upgrades.get(connection)?.after !== Number.POSITIVE_INFINITY) await this.#begin(connection)
+  }
+
+  /** Starts all upgrades anew. Call it when the node has a new STUN server. */
+  restart(): void {
+    const { libp2p, diagnosis } = this.#components
+    for (const connection of libp2p.getConnections()) {
+      if (!this.#upgrades.has(connection)) continue
+      diagnosis.reset(connection)
+      void this.#begin(connection)
+    }
   }
 
   /**
@@ -59,26 +81,41 @@ export class DirectConnectionUpgrader {
     this.#closeRedundant()
   }
 
+  #begin(connection: Connection): Promise<void> {
+    this.#upgrades.get(connection)?.cancel.abort()
+    this.#upgrades.set(connection, { after: 0, backoff: RETRY_MS, cancel: new AbortController() })
+    return this.#try(connection)
+  }
+
   async #try(connection: Connection): Promise<void> {
-    const { libp2p, clock, timers, logger } = this.#components
+    const { libp2p, clock, logger, diagnosis } = this.#components
     const peer = connection.remotePeer
-    const next = this.#tries.get(connection)
-    if (next === undefined || clock.monotonic() < next.after) return
+    const upgrade = this.#upgrades.get(connection)
+    const now = clock.monotonic()
+    if (upgrade === undefined || now < upgrade.after) return
     if (libp2p.getConnections(peer).some(isOpenDirect)) return
-    this.#tries.set(connection, { after: clock.monotonic() + next.wait, wait: 2 * next.wait })
-    if (await this.#dialPublicAddresses(peer)) return
-    const address = connection.remoteAddr.toString().replace(CIRCUIT_SUFFIX_PATTERN, '')
+    upgrade.after = Number.POSITIVE_INFINITY
+    const { signal } = upgrade.cancel
     try {
-      const directAddress = multiaddr(`${address}/p2p-circuit/webrtc/p2p/${peer}`)
-      const dialled = await withDeadline(timers, DIRECT_DIAL_TIMEOUT_MS, undefined, (signal) =>
-        libp2p.dial(directAddress, { signal }),
-      )
-      // libp2p merges concurrent dials to a peer, so this may be the result of another dial.
-      if (isDirect(dialled)) logger.info({ peer: peer.toString() }, 'connected directly')
+      if (!(await this.#dialPublicAddresses(peer))) await this.#dialWebRTC(connection, signal)
     } catch (error) {
       const details = { peer: peer.toString(), error: errorText(error) }
       logger.debug(details, 'no direct connection; staying on the relay')
+      if (!signal.aborted) diagnosis.failed(connection)
     }
+    upgrade.after = now + upgrade.backoff
+    upgrade.backoff *= 2
+  }
+
+  async #dialWebRTC({ remoteAddr, remotePeer }: Connection, cancelled: AbortSignal): Promise<void> {
+    const { libp2p, timers, logger } = this.#components
+    const relay = remoteAddr.toString().replace(CIRCUIT_SUFFIX_PATTERN, '')
+    const address = multiaddr(`${relay}/p2p-circuit/webrtc/p2p/${remotePeer}`)
+    // Without `force`, libp2p would return the result of a concurrent dial through the relay.
+    await withDeadline(timers, DIRECT_DIAL_TIMEOUT_MS, cancelled, (signal) =>
+      libp2p.dial(address, { signal, force: true }),
+    )
+    logger.info({ peer: remotePeer.toString() }, 'connected directly')
   }
 
   /** Tries the peer's own public addresses, which a QR code omits in favor of the relay. Returns whether one was reached. */

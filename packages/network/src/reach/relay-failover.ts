@@ -5,7 +5,13 @@ import { withDialDeadline } from '../dial-deadline.ts'
 import type { RelayCandidate } from '../init.ts'
 import type { MeshParts } from '../parts.ts'
 import { isDirect, type RelaySelector, toRelayCandidate } from './addresses.ts'
-import { RELAY_PROBE_DELAY_MS, RELAY_PROBE_TIMEOUT_MS, RELAY_SPREAD_DELAY_MS } from './defaults.ts'
+import {
+  MAX_NAMED_RELAYS,
+  RELAY_PROBE_DELAY_MS,
+  RELAY_PROBE_TIMEOUT_MS,
+  RELAY_SPREAD_DELAY_MS,
+} from './defaults.ts'
+import { isSignalingOnly } from './limited-relays.ts'
 
 /** Maximum interval between checks of a connection with a pending request, in multiples of `RELAY_PROBE_DELAY_MS`. */
 const MAX_PROBE_BACKOFF = 8
@@ -41,11 +47,18 @@ export class RelayFailover {
     this.#components = components
   }
 
-  /** Returns the preferred open connection: direct before relayed, and stalled ones last. */
+  /** Returns the preferred open connection: direct before relayed, then stalled ones, and limited relays last. */
   best(peer: PeerId): Connection | undefined {
     const open = this.#components.libp2p.getConnections(peer).filter(({ status }) => status === 'open')
-    const usable = open.filter((one) => !this.#stalled.has(one))
-    return open.find(isDirect) ?? usable.find((one) => !this.#suspected.has(one)) ?? usable[0] ?? open[0]
+    const full = open.filter((one) => !isSignalingOnly(one))
+    const usable = full.filter((one) => !this.#stalled.has(one))
+    return (
+      open.find(isDirect) ??
+      usable.find((one) => !this.#suspected.has(one)) ??
+      usable[0] ??
+      full[0] ??
+      open[0]
+    )
   }
 
   /** Counts traffic on the stream as evidence that the relay is forwarding. Call it for every stream. */
@@ -100,7 +113,8 @@ export class RelayFailover {
 
   /**
    * Moves a connection that this node dialled to the relay that it prefers among the peer's. An invitation leads everybody through
-   * the same relay, and this spreads them. Call it once the peer's addresses are known.
+   * the same relay, and this spreads them. A limited relay is left for any that carries work.
+   * Call it once the peer's addresses are known.
    */
   spread(connection: Connection): void {
     if (isDirect(connection) || connection.direction !== 'outbound') return
@@ -116,12 +130,13 @@ export class RelayFailover {
     const peer = connection.remotePeer
     if (this.#placed.has(connection) || this.best(peer) !== connection) return
     const relays = await this.#relaysOf(peer)
-    const [preferred] = choose(pathsOf(relays), 1)
-    if (preferred === undefined || preferred === relayOf(connection)?.node) return
-    if (!(await this.#dialOver(peer, relays.get(preferred) as Relay))) return
-    this.#stalled.add(connection)
-    onSwitch(peer)
-    await connection.close().catch(() => undefined)
+    for (const next of choose(pathsOf(relays), isSignalingOnly(connection) ? MAX_NAMED_RELAYS : 1)) {
+      if (next === relayOf(connection)?.node || !(await this.#dialOver(peer, relays.get(next) as Relay)))
+        continue
+      this.#stalled.add(connection)
+      onSwitch(peer)
+      return connection.close().catch(() => undefined)
+    }
   }
 
   /** Pings the connection. Returns true if it has stalled and another connection to the peer could be opened. */
@@ -168,16 +183,19 @@ export class RelayFailover {
     return true
   }
 
-  /** Opens another connection to the peer. Returns whether that succeeded. */
+  /** Opens another connection to the peer, which must be able to carry work. Returns whether that succeeded. */
   async #dialOver(peer: PeerId, { path, addresses }: Relay): Promise<boolean> {
     const { libp2p, logger } = this.#components
     const details = { peer: peer.toString(), relay: path.node }
     try {
-      this.#placed.add(
-        await withDialDeadline(this.#components, (options) =>
-          libp2p.dial(addresses, { ...options, force: true }),
-        ),
+      const connection = await withDialDeadline(this.#components, (options) =>
+        libp2p.dial(addresses, { ...options, force: true }),
       )
+      if (isSignalingOnly(connection)) {
+        await connection.close()
+        return false
+      }
+      this.#placed.add(connection)
       logger.info(details, 'a peer is reached over another relay')
       return true
     } catch (error) {

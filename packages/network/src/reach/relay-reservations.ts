@@ -5,17 +5,19 @@ import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import type { MeshParts } from '../parts.ts'
 import { mayBePrivate } from '../special-addresses.ts'
 import { getNetworkPrefix, getRelayPeerId, isDirect, isRelayed, type RelaySelector } from './addresses.ts'
-import { MAX_NAMED_RELAYS, RELAY_RESERVATION_COUNT } from './defaults.ts'
+import { MAX_NAMED_RELAYS, REFUSED_RESERVATION_BACKOFF_MS, RELAY_RESERVATION_COUNT } from './defaults.ts'
 
 /** The circuit relay v2 protocol that relays serve. */
 const HOP_PROTOCOL = '/libp2p/circuit/relay/0.2.0/hop'
 
-export interface RelayReservationsComponents extends MeshParts<'libp2p' | 'logger'> {
+export interface RelayReservationsComponents extends MeshParts<'libp2p' | 'clock' | 'logger'> {
   readonly listen: (address: Multiaddr) => Promise<void>
   readonly listeners: () => readonly Listener[]
   readonly choose: RelaySelector
   /** The ids of the bootstrap peers. If more than two of them are relays, the node listens at all of those. */
   readonly named?: ReadonlySet<string | undefined>
+  /** Overrides `choose` for a relay. */
+  readonly choiceOf?: (relay: NodeId) => 'always' | 'never' | undefined
   /** Whether the operator declared that peers can reach this node directly, by announcing an address or making it a relay. */
   readonly isDeclaredReachable?: boolean
 }
@@ -27,6 +29,9 @@ export interface RelayReservationsComponents extends MeshParts<'libp2p' | 'logge
  */
 export function createRelayRefresher(components: RelayReservationsComponents): () => Promise<void> {
   const { libp2p, listen, listeners, choose, named, isDeclaredReachable = false, logger } = components
+  const { clock, choiceOf } = components
+  /** When each relay that refused may be asked again, on the monotonic clock. */
+  const refusedUntil = new WeakMap<Connection, number>()
   /** The listener for each relay. It is reused after a lost reservation, because new listeners would accumulate. */
   const relayListeners = new Map<string, Listener>()
   let refreshing: Promise<void> | undefined
@@ -64,13 +69,16 @@ export function createRelayRefresher(components: RelayReservationsComponents): (
       addresses.some((address) => getRelayPeerId(address) === relay)
     // A probe does not replace the declaration: the probing peer may be behind the same firewall.
     const isPublic = (address: Multiaddr): boolean => !isRelayed(address) && !mayBePrivate(address)
-    if (isDeclaredReachable && addresses.some(isPublic)) return
+    const isReachable = isDeclaredReachable && addresses.some(isPublic)
     const relays = new Map<NodeId, Connection>()
     for (const [relay, peer] of candidates) {
+      const choice = choiceOf?.(relay)
+      if (choice === 'never' || (isReachable && choice !== 'always')) continue
       const connection = libp2p.getConnections(peer).find(isDirect)
-      if (connection !== undefined) relays.set(relay, connection)
+      if (connection !== undefined && clock.monotonic() >= (refusedUntil.get(connection) ?? 0))
+        relays.set(relay, connection)
     }
-    for (;;) {
+    while (relays.size > 0) {
       const known = [...relays].map(([node, { remoteAddr, rtt }]) => ({
         node,
         latency: rtt ?? null,
@@ -78,10 +86,11 @@ export function createRelayRefresher(components: RelayReservationsComponents): (
         isUsed: listensAt(node),
       }))
       const own = known.filter(({ node }) => named?.has(node))
-      const chosen =
+      const best =
         own.length > RELAY_RESERVATION_COUNT
           ? choose(own, MAX_NAMED_RELAYS)
           : choose(known, RELAY_RESERVATION_COUNT)
+      const chosen = [...relays.keys().filter((node) => choiceOf?.(node) === 'always'), ...best]
       const next = chosen.find((node) => !listensAt(node))
       if (next === undefined) {
         for (const { node, isUsed } of known) if (isUsed && !chosen.includes(node)) await leave(node)
@@ -92,7 +101,14 @@ export function createRelayRefresher(components: RelayReservationsComponents): (
       )
       addresses = libp2p.getMultiaddrs()
       // Try each relay once per refresh, then fall back to the next best.
-      if (!listensAt(next)) relays.delete(next)
+      if (listensAt(next)) continue
+      const connection = relays.get(next) as Connection
+      // The first failure may be a timeout, and is retried at the next refresh.
+      refusedUntil.set(
+        connection,
+        refusedUntil.has(connection) ? clock.monotonic() + REFUSED_RESERVATION_BACKOFF_MS : 0,
+      )
+      relays.delete(next)
     }
   }
 

@@ -1,8 +1,11 @@
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
+import { lookup } from 'node:dns/promises'
 import { isIPv4 } from 'node:net'
-import { createTokenBucket, errorText } from '@askee/core'
+import { createTokenBucket, errorText, stunServerSchema } from '@askee/core'
 import { STUN_RATE_LIMIT } from '../defaults.ts'
 import type { MeshParts } from '../parts.ts'
+import { isPrivateHost } from '../special-addresses.ts'
+import { StunSelector } from './stun-selector.ts'
 
 /** STUN constants from RFC 8489. */
 const BINDING_REQUEST = 0x0001
@@ -11,6 +14,8 @@ const MAGIC_COOKIE = 0x2112a442
 const XOR_MAPPED_ADDRESS = 0x0020
 const HEADER_BYTES = 20
 const MAX_REQUEST_BYTES = 1500
+const PROBE_INTERVAL_MS = 400
+const PROBE_TIMEOUT_MS = 3000
 
 /** Builds the response to a STUN binding request, which holds the sender's address. Returns undefined for any other packet. */
 export function stunBindingResponse(
@@ -78,6 +83,51 @@ export async function startStunServer(
       })
     })
   }
+}
+
+/** Returns whether the STUN server at `ip:port` answers a binding request. */
+export function probeStunServer(
+  address: string,
+  { timers, random }: MeshParts<'timers' | 'random'>,
+): Promise<boolean> {
+  const [host, port] = address.split(':')
+  const request = Buffer.from(random.bytes(HEADER_BYTES))
+  request.writeUInt32BE(BINDING_REQUEST << 16, 0)
+  request.writeUInt32BE(MAGIC_COOKIE, 4)
+  const { promise, resolve } = Promise.withResolvers<boolean>()
+  const socket = createSocket('udp4').on('error', () => resolve(false))
+  socket.on('message', (answer) => {
+    const isOurs = answer.subarray(4, HEADER_BYTES).equals(request.subarray(4))
+    if (isOurs) resolve(answer.readUInt16BE(0) === BINDING_RESPONSE)
+  })
+  const send = (): void => socket.send(request, Number(port), host, (error) => error && resolve(false))
+  const cancels = [
+    timers.every(PROBE_INTERVAL_MS, send),
+    timers.after(PROBE_TIMEOUT_MS, () => resolve(false)),
+  ]
+  send()
+  return promise.finally(() => {
+    for (const cancel of cancels) cancel()
+    socket.close()
+  })
+}
+
+/** Creates a selector that contacts only public addresses, because invitations and relays name the candidates. */
+export function createStunSelector(
+  components: MeshParts<'clock' | 'timers' | 'random'>,
+  candidates: () => readonly string[],
+): Pick<StunSelector, 'select' | 'check'> {
+  const resolve = async (server: string): Promise<string | undefined> => {
+    const [host = '', port] = stunServerSchema.parse(server).split(':')
+    const { address } = await lookup(host, { family: 4 })
+    return isPrivateHost(address) ? undefined : `${address}:${port}`
+  }
+  return new StunSelector({
+    ...components,
+    candidates,
+    resolve,
+    probe: (address) => probeStunServer(address, components),
+  })
 }
 
 function ipv6Bytes(address: string): Buffer {

@@ -14,7 +14,7 @@ import type { WebRTCTrafficCounter } from './direct-traffic.ts'
  * @returns undefined if there is no prebuilt WebRTC library for this system
  */
 export async function webRTCTransport(
-  stunServers: () => readonly string[],
+  stunServers: () => Promise<readonly string[]> | readonly string[],
   traffic: WebRTCTrafficCounter,
   logger: Logger,
 ) {
@@ -60,18 +60,19 @@ export async function webRTCTransport(
   const assertCapacity = (): void => {
     if (traffic.open >= MAX_WEBRTC_CONNECTIONS) throw new Error('too many WebRTC connections')
   }
-  const open = (): PublicPeerConnection => {
+  const open = (servers: readonly string[]): PublicPeerConnection => {
     assertCapacity()
-    return new PublicPeerConnection('askee', { iceServers: stunServers().map((server) => `stun:${server}`) })
+    return new PublicPeerConnection('askee', { iceServers: servers.map((server) => `stun:${server}`) })
   }
-  const rtcConfiguration = () => {
+  const rtcConfiguration = async () => {
     assertCapacity()
+    const servers = await stunServers()
     let opened: PublicPeerConnection | undefined
     return {
       iceServers: [],
       // Only Node's WebRTC polyfill reads this, once the relay has reached the peer. libp2p closes nothing if a dial fails sooner.
       get peerConnection(): PublicPeerConnection {
-        opened ??= open()
+        opened ??= open(servers)
         return opened
       },
     }

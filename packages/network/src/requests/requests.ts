@@ -20,6 +20,8 @@ import type { MeshParts } from '../parts.ts'
 import { joinLengthPrefixes } from '../patches/webrtc-messages.ts'
 import { batchWindowUpdates, limitWindow } from '../patches/window-updates.ts'
 import { isDirect } from '../reach/addresses.ts'
+import { mayCarry } from '../reach/limited-relays.ts'
+import { limitedRelayError, type PathTracker } from '../reach/path-tracker.ts'
 import type { RelayFailover } from '../reach/relay-failover.ts'
 import { RequestChannel } from './channel.ts'
 import { serveRequestStream } from './inbound.ts'
@@ -31,6 +33,7 @@ const MAX_BUSY_PEERS = 256
 
 interface Components extends MeshParts<'libp2p' | 'offences' | 'timers' | 'clock' | 'random'> {
   readonly failover: RelayFailover
+  readonly paths: Pick<PathTracker, 'untilConnected'>
   readonly dispatcher: RequestDispatcher
   readonly peers: Pick<ConnectedPeers, 'beginRequest'>
 }
@@ -134,7 +137,7 @@ export class RequestService {
     return answer
   }
 
-  async #send(request: OutboundRequest): Promise<Uint8Array> {
+  async #send(request: OutboundRequest, mayMove = true): Promise<Uint8Array> {
     const { to, protocol, body, options } = request
     const isBulk = Math.max(body.byteLength, options.maxResponseBytes ?? 0) > BULK_REQUEST_THRESHOLD_BYTES
     const kind = isBulk ? BULK_REQUEST_PROTOCOL : REQUEST_PROTOCOL
@@ -142,6 +145,15 @@ export class RequestService {
     const channel = open ?? (await this.#within(this.#channel(to, kind), to, options))
     const relayed = this.#relayed.get(channel)
     if (relayed === undefined) return channel.request(protocol, body, options)
+    const { failover, paths } = this.#components
+    const isAllowed = mayCarry(relayed, protocol)
+    // A stream that was still opening when the direct connection arrived has not been moved.
+    if (mayMove && (!isAllowed || isDirect(failover.best(relayed.remotePeer) ?? relayed))) {
+      await this.#within(paths.untilConnected(to), to, options)
+      if (this.#open.get(nameOf(kind, to)) === channel) this.move(to)
+      return this.#send(request, false)
+    }
+    if (!isAllowed) throw limitedRelayError(to)
     return this.#sendOverRelay(channel, relayed, request)
   }
 
@@ -272,8 +284,8 @@ export class RequestService {
     }
   }
 
-  /** Waits for a request stream until the request times out. The dial continues, because other requests may be waiting for it. */
-  #within(opening: Promise<RequestChannel>, to: NodeId, options: RequestOptions): Promise<RequestChannel> {
+  /** Waits for a stream or a path until the request times out. The dial continues, because other requests may be waiting for it. */
+  #within<T>(opening: Promise<T>, to: NodeId, options: RequestOptions): Promise<T> {
     const timeout = options.timeout ?? REQUEST_TIMEOUT_MS
     const late = Promise.withResolvers<never>()
     const cancelTimer = this.#components.timers.after(timeout, () =>
