@@ -57,7 +57,7 @@ async function compareDownloads(
     await flowing()
     await volunteer().client.pause({ until: 'resumed' })
     await sample('paused')
-    await volunteer().client.resume()
+    await volunteer().client.resumeWork()
     await flowing()
   }
   await job.finished()
