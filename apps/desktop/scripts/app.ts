@@ -6,6 +6,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import { errorText } from '@askee/core'
+import { USAGE_EXIT_CODE } from '../src/options.ts'
 import { getElectronBuild } from './electron.ts'
 
 type Exit = [code: number | null, signal: NodeJS.Signals | null]
@@ -29,7 +30,7 @@ async function runInElectron(): Promise<number | undefined> {
   // Chromium refuses to run as root with its sandbox.
   const flags = process.getuid?.() === 0 ? ['--no-sandbox'] : []
   const [code, signal] = await run(electron.program, ...flags, build)
-  if (code === 0 || STOP_SIGNALS.includes(signal)) return code ?? 1
+  if (code === 0 || code === USAGE_EXIT_CODE || STOP_SIGNALS.includes(signal)) return code ?? 1
   throw new Error(`it ended with ${signal ?? `code ${code}`}`)
 }
 

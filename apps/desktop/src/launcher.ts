@@ -11,6 +11,7 @@ import { errorText, systemTimers } from '@askee/core'
 import { startAgentProcess } from './agent/process.ts'
 import { resolveAgentLaunchSettings } from './agent/program.ts'
 import { findLinkArgument } from './deep-link.ts'
+import { findOptionProblem, USAGE_EXIT_CODE } from './options.ts'
 
 const POLL_INTERVAL_MS = 200
 const [, script = '', ...args] = process.argv
@@ -20,10 +21,17 @@ const client = createControlClient(join(program.dataDirectory, 'control.sock'))
 // Without a listener, this signal opens Node's debugger.
 process.on('SIGUSR1', () => undefined)
 
-void (args.includes('--stop-agent') ? stopAgent() : openInBrowser()).catch((error: unknown) => {
+void main().catch((error: unknown) => {
   process.stderr.write(`${errorText(error)}\n`)
   process.exitCode = 1
 })
+
+async function main(): Promise<void> {
+  const problem = await findOptionProblem(args, client)
+  if (problem === undefined) return args.includes('--stop-agent') ? stopAgent() : openInBrowser()
+  process.stderr.write(`${problem}\n`)
+  process.exitCode = USAGE_EXIT_CODE
+}
 
 async function openInBrowser(): Promise<void> {
   if (!(await isRunning())) await startAgent()

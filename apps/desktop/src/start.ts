@@ -1,4 +1,5 @@
 import { join } from 'node:path'
+import { createControlClient } from '@askee/client'
 import { locateInstalledNode } from './agent/command.ts'
 import { resolveAgentLaunchSettings } from './agent/program.ts'
 import { isTemporaryLocation, offerMove } from './applications-folder.ts'
@@ -6,6 +7,7 @@ import { extractCrashCount } from './crash-recovery.ts'
 import type { ElectronApi } from './electron.ts'
 import { APP_ID } from './identity.ts'
 import { createLoginItem } from './login-item.ts'
+import { findOptionProblem, USAGE_EXIT_CODE } from './options.ts'
 import { runSelfTest, SELF_TEST_OPTION } from './self-test/checks.ts'
 import { type DesktopApp, runDesktopApp } from './shell.ts'
 
@@ -42,6 +44,12 @@ export async function startDesktopApp(
 
   // The default, `Askee`, would be the agent's data directory `askee`, because macOS ignores case.
   if (process.platform === 'darwin') app.setPath('userData', join(app.getPath('appData'), APP_ID))
+  const problem = await findOptionProblem(args, createControlClient(socket))
+  if (problem !== undefined) {
+    // On Linux, this prints to standard error until the app is ready.
+    electron.dialog.showErrorBox('Askee', problem)
+    return void app.exit(USAGE_EXIT_CODE)
+  }
   const isTemporary = isTemporaryLocation(process.execPath)
   if (isTemporary && (await offerMove(electron))) return undefined
   // A checkout is started through npm, which a login item cannot do.

@@ -14,6 +14,8 @@ export function createElectronStandIn(platform: NodeJS.Platform, folder: string)
   /** What the system and its user do and see. */
   const system = {
     hasQuit: false,
+    exitCode: undefined as number | undefined,
+    errors: [] as string[],
     mayNotify: true,
     hasAskedToNotify: false,
     mayRecordScreen: true,
@@ -55,6 +57,9 @@ export function createElectronStandIn(platform: NodeJS.Platform, folder: string)
     }),
     setLoginItemSettings({ openAtLogin }: { openAtLogin: boolean }) {
       system.runKey = { isSet: openAtLogin, isDisabled: false }
+    },
+    exit(code: number) {
+      system.exitCode = code
     },
     // Cmd+Q, the Dock and a log-out reach Browser::Quit through `terminate:` (electron_application.mm), as signals do.
     quit() {
@@ -163,7 +168,10 @@ export function createElectronStandIn(platform: NodeJS.Platform, folder: string)
   const electron = {
     ...{ app, BrowserWindow, Notification, Tray },
     desktopCapturer: { getSources },
-    dialog: { showMessageBox: async () => ({ response: system.dialogAnswer }) },
+    dialog: {
+      showErrorBox: (_title: string, text: string) => system.errors.push(text),
+      showMessageBox: async () => ({ response: system.dialogAnswer }),
+    },
     ipcMain: { handle: vi.fn() },
     Menu: {
       buildFromTemplate: (template: MenuItemConstructorOptions[]) => template,

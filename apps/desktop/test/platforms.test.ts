@@ -70,8 +70,9 @@ async function start(
   platform: NodeJS.Platform,
   prepare: (system: ReturnType<typeof createElectronStandIn>['system']) => unknown = () => undefined,
   execPath = '/Applications/Askee.app/Contents/MacOS/Askee',
+  options: readonly string[] = [],
 ) {
-  const argv = [execPath, '--hidden', '--data', home]
+  const argv = [execPath, '--hidden', '--data', home, ...options]
   const own = Object.getOwnPropertyDescriptors({ platform, arch: 'x64', execPath, argv, resourcesPath: home })
   vi.stubGlobal('process', Object.create(process, own))
   const standIn = createElectronStandIn(platform, home)
@@ -86,6 +87,12 @@ async function settle(ms = 1000): Promise<void> {
 }
 
 describe.each(['darwin', 'win32', 'linux'] as const)('the app on a stand-in for %s', (platform) => {
+  it('NET-9 refuses an unknown option', async () => {
+    const { desktop, system } = await start(platform, undefined, undefined, ['--relay'])
+    expect([desktop, system.exitCode]).toEqual([undefined, 2])
+    expect(system.errors).toEqual([expect.stringContaining('Unknown option --relay')])
+  })
+
   it('DSK-7 stops the agent when the system quits the app', async () => {
     const { app, system } = await start(platform)
     app.quit()

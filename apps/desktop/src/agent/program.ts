@@ -1,4 +1,5 @@
 import envPaths from 'env-paths'
+import { listOptionValues } from '../options.ts'
 import { locateAskeeCommand } from './command.ts'
 import type { AgentLaunchSettings } from './process.ts'
 
@@ -7,10 +8,11 @@ import type { AgentLaunchSettings } from './process.ts'
  * @param resources the app's resources folder
  */
 export function resolveAgentLaunchSettings(resources: string, args: readonly string[]): AgentLaunchSettings {
-  const named = args.includes('--data') ? args[args.indexOf('--data') + 1] : undefined
+  const [named] = listOptionValues(args, '--data')
+  const bootstrap = listOptionValues(args, '--bootstrap').flatMap((address) => ['--bootstrap', address])
   return {
     command: locateAskeeCommand(resources),
     dataDirectory: named ?? envPaths('askee', { suffix: '' }).data,
-    options: JSON.parse(process.env.ASKEE_AGENT_OPTIONS ?? '[]'),
+    options: [...JSON.parse(process.env.ASKEE_AGENT_OPTIONS ?? '[]'), ...bootstrap],
   }
 }
