@@ -5,4 +5,4 @@
 #SBATCH --mem-per-cpu=2G
 #SBATCH --time=4:00:00
 #SBATCH --nice=10000
-exec askee lend site.txt --accept-terms "$1" --network local --idle 1m
+exec askee lend site.txt --accept-terms "$1" --idle 1m

@@ -22,7 +22,7 @@ spec:
       containers:
         - name: askee
           image: registry.example.org/askee:latest
-          args: [lend, /site/site.txt, --accept-terms, $(TERMS), --network, local, --idle, 1m]
+          args: [lend, /site/site.txt, --accept-terms, $(TERMS), --idle, 1m]
           env:
             - { name: TERMS, valueFrom: { secretKeyRef: { name: askee, key: terms } } }
             - { name: ASKEE_CACHE, value: /tmp/cache }

@@ -70,7 +70,7 @@ it.skipIf(!canStartMachine)(
       'podman run --rm --init --read-only --cap-drop all --security-opt no-new-privileges --env ASKEE_CACHE=/tmp/cache --volume ~/site:/site:ro askee'
     const { executor } = JSON.parse(await machine.run(`${podman} doctor --json --data /data`))
     expect(executor.tier).toBe('contained')
-    const terms = await machine.readTerms(`${podman} lend /site/site.txt --network local`)
+    const terms = await machine.readTerms(`${podman} lend /site/site.txt`)
     const args: string[] = parse(JOB).spec.template.spec.containers[0].args
     const node = machine.try(`${podman} ${args.join(' ').replace('$(TERMS)', terms)}`)
     await writeJobProgram(at('job.wasm'))

@@ -17,7 +17,7 @@ import { AgentMeshFixture, type InProcessAgent, waitForCondition } from './mesh.
 const mesh = new AgentMeshFixture()
 const at = (name: string): string => join(mesh.directory, name)
 const TIMEOUT = 120_000
-const LEND = ['lend', at('site.txt'), '--network', 'local', '--slots', '1']
+const LEND = ['lend', at('site.txt'), '--slots', '1']
 const env = { TMPDIR: at('tmp'), ASKEE_CACHE: at('cache') }
 let researcher: InProcessAgent
 let agent: Agent
