@@ -24,6 +24,8 @@ export const AGENT_FEATURES = [
   'inputs',
   /** `private.site` in an invitation. */
   'sites',
+  /** `/v1/relay`, and `paths` in the status. */
+  'relay',
 ] as const
 export type AgentFeature = (typeof AGENT_FEATURES)[number]
 

@@ -8,6 +8,7 @@ import { fleetRoutes } from './api/fleet.ts'
 import { invitationRoutes } from './api/invitations.ts'
 import { jobRoutes } from './api/jobs.ts'
 import { keyRoutes } from './api/keys.ts'
+import { networkRoutes } from './api/network.ts'
 import { nodeRoutes } from './api/node.ts'
 import { personalityRoutes } from './api/personality.ts'
 import { progressRoutes } from './api/progress.ts'
@@ -24,6 +25,7 @@ import { workRoutes } from './api/work.ts'
 /** The route table of each feature, under its heading in the API reference. */
 export const ROUTES_BY_FEATURE = {
   Node: nodeRoutes,
+  Network: networkRoutes,
   Work: workRoutes,
   Rules: rulesRoutes,
   Consents: consentRoutes,

@@ -27,6 +27,13 @@ export function getRelayId(address: string): string | undefined {
   return /\/p2p\/([^/]+)\/p2p-circuit/.exec(address)?.[1]
 }
 
+/** Returns one host for each relay that these addresses lead through, sorted. */
+export function listRelayHosts(addresses: readonly string[]): string[] {
+  const relayed = sortByAddressScope(addresses).filter((address) => getRelayId(address) !== undefined)
+  const hosts = [...Map.groupBy(relayed, getRelayId).values()].flatMap(([best]) => best?.split('/')[2] ?? [])
+  return [...new Set(hosts)].sort()
+}
+
 /** Orders addresses for a QR code, which holds only one. A relay comes first, because a firewall may block the direct address. */
 export function sortForCode(addresses: readonly string[]): string[] {
   const rank = (address: string): number =>

@@ -11,6 +11,7 @@ const MANIFEST = new RegExp(String.raw`${LINK_HEAD.source}[\w-]+\.[\w-]+\.[\w-]{
 const CODE = new RegExp(`${LINK_HEAD.source}[a-z2-7]+`, 'i')
 const PEER_ID = '/p2p/(?:12D3KooW|Qm)[1-9A-HJ-NP-Za-km-z]{44}'
 const PEER = new RegExp(`^peer=.{0,512}?${PEER_ID}(?:/p2p-circuit.{0,64}?${PEER_ID})?`)
+const STUN = /^stun=[\w.-]{1,253}(?::|%3A)\d{1,5}/i
 const MAX_CANDIDATES = 16
 
 /**
@@ -38,7 +39,7 @@ export function findInvitationLink(pasted: string): string | undefined {
 /** Undoes HTML escaping of `&`, and the quoted-printable encoding of a saved email. */
 function undoTransportEncoding(text: string): string {
   const unfolded = text.replace(/=\r?\n/g, '')
-  const plain = unfolded.includes('?peer=3D') ? unfolded.replaceAll('=3D', '=') : text
+  const plain = /[?&;]peer=3D/.test(unfolded) ? unfolded.replaceAll('=3D', '=') : text
   return plain.replaceAll('&amp;', '&')
 }
 
@@ -46,8 +47,10 @@ function wholeBody(text: string): string | undefined {
   const manifest = MANIFEST.exec(text)?.[0]
   if (manifest === undefined || text[manifest.length] !== '?') return manifest
   const parameters = text.slice(manifest.length + 1).split('&')
-  const peers = parameters.flatMap((parameter) => PEER.exec(parameter.replace(/%2F/gi, '/'))?.[0] ?? [])
-  return peers.length === 0 ? manifest : `${manifest}?${peers.join('&')}`
+  const known = parameters.flatMap(
+    (one) => (PEER.exec(one.replace(/%2F/gi, '/')) ?? STUN.exec(one))?.[0] ?? [],
+  )
+  return known.length === 0 ? manifest : `${manifest}?${known.join('&')}`
 }
 
 /**

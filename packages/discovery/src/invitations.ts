@@ -13,12 +13,20 @@ import {
   type ProtocolLimits,
   type ProtocolName,
   type Startable,
+  stunServerSchema,
   type Timers,
   type Timestamp,
   utf8,
 } from '@askee/core'
 import { z } from 'zod'
-import { type AddressScope, getAddressScope, getRelayId, sortForCode, sortForLink } from './addresses.ts'
+import {
+  type AddressScope,
+  getAddressScope,
+  getRelayId,
+  listRelayHosts,
+  sortForCode,
+  sortForLink,
+} from './addresses.ts'
 import { invitationError } from './errors.ts'
 import { findInvitationLink } from './find-link.ts'
 import {
@@ -34,6 +42,8 @@ import { downloadPage, findInvitationPageUrl } from './page.ts'
 const INVITATION_PROTOCOL: ProtocolName = '/askee/discovery/invitation/1'
 /** Protocol that takes the same prefix, and returns one byte: 1 if the invitation was withdrawn, otherwise 0. */
 const WITHDRAWN_PROTOCOL: ProtocolName = '/askee/discovery/withdrawn/1'
+/** Protocol that takes the same prefix, and returns the requester's STUN server, for which a short link has no room. */
+const STUN_PROTOCOL: ProtocolName = '/askee/discovery/stun/1'
 const MAX_MANIFEST_BYTES = 6144
 const LIMITS: ProtocolLimits = {
   maxRequestBytes: SHORT_LINK_DIGEST_BYTES,
@@ -79,6 +89,10 @@ export const invitationsStateSchema = z.strictObject({
     .array(z.strictObject({ invitation: z.string().max(64), secret: secretSchema }))
     .max(MAX_SECRETS)
     .optional(),
+  stun: z
+    .array(z.strictObject({ invitation: z.string().max(64), server: stunServerSchema }))
+    .max(MAX_PENDING_PEERS)
+    .optional(),
 })
 export type InvitationsState = z.output<typeof invitationsStateSchema>
 
@@ -97,6 +111,12 @@ export interface InvitationServiceComponents {
   readonly isReached?: (invitation: string) => boolean
   /** Whether the operator declared that peers can reach this node directly. */
   readonly isDeclaredReachable?: boolean
+  readonly stun?: {
+    /** The STUN server that this node's invitations name. */
+    own(): string | undefined
+    /** Receives the STUN servers of all accepted invitations, newest first. */
+    setAccepted(servers: readonly string[]): void
+  }
   /** Downloads an invitation page. Tests pass a fake here. */
   readonly download?: typeof downloadPage
 }
@@ -107,6 +127,7 @@ interface Opened {
   readonly peers: readonly string[]
   /** The secret of a private invitation. */
   readonly secret?: string | undefined
+  readonly stun?: string | undefined
 }
 
 /** An invitation issued by this node, with links for its current addresses. */
@@ -168,6 +189,12 @@ export interface InvitationService extends Startable {
   open(link: string, signal?: AbortSignal): Promise<Opened>
   /** Stores the bootstrap peers of an invitation, to be dialed once the user has accepted it, and its secret. */
   remember(invitation: string, peers: readonly string[], until: Timestamp, secret?: string): void
+  /** Sets or removes the STUN server of an invitation. It is used only once the user has accepted the invitation. */
+  rememberStun(invitation: string, server: string | undefined): void
+  /** Passes the STUN servers of the accepted invitations to `stun.setAccepted`. `meet` does so too. */
+  applyStun(): void
+  /** The hosts of an invitation's relays, and its STUN server, which the terms name. */
+  intermediariesOf(invitation: string): { relays: string[]; stun: string | undefined }
   /** Copies the bootstrap peers and secrets of a consent to the one that continues it. */
   inherit(invitation: string, from: string): void
   /** The remembered secrets of private invitations, oldest first. */
@@ -203,12 +230,13 @@ export function createInvitationService(components: InvitationServiceComponents)
   ): OwnInvitation => {
     const access = secret !== undefined || which?.isRestricted ? { secret } : undefined
     const addresses = mesh.addresses()
+    const stun = components.stun?.own()
     const digest = sha256(utf8(one.manifest))
     for (const address of sortForCode(addresses)) {
       const code = buildShortLink(digest, address, access)
       if (code === undefined) continue
-      const link = buildFullLink(one.manifest, sortForLink(addresses), access)
-      const publicLink = buildFullLink(one.manifest, sortForLink(addresses), access && {})
+      const link = buildFullLink(one.manifest, sortForLink(addresses), access, stun)
+      const publicLink = buildFullLink(one.manifest, sortForLink(addresses), access && {}, stun)
       const route = getRelayId(address) === undefined ? directRoute : 'relay'
       return { ...one, link, code, publicLink, reach: getAddressScope(address), route }
     }
@@ -229,19 +257,23 @@ export function createInvitationService(components: InvitationServiceComponents)
     signal?: AbortSignal,
   ): Promise<Opened> => {
     let answer: Uint8Array
+    let stun: string | undefined
     try {
       const options = { maxResponseBytes: MAX_MANIFEST_BYTES, ...(signal && { signal }) }
-      answer = await mesh.request(
-        await mesh.dial(link.peer, signal),
-        INVITATION_PROTOCOL,
-        link.digest,
-        options,
+      const peer = await mesh.dial(link.peer, signal)
+      answer = await mesh.request(peer, INVITATION_PROTOCOL, link.digest, options)
+      stun = await mesh.request(peer, STUN_PROTOCOL, link.digest, options).then(
+        (bytes) => stunServerSchema.safeParse(fromUtf8(bytes)).data,
+        // Releases up to 0.4.0 name no STUN server.
+        (error: unknown) =>
+          errorCode(error) === 'mesh/unsupported-protocol' ? undefined : Promise.reject(error),
       )
     } catch (error) {
       signal?.throwIfAborted()
       throw notFetched(error)
     }
-    if (hasDigest(answer, link.digest)) return { manifest: fromUtf8(answer), peers: [link.peer] }
+    if (hasDigest(answer, link.digest))
+      return { manifest: fromUtf8(answer), peers: [link.peer], ...(stun && { stun }) }
     const text =
       'The computer that answered sent an invitation that does not match this code. Do not use it, and tell whoever gave you the code.'
     throw invitationError('invitation/forged', text)
@@ -261,15 +293,25 @@ export function createInvitationService(components: InvitationServiceComponents)
   const peersOf = (invitation: string): string[] =>
     state.awaited.filter((one) => one.invitation === invitation).map(({ address }) => address)
 
+  const stunOf = (invitation: string): string | undefined =>
+    state.stun?.find((one) => one.invitation === invitation)?.server
+
+  const applyStun = (): void => {
+    const accepted = (state.stun ?? []).filter(({ invitation }) => answerTo(invitation) === 'yes')
+    components.stun?.setAccepted(accepted.map(({ server }) => server).reverse())
+  }
+
   const askIfWithdrawn = async (
     invitation: string,
     manifest: string,
     requester: NodeId,
   ): Promise<boolean> => {
     const { signal } = abort
-    const isConnected = (): boolean => mesh.peers().includes(requester)
+    let dialed: NodeId | undefined
+    // A peer behind a limited relay answers, but is not among the peers.
+    const isConnected = (): boolean => dialed === requester || mesh.peers().includes(requester)
     for (const address of peersOf(invitation))
-      if (!isConnected()) await mesh.dial(address, signal).catch(() => undefined)
+      if (!isConnected()) dialed = await mesh.dial(address, signal).catch(() => undefined)
     if (!isConnected()) return false
     const digest = sha256(utf8(manifest)).subarray(0, SHORT_LINK_DIGEST_BYTES)
     const [answer] = await mesh.request(requester, WITHDRAWN_PROTOCOL, digest, {
@@ -285,6 +327,7 @@ export function createInvitationService(components: InvitationServiceComponents)
    */
   const meet = async (): Promise<void> => {
     const { signal } = abort
+    applyStun()
     const settled = new Set<InvitationsState['awaited'][number]>()
     for (const one of state.awaited) {
       if (signal.aborted) return
@@ -333,6 +376,11 @@ export function createInvitationService(components: InvitationServiceComponents)
       abort = new AbortController()
       cleanup.push(
         mesh.handle(INVITATION_PROTOCOL, LIMITS, async ({ body }) => findManifest(body)),
+        mesh.handle(STUN_PROTOCOL, LIMITS, async ({ body }) => {
+          // This refuses peers that have no open invitation.
+          findManifest(body)
+          return utf8(components.stun?.own() ?? '')
+        }),
         // A fleet's machine may ask about all invitations of its policy at once.
         mesh.handle(WITHDRAWN_PROTOCOL, { ...LIMITS, burst: MAX_OWN }, async ({ body }) =>
           Uint8Array.of(
@@ -402,11 +450,21 @@ export function createInvitationService(components: InvitationServiceComponents)
     },
     secrets: () => state.secrets ?? [],
     remember,
+    rememberStun(invitation, server) {
+      if (server === stunOf(invitation)) return
+      const others = (state.stun ?? []).filter((one) => one.invitation !== invitation)
+      persist({ stun: append(others, server ? [{ invitation, server }] : [], MAX_PENDING_PEERS, isAgreed) })
+    },
+    intermediariesOf: (invitation) => ({
+      relays: listRelayHosts(peersOf(invitation)),
+      stun: stunOf(invitation),
+    }),
     inherit(invitation, from) {
       remember(invitation, peersOf(from), clock.now())
       for (const one of state.secrets ?? [])
         if (one.invitation === from) remember(invitation, [], 0, one.secret)
     },
+    applyStun,
     peersOf,
     meet,
   }

@@ -1,4 +1,4 @@
-import { bytesEqual, concat, type Random } from '@askee/core'
+import { bytesEqual, concat, type Random, stunServerSchema } from '@askee/core'
 import { isPublicWssAddress } from '@askee/network'
 import { multiaddr } from '@multiformats/multiaddr'
 import { base32upper } from 'multiformats/bases/base32'
@@ -8,7 +8,7 @@ import { invitationError } from './errors.ts'
 /**
  * Invitation links have two forms:
  * - The full link, `askee://join/1/MANIFEST?peer=ADDRESS&peer=…`, contains the signed manifest (a compact JWS) and bootstrap
- *   peers.
+ *   peers. `stun=HOST:PORT` may precede them. It is not in the manifest, because older releases refuse unknown fields there.
  * - The short link, `ASKEE://JOIN/1/CODE`, is for QR codes. CODE is the base32 encoding of the first 16 bytes of the manifest's
  *   SHA-256, followed by the address of a node that serves the manifest. Capital letters allow QR's alphanumeric mode, which
  *   makes the QR code a quarter smaller, so that it scans from farther away.
@@ -43,7 +43,12 @@ export interface LinkAccess {
 
 export type InvitationLink = LinkAccess &
   (
-    | { readonly form: 'whole'; readonly manifest: string; readonly peers: readonly string[] }
+    | {
+        readonly form: 'whole'
+        readonly manifest: string
+        readonly peers: readonly string[]
+        readonly stun?: string
+      }
     | { readonly form: 'short'; readonly digest: Uint8Array; readonly peer: string }
   )
 
@@ -66,10 +71,17 @@ function headOf(access: LinkAccess | undefined): string {
  * Builds a link that contains the manifest.
  * @param peers multiaddrs that end with a peer ID
  */
-export function buildFullLink(manifest: string, peers: readonly string[], access?: LinkAccess): string {
+export function buildFullLink(
+  manifest: string,
+  peers: readonly string[],
+  access?: LinkAccess,
+  stun?: string,
+): string {
   const query = peers
     .slice(0, MAX_LINK_BOOTSTRAP_PEERS)
     .map((peer) => `peer=${encodeURIComponent(peer).replaceAll('%2F', '/')}`)
+  // At the end of a link, the port would merge with a number in the text that follows.
+  if (stun !== undefined) query.unshift(`stun=${stun}`)
   return `askee://join/${headOf(access)}${manifest}${query.length === 0 ? '' : `?${query.join('&')}`}`
 }
 
@@ -117,8 +129,10 @@ export function parseInvitationLink(text: string): InvitationLink {
   const access = secret ? { secret } : {}
   if (!body.includes('.')) return { ...readShort(body), ...access }
   // Invalid addresses are skipped, because the manifest is usable without them.
-  const peers = new URLSearchParams(query).getAll('peer').filter(isPeerAddress)
-  return { form: 'whole', manifest: body, peers: peers.slice(0, MAX_LINK_BOOTSTRAP_PEERS), ...access }
+  const parameters = new URLSearchParams(query)
+  const peers = parameters.getAll('peer').filter(isPeerAddress).slice(0, MAX_LINK_BOOTSTRAP_PEERS)
+  const stun = stunServerSchema.safeParse(parameters.get('stun')).data
+  return { form: 'whole', manifest: body, peers, ...(stun && { stun }), ...access }
 }
 
 function readShort(body: string): InvitationLink {

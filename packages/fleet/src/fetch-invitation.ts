@@ -15,7 +15,7 @@ const NO_BLOCKS: Pick<BlockStore, 'sizeOf'> = { sizeOf: async () => undefined }
  */
 export async function fetchInvitation(
   text: string,
-): Promise<{ manifest: string; peers: readonly string[]; secret?: string | undefined }> {
+): Promise<{ manifest: string; peers: readonly string[]; secret?: string | undefined; stun?: string }> {
   const mesh = createLibp2pMesh(
     { ...ports, identity: createIdentity(systemRandom), blocks: NO_BLOCKS as BlockStore },
     {
@@ -41,6 +41,11 @@ export async function fetchInvitation(
     isDomainLike(text) && !text.includes('://')
       ? await createDomainDiscovery(ports).invitation(text)
       : { link: text, peers: [] }
-  const { manifest, peers, secret } = await invitations.open(found.link).finally(() => mesh.stop())
-  return { manifest, peers: [...new Set([...found.peers.slice(0, 2), ...peers])], ...(secret && { secret }) }
+  const { manifest, peers, secret, stun } = await invitations.open(found.link).finally(() => mesh.stop())
+  return {
+    manifest,
+    peers: [...new Set([...found.peers.slice(0, 2), ...peers])],
+    ...(secret && { secret }),
+    ...(stun && { stun }),
+  }
 }

@@ -77,7 +77,7 @@ export function openPolicyConsents(
    * expired, or that a fleet revoked, is granted again.
    */
   const accept = async (link: string, signal: AbortSignal): Promise<ConsentEntry> => {
-    const { manifest, peers, secret } = await invitations.open(link, signal)
+    const { manifest, peers, secret, stun } = await invitations.open(link, signal)
     const { id: invitation } = verifyConsentManifest(manifest).manifest
     const all = consents.list().filter((one) => one.manifest.id === invitation)
     const known =
@@ -86,11 +86,20 @@ export function openPolicyConsents(
     const entry = known ?? consents.invite(manifest)
     if (entry.phase !== 'invited' && entry.phase !== 'reviewed') return entry
     invitations.remember(entry.id, peers, entry.manifest.until, secret)
+    invitations.rememberStun(entry.id, stun)
     await invitations.assertNotWithdrawn(entry.id, manifest, entry.manifest.requester)
     parts.assertMayGrant()
     const sandbox = executor.describe()
     const processor = enforcesCpuLimit(sandbox) ? 'held' : 'not-held'
-    const { textDigest } = consents.review(entry.id, {}, sandbox.tier, processor)
+    const intermediaries = invitations.intermediariesOf(entry.id)
+    const { textDigest } = consents.review(
+      entry.id,
+      {},
+      sandbox.tier,
+      processor,
+      'unconfirmed',
+      intermediaries,
+    )
     // Record it before granting, so that after a crash it is not mistaken for the user's own consent.
     saveHistory({ ...history, given: [...history.given, entry.id].slice(-MAX_HISTORY) })
     const granted = consents.grant(entry.id, textDigest)

@@ -16,6 +16,7 @@ import type { GovernorService } from '../features/governor/service.ts'
 import type { JobService } from '../features/jobs/service.ts'
 import type { KeyServices } from '../features/keys/open.ts'
 import type { KeyUsageMonitor } from '../features/keys/usage-monitor.ts'
+import type { RelaySettings } from '../features/network/relay-settings.ts'
 import type { ThroughputLog } from '../features/progress/throughput.ts'
 import type { ZoneService } from '../features/trust/zones.ts'
 import type { UpdateService } from '../features/updates/service.ts'
@@ -32,6 +33,7 @@ export interface SharedComponents
     ComputeService,
     KeyServices {
   readonly mesh: Libp2pMesh
+  readonly relaySettings: RelaySettings
   readonly audit: AuditService
   readonly keyUsage: KeyUsageMonitor
   /** Null if behavioral markers are disabled. */

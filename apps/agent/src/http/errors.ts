@@ -23,6 +23,7 @@ const STATUS: readonly [prefix: string, status: number][] = [
   ['job/', 422],
   ['project/unknown', 404],
   ['project/', 422],
+  ['mesh/invalid-address', 422],
   ['mesh/', 502],
   ['blocks/full', 507],
   ['file/disk-full', 507],

@@ -30,6 +30,8 @@ export interface AgentInit {
   readonly tls?: TlsCertificate
   /** Multiaddrs of bootstrap peers, each ending in `/p2p/<id>`. */
   readonly bootstrap: readonly string[]
+  /** A STUN server, as `HOST:PORT`, for a relay that has none. This node's invitations name it. */
+  readonly stun?: string | undefined
   /** Unix socket (or Windows pipe) of the control API. Default: `control.sock` in the data directory. */
   readonly controlSocket?: string
   /** `local` accepts private addresses from peers, as in a laboratory or on one machine; `public` ignores them. */

@@ -3,7 +3,7 @@ import { flushCompileCache } from 'node:module'
 import { isIP } from 'node:net'
 import { fileURLToPath } from 'node:url'
 import type { Agent, AgentInit } from '@askee/agent'
-import { AskeeError } from '@askee/core'
+import { AskeeError, stunServerSchema } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { EXIT_CODES, usageError } from '../exit.ts'
@@ -36,6 +36,7 @@ import {
 export interface AgentCommandOptions extends DeviceKeyOptions, NetworkOptions, JsonOption {
   data: string
   bootstrap?: string[]
+  stun?: string
   control?: string
   network: 'local' | 'public'
   mdns: boolean
@@ -70,6 +71,11 @@ export function addAgentOptions(command: Command): Command {
       '--bootstrap <multiaddr>',
       'first peer to connect to, ending in /p2p/<id>; repeatable',
       createMultiaddrParser('/ip4/192.0.2.1/tcp/4001/p2p/12D3KooW…, as its agent prints'),
+    )
+    .option(
+      '--stun <host:port>',
+      'STUN server, for a relay that is not an Askee agent; your invitations name it',
+      parseStunServer,
     )
     .option(
       '--control <socket>',
@@ -167,6 +173,7 @@ export async function runAgent(options: AgentCommandOptions, website?: Website):
     ...(await loadNetworkConfig(options)),
     ...(website && { domain: website.domain, certificateProblem: website.certificateProblem }),
     bootstrap: options.bootstrap ?? [],
+    stun: options.stun,
     ...(options.control === undefined ? {} : { controlSocket: options.control }),
     network: options.network,
     localDiscovery: options.mdns ? 'mdns' : 'off',
@@ -300,6 +307,12 @@ async function readPem(path: string): Promise<string> {
   // Imported lazily, because it brings all of the researcher's package for jobs.
   const { readTextArgument } = await import('./files.ts')
   return readTextArgument(path)
+}
+
+function parseStunServer(text: string): string {
+  const { data } = stunServerSchema.safeParse(text)
+  if (data !== undefined) return data
+  throw new InvalidArgumentError('expected a name or IPv4 address with a port, like stun.example.org:3478')
 }
 
 function announced(text: string, previous: readonly string[] = []): string[] {

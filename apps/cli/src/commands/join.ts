@@ -17,6 +17,7 @@ import {
 import { type AgreementOptions, createStayAwakeOption, offerToStayAwake } from './consent/stay-awake.ts'
 import { readFileArgument } from './files.ts'
 import { ADMISSION_REASONS, waitForAdmission } from './join-admission.ts'
+import { waitForDirectPath } from './peer-paths.ts'
 
 interface JoinOptions extends ClientOptions, ConsentTermOptions, AgreementOptions {
   name?: string
@@ -53,9 +54,11 @@ async function join(invitation: string, options: JoinOptions): Promise<void> {
   await offerToStayAwake(client, options)
   const agreed = `You agreed, until ${formatLocalTime(expires)} (consent ${id}).\nWhether it works now, and why or why not: askee why\nEnd it at any time: askee consent revoke ${id.slice(0, 8)}`
   const isRestricted = RESTRICTED_LINK.test(link ?? '')
-  const answer = await waitForAdmission(client, requester, isRestricted)
+  const blocked = await waitForDirectPath(client, requester)
+  const answer = blocked === undefined ? await waitForAdmission(client, requester, isRestricted) : undefined
   const { status: admission, standing } = answer ?? {}
   printResult(options, { consent: id, until: expires, admission, standing }, makeCommandsPasteable(agreed))
+  if (blocked !== undefined) return printNote(blocked)
   const status = standing?.status ?? admission
   if (status === undefined && isRestricted) printNote(NO_ANSWER)
   if (status === undefined || status === 'admitted') return

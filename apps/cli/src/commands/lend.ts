@@ -23,6 +23,7 @@ import { resolveInvitation } from './join.ts'
 import { ADMISSION_REASONS } from './join-admission.ts'
 import { detectSlotLimits, openRuntimeCache } from './lend-allocation.ts'
 import { createExecutorOption, createIntegerParser, createNetworkKindOption } from './options.ts'
+import { describeBlockedPeers } from './peer-paths.ts'
 
 /** The memory that the agent itself needs. Tasks get the rest. */
 const AGENT_BYTES = 256 * MIB
@@ -123,7 +124,12 @@ async function lend(invitation: string, options: LendOptions): Promise<void> {
       : ''
     printNote(`lending ${formatCount(slots, 'CPU')} and ${Math.floor(memoryBytes / MIB)} MiB${time}`)
     const limits = { idle: options.idle, endsAt, stopping }
-    const reason = await workUntilStop(agent, requester as NodeId, limits, () => client.resumeWork())
+    const reason = await workUntilStop(agent, requester as NodeId, limits, () => client.resumeWork()).finally(
+      async () => {
+        const blocked = await client.status(undefined, 0).then(describeBlockedPeers, () => undefined)
+        if (blocked !== undefined) printNote(blocked)
+      },
+    )
     printNote(`stopping after ${formatCount(agent.worker.status().completed, 'task')}: ${reason}`)
   } finally {
     await agent.stop()
@@ -186,6 +192,6 @@ async function workUntilStop(
   if (isAdmitted) return `no task for ${formatDuration(idle)}`
   const cause = worker.standingWith(requester)
     ? 'has not approved this site'
-    : 'cannot be reached. Its agent must run, and a private address needs --network local'
+    : 'cannot be reached. Its agent must run, and this node must reach an address or a relay in the invitation'
   throw new AskeeError('admission/waiting', `the project ${cause}`)
 }

@@ -126,7 +126,10 @@ export function createExecutorOption(): Option {
 }
 
 export function createNetworkKindOption(): Option {
-  return new Option('--network <kind>', 'local: accept private addresses of peers')
+  return new Option(
+    '--network <kind>',
+    'local: accept private addresses from any peer; those of an invitation need no option',
+  )
     .choices(['local', 'public'])
     .default('public')
 }

@@ -7,9 +7,10 @@ import { formatUtcMinute } from '../terminal/time.ts'
 import { formatTransfer } from '../terminal/transfers.ts'
 import { formatBootstrapPeers } from './bootstrap-peers.ts'
 import { type ClientOptions, createClient } from './client.ts'
+import { describeBlockedPeers } from './peer-paths.ts'
 import { STALL_LABELS } from './waiting.ts'
 
-/** Maximum number of consents, leases or campaigns that are listed. */
+/** Maximum number of peers, consents, leases or campaigns that are listed. */
 const MAX_LISTED = 8
 
 export function createStatusCommand(): Command {
@@ -21,7 +22,7 @@ export function createStatusCommand(): Command {
     .option('--json', 'print one object')
     .action(async (options: ClientOptions & { id?: boolean }) => {
       const client = createClient(options)
-      const status = await client.status(undefined, options.json === true ? undefined : 0)
+      const status = await client.status(undefined, options.json === true ? undefined : MAX_LISTED)
       const { mode } = await client.mode()
       if (options.json === true) return printJson({ ...status, mode })
       if (options.id === true) return printToStdout(status.node)
@@ -44,6 +45,7 @@ function statusLines(status: NodeStatusView, mode: Mode, suspended: readonly Con
       : ['MODE      paranoid: nothing is computed or requested until askee keys paranoid leave']),
     `keys      ${deviceKey.provider}, ${deviceKey.protects}`,
     ...formatConnections(status),
+    ...pathLines(status),
     ...formatBootstrapPeers(status.firstPeers, status.connections?.open ?? status.peers.length, 10),
     ...(status.listenProblems ?? []).map((problem) => `NETWORK   ${escapeTerminalText(problem)}`),
     ...(status.certificateProblem === undefined
@@ -81,6 +83,20 @@ export function formatConnections({
     count,
     `FULL      this node turned peers away ${formatCount(refused, 'time')}, last at ${formatUtcMinute(lastRefusedAt)}`,
     `          ${escapeTerminalText(remedy)}`,
+  ]
+}
+
+/** Formats whether each peer is direct or relayed, and why. */
+function pathLines(status: NodeStatusView): string[] {
+  const { paths, connections, stunServers = [] } = status
+  if (paths === undefined) return []
+  const more = (connections?.open ?? 0) - paths.length
+  const blocked = describeBlockedPeers(status)
+  return [
+    ...paths.map(({ node, text }) => `          ${short(node)}  ${escapeTerminalText(text)}`),
+    ...(more > 0 ? [`          and ${more} more: askee status --json`] : []),
+    ...stunServers.map((server) => `          STUN server ${escapeTerminalText(server)}`),
+    ...(blocked === undefined ? [] : [`NETWORK   ${blocked}`]),
   ]
 }
 

@@ -17,10 +17,13 @@ import { escapeTerminalText } from '../terminal/output.ts'
 import { ProgressLine } from '../terminal/progress-line.ts'
 import { formatTimeLeft } from '../terminal/time.ts'
 import { formatTransfer } from '../terminal/transfers.ts'
+import { describeBlockedPeers } from './peer-paths.ts'
 import { describeUnadmitted, readAdmissionMode } from './volunteers-admit.ts'
 
 /** The waiting times after which a note says which volunteers are still needed. An unchanged note is not repeated. */
 const REPORT_AFTER_MS = [3_000, 10_000, 25_000, 60_000, 300_000]
+/** The interval for checking whether a limited relay keeps volunteers out. */
+const PATH_POLL_MS = 10_000
 const POLL_MS = 1_000
 const POLL_MS_PER_VOLUNTEER = 3
 
@@ -57,6 +60,7 @@ async function report(
   const started = performance.now()
   const describe = createProgressFormatter()
   const reportTimes = [...REPORT_AFTER_MS]
+  let nextPathPoll = PATH_POLL_MS
   const reported = new Set<string>()
   const noteOnce = (key: string, text: string): void => {
     if (reported.has(key)) return
@@ -103,6 +107,12 @@ async function report(
           text,
           `${text}\nStill waiting. Ctrl-C leaves the campaign running${formatNextSteps(first.id, awaited.again)}`,
         )
+    }
+    if (first !== undefined && elapsed >= nextPathPoll) {
+      nextPathPoll = elapsed + PATH_POLL_MS
+      const status = await client.status(signal, 0)
+      const blocked = describeBlockedPeers(status)
+      if (blocked !== undefined) noteOnce(`path/${status.blockedPeers?.example.reason}`, blocked)
     }
     const line = describe(campaigns, elapsed)
     progress.update(() => line)
@@ -156,7 +166,7 @@ export function formatUnsentTasks({ id, labels: { unsent = 0 } }: QueuedJob): st
 }
 
 export function formatStrandedTasks(id: string, count: number): string {
-  return `${shortId(id)} has ${formatCount(count, 'task')} that no present volunteer can finish: each has failed at it too often, allows too little, has the wrong engine, or has answered already. The job waits for another volunteer. See who is here: askee volunteers${extractAgentOptions(process.argv)}`
+  return `${shortId(id)} has ${formatCount(count, 'task')} that no present volunteer can finish: each has failed at it too often, allows too little, has the wrong engine, has paused its upload, or has answered already. The job waits for another volunteer. See who is here: askee volunteers${extractAgentOptions(process.argv)}`
 }
 
 export function formatHold(id: string): string {

@@ -67,6 +67,7 @@ const REASONS: Readonly<Record<string, string>> = {
   'work/requester-isolated':
     'Somebody you help was proven to have signed false statements, and gets no work.',
   'work/requester-away': 'Nobody you help can be reached now.',
+  'work/limited-relay': 'No direct connection to a project was possible, and its relay carries no tasks.',
   ...ADMISSION_REASONS,
 }
 
@@ -78,6 +79,8 @@ const REMEDIES: Readonly<Record<string, string>> = {
   'work/reputation': 'To drop that minimum, open the invitation again: askee join LINK',
   'work/requester-away':
     'It keeps trying. If a project has moved, open a new invitation from it: askee join LINK',
+  'work/limited-relay':
+    'Ask the project for an invitation through an Askee relay. See the cause with: askee status',
   'work/requester-isolated': 'See who with: askee trust',
   'consent/suspended': 'Resume one with: askee consent resume ID. See them with: askee consent list',
   'stop/paranoid': 'End that with: askee keys paranoid leave',
@@ -113,10 +116,29 @@ export function formatWorkState({
     ...(state === 'waiting' && next !== null
       ? [`It may continue at ${formatLocalTime(next)}, if nothing else comes up.`]
       : []),
-    ...(running.length === 0
-      ? []
-      : [`${formatCount(running.length, 'task')} ${running.length === 1 ? 'runs' : 'run'} now:`]),
-    ...running.map(
+    // A task has no end time until its data has arrived.
+    ...taskLines(
+      running.filter(({ ends }) => ends !== null),
+      ['task runs', 'tasks run'],
+      'now',
+    ),
+    ...taskLines(
+      running.filter(({ ends }) => ends === null),
+      ['task is', 'tasks are'],
+      'being downloaded or prepared',
+    ),
+  ]
+}
+
+function taskLines(
+  tasks: WorkStateView['running'],
+  forms: [one: string, many: string],
+  activity: string,
+): string[] {
+  if (tasks.length === 0) return []
+  return [
+    `${formatCount(tasks.length, ...forms)} ${activity}:`,
+    ...tasks.map(
       ({ requester, name, purpose, since }) =>
         `  for ${name === null ? `node ${requester}` : `"${escapeTerminalText(name)}"`}: "${escapeTerminalText(purpose)}", since ${formatLocalTime(since)}`,
     ),

@@ -86,6 +86,8 @@ export const consentPreviewSchema = z.object({
   domainConfirmed: z.boolean().default(false),
   /** This machine's CPUs, and how many of them these terms and the current rules allow together. Older agents omit it. */
   processors: z.object({ total: z.number().int(), away: z.number(), here: z.number() }).optional(),
+  /** The hosts of the relays, and the STUN server, that the text names. Older agents omit it. */
+  intermediaries: z.object({ relays: z.array(z.string()), stun: z.string().optional() }).optional(),
 })
 export type ConsentPreviewView = z.output<typeof consentPreviewSchema>
 

@@ -6,6 +6,7 @@ import { auditHealthSchema } from './audit.ts'
 import { campaignListSchema } from './campaigns.ts'
 import { decimalStringSchema, queryInteger } from './common.ts'
 import { deviceKeySchema } from './keys.ts'
+import { peerPathSchema } from './network.ts'
 import { transfersSchema } from './transfers.ts'
 import { workStateSchema } from './work.ts'
 
@@ -55,6 +56,12 @@ export const statusSchema = z.object({
       }),
     )
     .optional(),
+  /** The path to each peer, the worst first. The query's `peers` limits their number. Older agents omit it. */
+  paths: z.array(peerPathSchema).optional(),
+  /** How many projects or volunteers can exchange no tasks with this node, and the path to one of them. Absent if there are none. */
+  blockedPeers: z.object({ count: z.number().int(), example: peerPathSchema }).optional(),
+  /** The STUN servers that the user has named or agreed to. Older agents omit it. */
+  stunServers: z.array(z.string()).optional(),
   /** Count and total size of this node's requests and their responses since start-up. Older agents omit it. */
   exchanged: z.object({ messages: z.number().int(), bytes: z.number().int() }).optional(),
   executor: z.object({

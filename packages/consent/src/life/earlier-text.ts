@@ -5,8 +5,14 @@
  */
 type Rewording = readonly (readonly [newer: RegExp, older: string])[]
 
-/** Turns the current consent text into its fifth version, which did not name programs among the files that are passed on. */
-const TO_FIFTH: Rewording = [[/^(Network: .*\n +\()programs and /m, '$1']]
+/**
+ * Turns the current consent text into its fifth version, which named neither the relay nor programs among the files that are
+ * passed on. The line about a STUN server stays: no earlier release contacted one, so no earlier hash may allow it.
+ */
+const TO_FIFTH: Rewording = [
+  [/^(Network: .*\n +\()programs and /m, '$1'],
+  [/^Relay: .*\n/m, ''],
+]
 
 /** Turns the fifth version of the consent text into the fourth, which did not list what reports on reliability contain. */
 const TO_FOURTH: Rewording = [[/^(Others learn: .*)\n +\(reports on reliability .*$/m, '$1']]

@@ -121,11 +121,11 @@ export function createGranter(context: RegistryContext, { act }: EffectRunner): 
       return invite(signConsentManifest(volunteer, draft))
     },
 
-    review(id, choices, containment, processor = 'not-held', domain = 'unconfirmed') {
+    review(id, choices, containment, processor = 'not-held', domain = 'unconfirmed', intermediaries = {}) {
       const consent = consents.find(id)
       const { manifest } = consent
       const terms = intersectTerms(manifest.terms, choices)
-      const text = renderConsentText(manifest, terms, containment, processor, domain)
+      const text = renderConsentText(manifest, terms, containment, processor, domain, intermediaries)
       const textDigest = digestOfConsentText(text)
       const shown = {
         terms,

@@ -8,7 +8,7 @@ import type { ConsentClaims } from '../token/claims.ts'
 import type { ConsentHistory } from './history.ts'
 import type { ConsentManifest } from './manifest.ts'
 import type { ConsentPhase } from './state.ts'
-import type { CpuLimitEnforcement, DomainConfirmation } from './text.ts'
+import type { CpuLimitEnforcement, DomainConfirmation, Intermediaries } from './text.ts'
 
 export interface ConsentRegistryComponents {
   /** A database that was migrated with `CONSENT_MIGRATIONS`. */
@@ -93,6 +93,7 @@ export interface ConsentRegistry extends ConsentGate, ConsentEndNotifier, Consen
     containment: 'contained' | 'process' | 'browser',
     processor?: CpuLimitEnforcement,
     domain?: DomainConfirmation,
+    intermediaries?: Intermediaries,
   ): ConsentReview
   /**
    * Grants the terms that `review` last returned for this invitation.

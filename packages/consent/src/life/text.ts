@@ -44,6 +44,13 @@ const PROCESSOR_WORDS: Readonly<Record<CpuLimitEnforcement, string>> = {
 /** `confirmed` if the domain that a manifest names lists the requester's key, which shows that the domain is the requester's. */
 export type DomainConfirmation = 'confirmed' | 'unconfirmed'
 
+/** The third parties through which an invitation connects. */
+export interface Intermediaries {
+  /** The hosts of the relays. */
+  readonly relays?: readonly string[]
+  readonly stun?: string | undefined
+}
+
 type Requester = Pick<ConsentManifest, 'requester' | 'author' | 'name' | 'domain'>
 type Containment = keyof typeof CONTAINMENT_WORDS
 
@@ -65,8 +72,9 @@ export function renderConsentText(
   containment: Containment,
   processor: CpuLimitEnforcement,
   domain: DomainConfirmation,
+  intermediaries: Intermediaries = {},
 ): string {
-  return `${summary(manifest, terms, containment, processor, domain)}\n\n${details(manifest, terms, containment, processor)}`
+  return `${summary(manifest, terms, containment, processor, domain)}\n\n${details(manifest, terms, containment, processor, intermediaries)}`
 }
 
 /**
@@ -138,6 +146,7 @@ function details(
   terms: ConsentTerms,
   containment: Containment,
   processor: CpuLimitEnforcement,
+  { relays = [], stun }: Intermediaries,
 ): string {
   const { resources, tasks, monitoring } = terms.permissions
   const lifetime = span(terms.lifetime)
@@ -170,6 +179,14 @@ function details(
     'What leaves:    results and saved states of the tasks, how much work they took, and this consent. No files of yours.',
     'Others learn:   the IP address of this machine, and that it takes part.',
     '                (reports on reliability are public: counts of tasks, and for up to four weeks a wrong result and its proof)',
+    ...(relays.length === 0
+      ? []
+      : [
+          `Relay:          ${oneLine(relays.join(', '))} (learns your IP address and whom you connect to; cannot read the traffic)`,
+        ]),
+    ...(stun === undefined
+      ? []
+      : [`STUN server:    ${oneLine(stun)} (learns your IP address, to set up direct connections)`]),
     `Where it runs:  ${CONTAINMENT_WORDS[containment]}`,
     `Ending it:      at any time, with ${isTab ? 'the button on this page' : 'one command: askee consent revoke'}. Running work stops at once and its data is erased.`,
   ].join('\n')

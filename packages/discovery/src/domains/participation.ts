@@ -36,7 +36,11 @@ export interface VerifiedParticipationLine {
   /** The ticket of the node's inbox, if it is open. */
   readonly ticket?: string | undefined
   /** The published invitation. `manifest` is null for a short link. */
-  readonly invitation: { readonly link: string; readonly manifest: string | null } | null
+  readonly invitation: {
+    readonly link: string
+    readonly manifest: string | null
+    readonly stun?: string
+  } | null
 }
 
 const fieldsSchema = z.object({
@@ -142,7 +146,8 @@ export function verifyParticipationLine(
 function invitationOf(text: string): NonNullable<VerifiedParticipationLine['invitation']> {
   try {
     const link = parseInvitationLink(text)
-    return { link: text, manifest: link.form === 'whole' ? link.manifest : null }
+    if (link.form !== 'whole') return { link: text, manifest: null }
+    return { link: text, manifest: link.manifest, ...(link.stun && { stun: link.stun }) }
   } catch (cause) {
     throw malformed('join: not an invitation', cause)
   }

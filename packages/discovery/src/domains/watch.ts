@@ -59,7 +59,7 @@ export interface DomainWatcherComponents {
    * Called with an invitation's manifest and bootstrap peers if the domain's website vouches for the inviting node (see
    * `DomainParticipant.confirmed`). Returns whether the invitation is new. The call grants no consent.
    */
-  readonly offer: (manifest: string, peers: readonly string[]) => boolean
+  readonly offer: (manifest: string, peers: readonly string[], stun?: string) => boolean
 }
 
 /** Polls the domains that the user chose for new invitations. */
@@ -92,7 +92,10 @@ export function createDomainWatcher(components: DomainWatcherComponents): Domain
     // Accept at most one new invitation per poll, so that a domain cannot flood the list of open invitations.
     participants.some(
       ({ confirmed, invitation, peers }) =>
-        confirmed && invitation !== null && invitation.manifest !== null && offer(invitation.manifest, peers),
+        confirmed &&
+        invitation !== null &&
+        invitation.manifest !== null &&
+        offer(invitation.manifest, peers, invitation.stun),
     )
   }
   const jitter = (): number => random.below(1000) / 1000

@@ -48,7 +48,7 @@ export interface InboxComponents {
     addSecret?(manifest: string, secret: string): void
     isWaiting(id: string): boolean
     /** Stores an invitation and returns its ID. Throws unless it is valid and the sender's own. */
-    add(sender: NodeId, manifest: string, peers: readonly string[], secret?: string): string
+    add(sender: NodeId, manifest: string, peers: readonly string[], secret?: string, stun?: string): string
   }
 }
 
@@ -96,7 +96,7 @@ export function createInbox({ mesh, clock, random, memory, store }: InboxCompone
     persist({
       deliveries: [
         ...counted,
-        { id: store.add(sender, link.manifest, link.peers, link.secret), sender, at: now },
+        { id: store.add(sender, link.manifest, link.peers, link.secret, link.stun), sender, at: now },
       ],
     })
   }

@@ -18,7 +18,10 @@ const LISTED_AFTER_EXPIRY: Milliseconds = 30 * DAY
 export interface ExpiryComponents {
   readonly clock: Clock
   readonly consents: Pick<ConsentRegistry, 'list' | 'show' | 'invite' | 'refuse'>
-  readonly invitations: Pick<InvitationService, 'open' | 'remember' | 'peersOf'>
+  readonly invitations: Pick<
+    InvitationService,
+    'open' | 'remember' | 'rememberStun' | 'intermediariesOf' | 'peersOf'
+  >
   readonly domains: Pick<DomainDiscovery, 'invitation'>
   /** The newest token of each consent that the user has chosen to let expire. */
   readonly dismissed: { read(): string[] | undefined; write(tokens: string[]): void }
@@ -80,9 +83,15 @@ export function createExpiryService(components: ExpiryComponents): ExpiryService
     })
   }
 
-  const reopen = (entry: ConsentEntry, manifest: string, peers: readonly string[]): ConsentEntry => {
+  const reopen = (
+    entry: ConsentEntry,
+    manifest: string,
+    peers: readonly string[],
+    stun?: string,
+  ): ConsentEntry => {
     const opened = consents.invite(manifest)
     invitations.remember(opened.id, [...peers, ...invitations.peersOf(entry.id)], opened.manifest.until)
+    invitations.rememberStun(opened.id, stun)
     return opened
   }
 
@@ -90,13 +99,14 @@ export function createExpiryService(components: ExpiryComponents): ExpiryService
   const findInvitation = async (entry: ConsentEntry, signal?: AbortSignal): Promise<ConsentEntry> => {
     const waiting = consents.list().findLast((one) => isWaiting(one) && projectOf(one) === projectOf(entry))
     if (waiting !== undefined) return waiting
-    if (isStillOffered(entry, refusedManifests())) return reopen(entry, entry.signed, [])
+    if (isStillOffered(entry, refusedManifests()))
+      return reopen(entry, entry.signed, [], invitations.intermediariesOf(entry.id).stun)
     const { domain, requester } = entry.manifest
     if (domain !== null) {
       const published = await domains.invitation(domain, signal)
-      const { manifest, peers } = await invitations.open(published.link, signal)
+      const { manifest, peers, stun } = await invitations.open(published.link, signal)
       if (verifyConsentManifest(manifest).manifest.requester === requester)
-        return reopen(entry, manifest, [...peers, ...published.peers])
+        return reopen(entry, manifest, [...peers, ...published.peers], stun)
     }
     throw refuseInvitation(
       'invitation/expired',

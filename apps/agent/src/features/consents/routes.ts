@@ -54,7 +54,8 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
     const { domain, requester } = consents.show(id).manifest
     const domainConfirmed = domain !== null && (wasConfirmed ?? domains.isConfirmed(domain, requester))
     const domainStatus = domainConfirmed ? 'confirmed' : 'unconfirmed'
-    const preview = consents.review(id, choices, description.tier, processor, domainStatus)
+    const intermediaries = invitations.intermediariesOf(consents.show(id).id)
+    const preview = consents.review(id, choices, description.tier, processor, domainStatus, intermediaries)
     // Rules can change, and one hash must serve machines of any size, so these numbers are not part of the text.
     const machine = { processors: availableParallelism(), slots: components.init.slots }
     const taskPercent = processor === 'held' ? preview.terms.permissions.resources.cpuPercentMax : 100
@@ -64,7 +65,7 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
     // An unattended machine does not notice its user.
     const here = allowed(rulesService.signals().input === 'nobody' ? 'away' : 'here')
     const processors = { total: machine.processors, away: allowed('away'), here }
-    return { ...preview, domainConfirmed, processors }
+    return { ...preview, domainConfirmed, processors, intermediaries }
   }
   /** Grants a consent, and ends the override of another project's trial, which would lift the rules for this one too. */
   const grant = (id: string, textDigest: string): ConsentEntry => {
@@ -99,6 +100,7 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
     if (phase !== 'expired') return consents.renew(id, choices)
     const entry = consents.reinstate(id, choices)
     invitations.inherit(entry.id, old)
+    invitations.rememberStun(entry.id, invitations.intermediariesOf(old).stun)
     void invitations.meet()
     return entry
   }

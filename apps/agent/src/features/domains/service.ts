@@ -15,16 +15,17 @@ export function openDomainPoller(
   base: AgentContext,
   domains: DomainDiscovery,
   consents: Pick<ConsentRegistry, 'list' | 'invite'>,
-  invitations: Pick<InvitationService, 'remember'>,
+  invitations: Pick<InvitationService, 'remember' | 'rememberStun'>,
 ): DomainWatcher {
   const memory = openDisposableStateFile(base, 'domains', watchedDomainsSchema)
-  const offer = (text: string, peers: readonly string[]): boolean => {
+  const offer = (text: string, peers: readonly string[], stun?: string): boolean => {
     try {
       const { id } = verifyConsentManifest(text).manifest
       // The invitation is known, so the user's answer to it stands.
       if (consents.list().some(({ manifest }) => manifest.id === id)) return false
       const entry = consents.invite(text)
       invitations.remember(entry.id, peers, entry.manifest.until)
+      invitations.rememberStun(entry.id, stun)
       return true
     } catch (error) {
       base.logger.info({ error: errorText(error) }, 'an invitation of a watched domain cannot be used')

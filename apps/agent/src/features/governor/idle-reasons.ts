@@ -51,6 +51,8 @@ export function addStandings(
 /** The facts about requesters that explain why there is no work. */
 export interface RequesterStatusSource {
   isConnected(requester: NodeId): boolean
+  /** Whether only a limited relay leads to the requester, and no direct connection has resulted. */
+  isBlocked?(requester: NodeId): boolean
   /** Whether the requester recently announced work that no consent covers. */
   hasUncovered(requester: NodeId): boolean
   reputation(requester: NodeId): number
@@ -75,6 +77,8 @@ export function explainWhyNoTasks(
     const measured = Math.floor(blocked.reputation * 100) / 100
     return { ...createIdleReason('work/reputation'), measured, threshold: blocked.minimum }
   }
+  if (usable.some(({ requester }) => requesters.isBlocked?.(requester)))
+    return createIdleReason('work/limited-relay')
   const connected = usable.filter(({ requester }) => requesters.isConnected(requester))
   if (connected.length === 0) return createIdleReason('work/requester-away')
   const isUncovered = connected.some(({ requester }) => requesters.hasUncovered(requester))

@@ -1,5 +1,6 @@
 import { availableParallelism } from 'node:os'
 import type { NodeStatusView, WorkStateView } from '@askee/client'
+import { isBlockedPath } from '@askee/client'
 import { calculateSlotLimits } from '@askee/compute'
 import type { Mesh, Milliseconds, Startable, Timestamp } from '@askee/core'
 import { openStateFile } from '@askee/data-directory'
@@ -67,7 +68,7 @@ export interface GovernorService extends Startable {
 }
 
 export interface GovernorServiceComponents {
-  readonly mesh: Mesh & Pick<Libp2pMesh, 'directBytes'>
+  readonly mesh: Mesh & Pick<Libp2pMesh, 'directBytes' | 'pathTo'>
   readonly freezer: Freezer | null
   readonly watch: Pick<AuditMonitor, 'health'>
   /** Returns the current mode. No tasks run in paranoid mode. */
@@ -191,6 +192,7 @@ export function createGovernorService(
     governor.report('safety', safetyReports())
     const idleReason = explainWhyNoTasks(entries, {
       isConnected: (requester) => mesh.isConnected(requester),
+      isBlocked: (requester) => isBlockedPath(mesh.pathTo(requester)),
       hasUncovered: (requester) => worker.hasUncovered(requester),
       reputation: requesterReputation,
     })

@@ -17,7 +17,7 @@ export function openInbox(
   base: AgentContext,
   mesh: Mesh,
   consents: Pick<ConsentRegistry, 'list' | 'invite'>,
-  invitations: Pick<InvitationService, 'remember' | 'secrets'>,
+  invitations: Pick<InvitationService, 'remember' | 'rememberStun' | 'secrets'>,
 ): Inbox {
   const { clock, random, logger } = base
   return createInbox({
@@ -39,7 +39,7 @@ export function openInbox(
       },
       isWaiting: (id) =>
         consents.list().some((one) => one.id === id && isWaitingInvitation(toConsentView(one), clock.now())),
-      add(sender, text, peers, secret) {
+      add(sender, text, peers, secret, stun) {
         const { author, requester, until } = verifyConsentManifest(text).manifest
         // Otherwise a blocked requester could have others deliver its invitations.
         if (author !== sender || requester !== sender)
@@ -50,6 +50,7 @@ export function openInbox(
         logger.info({ invitation: id, sender }, 'an invitation has arrived: askee inbox')
         try {
           invitations.remember(id, peers, until, secret)
+          invitations.rememberStun(id, stun)
         } catch (error) {
           logger.warn({ error: errorText(error) }, 'the peers of an invitation could not be saved')
         }

@@ -88,17 +88,19 @@ export function createInvitationHandlers(
     invitationLink: ({ params }) => {
       const { id, signed } = consents.show(params.id)
       const access = invitations.secrets().findLast(({ invitation }) => invitation === id)
-      return { link: buildFullLink(signed, invitations.peersOf(id), access) }
+      const { stun } = invitations.intermediariesOf(id)
+      return { link: buildFullLink(signed, invitations.peersOf(id), access, stun) }
     },
     join: async ({ body: { link } }, reply) => {
       const signal = createDisconnectSignal(reply)
       // Any QR code may contain a web address, and scanning one must not contact its host.
       const isDomain = isDomainLike(link) && !link.includes('://')
       const found = isDomain ? await domains.invitation(link, signal) : { link, peers: [] }
-      const { manifest, peers, secret } = await invitations.open(found.link, signal)
+      const { manifest, peers, secret, stun } = await invitations.open(found.link, signal)
       const entry = invited(consents, manifest)
       invitations.remember(entry.id, peers, entry.manifest.until, secret)
       invitations.remember(entry.id, found.peers, entry.manifest.until)
+      invitations.rememberStun(entry.id, stun)
       return { ...toConsentView(entry), manifest }
     },
   }

@@ -1,7 +1,12 @@
 import type { Requester } from '@askee/compute'
 import type { ConsentRegistry } from '@askee/consent'
 import type { Mesh } from '@askee/core'
-import { createInvitationService, type InvitationService, invitationsStateSchema } from '@askee/discovery'
+import {
+  createInvitationService,
+  type InvitationService,
+  type InvitationServiceComponents,
+  invitationsStateSchema,
+} from '@askee/discovery'
 import type { AgentContext } from '../../runtime/context.ts'
 import { openDisposableStateFile } from '../../runtime/state-files.ts'
 
@@ -10,6 +15,7 @@ export function openInvitationStore(
   base: AgentContext,
   mesh: Mesh,
   consents: Pick<ConsentRegistry, 'list'>,
+  stun: NonNullable<InvitationServiceComponents['stun']>,
 ): InvitationService {
   const { clock, timers, logger, init } = base
   // If the file is damaged, the codes that were handed out stop working. New ones can be created.
@@ -35,6 +41,7 @@ export function openInvitationStore(
     answerTo,
     isReached,
     isDeclaredReachable,
+    stun,
   })
 }
 

@@ -1,4 +1,5 @@
 import { AGENT_FEATURES, type NodeStatusView, type nodeRoutes } from '@askee/client'
+import type { NodeId } from '@askee/core'
 import { assertSecretFileReadable } from '@askee/data-directory'
 import type { BackupService } from '@askee/recovery/node'
 import type { Uses } from '../../http/components.ts'
@@ -8,6 +9,7 @@ import { summarizeCampaigns, summarizeConsents, toDecimalStrings, toExecutorView
 import { AGENT_VERSION } from '../../version.ts'
 import { toAuditHealthView } from '../audit/views.ts'
 import { toDeviceKeyView } from '../keys/routes.ts'
+import { summarizePaths } from '../network/path-views.ts'
 import { detectPendingUpgrade } from '../updates/installed-version.ts'
 
 /** The number of backup targets, the time of the newest backup, and the alarms. */
@@ -27,6 +29,7 @@ export function createNodeHandlers(
     | 'governorService'
     | 'keyUsage'
     | 'mesh'
+    | 'relaySettings'
     | 'requester'
     | 'contributions'
     | 'worker'
@@ -39,6 +42,12 @@ export function createNodeHandlers(
     status: async ({ query }) => {
       const own = components.worker.status()
       const { credit, leases, worked, ...worker } = { ...own, ...components.contributions.addInherited(own) }
+      const campaigns = summarizeCampaigns(listCampaignsWithTransfers(components.requester))
+      const consents = await summarizeConsents(components.consents.list(), components.worker)
+      // A researcher cannot recognize its volunteers before they have a path.
+      const isOnlyVolunteer = consents.live.length > 0 && campaigns.running.length === 0
+      const needsPath = (peer: NodeId): boolean =>
+        !isOnlyVolunteer || components.consents.hasLiveConsent(peer)
       return {
         version: AGENT_VERSION,
         features: [...AGENT_FEATURES],
@@ -52,6 +61,8 @@ export function createNodeHandlers(
         peers: query.peers === 0 ? [] : mesh.peers().slice(0, query.peers),
         connections: mesh.connectionStats(),
         firstPeers: [...(mesh.firstPeers?.() ?? [])],
+        ...summarizePaths(mesh.paths(), query.peers, needsPath),
+        stunServers: components.relaySettings.stunServers(),
         exchanged: mesh.exchanged(),
         executor: toExecutorView(components.executor.describe()),
         worker: {
@@ -71,8 +82,8 @@ export function createNodeHandlers(
         stayAwake: governorService.stayAwake(),
         backups: summarizeBackups(components.backups),
         keyAlarms: components.keyUsage.alarms(),
-        consents: await summarizeConsents(components.consents.list(), components.worker),
-        campaigns: summarizeCampaigns(listCampaignsWithTransfers(components.requester)),
+        consents,
+        campaigns,
         audit: toAuditHealthView(components.audit.log, components.audit.watch),
       }
     },

@@ -28,12 +28,12 @@ export async function toPolicyLink(
   const found = findInvitationLink(text)
   if (found !== undefined && current.includes(found)) return found
   try {
-    const { manifest, peers, secret } = await fetchInvitation(text)
+    const { manifest, peers, secret, stun } = await fetchInvitation(text)
     const { id, until, author, requester } = verifyConsentManifest(manifest).manifest
     if (author !== requester)
       throw refuseInvitation('invitation/forged', 'This invitation was not signed by its requester.')
     if (until > systemClock.now())
-      return buildFullLink(manifest, peers, secret === undefined ? undefined : { secret })
+      return buildFullLink(manifest, peers, secret === undefined ? undefined : { secret }, stun)
     const problem = `The invitation ${id.slice(0, 8)} expired on ${formatLocalTime(until)}. Ask for a new one. The policy is unchanged.`
     throw refuseInvitation('invitation/expired', problem)
   } catch (error) {
@@ -75,7 +75,7 @@ export function formatInvitationTerms(link: string): string {
     until > systemClock.now()
       ? `  open until ${formatLocalTime(until)}`
       : `  warning: it expired on ${formatLocalTime(until)}. Only machines that accepted it before still work for it.`,
-    ...(link.includes('?peer=')
+    ...(/[?&]peer=/.test(link)
       ? []
       : ['  warning: it has no address of the requester. Name one with --peer.']),
   ]

@@ -1,0 +1,75 @@
+import { digestOfConsentText, resolveAcceptedTextDigest } from '@askee/consent'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { toFifthConsentText } from '../../../../../packages/consent/src/life/earlier-text.ts'
+import { AgentMeshFixture, type InProcessAgent, waitForCondition } from '../../../../../test/e2e/mesh.ts'
+
+const STUN = '127.0.0.1:3478'
+const mesh = new AgentMeshFixture()
+let researcher: InProcessAgent
+let volunteer: InProcessAgent
+beforeAll(async () => {
+  researcher = await mesh.host('researcher', [], { stun: STUN })
+  volunteer = await mesh.host('volunteer')
+})
+afterAll(() => mesh.stop())
+
+const invite = ({ client } = researcher) =>
+  client.createInvitation({ purpose: 'corals', kinds: ['scientific-compute'] })
+const stunServers = async () => (await volunteer.client.status()).stunServers
+const review = async (link: string) => volunteer.client.review((await volunteer.client.join(link)).id, {})
+
+it.each(['link', 'code'] as const)(
+  'NET-9 uses the STUN server of a %s only while the consent lasts',
+  async (form) => {
+    const { id, text, textDigest } = await review(`Join <${(await invite())[form]}> 2 minutes`)
+    expect(text).toContain(`STUN server:    ${STUN} (`)
+    expect(await stunServers()).toEqual([])
+    await volunteer.client.agree(id, textDigest)
+    expect(await stunServers()).toEqual([STUN])
+    await volunteer.stop()
+    volunteer = await mesh.host('volunteer')
+    expect(await stunServers()).toEqual([STUN])
+    await volunteer.client.revoke(id, 'done')
+    expect(await stunServers()).toEqual([])
+  },
+)
+
+it('NET-9 does not use the STUN server of an invitation that waits in the inbox', async () => {
+  const { code } = await volunteer.client.openInbox()
+  await researcher.client.sendInvitation({ to: code, invitation: (await invite()).id })
+  await volunteer.stop()
+  volunteer = await mesh.host('volunteer')
+  const [waiting] = (await volunteer.client.inbox()).waiting
+  expect((await volunteer.client.review(waiting?.id ?? '', {})).intermediaries?.stun).toBe(STUN)
+  expect(await stunServers()).toEqual([])
+})
+
+it('NET-9 a hash of release 0.4.0 accepts terms that name a relay, but no STUN server', async () => {
+  const [bare = ''] = (await invite()).link.split('?')
+  const released = digestOfConsentText(toFifthConsentText((await review(bare)).text))
+  const peer = `peer=/ip4/127.0.0.1/tcp/1/p2p/${volunteer.node}/p2p-circuit/p2p/${researcher.node}`
+  const relayed = await review(`${bare}?${peer}`)
+  expect(relayed.text).toContain('Relay:          127.0.0.1 (')
+  expect(resolveAcceptedTextDigest(relayed.text, released)).toBe(relayed.textDigest)
+  expect(
+    resolveAcceptedTextDigest((await review(`${bare}?stun=${STUN}&${peer}`)).text, released),
+  ).toBeUndefined()
+})
+
+it('NET-9 stores valid relay settings across a restart', async () => {
+  const settings = { relay: researcher.addresses[0] as string, stun: '127.0.0.1:3479' }
+  const first = await mesh.host('settings', [], { stun: STUN })
+  await first.client.setRelaySettings(settings)
+  await expect(first.client.setRelaySettings({ relay: 'relay', stun: null })).rejects.toMatchObject({
+    code: 'mesh/invalid-address',
+  })
+  await expect(first.client.setRelaySettings({ relay: null, stun: 'no port' })).rejects.toThrow()
+  await first.stop()
+  const second = await mesh.host('settings', [], { stun: STUN })
+  expect(await second.client.relaySettings()).toEqual(settings)
+  expect((await invite(second)).link).toContain(`?stun=${settings.stun}&`)
+  await waitForCondition(
+    'the relay is connected',
+    async () => (await second.client.status()).firstPeers?.[0]?.state === 'connected',
+  )
+})
