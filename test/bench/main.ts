@@ -23,8 +23,8 @@ import { measureDishonesty } from './dishonesty.ts'
 import { measureFirstSimulation } from './first-minute.ts'
 import { measureFragmentStorage } from './fragments.ts'
 import { measureInterruptions } from './interruptions.ts'
+import { measureLargeCheckpoint, measureLargeInput, measureLargeResult } from './large-data.ts'
 import { measureLargeInputs } from './large-inputs.ts'
-import { measureLargeResult } from './large-result.ts'
 import { measureLines } from './lines.ts'
 import {
   type BenchmarkResult,
@@ -118,7 +118,7 @@ const BENCHMARKS: Readonly<Record<string, readonly Benchmark[]>> = {
   'M-31': [(log) => measurePeers(log, values.runs?.split(','))],
   'M-32': [(log) => measureLines(log, values.runs?.split(','))],
   'NET-7': [measureSharedCrowd, measureCrowdViews, measureCrowdRecords],
-  'NET-8': [measureLargeResult],
+  'NET-8': [measureLargeResult, measureLargeInput, measureLargeCheckpoint],
   'CMP-10': [(log) => measureLargeInputs(log, tasks)],
   'CMP-21': [measureDataFlow],
   'STO-1': [measureDatabaseEncryption],
