@@ -24,7 +24,7 @@ export function withTransfers<T extends Campaign>(
   return {
     ...(rest as T),
     ...(stalled && !isExplained && { stalled }),
-    ...(stranded && !stalled && own.length === 0 && { stranded }),
+    ...(stranded && !stalled && own.every(({ limit }) => limit === 'paused') && { stranded }),
     ...toTransfersField(own),
   }
 }

@@ -43,3 +43,10 @@ it.each([
     expect(withTransfers({ ...campaign, stalled }, [])).toEqual({ ...campaign, stalled })
   },
 )
+
+it('GOV-9 stranded tasks are reported beside a paused transfer, but not beside a moving one', () => {
+  const stranded = { ...campaign, stranded: 1 }
+  const paused = { ...moving, limit: 'paused' } as const
+  expect(withTransfers(stranded, [paused]).stranded).toBe(1)
+  expect(withTransfers(stranded, [paused, moving]).stranded).toBeUndefined()
+})

@@ -57,7 +57,7 @@ export async function noteTransferTime(
     breakEven > maxTaskTime ? '' : `, unless a task takes more than ${formatDuration(breakEven)}`
   return note(
     'transfer-time',
-    `Sending this job's ${formatDataSize(inputBytes + commonBytes)} takes about ${formatDuration(time)}, because ${cause}. That is longer than its computing${condition}. Data that compresses, or that volunteers already have, takes less.`,
+    `Sending this job's ${formatDataSize(inputBytes + commonBytes)} takes about ${formatDuration(time)}, because ${cause}. That is longer than its computing${condition}. Data that compresses, or that volunteers already have, takes less. The results take additional time.`,
   )
 }
 
