@@ -37,11 +37,15 @@ const NO_AUDITS = {
 }
 
 describe('large input files', { timeout: 120_000 }, () => {
-  it.each([true, false])('CMP-21 keep their encoding and seed (the agent hashes: %s)', async (canHash) => {
-    const { agent, run } = await createFixture(['a'], MIB)
+  it.each([
+    [1, true],
+    [1, false],
+    [65, true],
+  ])('CMP-21 keep their encoding and seed (%i MiB, the agent can hash: %s)', async (mib, canHash) => {
+    const { agent, run } = await createFixture(['a'], mib * MIB)
     agent.isOlder = !canHash
     await run(['a'])
-    const stdin = Buffer.alloc(MIB).fill('a', 0, 1)
+    const stdin = Buffer.alloc(mib * MIB).fill('a', 0, 1)
     const seed = createHash('sha256').update(stdin).digest()
     expect(agent.requests[0]?.inputs).toEqual([digestOf(encodeProgramInput({ args: ['p'], stdin, seed }))])
   })

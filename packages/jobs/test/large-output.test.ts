@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { digestOf } from '@askee/core'
 import { expect, it, onTestFinished } from 'vitest'
+import { withOutcome } from '../src/results/fetch.ts'
 import { receiveOutcome } from '../src/results/large-output.ts'
 import { detectResultChange, writeOutcome } from '../src/results/outputs.ts'
 
@@ -39,3 +40,11 @@ it.each([
     ).toBeUndefined()
   },
 )
+
+it('NET-8 a large stream is read in pieces when there is no output folder', async () => {
+  const pieces = await withOutcome({ format: 'program' }, Readable.from(PIECES), null, (_, read) =>
+    Array.from(read('stdout'), (piece) => piece.slice()),
+  )
+  expect(pieces.length).toBeGreaterThan(1)
+  expect(digestOf(Buffer.concat(pieces))).toBe(digestOf(text))
+})

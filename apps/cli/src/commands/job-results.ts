@@ -8,7 +8,7 @@ import {
   ignoreAcceptedExitCode,
   type JobPart,
   type RunRecord,
-  readOutcome,
+  withOutcome,
 } from '@askee/jobs'
 import { usageError } from '../exit.ts'
 import { formatCount } from '../terminal/count.ts'
@@ -48,11 +48,13 @@ export async function waitForPart(client: ControlClient, part: JobPart): Promise
     id,
     async ({ index, trap }, pieces) => {
       try {
-        const outcome = await readOutcome(part, pieces, trap)
-        const error = ignoreAcceptedExitCode(describeFailure(outcome), job?.okExit)
-        const { stdout, stderr } = outcome.output
-        const lastLine = stderr.subarray(stderr.subarray(0, -1).lastIndexOf(0x0a) + 1)
-        endings.set(index, { error, preview: formatPreview(error === null ? stdout : lastLine) })
+        await withOutcome(part, pieces, trap, (outcome, read) => {
+          const error = ignoreAcceptedExitCode(describeFailure(outcome), job?.okExit)
+          const [stdout = new Uint8Array()] = read('stdout')
+          const { stderr } = outcome.output
+          const lastLine = stderr.subarray(stderr.subarray(0, -1).lastIndexOf(0x0a) + 1)
+          endings.set(index, { error, preview: formatPreview(error === null ? stdout : lastLine) })
+        })
       } catch (error) {
         if (errorCode(error) !== 'wasi/output') throw error
         endings.set(index, { error: errorText(error), preview: '' })
@@ -133,9 +135,9 @@ export async function printTaskStream(
     const { id } = part.campaign
     const { result, failure, reason } = (await client.overview(id)).tasks[index] ?? {}
     if (result)
-      return writeStdout(
-        (await readOutcome(part, await client.output(id, result.output), result.trap)).output[stream],
-      )
+      return withOutcome(part, await client.output(id, result.output), result.trap, (_, read) => {
+        for (const piece of read(stream)) writeStdout(piece)
+      })
     const why = failure
       ? `${failure.message}. To see what it writes until then, repeat its askee run with: --local --task ${shellQuote(name)}`
       : (reason ?? 'it has not finished')

@@ -28,8 +28,8 @@ export interface TaskInput {
   readonly content: Uint8Array | (() => AsyncIterable<Uint8Array>)
 }
 
-/** Stores an input that consists of these pieces in the agent, and returns its digest. */
-export type InputUploader = (parts: readonly Uint8Array[]) => Promise<string>
+/** Stores an input in the agent, and returns its digest. The agent holds one that is given as pieces in memory. */
+export type InputUploader = (input: readonly Uint8Array[] | TaskInput) => Promise<string>
 
 /** An input that is read only when it is sent. */
 export interface DeferredInput {
@@ -111,7 +111,7 @@ async function readStreaming(path: string): Promise<TaskInput> {
 }
 
 /** Reads a file a second time, up to the length that it had at the first read. */
-async function* readAgain(path: string, length: number): AsyncGenerator<Uint8Array> {
+export async function* readAgain(path: string, length: number): AsyncGenerator<Uint8Array> {
   let sent = 0
   if (length > 0) {
     for await (const piece of createReadStream(path, { highWaterMark: MIB, end: length - 1 })) {
@@ -157,6 +157,10 @@ async function upload(client: ControlClient, inputs: readonly CampaignInput[], e
   const canHash =
     inputs.some((one) => 'upload' in one) && hasAgentFeature(await client.status(undefined, 0), 'inputs')
   const send: InputUploader = async (parts) => {
+    if ('digest' in parts) {
+      await client.sendBlock(parts.digest, parts.length, piecesOf(parts))
+      return parts.digest
+    }
     const length = parts.reduce((sum, part) => sum + part.byteLength, 0)
     if (canHash) return client.sendInput(length, Readable.from(parts))
     const digest = parts.reduce((hash, part) => hash.update(part), createHash('sha256')).digest('hex')
@@ -172,9 +176,7 @@ async function upload(client: ControlClient, inputs: readonly CampaignInput[], e
     const drain = async (): Promise<void> => {
       for (const [i, input] of queue) {
         progress({ step: 'send-inputs', done: i, total: inputs.length })
-        await ('upload' in input
-          ? input.upload(send)
-          : client.sendBlock(input.digest, input.length, piecesOf(input)))
+        await ('upload' in input ? input.upload(send) : send(input))
       }
     }
     // After a failure, emptying the queue stops the other uploads.

@@ -1,10 +1,13 @@
 /** Reads a job's results without the command that submitted it. */
+import { tmpdir } from 'node:os'
 import { buffer } from 'node:stream/consumers'
 import { type CampaignSummaryView, type ControlClient, groupJobs } from '@askee/client'
 import { escapeTerminalText } from '@askee/core/text'
+import type { OutputChunks } from '../campaign/collect.ts'
 import { usageError } from '../errors.ts'
 import type { Emit } from '../events.ts'
 import { ResultCollector } from './collector.ts'
+import { receiveOutcome } from './large-output.ts'
 import { decodeOutcome, existingResultPaths, hasOutput, type TaskOutcome } from './outputs.ts'
 import { RunRecord, type RunRecordEntry } from './record.ts'
 
@@ -55,6 +58,25 @@ export async function readOutcome(
   trap: string | null,
 ): Promise<TaskOutcome> {
   return decodeOutcome(format, { output: await buffer(output), trap })
+}
+
+/**
+ * Like {@link readOutcome}, but a large output waits in a temporary file until `use` returns. `outcome` then has only the end of
+ * each stream, and `read` yields all of it, in pieces that overwrite each other.
+ */
+export async function withOutcome<T>(
+  { format }: Pick<JobPart, 'format'>,
+  output: OutputChunks,
+  trap: string | null,
+  use: (outcome: TaskOutcome, read: (stream: 'stdout' | 'stderr') => Iterable<Uint8Array>) => T,
+): Promise<T> {
+  const outcome = await receiveOutcome(format, trap, output, tmpdir())
+  const { staged, output: streams } = outcome
+  try {
+    return use(outcome, (stream) => staged?.contents.get(streams[stream])?.() ?? [streams[stream]])
+  } finally {
+    staged?.close()
+  }
 }
 
 /**

@@ -97,7 +97,7 @@ function readRange(file: number, offset: number, length: number): Uint8Array {
 function openUnnamedFile(directory: string): number {
   mkdirSync(directory, { recursive: true })
   const path = join(directory, `.askee-${toHex(systemRandom.bytes(8))}.part`)
-  const file = openSync(path, 'wx+')
+  const file = openSync(path, 'wx+', 0o600)
   unlinkSync(path)
   return file
 }
