@@ -1,4 +1,6 @@
+import { Readable } from 'node:stream'
 import { type FraudProof, verifyFraudProof } from '@askee/compute-protocol/disputes/proof'
+import { replayUntilFuel } from '@askee/compute-protocol/disputes/replay'
 import { type Manifest, signManifest, verifyManifest } from '@askee/compute-protocol/manifest'
 import { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 import {
@@ -18,10 +20,12 @@ import { createIdentity } from '@askee/keys'
 import { FACTORS_PROOF_FEATURE } from '@askee/proofs'
 import {
   createPortableExecutor,
+  type ExecutionOutcome,
   type Executor,
   encodeTaskCheckpoint,
   extractCheckpointState,
 } from '@askee/sandbox'
+import { buildExecutionRequest, buildInstrumentedTask } from '@askee/sandbox/testing'
 import { prepareTask } from '@askee/wasi'
 import { type Code, get, i32, ModuleBuilder, type } from '@askee/wasm/testing'
 import { loadModule, WORKLOADS, type Workload } from '@askee/workloads'
@@ -174,6 +178,22 @@ describe('a dispute between two volunteers', () => {
     expect(refused.filter((code) => !/^(codec|signature|compute)\//.test(String(code)))).toEqual([])
   })
 
+  it('NET-8 is left to the referee if a state is too large, and that state is not read', async () => {
+    const refusals: unknown[] = []
+    const withLargeState = overrideMethods(executor, {
+      async execute(request) {
+        // Only a replay has its own output spool.
+        if (request.outputSpool)
+          await request.spool?.(Readable.from([]), 2 ** 30).catch((error) => refusals.push(errorCode(error)))
+        return executor.execute(request)
+      },
+    })
+    const guilty = await cluster.volunteer(undefined, { executor: forger() })
+    await cluster.volunteer(undefined, { executor: withLargeState })
+    expect((await compute()).report.accused).toMatchObject([{ node: guilty.id, refereed: true }])
+    expect(refusals).toEqual(['compute/large-state'])
+  })
+
   it('CMP-12 is settled by the referee when the cheating node provides no trace', async () => {
     const guilty = await cluster.volunteer(undefined, {
       executor: forger(),
@@ -189,4 +209,23 @@ describe('a dispute between two volunteers', () => {
     expect(report.tasks).toMatchObject([{ state: 'accepted', replicas: 2 }])
     expect(report.accused).toMatchObject([{ node: guilty.id, refereed: true }])
   })
+})
+
+it('NET-8 a replay reaches the same trace point without holding a large output', async () => {
+  const size = 520 * 65_536
+  const body = `(func (export "step") (result i32) (call $output_write (i32.const 0) (i32.const ${size})) (i32.const 0))`
+  const bytes = await buildInstrumentedTask({ pages: [520, 520], body })
+  const request = buildExecutionRequest(bytes, { limits: { memoryBytes: size, outputBytes: size } })
+  const { fuel } = request.limits
+  const held: number[] = []
+  const replay = (isStreamed: boolean) => {
+    const run = async (module: Uint8Array, range: object): Promise<ExecutionOutcome> => {
+      const outcome = await (await sandbox.execute({ ...request, module, ...(isStreamed && range) })).outcome
+      if (outcome.kind === 'completed') held.push(outcome.result.output.byteLength)
+      return outcome
+    }
+    return replayUntilFuel({ module: '0'.repeat(64) as Digest, bytes, input: request.input, fuel, run }, fuel)
+  }
+  expect(await replay(true)).toEqual(await replay(false))
+  expect(held).toEqual([0, size])
 })

@@ -1,8 +1,9 @@
 import type { SignedManifest } from '@askee/compute-protocol/manifest'
 import { openImage, sharedImageOf } from '@askee/compute-protocol/shared-image'
+import { openStoredInput } from '@askee/compute-protocol/stored-input'
 import { type BlockStore, type Digest, fromHex, type NodeId, toHex } from '@askee/core'
 import type { CampaignRouter } from '@askee/routing'
-import type { ExecutionRequest } from '@askee/sandbox'
+import { type ExecutionInput, type ExecutionRequest, MIN_SPOOLED_BYTES } from '@askee/sandbox'
 import type { Announcer } from './announcer.ts'
 import type { CoordinatorEvent } from './coordinator/events.ts'
 import { initialLivenessState, type LivenessState } from './coordinator/liveness.ts'
@@ -81,13 +82,16 @@ export async function untilFinished({ finished }: Campaign, signal?: AbortSignal
   }
 }
 
-/** Reads the input of a task. Throws if it is no longer stored. */
-export async function readInput(
+/** Reads the input of a task, or opens a large one. Throws if it is no longer stored. */
+export async function openInput(
   { journal, blocks }: { readonly journal: Journal; readonly blocks: BlockStore },
   { signed, inputs }: Campaign,
   task: number,
-): Promise<Uint8Array> {
+): Promise<ExecutionInput> {
   const digest = inputs[task] as Digest
+  const bytes = (await blocks.sizeOf(digest)) ?? 0
+  if (bytes >= MIN_SPOOLED_BYTES)
+    return openStoredInput(digest, bytes, (...range) => blocks.readRange(digest, ...range))
   const input = journal.blob(signed.id, digest) ?? (await blocks.get(digest))
   if (input === undefined) throw new Error('the input is no longer stored')
   return input

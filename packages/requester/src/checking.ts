@@ -1,11 +1,20 @@
+import { createHash } from 'node:crypto'
 import { requiresZkProof } from '@askee/compute-protocol/manifest'
 import { MAX_INPUT_BYTES, MAX_MODULE_BYTES } from '@askee/compute-protocol/names'
 import { Semaphore } from '@askee/compute-protocol/semaphore'
-import { AskeeError, type CampaignId, concat, type Digest, errorCode, errorText } from '@askee/core'
+import { isStreamed, openStoredInput, readWholeInput } from '@askee/compute-protocol/stored-input'
+import { AskeeError, type CampaignId, type Digest, errorCode, errorText } from '@askee/core'
 import type { ProofClaim } from '@askee/proofs'
-import type { ExecutionOutcome, Executor } from '@askee/sandbox'
+import {
+  type ExecutionInput,
+  type ExecutionOutcome,
+  type Executor,
+  joinParts,
+  type SpooledInput,
+  toInputFields,
+} from '@askee/sandbox'
 import { instrumentInThread } from '@askee/wasm'
-import { type Campaign, openCampaignSharedData, readInput } from './campaign.ts'
+import { type Campaign, openCampaignSharedData, openInput } from './campaign.ts'
 import type { RequesterContext } from './context.ts'
 import type { CoordinatorEffect, EffectOf, EventOf } from './coordinator/events.ts'
 
@@ -69,19 +78,26 @@ export class ResultChecker {
 
   async #judge(campaign: Campaign, { node, task, output }: EffectOf<'check'>): Promise<Verdict> {
     const { id, manifest } = campaign.signed
-    const bytes = (await this.#ctx.outputs.sizeOf(id, output)) ?? 0
+    const { outputs } = this.#ctx
+    const bytes = await outputs.sizeOf(id, output)
+    if (bytes === undefined) throw new Error('the answer is no longer stored')
     if (bytes > MAX_INPUT_BYTES)
       return noVerdict(`expected an answer of at most ${MAX_INPUT_BYTES} bytes, received ${bytes}`)
-    const [input, answer] = await Promise.all([
-      readInput(this.#ctx, campaign, task),
-      this.#ctx.outputs.read(id, output),
-    ])
+    const input = await openInput(this.#ctx, campaign, task)
+    const answer = openStoredInput(output, bytes, (offset, length) =>
+      outputs.read(id, output, { offset, length }),
+    )
     // An executor started after the requester has stopped would never be shut down.
     campaign.abort.signal.throwIfAborted()
-    if (answer === undefined) throw new Error('the answer is no longer stored')
     if (!requiresZkProof(manifest)) return this.#run(campaign, input, answer)
-    const claim = { campaign: id, task, input, node, deadline: manifest.deadline }
-    return this.#verify(claim, answer, campaign.abort.signal)
+    const claim = {
+      campaign: id,
+      task,
+      input: await readWholeInput(input),
+      node,
+      deadline: manifest.deadline,
+    }
+    return this.#verify(claim, await readWholeInput(answer), campaign.abort.signal)
   }
 
   async #verify(claim: ProofClaim, answer: Uint8Array, signal: AbortSignal): Promise<Verdict> {
@@ -102,20 +118,21 @@ export class ResultChecker {
     }
   }
 
-  async #run(campaign: Campaign, input: Uint8Array, answer: Uint8Array): Promise<Verdict> {
+  async #run(campaign: Campaign, input: ExecutionInput, answer: SpooledInput): Promise<Verdict> {
     const { id, manifest } = campaign.signed
     const { fuel, wallTime } = manifest.resources
     const [executor, { bytes, memoryBytes }] = await Promise.all([this.executor(), this.#module(campaign)])
     const execution = await executor.execute({
       module: bytes,
-      input: encodeCheckerInput(input, answer),
+      ...toInputFields(await encodeCheckerInput(executor, input, answer)),
       limits: { fuel, wallTime, memoryBytes, outputBytes: VERDICT_BYTES },
       compiled: 'not-kept',
       ...(await openCampaignSharedData(this.#ctx.blocks, campaign)),
       series: id,
     })
     const kill = (): void => void execution.kill('the campaign is over').catch(() => undefined)
-    campaign.abort.signal.addEventListener('abort', kill, { once: true })
+    if (campaign.abort.signal.aborted) kill()
+    else campaign.abort.signal.addEventListener('abort', kill, { once: true })
     try {
       return verdictOf(await execution.outcome)
     } finally {
@@ -154,10 +171,23 @@ export async function prepareCheckerModule(module: Uint8Array): Promise<Prepared
 }
 
 /** A checker's input is the length of the task's input (4 bytes, little-endian), that input, and the output. */
-function encodeCheckerInput(input: Uint8Array, answer: Uint8Array): Uint8Array {
+async function encodeCheckerInput(
+  executor: Executor,
+  input: ExecutionInput,
+  answer: SpooledInput,
+): Promise<ExecutionInput> {
   const length = new Uint8Array(4)
   new DataView(length.buffer).setUint32(0, input.byteLength, true)
-  return concat(length, input, answer)
+  async function* read(): AsyncGenerator<Uint8Array> {
+    yield length
+    yield* 'read' in input ? input.read() : [input]
+    yield* answer.read()
+  }
+  const byteLength = length.byteLength + input.byteLength + answer.byteLength
+  if (!isStreamed(executor, byteLength)) return joinParts(read(), byteLength)
+  const hash = createHash('sha256')
+  for await (const part of read()) hash.update(part)
+  return { byteLength, digest: hash.digest('hex') as Digest, read }
 }
 
 /** Converts the outcome of a checker's run to a verdict. The verdict is `none` unless the checker wrote `right` or `wrong`. */

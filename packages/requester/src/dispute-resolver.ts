@@ -8,12 +8,14 @@ import { type FraudProof, verifyFraudProof } from '@askee/compute-protocol/dispu
 import { finalTracePoint } from '@askee/compute-protocol/disputes/replay'
 import { traceResponseSchema } from '@askee/compute-protocol/messages'
 import {
+  BASELINE_MAX_INPUT_BYTES,
   COMPUTE_PROTOCOL_IDS,
   MAX_EMBEDDED_INPUT_BYTES,
   PROTOCOL_LIMITS,
 } from '@askee/compute-protocol/names'
 import { refusalCodeOf } from '@askee/compute-protocol/refusal'
 import { Semaphore } from '@askee/compute-protocol/semaphore'
+import { readWholeInput } from '@askee/compute-protocol/stored-input'
 import { type TracePoint, verifyTrace } from '@askee/compute-protocol/trace'
 import {
   AskeeError,
@@ -27,8 +29,8 @@ import {
   type Milliseconds,
   type NodeId,
 } from '@askee/core'
-import type { Executor } from '@askee/sandbox'
-import { type Campaign, readInput } from './campaign.ts'
+import { digestOfInput, type ExecutionInput, type Executor } from '@askee/sandbox'
+import { type Campaign, openInput } from './campaign.ts'
 import type { RequesterContext } from './context.ts'
 import type { CoordinatorEffect, EffectOf } from './coordinator/events.ts'
 import type { LeaseRecord } from './coordinator/state.ts'
@@ -53,7 +55,7 @@ type SignedClaim = FraudProof['said']
 /** The task that is being disputed, and the two nodes that disagree about it. */
 interface Dispute {
   readonly campaign: Campaign
-  readonly input: Uint8Array
+  readonly input: ExecutionInput
   readonly parties: Pair<Party>
 }
 
@@ -136,12 +138,12 @@ export class DisputeResolver {
     // Another dispute may have made this one obsolete while it was queued.
     if (disputingLeasesOf(campaign.state.tasks[task])?.toString() !== leases.toString())
       throw new Error('it is over')
-    const input = await readInput(this.#ctx, campaign, task)
+    const input = await openInput(this.#ctx, campaign, task)
     const parties = this.#partiesOf(campaign, leases)
     const dispute = { campaign, input, parties }
     const { module, resources } = campaign.signed.manifest
     const until = mapPair(parties, ({ vote: { output, trap, fuel } }) => {
-      const claim = { input: digestOf(input), output, trap, fuel: BigInt(fuel) as Fuel }
+      const claim = { input: digestOfInput(input), output, trap, fuel: BigInt(fuel) as Fuel }
       return finalTracePoint(claim, module, resources.fuel)
     })
     let divergence: DivergenceInterval = { from: null, until }
@@ -156,11 +158,17 @@ export class DisputeResolver {
         claims = mapPair(documents, (document) => ({ kind: 'trace', document }))
       divergence = next
     }
+    if (input.byteLength > BASELINE_MAX_INPUT_BYTES) throw new Error('the input is too large for a proof')
     const state = divergence.from && (await this.#stateAt(dispute, divergence.from))
     const executor = await this.#executor()
     const bytes = await this.#ctx.blocks.get(module)
     if (bytes === undefined) throw new Error('the module is not here any more')
-    const subject = { v: 1, manifest: campaign.signed.bytes, module: bytes, input } as const
+    const subject = {
+      v: 1,
+      manifest: campaign.signed.bytes,
+      module: bytes,
+      input: await readWholeInput(input),
+    } as const
     const guilty: DisputeOutcome['guilty'][number][] = []
     for (const side of [0, 1] as const) {
       const trace = traces[side]
@@ -229,7 +237,7 @@ export class DisputeResolver {
     const { clock, timers, mesh } = this.#ctx
     const { requestTimeout: timeout, retryFor, retryDelay } = this.#ctx.init
     const { signal } = campaign.abort
-    const bytes = input.byteLength <= MAX_EMBEDDED_INPUT_BYTES ? input : null
+    const bytes = input.byteLength <= MAX_EMBEDDED_INPUT_BYTES ? await readWholeInput(input) : null
     const question = { campaign: campaign.signed.id, lease: lease.id, input: bytes, at, state: wantsState }
     const body = encode({ v: 1, ...question })
     const { maxResponseBytes } = PROTOCOL_LIMITS.trace

@@ -2,11 +2,12 @@ import { readMemoryGuardLimit } from '@askee/compute-protocol/memory-guard'
 import { ResidentImage } from '@askee/compute-protocol/resident-image'
 import { Semaphore } from '@askee/compute-protocol/semaphore'
 import { programDigestOf } from '@askee/compute-protocol/shared-image'
+import { isStreamed, readWholeInput } from '@askee/compute-protocol/stored-input'
 import { digestOfOutput } from '@askee/compute-protocol/task-output'
 import { type CampaignId, errorText, type Milliseconds } from '@askee/core'
-import type { ExecutionOutcome, Executor } from '@askee/sandbox'
+import { type ExecutionOutcome, type Executor, toInputFields } from '@askee/sandbox'
 import { instrumentInThread } from '@askee/wasm'
-import { type Campaign, openCampaignSharedData, readInput } from './campaign.ts'
+import { type Campaign, openCampaignSharedData, openInput } from './campaign.ts'
 import type { PreparedModule } from './checking.ts'
 import type { RequesterContext } from './context.ts'
 import type { CoordinatorEffect } from './coordinator/events.ts'
@@ -69,7 +70,9 @@ export class Referee {
     try {
       const execute = () => this.#execute(campaign, task, signal)
       const { outcome, cpuTime, engine } = await this.#semaphore.use(1, execute, signal)
-      if (outcome.kind === 'fault') fault = { failure: outcome.code, cpuTime }
+      // An unreadable input says nothing about the task.
+      if (outcome.kind === 'fault' && outcome.code !== 'fault/input')
+        fault = { failure: outcome.code, cpuTime }
       if (outcome.kind === 'killed') throw new Error(outcome.reason)
       if (outcome.kind !== 'completed')
         throw new Error(outcome.kind === 'fault' ? outcome.message : outcome.kind)
@@ -102,7 +105,7 @@ export class Referee {
   ): Promise<{ outcome: ExecutionOutcome; cpuTime: Milliseconds; engine: EngineName }> {
     const { manifest } = campaign.signed
     const { fuel, outputBytes, wallTime } = manifest.resources
-    const input = await readInput(this.#ctx, campaign, task)
+    const input = await openInput(this.#ctx, campaign, task)
     const { bytes, memoryBytes } = await this.#module(campaign)
     const { shared } = await openCampaignSharedData(this.#ctx.blocks, campaign)
     // An executor started after the requester has stopped would never be shut down.
@@ -110,7 +113,7 @@ export class Referee {
     const executor = await this.#executor()
     const execution = await executor.execute({
       module: bytes,
-      input,
+      ...toInputFields(isStreamed(executor, input.byteLength) ? input : await readWholeInput(input)),
       limits: { fuel, memoryBytes, outputBytes, wallTime },
       compiled: 'not-kept',
       series: 'referee',

@@ -8,6 +8,7 @@ import {
 } from './executor.ts'
 import { createPayloadStream, joinParts } from './payload-stream.ts'
 import { type SavedStateLimits, SavedStateValidator } from './saved-state.ts'
+import { type InputFields, inputOf } from './task-input.ts'
 import type { TaskProcess } from './task-process.ts'
 
 /** Turns the state that a runner sends into a checkpoint, piece by piece. */
@@ -20,11 +21,13 @@ export interface CheckpointReceiver {
 }
 
 export function receiveCheckpoint(
-  { module, input, spool }: Pick<ExecutionRequest, 'module' | 'input' | 'spool'>,
+  request: InputFields & Pick<ExecutionRequest, 'module' | 'spool'>,
   bounds: SavedStateLimits,
   process: Pick<TaskProcess, 'setReading'>,
   stateBytes: number,
 ): CheckpointReceiver {
+  const { module, spool } = request
+  const input = inputOf(request)
   const validator = new SavedStateValidator(bounds)
   const { header, hash } = beginCheckpoint(module, input)
   let left = stateBytes

@@ -3,6 +3,7 @@ import { digestToBytes, utf8 } from '@askee/core'
 import { referenceDigestOf } from '@askee/wasm'
 import type { Checkpoint, SpooledCheckpoint } from './executor.ts'
 import { badCheckpoint, type SavedStateLimits, SavedStateValidator } from './saved-state.ts'
+import { digestOfInput, type ExecutionInput } from './task-input.ts'
 
 const MAGIC = utf8('ASKEECKP')
 const VERSION = 1
@@ -12,19 +13,32 @@ const HEADER_BYTES = MAGIC.byteLength + 2 + 2 * DIGEST_BYTES
 export const ENVELOPE_BYTES = HEADER_BYTES + DIGEST_BYTES
 
 /** Checkpoints that this process created. Resuming from one skips the hash check, because long tasks resume every minute. */
-const sealedHere = new WeakMap<Checkpoint, { readonly module: Uint8Array; readonly input: Uint8Array }>()
+const sealedHere = new WeakMap<Checkpoint, { readonly module: Uint8Array; readonly input: ExecutionInput }>()
 
 /** Cache of module digests, so that a large module is not hashed again for every checkpoint. */
 const moduleDigests = new WeakMap<Uint8Array, Uint8Array>()
 
 /** Returns a checkpoint's header, and the hash that ends the checkpoint once it has been given the state. */
-export function beginCheckpoint(module: Uint8Array, input: Uint8Array): { header: Uint8Array; hash: Hash } {
-  const header = Uint8Array.of(...MAGIC, VERSION, 0, ...moduleDigest(module), ...sha256(input))
+export function beginCheckpoint(
+  module: Uint8Array,
+  input: ExecutionInput,
+): { header: Uint8Array; hash: Hash } {
+  const header = Uint8Array.of(
+    ...MAGIC,
+    VERSION,
+    0,
+    ...moduleDigest(module),
+    ...digestToBytes(digestOfInput(input)),
+  )
   return { header, hash: createHash('sha256').update(header) }
 }
 
 /** Wraps a runner's state in a checkpoint that binds it to the module and input. See FRAMES.md. */
-export function encodeTaskCheckpoint(module: Uint8Array, input: Uint8Array, state: Uint8Array): Checkpoint {
+export function encodeTaskCheckpoint(
+  module: Uint8Array,
+  input: ExecutionInput,
+  state: Uint8Array,
+): Checkpoint {
   const checkpoint = new Uint8Array(ENVELOPE_BYTES + state.byteLength)
   checkpoint.set(beginCheckpoint(module, input).header)
   checkpoint.set(state, HEADER_BYTES)
@@ -32,7 +46,11 @@ export function encodeTaskCheckpoint(module: Uint8Array, input: Uint8Array, stat
   return checkpoint
 }
 
-export function markAsSealedHere(checkpoint: Checkpoint, module: Uint8Array, input: Uint8Array): Checkpoint {
+export function markAsSealedHere(
+  checkpoint: Checkpoint,
+  module: Uint8Array,
+  input: ExecutionInput,
+): Checkpoint {
   sealedHere.set(checkpoint, { module, input })
   return checkpoint
 }
@@ -43,7 +61,7 @@ export function markAsSealedHere(checkpoint: Checkpoint, module: Uint8Array, inp
  */
 export async function* readSpooledState(
   checkpoint: SpooledCheckpoint,
-  { module, input }: { readonly module: Uint8Array; readonly input: Uint8Array },
+  { module, input }: { readonly module: Uint8Array; readonly input: ExecutionInput },
   bounds: SavedStateLimits,
 ): AsyncGenerator<Uint8Array> {
   const validator = new SavedStateValidator(bounds)
@@ -73,7 +91,7 @@ export async function* readSpooledState(
 export function validateAndDecodeCheckpoint(
   checkpoint: Checkpoint,
   module: Uint8Array,
-  input: Uint8Array,
+  input: ExecutionInput,
   bounds: SavedStateLimits,
 ): Uint8Array {
   const origin = sealedHere.get(checkpoint)
@@ -85,7 +103,7 @@ export function validateAndDecodeCheckpoint(
   return state
 }
 
-function checkEnvelope(checkpoint: Checkpoint, module: Uint8Array, input: Uint8Array): void {
+function checkEnvelope(checkpoint: Checkpoint, module: Uint8Array, input: ExecutionInput): void {
   const end = checkpoint.byteLength - DIGEST_BYTES
   if (end < HEADER_BYTES) throw badCheckpoint(`expected at least ${ENVELOPE_BYTES} bytes`)
   const content = checkpoint.subarray(0, end)
@@ -96,7 +114,8 @@ function checkEnvelope(checkpoint: Checkpoint, module: Uint8Array, input: Uint8A
   if (view.getUint16(8, true) !== VERSION) throw badCheckpoint(`expected version ${VERSION}`)
   if (!same(content.subarray(10, 42), moduleDigest(module)))
     throw badCheckpoint('it belongs to another module')
-  if (!same(content.subarray(42, 74), sha256(input))) throw badCheckpoint('it belongs to another input')
+  if (!same(content.subarray(42, 74), digestToBytes(digestOfInput(input))))
+    throw badCheckpoint('it belongs to another input')
 }
 
 /** Returns the task state inside a checkpoint. Nothing is validated, so use it only for checkpoints made on this machine. */

@@ -63,6 +63,7 @@ export function chooseExecutor(components: TaskExecutionComponents, init: Choose
       const reason = chosen === null ? 'it was not started yet' : fallbackReason
       return reason === null ? description : { ...description, reason }
     },
+    acceptsSpooledInput: true,
     execute: (request) => chosen?.execute(request) ?? Promise.reject(stoppedError()),
     prepare: (wallTime) => chosen?.prepare?.(wallTime),
     endSeries: (series) => chosen?.endSeries?.(series),

@@ -63,7 +63,15 @@ export interface SpooledCheckpoint {
   read(): AsyncIterable<Uint8Array>
 }
 
-/** The size from which a state goes to the request's `spool`. */
+/** An input that the caller stores outside the memory. */
+export interface SpooledInput {
+  readonly byteLength: number
+  readonly digest: Digest
+  /** Yields the input, once for each process of the task. It must throw rather than yield damaged bytes. */
+  read(): AsyncIterable<Uint8Array>
+}
+
+/** The size from which a state goes to the request's `spool`, and from which an input is worth spooling. */
 export const MIN_SPOOLED_BYTES = 16 * 1024 * 1024
 
 /** The size from which an output may be spooled. A smaller one stays in memory, which takes less CPU time. */
@@ -94,6 +102,8 @@ export interface ExecutionRequest {
   /** The output of `instrument` from @askee/wasm. Never pass a module as received from a peer. */
   readonly module: Uint8Array
   readonly input: Uint8Array
+  /** Replaces `input`, which is then empty. Only for an executor that `acceptsSpooledInput`. */
+  readonly spooledInput?: SpooledInput
   /** The data that the task reads with `shared_read`. Pass it on resume too: checkpoints do not contain it. Default: empty. */
   readonly shared?: SharedImageReader
   readonly limits: ExecutionLimits
@@ -123,6 +133,8 @@ export interface ExecutionRequest {
    * If it throws, the task is killed.
    */
   readonly reserveOutput?: (bytes: number) => void | Promise<void>
+  /** Replaces the executor's spool for this task. */
+  readonly outputSpool?: OutputSpool
   /**
    * The task stops with a checkpoint after the step in which its total fuel reaches this amount. At least one step runs. Ignored
    * unless the task is stepwise.
@@ -151,6 +163,7 @@ export type FaultCode =
   | 'fault/bad-checkpoint'
   | 'fault/start'
   | 'fault/module'
+  | 'fault/input'
   | 'fault/shared-data'
 
 export type ExecutionOutcome =
@@ -201,6 +214,8 @@ export interface RunningTaskHandle {
 /** Runs instrumented modules. Every implementation must pass `registerExecutorTests` of `@askee/sandbox/testing`. */
 export interface Executor extends Startable {
   describe(): EngineDescription
+  /** Whether a request may have a `spooledInput`. Default: false. */
+  readonly acceptsSpooledInput?: boolean
   /**
    * Starts a task in its own process, or in a process reused from the same `series`.
    * @throws AskeeError `sandbox/limits` when a limit is out of range, `sandbox/stopped`

@@ -1,5 +1,6 @@
 import { MIB } from '@askee/core/units'
 import { type ExecutionLimits, type ExecutionRequest, MIN_PROCESS_BYTES } from './executor.ts'
+import { inputOf } from './task-input.ts'
 
 /** Memory limits are rounded up to a multiple of this, so that tasks with similar limits can use the same spare runners. */
 const STEP = 16 * MIB
@@ -20,9 +21,10 @@ export function linearMemoryLimit({ memoryBytes, processBytes = memoryBytes }: E
 }
 
 /** Returns the memory limit for a task's process. `overhead` is the engine's fixed memory use, independent of the module. */
-export function runnerMemoryLimit(overhead: number, { module, input, limits }: ExecutionRequest): number {
+export function runnerMemoryLimit(overhead: number, request: ExecutionRequest): number {
+  const { module, limits } = request
   // The output buffer grows by doubling, so for a moment two copies exist.
-  const task = limits.memoryBytes + input.byteLength + 2 * limits.outputBytes
+  const task = limits.memoryBytes + inputOf(request).byteLength + 2 * limits.outputBytes
   const allowed = Math.min(overhead + task, limits.processBytes ?? Number.POSITIVE_INFINITY)
   return roundUp(allowed) + engineMemoryAllowance(module)
 }

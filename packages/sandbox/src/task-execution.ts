@@ -9,6 +9,7 @@ import type {
   OutputSpool,
   RunningTaskHandle,
   SpooledCheckpoint,
+  SpooledInput,
   TaskResourceUsage,
 } from './executor.ts'
 import type { Frame } from './frames.ts'
@@ -27,6 +28,7 @@ import {
 } from './messages.ts'
 import { type ResultReceiver, receiveResult } from './result-receiver.ts'
 import { type Stopwatch, startStopwatch } from './stopwatch.ts'
+import { inputOf, readSpooledInput } from './task-input.ts'
 import type { ProcessUsage, TaskProcess } from './task-process.ts'
 import type { PreparedTask } from './task-request.ts'
 import { limitCpuTime } from './time-limit.ts'
@@ -109,11 +111,10 @@ export class TaskExecution implements RunningTaskHandle {
     })
     const load = { ...limits, memoryBytes: linearMemoryLimit(limits), stateWords: shape.stateWords }
     process.send('load', encodeLoadHeader(load), request.module)
-    process.send('input', request.input)
-    if (this.#state !== null) process.send('checkpoint', this.#state)
-    this.#state = null
-    if (request.resumeFromSpool === undefined) this.#go()
-    else void this.#resume(request.resumeFromSpool)
+    if (request.spooledInput === undefined) {
+      process.send('input', request.input)
+      this.#sendStateAndGo()
+    } else void this.#streamInput(request.spooledInput)
     this.#stopTimeLimit = limitCpuTime(this.#components.timers, {
       limit: limits.wallTime,
       // Where the system does not report CPU time, the time during which the task was not frozen stands in for it.
@@ -164,6 +165,23 @@ export class TaskExecution implements RunningTaskHandle {
     }
   }
 
+  async #streamInput(input: SpooledInput): Promise<void> {
+    try {
+      await this.#process.sendStream('input', input.byteLength, readSpooledInput(input))
+      if (!this.#decided) this.#sendStateAndGo()
+    } catch (error) {
+      this.#fault('fault/input', errorText(error))
+    }
+  }
+
+  #sendStateAndGo(): void {
+    const { resumeFromSpool } = this.#init.request
+    if (this.#state !== null) this.#process.send('checkpoint', this.#state)
+    this.#state = null
+    if (resumeFromSpool === undefined) this.#go()
+    else void this.#resume(resumeFromSpool)
+  }
+
   #go(): void {
     this.#hasStarted = true
     this.#process.send('go', encodeGoFramePayload(this.#init.request.stopAt))
@@ -173,8 +191,8 @@ export class TaskExecution implements RunningTaskHandle {
   async #resume(checkpoint: SpooledCheckpoint): Promise<void> {
     const { request, bounds } = this.#init
     try {
-      const state = readSpooledState(checkpoint, request, bounds)
-      await this.#process.sendState(checkpoint.byteLength - ENVELOPE_BYTES, state)
+      const state = readSpooledState(checkpoint, { module: request.module, input: inputOf(request) }, bounds)
+      await this.#process.sendStream('checkpoint', checkpoint.byteLength - ENVELOPE_BYTES, state)
       if (!this.#decided) this.#go()
     } catch (error) {
       this.#fault('fault/bad-checkpoint', errorText(error))
@@ -237,7 +255,7 @@ export class TaskExecution implements RunningTaskHandle {
 
   #onResultPiece(piece: Uint8Array, frameBytes: number): void {
     if (this.#resultReceiver === null) {
-      const { outputSpool } = this.#components
+      const { outputSpool = this.#components.outputSpool } = this.#init.request
       this.#resultReceiver = receiveResult(this.#init.request, outputSpool, this.#process, frameBytes)
       void this.#resultReceiver.outcome.then((outcome) => this.#decide(outcome))
     }

@@ -37,8 +37,8 @@ export interface TaskProcess {
   allow(caps: FrameSizeLimits): void
   /** Sends one frame without concatenating the parts of its payload. */
   send(name: FrameName, ...parts: readonly Uint8Array[]): void
-  /** Sends a CHECKPOINT frame as fast as the runner reads it. No other frame may be sent until this resolves. */
-  sendState(bytes: number, parts: AsyncIterable<Uint8Array>): Promise<void>
+  /** Sends an INPUT or CHECKPOINT frame as fast as the runner reads it. No other frame may be sent until this resolves. */
+  sendStream(name: FrameName, bytes: number, parts: AsyncIterable<Uint8Array>): Promise<void>
   /** Stops or continues reading the runner's output. While it is stopped, requests to a warden are not answered either. */
   setReading(isReading: boolean): void
   /**

@@ -5,6 +5,7 @@ import { linearMemoryLimit } from './memory-limit.ts'
 import { MAX_INPUT_BYTES, MAX_MODULE_BYTES, MAX_OUTPUT_BYTES } from './messages.ts'
 import { type ModuleMetadata, readModuleMetadata } from './module-shape.ts'
 import type { SavedStateLimits } from './saved-state.ts'
+import { inputOf } from './task-input.ts'
 import type { Fault } from './task-process.ts'
 
 const MAX_MEMORY_BYTES = 65_536 * 65_536
@@ -23,7 +24,9 @@ export interface PreparedTask {
 }
 
 /** Checks that the request's limits are in range. @throws AskeeError `sandbox/limits` */
-export function assertValidLimits({ limits, input, stopAt = 0n as Fuel }: ExecutionRequest): void {
+export function assertValidLimits(request: ExecutionRequest): void {
+  const { limits, stopAt = 0n as Fuel } = request
+  const input = inputOf(request)
   const { fuel, cpuPercent = 100, processBytes = MIN_PROCESS_BYTES } = limits
   if (fuel < 1n || fuel > MAX_FUEL) throw outOfRange('fuel', fuel, 1, MAX_FUEL)
   expectInteger('memoryBytes', limits.memoryBytes, 0, MAX_MEMORY_BYTES)
@@ -37,7 +40,7 @@ export function assertValidLimits({ limits, input, stopAt = 0n as Fuel }: Execut
 
 /** Parses the module and checkpoint. If either is invalid, returns the fault to report. */
 export function prepareTask(request: ExecutionRequest): PreparedTask | Fault {
-  const { module, input, limits, resumeFrom } = request
+  const { module, limits, resumeFrom } = request
   try {
     if (module.byteLength > MAX_MODULE_BYTES)
       return { code: 'fault/module', message: `expected a module of at most ${MAX_MODULE_BYTES} bytes` }
@@ -53,7 +56,7 @@ export function prepareTask(request: ExecutionRequest): PreparedTask | Fault {
     if ((resumeFrom ?? request.resumeFromSpool) !== undefined && shape.entry !== 'step')
       return { code: 'fault/bad-checkpoint', message: 'bad checkpoint: a module with run() has none' }
     if (resumeFrom === undefined) return { shape, bounds, state: null }
-    return { shape, bounds, state: validateAndDecodeCheckpoint(resumeFrom, module, input, bounds) }
+    return { shape, bounds, state: validateAndDecodeCheckpoint(resumeFrom, module, inputOf(request), bounds) }
   } catch (error) {
     if (!(error instanceof AskeeError)) throw error
     const code = error.code === 'sandbox/checkpoint' ? 'fault/bad-checkpoint' : 'fault/module'

@@ -160,8 +160,8 @@ function leaseProcess(process: ReusableProcess, start: Start, onFree: OnFree): T
       if (name === 'suspend') isClean = false
       process.send(name, ...parts)
     },
-    async sendState(bytes, parts) {
-      if (start !== 'continued') await process.sendState(bytes, parts)
+    async sendStream(name, bytes, parts) {
+      if (start !== 'continued') await process.sendStream(name, bytes, parts)
     },
     setReading: (isReading) => process.setReading(isReading),
     async freeze() {

@@ -1,4 +1,4 @@
-import { type Fuel, silentLogger, systemClock, systemTimers } from '@askee/core'
+import { digestOf, type Fuel, silentLogger, systemClock, systemTimers } from '@askee/core'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import {
   chooseExecutor,
@@ -64,6 +64,21 @@ describe.each(policies)('a large checkpoint on the %s executor', { timeout: 240_
     expect(await run({ resumeFromSpool, input: Uint8Array.of(1) })).toMatchObject(refused)
     bytes[BYTES / 2] = 8
     expect(await run({ resumeFromSpool: spooled(bytes) })).toMatchObject(refused)
+  })
+
+  it('NET-8 is the same whether its task’s input is spooled or not', async () => {
+    const input = new Uint8Array(4_000_000).fill(3)
+    const spooledInput = { ...spooled(input), digest: digestOf(input) }
+    const { checkpoint } = await save({ spooledInput })
+    expect(digestOf(checkpoint)).toBe(digestOf((await save({ input })).checkpoint))
+    expect(await run({ spooledInput, resumeFrom: checkpoint })).toMatchObject(COMPLETED)
+    expect(await run({ spooledInput, resumeFromSpool: spooled(checkpoint) })).toMatchObject(COMPLETED)
+  })
+
+  it.each([-1, 1])('NET-8 is not made from a spooled input whose length is off by %i', async (error) => {
+    const input = new Uint8Array(4_000_000)
+    const spooledInput = { ...spooled(input), digest: digestOf(input), byteLength: input.byteLength + error }
+    expect(await run({ spooledInput, stopAt })).toMatchObject({ kind: 'fault', code: 'fault/input' })
   })
 
   it.runIf(process.platform === 'linux')(

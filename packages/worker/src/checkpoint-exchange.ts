@@ -1,4 +1,5 @@
 import {
+  type Chunk,
   decodeChunkIndex,
   joinCheckpoint,
   MAX_CHUNK_BYTES,
@@ -29,11 +30,12 @@ import {
   type LeaseId,
   type Milliseconds,
 } from '@askee/core'
+import { type Checkpoint, MIN_SPOOLED_BYTES } from '@askee/sandbox'
 import type { StoredCheckpoint } from './checkpoint-store.ts'
 import type { WorkerContext } from './context.ts'
 import type { Permit } from './gated-work.ts'
 import { permitOf } from './lease-data.ts'
-import type { TaskSnapshot } from './saved-tasks.ts'
+import type { SavedTaskStore, TaskSnapshot } from './saved-tasks.ts'
 import {
   HANDOVER_POLL_PERIOD,
   HANDOVER_TIMEOUT,
@@ -44,6 +46,13 @@ import {
 import { trackDownload } from './track-download.ts'
 
 type Report = Omit<ProgressReport, 'v' | 'campaign'>
+
+interface DownloadOptions {
+  /** This node's memory limit for a task. */
+  readonly maxBytes: number
+  readonly signal: AbortSignal
+  readonly store: Pick<SavedTaskStore, 'receive'>
+}
 
 /** Approximate size in bytes of a progress report and its response. */
 const MESSAGE_BYTES = 512
@@ -78,14 +87,14 @@ export class CheckpointExchange {
 
   /**
    * Downloads the checkpoint named in an assignment. Returns undefined if the checkpoint is missing or damaged.
-   * @param maxBytes this node's memory limit for a task
+   * The caller must release a stored one.
    * @throws AskeeError `mesh/*` if the requester cannot be reached, `consent/*`
    */
   async download(
     permit: Permit,
     saved: LegacyCheckpointRef | ChunkedCheckpoint,
-    { maxBytes, signal }: { readonly maxBytes: number; readonly signal: AbortSignal },
-  ): Promise<TaskSnapshot | undefined> {
+    { maxBytes, signal, store }: DownloadOptions,
+  ): Promise<TaskSnapshot<Checkpoint | StoredCheckpoint> | undefined> {
     const { gated, logger } = this.#context
     const fetch = (digest: Digest, maxBytes: number) =>
       gated.fetch(permit, digest, { maxBytes, signal, keep: false })
@@ -100,7 +109,7 @@ export class CheckpointExchange {
         const message = 'the checkpoint is larger than the memory of a task'
         throw new AskeeError(VOLUNTEER_MEMORY_LIMIT_CODE, message)
       }
-      const checkpoint = await this.#join(permit, saved.index, chunks, signal)
+      const checkpoint = await this.#downloadChunks(permit, saved.index, chunks, { signal, store })
       return { checkpoint, fuel: saved.fuel, spent: 0, inherited: saved.cpuTime }
     } catch (error) {
       if (!['mesh/not-found', 'mesh/too-large', 'compute/checkpoint'].includes(errorCode(error) ?? ''))
@@ -111,22 +120,36 @@ export class CheckpointExchange {
     }
   }
 
-  /** Downloads a checkpoint's chunks. If there is space, they stay on disk until all have arrived, so that an outage loses none. */
-  async #join(
+  /**
+   * Downloads a large checkpoint to the disk, and a small one or one that does not fit there into memory. If there is space, its
+   * chunks also stay on disk until all have arrived, so that an outage loses none.
+   */
+  async #downloadChunks(
     permit: Permit,
     index: Digest,
-    chunks: ReturnType<typeof decodeChunkIndex>,
-    signal: AbortSignal,
-  ): Promise<Uint8Array> {
+    chunks: readonly Chunk[],
+    { signal, store }: Omit<DownloadOptions, 'maxBytes'>,
+  ): Promise<Checkpoint | StoredCheckpoint> {
     const { gated, storage } = this.#context
-    const keep = storage.room(permit.consent) > 2 * totalBytes(chunks)
-    const { onProgress, end } = trackDownload(this.#context, permit, 'checkpoint', index, totalBytes(chunks))
-    const options = { maxBytes: MAX_CHUNK_BYTES, signal, keep, onProgress }
-    const checkpoint = await joinCheckpoint(chunks, ({ digest }) =>
-      gated.fetch(permit, digest, options),
-    ).finally(end)
-    if (keep) for (const { digest } of chunks) gated.discard(permit.consent, digest)
-    return checkpoint
+    const [bytes, room] = [totalBytes(chunks), storage.room(permit.consent)]
+    const { onProgress, end } = trackDownload(this.#context, permit, 'checkpoint', index, bytes)
+    const fetch = ({ digest }: Chunk, keep = true): Promise<Uint8Array> =>
+      gated.fetch(permit, digest, { maxBytes: MAX_CHUNK_BYTES, signal, keep, onProgress })
+    const join = async (keep: boolean): Promise<Checkpoint> => {
+      const checkpoint = await joinCheckpoint(chunks, (chunk) => fetch(chunk, keep))
+      if (keep) for (const { digest } of chunks) gated.discard(permit.consent, digest)
+      return checkpoint
+    }
+    try {
+      return await (bytes >= MIN_SPOOLED_BYTES && room > bytes
+        ? store.receive(permit, chunks, fetch)
+        : join(room > 2 * bytes))
+    } catch (error) {
+      if (!['consent/storage', 'blocks/full'].includes(errorCode(error) ?? '')) throw error
+      return await join(false)
+    } finally {
+      end()
+    }
   }
 
   /** Makes a new checkpoint available for download and notifies the requester. Never rejects. */

@@ -25,7 +25,7 @@ interface Draft {
   readonly chunks: readonly Chunk[]
   add(chunk: Uint8Array): Promise<void>
   finish(): Promise<StoredCheckpoint>
-  discard(): void
+  discard(blocks?: 'delete' | 'keep'): void
 }
 
 /** Stores checkpoints as blocks that count against a consent. A chunk that is already pinned is not written again. */
@@ -99,6 +99,34 @@ export class CheckpointStore {
     }
   }
 
+  /**
+   * Stores and pins the chunks of another node's checkpoint. After a failure they stay on disk, so that an outage loses none.
+   * @throws whatever `fetch` throws, or AskeeError `compute/checkpoint`, `consent/*`, `blocks/full`
+   */
+  async receive(
+    permit: Permit,
+    chunks: readonly Chunk[],
+    fetch: (chunk: Chunk) => Promise<Uint8Array>,
+    isReferenced: (digest: Digest) => boolean,
+  ): Promise<StoredCheckpoint> {
+    const draft = this.#begin(permit, isReferenced)
+    try {
+      for (const chunk of chunks) {
+        const bytes = await fetch(chunk)
+        if (bytes.byteLength !== chunk.bytes)
+          throw new AskeeError(
+            'compute/checkpoint',
+            `chunk ${chunk.digest} has another size than its index states`,
+          )
+        await draft.add(bytes)
+      }
+      return await draft.finish()
+    } catch (error) {
+      draft.discard('keep')
+      throw error
+    }
+  }
+
   /** Returns a reader of stored chunks. It throws AskeeError `compute/checkpoint` at one that is missing or damaged. */
   open(permit: Permit, chunks: readonly Chunk[]): SpooledCheckpoint {
     const { gated } = this.#context
@@ -138,7 +166,7 @@ export class CheckpointStore {
         const index = await put(encodeChunkIndex(chunks))
         return { ...this.open(permit, chunks), index, chunks, retain: () => void holders++, release }
       },
-      discard: () => release('delete'),
+      discard: (blocks = 'delete') => release(blocks),
     }
   }
 

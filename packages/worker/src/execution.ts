@@ -1,16 +1,24 @@
 import type { ReplayableTask } from '@askee/compute-protocol/disputes/replay'
 import { VOLUNTEER_TIME_LIMIT_CODE } from '@askee/compute-protocol/failure-codes'
 import { requiresZkProof } from '@askee/compute-protocol/manifest'
-import { MAX_EMBEDDED_OUTPUT_BYTES, MAX_INPUT_BYTES } from '@askee/compute-protocol/names'
+import { MAX_DISPUTED_STATE_BYTES, MAX_EMBEDDED_OUTPUT_BYTES } from '@askee/compute-protocol/names'
 import { computeResultCommitment, digestOfResultClaim } from '@askee/compute-protocol/result'
 import { programDigestOf } from '@askee/compute-protocol/shared-image'
+import { readWholeInput } from '@askee/compute-protocol/stored-input'
 import { digestOfOutput, type TaskOutput } from '@askee/compute-protocol/task-output'
-import { AskeeError, digestOf, type ListenerSet, type Milliseconds } from '@askee/core'
-import type { ExecutionOutcome, RunningTaskHandle, SpooledOutput, TaskResult } from '@askee/sandbox'
+import { AskeeError, type ListenerSet, type Milliseconds } from '@askee/core'
+import {
+  type ExecutionOutcome,
+  type ExecutionRequest,
+  joinParts,
+  type RunningTaskHandle,
+  type SpooledOutput,
+  type TaskResult,
+} from '@askee/sandbox'
 import { referenceDigestOf, surveyModule } from '@askee/wasm'
 import type { CompletedTask } from './api.ts'
-import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
 import { type CommittedResult, type LeaseData, permitOf } from './lease-data.ts'
+import { type LeaseInput, openLeaseInput } from './lease-input.ts'
 import type { LeaseJournal } from './lease-journal.ts'
 import type { ModuleCache } from './module-cache.ts'
 import type { NonceSource } from './nonces.ts'
@@ -51,13 +59,13 @@ export async function executeLease(
   const module = await context.modules.get(permit, signal, isResuming)
   signal.throwIfAborted()
   await prefetcher.settled(permit, data.input)
-  const input = await inputOf(gated, permit, data, signal)
+  const opened = await openLeaseInput(context, data, signal)
   const onStart = (): void => {
     if (!signal.aborted) leases.step({ type: 'started', now: clock.now(), lease: lease.id })
   }
   let spooled: SpooledOutput | undefined
   const computing = context.images.use(permit, signal, async (shared) => {
-    const task = { permit, run, data, ...module, input, shared }
+    const task = { permit, run, data, ...module, ...opened, shared }
     await run.takeSlot('ready')
     const cannotBeSaved = module.lacksCheckpoints || requiresZkProof(manifest)
     if (cannotBeSaved && clock.now() + gated.limitsOf(permit).cpuTime > context.init.endsAt)
@@ -74,7 +82,7 @@ export async function executeLease(
     return { ...(await proven(context, task, result, manifest.resources.wallTime - spent)), ...origin }
   })
   try {
-    const result = await computing
+    const result = await computing.finally(opened.releaseInput)
     if (run.isLeased) leases.step({ type: 'finished', now: clock.now(), lease: lease.id })
     run.releaseSlot()
     return await storeResult(context, run, data, result, spooled ?? result.output)
@@ -122,7 +130,7 @@ export async function prepareReplay(
   run: Run,
   held: LeaseData,
   bytes: Uint8Array | null,
-): Promise<ReplayableTask> {
+): Promise<ReplayableTask & LeaseInput> {
   const data = { ...held, bytes }
   const { manifest } = held.signed
   const { signal } = run
@@ -131,29 +139,44 @@ export async function prepareReplay(
   const isConverted = module.entry === 'run'
   if (isConverted && !surveyModule(module.bytes).exports.includes('step'))
     throw new AskeeError('wasm/missing-export', 'only a module with checkpoints has a trace')
-  const input = await inputOf(context.gated, permit, data, signal)
+  const opened = await openLeaseInput(context, data, signal)
   return {
     module: programDigestOf(manifest),
     bytes: module.bytes,
     ...(isConverted && { converted: referenceDigestOf(module.bytes) }),
-    input,
+    ...opened,
     fuel: manifest.resources.fuel,
     async run(variant, range) {
       // A verifier of the trace must use the same memory limit. The digest of a conversion covers it.
       const { memoryBytes } = isConverted ? module : manifest.resources
       const digest = isConverted ? module.digest : null
-      const task = { permit, run, data, input, memoryBytes, bytes: variant, digest }
+      const task = { permit, run, data, ...opened, memoryBytes, bytes: variant, digest }
+      let refusal: AskeeError | undefined
+      const spool: ExecutionRequest['spool'] = async (parts, length) => {
+        // The caller checks the exact size, without the checkpoint's envelope.
+        if (length <= 2 * MAX_DISPUTED_STATE_BYTES) return joinParts(parts, length)
+        refusal = createLargeStateError()
+        throw refusal
+      }
       const { outcome } = await context.images.use(permit, signal, async (shared) => {
         await run.takeSlot('replay-ready')
         const { cpuTime } = context.gated.limitsOf(permit)
-        const execution = await startTask(context.gated, { ...task, shared }, cpuTime, range)
+        const execution = await startTask(context.gated, { ...task, shared }, cpuTime, { ...range, spool })
         if (!isConverted) requestCheckpoint(execution).catch(() => undefined)
         return superviseExecution(context, task, execution)
       })
       signal.throwIfAborted()
+      if (refusal !== undefined) throw refusal
       return outcome
     },
   }
+}
+
+export function createLargeStateError(): AskeeError {
+  return new AskeeError(
+    'compute/large-state',
+    `expected a state of at most ${MAX_DISPUTED_STATE_BYTES} bytes`,
+  )
 }
 
 /**
@@ -169,26 +192,19 @@ async function proven(
 ): Promise<TaskResult> {
   const { deadline, resources } = permit.manifest
   const { campaign } = permit
-  const claim = { campaign, task: run.lease.task, input, node: context.mesh.self, deadline }
+  const claim = {
+    campaign,
+    task: run.lease.task,
+    input: await readWholeInput(input),
+    node: context.mesh.self,
+    deadline,
+  }
   const answer = trap === null ? output : new Uint8Array()
   const follow = async (execution: RunningTaskHandle): Promise<Uint8Array> =>
     resultOf((await superviseExecution(context, { run, permit }, execution)).outcome).output
   run.signal.throwIfAborted()
   const proof = await context.gated.prove(permit, claim, answer, Math.max(1, wallTime), follow)
   return { output: proof, trap: null, fuel: resources.fuel }
-}
-
-async function inputOf(
-  gated: ConsentCheckedOperations,
-  permit: Permit,
-  { input, bytes }: LeaseData,
-  signal: AbortSignal,
-): Promise<Uint8Array> {
-  if (bytes === null) return gated.fetch(permit, input, { maxBytes: MAX_INPUT_BYTES, signal })
-  // CMP-9: an inline input is verified against its digest too.
-  if (digestOf(bytes) !== input)
-    throw new AskeeError('compute/input', 'the input is not the one that was named')
-  return bytes
 }
 
 function resultOf(outcome: ExecutionOutcome): TaskResult {

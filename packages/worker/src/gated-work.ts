@@ -13,6 +13,7 @@ import {
   type Digest,
   errorCode,
   errorText,
+  type GetBlockOptions,
   type LeaseId,
   MIN_RESUMABLE_BLOCK_BYTES,
   type Milliseconds,
@@ -20,7 +21,12 @@ import {
 } from '@askee/core'
 import { HOUR, MIB } from '@askee/core/units'
 import type { ProofClaim } from '@askee/proofs'
-import { type ExecutionRequest, MIN_PROCESS_BYTES, type RunningTaskHandle } from '@askee/sandbox'
+import {
+  type ExecutionRequest,
+  MIN_PROCESS_BYTES,
+  MIN_SPOOLED_BYTES,
+  type RunningTaskHandle,
+} from '@askee/sandbox'
 import { WORKER_PAUSED_CODE } from './admitted.ts'
 import type { WorkerComponents } from './components.ts'
 import type { ConsentBandwidthLimiter } from './consent-bandwidth.ts'
@@ -80,6 +86,8 @@ export interface FetchOptions {
   onProgress?(progress: BlockProgress): void
 }
 
+type BlockSize = { readonly byteLength: number }
+
 /** Builds the query that checks a campaign's tasks against a consent. */
 export function toWorkRequest(manifest: Manifest, reputation: (requester: NodeId) => number): WorkRequest {
   const { requester, kind, purpose } = manifest
@@ -123,8 +131,47 @@ export class ConsentCheckedOperations {
 
   /** Returns a block of the campaign from the local store, or downloads it. An interrupted download continues at the next call. */
   async fetch(permit: Permit, digest: Digest, options: FetchOptions): Promise<Uint8Array> {
+    return this.#fetch(permit, digest, options, (checked) => this.#components.mesh.getBlock(digest, checked))
+  }
+
+  /** Like `fetch`, but leaves a large block on disk and returns only its size, if the executor can read inputs from there. */
+  async download(
+    permit: Permit,
+    digest: Digest,
+    options: Omit<FetchOptions, 'keep'>,
+  ): Promise<Uint8Array | BlockSize> {
+    const { mesh, blocks, executor } = this.#components
+    return this.#fetch(permit, digest, options, async (checked) => {
+      if (!executor.acceptsSpooledInput || options.maxBytes < MIN_SPOOLED_BYTES)
+        return mesh.getBlock(digest, checked)
+      let byteLength = checked.skipLocal ? 0 : ((await blocks.sizeOf(digest)) ?? 0)
+      const admit = async (bytes: number): Promise<void> => {
+        byteLength = bytes
+        await checked.admit?.(bytes)
+      }
+      try {
+        // An assignment states no sizes. Most blocks are small, and a large one costs only one more round trip.
+        if (byteLength < MIN_SPOOLED_BYTES)
+          return await mesh.getBlock(digest, { ...checked, maxBytes: MIN_SPOOLED_BYTES - 1 })
+      } catch (error) {
+        if (errorCode(error) !== 'mesh/too-large') throw error
+      }
+      const isUsable = byteLength >= MIN_SPOOLED_BYTES && byteLength <= options.maxBytes
+      // An empty read deletes a damaged block.
+      if (isUsable && (await blocks.readRange(digest, 0, 0))) await admit(byteLength)
+      else await mesh.downloadBlock(digest, { ...checked, admit, into: blocks })
+      return { byteLength }
+    })
+  }
+
+  async #fetch<Block extends BlockSize>(
+    permit: Permit,
+    digest: Digest,
+    options: FetchOptions,
+    transfer: (checked: GetBlockOptions) => Promise<Block>,
+  ): Promise<Block> {
     this.check(permit)
-    const { mesh, blocks, storage, holdings, consents } = this.#components
+    const { blocks, storage, holdings, consents } = this.#components
     const { consent, manifest } = permit
     const { maxBytes, signal, keep = true, from = manifest.requester } = options
     const key = `${manifest.requester}/${digest}`
@@ -144,7 +191,7 @@ export class ConsentCheckedOperations {
     let reservation: DiskReservation | undefined
     let isPartial = false
     try {
-      const block = await mesh.getBlock(digest, {
+      const block = await transfer({
         skipLocal,
         providers: [from],
         maxBytes,

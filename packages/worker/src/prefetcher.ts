@@ -95,7 +95,7 @@ export class Prefetcher {
   async #fetch(key: string, { permit, digest, maxBytes }: Block, signal: AbortSignal): Promise<void> {
     const { gated, logger, clock } = this.#context
     try {
-      const { byteLength } = await gated.fetch(permit, digest, { maxBytes, signal })
+      const { byteLength } = await gated.download(permit, digest, { maxBytes, signal })
       this.#pins.set(key, (await gated.pin(permit, digest, byteLength)) ?? (() => {}))
     } catch (error) {
       if (signal.aborted) return

@@ -1,4 +1,5 @@
 import {
+  type Chunk,
   decodeChunkIndex,
   encodeChunkIndex,
   joinCheckpoint,
@@ -122,6 +123,15 @@ export class SavedTaskStore {
     bytes: number,
   ): Promise<StoredCheckpoint | Checkpoint> {
     return this.#store.spool(permit, parts, bytes, (digest) => this.#references.has(digest))
+  }
+
+  /** Stores another node's checkpoint. The caller must release it. See `CheckpointStore.receive`. */
+  receive(
+    permit: Permit,
+    chunks: readonly Chunk[],
+    fetch: (chunk: Chunk) => Promise<Uint8Array>,
+  ): Promise<StoredCheckpoint> {
+    return this.#store.receive(permit, chunks, fetch, (digest) => this.#references.has(digest))
   }
 
   /** Saves a task's checkpoint. Never rejects: if the write fails, the task continues with its older checkpoint. */

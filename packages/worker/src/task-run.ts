@@ -5,18 +5,20 @@ import {
 } from '@askee/compute-protocol/failure-codes'
 import { requiresZkProof } from '@askee/compute-protocol/manifest'
 import { AskeeError, errorText, type Fuel, type Milliseconds } from '@askee/core'
-import type {
-  Checkpoint,
-  ExecutionOutcome,
-  ExecutionRequest,
-  RunningTaskHandle,
-  SharedImageReader,
+import {
+  type Checkpoint,
+  type ExecutionOutcome,
+  type ExecutionRequest,
+  type RunningTaskHandle,
+  type SharedImageReader,
+  toInputFields,
 } from '@askee/sandbox'
 import type { CheckpointExchange } from './checkpoint-exchange.ts'
 import { planNextCheckpoint, shouldReportCheckpoint } from './checkpoint-policy.ts'
 import type { StoredCheckpoint } from './checkpoint-store.ts'
 import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
 import type { LeaseData } from './lease-data.ts'
+import type { LeaseInput } from './lease-input.ts'
 import type { ModuleCache } from './module-cache.ts'
 import type { Run } from './run.ts'
 import type { SavedTaskStore, TaskSnapshot } from './saved-tasks.ts'
@@ -36,13 +38,14 @@ export interface TaskRunContext extends SupervisionContext {
   readonly modules: Pick<ModuleCache, 'get' | 'addProvisionalTime'>
 }
 
-export interface RunnableTask extends Pick<InstrumentedModule, 'bytes' | 'memoryBytes' | 'isProvisional'> {
+export interface RunnableTask
+  extends LeaseInput,
+    Pick<InstrumentedModule, 'bytes' | 'memoryBytes' | 'isProvisional'> {
   /** Cache key of the module's compiled code; null if the compiled code is not cached. */
   readonly digest: InstrumentedModule['digest'] | null
   readonly permit: Permit
   readonly run: Run
   readonly data: LeaseData
-  readonly input: Uint8Array
   readonly shared?: SharedImageReader | undefined
 }
 
@@ -65,7 +68,9 @@ export class TaskRun {
   #fuel = 0n as Fuel
   #spooledBytes = 0
   #isUpgrading = false
-  /** The newest spooled checkpoint. The run holds a reference, because it resumes from it even if it could not be recorded. */
+  /** Whether `#progress` is the requester's checkpoint. */
+  #isDownloaded = false
+  /** The newest spooled or downloaded checkpoint. The run holds a reference, because it resumes from it even if it is not recorded. */
   #spooled: Promise<StoredCheckpoint | undefined> | undefined
 
   constructor(context: TaskRunContext, task: RunnableTask) {
@@ -139,8 +144,14 @@ export class TaskRun {
       })
       saved.forget(lease)
       // Damage to a large local checkpoint shows only now, and the requester may have another.
-      this.#progress = 'read' in this.#progress.checkpoint ? await this.#load() : undefined
+      const mayRetry = 'read' in this.#progress.checkpoint && !this.#isDownloaded
+      this.#progress = mayRetry ? await this.#load() : undefined
       return undefined
+    }
+    if (outcome.kind === 'fault' && outcome.code === 'fault/input') {
+      // A suspended consent or a damaged disk says nothing about the task.
+      this.#context.gated.check(permit)
+      throw new AskeeError('compute/input', outcome.message)
     }
     if (outcome.kind === 'fault') {
       await exchange.reportEnd(
@@ -166,7 +177,13 @@ export class TaskRun {
       // Besides the memory, a checkpoint contains the output so far and the call stack.
       const maxBytes = gated.limitsOf(permit).processBytes + permit.manifest.resources.outputBytes
       const limit = Math.min(maxBytes, 2 * memoryBytes + 64 * 1024 ** 2)
-      return exchange.download(permit, remote, { maxBytes: limit, signal })
+      const snapshot = await exchange.download(permit, remote, { maxBytes: limit, signal, store: saved })
+      this.#isDownloaded = snapshot !== undefined
+      if (snapshot && 'release' in snapshot.checkpoint) {
+        void this.#spooled?.then((previous) => previous?.release('delete'))
+        this.#spooled = Promise.resolve(snapshot.checkpoint)
+      }
+      return snapshot
     }
     const { fuel, spent } = saved.positionOf(lease)
     const isRemoteAhead = remote !== null && 'fuel' in remote && remote.fuel > fuel
@@ -307,7 +324,8 @@ export class TaskRun {
     const { permit, run } = this.#task
     const needed = storage.resultBytes(bytes)
     if (storage.room(permit.consent) < needed) {
-      // The task has finished, so its checkpoint may be evicted.
+      // The task has finished, so its input and checkpoint may be evicted.
+      this.#task.releaseInput?.()
       const checkpoint = this.#spooled
       this.#spooled = undefined
       saved.detach(run.lease)
@@ -355,6 +373,7 @@ export class TaskRun {
     const previous = this.#progress?.fuel ?? 0n
     const checkpoint = (outcome.spooled && (await this.#spooled)) ?? outcome.checkpoint
     this.#progress = { checkpoint, fuel, spent, inherited: this.#progress?.inherited ?? null }
+    this.#isDownloaded = false
     this.#fuel = fuel
     const form = exchange.formOf(permit, checkpoint.byteLength)
     const stored = await saved.save(
@@ -397,7 +416,7 @@ export function startTask(
   cpuTime: Milliseconds,
   options: Pick<
     ExecutionRequest,
-    'resumeFrom' | 'resumeFromSpool' | 'spool' | 'reserveOutput' | 'stopAt' | 'onProgress'
+    'resumeFrom' | 'resumeFromSpool' | 'spool' | 'reserveOutput' | 'outputSpool' | 'stopAt' | 'onProgress'
   >,
 ): Promise<RunningTaskHandle> {
   const { fuel, outputBytes } = permit.manifest.resources
@@ -405,7 +424,7 @@ export function startTask(
   return gated.run(
     permit,
     digest,
-    { module: bytes, input, limits, ...(shared && { shared }), ...options },
+    { module: bytes, ...toInputFields(input), limits, ...(shared && { shared }), ...options },
     run.signal,
   )
 }

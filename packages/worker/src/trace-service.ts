@@ -9,7 +9,7 @@ import { MAX_DISPUTED_STATE_BYTES } from '@askee/compute-protocol/names'
 import { signTrace, type TracePoint } from '@askee/compute-protocol/trace'
 import { AskeeError, type Fuel, type LeaseId } from '@askee/core'
 import { WORKER_PAUSED_CODE } from './admitted.ts'
-import { type ExecutionContext, prepareReplay } from './execution.ts'
+import { createLargeStateError, type ExecutionContext, prepareReplay } from './execution.ts'
 import type { LeaseData } from './lease-data.ts'
 import type { Run } from './run.ts'
 import type { WorkerLease } from './state.ts'
@@ -94,10 +94,14 @@ export class TraceService {
     const task = await prepareReplay(this.#context, run, data, question.input)
     const places: TracePoint[] = []
     let state: Uint8Array | null = null
-    for (const at of question.at) {
-      const reached = await this.#reach(task, at, cached)
-      places.push({ ...reached.point, at })
-      state = reached.state
+    try {
+      for (const at of question.at) {
+        const reached = await this.#reach(task, at, cached)
+        places.push({ ...reached.point, at })
+        state = reached.state
+      }
+    } finally {
+      task.releaseInput?.()
     }
     const { converted } = task
     const about = { campaign: data.signed.id, node: identity.id, input: data.input }
@@ -115,10 +119,7 @@ export class TraceService {
       undefined,
     )
     const reached = await replayUntilFuel(task, at, nearest?.state ?? undefined)
-    if ((reached.state?.byteLength ?? 0) > MAX_DISPUTED_STATE_BYTES) {
-      const message = `expected a state of at most ${MAX_DISPUTED_STATE_BYTES} bytes`
-      throw new AskeeError('compute/large-state', message)
-    }
+    if ((reached.state?.byteLength ?? 0) > MAX_DISPUTED_STATE_BYTES) throw createLargeStateError()
     cached.push(reached)
     let bytes = cached.reduce((sum, { state }) => sum + (state?.byteLength ?? 0), 0)
     while (bytes > MAX_CACHED_BYTES) bytes -= cached.shift()?.state?.byteLength ?? 0

@@ -64,8 +64,8 @@ export class WorkerProcess implements ReusableProcess {
   /** A runner sends nothing after a checkpoint, so it needs no backpressure. */
   setReading(): void {}
 
-  async sendState(_length: number, parts: AsyncIterable<Uint8Array>): Promise<void> {
-    this.send('checkpoint', ...(await Array.fromAsync(parts)))
+  async sendStream(name: FrameName, _length: number, parts: AsyncIterable<Uint8Array>): Promise<void> {
+    this.send(name, ...(await Array.fromAsync(parts)))
   }
 
   send(name: FrameName, ...parts: readonly Uint8Array[]): void {

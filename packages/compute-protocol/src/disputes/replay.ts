@@ -1,12 +1,17 @@
+import { createHash } from 'node:crypto'
 import { AskeeError, type Digest, digestOf, type Fuel } from '@askee/core'
 import {
+  digestOfInput,
+  type ExecutionInput,
   type ExecutionOutcome,
   type ExecutionRequest,
   encodeTaskCheckpoint,
   extractCheckpointState,
+  type SpooledOutput,
 } from '@askee/sandbox'
 import { withPauseAtFuel } from '@askee/wasm'
 import { digestOfResultClaim, type ResultClaim } from '../result.ts'
+import { digestOfOutput } from '../task-output.ts'
 import type { TracePoint } from '../trace.ts'
 
 /** A stepwise task and a function that runs it. */
@@ -17,13 +22,13 @@ export interface ReplayableTask {
   readonly bytes: Uint8Array
   /** Reference digest of `bytes`. Set only if instrumentation converted the module from `run` to `step`. */
   readonly converted?: Digest
-  readonly input: Uint8Array
+  readonly input: ExecutionInput
   /** Fuel limit of the whole task. */
   readonly fuel: Fuel
   /** Runs the module. Without `converted` it also requests a checkpoint at once, as such a module is patched to pause itself. */
   readonly run: (
     module: Uint8Array,
-    range: Pick<ExecutionRequest, 'resumeFrom' | 'stopAt'>,
+    range: Pick<ExecutionRequest, 'resumeFrom' | 'stopAt' | 'reserveOutput' | 'outputSpool'>,
   ) => Promise<ExecutionOutcome>
 }
 
@@ -58,6 +63,8 @@ export async function replayUntilFuel(
   const outcome = await task.run(module, {
     ...(from && { resumeFrom: encodeTaskCheckpoint(module, task.input, from) }),
     ...(isConverted && at <= task.fuel && { stopAt: at }),
+    reserveOutput: () => undefined,
+    outputSpool: hashAndDiscard,
   })
   if (outcome.kind === 'checkpointed') {
     const state = extractCheckpointState(outcome.checkpoint)
@@ -65,7 +72,28 @@ export async function replayUntilFuel(
   }
   if (outcome.kind === 'fault') throw new AskeeError(outcome.code, outcome.message)
   if (outcome.kind !== 'completed') throw new AskeeError('compute/killed', outcome.reason)
-  const { output, trap, fuel } = outcome.result
-  const claim = { module: task.module, input: digestOf(task.input), output: digestOf(output), trap, fuel }
+  const { trap, fuel } = outcome.result
+  const output = digestOfOutput(outcome.spooled ?? outcome.result.output)
+  const claim = { module: task.module, input: digestOfInput(task.input), output, trap, fuel }
   return { point: { at, reached: fuel, digest: digestOfResultClaim(claim), end: true }, state: null }
+}
+
+/** A trace needs only the digest of an output. */
+async function hashAndDiscard(parts: AsyncIterable<Uint8Array>): Promise<SpooledOutput> {
+  const hash = createHash('sha256')
+  let byteLength = 0
+  for await (const part of parts) {
+    hash.update(part)
+    byteLength += part.byteLength
+  }
+  const read = (): never => {
+    throw new Error('the output of a replay is not stored')
+  }
+  return {
+    byteLength,
+    digest: hash.digest('hex') as Digest,
+    tail: new Uint8Array(),
+    read,
+    close: async () => {},
+  }
 }

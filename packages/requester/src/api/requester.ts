@@ -104,7 +104,7 @@ export interface Requester extends Startable {
   outputSize(id: CampaignId, digest: Digest): Promise<number | undefined>
   /** Resolves when the campaign is finished, expired or cancelled. */
   ended(id: CampaignId, signal?: AbortSignal): Promise<void>
-  /** Resolves with the report once the campaign has ended. */
+  /** Resolves with the report once the campaign has ended. It holds every output: read large ones with `ended` and `output`. */
   wait(id: CampaignId, signal?: AbortSignal): Promise<CampaignReport>
   onEvent(listener: (event: CampaignEvent) => void): () => void
   /** Calls the listener whenever a volunteer's offer or number of tasks may have changed, and for each one at a restart. */

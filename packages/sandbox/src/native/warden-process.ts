@@ -90,8 +90,8 @@ export class WardenProcess implements ReusableProcess {
     else for (const part of all) this.#window.push(part)
   }
 
-  async sendState(bytes: number, parts: AsyncIterable<Uint8Array>): Promise<void> {
-    this.#window.push(buildFrameHeader('checkpoint', bytes))
+  async sendStream(name: FrameName, bytes: number, parts: AsyncIterable<Uint8Array>): Promise<void> {
+    this.#window.push(buildFrameHeader(name, bytes))
     for await (const part of parts) {
       await Promise.race([this.#window.drained(), this.#ended.promise])
       if (this.isGone || this.#isKilled) return

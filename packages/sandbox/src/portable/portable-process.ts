@@ -81,8 +81,8 @@ export class PortableProcess implements ReusableProcess {
     this.#runner.send(name, ...parts)
   }
 
-  sendState(bytes: number, parts: AsyncIterable<Uint8Array>): Promise<void> {
-    return this.#runner.sendState(bytes, parts)
+  sendStream(name: FrameName, bytes: number, parts: AsyncIterable<Uint8Array>): Promise<void> {
+    return this.#runner.sendStream(name, bytes, parts)
   }
 
   setReading(isReading: boolean): void {

@@ -90,9 +90,9 @@ export class RunnerProcess {
     stdin.uncork()
   }
 
-  async sendState(bytes: number, parts: AsyncIterable<Uint8Array>): Promise<void> {
+  async sendStream(name: FrameName, bytes: number, parts: AsyncIterable<Uint8Array>): Promise<void> {
     const { stdin } = this.#child
-    stdin?.write(buildFrameHeader('checkpoint', bytes))
+    stdin?.write(buildFrameHeader(name, bytes))
     for await (const part of parts) {
       if (stdin === null || this.isGone) return
       await new Promise((resolve) => stdin.write(part, resolve))
