@@ -42,6 +42,13 @@ describe('askee why and askee pause', () => {
     expect(line).toMatch(/^ {2}for "Lab\\u\{1b\}\[2J": "x\\u\{a\}y", since /)
   })
 
+  it('GOV-9 askee why does not count a downloading task as running', () => {
+    const task = { lease: 'a', campaign: 'b', requester: 'node', kind: 'ml-training', since: 0, consent: 'c' }
+    const running = [1, null, null].map((ends) => ({ ...task, name: null, purpose: 'x', ends }))
+    const headings = formatWorkState({ ...state, running }).filter((line) => line.endsWith(':'))
+    expect(headings).toEqual(['1 task runs now:', '2 tasks are being downloaded or prepared:'])
+  })
+
   it('CLI-1 askee pause accepts a duration only if it has a unit and is at most 31 days', () => {
     expect(['90s', '15min', '15 m', '1h', '1.5h', '2d'].map(parsePauseDuration)).toEqual([
       90_000, 900_000, 900_000, 3_600_000, 5_400_000, 172_800_000,
