@@ -117,7 +117,13 @@ describe('a task run', () => {
       },
     }
     const [data, run] = [{ saved: remote }, createRun()]
-    const task = { permit: { manifest: { resources: RESOURCES } }, run, data, memoryBytes: 65_536 }
+    const task = {
+      permit: { manifest: { resources: RESOURCES } },
+      run,
+      data,
+      input: new Uint8Array(),
+      memoryBytes: 65_536,
+    }
     return {
       ended: new TaskRun(components as never, { ...task, isProvisional: upgraded && true } as never).run(
         () => {},

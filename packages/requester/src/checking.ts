@@ -10,7 +10,7 @@ import {
   type ExecutionOutcome,
   type Executor,
   joinParts,
-  type SpooledInput,
+  MIN_SPOOLED_BYTES,
   toInputFields,
 } from '@askee/sandbox'
 import { instrumentInThread } from '@askee/wasm'
@@ -79,16 +79,17 @@ export class ResultChecker {
   async #judge(campaign: Campaign, { node, task, output }: EffectOf<'check'>): Promise<Verdict> {
     const { id, manifest } = campaign.signed
     const { outputs } = this.#ctx
-    const bytes = await outputs.sizeOf(id, output)
-    if (bytes === undefined) throw new Error('the answer is no longer stored')
+    const bytes = (await outputs.sizeOf(id, output)) ?? 0
     if (bytes > MAX_INPUT_BYTES)
       return noVerdict(`expected an answer of at most ${MAX_INPUT_BYTES} bytes, received ${bytes}`)
     const input = await openInput(this.#ctx, campaign, task)
-    const answer = openStoredInput(output, bytes, (offset, length) =>
-      outputs.read(id, output, { offset, length }),
-    )
+    const answer =
+      bytes < MIN_SPOOLED_BYTES
+        ? await outputs.read(id, output)
+        : openStoredInput(output, bytes, (offset, length) => outputs.read(id, output, { offset, length }))
     // An executor started after the requester has stopped would never be shut down.
     campaign.abort.signal.throwIfAborted()
+    if (answer === undefined) throw new Error('the answer is no longer stored')
     if (!requiresZkProof(manifest)) return this.#run(campaign, input, answer)
     const claim = {
       campaign: id,
@@ -118,7 +119,7 @@ export class ResultChecker {
     }
   }
 
-  async #run(campaign: Campaign, input: ExecutionInput, answer: SpooledInput): Promise<Verdict> {
+  async #run(campaign: Campaign, input: ExecutionInput, answer: ExecutionInput): Promise<Verdict> {
     const { id, manifest } = campaign.signed
     const { fuel, wallTime } = manifest.resources
     const [executor, { bytes, memoryBytes }] = await Promise.all([this.executor(), this.#module(campaign)])
@@ -174,14 +175,13 @@ export async function prepareCheckerModule(module: Uint8Array): Promise<Prepared
 async function encodeCheckerInput(
   executor: Executor,
   input: ExecutionInput,
-  answer: SpooledInput,
+  answer: ExecutionInput,
 ): Promise<ExecutionInput> {
   const length = new Uint8Array(4)
   new DataView(length.buffer).setUint32(0, input.byteLength, true)
   async function* read(): AsyncGenerator<Uint8Array> {
     yield length
-    yield* 'read' in input ? input.read() : [input]
-    yield* answer.read()
+    for (const part of [input, answer]) yield* 'read' in part ? part.read() : [part]
   }
   const byteLength = length.byteLength + input.byteLength + answer.byteLength
   if (!isStreamed(executor, byteLength)) return joinParts(read(), byteLength)
