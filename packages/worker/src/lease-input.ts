@@ -39,9 +39,12 @@ export async function openLeaseInput(
     releaseInput &&
     storage.room(consent) >= MIN_FREE_FRACTION * (consents.limitsOf(consent)?.storageBytes ?? 0)
   ) {
-    const input = openStoredInput(digest, block.byteLength, (...range) =>
-      gated.keptRange(permit, digest, ...range),
-    )
+    const input = openStoredInput(digest, block.byteLength, async (...range) => {
+      const piece = await gated.keptRange(permit, digest, ...range)
+      // Only a whole read deletes a damaged block, so that the next lease downloads it again.
+      if (piece === undefined) await gated.kept(permit, digest)
+      return piece
+    })
     return { input, releaseInput }
   }
   return { input: await gated.fetch(permit, digest, options).finally(releaseInput) }

@@ -342,11 +342,9 @@ export async function createBlockStore(
       const range = new Uint8Array(
         Buffer.allocUnsafeSlow(Math.max(0, Math.min(count, entry.length - offset))).buffer,
       )
-      // Reading fails if the block was evicted meanwhile, or damaged after its verification: the next use verifies it again.
+      // Reading fails if the block was evicted meanwhile, or damaged after its verification: the next `get` detects that.
       const length = await settled(read(block, offset, range.byteLength, (piece, at) => range.set(piece, at)))
-      if (length === range.byteLength) return range
-      delete entry.verified
-      return undefined
+      return length === range.byteLength ? range : undefined
     },
     put: async (bytes, digest = digestOf(bytes)) => putPieces([bytes], digest),
     putPieces,
