@@ -20,7 +20,6 @@ export type {
 } from './init.ts'
 export type { ListenFailure } from './listen-failures.ts'
 export { createLibp2pMesh } from './mesh.ts'
-export { DEFAULT_RELAY_PORT } from './reach/defaults.ts'
 export { explainPath, type PeerPath } from './reach/paths.ts'
 export type { RelayStats } from './reach/relay-stats.ts'
 export type { MeshStorage, MeshStorageCipher } from './sealed-file.ts'

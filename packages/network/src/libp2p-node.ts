@@ -34,6 +34,7 @@ import { abandonSilentAddresses } from './patches/address-timeout.ts'
 import { withNewConnectionPerProbe, withoutDhtPings } from './patches/components.ts'
 import { overrideConnectionManager } from './patches/connection-manager.ts'
 import { multicastDiscovery } from './patches/mdns.ts'
+import { type AddressFilter, splitByAudience, withSharedReservations } from './patches/private-addresses.ts'
 import { createRelayTransport } from './patches/relay-transport.ts'
 import { quietLogger } from './quiet-logger.ts'
 import { createDialComparator, isRelayed, lacksRelayHost } from './reach/addresses.ts'
@@ -109,6 +110,12 @@ export async function buildLibp2pOptions(
   // A standard relay also reports addresses for QUIC and other transports that agents lack.
   const isUndialable = (address: Multiaddr): boolean =>
     lacksRelayHost(address) || `${address}`.includes('/udp/')
+  // `filterPrivateRelays` has already decided on the relayed addresses.
+  const isShared: AddressFilter = (address) =>
+    !open ||
+    isRelayed(address) ||
+    !mayBePrivate(address) ||
+    announce.some((one) => `${address}/`.startsWith(`${one}/`))
   return {
     privateKey: signingAs(identity),
     datastore: components.datastore,
@@ -153,8 +160,11 @@ export async function buildLibp2pOptions(
     services: {
       admission: overrideConnectionManager(createInboundGate(components.clock, createOverloadDetector())),
       addressTimeout: abandonSilentAddresses,
-      identify: identifyWithRetries,
-      identifyPush: identifyPush({ runOnLimitedConnection: true, timeout: IDENTIFY_TIMEOUT_MS }),
+      identify: (parts) => identifyWithRetries(parts, isShared),
+      identifyPush: splitByAudience(
+        identifyPush({ runOnLimitedConnection: true, timeout: IDENTIFY_TIMEOUT_MS }),
+        isShared,
+      ),
       ping: ping(),
       listening: ({ transportManager, addressManager }) => ({
         addresses: () => transportManager.getAddrs().map(String),
@@ -184,7 +194,9 @@ export async function buildLibp2pOptions(
       ),
       ...(on(init.autonat, open) ? { autonat: withNewConnectionPerProbe(autoNAT()) } : {}),
       ...(upnp === undefined ? {} : { upnp }),
-      ...(isRelay ? { relay: createRelayServer(maxConnections, components.clock) } : {}),
+      ...(isRelay
+        ? { relay: withSharedReservations(createRelayServer(maxConnections, components.clock), isShared) }
+        : {}),
     } as NonNullable<Libp2pOptions<AskeeLibp2pServices>['services']>,
   }
 }

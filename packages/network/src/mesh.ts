@@ -58,7 +58,7 @@ export function createLibp2pMesh(components: Libp2pMeshComponents, init: Libp2pM
       await stopping?.stop()
       connected.clear()
     },
-    addresses: () => running?.node.getMultiaddrs().map(String) ?? [],
+    addresses: () => running?.addresses() ?? [],
     listenFailures: () => running?.listenFailures ?? [],
     firstPeers: () => running?.firstPeers.list(connected) ?? [],
     peers: () => (running === undefined ? [] : [...connected]),

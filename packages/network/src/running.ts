@@ -37,12 +37,13 @@ import { limitDhtConnections } from './patches/dht-connections.ts'
 import { createPeerDiscovery, limitAdvertisedPeers } from './patches/dht-discovery.ts'
 import { rateLimitDhtMessages } from './patches/dht-rate-limits.ts'
 import { createGossipStreamRepairer } from './patches/gossip-streams.ts'
+import { hidePrivateDhtAddresses } from './patches/private-addresses.ts'
 import { PeerEvictionTracker } from './peer-eviction.ts'
 import { PeerManager } from './peer-manager.ts'
 import type { PeerPenalties } from './peer-penalties.ts'
 import { createSaver } from './peer-store-saver.ts'
 import { startAddressAnnouncer } from './reach/address-announcer.ts'
-import { getTargetPeerId, isDirect, preferRelaysInUse } from './reach/addresses.ts'
+import { getTargetPeerId, isDirect, isPublicIPv4Listener, preferRelaysInUse } from './reach/addresses.ts'
 import { DirectConnectionUpgrader } from './reach/direct.ts'
 import type { WebRTCTrafficCounter } from './reach/direct-traffic.ts'
 import { createHolePunching } from './reach/hole-punching.ts'
@@ -76,7 +77,10 @@ export interface MeshContext {
 
 /** The parts of a started mesh. */
 export interface RunningMesh
-  extends Pick<Mesh, 'dial' | 'putRecord' | 'getRecord' | 'closestKnown' | 'closestPeers' | 'stop'> {
+  extends Pick<
+    Mesh,
+    'addresses' | 'dial' | 'putRecord' | 'getRecord' | 'closestKnown' | 'closestPeers' | 'stop'
+  > {
   readonly node: AskeeLibp2pNode
   readonly requests: RequestService
   readonly blocks: BlockFetcher
@@ -169,6 +173,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     const peers = new ConnectedPeers({ ...parts, known, isKnown, isDormant })
     const lookup = createPeerLookup(dht, parts)
     limitDhtConnections(dht, peers, parts)
+    if (init.network === 'public') hidePrivateDhtAddresses(dht)
     rateLimitDhtMessages(dht, offences, clock)
     limitAdvertisedPeers(dht, (peer) => peers.get(peer.toString() as NodeId) !== undefined)
     const maintenance = new RecordMaintenance({
@@ -311,6 +316,14 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
       ...createRecordService(dht, maintenance, parts),
       ...lookup,
       node,
+      addresses() {
+        // libp2p withholds a public address until distant peers confirm it, but an invitation on a campus needs it.
+        const unconfirmed = listening
+          .addresses()
+          .filter(isPublicIPv4Listener)
+          .map((at) => `${at}/p2p/${identity.id}`)
+        return [...new Set([...node.getMultiaddrs().map(String), ...unconfirmed])]
+      },
       requests,
       blocks,
       blockServer,

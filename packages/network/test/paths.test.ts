@@ -82,6 +82,20 @@ describe('a named relay', () => {
     }
   })
 
+  it('NET-9 that refuses a reservation twice is left alone', async () => {
+    const { node: relay, address } = await startStandardRelay()
+    let requests = 0
+    await relay.handle(RELAY_V2_HOP_CODEC, (stream) => stream.abort(new Error(`refusal ${++requests}`)), {
+      force: true,
+    })
+    const node = await startLeaf({ relayClient: 'on', bootstrap: [address], keepingPeriod: 20 })
+    await eventually(() => requests >= 2)
+    const other = await startStandardRelay()
+    node.setRelays([address, other.address])
+    await eventually(() => node.addresses().length > 0)
+    expect(requests).toBe(2)
+  })
+
   it('NET-9 contributes only dialable addresses, and none once it is removed', async () => {
     const { address } = await startStandardRelay()
     const node = await startLeaf({ relayClient: 'on' })

@@ -66,7 +66,9 @@ describe('ICE candidates', () => {
     fc.assert(
       fc.property(spaces, ends, hosts, fc.string(), (space, end, host, other) => {
         const line = `a=${candidate(host)}`.replaceAll(' ', space)
-        expect(removePrivateCandidates(`v=0${end}${line}${end}s=${other}`)).not.toContain(host)
+        expect(
+          removePrivateCandidates(`v=0${end}c=IN IP4 ${host}${end}${line}${end}s=${other}`),
+        ).not.toContain(host)
       }),
       { seed: 1 },
     )

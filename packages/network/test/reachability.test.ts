@@ -70,11 +70,9 @@ describe('node reachability', () => {
     expect(hidden.addresses().every((address) => address.includes('/p2p-circuit'))).toBe(true)
     const client = await started({ relayClient: 'on' })
     const body = new Uint8Array(900_000).fill(3)
-    hidden.handle('/askee/discovery/invitation/1', LIMITS, async ({ from }) =>
-      from === client.self ? body : utf8('?'),
-    )
+    hidden.handle('/askee/test/x/1', LIMITS, async ({ from }) => (from === client.self ? body : utf8('?')))
     expect(await client.dial(hidden.addresses()[0] as string)).toBe(hidden.self)
-    expect(await client.request(hidden.self, '/askee/discovery/invitation/1', utf8('x'))).toEqual(body)
+    expect(await client.request(hidden.self, '/askee/test/x/1', utf8('x'))).toEqual(body)
   })
 })
 

@@ -46,6 +46,13 @@ export async function checkReachability(
   return [{ name: 'DNS', ...checkAddresses(domain, addresses) }, ...(await Promise.all(checks))]
 }
 
+/** Returns the domain and its public IPv4 addresses as multiaddrs. Agents dial plain TCP only at an IP address. */
+export async function resolveForwardedHosts(domain: string): Promise<string[]> {
+  const found = await lookup(domain, { all: true, family: 4 }).catch(() => [])
+  const hosts = found.filter(({ address }) => !isPrivateHost(address)).map(({ address }) => `/ip4/${address}`)
+  return [`/dns4/${domain}`, ...hosts]
+}
+
 function checkAddresses(domain: string, addresses: readonly string[]): Outcome {
   if (!addresses.some((address) => address.includes('.')))
     return {

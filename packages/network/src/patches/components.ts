@@ -4,7 +4,7 @@ import { DIRECT_DIAL_TIMEOUT_MS } from '../defaults.ts'
 import { isDirect } from '../reach/addresses.ts'
 
 /** Returns a proxy of `original` with some members overridden. */
-function withOverrides<T extends object>(original: T, members: Partial<Record<keyof T, unknown>>): T {
+export function withOverrides<T extends object>(original: T, members: Partial<Record<keyof T, unknown>>): T {
   return new Proxy(original, {
     get(target, name) {
       if (name in members) return members[name as keyof T]

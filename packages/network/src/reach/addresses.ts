@@ -2,7 +2,7 @@ import { digestOf, type NodeId, utf8 } from '@askee/core'
 import type { Address, Connection } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Libp2pMeshInit, RelayCandidate } from '../init.ts'
-import { isLocalHost, isPublicWssAddress, mayBePrivate } from '../special-addresses.ts'
+import { isLocalHost, isPrivateHost, isPublicWssAddress, mayBePrivate } from '../special-addresses.ts'
 import { DEFAULT_RELAY_PORT } from './defaults.ts'
 
 export type RelaySelector = NonNullable<Libp2pMeshInit['chooseRelays']>
@@ -48,6 +48,11 @@ export function isDirect({ remoteAddr }: Pick<Connection, 'remoteAddr'>): boolea
 export function isLocalConnection({ remoteAddr }: Pick<Connection, 'remoteAddr'>): boolean {
   const host = /^\/(?:ip[46]|dns[46]?)\/([^/]+)/.exec(`${remoteAddr}`)?.[1]
   return host !== undefined && !isRelayed(remoteAddr) && isLocalHost(host)
+}
+
+/** Whether a listen address is a plain TCP port on a public IPv4 address. */
+export function isPublicIPv4Listener(address: string): boolean {
+  return !isPrivateHost(/^\/ip4\/([^/]+)\/tcp\/\d+$/.exec(address)?.[1] ?? '')
 }
 
 /** Whether a relayed address lacks the relay's host, as happens when this node is connected to the relay by WebRTC. */

@@ -16,9 +16,10 @@ export function sanitizeIceCandidate(candidate: string): string | undefined {
   return candidate.replace(RELATED, '')
 }
 
-/** Removes all non-public candidates from a WebRTC session description (SDP). */
+/** Removes all non-public candidates from a WebRTC session description (SDP), and its default candidate's address. */
 export function removePrivateCandidates(sdp: string): string {
   return sdp
+    .replace(/^c=IN IP[46] .*/gm, 'c=IN IP4 0.0.0.0')
     .split(/\r\n|\r|\n/)
     .flatMap((line) => (/^\s*a=candidate:/i.test(line) ? (sanitizeIceCandidate(line) ?? []) : [line]))
     .join('\r\n')

@@ -6,7 +6,7 @@ import { describeAdmission } from '@askee/client'
 import { AskeeError, shellQuote, systemClock, systemTimers } from '@askee/core'
 import { MINUTE, SECOND } from '@askee/core/units'
 import { parseDomainName } from '@askee/discovery'
-import { readCertificate } from '@askee/server'
+import { readCertificate, resolveForwardedHosts } from '@askee/server'
 import type { Command } from 'commander'
 import { EXIT_CODES, usageError } from '../../exit.ts'
 import { printNote, printResult } from '../../terminal/output.ts'
@@ -51,7 +51,7 @@ export async function runServe(command: Command): Promise<void> {
     return runAsService(options)
   }
   let certificateProblem: string | undefined
-  await runAgent(toAgentOptions(options), {
+  await runAgent(await toAgentOptions(options), {
     domain: options.domain,
     certificateProblem: () => certificateProblem,
     async start(agent) {
@@ -98,7 +98,11 @@ async function store(command: Command): Promise<void> {
     )
 }
 
-function toAgentOptions({ tlsCert: _, tlsKey: __, ...options }: ServeOptions): AgentCommandOptions {
+async function toAgentOptions({
+  tlsCert: _,
+  tlsKey: __,
+  ...options
+}: ServeOptions): Promise<AgentCommandOptions> {
   const hasIpv6 = Object.values(networkInterfaces())
     .flat()
     .some((one) => one?.family === 'IPv6')
@@ -106,12 +110,16 @@ function toAgentOptions({ tlsCert: _, tlsKey: __, ...options }: ServeOptions): A
   const { domain, announce = [], listen = hosts.map((host) => `${host}/tcp/${RELAY_PORT}`) } = options
   // A machine in a cloud often has only a private address, to which its public one is forwarded.
   const forwarded =
-    options.listen === undefined && !hasPublicAddress() ? [`/dns4/${domain}/tcp/${RELAY_PORT}`] : []
+    options.listen === undefined && !hasPublicAddress() ? await resolveForwardedHosts(domain) : []
   return {
     ...options,
     relay: true,
     listen: [...listen, '/ip4/127.0.0.1/tcp/0/ws'],
-    announce: [`/dns4/${domain}/tcp/443/tls/ws`, ...forwarded, ...announce],
+    announce: [
+      `/dns4/${domain}/tcp/443/tls/ws`,
+      ...forwarded.map((host) => `${host}/tcp/${RELAY_PORT}`),
+      ...announce,
+    ],
   }
 }
 

@@ -1,0 +1,30 @@
+import { VirtualTime } from '@askee/core/testing'
+import { multiaddr } from '@multiformats/multiaddr'
+import { expect, it, vi } from 'vitest'
+import { PathDiagnosis } from '../src/reach/path-diagnosis.ts'
+import { randomNodeId } from './nodes.ts'
+
+it('NET-9 a released agent, which reports no failed upgrade, is not shown as connecting for ever', async () => {
+  const [time, peer, setReason] = [new VirtualTime(), randomNodeId(), vi.fn()]
+  const remoteAddr = multiaddr(`/p2p/${randomNodeId()}/p2p-circuit/p2p/${peer}`)
+  const connection = {
+    remotePeer: peer,
+    remoteAddr,
+    direction: 'inbound',
+    status: 'open',
+    timeline: { open: time.now() },
+  }
+  const diagnosis = new PathDiagnosis({
+    libp2p: { addEventListener() {}, getConnections: () => [connection] } as never,
+    paths: { setReason } as never,
+    clock: time,
+    request: vi.fn(),
+    findObstacle: async () => 'routers',
+    isKnown: () => true,
+  })
+  time.every(5000, () => diagnosis.refresh())
+  await time.advance(30_000)
+  expect(setReason).not.toHaveBeenCalled()
+  await time.advance(60_000)
+  expect(setReason).toHaveBeenCalledExactlyOnceWith(peer, 'routers')
+})
