@@ -8,7 +8,7 @@ import { createControlClient } from '@askee/client'
 import { type RunningAgent, waitForCondition } from '../e2e/mesh.ts'
 import { SimulatedInternet } from './internet.ts'
 
-const ASKEE = fileURLToPath(new URL('../../apps/cli/bin/askee.js', import.meta.url))
+export const ASKEE = fileURLToPath(new URL('../../apps/cli/bin/askee.js', import.meta.url))
 const RELAY_PORT = 4001
 /** The message that an agent logs after upgrading a relayed connection to a direct one. */
 const DIRECT = 'connected directly'
@@ -71,15 +71,31 @@ export class SimulatedInternetAgents {
   }
 
   /** Starts an agent on a host, with more options and environment variables. */
-  async start(
+  start(
     host: string,
     more: readonly string[],
     environment: NodeJS.ProcessEnv = {},
     main: string = ASKEE,
   ): Promise<RunningAgent> {
+    return this.launch(host, [main, 'agent', '--no-mdns', ...more], environment)
+  }
+
+  /** Starts an `askee` command that runs an agent. `command` begins with the program's path. */
+  async launch(
+    host: string,
+    command: readonly string[],
+    environment: NodeJS.ProcessEnv = {},
+  ): Promise<RunningAgent> {
     const [program = '', ...before] = this.net.on(host)
-    const agent = ['agent', '--data', this.dataOf(host), '--no-mdns', '--lifeline', '--json']
-    const args = [...before, process.execPath, main, ...agent, ...more]
+    const args = [
+      ...before,
+      process.execPath,
+      ...command,
+      '--data',
+      this.dataOf(host),
+      '--lifeline',
+      '--json',
+    ]
     const child = spawn(program, args, {
       stdio: ['pipe', 'pipe', 'pipe'],
       env: { ...process.env, ...NO_PROXIES, ...this.#environment, ...environment },

@@ -137,6 +137,33 @@ export class SimulatedInternet {
     this.#ip(host, '-4 addr flush dev eth0')
   }
 
+  /** Removes a host's public IPv6 addresses. */
+  onlyIPv4(host: string): void {
+    this.#ip(host, '-6 addr flush dev eth0 scope global')
+  }
+
+  /** Makes a home's router forward all inbound IPv4 traffic to the home, as a cloud does for a virtual machine. */
+  forwardAll(home: number): void {
+    const chain = `type nat hook prerouting priority -100; iifname "eth0" dnat to 192.168.${home}.2;`
+    this.#in(`router${home}`, 'nft', `table ip cloud {\n chain in { ${chain} }\n}`)
+    this.#in(`router${home}`, 'nft', 'add rule inet wall pass ct status dnat accept')
+  }
+
+  /** Makes a host drop all inbound UDP, until the returned function is called. */
+  blockUdp(host: string): () => void {
+    this.#in(
+      host,
+      'nft',
+      'table inet blocked {\n chain in { type filter hook input priority 0; meta l4proto udp drop; }\n}',
+    )
+    return () => this.#in(host, 'nft', 'delete table inet blocked')
+  }
+
+  /** Lets a public host send multicast to the others, as on a campus. */
+  allowMulticast(host: string): void {
+    this.#ip(host, 'route add 224.0.0.0/4 dev eth0')
+  }
+
   remove(): void {
     removeNamespaces((name) => name.startsWith(this.#prefix))
   }
