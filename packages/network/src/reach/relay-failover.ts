@@ -1,4 +1,4 @@
-import { errorText, type NodeId } from '@askee/core'
+import { errorText, getOrInsert, type NodeId } from '@askee/core'
 import type { Connection, PeerId, Stream } from '@libp2p/interface'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import { withDialDeadline } from '../dial-deadline.ts'
@@ -42,6 +42,8 @@ export class RelayFailover {
   readonly #searches = new WeakMap<Connection, Promise<boolean>>()
   /** Connections that were opened over a chosen relay, and so stay on it. */
   readonly #placed = new WeakSet<Connection>()
+  /** The dials in progress, by peer and relay. libp2p does not merge forced dials. */
+  readonly #dials = new Map<string, Promise<boolean>>()
 
   constructor(components: RelayFailoverComponents) {
     this.#components = components
@@ -184,7 +186,12 @@ export class RelayFailover {
   }
 
   /** Opens another connection to the peer, which must be able to carry work. Returns whether that succeeded. */
-  async #dialOver(peer: PeerId, { path, addresses }: Relay): Promise<boolean> {
+  #dialOver(peer: PeerId, relay: Relay): Promise<boolean> {
+    const key = `${peer} ${relay.path.node}`
+    return getOrInsert(this.#dials, key, () => this.#dial(peer, relay).finally(() => this.#dials.delete(key)))
+  }
+
+  async #dial(peer: PeerId, { path, addresses }: Relay): Promise<boolean> {
     const { libp2p, logger } = this.#components
     const details = { peer: peer.toString(), relay: path.node }
     try {
