@@ -1,16 +1,16 @@
-import { readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { readFileSync } from 'node:fs'
 import type { DomainLookupResultView } from '@askee/client'
-import { shellQuote, systemRandom } from '@askee/core'
+import { systemRandom } from '@askee/core'
 import { signParticipationLine } from '@askee/discovery'
 import { createIdentity } from '@askee/keys'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { askee, type FinishedCommand } from '../e2e/askee.ts'
-import { findAccessibilityViolations, isChromiumInstalled, openChromium } from '../e2e/browser/chromium.ts'
+import { findAccessibilityViolations, isChromiumInstalled } from '../e2e/browser/chromium.ts'
 import { openDashboardPage, saveScreenshot } from '../e2e/browser/window.ts'
 import { type RunningAgent, TEST_CONSENT_PURPOSE } from '../e2e/mesh.ts'
 import { compileModules } from '../e2e/modules.ts'
 import { measureTaskRoundTrip, SimulatedInternetAgents } from './agents.ts'
+import { openChromiumOn } from './browser.ts'
 import { DnsAndWebServers } from './domain-servers.ts'
 import { SimulatedInternet } from './internet.ts'
 
@@ -137,10 +137,7 @@ describe.skipIf(skipReason !== undefined)(`domains${skipReason ? ` (${skipReason
     'DIS-2 CON-3 the dashboard contacts a domain only when the user clicks to verify it',
     async () => {
       const { link } = await invite('uni.example')
-      const program = join(at.dataOf('home1'), 'chromium')
-      const inside = at.net.on('home1').map(shellQuote).join(' ')
-      writeFileSync(program, `#!/bin/sh\nexec ${inside} /usr/bin/chromium "$@"\n`, { mode: 0o755 })
-      const browser = await openChromium(undefined, program)
+      const browser = await openChromiumOn(at, 'home1')
       try {
         await names.publish(at.net, { 'uni.example': { file: '' } })
         await volunteer.client.discover('uni.example')

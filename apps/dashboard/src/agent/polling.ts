@@ -9,6 +9,7 @@ export function usePolledQuery<T>(
   load: (agent: ControlClient) => Promise<T>,
   key = '',
   mayChange: (value: T) => boolean = () => true,
+  minPauseMs = MIN_PAUSE_MS,
 ): AgentQuery<T> {
   const isUp = useConnection().kind === 'up'
   const [loaded, setLoaded] = useState<{ value?: T; error?: unknown }>({})
@@ -26,7 +27,7 @@ export function usePolledQuery<T>(
           if (isWanted) setLoaded(next)
           if ('value' in next && !mayChange(next.value)) return
         }
-        await sleep(Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * (performance.now() - started)))
+        await sleep(Math.max(minPauseMs, PAUSE_FACTOR * (performance.now() - started)))
       }
     }
     void poll()

@@ -6,6 +6,7 @@ import { Headline, ListRow, Section } from '../components/basics.tsx'
 import { TransferList } from '../components/transfers.tsx'
 import { count, messages, moment, roughSpan, span } from '../i18n/index.ts'
 import { describeTransfer } from '../i18n/status-text.ts'
+import { BlockedPeersAlert } from '../network/paths.tsx'
 import { InvitationCard } from '../volunteers/invitation.tsx'
 import { WaitingVolunteers } from '../volunteers/manage.tsx'
 import { FailedTasks } from './failed-tasks.tsx'
@@ -96,6 +97,7 @@ export function ProgressDetails(props: {
   return (
     <div class={invitation === undefined ? 'progress' : 'progress with-invitation'}>
       <div>
+        {campaign.state === 'running' && <BlockedPeersAlert />}
         {waiting > 0 && <WaitingVolunteers />}
         <TaskBar
           done={countTasksInStates(work, 'accepted')}

@@ -16,6 +16,8 @@ export function EssentialTerms(props: {
   const text = messages.prompt.terms
   const asked = requestedLimits(manifest)
   const limit = (name: keyof typeof asked): number => Math.min(choices[name] ?? asked[name], asked[name])
+  const { relays = [], stun } = review.intermediaries ?? {}
+  const servers = stun === undefined ? relays : [...relays, stun]
   const lines = [
     ...(review.processors === undefined ? [] : [text.processors(review.processors)]),
     text.limits({
@@ -27,6 +29,7 @@ export function EssentialTerms(props: {
     isContained ? text.contained : text.notContained,
     ...((choices.data ?? manifest.data).includes('personal') ? [text.personal] : []),
     text.others,
+    ...(servers.length === 0 ? [] : [text.servers(servers.join(', '))]),
     text.notes,
   ]
   return (

@@ -10,11 +10,13 @@ import { DAY } from '@askee/core/units'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { useAgentQuery } from '../agent/connection.ts'
+import { usePolledQuery } from '../agent/polling.ts'
 import { ActionForm } from '../components/actions.tsx'
 import { ErrorAlert, Headline, Section } from '../components/basics.tsx'
 import { Checkbox, Checkboxes, Choice, optionsOf, TextField } from '../components/controls.tsx'
 import { messages, span } from '../i18n/index.ts'
 import { formatLimit } from '../invitation/choices.ts'
+import { BlockedPeersAlert } from '../network/paths.tsx'
 import { AdmissionSetting } from '../volunteers/admission.tsx'
 import { OwnInvitation } from '../volunteers/invitation.tsx'
 
@@ -38,7 +40,8 @@ function defaultBandwidth(isOwn: boolean): number {
 
 /** Lets a researcher create invitations, hand them out and withdraw them. */
 export function InviteScreen(): JSX.Element {
-  const { value: invitations = [], error, reload } = useAgentQuery((agent) => agent.invitations())
+  // A code changes without an event when a relay is gained or lost.
+  const { value: invitations = [], error, reload } = usePolledQuery((agent) => agent.invitations())
   const text = messages.invite
   const showNewest = (): void => {
     reload()
@@ -49,6 +52,7 @@ export function InviteScreen(): JSX.Element {
     <>
       <Headline say={text.say} because={text.because} />
       <ErrorAlert error={error} />
+      <BlockedPeersAlert />
       {invitations.length > 0 && (
         <Section title={text.standing} note={<a href="#project">{text.addProfile}</a>}>
           {invitations.map((invitation) => (

@@ -9,6 +9,7 @@ import { formatReputation, MeshPicture, type PicturedNode } from '../components/
 import { Alarms, type NameOf, Notices, Personality } from '../components/node-security.tsx'
 import { lookUp, messages, requesterName } from '../i18n/index.ts'
 import { meshMessages } from '../i18n/mesh.ts'
+import { BlockedPeersAlert, PathList } from '../network/paths.tsx'
 import { volunteerName } from '../volunteers/manage.tsx'
 
 /** The interval for polling the peer list, because the agent emits no event when a peer connects or a dial fails. */
@@ -31,7 +32,7 @@ export function NetworkScreen(): JSX.Element {
   const personality = usePolledQuery((agent) => agent.personality())
   const [selected, select] = useState<string>()
   if (value === undefined) return <Loading error={error} />
-  const { peers, connections, node, addresses, firstPeers = [] } = value
+  const { peers, connections, node, addresses, firstPeers = [], paths = [] } = value
   const open = connections?.open ?? peers.length
   const text = messages.network
   const projects = new Map(
@@ -64,6 +65,7 @@ export function NetworkScreen(): JSX.Element {
   return (
     <>
       <Headline say={text.say(open)} because={open === 0 ? text.alone : text.because} />
+      <BlockedPeersAlert />
       <ConnectionLimitAlert connections={connections} />
       <MeshPicture
         nodes={pictured.map(toPicturedNode)}
@@ -86,6 +88,7 @@ export function NetworkScreen(): JSX.Element {
       </p>
       <Alarms status={value} nameOf={nameOf} />
       {firstPeers.some(({ state }) => state !== 'connected') && <FirstPeers peers={firstPeers} />}
+      {paths.length > 0 && <PathList paths={paths} total={open} nameOf={nameOf} />}
       {known.value !== undefined && records.length > 0 && (
         <Volunteers summary={known.value} nameOf={nameOf} />
       )}

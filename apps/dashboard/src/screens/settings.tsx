@@ -6,6 +6,7 @@ import { ErrorAlert, Headline, ListRow } from '../components/basics.tsx'
 import { Checkbox, Choice, optionsOf } from '../components/controls.tsx'
 import { count, language, messages, setLanguage } from '../i18n/index.ts'
 import { LANGUAGES } from '../i18n/languages.ts'
+import { RelayForm } from '../network/relay-form.tsx'
 import { getPreference, setPreference } from '../preferences.ts'
 import { type DesktopSettings, type DesktopSettingsChange, desktop } from '../prompt/desktop.ts'
 import { MachineNameForm } from '../status/admission.tsx'
@@ -13,12 +14,14 @@ import { MachineNameForm } from '../status/admission.tsx'
 type Look = keyof typeof messages.settings.looks
 type Asking = keyof typeof messages.settings.askingChoices
 
-export function SettingsScreen(): JSX.Element {
+/** @param props.id `relay` moves the focus to the relay's address */
+export function SettingsScreen({ id }: { id: string }): JSX.Element {
   const [look, setLook] = useState<Look>((getPreference('look') as Look | null) ?? 'system')
   const [asking, setAsking] = useState<Asking>((getPreference('asking') as Asking | null) ?? 'used')
   const { value } = useStatus()
   const personality = useAgentQuery((agent) => agent.personality())
   const updates = useAgentQuery((agent) => agent.updates())
+  const relay = useAgentQuery((agent) => agent.relaySettings()).value
   const act = useActionRunner()
   const text = messages.settings
   const chooseLook = (next: Look): void => {
@@ -99,6 +102,7 @@ export function SettingsScreen(): JSX.Element {
       </div>
       <p class="quiet">{text.stopNote}</p>
       <ErrorAlert error={act.error} />
+      {relay !== undefined && <RelayForm stored={relay} isFocused={id === 'relay'} />}
     </>
   )
 }

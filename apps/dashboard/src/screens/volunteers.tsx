@@ -14,6 +14,7 @@ import { ConnectionLimitAlert } from '../components/connection-limit.tsx'
 import { Button, Choice, LinkButton, optionsOf } from '../components/controls.tsx'
 import { bytes, count, duration, messages, moment, shortId } from '../i18n/index.ts'
 import { describeTransfer, formatTransferProgress } from '../i18n/status-text.ts'
+import { BlockedPeersAlert } from '../network/paths.tsx'
 import { AdmissionSetting } from '../volunteers/admission.tsx'
 import { volunteerName, WaitingVolunteers } from '../volunteers/manage.tsx'
 
@@ -53,6 +54,7 @@ export function VolunteersScreen(): JSX.Element {
   return (
     <>
       <Headline say={text.say(totals.volunteers)} />
+      <BlockedPeersAlert />
       <ConnectionLimitAlert connections={status.value?.connections} />
       <AdmissionSetting />
       <WaitingVolunteers />

@@ -92,6 +92,7 @@ const SCREENS = {
   'work/none': 'join',
   'work/uncovered': 'join',
   'work/requester-away': 'join',
+  'work/limited-relay': 'join',
 } as const
 
 /** The remedy for a reason, if it has one. */

@@ -4,6 +4,7 @@ import { ActionButton, type ActionRunner } from '../components/actions.tsx'
 import { Icon, ShellCommand } from '../components/basics.tsx'
 import { ConnectionLimitAlert } from '../components/connection-limit.tsx'
 import { messages } from '../i18n/index.ts'
+import { BlockedPeersAlert } from '../network/paths.tsx'
 
 /** The problems of this computer that its owner must act on. */
 export function StatusAlerts(props: {
@@ -60,6 +61,7 @@ export function StatusAlerts(props: {
           <ShellCommand>askee serve --check</ShellCommand>
         </div>
       )}
+      <BlockedPeersAlert />
       <ConnectionLimitAlert connections={connections} />
       {connections?.open === 0 && firstPeers?.some((peer) => peer.state === 'failed') && (
         <p class="error" role="status">

@@ -6,7 +6,7 @@ import { ActionButton, ActionForm, useActionRunner } from '../components/actions
 import { ErrorAlert, ShellCommand, saveFile } from '../components/basics.tsx'
 import { Button, TextField } from '../components/controls.tsx'
 import { drawCode, QrCode } from '../components/qr-code.tsx'
-import { count, lookUp, megabytes, messages } from '../i18n/index.ts'
+import { count, megabytes, messages } from '../i18n/index.ts'
 
 /** The width of the saved image: sharp in print, and scannable from two meters. */
 const SAVED_PIXELS = 800
@@ -138,10 +138,15 @@ function Code({ invitation, url }: { invitation: OwnInvitationView; url: string 
 
 function Validity({ invitation: { expires, reach, route } }: { invitation: OwnInvitationView }): JSX.Element {
   const text = messages.invite
+  const audience = reach === 'internet' && route === 'direct' ? 'firewall' : reach
   return (
-    <p class="quiet small">
-      {text.until(expires)} {lookUp(text.reach, reach) ?? (route === 'direct' && text.noRelay)}
-    </p>
+    <>
+      <p>
+        {text.reach[audience]}{' '}
+        {audience === 'internet' ? text.handOut : <a href="#settings/relay">{text.addRelay}</a>}
+      </p>
+      <p class="quiet small">{text.until(expires)}</p>
+    </>
   )
 }
 

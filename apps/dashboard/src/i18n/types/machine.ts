@@ -10,6 +10,9 @@ export type MachineMessages = MessagesOf<typeof english, {
     full: {
       say: (values: { at: number; limit: number; refused: number }) => string
     }
+    paths: {
+      blocked: (peers: number) => string
+    }
   }
   audit: {
     because: (entries: number) => string

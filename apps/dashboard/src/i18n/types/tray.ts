@@ -29,6 +29,7 @@ export type TrayMessages = MessagesOf<typeof english, {
       processors: (values: { away: number; here: number; total: number }) => string
       limits: (values: { disk: string | number; memory: string | number; network: string | number }) => string
       duration: (time: string | number) => string
+      servers: (servers: string | number) => string
     }
   }
   selfTest: {
