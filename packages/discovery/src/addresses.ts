@@ -31,7 +31,8 @@ export function getRelayId(address: string): string | undefined {
 export function listRelayHosts(addresses: readonly string[]): string[] {
   const relayed = sortByAddressScope(addresses).filter((address) => getRelayId(address) !== undefined)
   const hosts = [...Map.groupBy(relayed, getRelayId).values()].flatMap(([best]) => best?.split('/')[2] ?? [])
-  return [...new Set(hosts)].sort()
+  // A multiaddr's name may contain any character, and users read these hosts.
+  return [...new Set(hosts)].map((host) => host.replace(/[^\w.:-]/g, '?')).sort()
 }
 
 /** Orders addresses for a QR code, which holds only one. A relay comes first, because a firewall may block the direct address. */

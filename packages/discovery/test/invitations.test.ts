@@ -103,6 +103,17 @@ describe('invitations', () => {
     expect((await reader.open(link)).peers.slice(0, 2)).toEqual([addresses[0], relayed])
   })
 
+  it('NET-9 names each relay once, without characters that could disguise it', async () => {
+    const reader = await (await setUp()).volunteer.open()
+    const over = (host: string, relay: number) => `${host}/tcp/1/p2p/${IDS[relay]}/p2p-circuit/p2p/${IDS[0]}`
+    reader.remember(
+      'a',
+      [over('/ip4/10.0.0.1', 0), over('/ip4/9.9.9.9', 0), over('/dns4/a\u202eb.example', 1)],
+      DAY,
+    )
+    expect(reader.intermediariesOf('a').relays).toEqual(['9.9.9.9', 'a?b.example'])
+  })
+
   it('NET-4 keeps dialing over a private relay while the consent lasts', async () => {
     const { time, dialled, answers, volunteer } = await setUp()
     const reader = await volunteer.open()
