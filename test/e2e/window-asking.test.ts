@@ -85,7 +85,7 @@ describe.skipIf(!isChromiumInstalled)(
       await page.click('button:text-is("Make the invitation")')
       await page.waitForSelector(`text=“${SHOWN}”`)
       // Its agent listens on loopback alone.
-      await page.waitForSelector('text=Only this computer can use it.')
+      await page.waitForSelector('text=Only this computer can use this code.')
       expect(await requester.client.invitations()).toMatchObject([{ purpose: PURPOSE }])
       expect(await findAccessibilityViolations(page)).toEqual([])
       await saveScreenshot(page, 'invited')

@@ -1,4 +1,3 @@
-import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import type { Page } from 'playwright-core'
 import { describe, expect, it, onTestFinished } from 'vitest'
@@ -6,16 +5,18 @@ import { isChromiumInstalled } from '../e2e/browser/chromium.ts'
 import { findProblemsInAllLooks, openDashboardPage, saveScreenshot } from '../e2e/browser/window.ts'
 import type { RunningAgent } from '../e2e/mesh.ts'
 import { compileModules } from '../e2e/modules.ts'
-import { measureTaskRoundTrip, SimulatedInternetAgents } from './agents.ts'
+import { measureTaskRoundTrip, type SimulatedInternetAgents } from './agents.ts'
 import { openChromiumOn } from './browser.ts'
-import { type NatType, SimulatedInternet } from './internet.ts'
+import { createIPv4Internet } from './homes.ts'
+import { SimulatedInternet } from './internet.ts'
+import { findKubo, startKubo } from './kubo.ts'
 
 const PURPOSE = 'Counting corals'
 
-function createInternet(routers: NatType): SimulatedInternetAgents {
-  const at = new SimulatedInternetAgents({ hosts: 2, routers })
-  onTestFinished(() => at.remove())
-  return at
+async function compileEcho(): Promise<string> {
+  const modules = await compileModules(['echo'])
+  onTestFinished(() => modules.remove())
+  return modules.path('echo')
 }
 
 /** Starts an agent that knows no peer, and opens its window in the same home. */
@@ -58,14 +59,10 @@ async function handOver(researcher: Page, volunteer: Page): Promise<void> {
 describe.skipIf(SimulatedInternet.skipReason() !== undefined || !isChromiumInstalled)(
   'the window in two homes',
   () => {
-    it('NET-9 a researcher enters a relay, and invites a volunteer in another home', async () => {
-      const at = createInternet('port-preserving')
+    it('NET-9 a researcher enters a relay, and invites a volunteer in another home', async (test) => {
+      const at = createIPv4Internet(test, { hosts: 2 })
       const relay = await at.relay()
       const other = await at.start('public2', ['--listen', '/ip4/0.0.0.0/tcp/4001'])
-      for (const home of ['home1', 'home2']) {
-        const [program = '', ...args] = at.net.on(home)
-        execFileSync(program, [...args, ...'ip -6 addr flush dev eth0 scope global'.split(' ')])
-      }
       const [researcher, page] = await openHome(at, 'home1', 'invite')
       await createInvitation(page)
       await page.getByText('Only computers in this network can use this code.').waitFor()
@@ -87,12 +84,38 @@ describe.skipIf(SimulatedInternet.skipReason() !== undefined || !isChromiumInsta
       await volunteerPage.getByText('set up through 20.0.0.1.').waitFor()
       await saveScreenshot(volunteerPage, 'relay-terms')
       await volunteerPage.click('button:text-is("Agree")')
-      const modules = await compileModules(['echo'])
-      onTestFinished(() => modules.remove())
-      await measureTaskRoundTrip(researcher, readFileSync(modules.path('echo')), PURPOSE, 120)
+      await measureTaskRoundTrip(researcher, readFileSync(await compileEcho()), PURPOSE, 120)
       await volunteerPage.click('nav >> text=Network')
       await volunteerPage.locator('li', { hasText: /Reef Atlas.*Both routers.*Direct/ }).waitFor()
       expect(await findProblemsInAllLooks(volunteerPage, 'relay-paths')).toEqual([])
+    })
+
+    it('NET-9 both windows name the remedy if Kubo yields no direct path, and it works', async (test) => {
+      const command = findKubo() ?? test.skip('no Kubo: install it or micromamba')
+      const at = createIPv4Internet(test, { hosts: 2 })
+      const kubo = await startKubo(test, at, command)
+      // This agent serves only as the STUN server.
+      await at.relay('public2')
+      const [researcher, page] = await openHome(at, 'home1', 'invite')
+      const [volunteer, volunteerPage] = await openHome(at, 'home2', 'join')
+      await createInvitation(page)
+      await page.click('text=Add a relay')
+      await enterRelay(page, kubo.address, '', 'No STUN server answers: enter one')
+      await saveScreenshot(page, 'relay-limited')
+      await handOver(page, volunteerPage)
+      await volunteerPage.click('button:text-is("Agree")')
+      await volunteerPage.getByText('Ask the project for an invitation through an Askee relay.').waitFor()
+      await saveScreenshot(volunteerPage, 'relay-blocked')
+      expect((await volunteer.client.state()).reasons.map(({ code }) => code)).toContain('work/limited-relay')
+
+      await page.click('text=Enter a STUN server, then send the invitation again.')
+      await enterRelay(page, kubo.address, '20.0.0.2:4001', 'strict routers cannot help. Invite')
+      await volunteerPage.click('nav >> text=Join')
+      await handOver(page, volunteerPage)
+      await volunteerPage.getByText('set up through 20.0.0.1, 20.0.0.2:4001.').waitFor()
+      await volunteerPage.click('button:text-is("Agree")')
+      await measureTaskRoundTrip(researcher, readFileSync(await compileEcho()), PURPOSE, 120)
+      expect((await researcher.client.status()).blockedPeers).toBeUndefined()
     })
   },
 )

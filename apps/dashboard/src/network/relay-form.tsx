@@ -96,7 +96,7 @@ function TestResult({ test }: { test: RelayTestView }): JSX.Element {
     !test.stun && (test.limited ? text.needsStun : test.public && text.noStun),
   ]
   return (
-    <p class="notice">
+    <p>
       <b>{text.works}</b> {notes.filter(Boolean).join(' ')} <a href="#invite">{text.invite}</a>
     </p>
   )
