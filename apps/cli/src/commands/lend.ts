@@ -23,7 +23,7 @@ import { resolveInvitation } from './join.ts'
 import { ADMISSION_REASONS } from './join-admission.ts'
 import { detectSlotLimits, openRuntimeCache } from './lend-allocation.ts'
 import { createExecutorOption, createIntegerParser, createNetworkKindOption } from './options.ts'
-import { describeBlockedPeers } from './peer-paths.ts'
+import { waitForDirectPath } from './peer-paths.ts'
 
 /** The memory that the agent itself needs. Tasks get the rest. */
 const AGENT_BYTES = 256 * MIB
@@ -124,10 +124,10 @@ async function lend(invitation: string, options: LendOptions): Promise<void> {
       : ''
     printNote(`lending ${formatCount(slots, 'CPU')} and ${Math.floor(memoryBytes / MIB)} MiB${time}`)
     const limits = { idle: options.idle, endsAt, stopping }
-    const reason = await workUntilStop(agent, requester as NodeId, limits, () => client.resumeWork()).finally(
-      async () => {
-        const blocked = await client.status(undefined, 0).then(describeBlockedPeers, () => undefined)
-        if (blocked !== undefined) printNote(blocked)
+    const reason = await workUntilStop(agent, requester as NodeId, limits, () => client.resumeWork()).catch(
+      async (error: unknown) => {
+        const blocked = await waitForDirectPath(client, requester).catch(() => undefined)
+        throw blocked === undefined ? error : new AskeeError('admission/waiting', blocked)
       },
     )
     printNote(`stopping after ${formatCount(agent.worker.status().completed, 'task')}: ${reason}`)

@@ -28,7 +28,7 @@ export async function waitForDirectPath(
     const path = (await client.status()).paths?.find(({ node }) => node === peer)
     if (path?.kind !== 'signaling') break
     if (isBlockedPath(path)) return describeBlockedPeers({ blockedPeers: { count: 1, example: path } })
-    if (polls === 0) printNote('You agreed. Trying a direct connection to the project…')
+    if (polls === 0) printNote('Trying a direct connection to the project…')
     await systemTimers.sleep(SECOND)
   }
   return undefined

@@ -1,5 +1,4 @@
 import { AGENT_FEATURES, type NodeStatusView, type nodeRoutes } from '@askee/client'
-import type { NodeId } from '@askee/core'
 import { assertSecretFileReadable } from '@askee/data-directory'
 import type { BackupService } from '@askee/recovery/node'
 import type { Uses } from '../../http/components.ts'
@@ -9,7 +8,7 @@ import { summarizeCampaigns, summarizeConsents, toDecimalStrings, toExecutorView
 import { AGENT_VERSION } from '../../version.ts'
 import { toAuditHealthView } from '../audit/views.ts'
 import { toDeviceKeyView } from '../keys/routes.ts'
-import { summarizePaths } from '../network/path-views.ts'
+import { createPathFilter, summarizePaths } from '../network/path-views.ts'
 import { detectPendingUpgrade } from '../updates/installed-version.ts'
 
 /** The number of backup targets, the time of the newest backup, and the alarms. */
@@ -43,11 +42,8 @@ export function createNodeHandlers(
       const own = components.worker.status()
       const { credit, leases, worked, ...worker } = { ...own, ...components.contributions.addInherited(own) }
       const campaigns = summarizeCampaigns(listCampaignsWithTransfers(components.requester))
-      const consents = await summarizeConsents(components.consents.list(), components.worker)
-      // A researcher cannot recognize its volunteers before they have a path.
-      const isOnlyVolunteer = consents.live.length > 0 && campaigns.running.length === 0
-      const needsPath = (peer: NodeId): boolean =>
-        !isOnlyVolunteer || components.consents.hasLiveConsent(peer)
+      const entries = components.consents.list()
+      const needsPath = createPathFilter(entries, campaigns.running.length > 0)
       return {
         version: AGENT_VERSION,
         features: [...AGENT_FEATURES],
@@ -82,7 +78,7 @@ export function createNodeHandlers(
         stayAwake: governorService.stayAwake(),
         backups: summarizeBackups(components.backups),
         keyAlarms: components.keyUsage.alarms(),
-        consents,
+        consents: await summarizeConsents(entries, components.worker),
         campaigns,
         audit: toAuditHealthView(components.audit.log, components.audit.watch),
       }

@@ -1,7 +1,7 @@
 import type { NodeId } from '@askee/core'
 import type { PeerPath } from '@askee/network'
 import { expect, it } from 'vitest'
-import { summarizePaths } from '../../../src/features/network/path-views.ts'
+import { createPathFilter, summarizePaths } from '../../../src/features/network/path-views.ts'
 
 const relay = 'relay' as NodeId
 const PATHS: PeerPath[] = [
@@ -26,4 +26,13 @@ it('NET-9 reports a needed peer as blocked once its direct connection has failed
     count: 1,
     example: { node: 'project', remedy: expect.stringContaining('STUN') },
   })
+})
+
+it('NET-9 a volunteer needs a path only to a project that it has agreed to', () => {
+  const peers = ['agreed', 'unanswered', 'other'] as NodeId[]
+  const consents = peers
+    .slice(0, 2)
+    .map((requester) => ({ live: requester === 'agreed', manifest: { requester } }))
+  expect(peers.filter(createPathFilter(consents, false))).toEqual(['agreed'])
+  expect(peers.filter(createPathFilter(consents, true))).toEqual(peers)
 })
