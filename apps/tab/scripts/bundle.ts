@@ -55,7 +55,7 @@ function deduplicate(id: RegExp): Plugin {
       async handler(source, importer) {
         const path = (await this.resolve(source, importer))?.id ?? source
         const { version } = JSON.parse(readFileSync(`${findOwningPackages([path])[0]}/package.json`, 'utf8'))
-        return getOrInsert(copies, version, () => path)
+        return getOrInsert(copies, `${source}@${version}`, () => path)
       },
     },
   }
@@ -114,8 +114,7 @@ export async function bundleForWorker(
     onLog: (level, log, print) => (log.code === 'SHIMMED_EXPORT' ? undefined : print(level, log)),
     plugins: [
       browserPlatform,
-      deduplicate(/^protons-runtime$/),
-      deduplicate(/^uint8arraylist$/),
+      deduplicate(/^(p-event|p-timeout|protons-runtime|uint8arraylist|uint8arrays)(\/|$)/),
       trimSqlite,
       trimDht,
       trimLogs,
