@@ -39,8 +39,9 @@ export async function inviteVolunteer(
     (await researcher.client.status()).addresses.some((one) => one.includes('/p2p-circuit')),
   )
   const terms = ['--name', 'Lab', '--purpose', TEST_CONSENT_PURPOSE, '--bandwidth-mbps', '100']
-  const created = await askeeOn(at, 'home1', 'invite', 'create', ...terms, '--json')
-  const code = /"code": ?"([^"]+)"/.exec(created)?.[1] ?? created
+  await askeeOn(at, 'home1', 'invite', 'create', ...terms)
+  // The QR code's short link makes the volunteer fetch the terms through the relay.
+  const [{ code }] = JSON.parse(await askeeOn(at, 'home1', 'invite', 'list', '--json'))
   const shown = await askeeOn(at, 'home2', 'join', code)
   const hash = /--accept-terms ([0-9a-f]{64})/.exec(shown)?.[1]
   expect(hash, shown).toBeDefined()

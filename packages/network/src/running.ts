@@ -252,10 +252,15 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     multicastFound = createNeighborDialer({ ...parts, peers, trusted, peerManager }, minimumPeers)
     offences.onBlock((peer) => void node.hangUp(peerIdFromString(peer)).catch(() => undefined))
     node.addEventListener('connection:open', ({ detail }) => probeSuperseded(detail, parts))
-    node.addEventListener('peer:identify', ({ detail: { peerId, connection, protocols } }) => {
+    node.addEventListener('peer:identify', ({ detail: { peerId, connection, protocols, agentVersion } }) => {
       if (connection.direction === 'outbound') known.reached(peerId, clock.now())
       save.soon(known.size)
-      if (protocols.includes(RELAY_V2_HOP_CODEC)) void refreshRelays()
+      if (protocols.includes(RELAY_V2_HOP_CODEC)) {
+        // An agent that is starting lacks the protocol too.
+        if (!protocols.includes(REQUEST_PROTOCOL) && !agentVersion?.startsWith('askee/'))
+          requests.markForeign(connection)
+        void refreshRelays()
+      }
       if (connection.direction === 'outbound' && !isDirect(connection))
         holePunching.onCircuit(connection.remoteAddr)
       void direct.identified(connection, protocols)

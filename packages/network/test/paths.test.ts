@@ -1,4 +1,4 @@
-import { utf8 } from '@askee/core'
+import { type NodeId, utf8 } from '@askee/core'
 import { eventually } from '@askee/core/testing'
 import { explainPath, type Libp2pMesh } from '@askee/network'
 import { RELAY_V2_HOP_CODEC } from '@libp2p/circuit-relay-v2'
@@ -94,6 +94,18 @@ describe('a named relay', () => {
     node.setRelays([address, other.address])
     await eventually(() => node.addresses().length > 0)
     expect(requests).toBe(2)
+  })
+
+  it('NET-9 that is no agent receives no requests', async () => {
+    const { node: relay, address } = await startStandardRelay()
+    const node = await startLeaf({ relayClient: 'on', bootstrap: [address] })
+    await eventually(() => node.addresses().length > 0)
+    let streams = 0
+    await relay.handle('/askee/request/1', (stream) => stream.abort(new Error(`stream ${++streams}`)))
+    await expect(node.request(node.peers()[0] as NodeId, WORK, BODY)).rejects.toMatchObject({
+      code: 'mesh/unsupported-protocol',
+    })
+    expect(streams).toBe(0)
   })
 
   it('NET-9 contributes only dialable addresses, and none once it is removed', async () => {

@@ -28,11 +28,11 @@ it('NET-9 selects the STUN server that answers, and notices when that changes', 
   expect(await selector.select()).toEqual(['a:1'])
 })
 
-it('NET-9 silent STUN servers delay a handshake by one second, and are still tried', async () => {
+it('NET-9 silent STUN servers delay a handshake by two seconds, and are still tried', async () => {
   const time = new VirtualTime()
   const selector = createSelector(time, () => time.sleep(3000).then(() => false))
   const selected = selector.select()
-  await time.advance(1000)
+  await time.advance(2000)
   expect(await selected).toEqual(['a:1', 'b:1'])
   await time.advance(3000)
   expect(await selector.check()).toBe('silent')

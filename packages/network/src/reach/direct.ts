@@ -6,6 +6,7 @@ import { DIRECT_DIAL_TIMEOUT_MS } from '../defaults.ts'
 import type { MeshParts } from '../parts.ts'
 import { mayBePrivate } from '../special-addresses.ts'
 import { CIRCUIT_SUFFIX_PATTERN, isDirect, isRelayed } from './addresses.ts'
+import { isSignalingOnly } from './limited-relays.ts'
 import type { PathDiagnosis } from './path-diagnosis.ts'
 
 /** The protocol over which two peers negotiate a WebRTC connection. */
@@ -97,7 +98,13 @@ export class DirectConnectionUpgrader {
     upgrade.after = Number.POSITIVE_INFINITY
     const { signal } = upgrade.cancel
     try {
-      if (!(await this.#dialPublicAddresses(peer))) await this.#dialWebRTC(connection, signal)
+      const dial = (): Promise<void> => this.#dialWebRTC(connection, signal)
+      // Behind a limited relay all work waits, so one stalled handshake is not yet a failure.
+      const isUrgent = isSignalingOnly(connection) && upgrade.backoff === RETRY_MS
+      if (!(await this.#dialPublicAddresses(peer)))
+        await dial().catch((error: unknown) =>
+          isUrgent && connection.status === 'open' ? dial() : Promise.reject(error),
+        )
     } catch (error) {
       const details = { peer: peer.toString(), error: errorText(error) }
       logger.debug(details, 'no direct connection; staying on the relay')

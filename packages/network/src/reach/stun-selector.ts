@@ -5,7 +5,7 @@ import type { MeshParts } from '../parts.ts'
 /** How long a probe's result is reused. */
 const PROBE_LIFETIME_MS = 25 * SECOND
 /** How long a WebRTC handshake waits for a server to answer. It may succeed without one, over IPv6. */
-const SELECTION_TIMEOUT_MS = SECOND
+const SELECTION_TIMEOUT_MS = 2 * SECOND
 const MAX_CANDIDATES = 2 * MAX_STUN_SERVERS
 
 export interface StunSelectorComponents extends MeshParts<'clock' | 'timers'> {
@@ -20,6 +20,7 @@ export interface StunSelectorComponents extends MeshParts<'clock' | 'timers'> {
 interface Probe {
   readonly at: number
   address?: string | undefined
+  readonly resolved: Promise<string | undefined>
   /** Resolves to the address if the server answers, and rejects otherwise. */
   readonly answered: Promise<string>
 }
@@ -36,9 +37,11 @@ export class StunSelector {
   /** Returns the first server that answers. If none does in time, it returns all, because the line may be slow. */
   async select(): Promise<string[]> {
     const probes = this.#probeAll()
+    // A single server needs no selection, only its address.
+    const only = probes.length === 1 ? probes.map(({ resolved }) => resolved) : []
     const timeout = Promise.withResolvers<undefined>()
     const cancel = this.#components.timers.after(SELECTION_TIMEOUT_MS, () => timeout.resolve(undefined))
-    const first = await Promise.race([firstAnswer(probes), timeout.promise]).finally(cancel)
+    const first = await Promise.race([firstAnswer(probes), ...only, timeout.promise]).finally(cancel)
     return first === undefined ? probes.flatMap(({ address }) => address ?? []) : [first]
   }
 
@@ -58,10 +61,12 @@ export class StunSelector {
     const { clock, resolve, probe } = this.#components
     const last = this.#probes.get(server)
     if (last !== undefined && clock.monotonic() < last.at + PROBE_LIFETIME_MS) return last
+    const resolved = resolve(server).catch(() => undefined)
     const next: Probe = {
       at: clock.monotonic(),
       address: last?.address,
-      answered: resolve(server).then(async (address) => {
+      resolved,
+      answered: resolved.then(async (address) => {
         next.address = address
         if (address === undefined || !(await probe(address))) throw new Error(`${server} does not answer`)
         return address

@@ -1,5 +1,5 @@
 import { AskeeError, BoundedMap, type NodeId, type ProtocolName, type RequestOptions } from '@askee/core'
-import type { Connection, PeerId, Stream } from '@libp2p/interface'
+import { type Connection, type PeerId, type Stream, UnsupportedProtocolError } from '@libp2p/interface'
 import { peerIdFromString } from '@libp2p/peer-id'
 import type { ConnectedPeers } from '../connections/connected-peers.ts'
 import { withDeadline } from '../deadline.ts'
@@ -61,6 +61,7 @@ export class RequestService {
   readonly #inbound = new Set<(reason: AskeeError) => void>()
   /** When requests may again dial each peer that was too busy to accept a connection, on the monotonic clock. */
   readonly #busyUntil = new BoundedMap<string, number>(MAX_BUSY_PEERS)
+  readonly #foreign = new WeakSet<Connection>()
   readonly #quota = new InboundRequestQuota()
   /** Number and total size of the requests that this node has sent, and of their responses, since the node started. */
   readonly exchanged = { messages: 0, bytes: 0 }
@@ -115,6 +116,11 @@ export class RequestService {
   /** Opens the request stream in advance, so that the first request takes one round trip instead of three. */
   prepare(to: NodeId): void {
     void this.#channel(to, REQUEST_PROTOCOL)
+  }
+
+  /** Marks a connection to a standard relay. Requests to it then fail locally, instead of opening streams there. */
+  markForeign(connection: Connection): void {
+    this.#foreign.add(connection)
   }
 
   /** Whether the connection has a request stream in either direction. */
@@ -251,6 +257,7 @@ export class RequestService {
     try {
       // Check open connections first: libp2p would redial a peer that is connected over a relay.
       connection = failover.best(peer) ?? (await this.#dialUnlessBusy(peer, options))
+      if (this.#foreign.has(connection)) throw new UnsupportedProtocolError()
       const replaced = new AbortController()
       const opening = connection.newStream(kind, {
         signal: AbortSignal.any([signal, replaced.signal]),
