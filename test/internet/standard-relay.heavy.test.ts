@@ -67,6 +67,8 @@ describe.skipIf(SimulatedInternet.skipReason())('two IPv4 homes that Kubo introd
       async ({ researcher, volunteer }) => {
         await expect.poll(() => pathBetween(volunteer, researcher)).toBe('signaling no-stun')
         expect(await pathBetween(researcher, volunteer)).toBe('signaling connecting')
+        // The roster lists a volunteer once it offers to work for a job.
+        await submit(researcher, 1000)
         consented = performance.now()
       },
     )

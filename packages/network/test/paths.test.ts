@@ -53,16 +53,20 @@ describe('a limited relay', () => {
     expect(dialer.paths()).toMatchObject([{ node: hidden.self, kind: 'signaling' }])
   })
 
-  it('NET-9 is left when the peer adds an Askee relay', async () => {
-    const { address } = await startStandardRelay()
-    const { hidden, dialer, events } = await meetAt(address)
-    const relay = await startNode({ relayServer: 'on' })
-    hidden.setRelays([address, addressOf(relay)])
-    await expect.poll(() => events).toEqual(['connected'])
-    expect(await dialer.request(hidden.self, WORK, BODY)).toEqual(BODY)
-    expect(dialer.pathTo(hidden.self)).toMatchObject({ kind: 'relayed', relay: relay.self })
-    expect(dialer.pathTo(relay.self)).toMatchObject({ kind: 'direct', reason: 'local-network' })
-  })
+  it.for(['hidden', 'dialer'] as const)(
+    'NET-9 is left when the %s node adds an Askee relay',
+    async (role) => {
+      const { address } = await startStandardRelay()
+      const { hidden, dialer, events } = await meetAt(address)
+      const relay = await startNode({ relayServer: 'on' })
+      const node = { hidden, dialer }[role]
+      node.setRelays([address, addressOf(relay)])
+      await expect.poll(() => events).toEqual(['connected'])
+      expect(await dialer.request(hidden.self, WORK, BODY)).toEqual(BODY)
+      expect(dialer.pathTo(hidden.self)).toMatchObject({ kind: 'relayed', relay: relay.self })
+      expect(dialer.pathTo(relay.self)).toMatchObject({ kind: 'direct', reason: 'local-network' })
+    },
+  )
 })
 
 describe('a named relay', () => {

@@ -115,11 +115,11 @@ export class RelayFailover {
 
   /**
    * Moves a connection that this node dialled to the relay that it prefers among the peer's. An invitation leads everybody through
-   * the same relay, and this spreads them. A limited relay is left for any that carries work.
+   * the same relay, and this spreads them. Either end leaves a limited relay for any that carries work.
    * Call it once the peer's addresses are known.
    */
   spread(connection: Connection): void {
-    if (isDirect(connection) || connection.direction !== 'outbound') return
+    if (isDirect(connection) || (connection.direction === 'inbound' && !isSignalingOnly(connection))) return
     const cancel = this.#components.timers.after(
       RELAY_SPREAD_DELAY_MS,
       () => void this.#moveToPreferred(connection),
