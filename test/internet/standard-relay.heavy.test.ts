@@ -96,7 +96,12 @@ describe.skipIf(SimulatedInternet.skipReason())('two IPv4 homes that Kubo introd
     const homes = await inviteVolunteer(at, options)
     const finished = await submit(homes.researcher, 2 * MB)
     await expectPath(homes, 'signaling routers')
-    await sleep(PAST_CIRCUIT_LIMIT_MS)
+    // The message must stay while Kubo ends the circuit and another is opened.
+    const { researcher, volunteer } = homes
+    for (const end = performance.now() + PAST_CIRCUIT_LIMIT_MS; performance.now() < end; await sleep(1000)) {
+      expect(await pathBetween(researcher, volunteer), 'at the researcher').toBe('signaling routers')
+      expect(await pathBetween(volunteer, researcher), 'at the volunteer').toBe('signaling routers')
+    }
     for (const host of ['home1', 'home2'])
       expect(await askeeOn(at, host, 'status')).toMatch(/use\s+an\s+Askee\s+relay/)
     process.stderr.write(`Kubo received ${kubo.receivedBytes()} bytes\n`)

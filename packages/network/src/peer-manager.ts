@@ -117,7 +117,7 @@ export class PeerManager {
     this.#components.onPinned?.()
   }
 
-  /** Prefers other peers to this one for a while, because its connection was closed by agreement. */
+  /** Prefers other peers to this one for a while, because its connection was closed by agreement or by a limited relay. */
   avoid(peer: string): void {
     this.#released.set(peer, this.#components.clock.monotonic() + RELEASED_PEER_BACKOFF_MS)
   }

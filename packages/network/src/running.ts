@@ -47,6 +47,7 @@ import { getTargetPeerId, isDirect, isPublicIPv4Listener, preferRelaysInUse } fr
 import { DirectConnectionUpgrader } from './reach/direct.ts'
 import type { WebRTCTrafficCounter } from './reach/direct-traffic.ts'
 import { createHolePunching } from './reach/hole-punching.ts'
+import { isSignalingOnly } from './reach/limited-relays.ts'
 import { NamedRelays } from './reach/named-relays.ts'
 import { PathDiagnosis } from './reach/path-diagnosis.ts'
 import { PathTracker } from './reach/path-tracker.ts'
@@ -252,6 +253,10 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
     multicastFound = createNeighborDialer({ ...parts, peers, trusted, peerManager }, minimumPeers)
     offences.onBlock((peer) => void node.hangUp(peerIdFromString(peer)).catch(() => undefined))
     node.addEventListener('connection:open', ({ detail }) => probeSuperseded(detail, parts))
+    node.addEventListener('connection:close', ({ detail }) => {
+      // A spare peer is not worth another circuit on a limited relay. Pinned peers are still redialled.
+      if (isSignalingOnly(detail)) peerManager.avoid(detail.remotePeer.toString())
+    })
     node.addEventListener('peer:identify', ({ detail: { peerId, connection, protocols, agentVersion } }) => {
       if (connection.direction === 'outbound') known.reached(peerId, clock.now())
       save.soon(known.size)

@@ -1,3 +1,4 @@
+import type { RequestHandler } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
 import { multiaddr } from '@multiformats/multiaddr'
 import { expect, it, vi } from 'vitest'
@@ -27,4 +28,22 @@ it('NET-9 a released agent, which reports no failed upgrade, is not shown as con
   expect(setReason).not.toHaveBeenCalled()
   await time.advance(60_000)
   expect(setReason).toHaveBeenCalledExactlyOnceWith(peer, 'routers')
+})
+
+it.for([
+  [true, 'routers'],
+  [false, 'connecting'],
+] as const)('NET-9 a tentative report from a peer (known: %s) gives %s', async ([isKnown, reason]) => {
+  const [from, setReason, handle] = [randomNodeId(), vi.fn(), vi.fn()]
+  new PathDiagnosis({
+    libp2p: { addEventListener() {} } as never,
+    paths: { setReason, get: () => ({ kind: 'signaling' }) } as never,
+    clock: new VirtualTime(),
+    request: vi.fn(),
+    findObstacle: async () => 'routers',
+    isKnown: () => isKnown,
+  }).open({ handle })
+  const handler: RequestHandler = handle.mock.lastCall?.[2]
+  await handler({ from, body: Uint8Array.of(0), signal: new AbortController().signal })
+  expect(setReason).toHaveBeenCalledExactlyOnceWith(from, reason)
 })

@@ -44,13 +44,15 @@ export class PathDiagnosis {
 
   /** Answers the peers' reports until the returned function is called. */
   open(dispatcher: Pick<Mesh, 'handle'>): () => void {
-    const { paths, findObstacle } = this.#components
+    const { paths, findObstacle, isKnown } = this.#components
     return dispatcher.handle(PATH_PROTOCOL, LIMITS, async ({ from, body }) => {
       const kind = paths.get(from)?.kind
       if (kind === undefined || kind === 'direct') return encodeReason('routers')
       this.#reported.add(from)
       const own = await findObstacle(kind === 'signaling')
-      paths.setReason(from, combine(own, body))
+      const reason = combine(own, body)
+      // A researcher who dials cannot know that this node has consented.
+      paths.setReason(from, reason === 'connecting' && isKnown(from) ? own : reason)
       return encodeReason(own)
     })
   }
