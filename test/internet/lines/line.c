@@ -89,7 +89,10 @@ static void configure(int fd) {
   for (char *word = strtok(text, " \n"); word; word = strtok(NULL, " \n"))
     if (sscanf(word, "%15[a-z]=%lf", name, &value) == 2)
       for (int i = 0; i < SETTINGS; i++) if (!strcmp(name, names[i])) set[i] = value;
-  for (int i = 0; i < 2; i++) directions[i].busyUntil += toLineTime(now()) - before;
+  for (int i = 0; i < 2; i++) {
+    directions[i].busyUntil += toLineTime(now()) - before;
+    directions[i].frames = 0;
+  }
 }
 
 int main(int count, char **args) {

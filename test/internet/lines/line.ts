@@ -16,8 +16,6 @@ export interface LineSettings {
   readonly queue: number
   /** Percentage of the packets that are lost in each direction. */
   readonly loss?: number
-  /** Spaces the lost packets evenly instead of randomly. */
-  readonly periodic?: 1
   /** Packets wait for `stall` seconds in each period of `every` seconds. */
   readonly stall?: number
   readonly every?: number
@@ -95,11 +93,16 @@ export class Line {
     this.#set({ cut: 0 })
   }
 
+  /** Spaces the lost packets evenly, counted from now on, or makes them random again. */
+  setPeriodicLoss(isPeriodic: boolean): void {
+    this.#set({ periodic: isPeriodic ? 1 : 0 })
+  }
+
   remove(): void {
     this.#emulator.kill()
   }
 
-  #set(settings: LineSettings | { readonly cut: 0 | 1 }): void {
+  #set(settings: LineSettings | Partial<Record<'cut' | 'periodic', 0 | 1>>): void {
     const words = Object.entries(settings).map(([name, value]) => `${name}=${value}`)
     this.#emulator.stdin?.write(`${words.join(' ')}\n`)
   }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { openTestDisplay, type TestDisplay } from '@askee/freezer/testing'
 import { type Household, withHousehold } from './household.ts'
-import { DIRECTIONS, type LineSettings } from './line.ts'
+import { DIRECTIONS, type Line, type LineSettings } from './line.ts'
 import { MB, type Path, type Project, withProject } from './project.ts'
 
 const SIZE = 10 * MB
@@ -12,24 +12,32 @@ const MAX_OWN_KBPS = 50
 /** Time for queues to drain, and then for counting Askee's own traffic. */
 const SETTLING_MS = 5000
 const SAMPLE_SECONDS = 15
+const LOSSY_SAMPLE_SECONDS = 60
 
 /** Checks that the household's download keeps its speed when the user returns or pauses, during a transfer in each direction. */
 export async function checkYielding(settings: LineSettings, path: Path): Promise<string> {
   const display = await openTestDisplay()
-  // With random loss, two downloads on an idle line differ by more than the limit.
-  const line = { ...settings, periodic: 1 } as const
-  return withProject({ line, path, display: display.name }, (project) =>
+  return withProject({ line: settings, path, display: display.name }, (project) =>
     withHousehold(project.agents.net, (household) =>
-      compareDownloads(project, display, createSpeedTest(household, line)),
+      compareDownloads(project, display, createSpeedTest(household, project.line, settings)),
     ),
   ).finally(() => display.close())
 }
 
-/** Returns a function that measures a download in Mbit/s. On a line that stalls, each begins at the same point of the period. */
-function createSpeedTest(household: Household, { every }: LineSettings): () => Promise<number> {
+/**
+ * Returns a function that measures a download in Mbit/s. Each download meets the same stalls and losses, because chance would
+ * otherwise change its speed by more than the limit.
+ */
+function createSpeedTest(
+  household: Household,
+  line: Line,
+  { every, loss }: LineSettings,
+): () => Promise<number> {
   return async () => {
     if (every !== undefined) await sleep(every * 1000 - (performance.now() % (every * 1000)))
-    return household('rate', every ?? SAMPLE_SECONDS)
+    line.setPeriodicLoss(true)
+    const seconds = every ?? (loss === undefined ? SAMPLE_SECONDS : LOSSY_SAMPLE_SECONDS)
+    return household('rate', seconds).finally(() => line.setPeriodicLoss(false))
   }
 }
 
