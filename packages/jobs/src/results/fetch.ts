@@ -51,7 +51,10 @@ async function detectFormat(client: ControlClient, id: string): Promise<JobPart[
   return 'task'
 }
 
-/** @throws AskeeError `wasi/output` if the output is malformed */
+/**
+ * @deprecated Use {@link withOutcome}, which does not hold a large output in memory.
+ * @throws AskeeError `wasi/output` if the output is malformed
+ */
 export async function readOutcome(
   { format }: JobPart,
   output: AsyncIterable<Uint8Array>,
@@ -61,7 +64,7 @@ export async function readOutcome(
 }
 
 /**
- * Like {@link readOutcome}, but a large output waits in a temporary file until `use` returns. `outcome` then has only the end of
+ * Decodes a task's output. A large output waits in a temporary file until `use` returns. `outcome` then has only the end of
  * each stream, and `read` yields all of it, in pieces that overwrite each other.
  */
 export async function withOutcome<T>(
