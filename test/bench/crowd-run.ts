@@ -17,6 +17,8 @@ const LOG_PERIOD_MS = 20_000
 export interface CrowdRunInit extends Pick<CrowdInit, 'count' | 'kind' | 'taskSeconds'> {
   /** With `relay`, the requester is behind a router too, and no direct connection is possible. */
   readonly path: 'direct' | 'relay'
+  /** The `askee` command of the requester's agent. Default: this checkout's. */
+  readonly command?: string
 }
 
 /** What one agent's process used during a measurement. */
@@ -141,7 +143,7 @@ export class CrowdRun {
       this.#relay === undefined
         ? ['--listen', '/ip4/0.0.0.0/tcp/4001', '--announce', '/ip4/20.0.0.1/tcp/4001']
         : ['--bootstrap', `/ip4/20.0.0.1/tcp/4001/p2p/${this.#relay.node}`]
-    this.#requester = await this.#agents.start(this.#host, [...reach, ...options])
+    this.#requester = await this.#agents.start(this.#host, [...reach, ...options], {}, this.#init.command)
     const isReachable = async (): Promise<boolean> =>
       (await this.#requester.client.status()).addresses.some((address) => address.startsWith('/ip4/20.'))
     await waitForCondition('a public address of the requester', isReachable)
