@@ -11,6 +11,7 @@ type WebRTCStream = Stream & { readonly channel: { readonly bufferedAmount: numb
 
 /**
  * Observes a connection for signs of life. A sender receives yamux's window updates; on WebRTC, its send queue shrinks.
+ * libp2p exposes no traffic of a single connection, so a ping that waits behind data would look like a dead peer.
  * @returns a function that ends the observation, and returns whether the peer has sent or accepted data
  */
 export function observeTraffic(connection: Connection): () => boolean {

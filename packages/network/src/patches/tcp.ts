@@ -12,8 +12,9 @@ interface Connecting {
 }
 
 /**
- * Creates libp2p's TCP transport with proxy support. If the proxy fails or is silent, the address is dialled directly,
- * because most proxies tunnel only to port 443 and a laptop may have left its proxy's network.
+ * Creates libp2p's TCP transport with proxy support. @libp2p/tcp always opens its own socket, and has no option for a proxy.
+ * If the proxy fails or is silent, the address is dialled directly, because most proxies tunnel only to port 443 and a
+ * laptop may have left its proxy's network.
  */
 export function tcpTransport(policy: DialOptionsResolver): (components: TCPComponents) => Transport {
   return (components) => {
