@@ -22,7 +22,7 @@ static const char *names[] = { "up", "down", "rtt", "queue", "loss", "stall", "e
 static double set[SETTINGS] = { 1000, 1000, 0, 100, 0, 0, 30, 0, 0 };
 
 typedef struct Frame { struct Frame *next; double due; int size; unsigned char bytes[]; } Frame;
-typedef struct { int from, to; Frame *first, *last; double busyUntil; long frames, bytes, udpBytes; } Direction;
+typedef struct { int from, to; Frame *first, *last; double busyUntil; long bytes, udpBytes, framesByFlow[65536]; } Direction;
 static Direction directions[2];
 static double start;
 
@@ -51,8 +51,11 @@ static int protocolOf(const unsigned char *b) { return b[12] == 0x86 ? b[20] : b
 /* ARP, neighbor discovery and multicast belong to the bridge and would not cross a real line. They pass at once, uncounted. */
 static int isLinkLocal(const unsigned char *b) { return b[0] & 1 || b[13] == 6 || (protocolOf(b) == 58 && b[54] >= 130); }
 
-static int isLost(Direction *d) {
-  return (set[PERIODIC] ? fmod(++d->frames * set[LOSS], 100) : drand48() * 100) < set[LOSS];
+/* Periodic loss counts each flow's frames separately. As with random loss, other traffic then does not change a flow's losses. */
+static int isLost(Direction *d, const unsigned char *b) {
+  if (!set[PERIODIC]) return drand48() * 100 < set[LOSS];
+  const unsigned char *ports = b + (b[12] == 0x86 ? 54 : 34);
+  return fmod(++d->framesByFlow[(ports[0] ^ ports[2]) << 8 | (ports[1] ^ ports[3])] * set[LOSS], 100) < set[LOSS];
 }
 
 static void receive(Direction *d, double mbps) {
@@ -63,7 +66,7 @@ static void receive(Direction *d, double mbps) {
     if (size < 0) return;
     if (isLinkLocal(b)) { (void)!write(d->to, b, size); continue; }
     double t = toLineTime(now()), sent = fmax(t, d->busyUntil) + size * 8 / (mbps * 1e6);
-    if (set[CUT] || sent - t > set[QUEUE] / 1e3 || isLost(d)) continue;
+    if (set[CUT] || sent - t > set[QUEUE] / 1e3 || isLost(d, b)) continue;
     Frame *f = malloc(sizeof *f + size);
     *f = (Frame){ NULL, toRealTime(sent) + set[RTT] / 2e3, size };
     memcpy(f->bytes, b, size);
@@ -89,10 +92,7 @@ static void configure(int fd) {
   for (char *word = strtok(text, " \n"); word; word = strtok(NULL, " \n"))
     if (sscanf(word, "%15[a-z]=%lf", name, &value) == 2)
       for (int i = 0; i < SETTINGS; i++) if (!strcmp(name, names[i])) set[i] = value;
-  for (int i = 0; i < 2; i++) {
-    directions[i].busyUntil += toLineTime(now()) - before;
-    directions[i].frames = 0;
-  }
+  for (int i = 0; i < 2; i++) directions[i].busyUntil += toLineTime(now()) - before;
 }
 
 int main(int count, char **args) {

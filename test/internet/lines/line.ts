@@ -93,7 +93,7 @@ export class Line {
     this.#set({ cut: 0 })
   }
 
-  /** Spaces the lost packets evenly, counted from now on, or makes them random again. */
+  /** Spaces each connection's lost packets evenly, or makes them random again. */
   setPeriodicLoss(isPeriodic: boolean): void {
     this.#set({ periodic: isPeriodic ? 1 : 0 })
   }
