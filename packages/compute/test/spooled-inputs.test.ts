@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { readWholeInput } from '@askee/compute-protocol/stored-input'
-import { concat, digestOf, type Fuel, utf8 } from '@askee/core'
+import { AskeeError, concat, digestOf, type Fuel, utf8 } from '@askee/core'
 import { createMemoryBlockStore, overrideMethods } from '@askee/core/testing'
 import { type Executor, joinParts, MIN_SPOOLED_BYTES } from '@askee/sandbox'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
@@ -58,6 +58,23 @@ describe('a large input', () => {
     await startVolunteer(executor, storageGbMax)
     await requester.wait(await requester.submit(SPEC))
     expect(executor.inputs).toEqual([`memory ${DIGEST}`])
+  })
+
+  it('NET-8 is refused if its provider first stated a smaller size', async () => {
+    const requester = await cluster.requester()
+    const { mesh } = await startVolunteer(createRecorder())
+    const getBlock = mesh.getBlock.bind(mesh)
+    const download = vi.spyOn(mesh, 'downloadBlock')
+    let attempts = 0
+    vi.spyOn(mesh, 'getBlock').mockImplementation(async (digest, options) => {
+      if (digest !== DIGEST) return getBlock(digest, options)
+      await options?.admit?.(MIN_SPOOLED_BYTES / 2)
+      attempts++
+      throw new AskeeError('mesh/too-large', 'a later piece states a larger size')
+    })
+    await requester.submit(SPEC)
+    await cluster.eventually(() => attempts + download.mock.calls.length).toBeGreaterThan(1)
+    expect(download).not.toHaveBeenCalled()
   })
 
   it('NET-8 is streamed to the checker, with the answer', async () => {

@@ -145,16 +145,19 @@ export class ConsentCheckedOperations {
       if (!executor.acceptsSpooledInput || options.maxBytes < MIN_SPOOLED_BYTES)
         return mesh.getBlock(digest, checked)
       let byteLength = checked.skipLocal ? 0 : ((await blocks.sizeOf(digest)) ?? 0)
+      let isAdmitted = false
       const admit = async (bytes: number): Promise<void> => {
+        isAdmitted = true
         byteLength = bytes
         await checked.admit?.(bytes)
       }
       try {
         // An assignment states no sizes. Most blocks are small, and a large one costs only one more round trip.
         if (byteLength < MIN_SPOOLED_BYTES)
-          return await mesh.getBlock(digest, { ...checked, maxBytes: MIN_SPOOLED_BYTES - 1 })
+          return await mesh.getBlock(digest, { ...checked, admit, maxBytes: MIN_SPOOLED_BYTES - 1 })
       } catch (error) {
-        if (errorCode(error) !== 'mesh/too-large') throw error
+        // A provider that changes the size midway must not store a large block in the space reserved for a small one.
+        if (isAdmitted || errorCode(error) !== 'mesh/too-large') throw error
       }
       const isUsable = byteLength >= MIN_SPOOLED_BYTES && byteLength <= options.maxBytes
       // An empty read deletes a damaged block.
