@@ -3,7 +3,7 @@
  * manifest and bootstrap peers. A domain lists its nodes in DNS and on its website. `@askee/discovery/pictures` draws and reads
  * QR codes.
  */
-export type { AddressScope } from './addresses.ts'
+export { type AddressScope, listRelayHosts } from './addresses.ts'
 export * from './deprecated.ts'
 export { createDomainDiscovery, type DomainDiscovery } from './domains/domains.ts'
 export type { DomainDiscoveryResult } from './domains/findings.ts'

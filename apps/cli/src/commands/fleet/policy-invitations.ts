@@ -4,7 +4,13 @@ import { flattenLimits } from '@askee/consent/terms'
 import { errorCode, systemClock } from '@askee/core'
 import { formatCount, formatDuration } from '@askee/core/text'
 import { DAY } from '@askee/core/units'
-import { buildFullLink, findInvitationLink, parseInvitationLink, refuseInvitation } from '@askee/discovery'
+import {
+  buildFullLink,
+  findInvitationLink,
+  listRelayHosts,
+  parseInvitationLink,
+  refuseInvitation,
+} from '@askee/discovery'
 import { usageError } from '../../exit.ts'
 import { escapeTerminalText } from '../../terminal/output.ts'
 import { formatLocalTime } from '../../terminal/time.ts'
@@ -72,6 +78,7 @@ export function formatInvitationTerms(link: string): string {
     `  each task  ${limits.cpuPercentMax} % of a processor, ${limits.ramMbMax} MiB, ${limits.maxDurationHours} h`,
     `  in all     ${limits.storageGbMax} GB of disk, ${limits.bandwidthMbpsMax} Mbit/s`,
     `  lasts      ${lifetime}, with ${formatCount(terms.maxRenewals, 'automatic renewal')}`,
+    ...formatIntermediaries(link),
     until > systemClock.now()
       ? `  open until ${formatLocalTime(until)}`
       : `  warning: it expired on ${formatLocalTime(until)}. Only machines that accepted it before still work for it.`,
@@ -81,6 +88,15 @@ export function formatInvitationTerms(link: string): string {
   ]
     .map(escapeTerminalText)
     .join('\n')
+}
+
+function formatIntermediaries(link: string): string[] {
+  const parsed = parseInvitationLink(link)
+  if (parsed.form !== 'whole') return []
+  return [
+    ...listRelayHosts(parsed.peers).map((host) => `  relay      ${host}`),
+    ...(parsed.stun === undefined ? [] : [`  STUN       ${parsed.stun}`]),
+  ].map((line) => `${line}, which learns each machine's IP address`)
 }
 
 /** The verified manifest of a full link; undefined for a short link, or a damaged one that an earlier version signed. */
