@@ -35,7 +35,9 @@ function spooled(bytes: Uint8Array): SpooledCheckpoint {
 const join = async (parts: AsyncIterable<Uint8Array>): Promise<Buffer> =>
   Buffer.concat(await Array.fromAsync(parts))
 const spool: NonNullable<ExecutionRequest['spool']> = async (parts) => spooled(await join(parts))
-const policies = (['portable', 'v8', 'native'] as const).slice(0, 'missing' in locateNativeBinaries() ? 1 : 3)
+const binaries = locateNativeBinaries()
+const available = 'runner' in binaries ? 3 : binaries.wardenAlone ? 2 : 1
+const policies = (['portable', 'v8', 'native'] as const).slice(0, available)
 
 describe.each(policies)('a large checkpoint on the %s executor', { timeout: 240_000 }, (policy) => {
   const executor = chooseExecutor(
