@@ -189,6 +189,7 @@ it('CMP-8 delays the next dispute by at most 20 s when neither node provides a t
       timers: time,
       logger: silentLogger,
       journal: { document: () => bytes, blob: () => bytes },
+      blocks: { sizeOf: async () => undefined },
       mesh: { request: async () => encode({ document: null, state: null }) },
       loop: { post: (_: unknown, event: CoordinatorEvent) => ended.push([time.now(), event]) },
       init: { requestTimeout: 5000, retryFor: 60_000, retryDelay: 1000 },
