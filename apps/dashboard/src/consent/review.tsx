@@ -16,6 +16,7 @@ import { TranslationNote } from '../components/translation-note.tsx'
 import { messages } from '../i18n/index.ts'
 import type { Manifest } from '../invitation/manifest.ts'
 import { useLoginQuestion } from '../prompt/login.tsx'
+import { reviewAgain } from '../prompt/review-again.ts'
 import { EssentialTerms } from '../prompt/terms.tsx'
 import { navigateTo } from '../routes.ts'
 import { ConsentChoices } from './choices.tsx'
@@ -42,7 +43,10 @@ export function InvitationConsentForm({ id, manifest }: { id: string; manifest: 
   const choose = (next: VolunteerChoices): void => setChoices({ ...choices, ...next })
   const agree = async (agent: ControlClient, isTrial: boolean): Promise<void> => {
     try {
-      const { textDigest } = await (isTrial ? agent.review(id, { ...choices, ...TRIAL_CHOICES }) : latest())
+      const shown = await latest()
+      const { textDigest } = isTrial
+        ? await reviewAgain(agent, shown, { ...choices, ...TRIAL_CHOICES })
+        : shown
       await (isTrial ? agent.startTrial(id, textDigest) : agent.agree(id, textDigest))
     } catch (error) {
       // The invitation may have expired while the user was reading it.

@@ -9,6 +9,7 @@ import { messages } from '../i18n/index.ts'
 import type { Manifest } from '../invitation/manifest.ts'
 import { useLoginQuestion } from './login.tsx'
 import { type ProjectFace, ProjectHeading } from './project.tsx'
+import { reviewAgain } from './review-again.ts'
 import { EssentialTerms } from './terms.tsx'
 import { WindowLink } from './window-link.tsx'
 
@@ -42,7 +43,7 @@ export function PromptReview(props: {
   const agree = async (agent: ControlClient, isTrial: boolean): Promise<void> => {
     await login.apply()
     // Reviewed again, because the main window may have reviewed other limits since.
-    const { textDigest } = await agent.review(id, isTrial ? TRIAL_CHOICES : {})
+    const { textDigest } = await reviewAgain(agent, review, isTrial ? TRIAL_CHOICES : {})
     await (isTrial ? agent.startTrial(id, textDigest) : agent.agree(id, textDigest))
     onGranted()
   }

@@ -47,6 +47,8 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
     assertMinimumReputationMet(choices.minReputation, requesterReputation(requester))
     return choices
   }
+  /** The STUN server in each invitation's last review. A link is not signed, so a second one may name another. */
+  const reviewedStun = new Map<string, string | undefined>()
   // This machine's containment is part of the text that the owner agrees to.
   const review = (id: string, choices: ConsentChoices, wasConfirmed?: boolean) => {
     const description = executor.describe()
@@ -56,6 +58,7 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
     const domainStatus = domainConfirmed ? 'confirmed' : 'unconfirmed'
     const intermediaries = invitations.intermediariesOf(consents.show(id).id)
     const preview = consents.review(id, choices, description.tier, processor, domainStatus, intermediaries)
+    reviewedStun.set(consents.show(id).id, intermediaries.stun)
     // Rules can change, and one hash must serve machines of any size, so these numbers are not part of the text.
     const machine = { processors: availableParallelism(), slots: components.init.slots }
     const taskPercent = processor === 'held' ? preview.terms.permissions.resources.cpuPercentMax : 100
@@ -69,7 +72,14 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
   }
   /** Grants a consent, and ends the override of another project's trial, which would lift the rules for this one too. */
   const grant = (id: string, textDigest: string): ConsentEntry => {
+    const invitation = consents.show(id).id
+    if (
+      reviewedStun.has(invitation) &&
+      reviewedStun.get(invitation) !== invitations.intermediariesOf(invitation).stun
+    )
+      throw new AskeeError('consent/text', 'The terms have changed. Open the invitation again.')
     const entry = consents.grant(id, textDigest)
+    reviewedStun.delete(invitation)
     const { governorService } = components
     const override = governorService.state().reasons.find(({ source }) => source === 'person')
     if (override?.code !== 'person/run-anyway') return entry

@@ -73,3 +73,19 @@ it('NET-9 stores valid relay settings across a restart', async () => {
     async () => (await second.client.status()).firstPeers?.[0]?.state === 'connected',
   )
 })
+
+it('NET-9 a second link cannot swap the STUN server of terms that were shown or accepted', async () => {
+  const { link } = await invite()
+  const swap = () => volunteer.client.join(link.replace(STUN, '127.0.0.1:3479'))
+  const shown = await review(link)
+  await swap()
+  await expect(volunteer.client.agree(shown.id, shown.textDigest)).rejects.toMatchObject({
+    code: 'consent/text',
+  })
+  const { id, textDigest } = await review(link)
+  await volunteer.client.agree(id, textDigest)
+  await swap().catch(() => undefined)
+  await volunteer.stop()
+  volunteer = await mesh.host('volunteer')
+  expect(await stunServers()).toEqual([STUN])
+})
