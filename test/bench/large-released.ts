@@ -1,0 +1,54 @@
+/** `npx node test/bench/large-released.ts`: the CPU time of tasks with 50 MB in and 10 MB out, in turns with 0.4.0. */
+import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import { symlinkSync } from 'node:fs'
+import { join } from 'node:path'
+import { raiseNestedSandboxPriority } from '../../packages/sandbox/test/support/sandbox-priority.ts'
+import { ASKEE_BIN_PATH, waitForCommandExit } from '../e2e/askee.ts'
+import { assertOutputs, buildFifths, writeInputs } from '../e2e/fifths.ts'
+import { AgentMeshFixture } from '../e2e/mesh.ts'
+import { buildReleasedVersion, RECENT_RELEASES } from '../e2e/released.ts'
+import { CpuTimeMeter } from './cpu-time.ts'
+import { startAskee } from './peers-systems.ts'
+
+const TASKS = 10
+const INPUT_BYTES = 50_000_000
+const ROUNDS = 3
+
+/** Returns the milliseconds of CPU time that the command, both agents and the sandboxes take for each task. */
+async function measureCost(main: string): Promise<number> {
+  const mesh = new AgentMeshFixture()
+  try {
+    assert(buildFifths(mesh.directory), 'clang and wasi-libc are missing')
+    const askee = await startAskee(mesh, 'python3', main)
+    writeInputs(mesh.directory, 1, TASKS, INPUT_BYTES)
+    const [program = '', ...args] = askee.command({ first: 1, count: TASKS, hasInputs: true })
+    using meter = new CpuTimeMeter(askee.daemons)
+    const { code, stderr } = await waitForCommandExit(spawn(program, args, { cwd: mesh.directory }))
+    const cost = meter.read() / TASKS
+    assert.equal(code, 0, stderr)
+    assertOutputs(mesh.directory, TASKS, true)
+    return cost
+  } finally {
+    await mesh.stop()
+  }
+}
+
+const released = buildReleasedVersion(RECENT_RELEASES['0.4.0'], ['packages/wasi/scripts/build.ts'])
+// Both versions use the same native sandbox.
+symlinkSync(
+  join(import.meta.dirname, '../../native-sandbox'),
+  join(released.main, '../../../../native-sandbox'),
+)
+const stopRaising = raiseNestedSandboxPriority()
+try {
+  for (let round = 0; round < ROUNDS; round++) {
+    const [cost, before] = [await measureCost(ASKEE_BIN_PATH), await measureCost(released.main)]
+    process.stdout.write(
+      `${cost.toFixed(0)} ms, ${before.toFixed(0)} ms with 0.4.0: ${(cost / before).toFixed(2)} times\n`,
+    )
+  }
+} finally {
+  stopRaising()
+  released.remove()
+}
