@@ -138,6 +138,18 @@ describe('testing a relay', () => {
     await expect.poll(() => [...node.peers(), ...node.addresses()]).toEqual([])
   })
 
+  it('NET-9 tests the given address of a relay that is connected at another', async () => {
+    const listen = ['/ip4/127.0.0.1/tcp/0', '/ip4/127.0.0.1/tcp/0/ws']
+    const [node, relay] = [await startLeaf(), await startNode({ relayServer: 'on', listen })]
+    const [first = '', second = ''] = relay.addresses()
+    await node.dial(first)
+    const other = await startNode()
+    expect(await node.testRelay(addressOf(other).replace(other.self, relay.self))).toMatchObject({
+      state: 'unreachable',
+    })
+    expect(await node.testRelay(second)).toMatchObject({ state: 'ok' })
+  })
+
   it('NET-9 explains a malformed address, a wrong id and a malformed response', async () => {
     const [node, relay] = [await startLeaf(), await startStandardRelay()]
     const host = relay.address.replace(/\/p2p\/.*/, '')

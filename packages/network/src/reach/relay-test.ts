@@ -1,5 +1,6 @@
 import { errorCode, errorText } from '@askee/core'
 import { RELAY_V2_HOP_CODEC } from '@libp2p/circuit-relay-v2'
+import type { Connection } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { withDeadline } from '../deadline.ts'
 import { REQUEST_TIMEOUT_MS } from '../defaults.ts'
@@ -53,9 +54,11 @@ async function reserve(
   signal: AbortSignal | undefined,
 ): Promise<Reservation | undefined> {
   const { libp2p, timers } = components
-  const connection = await withDialDeadline(components, (options) => libp2p.dial(address, options), {
-    signal,
-  })
+  const dial = (force: boolean): Promise<Connection> =>
+    withDialDeadline(components, (options) => libp2p.dial(address, { ...options, force }), { signal })
+  const connection = await dial(false)
+  // libp2p returns any connection to the relay, which proves nothing about this address.
+  if (!connection.remoteAddr.equals(address)) await (await dial(true)).close()
   return withDeadline(timers, REQUEST_TIMEOUT_MS, signal, async (deadline) => {
     const stream = await connection.newStream(RELAY_V2_HOP_CODEC, { signal: deadline })
     deadline.addEventListener('abort', () => stream.abort(deadline.reason))
