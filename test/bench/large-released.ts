@@ -1,8 +1,9 @@
-/** `npx node test/bench/large-released.ts`: the CPU time of tasks with 50 MB in and 10 MB out, in turns with 0.4.0. */
+/** `npx node test/bench/large-released.ts`: the CPU time of tasks with 50 MB in and 10 MB out, side by side with 0.4.0. */
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
 import { symlinkSync } from 'node:fs'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { raiseNestedSandboxPriority } from '../../packages/sandbox/test/support/sandbox-priority.ts'
 import { ASKEE_BIN_PATH, waitForCommandExit } from '../e2e/askee.ts'
 import { assertOutputs, buildFifths, writeInputs } from '../e2e/fifths.ts'
@@ -34,21 +35,35 @@ async function measureCost(main: string): Promise<number> {
   }
 }
 
-const released = buildReleasedVersion(RECENT_RELEASES['0.4.0'], ['packages/wasi/scripts/build.ts'])
-// Both versions use the same native sandbox.
-symlinkSync(
-  join(import.meta.dirname, '../../native-sandbox'),
-  join(released.main, '../../../../native-sandbox'),
-)
-const stopRaising = raiseNestedSandboxPriority()
-try {
-  for (let round = 0; round < ROUNDS; round++) {
-    const [cost, before] = [await measureCost(ASKEE_BIN_PATH), await measureCost(released.main)]
-    process.stdout.write(
-      `${cost.toFixed(0)} ms, ${before.toFixed(0)} ms with 0.4.0: ${(cost / before).toFixed(2)} times\n`,
-    )
-  }
-} finally {
-  stopRaising()
-  released.remove()
+/** Measures in a process of its own, because the meter counts all commands of its process. */
+async function measureInChild(main: string): Promise<number> {
+  return Number((await promisify(execFile)(process.execPath, [import.meta.filename, main])).stdout)
 }
+
+async function compare(): Promise<void> {
+  const released = buildReleasedVersion(RECENT_RELEASES['0.4.0'], ['packages/wasi/scripts/build.ts'])
+  // Both versions use the same native sandbox.
+  symlinkSync(
+    join(import.meta.dirname, '../../native-sandbox'),
+    join(released.main, '../../../../native-sandbox'),
+  )
+  const stopRaising = raiseNestedSandboxPriority()
+  try {
+    for (let round = 0; round < ROUNDS; round++) {
+      const [cost, before] = await Promise.all([
+        measureInChild(ASKEE_BIN_PATH),
+        measureInChild(released.main),
+      ])
+      process.stdout.write(
+        `${cost.toFixed(0)} ms, ${before.toFixed(0)} ms with 0.4.0: ${(cost / before).toFixed(2)} times\n`,
+      )
+    }
+  } finally {
+    stopRaising()
+    released.remove()
+  }
+}
+
+const [command] = process.argv.slice(2)
+if (command === undefined) await compare()
+else process.stdout.write(`${await measureCost(command)}`)

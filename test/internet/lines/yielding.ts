@@ -25,8 +25,8 @@ export async function checkYielding(settings: LineSettings, path: Path): Promise
 }
 
 /**
- * Returns a function that measures a download in Mbit/s. Each download meets the same stalls and losses, because chance would
- * otherwise change its speed by more than the limit.
+ * Returns a function that measures a download in Mbit/s. Each download meets the same stalls and losses, because their timing
+ * would otherwise change its speed by more than the limit.
  */
 function createSpeedTest(
   household: Household,
