@@ -63,7 +63,7 @@ export class DirectConnectionUpgrader {
     if (this.#upgrades.get(connection)?.after !== Number.POSITIVE_INFINITY) await this.#begin(connection)
   }
 
-  /** Starts all upgrades anew. Call it when the node has a new STUN server. */
+  /** Restarts all upgrades. Call it when the node has a new STUN server. */
   restart(): void {
     const { libp2p, diagnosis } = this.#components
     for (const connection of libp2p.getConnections()) {
