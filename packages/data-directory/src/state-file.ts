@@ -4,6 +4,7 @@ import { AskeeError, decode, encode, errorText, fileErrorReason } from '@askee/c
 import { createFileCipher, type FileCipher, writeDurably } from '@askee/store'
 import type { z } from 'zod'
 import type { NodeContext } from './context.ts'
+import type { StateFileName } from './file-classes.ts'
 
 const MAX_BYTES = 4 * 1024 * 1024
 
@@ -18,7 +19,7 @@ export interface StateFile<T> {
 /** Opens the state file called `name`. The encryption authenticates the name, so one state file cannot be swapped for another. */
 export function openStateFile<S extends z.ZodType>(
   { paths, secrets, random, logger }: Pick<NodeContext, 'paths' | 'secrets' | 'random' | 'logger'>,
-  name: string,
+  name: StateFileName,
   schema: S,
 ): StateFile<z.output<S>> {
   const path = join(paths.remembered, `${name}.sealed`)

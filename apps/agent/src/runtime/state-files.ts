@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs'
 import { orUndefined } from '@askee/core'
-import { type NodeContext, openStateFile } from '@askee/data-directory'
+import { type NodeContext, openStateFile, type StateFileName } from '@askee/data-directory'
 import type { z } from 'zod'
 
-/** Opens a state file whose content can be lost without harm. A damaged file reads like a missing one. */
+/** Opens a state file whose default is safe. A file that is lost reads like one that was never written. */
 export function openDisposableStateFile<S extends z.ZodType>(
   base: NodeContext,
-  name: string,
+  name: StateFileName,
   schema: S,
 ): { read(): z.output<S> | undefined; write(value: z.output<S>): void } {
   const file = openStateFile(base, name, schema)
