@@ -14,7 +14,12 @@ export { CONSENT_MIGRATIONS } from './life/migrations.ts'
 export type * from './life/registry.ts'
 export type { ConsentAction, ConsentEffect, ConsentPhase, ConsentState } from './life/state.ts'
 export { createTableAuditSink } from './life/table-audit-sink.ts'
-export { digestOfConsentText, renderConsentText, resolveAcceptedTextDigest } from './life/text.ts'
+export {
+  digestOfConsentText,
+  digestWithoutRecovery,
+  renderConsentText,
+  resolveAcceptedTextDigest,
+} from './life/text.ts'
 export { createConsentRegistry } from './life/volunteer-registry.ts'
 export * from './revocation/exchange.ts'
 export * from './revocation/lookup.ts'

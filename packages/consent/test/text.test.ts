@@ -184,11 +184,12 @@ describe('the consent text', () => {
     expect(hashes.filter((hash) => resolveAcceptedTextDigest(wider, hash) !== undefined)).toEqual([])
   })
 
-  it('CON-2 grants the same for the hash of 0.4.0, which did not say that programs are passed on', () => {
+  it('CON-2 grants the same for the hash of 0.4.0, except for recovery fragments on disk', () => {
     const text = textOf(SAMPLE_CONSENT_TERMS)
-    const released = digestOfConsentText(text.replace('(programs and shared', '(shared'))
-    expect(released).not.toBe(digestOfConsentText(text))
-    expect(resolveAcceptedTextDigest(text, released)).toBe(digestOfConsentText(text))
+    const granted = text.replace(/^Recovery: .* on disk.*\n/m, '')
+    const released = digestOfConsentText(granted.replace('(programs and shared', '(shared'))
+    expect(granted).not.toBe(text)
+    expect(resolveAcceptedTextDigest(text, released)).toBe(digestOfConsentText(granted))
   })
 
   it('CON-2 CON-3 leaves the number of whole CPUs to the rules, and still accepts the hash of the percentage', () => {
@@ -200,6 +201,7 @@ describe('the consent text', () => {
     const released = digestOfConsentText(
       half
         .replace(/\n.*reports on reliability.*/, '')
+        .replace(/^Recovery: .*\n/m, '')
         .replace('(programs and shared', '(shared')
         .replaceAll('50 %', '100 %'),
     )

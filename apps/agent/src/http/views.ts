@@ -77,7 +77,7 @@ export function toConsentView(entry: ConsentEntry): ConsentView {
     purpose: terms.purposes.join('; '),
     kinds: [...tasks.kinds],
     data: [...terms.data],
-    expires: claims?.expires ?? manifest.until,
+    expires: claims?.expires ?? entry.restored?.until ?? manifest.until,
     renewalsLeft: terms.maxRenewals,
     limits: flattenLimits(terms.permissions),
     monitoring: { ...monitoring },

@@ -139,6 +139,8 @@ export const consentWithUsageSchema = consentSchema.extend({
   storage: z.object({ usedBytes: z.number(), allowedBytes: z.number() }).nullable(),
   /** The signed manifest, while the invitation is unanswered. */
   manifest: z.string().nullable().default(null),
+  /** What the user had allowed on a lost computer. A restored invitation grants no more. */
+  restored: consentSchema.pick({ limits: true, kinds: true }).optional(),
 })
 export type ConsentWithUsageView = z.output<typeof consentWithUsageSchema>
 

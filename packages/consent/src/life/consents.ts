@@ -3,7 +3,7 @@ import { consentError } from '../errors.ts'
 import type { SignedConsent } from '../token/grant.ts'
 import { verifyTokenChain } from '../token/verify.ts'
 import type { ConsentHistory } from './history.ts'
-import { allowsWork } from './machine.ts'
+import { allowsWork, coversRecoveryFragments } from './machine.ts'
 import { type ConsentManifest, verifyConsentManifest } from './manifest.ts'
 import type { ConsentRow, ConsentTables, TokenRow } from './records.ts'
 import type { ConsentEntry } from './registry.ts'
@@ -123,7 +123,9 @@ export function isLive({ newest, state }: Consent, now: Timestamp): boolean {
 /** Returns the public, read-only view of a consent. */
 export function toConsentEntry(consent: Consent, now: Timestamp): ConsentEntry {
   const { state, newest, manifest, text, id, changed } = consent
-  const chosen = state.phase === 'reviewed' ? state.shown : getGrantedTerms(state)
+  const given = getGrantedTerms(state)
+  const restored = 'asked' in state && state.asked.isRestored ? state.asked : undefined
+  const chosen = state.phase === 'reviewed' ? state.shown : (given ?? restored)
   return {
     id,
     phase: state.phase,
@@ -136,6 +138,8 @@ export function toConsentEntry(consent: Consent, now: Timestamp): ConsentEntry {
     tokens: getTokenIds(state),
     certificate: newest?.certificate ?? null,
     changed,
+    ...(restored && { restored }),
+    ...(given && coversRecoveryFragments(given) && { coversRecoveryFragments: true }),
   }
 }
 

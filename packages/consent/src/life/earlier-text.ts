@@ -5,11 +5,15 @@
  */
 type Rewording = readonly (readonly [newer: RegExp, older: string])[]
 
+/** Removes the line that lets this machine store others' recovery fragments on disk. */
+const WITHOUT_RECOVERY: Rewording = [[/^Recovery: .*\n/m, '']]
+
 /**
  * Turns the current consent text into its fifth version, which named neither the relay nor programs among the files that are
  * passed on. The line about a STUN server stays: no earlier release contacted one, so no earlier hash may allow it.
  */
 const TO_FIFTH: Rewording = [
+  ...WITHOUT_RECOVERY,
   [/^(Network: .*\n +\()programs and /m, '$1'],
   [/^Relay: .*\n/m, ''],
 ]
@@ -83,7 +87,11 @@ const TO_FIRST: Rewording = [
   [/^(Ending it: .*) Running work stops/m, '$1 Running work dies'],
 ]
 
-/** Returns a consent text as Askee 0.4.0 showed it. Agreeing to that wording grants the same permissions. */
+export function omitRecoveryLine(text: string): string {
+  return reword(text, WITHOUT_RECOVERY)
+}
+
+/** Returns a consent text as Askee 0.4.0 showed it. That wording grants the same, except for recovery fragments on disk. */
 export function toFifthConsentText(text: string): string {
   return reword(text, TO_FIFTH)
 }

@@ -1,6 +1,12 @@
 import { toHex } from '@askee/core'
 import { consentError } from '../errors.ts'
-import { applyChoicesToTerms, assertTermsWithin, diffTerms, intersectTerms } from '../intersect.ts'
+import {
+  applyChoicesToTerms,
+  assertTermsWithin,
+  type ConsentChoices,
+  diffTerms,
+  intersectTerms,
+} from '../intersect.ts'
 import type { ConsentTerms } from '../terms.ts'
 import { grantConsent, renewConsent } from '../token/grant.ts'
 import { type Consent, getGrantedTerms, getTokenIds, toConsentEntry } from './consents.ts'
@@ -13,6 +19,7 @@ import type { ConsentAction } from './state.ts'
 import {
   digestOfConsentText,
   digestWithoutNotices,
+  digestWithoutRecovery,
   digestWithoutReliabilityReports,
   renderConsentText,
 } from './text.ts'
@@ -23,10 +30,12 @@ const MAX_OPEN = 64
 const PROPOSAL_LIFETIME_MS = 24 * 3_600_000
 /** When the invitation that `reinstate` opens expires, if a failed write prevents its grant. */
 const REINSTATEMENT_TIMEOUT_MS = 60_000
+/** How long the user has to answer an invitation that `reoffer` opens. */
+const REOFFER_LIFETIME_MS = 30 * 24 * 3_600_000
 
 type Granter = Pick<
   ConsentRegistry,
-  'invite' | 'propose' | 'review' | 'grant' | 'refuse' | 'renew' | 'reinstate'
+  'invite' | 'reoffer' | 'propose' | 'review' | 'grant' | 'refuse' | 'renew' | 'reinstate'
 >
 
 /** Creates the part of the registry that opens invitations, and reviews, grants and renews consents. */
@@ -66,7 +75,7 @@ export function createGranter(context: RegistryContext, { act }: EffectRunner): 
     }
   }
 
-  function invite(text: string): ConsentEntry {
+  function invite(text: string, restored?: ConsentChoices): ConsentEntry {
     const { manifest, digest } = verifyConsentManifest(text)
     const { author, requester, until, terms } = manifest
     if (author !== requester && author !== volunteer.id) {
@@ -78,7 +87,14 @@ export function createGranter(context: RegistryContext, { act }: EffectRunner): 
     evictOldest()
     const initial = { state: INITIAL_CONSENT_STATE, statusIndex: null, newest: null }
     const consent = { ...initial, id: newId(), text, manifest, digest, changed: clock.now() }
-    return act(consent, { type: 'Invite', now: clock.now(), asked: { manifest: digest, terms, until } })
+    const asked = restored
+      ? {
+          terms: intersectTerms(terms, restored),
+          until: clock.now() + REOFFER_LIFETIME_MS,
+          isRestored: true as const,
+        }
+      : { terms, until }
+    return act(consent, { type: 'Invite', now: clock.now(), asked: { manifest: digest, ...asked } })
   }
 
   function grant(consent: Consent, textDigest: string): ConsentEntry {
@@ -105,7 +121,15 @@ export function createGranter(context: RegistryContext, { act }: EffectRunner): 
   }
 
   return {
-    invite,
+    invite: (text) => invite(text),
+
+    reoffer(text, choices) {
+      const { author, requester, terms } = verifyConsentManifest(text).manifest
+      if (author === requester) return invite(text, choices)
+      // The user wrote these terms, and signed them with the lost computer's key.
+      const draft = { id: newId(), now: clock.now(), validFor: REOFFER_LIFETIME_MS, requester, terms }
+      return invite(signConsentManifest(volunteer, draft), choices)
+    },
 
     propose(requester, proposed) {
       const terms = inWholeSeconds(proposed)
@@ -124,7 +148,10 @@ export function createGranter(context: RegistryContext, { act }: EffectRunner): 
     review(id, choices, containment, processor = 'not-held', domain = 'unconfirmed', intermediaries = {}) {
       const consent = consents.find(id)
       const { manifest } = consent
-      const terms = intersectTerms(manifest.terms, choices)
+      const terms = intersectTerms(
+        'asked' in consent.state ? consent.state.asked.terms : manifest.terms,
+        choices,
+      )
       const text = renderConsentText(manifest, terms, containment, processor, domain, intermediaries)
       const textDigest = digestOfConsentText(text)
       const shown = {
@@ -132,6 +159,7 @@ export function createGranter(context: RegistryContext, { act }: EffectRunner): 
         textDigest,
         untold: digestWithoutReliabilityReports(text),
         withoutNotices: digestWithoutNotices(text),
+        withoutRecovery: digestWithoutRecovery(text),
       }
       act(consent, { type: 'Review', now: clock.now(), shown })
       shownTexts.set(consent, text)
@@ -146,7 +174,7 @@ export function createGranter(context: RegistryContext, { act }: EffectRunner): 
       const consent = consents.find(id)
       const text = shownTexts.get(consent)
       if (text !== undefined && accepted === digestOfConsentText(toFifthConsentText(text)))
-        return grant(consent, digestOfConsentText(text))
+        return grant(consent, digestWithoutRecovery(text))
       const isPrevious =
         text !== undefined && listRecentWordings(text).map(digestOfConsentText).includes(accepted)
       return grant(consent, isPrevious ? digestWithoutNotices(text) : accepted)

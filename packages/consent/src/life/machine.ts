@@ -82,6 +82,16 @@ export function allowsZoneNotices(state: ConsentState): boolean {
   return withoutNotices !== undefined && textDigest !== withoutNotices
 }
 
+/** Whether the text that the user agreed to lets this machine store others' recovery fragments on disk. */
+export function coversRecoveryFragments({
+  textDigest,
+  untold,
+  withoutNotices,
+  withoutRecovery,
+}: GrantedTerms): boolean {
+  return withoutRecovery !== undefined && ![untold, withoutNotices, withoutRecovery].includes(textDigest)
+}
+
 /** Returns the error code that explains why this consent allows no work, or null if it allows work. */
 export function getWorkRefusalCode(
   state: ConsentState,
@@ -114,7 +124,7 @@ function grant(state: ConsentState, action: Of<'Grant'>): ConsentStep {
   if (state.phase !== 'reviewed') return wrongPhase(state, action)
   const { asked, shown } = state
   const { now, textDigest, token, expires } = action
-  if (![shown.textDigest, shown.untold, shown.withoutNotices].includes(textDigest)) {
+  if (![shown.textDigest, shown.untold, shown.withoutNotices, shown.withoutRecovery].includes(textDigest)) {
     const text = `the text that was shown (${textDigest}) is not the one for these terms (${shown.textDigest})`
     return reject(state, 'consent/text', text)
   }

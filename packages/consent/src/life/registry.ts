@@ -47,6 +47,10 @@ export interface ConsentEntry {
   /** The consent's pre-signed revocation certificate, or null before the grant. */
   readonly certificate: string | null
   readonly changed: Timestamp
+  /** The widest terms and the deadline of an unanswered invitation that `reoffer` opened. */
+  readonly restored?: { readonly terms: ConsentTerms; readonly until: Timestamp }
+  /** Set if the agreed text lets this machine store others' recovery fragments on disk. */
+  readonly coversRecoveryFragments?: true
 }
 
 export interface ConsentReview {
@@ -79,6 +83,11 @@ export interface ConsentRegistry extends ConsentGate, ConsentEndNotifier, Consen
    *   terms is not affected.
    */
   invite(manifest: string): ConsentEntry
+  /**
+   * Opens an invitation that the user had accepted on a lost computer, within the limits chosen there. It grants nothing. The
+   * manifest may have expired, because consents outlast their invitations.
+   */
+  reoffer(manifest: string, choices: ConsentChoices): ConsentEntry
   /** Creates an invitation from terms that the owner wrote. */
   propose(requester: NodeId, terms: ConsentTerms): ConsentEntry
   /**

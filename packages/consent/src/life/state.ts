@@ -7,6 +7,8 @@ export interface RequestedTerms {
   readonly terms: ConsentTerms
   /** Deadline for granting these terms. */
   readonly until: Timestamp
+  /** Set if the user had granted these terms on a lost computer. They and the deadline may then differ from the manifest's. */
+  readonly isRestored?: true
 }
 
 /** The terms that the user was shown before deciding, and the SHA-256 of the consent text that described them. */
@@ -20,6 +22,8 @@ export interface ReviewedTerms {
   readonly untold?: string
   /** The digest of the same text without the line on zone notices. Absent if 0.2.0 or earlier stored these terms. */
   readonly withoutNotices?: string
+  /** The digest of the same text without the line on recovery fragments. Absent if 0.4.0 or earlier stored these terms. */
+  readonly withoutRecovery?: string
 }
 
 export interface GrantedTerms extends ReviewedTerms {

@@ -2,7 +2,12 @@ import { replaceInvisible } from '@askee/core/text'
 import { HOUR } from '@askee/core/units'
 import { type ConsentTerms, type DataCategory, flattenLimits, type TaskKind } from '../terms.ts'
 import { digestOfText } from '../token/jws.ts'
-import { listRecentWordings, toFifthConsentText, toOldestConsentText } from './earlier-text.ts'
+import {
+  listRecentWordings,
+  omitRecoveryLine,
+  toFifthConsentText,
+  toOldestConsentText,
+} from './earlier-text.ts'
 import type { ConsentManifest } from './manifest.ts'
 
 const KIND_WORDS: Readonly<Record<TaskKind, string>> = {
@@ -90,17 +95,24 @@ export function digestWithoutNotices(text: string): string {
   return digestOfConsentText(listRecentWordings(text)[0] as string)
 }
 
+/** Returns the digest of a consent text without the line on recovery fragments. */
+export function digestWithoutRecovery(text: string): string {
+  return digestOfConsentText(omitRecoveryLine(text))
+}
+
 /**
  * Checks the hash that the user agreed to, and returns the text digest to put into the token.
  * The oldest wordings of the consent text did not mention reports on this node's reliability. If the user agreed to one of
- * those, the returned digest is that of a text that does not allow such reports. The same holds for zone notices.
+ * those, the returned digest is that of a text that does not allow such reports. The same holds for zone notices and
+ * recovery fragments.
  * @param accepted the hash of `text`, in its current or an older wording
  * @returns undefined if `accepted` matches no wording of `text`
  */
 export function resolveAcceptedTextDigest(text: string, accepted: string): string | undefined {
   const earlier = toOldestConsentText(text)
-  if ([text, toFifthConsentText(text)].map(digestOfConsentText).includes(accepted))
-    return digestOfConsentText(text)
+  if (accepted === digestOfConsentText(text)) return accepted
+  if ([omitRecoveryLine(text), toFifthConsentText(text)].map(digestOfConsentText).includes(accepted))
+    return digestWithoutRecovery(text)
   if ([...listRecentWordings(text), earlier].map(digestOfConsentText).includes(accepted))
     return digestWithoutNotices(text)
   const released = digestOfConsentText(earlier.slice(earlier.indexOf('\n\n') + 2))
@@ -169,6 +181,7 @@ function details(
       ? []
       : [
           '                (logs are not counted; the agent also has its own limit for all consents together)',
+          "Recovery:       this computer and the requester each keep up to 1 MiB of volunteers' encrypted recovery fragments on disk, and pass them on",
         ]),
     `Network:        up to ${resources.bandwidthMbpsMax} Mbit/s to and from that node together, in bursts of 1.25 MiB or a tenth of a second; more waits`,
     '                (programs and shared files may also travel to and from its other volunteers, within this limit)',

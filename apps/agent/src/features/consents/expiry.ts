@@ -3,6 +3,7 @@ import {
   type ConsentChoices,
   type ConsentEntry,
   type ConsentRegistry,
+  digestWithoutRecovery,
   resolveAcceptedTextDigest,
   verifyConsentManifest,
 } from '@askee/consent'
@@ -119,12 +120,14 @@ export function createExpiryService(components: ExpiryComponents): ExpiryService
     const { lifetime, maxRenewals, ...limits } = toChoices(entry)
     for (const wasConfirmed of [true, false]) {
       const { text, textDigest } = review(invitation, { ...limits, lifetime, maxRenewals }, wasConfirmed)
-      if (resolveAcceptedTextDigest(text, entry.claims?.textDigest ?? '') !== textDigest) continue
-      if (!isTrialConsent(entry)) return textDigest
+      const agreed = resolveAcceptedTextDigest(text, entry.claims?.textDigest ?? '')
+      if (agreed !== textDigest && agreed !== digestWithoutRecovery(text)) continue
+      if (!isTrialConsent(entry)) return agreed
       // The user saw the full duration and the renewals on the screen that started the trial.
       const shown = entry.manifest.terms
       const full = { ...limits, lifetime: shown.lifetime, maxRenewals: shown.maxRenewals }
-      return review(invitation, full, wasConfirmed).textDigest
+      const longer = review(invitation, full, wasConfirmed)
+      return agreed === textDigest ? longer.textDigest : digestWithoutRecovery(longer.text)
     }
     return undefined
   }

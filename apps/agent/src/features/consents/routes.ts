@@ -91,8 +91,10 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
     return entry
   }
   const agree = async (prefix: string, textDigest: string): Promise<ConsentEntry> => {
-    const { id, phase, signed, manifest } = consents.show(prefix)
-    if (phase === 'reviewed') await invitations.assertNotWithdrawn(id, signed, manifest.requester)
+    const { id, phase, signed, manifest, restored } = consents.show(prefix)
+    // Withdrawing an invitation ends no membership, so it does not keep out a restored member.
+    if (phase === 'reviewed' && restored === undefined)
+      await invitations.assertNotWithdrawn(id, signed, manifest.requester)
     assertMayGrant()
     const entry = grant(id, textDigest)
     // A fleet's policy would take the end of its consent for the user's refusal.
@@ -201,7 +203,9 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
       const use = token === undefined ? undefined : await components.worker.storageUse(token)
       const storage = use === undefined ? null : { usedBytes: use.used, allowedBytes: use.allowed }
       const isOpen = entry.phase === 'invited' || entry.phase === 'reviewed'
-      return { ...toConsentView(entry), storage, manifest: isOpen ? entry.signed : null }
+      const { limits, kinds } = toConsentView({ ...entry, terms: entry.restored?.terms ?? entry.terms })
+      const restored = entry.restored && { limits, kinds }
+      return { ...toConsentView(entry), storage, manifest: isOpen ? entry.signed : null, restored }
     },
   }
 }

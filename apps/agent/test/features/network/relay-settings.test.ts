@@ -1,4 +1,4 @@
-import { digestOfConsentText, resolveAcceptedTextDigest } from '@askee/consent'
+import { digestOfConsentText, digestWithoutRecovery, resolveAcceptedTextDigest } from '@askee/consent'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { toFifthConsentText } from '../../../../../packages/consent/src/life/earlier-text.ts'
 import { AgentMeshFixture, type InProcessAgent, waitForCondition } from '../../../../../test/e2e/mesh.ts'
@@ -50,7 +50,7 @@ it('NET-9 a hash of release 0.4.0 accepts terms that name a relay, but no STUN s
   const peer = `peer=/ip4/127.0.0.1/tcp/1/p2p/${volunteer.node}/p2p-circuit/p2p/${researcher.node}`
   const relayed = await review(`${bare}?${peer}`)
   expect(relayed.text).toContain('Relay:          127.0.0.1 (')
-  expect(resolveAcceptedTextDigest(relayed.text, released)).toBe(relayed.textDigest)
+  expect(resolveAcceptedTextDigest(relayed.text, released)).toBe(digestWithoutRecovery(relayed.text))
   expect(
     resolveAcceptedTextDigest((await review(`${bare}?stun=${STUN}&${peer}`)).text, released),
   ).toBeUndefined()
