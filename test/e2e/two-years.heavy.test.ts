@@ -266,6 +266,8 @@ describe('a project and two volunteers over two years', () => {
 
     await start('home')
     await agree(get('home'), await invite())
+    await expect.poll(() => row(old)).toMatchObject({ label: 'kitchen', approved: true })
+    await agree(get(home), await invite())
     await expect.poll(() => why(get('home'))).toMatch(/has retired this computer/)
     expect(await row(old)).toBeUndefined()
     await stop('home')

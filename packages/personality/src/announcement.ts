@@ -34,8 +34,13 @@ export interface PersonalityAnnouncement {
 /** What is derived from each genesis record. A requester greets each of its volunteers, and deriving costs more than signing. */
 const derived = new WeakMap<PersonalityGenesis, { readonly hash: string; readonly signer: Identity }>()
 
-export function signAnnouncement(genesis: PersonalityGenesis, node: NodeId, to: NodeId | null): Uint8Array {
-  const { seed, birth, since } = genesis
+export function signAnnouncement(
+  genesis: PersonalityGenesis,
+  node: NodeId,
+  to: NodeId | null,
+  since: Timestamp = genesis.since,
+): Uint8Array {
+  const { seed, birth } = genesis
   const { hash, signer } = derived.get(genesis) ?? {
     hash: genesisHash(seed),
     signer: deriveSigningIdentity(seed),

@@ -106,11 +106,12 @@ async function handleOffer(ctx: HandlerContext, from: NodeId, offer: Offer): Pro
     )
   const { predecessors } = ctx.admission.lineageOf(from)
   // A node inherits the accusations of its predecessors.
-  for (const node of [...(predecessors ?? []), from]) {
+  const lineage = [...(predecessors ?? []), from]
+  for (const node of lineage) {
     if (campaign.state.nodes[node]?.accused && wasReleased(ctx, campaign, from))
       await ctx.loop.feed(campaign, { type: 'readmitted', now: clock.now(), node })
   }
-  if (campaign.state.nodes[from]?.accused)
+  if (lineage.some((node) => campaign.state.nodes[node]?.accused))
     throw new AskeeError('compute/excluded', 'the node was proven wrong in this campaign')
   const isAuditable = campaign.state.config.referee !== undefined && ctx.notices?.onProbation.has(from)
   if (ctx.mayWork && !ctx.mayWork(from) && !isAuditable)

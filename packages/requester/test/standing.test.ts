@@ -160,12 +160,43 @@ describe('a restored personality', () => {
     expect(() => admission.change(A, { decision: 'approved' })).toThrow(/retired/)
   })
 
-  it('PER-7 never revives a retired node', () => {
+  it('PER-7 moves back at each later consent, and counts no task twice', () => {
+    const { trust, admission, status, apply } = createProject()
+    for (let round = 1; round <= 40; round++) {
+      for (let i = 0; i < 3; i++) trust.observe(A, 'finished')
+      apply(B, { personality: 'p', since: 2 * round })
+      trust.observe(B, 'finished')
+      expect([apply(A, { personality: 'p', since: 2 * round + 1 }), status(B)]).toEqual([
+        'admitted',
+        'retired',
+      ])
+    }
+    expect(admission.lineageOf(A)).toMatchObject({ predecessors: [B], inherited: { tasks: 40 } })
+    expect([trust.countFinished(A), admission.isOwn(A)]).toEqual([160, true])
+    expect(admission.invitations()).toMatchObject([{ machines: 1 }])
+  })
+
+  it('PER-7 takes a quarantine and a block back with it', () => {
+    const { apply, decide, lie } = createProject()
+    apply(B, RESTORED)
+    lie(B)
+    decide(B, 'blocked')
+    expect([apply(A, { personality: 'p', since: 3 }), decide(A, null)]).toEqual(['blocked', 'quarantined'])
+  })
+
+  it('PER-7 leaves a node whose clock was years ahead', () => {
+    const { admission, apply, status } = createProject()
+    admission.bindPersonality({ personality: C, node: C, since: 1e13 })
+    apply(B, { personality: C })
+    expect(status(C)).toBe('retired')
+  })
+
+  it('PER-7 revives no retired node with the standing of another', () => {
     const { admission, apply, status } = createProject()
     admission.change(C, { decision: 'approved' })
     apply(C)
     apply(B, RESTORED)
-    for (const personality of ['p', C]) expect(apply(A, { personality, since: 3 })).toBe('retired')
+    expect(apply(A, { personality: C, since: 3 })).toBe('retired')
     expect([B, C].map(status)).toEqual(['admitted', 'admitted'])
   })
 

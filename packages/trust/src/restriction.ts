@@ -54,6 +54,7 @@ export function mergeRecords(from: KnownNode, to: KnownNode): KnownNode {
     counts[seen] = (counts[seen] ?? 0) + count
   const merged = {
     evidence: { ...a.evidence, accuracy },
+    successor: undefined,
     probation: (b.probation?.until ?? 0) > (a.probation?.until ?? 0) ? b.probation : a.probation,
     demotedUntil: Math.max(a.demotedUntil ?? 0, b.demotedUntil ?? 0) || undefined,
     auditsLeft: Math.max(a.auditsLeft ?? 0, b.auditsLeft ?? 0) || undefined,

@@ -397,7 +397,8 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
     },
 
     move(from, to) {
-      if ([from, to].some((node) => holderOf(node) !== node)) return
+      // A record may move back to a node that had it before.
+      if (holderOf(from) !== from || ![to, from].includes(holderOf(to))) return
       const now = clock.now()
       const merged = mergeRecords(current(from, false), current(to, false))
       for (const accused of quarantinedBy(from))

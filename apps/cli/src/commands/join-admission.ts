@@ -22,7 +22,7 @@ export const ADMISSION_REASONS: Readonly<
     'The project has removed this computer. A new private invitation lets it take part again.',
   'admission/blocked': 'The project has blocked this computer. Only its researcher can undo that.',
   'admission/retired':
-    'The project has retired this computer, because its personality was restored on another. To help as a new computer: askee leave --erase, and join again.',
+    'The project has retired this computer, because its personality was restored on another. To move its standing back, agree again here: askee consent renew, or askee join.',
   'admission/quarantined': `The project has excluded this computer, because it gave a wrong result. ${CHECK_HARDWARE}`,
   'admission/isolated': `The project has excluded this computer, because a result of it was proven wrong. ${CHECK_HARDWARE}`,
   'admission/reported': `The project has excluded this computer until it passes audits, because another project found a wrong result. ${CHECK_HARDWARE}`,

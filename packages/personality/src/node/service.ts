@@ -8,15 +8,7 @@ import {
   type PersonalityView,
 } from '@askee/client'
 import type { ConsentRegistry } from '@askee/consent'
-import {
-  AskeeError,
-  errorText,
-  getOrInsert,
-  type Milliseconds,
-  type NodeId,
-  type Startable,
-  toHex,
-} from '@askee/core'
+import { AskeeError, errorText, type Milliseconds, type NodeId, type Startable, toHex } from '@askee/core'
 import { type NodeContext, openStateFile } from '@askee/data-directory'
 import {
   createFragmentHolder,
@@ -167,7 +159,12 @@ export async function openPersonalityService(
   const loading = (clock.monotonic() - begun) / 1000
   let changes = 0
   /** The announcement for each project. A worker compares its credentials every few seconds. */
-  const announcements = new Map<NodeId, Uint8Array>()
+  const announcements = new Map<NodeId, { readonly since: number; readonly bytes: Uint8Array }>()
+  /** A project gives the standing to the node with the latest claim, so each consent renews this node's claim. */
+  const claimTimeFor = (project: NodeId): number => {
+    const granted = consents.list().filter(({ live, manifest }) => live && manifest.requester === project)
+    return Math.floor(Math.max(own.genesis.since, ...granted.map(({ changed }) => changed)))
+  }
   /** Whether the node is a requester whose live consent permits resource monitoring. */
   const isCoordinator = (node: NodeId): boolean => {
     const granted = consents.list().filter(({ live, manifest }) => live && manifest.requester === node)
@@ -176,7 +173,7 @@ export async function openPersonalityService(
   const greeting = createPartnerGreeter({
     mesh,
     relationships,
-    announcement: (to) => signAnnouncement(own.genesis, mesh.self, to),
+    announcement: (to) => signAnnouncement(own.genesis, mesh.self, to, claimTimeFor(to)),
     behaviorFor: (node) => (isCoordinator(node) ? own.behavior() : null),
     // Without a live consent, only existing partners get an answer.
     mayAnswer: (isPartner) => isActive() || (isPartner && setting !== 'off'),
@@ -255,10 +252,14 @@ export async function openPersonalityService(
     observeCredit(source) {
       credit = source
     },
-    announcementFor: (to) =>
-      setting === 'off'
-        ? null
-        : getOrInsert(announcements, to, () => signAnnouncement(own.genesis, mesh.self, to)),
+    announcementFor(to) {
+      if (setting === 'off') return null
+      const [since, cached] = [claimTimeFor(to), announcements.get(to)]
+      const bytes =
+        cached?.since === since ? cached.bytes : signAnnouncement(own.genesis, mesh.self, to, since)
+      announcements.set(to, { since, bytes })
+      return bytes
+    },
     verify(bytes) {
       const announced = verifyAnnouncement(bytes)
       if (announced.to !== mesh.self)

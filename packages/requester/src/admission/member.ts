@@ -23,6 +23,8 @@ export interface MemberRecord {
   readonly site?: NodeId | undefined
   /** Set once the node is retired, because its standing has moved. */
   readonly successor?: NodeId | undefined
+  /** A retired node's own part of the totals. It does not inherit that part if the standing moves back. */
+  readonly earned?: InheritedTotals | undefined
   /** The nodes that had this standing before, and their totals. */
   readonly predecessors?: readonly NodeId[] | undefined
   readonly inherited?: InheritedTotals | undefined
@@ -75,6 +77,16 @@ export function asApplicant(record: MemberRecord): MemberRecord {
   return { ...rest, isOwn: isOwn === false ? false : undefined }
 }
 
+export function subtractTotals(all: InheritedTotals, part: InheritedTotals | undefined): InheritedTotals {
+  if (part === undefined) return all
+  const credit = BigInt(all.credit) - BigInt(part.credit)
+  return {
+    tasks: Math.max(0, all.tasks - part.tasks),
+    taskTime: Math.max(0, all.taskTime - part.taskTime),
+    credit: String(credit > 0n ? credit : 0n),
+  }
+}
+
 /** Merges a node's record into its successor's. A decision against either applies, and a fleet certificate does not move. */
 export function mergeMembers(from: MemberRecord, to: MemberRecord): MemberRecord {
   const kept: Partial<MemberRecord> = from.isForgotten ? {} : from
@@ -84,6 +96,8 @@ export function mergeMembers(from: MemberRecord, to: MemberRecord): MemberRecord
   return {
     ...to,
     created: from.created,
+    successor: undefined,
+    earned: undefined,
     label: kept.label ?? to.label,
     decision: decided.decision,
     earlier: decided.earlier,

@@ -30,14 +30,21 @@ import type {
   Standing,
 } from '../api.ts'
 import type { RequesterComponents } from '../components.ts'
-import { applyDecision, asApplicant, imposedStatus, type MemberRecord, mergeMembers } from './member.ts'
+import {
+  applyDecision,
+  asApplicant,
+  imposedStatus,
+  type MemberRecord,
+  mergeMembers,
+  subtractTotals,
+} from './member.ts'
 import { AdmissionStore } from './store.ts'
 
 /** Any peer can apply, so applicants are held only in memory. One that is evicted applies again. */
 const MAX_APPLICANTS = 10_000
 /** Limits the records that the holders of an invitation without a limit can create. */
 const MAX_MEMBERS = 100_000
-/** How often one standing can move. Each move leaves the record of a retired node. */
+/** How many retired nodes one standing can leave behind. A move back adds none. */
 const MAX_MOVES = 32
 /** A claim from further in the future would keep a personality from ever moving again. */
 const MAX_CLOCK_SKEW = DAY
@@ -151,7 +158,7 @@ export class AdmissionRegistry implements Admission {
     if (before.successor !== undefined)
       throw new AskeeError(
         'admission/retired',
-        `${node} is retired: its standing moved to ${before.successor}`,
+        `${node} is retired: its standing moved to ${before.successor}. It moves back when the volunteer agrees again on the retired computer`,
       )
     const record: MemberRecord = {
       ...(decision === undefined ? before : applyDecision(before, decision, store.invitations.size)),
@@ -212,7 +219,7 @@ export class AdmissionRegistry implements Admission {
       if (record !== undefined && record.name !== applicant.name)
         store.write(['member', node, { ...record, name: applicant.name }])
     }
-    if (claim !== undefined) this.#bind(claim)
+    if (claim !== undefined) this.#bind(claim, store.members.get(node))
     const status = this.#overallStatus(node, this.#modes())
     if (status === 'admitted' && name === null && stop === undefined) this.#applicants.delete(node)
     return status
@@ -221,21 +228,36 @@ export class AdmissionRegistry implements Admission {
   identify(claim: PersonalityClaim, previous?: PersonalityClaim): void {
     const store = this.#opened()
     const last = this.#storedClaim(claim.personality) ?? previous
-    if (last === undefined || last.node === claim.node || claim.since <= last.since) return
+    const latest = this.#components.clock.now() + MAX_CLOCK_SKEW
+    if (last === undefined || last.node === claim.node || claim.since > latest) return
+    // A claim that was stored under a wrong clock must not hold the standing for years.
+    if (claim.since <= last.since && last.since <= latest) return
     const [from, to] = [this.#recordOf(last.node), this.#recordOf(claim.node)]
-    const predecessors = [...(to.predecessors ?? []), ...(from.predecessors ?? []), last.node]
-    if ((from.successor ?? to.successor) !== undefined || predecessors.length > MAX_MOVES) return
-    if (claim.since > this.#components.clock.now() + MAX_CLOCK_SKEW) return
+    const isReturn = from.predecessors?.includes(claim.node) === true
+    if (from.successor !== undefined || (to.successor !== undefined && !isReturn)) return
+    const lineage = [...(to.predecessors ?? []), ...(from.predecessors ?? []), last.node]
+    const predecessors = lineage.filter((node) => node !== claim.node)
+    if (predecessors.length > MAX_MOVES) return
     // This record is written last, so that a move that a crash interrupts is repeated.
-    const totals = this.#moveOthers(last.node, claim.node)
     const credit = String(store.creditOf(last.node) + BigInt(from.inherited?.credit ?? 0))
-    store.writeMove(last.node, { created: from.created, successor: claim.node }, claim.node, {
+    const totals = { ...this.#moveOthers(last.node, claim.node), credit }
+    const retired = {
+      created: from.created,
+      successor: claim.node,
+      earned: subtractTotals(totals, from.inherited),
+    }
+    store.writeMove(last.node, retired, claim.node, {
       ...mergeMembers(from, to),
       personality: { id: claim.personality, since: claim.since },
       predecessors,
-      inherited: { ...totals, credit },
+      // Version 0.4.0 did not record what a retired node had earned.
+      inherited: isReturn ? subtractTotals(totals, to.earned ?? from.inherited) : totals,
     })
     for (const { node } of [last, claim]) this.#listeners.emit(node)
+  }
+
+  bindPersonality(claim: PersonalityClaim): void {
+    this.#bind(claim, this.#recordOf(claim.node))
   }
 
   setMoveHandler(handler: MoveHandler): void {
@@ -335,8 +357,7 @@ export class AdmissionRegistry implements Admission {
   }
 
   /** Stores a member's first personality, unless another node has it. Other volunteers are recognized as partners. */
-  #bind({ node, personality: id, since }: PersonalityClaim): void {
-    const record = this.#opened().members.get(node)
+  #bind({ node, personality: id, since }: PersonalityClaim, record: MemberRecord | undefined): void {
     if (
       record === undefined ||
       record.site ||

@@ -87,6 +87,8 @@ export interface Admission {
    * @param previous the last claim of that personality that is known from elsewhere
    */
   identify(claim: PersonalityClaim, previous?: PersonalityClaim): void
+  /** Records which node has a personality's standing, unless that is known. It moves nothing. */
+  bindPersonality(claim: PersonalityClaim): void
   setMoveHandler(handler: MoveHandler): void
   /** Calls the listener before the record of a site's departed node is deleted. The returned function unsubscribes. */
   onSiteNodeDeleted(listener: (node: NodeId, site: NodeId) => void): () => void

@@ -15,6 +15,8 @@ export async function showStanding(
 ): Promise<string> {
   const replacement = bed.machines.find(({ role }) => role === 'replacement')
   check(replacement && earned, `${victim.name} had earned no reputation`)
+  check(await findTrust(project, victim), `the standing of ${victim.name} moved without a consent`)
+  await invite(project, [replacement])
   const restored = await bed.waitFor('the reputation to move', () => findTrust(project, replacement))
   // Reputation fades a little in the minutes between the two readings.
   const isSame = restored.seen.right === earned.seen.right && restored.reputation > 0.99 * earned.reputation
