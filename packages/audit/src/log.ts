@@ -8,7 +8,7 @@ import {
   type Random,
   toHex,
 } from '@askee/core'
-import type { Database, Vault } from '@askee/store'
+import { commitInBackground, type Database, type Vault, whenSynced } from '@askee/store'
 import {
   assertValidAuditEvent,
   composeLogEntry,
@@ -69,7 +69,7 @@ export interface InclusionProof {
 
 /** One node's append-only audit log (AUD-1). */
 export interface AuditLog extends AuditSink {
-  /** The number of entries on disk. */
+  /** The number of committed entries. */
   size(): number
   /**
    * The root hash of the first `size` entries, by default all.
@@ -135,13 +135,16 @@ export function createAuditLog(components: AuditLogComponents, init: AuditLogIni
     try {
       const tags = batch.map(({ event }) => tagOf(event.subject))
       const damaged = tags.filter((tag) => !isKeyUsable(vault, tag))
-      const receipts = database.transaction(() => {
+      const commit = database.transaction(() => {
         for (const tag of damaged) vault.setAside(tag)
         logDamagedKeys()
         return batch.map(({ event }, i) => add(event, tags[i] as string))
-      })()
+      })
+      const receipts = commitInBackground(database, commit)
       newHashes.clear()
-      for (const [i, { resolve }] of batch.entries()) resolve(receipts[i] as AuditReceipt)
+      const synced = whenSynced(database)
+      for (const [i, { resolve, reject }] of batch.entries())
+        synced.then(() => resolve(receipts[i] as AuditReceipt), reject)
     } catch (error) {
       logSize = before
       newHashes.clear()

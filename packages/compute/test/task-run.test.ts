@@ -72,6 +72,8 @@ describe('a task run', () => {
     timers: time,
     lostWork: { add: () => {} },
     storage: { room: () => 0 },
+    runs: { size: 1 },
+    diskBudget: { delay: () => 0 },
     throttle: new CpuThrottle({ clock: time, timers: time }),
     cpuTimeTracker: new CpuTimeTracker({ timers: time, logger: silentLogger }),
   })
@@ -82,6 +84,7 @@ describe('a task run', () => {
     time: VirtualTime,
     {
       localSpent = 0,
+      delay = 0,
       remote = null as object | null,
       upgraded = undefined as Promise<object> | undefined,
       addProvisionalTime = (_permit: unknown, _cpuTime: number): boolean => false,
@@ -90,6 +93,7 @@ describe('a task run', () => {
     const downloaded = { checkpoint: new Uint8Array(), fuel: 0n, spent: 0, inherited: 50_000 }
     const components = {
       ...supervision(time),
+      diskBudget: { delay: () => delay },
       intervalOf: () => 0,
       isPaused: () => false,
       stopping: () => new AbortController().signal,
@@ -148,6 +152,12 @@ describe('a task run', () => {
       expect(executor.starts).toEqual(starts)
     },
   )
+
+  it('WSM-5 makes no scheduled checkpoint before the disk’s budget allows it', async () => {
+    const executor = new SteppingExecutor(35, { allowed: 35 })
+    await start(executor, new VirtualTime(), { delay: 100 * STEP_CPU_TIME_MS }).ended
+    expect(executor.starts).toEqual([0])
+  })
 
   it('CMP-21 restarts a long task of a provisional module once the module has checkpoints', async () => {
     const time = new VirtualTime()

@@ -6,5 +6,6 @@
 export * from './adapters/hash.ts'
 export * from './adapters/pino-logger.ts'
 export * from './adapters/rename.ts'
+export * from './adapters/sync-files.ts'
 export * from './adapters/system.ts'
 export * from './browser.ts'

@@ -57,6 +57,7 @@ export const STATE_FILES = {
   recovery: irreplaceable('the progress of a personality’s recovery'),
   telemetry: irreplaceable('the monitored sources'),
   activity: replaceable('the chart of recent activity'),
+  clock: replaceable('the last known time'),
   'dismissed-expiries': replaceable('dismissed reminders'),
   'key-use': replaceable('statistics of key use'),
   partners: replaceable('the partners’ usual behavior'),

@@ -127,7 +127,7 @@ async function openWith(
     compiledKey: await keys.secret('compiled', KEY_BYTES),
     subjectKey: await keys.secret('audit-subjects', KEY_BYTES),
     vaultKey: openVaultKey(deviceKey, await keys.secret('vault', KEY_BYTES), random),
-    sealing: { key, generations },
+    sealing: { key, generations, late: true },
     olderKeys: older,
     takeOlderKeys: () => files?.forget(),
   }

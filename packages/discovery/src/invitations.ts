@@ -2,6 +2,7 @@ import {
   AskeeError,
   bytesEqual,
   type Clock,
+  confirmedTime,
   digestOf,
   digestToBytes,
   errorCode,
@@ -332,7 +333,7 @@ export function createInvitationService(components: InvitationServiceComponents)
     for (const one of state.awaited) {
       if (signal.aborted) return
       const answer = answerTo(one.invitation)
-      if (answer === 'no' || (answer === 'none' && one.until <= clock.now())) settled.add(one)
+      if (answer === 'no' || (answer === 'none' && one.until <= confirmedTime(clock))) settled.add(one)
       if (answer !== 'yes') continue
       // This node may need the relay to be reached itself.
       const isNeededRelay =
@@ -399,7 +400,7 @@ export function createInvitationService(components: InvitationServiceComponents)
       const one = { id, manifest, until, created: clock.now(), ...(secret && { secret }) }
       // Build the links first, so that an invitation without a usable address is not stored.
       const shown = withLinks(one)
-      persist({ own: append(state.own, [one], MAX_OWN, ({ until }) => clock.now() < until) })
+      persist({ own: append(state.own, [one], MAX_OWN, ({ until }) => confirmedTime(clock) < until) })
       return shown
     },
     own: (which) =>

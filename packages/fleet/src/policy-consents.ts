@@ -80,9 +80,14 @@ export function openPolicyConsents(
     const { manifest, peers, secret, stun } = await invitations.open(link, signal)
     const { id: invitation } = verifyConsentManifest(manifest).manifest
     const all = consents.list().filter((one) => one.manifest.id === invitation)
+    const isLapsed = (phase: string, claims: ConsentEntry['claims']): boolean =>
+      (phase === 'granted' || phase === 'renewed') && claims !== null && claims.expires <= clock.now()
     const known =
       all.find(({ live }) => live) ??
-      all.find(({ id, phase }) => phase !== 'expired' && !history.ended.includes(id))
+      all.find(
+        ({ id, phase, claims }) =>
+          phase !== 'expired' && !isLapsed(phase, claims) && !history.ended.includes(id),
+      )
     const entry = known ?? consents.invite(manifest)
     if (entry.phase !== 'invited' && entry.phase !== 'reviewed') return entry
     invitations.remember(entry.id, peers, entry.manifest.until, secret)

@@ -57,7 +57,7 @@ export function createGovernor({ clock, memory, admit }: GovernorComponents): Go
   admit(state.verdict.admitted)
 
   const feed = (event: GovernorEvent): void => {
-    const result = stepGovernorState(state, event)
+    const result = stepGovernorState(state, event, clock.guard?.reached())
     steps.publish({ before: state, event, result })
     const { effects } = result
     state = result.state

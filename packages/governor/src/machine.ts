@@ -1,4 +1,5 @@
 import type { Timestamp } from '@askee/core'
+import { DAY } from '@askee/core/units'
 import type { GovernorEffect, GovernorEvent, GovernorState, OverrideOptions, UserOverride } from './state.ts'
 import { computeVerdict, runAnywayExpiry } from './verdict.ts'
 
@@ -14,9 +15,13 @@ export function initialGovernorState(wish: UserOverride | null, now: Timestamp):
 }
 
 /** The governor's pure transition function. */
-export function stepGovernorState(state: GovernorState, event: GovernorEvent): GovernorStep {
+export function stepGovernorState(
+  state: GovernorState,
+  event: GovernorEvent,
+  reached = event.now,
+): GovernorStep {
   const { now } = event
-  const wish = nextOverride(state.wish, event)
+  const wish = nextOverride(state.wish, event, reached)
   const running = event.type === 'Run' ? event.running : state.running
   const changed = {
     wish,
@@ -36,7 +41,11 @@ export function stepGovernorState(state: GovernorState, event: GovernorEvent): G
 }
 
 /** Returns the user's override after an event. A new override replaces the previous one. */
-function nextOverride(override: UserOverride | null, event: GovernorEvent): UserOverride | null {
+function nextOverride(
+  override: UserOverride | null,
+  event: GovernorEvent,
+  reached: number,
+): UserOverride | null {
   const { now } = event
   if (event.type === 'Pause') return { type: 'pause', since: now, until: event.until }
   if (event.type === 'Finish') {
@@ -48,6 +57,9 @@ function nextOverride(override: UserOverride | null, event: GovernorEvent): User
     return { type: 'run', since: now, until: event.until, ...storedOptions(event) }
   if (event.type === 'Resume') return null
   if (override === null || override.type === 'finish' || override.until === null) return override
+  // A pause from before an implausible jump of the clock lasts as long as it would have without the jump.
+  if (override.type === 'pause' && Math.abs(reached - override.since) + DAY < Math.abs(now - override.since))
+    return reached >= override.until ? null : override
   if (now >= override.until) return null
   // Setting the clock back must not extend the override.
   return now < override.since

@@ -75,8 +75,8 @@ export const BUSY_PEER_BACKOFF_MS = 15 * SECOND
 export const FULL_PEER_BACKOFF_PERIODS = 12
 /** Minimum interval between warnings that the node is full. */
 export const FULL_WARNING_INTERVAL_MS = 10 * MINUTE
-/** How long peers and their addresses are retained: longer than any consent lasts. libp2p's defaults are 6 h and 1 h. */
-export const PEER_RETENTION_MS = 400 * DAY
+/** Peers are evicted by number, never by age, which a wrong clock would distort. libp2p's defaults are 6 h and 1 h. */
+export const PEER_RETENTION_MS = Number.POSITIVE_INFINITY
 /** Maximum peers persisted, at about 1 KiB each. */
 export const MAX_STORED_PEERS = 2000
 /** Debounce delay for writing the peer store to disk. */

@@ -1,6 +1,7 @@
 import {
   AskeeError,
   type Clock,
+  confirmedTime,
   errorText,
   ListenerSet,
   type Logger,
@@ -169,7 +170,7 @@ export function createRelationshipStore(components: RelationshipStoreComponents)
     },
     async start() {
       const prune = (): void =>
-        tryWrite(() => table.prune(clock.now() - RETENTION, clock.now(), components.retained?.()))
+        tryWrite(() => table.prune(confirmedTime(clock) - RETENTION, clock.now(), components.retained?.()))
       prune()
       cancelPruning = timers.every(DAY, prune)
     },

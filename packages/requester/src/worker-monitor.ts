@@ -1,5 +1,5 @@
 import type { RevokedToken } from '@askee/consent'
-import type { Milliseconds, NodeId, Timestamp } from '@askee/core'
+import { isExpiryInDoubt, type Milliseconds, type NodeId, type Timestamp } from '@askee/core'
 import type { Campaign } from './campaign.ts'
 import type { CampaignRegistry } from './campaigns.ts'
 import type { RequesterContext } from './context.ts'
@@ -147,6 +147,7 @@ export class WorkerMonitor {
     if (losses.length > 0) loop.post(campaign, { type: 'lost', now, losses })
     // An assignment round may have been postponed.
     loop.touch(campaign)
+    if (isExpiryInDoubt(clock, campaign.state.config.deadline)) return
     if (!campaign.pacer.shouldSweep(campaign.state, now)) return
     this.#extendReveals(campaign, now)
     // The set is copied, because a node may reconnect before the event is applied.

@@ -16,11 +16,11 @@ export interface DeferredSync {
 /**
  * Adds deferred syncing to a database.
  * @param database a database from `openDatabase`. If it is encrypted, it must have been opened with the option `late`
+ * @param hasFailed whether the last sync of this database failed
  */
-export function createDeferredSync(database: Database): DeferredSync {
+export function createDeferredSync(database: Database, hasFailed = false): DeferredSync {
   if (database.memory) return { late: (run) => run(), synced: async () => {}, close: async () => {} }
   let log: Promise<FileHandle> | undefined
-  let hasFailed = false
   return {
     late: (transaction) => {
       database.pragma('synchronous = NORMAL')

@@ -6,6 +6,7 @@
  * - `appendOnlyTriggersSql`: SQL triggers that make a table append-only
  */
 
+export { commitInBackground, syncCommits, whenSynced } from '#background-commits'
 export { openDatabase } from '#database'
 export { appendOnlyTriggersSql, listPurges, type PurgeLogEntry, purgeRows } from './append-only.ts'
 export { BlockIndex } from './blocks/block-index.ts'

@@ -236,8 +236,9 @@ describe('encrypted blocks', () => {
     const bytes = readFileSync(path)
     bytes[100] = bytes[100]! ^ 1
     writeFileSync(path, bytes)
-    expect(await store.readRange(digest, 0, 10)).toBeUndefined()
     expect(await store.readRange(digest, CHUNK, 10)).toEqual(block(1, 10))
+    expect(await store.readRange(digest, 0, 10)).toBeUndefined()
+    expect(await store.has(digest)).toBe(false)
   })
 
   it('STO-2 are repaired by storing them again if their file was damaged before a restart', async () => {

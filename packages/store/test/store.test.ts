@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { digestOf, errorCode } from '@askee/core'
@@ -135,7 +135,7 @@ describe('block store', () => {
     expect(await store.readRange(digest, 0, 3)).toEqual(Uint8Array.of(1, 1, 1))
     writeFileSync(path(digest), block(1, 5))
     expect(await store.readRange(digest, 0, 30)).toBeUndefined()
-    rmSync(path(digest))
+    expect(existsSync(path(digest))).toBe(false)
     expect(await store.readRange(digest, 0, 30)).toBeUndefined()
   })
 

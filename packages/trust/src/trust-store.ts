@@ -1,6 +1,7 @@
 import {
   AskeeError,
   type Clock,
+  confirmedTime,
   errorText,
   getOrInsert,
   ListenerSet,
@@ -313,7 +314,7 @@ function createTableTrustStore<Reports extends { heard(): Pick<ReportSnapshot, '
 
     async start() {
       const refresh = (): void => {
-        tryWrite(() => nodes.prune(clock.now() - NODE_RETENTION, clock.now()))
+        tryWrite(() => nodes.prune(confirmedTime(clock) - NODE_RETENTION, confirmedTime(clock)))
         for (const index of [trusted, familiar, stopped, onProbation, readmitted, audited, reputations])
           index.clear()
         flush()

@@ -14,7 +14,7 @@ interface Position {
 
 /** Checkpoints above this size are made less often, to reduce disk writes. */
 const CHEAP_BYTES = 64 * 1024 ** 2
-/** Caps the factor by which large checkpoints lengthen the fuel interval, so that a task is still saved every few minutes. */
+/** Caps the factor by which large checkpoints lengthen the fuel interval, while the disk's budget suffices. */
 const MAX_FUEL_SCALE = 4
 const MAX_PERIOD_SCALE = 2
 /**
@@ -28,13 +28,22 @@ const INITIAL_FUEL_RATE = 2.5e6
  * longer for larger checkpoints. They grow in powers of two, so that replicas with different intervals still stop at common
  * points. A program that uses fuel slowly gets a shorter fuel interval, so that it reaches such a point within the period.
  * @param last the checkpoint that the task resumes from, with the task's CPU time up to it
+ * @param delay the minimum interval that the disk's budget allows
  */
 export function planNextCheckpoint(
   { checkpointPeriod, checkpointFuel }: CheckpointPolicy,
   last: Position & { readonly bytes: number } = { fuel: 0n, bytes: 0 },
+  delay: Milliseconds = 0,
 ): { readonly stopAt: Fuel; readonly period: Milliseconds } {
   const scale = 2 ** Math.ceil(Math.log2(Math.max(1, last.bytes / CHEAP_BYTES)))
   const period = checkpointPeriod * Math.min(scale, MAX_PERIOD_SCALE)
+  // A shorter delay is about the usual interval. Whatever that overspends lengthens later delays.
+  if (2 * delay > period) {
+    const wanted = fuelRateOf(last) * delay
+    const interval = shortenToFit(checkpointFuel << 32n, last, 2 * delay)
+    const earliest = last.fuel + BigInt(Math.floor(wanted / 2))
+    return { stopAt: ((earliest / interval + 1n) * interval) as Fuel, period: 3 * delay }
+  }
   const interval = shortenToFit(checkpointFuel * BigInt(Math.min(scale, MAX_FUEL_SCALE)), last, period)
   return { stopAt: ((last.fuel / interval + 1n) * interval) as Fuel, period }
 }
@@ -56,9 +65,13 @@ export function shouldReportCheckpoint(
 }
 
 /** Halves a fuel interval until the task, at its average speed, covers it within `period`. */
-function shortenToFit(longest: bigint, { fuel, cpuTime }: Position, period: Milliseconds): bigint {
-  const reachable = (!cpuTime || fuel === 0n ? INITIAL_FUEL_RATE : Number(fuel) / cpuTime) * period
+function shortenToFit(longest: bigint, position: Position, period: Milliseconds): bigint {
+  const reachable = fuelRateOf(position) * period
   let interval = longest
   while (interval > 1n && interval > reachable) interval /= 2n
   return interval
+}
+
+function fuelRateOf({ fuel, cpuTime }: Position): number {
+  return !cpuTime || fuel === 0n ? INITIAL_FUEL_RATE : Number(fuel) / cpuTime
 }

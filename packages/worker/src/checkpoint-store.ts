@@ -14,6 +14,8 @@ import type { Permit } from './gated-work.ts'
 export interface StoredCheckpoint extends SpooledCheckpoint {
   readonly index: Digest
   readonly chunks: readonly Chunk[]
+  /** The size of the chunks that no other checkpoint had stored. */
+  readonly writtenBytes: number
   /** Adds a reference, which must be released with `release`. */
   retain(): void
   /** Releases one reference. After the last one, the blocks are deleted, or with `keep` left on disk until they are evicted. */
@@ -33,8 +35,13 @@ export class CheckpointStore {
   readonly #context: Pick<WorkerContext, 'gated' | 'clock' | 'timers'>
   /** Pinned blocks by consent and digest. */
   readonly #pinned = new Map<string, { holders: number; readonly unpin: () => void }>()
+  readonly #onWrite: (bytes: number) => void
 
-  constructor(context: Pick<WorkerContext, 'gated' | 'clock' | 'timers'>) {
+  constructor(
+    context: Pick<WorkerContext, 'gated' | 'clock' | 'timers'>,
+    onWrite = (_bytes: number): void => {},
+  ) {
+    this.#onWrite = onWrite
     this.#context = context
   }
 
@@ -147,8 +154,10 @@ export class CheckpointStore {
     const turn = new CooperativeYield(this.#context)
     const digests: Digest[] = []
     const chunks: Chunk[] = []
+    let writtenBytes = 0
     const put = async (bytes: Uint8Array): Promise<Digest> => {
-      const digest = await this.#pin(permit, bytes)
+      const digest = digestOf(bytes)
+      if (await this.#pin(permit, bytes, digest)) writtenBytes += bytes.byteLength
       digests.push(digest)
       await turn.pause()
       return digest
@@ -164,23 +173,32 @@ export class CheckpointStore {
       add: async (bytes) => void chunks.push({ digest: await put(bytes), bytes: bytes.byteLength }),
       finish: async () => {
         const index = await put(encodeChunkIndex(chunks))
-        return { ...this.open(permit, chunks), index, chunks, retain: () => void holders++, release }
+        return {
+          ...this.open(permit, chunks),
+          index,
+          chunks,
+          writtenBytes,
+          retain: () => void holders++,
+          release,
+        }
       },
       discard: (blocks = 'delete') => release(blocks),
     }
   }
 
-  async #pin(permit: Permit, bytes: Uint8Array): Promise<Digest> {
-    const digest = digestOf(bytes)
+  /** Returns whether the block had to be written. */
+  async #pin(permit: Permit, bytes: Uint8Array, digest: Digest): Promise<boolean> {
     const key = `${permit.consent}/${digest}`
-    if (!this.#pinned.has(key)) {
+    const isNew = !this.#pinned.has(key)
+    if (isNew) {
       const unpin = await this.#context.gated.keep(permit, null, bytes, digest)
+      this.#onWrite(bytes.byteLength)
       // Another task may have written the same chunk meanwhile.
       if (this.#pinned.has(key)) unpin()
       else this.#pinned.set(key, { holders: 0, unpin })
     }
     ;(this.#pinned.get(key) as { holders: number }).holders++
-    return digest
+    return isNew
   }
 
   #unpin(consent: string, digest: Digest, blocks: 'delete' | 'keep'): void {

@@ -4,6 +4,7 @@ import type { ConsentErrorCode, ConsentLimits } from '@askee/consent'
 import { AskeeError, type Digest, type LeaseId } from '@askee/core'
 import type { ConsentStorageUsage } from './api.ts'
 import { type DiskReservation, StorageQuota, type StorageQuotaComponents } from './storage-quota.ts'
+import { discardUnverifiedBlocks } from './unverified-blocks.ts'
 
 /**
  * Enforces each consent's disk limit (CON-2). It counts modules, shared data, inputs, results, compiled code and space reserved for
@@ -28,6 +29,7 @@ export class StorageQuotaManager {
       const limits = consents.limitsOf(token)
       // Data of an unknown consent is erased elsewhere.
       if (limits === undefined || this.#quotas.has(limits.consent)) continue
+      await discardUnverifiedBlocks(this.#components, limits)
       await this.#quotaOf(limits).recount(limits)
     }
     await this.trim()
@@ -92,9 +94,10 @@ export class StorageQuotaManager {
     const limits = this.#limitsOf(token)
     const quota = this.#quotaOf(limits)
     const needed = this.#components.blocks.diskBytes(bytes)
-    return quota.reserve(limits, { kind: 'block', token, digest, bytes: needed }, () => {
+    const reservation = await quota.reserve(limits, { kind: 'block', token, digest, bytes: needed }, () => {
       if (promised !== undefined) this.withdraw(promised)
     })
+    return quota.keeps('block', digest) ? reservation : this.#recorded(reservation)
   }
 
   /**
@@ -123,7 +126,10 @@ export class StorageQuotaManager {
     const quota = this.#quotaOf(limits)
     // Cached code needs no more space, because compilation is deterministic.
     const bytes = quota.keeps('code', module) ? 0 : maxBytes
-    return quota.reserve(limits, { kind: 'code', token, digest: module, bytes }).catch(() => undefined)
+    return quota
+      .reserve(limits, { kind: 'code', token, digest: module, bytes })
+      .then((reservation) => (bytes === 0 ? reservation : this.#recorded(reservation)))
+      .catch(() => undefined)
   }
 
   /** Deletes a block that is stored under the consent, unless the block is still reserved. */
@@ -155,6 +161,17 @@ export class StorageQuotaManager {
     for (const token of tokens) {
       const limits = this.#components.consents.limitsOf(token)
       if (limits !== undefined) this.#quotas.delete(limits.consent)
+    }
+  }
+
+  /** Waits until a new file's record is on disk, so that the file is erased with its consent even after a power cut. */
+  async #recorded(reservation: DiskReservation): Promise<DiskReservation> {
+    try {
+      await this.#components.holdings.synced?.()
+      return reservation
+    } catch (error) {
+      await reservation.release()
+      throw error
     }
   }
 

@@ -18,6 +18,7 @@ import {
   MIN_RESUMABLE_BLOCK_BYTES,
   type Milliseconds,
   type NodeId,
+  orUndefined,
 } from '@askee/core'
 import { HOUR, MIB } from '@askee/core/units'
 import type { ProofClaim } from '@askee/proofs'
@@ -34,6 +35,7 @@ import type { StorageQuotaManager } from './consent-storage.ts'
 import type { DiskReservation } from './storage-quota.ts'
 import { taskCpuPercent } from './task-cpu-percent.ts'
 import { trackDownload } from './track-download.ts'
+import { unverifiedMarkOf } from './unverified-blocks.ts'
 
 /** Blocks are compressed only up to this bandwidth, in Mbit/s. On faster links compression takes more time than it saves. */
 const MAX_COMPRESSED_MBPS = 200
@@ -193,6 +195,7 @@ export class ConsentCheckedOperations {
     const { onProgress = tracked.onProgress } = options
     let reservation: DiskReservation | undefined
     let isPartial = false
+    const mark = unverifiedMarkOf(digest)
     try {
       const block = await transfer({
         skipLocal,
@@ -203,8 +206,7 @@ export class ConsentCheckedOperations {
         partial,
         onProgress(progress) {
           onProgress(progress)
-          // The record must precede the block, so that the block is erased with the consent. It also grants access after a
-          // crash, so a requester must not get it by stalling a download.
+          // The record must precede the block, so that the block is erased with the consent.
           if (isPartial && progress.bytes === progress.totalBytes) holdings.note(consent, digest)
         },
         ...(this.#shouldCompress(permit) && { compressed: true }),
@@ -212,6 +214,7 @@ export class ConsentCheckedOperations {
           const sharedBytes = sharedImageOf(manifest)?.bytes ?? 0
           this.#components.admitDownload?.({ bytes, isModule: digest === manifest.module, sharedBytes })
           if (!keep || reservation !== undefined) return
+          if (this.#unproven.has(key)) holdings.note(consent, mark)
           isPartial = bytes >= MIN_RESUMABLE_BLOCK_BYTES && (skipLocal || !(await blocks.has(digest)))
           reservation = await storage.fetched(
             consent,
@@ -223,6 +226,7 @@ export class ConsentCheckedOperations {
         pace: (bytes, until = signal) => this.#pace(permit, bytes, until),
       })
       this.#unproven.delete(key)
+      if (skipLocal) this.#unmark(consent, digest)
       if (isPartial) {
         // Both are queued together, so that the partial file's space passes to the block.
         void this.#release(reservation)
@@ -237,7 +241,10 @@ export class ConsentCheckedOperations {
         await storage.discard(consent, digest).catch(() => undefined)
         if (isPartial && this.#unproven.has(key)) holdings.drop([consent], digest)
         downloads.delete(download)
-        if (downloads.size === 0 && this.#unproven.get(key) === downloads) this.#unproven.delete(key)
+        if (downloads.size === 0 && this.#unproven.get(key) === downloads) {
+          this.#unproven.delete(key)
+          if (!holdings.holdersOf(digest).includes(consent)) this.#unmark(consent, digest)
+        }
       }
       // An erasure skips a file that is being written.
       if (isPartial && consents.hasEnded(consent)) await blocks.remove(partial)
@@ -298,7 +305,15 @@ export class ConsentCheckedOperations {
   #owns({ manifest: { requester } }: Permit, digest: Digest): boolean {
     const { holdings, consents } = this.#components
     if (this.#unproven.has(`${requester}/${digest}`)) return false
-    return holdings.holdersOf(digest).some((token) => consents.limitsOf(token)?.requester === requester)
+    const unverified = holdings.holdersOf(unverifiedMarkOf(digest))
+    return holdings
+      .holdersOf(digest)
+      .some((token) => !unverified.includes(token) && consents.limitsOf(token)?.requester === requester)
+  }
+
+  #unmark(consent: string, digest: Digest): void {
+    // On a full disk the mark stays, which costs another download.
+    orUndefined(() => this.#components.holdings.drop([consent], unverifiedMarkOf(digest)))
   }
 
   /** Reads a byte range of a pinned block. Returns undefined if the block is damaged. */

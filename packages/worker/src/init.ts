@@ -45,6 +45,8 @@ export interface WorkerInit {
   readonly retention?: Milliseconds
   /** Maximum CPU time between two checkpoints of a task. Large checkpoints lengthen it. Default 1 minute. */
   readonly checkpointPeriod?: Milliseconds
+  /** What the checkpoints of all tasks may write to the disk in a day, on average. Default 40 GB. */
+  readonly checkpointBytesPerDay?: number
   /** Maximum fuel between the checkpoints at which replicas compare their states. Default 2^40. */
   readonly checkpointFuel?: bigint
   /** CPU time that an interrupted task may use to reach a checkpoint. Large tasks get more. Default 1 s. */
@@ -71,6 +73,7 @@ export function resolveWorkerInit(init: WorkerInit): Required<WorkerInit> {
     memoryBytes: Math.floor(0.75 * totalmem()),
     endsAt: Number.POSITIVE_INFINITY,
     requesterReputation: () => 0,
+    checkpointBytesPerDay: 40e9,
     checkpointFuel: 2n ** 40n,
     suspendCpuTime: SUSPEND_CPU_TIME,
     modules: 16,

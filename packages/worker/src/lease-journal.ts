@@ -4,6 +4,7 @@ import { agreedCheckpointAssignmentSchema } from '@askee/compute-protocol/messag
 import { MAX_EMBEDDED_OUTPUT_BYTES } from '@askee/compute-protocol/names'
 import {
   AskeeError,
+  confirmedTime,
   type Digest,
   decode,
   digestOf,
@@ -130,7 +131,7 @@ export class LeaseJournal {
     const restored: RestoredLease[] = []
     for (const [lease, { record, signed }] of [...this.#deferred]) {
       const refusal = consentRefusal(this.#context, signed.manifest, record.consent)
-      const isExpired = clock.now() >= signed.manifest.deadline
+      const isExpired = confirmedTime(clock) >= signed.manifest.deadline
       if (refusal === 'consent/suspended' && !isExpired) continue
       this.#deferred.delete(lease)
       if (refusal !== null || isExpired) {

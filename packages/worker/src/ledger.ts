@@ -8,7 +8,13 @@ import {
   type NodeId,
   type Timestamp,
 } from '@askee/core'
-import { type DatabaseEncryptionOptions, type Migration, openDatabase } from '@askee/store'
+import {
+  commitInBackground,
+  type DatabaseEncryptionOptions,
+  type Migration,
+  openDatabase,
+  whenSynced,
+} from '@askee/store'
 
 /** Number of signed settlements to keep. Older settlements are deleted, but their credit stays in the totals. */
 const KEPT_SETTLEMENTS = 10_000
@@ -89,13 +95,13 @@ export interface AcceptedSettlement {
 export interface Ledger {
   /** Total credit per requester. */
   credit(): Map<NodeId, Fuel>
-  /** Records a settlement. It is on disk when the call returns. */
+  /** Records a settlement. */
   take(settlement: AcceptedSettlement): void
   /** The newest signed settlements, newest first. */
   documents(): Uint8Array[]
   /** Total CPU time per requester. */
   worked(): Map<NodeId, Milliseconds>
-  /** Adds CPU time to the totals. It is on disk when the call returns. */
+  /** Adds CPU time to the totals. */
   addWorked(times: ReadonlyMap<NodeId, Milliseconds>): void
   /** Stores the record needed to resume a task, replacing any earlier one. */
   saveTask(lease: LeaseId, task: Uint8Array): void
@@ -107,12 +113,14 @@ export interface Ledger {
   /** Stores the record of an instrumented module. Only the newest records are kept. */
   saveModule(key: Digest, record: Uint8Array): void
   savedModule(key: Digest): Uint8Array | undefined
+  /** Resolves when all earlier writes are on disk. Until then they survive kill -9, but not a power cut. */
+  synced(): Promise<void>
   close(): void
 }
 
 /** Opens or creates the ledger at a file path or `:memory:`. `sealing` encrypts the file. @throws AskeeError `store/*` */
 export function openLedger(path: string, sealing?: DatabaseEncryptionOptions, open = openDatabase): Ledger {
-  const database = open(path, MIGRATIONS, sealing)
+  const database = open(path, MIGRATIONS, sealing && { ...sealing, late: true })
   const select = database.prepare('SELECT fuel FROM credit WHERE requester = ?').pluck()
   const upsert = database.prepare(
     'INSERT INTO credit (requester, fuel) VALUES (?, ?) ON CONFLICT (requester) DO UPDATE SET fuel = excluded.fuel',
@@ -134,8 +142,13 @@ export function openLedger(path: string, sealing?: DatabaseEncryptionOptions, op
   const forgetLease = database.prepare('DELETE FROM leases WHERE lease = ?')
   const findModule = database.prepare('SELECT record FROM saved_modules WHERE key = ?').pluck()
   const all = <Row>(sql: string) => database.prepare(sql).all() as Row[]
+  const transaction = <A extends unknown[]>(write: (...args: A) => void) => {
+    const commit = database.transaction(write)
+    return (...args: A): void => commitInBackground(database, () => commit(...args))
+  }
   return {
-    saveModule: database.transaction((key: Digest, record: Uint8Array) => {
+    synced: () => whenSynced(database),
+    saveModule: transaction((key: Digest, record: Uint8Array) => {
       database.prepare('INSERT OR REPLACE INTO saved_modules (key, record) VALUES (?, ?)').run(key, record)
       database.exec(
         `DELETE FROM saved_modules WHERE rowid <= (SELECT max(rowid) FROM saved_modules) - ${KEPT_MODULES}`,
@@ -146,7 +159,7 @@ export function openLedger(path: string, sealing?: DatabaseEncryptionOptions, op
       const rows = all<{ requester: NodeId; fuel: string }>('SELECT requester, fuel FROM credit')
       return new Map(rows.map(({ requester, fuel }) => [requester, BigInt(fuel) as Fuel]))
     },
-    take: database.transaction(({ requester, campaign, received, document, credit }: AcceptedSettlement) => {
+    take: transaction(({ requester, campaign, received, document, credit }: AcceptedSettlement) => {
       const before = BigInt((select.get(requester) as string | undefined) ?? '0')
       upsert.run(requester, (before + credit).toString())
       insert.run(digestOf(document), requester, campaign, received, document)
@@ -162,16 +175,16 @@ export function openLedger(path: string, sealing?: DatabaseEncryptionOptions, op
       )
       return new Map(rows.map(({ requester, milliseconds }) => [requester, milliseconds]))
     },
-    addWorked: database.transaction((times: ReadonlyMap<NodeId, Milliseconds>) => {
+    addWorked: transaction((times: ReadonlyMap<NodeId, Milliseconds>) => {
       for (const [requester, time] of times) work.run(requester, time)
     }),
-    saveTask: (lease, task) => void save.run(lease, task),
-    forgetTask: (lease) => void forget.run(lease),
+    saveTask: transaction((lease, task) => void save.run(lease, task)),
+    forgetTask: transaction((lease) => void forget.run(lease)),
     savedTasks() {
       const rows = all<{ lease: LeaseId; task: Uint8Array }>('SELECT lease, task FROM saved_tasks')
       return rows.map(({ lease, task }) => ({ lease, task: Uint8Array.from(task) }))
     },
-    saveLeases: database.transaction((changes: ReadonlyMap<LeaseId, Uint8Array | null>) => {
+    saveLeases: transaction((changes: ReadonlyMap<LeaseId, Uint8Array | null>) => {
       for (const [lease, record] of changes) {
         if (record === null) forgetLease.run(lease)
         else saveLease.run(lease, record)

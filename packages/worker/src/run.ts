@@ -97,6 +97,10 @@ export class RunRegistry {
     this.#context = context
   }
 
+  get size(): number {
+    return this.#runs.size
+  }
+
   get(lease: LeaseId): Run | undefined {
     return this.#runs.get(lease)?.run
   }

@@ -17,6 +17,7 @@ import { MAX_MANIFEST_BYTES, verifyManifest } from '@askee/compute-protocol/mani
 import { MAX_EMBEDDED_INPUT_BYTES } from '@askee/compute-protocol/names'
 import { taskIdOf } from '@askee/compute-protocol/task-id'
 import {
+  confirmedTime,
   type Digest,
   decode,
   digestOf,
@@ -94,9 +95,9 @@ export class SavedTaskStore {
   /** The records that the ledger has refused. Null deletes one. A stale record would revive its lease after a restart. */
   readonly #unwritten = new Map<LeaseId, SavedTask | null>()
 
-  constructor(context: Context) {
+  constructor(context: Context, onWrite?: (bytes: number) => void) {
     this.#context = context
-    this.#store = new CheckpointStore(context)
+    this.#store = new CheckpointStore(context, onWrite)
   }
 
   /** Loads the tasks saved before a restart, and returns those with an unfinished lease. Deletes unreadable records. */
@@ -157,8 +158,15 @@ export class SavedTaskStore {
       const record = { ...about, ...progress, checkpoint: stored.index, index }
       ledger()?.saveTask(id, encode(record))
       this.#unwritten.delete(id)
-      this.#replace(keyOf(lease), { record, stored })
-      return stored
+      const deletePrevious = this.#swap(keyOf(lease), { record, stored })
+      // Until the record is on disk, a power cut brings back the previous one.
+      await ledger()
+        ?.synced()
+        .catch((error: unknown) =>
+          logger.warn({ error: errorText(error) }, 'a checkpoint may not survive a power cut'),
+        )
+      deletePrevious()
+      return this.#entries.get(keyOf(lease))?.stored === stored ? stored : undefined
     } catch (error) {
       stored?.release('delete')
       const cause = errorCode(error) ?? ''
@@ -234,7 +242,9 @@ export class SavedTaskStore {
     if (entry === undefined || entry.record.expires !== undefined) return
     entry.stored?.release('keep')
     entry.stored = null
-    entry.record = { ...entry.record, expires: this.#context.clock.now() + CHECKPOINT_RETENTION }
+    const { clock } = this.#context
+    const latestTime = clock.guard?.reached() ?? clock.now()
+    entry.record = { ...entry.record, expires: latestTime + CHECKPOINT_RETENTION }
     this.#write(entry.record.lease, entry.record)
   }
 
@@ -244,7 +254,7 @@ export class SavedTaskStore {
 
   /** Deletes the checkpoints of ended consents, and those whose retention period has passed, unless their task is `live`. */
   prune(hasEnded: (consent: string) => boolean, live: ReadonlyMap<string, unknown>): void {
-    const now = this.#context.clock.now()
+    const now = confirmedTime(this.#context.clock)
     this.#retryWrites()
     for (const [key, { record }] of this.#entries) {
       const isExpired = record.expires !== undefined && now >= record.expires && !live.has(key)
@@ -262,18 +272,23 @@ export class SavedTaskStore {
   }
 
   #replace(key: string, next: Entry | undefined): void {
+    this.#swap(key, next)()
+  }
+
+  /** Replaces a task's entry, and returns a function that deletes the previous entry's blocks. */
+  #swap(key: string, next: Entry | undefined): () => void {
     const previous = this.#entries.get(key)
     if (next === undefined) this.#entries.delete(key)
     else {
       this.#countReferences(next.record, 1)
       this.#entries.set(key, next)
     }
-    if (previous === undefined) return
+    if (previous === undefined) return () => {}
     const { record, stored } = previous
     this.#countReferences(record, -1)
     if (record.lease !== next?.record.lease) this.#write(record.lease, null)
-    if (stored !== null) stored.release('delete')
-    else {
+    return () => {
+      if (stored !== null) return stored.release('delete')
       for (const digest of blocksOf(record)) {
         if (!this.#references.has(digest)) this.#context.gated.discard(record.consent, digest)
       }

@@ -1,6 +1,7 @@
 import type { ConsentErrorCode, ConsentGate, ConsentInventory, ConsentLimits } from '@askee/consent'
 import { AskeeError, type BlockStore, type Digest, getOrInsert, SerialQueue } from '@askee/core'
 import type { Executor } from '@askee/sandbox'
+import { unverifiedMarkOf } from './unverified-blocks.ts'
 
 export interface StorageQuotaComponents {
   readonly consents: Pick<ConsentGate, 'limitsOf'>
@@ -73,7 +74,9 @@ export class StorageQuota {
       const { holdings, executor } = this.#components
       // An executor without a code cache cannot see another executor's compiled code, so it keeps the records.
       const isAllSeen = (executor.mostKeptBytes?.() ?? 0) > 0
-      for (const digest of holdings.of(limits.tokens)) {
+      const digests = holdings.of(limits.tokens)
+      const marks = new Set(digests.map(unverifiedMarkOf))
+      for (const digest of digests.filter((one) => !marks.has(one))) {
         for (const kind of ['block', 'code'] as const) {
           const bytes = await this.#measure(kind, digest)
           if (bytes > 0) this.#setMeasuredSize(this.#fileOf(kind, digest), bytes)

@@ -16,6 +16,7 @@ import {
 import type { CheckpointExchange } from './checkpoint-exchange.ts'
 import { planNextCheckpoint, shouldReportCheckpoint } from './checkpoint-policy.ts'
 import type { StoredCheckpoint } from './checkpoint-store.ts'
+import type { DiskWriteBudget } from './disk-write-budget.ts'
 import type { ConsentCheckedOperations, Permit } from './gated-work.ts'
 import type { LeaseData } from './lease-data.ts'
 import type { LeaseInput } from './lease-input.ts'
@@ -34,6 +35,7 @@ import { MAX_PACED_PERIOD, MAX_PROGRESS_PERIOD, TASK_POLL_PERIOD } from './timin
 
 export interface TaskRunContext extends SupervisionContext {
   readonly saved: SavedTaskStore
+  readonly diskBudget: DiskWriteBudget
   readonly exchange: CheckpointExchange
   readonly modules: Pick<ModuleCache, 'get' | 'addProvisionalTime'>
 }
@@ -67,6 +69,8 @@ export class TaskRun {
   #progress: TaskSnapshot | undefined
   #fuel = 0n as Fuel
   #spooledBytes = 0
+  /** What this run's last checkpoint wrote to the disk. */
+  #writtenBytes: number | undefined
   #isUpgrading = false
   /** Whether `#progress` is the requester's checkpoint. */
   #isDownloaded = false
@@ -196,14 +200,15 @@ export class TaskRun {
 
   /** Starts a process from the newest checkpoint, and frees the in-memory copy of that checkpoint. */
   async #startSegment(): Promise<Segment> {
-    const { gated, clock } = this.#context
+    const { gated, clock, init, runs, diskBudget } = this.#context
     const { permit, run } = this.#task
     const from = this.#progress
     const before = from?.spent ?? 0
     const limits = gated.limitsOf(permit)
     const left = Math.max(1, Math.ceil(limits.cpuTime - before))
     const last = from && { ...this.#position(before), fuel: from.fuel, bytes: from.checkpoint.byteLength }
-    const { stopAt, period } = planNextCheckpoint(this.#context.init, last)
+    const delay = diskBudget.delay(this.#writtenBytes ?? last?.bytes ?? 0, Math.min(runs.size, init.slots))
+    const { stopAt, period } = planNextCheckpoint(init, last, delay)
     this.#fuel = from?.fuel ?? (0n as Fuel)
     // A scheduled stop cannot be cancelled, so the largest size is assumed until the first checkpoint is made.
     const expectedBytes = last?.bytes ?? Math.min(this.#task.memoryBytes, limits.processBytes)
@@ -383,6 +388,7 @@ export class TaskRun {
       { ...this.#progress, checkpoint },
       form,
     )
+    this.#writtenBytes = stored?.writtenBytes
     if (stored === undefined || signal.aborted) return
     leases.step({ type: 'checkpointed', now: clock.now(), lease: lease.id })
     const position = this.#position(spent)

@@ -21,6 +21,7 @@ import { StorageQuotaManager } from './consent-storage.ts'
 import type { WorkerContext } from './context.ts'
 import { CpuThrottle } from './cpu-throttle.ts'
 import { CpuTimeTracker } from './cpu-time-tracker.ts'
+import { DiskWriteBudget } from './disk-write-budget.ts'
 import { EndedLeaseTracker } from './ended-leases.ts'
 import type { WorkerEffect } from './events.ts'
 import type { ExecutionContext } from './execution.ts'
@@ -102,6 +103,7 @@ class VolunteerWorker implements Worker {
       intervalOf: (requester) => this.#heartbeats.intervalOf(requester),
     }
     const swarm = new ImageSwarm(context)
+    const diskBudget = new DiskWriteBudget(context.clock, context.init.checkpointBytesPerDay)
     const lostWork = new LostWorkReporter(context)
     this.#context = {
       ...context,
@@ -109,7 +111,8 @@ class VolunteerWorker implements Worker {
       journal: new LeaseJournal(context),
       prefetcher: new Prefetcher(context),
       exchange: new CheckpointExchange(context),
-      saved: new SavedTaskStore({ ...context, lostWork }),
+      diskBudget,
+      saved: new SavedTaskStore({ ...context, lostWork }, (bytes) => diskBudget.spend(bytes)),
       modules: new ModuleCache(context),
       images: new SharedImageCache({ ...context, swarm }),
       throttle: new CpuThrottle(context),

@@ -1,5 +1,13 @@
 import { createLogger, type Mesh } from '@askee/core'
-import { type AgentPaths, type Closable, type NodeContext, openSecrets } from '@askee/data-directory'
+import {
+  type AgentPaths,
+  type Closable,
+  clockReadingsSchema,
+  createGuardedClock,
+  type NodeContext,
+  openSecrets,
+  openStateFile,
+} from '@askee/data-directory'
 import type { Identity } from '@askee/keys'
 import type { LeaderLease } from '@askee/recovery/node'
 import type { Executor } from '@askee/sandbox'
@@ -48,7 +56,10 @@ export async function openAgentContext(
   const secrets = await openSecrets(init.deviceKey, paths, environment.random)
   opened.push(secrets.deviceKey)
   const logger = createLogger(init.logLevel, { node: secrets.node.id.slice(-8) })
-  return { ...environment, init, paths, secrets, logger, opened }
+  const context = { ...environment, init, paths, secrets, logger, opened }
+  const clock = createGuardedClock({ ...context, file: openStateFile(context, 'clock', clockReadingsSchema) })
+  opened.push(clock)
+  return { ...context, clock }
 }
 
 /** Closes everything in reverse order, even if some parts fail, and then throws the first error. */

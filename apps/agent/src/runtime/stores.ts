@@ -16,6 +16,7 @@ import {
   openDatabase,
   type ReservableBlockStore,
   type Vault,
+  whenSynced,
 } from '@askee/store'
 import type { AgentContext, FaultInjectionWrappers } from './context.ts'
 
@@ -56,7 +57,16 @@ export async function openStores(
   const onDamaged = (error: unknown) =>
     logger.warn({ error: errorText(error) }, 'a file of the block store was damaged')
   const openBlocks = (directory: string, maxBytes: number): Promise<ReservableBlockStore> =>
-    createBlockStore({ clock }, { directory, maxBytes, sealing: { key: sealing.key, random }, onDamaged })
+    createBlockStore(
+      { clock },
+      {
+        directory,
+        maxBytes,
+        sealing: { key: sealing.key, random },
+        onDamaged,
+        whenRecorded: () => whenSynced(consentsDatabase),
+      },
+    )
   return {
     auditDatabase,
     vault,

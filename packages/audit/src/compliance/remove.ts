@@ -1,4 +1,4 @@
-import { type AuditEvent, type AuditReceipt, type Clock, getOrInsert } from '@askee/core'
+import { type AuditEvent, type AuditReceipt, type Clock, confirmedTime, getOrInsert } from '@askee/core'
 import { type Database, purgeRows, type Vault } from '@askee/store'
 import { attemptOr } from '../errors.ts'
 import type { AuditLog } from '../log.ts'
@@ -59,7 +59,7 @@ export async function purgeExpiredContents(
     ...components,
     profile,
     region,
-    now: clock.now(),
+    now: confirmedTime(clock),
     yielder: createEventLoopYielder(components),
   }
   const purged: PurgeResult[] = []

@@ -2,6 +2,7 @@ import {
   AskeeError,
   BoundedMap,
   type Clock,
+  confirmedTime,
   decode,
   encode,
   errorCode,
@@ -14,7 +15,7 @@ import {
   type Timers,
 } from '@askee/core'
 import type { Identity } from '@askee/keys'
-import type { Database } from '@askee/store'
+import { commitInBackground, type Database, syncCommits, whenSynced } from '@askee/store'
 import { type SignedCheckpoint, signCheckpoint, verifyAuditCheckpoint } from '../checkpoint.ts'
 import type { AuditLog } from '../log.ts'
 import { type CheckpointRow, CheckpointTable } from '../own/checkpoint-table.ts'
@@ -139,6 +140,7 @@ export function createCheckpointService(
       const bytes = await mesh.request(peer, WITNESS_PROTOCOL, encode({ claim, beginning }), options)
       return decode(bytes, witnessResponseSchema, MAX_WITNESS_MESSAGE_BYTES)
     }
+    await whenSynced(database)
     // Check for a rollback first: a checkpoint of a rolled-back log would be evidence against its honest owner.
     if (!checkedPeers.has(peer)) {
       if (!(await rollbackDetector.ask(peer, signal))) return false
@@ -158,12 +160,31 @@ export function createCheckpointService(
     if (!cosignatures.some(({ witness }) => witness === peer)) {
       throw new AskeeError('audit/cosignature', `${peer} sent an invalid cosignature`)
     }
-    table.addCosignature(size, peer, response.line)
+    const { line } = response
+    commitInBackground(database, () => table.addCosignature(size, peer, line))
     return true
   }
 
+  function signNewest(): SignedCheckpoint {
+    const size = log.size()
+    const newest = table.newest()
+    if (newest?.size === size) return verifyAuditCheckpoint(newest.note)
+    health.assertGood()
+    const { log: name } = startRecords.current()
+    const extensions = buildFingerprintLines(stores)
+    const note = signCheckpoint(identity, { log: name, size, root: log.root(), extensions })
+    commitInBackground(database, () => table.add(size, clock.now(), note))
+    return verifyAuditCheckpoint(note)
+  }
+
+  /** A checkpoint leaves this service only when it is on disk. After a power cut it would otherwise prove a rollback. */
+  function published<T>(checkpoint: T): T {
+    syncCommits(database)
+    return checkpoint
+  }
+
   function signIfGrown(): void {
-    if (!health.isHeld() && log.size() > (table.newest()?.size ?? 0)) service.sign()
+    if (!health.isHeld() && log.size() > (table.newest()?.size ?? 0)) signNewest()
   }
 
   /** Wraps a timer callback so that its errors, such as a full disk, are logged instead of crashing the agent. */
@@ -178,7 +199,7 @@ export function createCheckpointService(
   const service: CheckpointService = {
     async start() {
       const prune = guarded('superfluous checkpoints could not be deleted', () => {
-        const pruned = table.prune(clock.now())
+        const pruned = table.prune(confirmedTime(clock))
         if (pruned > 0) logger.debug({ pruned }, 'superfluous checkpoints deleted')
       })
       const sign = guarded('the audit log could not be signed', () => {
@@ -206,24 +227,14 @@ export function createCheckpointService(
     },
     latest() {
       const newest = table.newest()
-      return newest && table.open(newest)
+      return newest && published(table.open(newest))
     },
     cosigned() {
       const checkpoint = table.cosigned()
       return checkpoint?.log === startRecords.current().log ? checkpoint : undefined
     },
-    covering: (size) => table.covering(size),
-    sign() {
-      const size = log.size()
-      const newest = table.newest()
-      if (newest?.size === size) return verifyAuditCheckpoint(newest.note)
-      health.assertGood()
-      const { log: name } = startRecords.current()
-      const extensions = buildFingerprintLines(stores)
-      const note = signCheckpoint(identity, { log: name, size, root: log.root(), extensions })
-      table.add(size, clock.now(), note)
-      return verifyAuditCheckpoint(note)
-    },
+    covering: (size) => published(table.covering(size)),
+    sign: () => published(signNewest()),
     cosign(signal) {
       round ??= collectCosignatures(signal).finally(() => {
         round = undefined

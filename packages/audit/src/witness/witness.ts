@@ -3,6 +3,7 @@ import {
   type AuditEvent,
   type AuditSink,
   type Clock,
+  confirmedTime,
   createTokenBucket,
   decode,
   encode,
@@ -13,7 +14,7 @@ import {
   type NodeId,
   type Startable,
 } from '@askee/core'
-import type { Database } from '@askee/store'
+import { commitInBackground, type Database, whenSynced } from '@askee/store'
 import { cosign, type NoteSigner, type SignedCheckpoint } from '../checkpoint.ts'
 import { verifyConsistency } from '../merkle.ts'
 import { type LogStartRecord, verifyLogStartRecord } from '../own/log-start-record.ts'
@@ -89,7 +90,14 @@ export function createWitness(components: WitnessComponents, init: WitnessInit =
       .slice(0, MAX_LOGS_PER_NODE)
       .map(({ note }) => note)
 
-  function handle(request: MeshRequest): WitnessResponse {
+  /** A cosignature is sent only when its checkpoint is on disk. */
+  async function handle(request: MeshRequest): Promise<WitnessResponse> {
+    const response = respond(request)
+    await whenSynced(components.database)
+    return response
+  }
+
+  function respond(request: MeshRequest): WitnessResponse {
     const body = decode(request.body, witnessRequestSchema, MAX_WITNESS_MESSAGE_BYTES)
     const claim = verifyConsistencyClaim(body.claim)
     const { origin, log } = claim.checkpoint
@@ -116,7 +124,8 @@ export function createWitness(components: WitnessComponents, init: WitnessInit =
       throw forkError(checkpoint.origin)
     }
     // Skip the write for a repeated request.
-    if (note !== checkpoint.note) store.update(checkpoint, clock.now())
+    if (note !== checkpoint.note)
+      commitInBackground(components.database, () => store.update(checkpoint, clock.now()))
     return { state: 'cosigned', line: cosign(identity, checkpoint.text, clock.now()) }
   }
 
@@ -138,7 +147,7 @@ export function createWitness(components: WitnessComponents, init: WitnessInit =
     }
     if (logs.length === 0) admit(checkpoint.origin)
     else replaceLog(startRecord, logs)
-    store.add(checkpoint, statement, clock.now())
+    commitInBackground(components.database, () => store.add(checkpoint, statement, clock.now()))
     return { state: 'cosigned', line: cosign(identity, checkpoint.text, clock.now()) }
   }
 
@@ -161,7 +170,7 @@ export function createWitness(components: WitnessComponents, init: WitnessInit =
     }
     if (logs.length >= MAX_LOGS_PER_NODE) {
       const oldest = logs.at(-1) as WitnessedLog
-      if (oldest.ended === null || clock.now() - oldest.ended < ENDED_LOG_RETENTION_MS) {
+      if (oldest.ended === null || confirmedTime(clock) - oldest.ended < ENDED_LOG_RETENTION_MS) {
         const text = `${node} has already started ${logs.length} logs: wait, or ask another witness`
         throw new AskeeError('audit/witness-full', text)
       }
@@ -198,7 +207,9 @@ export function createWitness(components: WitnessComponents, init: WitnessInit =
   return {
     async start() {
       cleanup.push(
-        mesh.handle(WITNESS_PROTOCOL, WITNESS_PROTOCOL_LIMITS, async (request) => encode(handle(request))),
+        mesh.handle(WITNESS_PROTOCOL, WITNESS_PROTOCOL_LIMITS, async (request) =>
+          encode(await handle(request)),
+        ),
         mesh.handle(
           STORED_CHECKPOINTS_PROTOCOL,
           STORED_CHECKPOINTS_PROTOCOL_LIMITS,

@@ -1,11 +1,16 @@
-import type { Clock } from '@askee/core'
+import { type Clock, isExpiryInDoubt } from '@askee/core'
 import { consentError } from '../errors.ts'
 import type { ConsentGate, CoveringConsent, WorkRequest } from '../gate.ts'
 import type { ConsentPermissions } from '../terms.ts'
 import { assertConsentCoversWork } from '../token/scope.ts'
 import { checkValidityPeriod } from '../token/verify.ts'
 import { type Consent, type ConsentIndex, getTokenIds } from './consents.ts'
-import { allowsReliabilityReports, allowsZoneNotices, getWorkRefusalCode } from './machine.ts'
+import {
+  allowsReliabilityReports,
+  allowsZoneNotices,
+  getWorkRefusalCode,
+  isGrantedOrSuspended,
+} from './machine.ts'
 
 const GIGABYTE = 1e9
 const MEGABIT = 1e6
@@ -15,6 +20,9 @@ export function createLocalGate(consents: ConsentIndex, clock: Clock): ConsentGa
   /** Checks work against the terms of the consent's newest token, even if the work was assigned under an older token. */
   function checkWork({ id, newest, state }: Consent, work: WorkRequest): ConsentPermissions {
     const refusal = getWorkRefusalCode(state, clock.now())
+    // The worker then keeps the consent's results and checkpoints.
+    if (isGrantedOrSuspended(state) && isExpiryInDoubt(clock, state.given.expires))
+      throw consentError('consent/suspended', `the consent ${id} has expired, unless the clock is wrong`)
     if (refusal !== null) throw consentError(refusal, `the consent ${id} is ${state.phase}`)
     if (newest === null) throw consentError('consent/unknown', `the token of ${id} is damaged`)
     checkValidityPeriod(newest.claims, clock.now())

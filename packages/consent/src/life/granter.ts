@@ -1,4 +1,4 @@
-import { toHex } from '@askee/core'
+import { isExpiryInDoubt, toHex } from '@askee/core'
 import { consentError } from '../errors.ts'
 import {
   applyChoicesToTerms,
@@ -12,7 +12,7 @@ import { grantConsent, renewConsent } from '../token/grant.ts'
 import { type Consent, getGrantedTerms, getTokenIds, toConsentEntry } from './consents.ts'
 import { listRecentWordings, toFifthConsentText } from './earlier-text.ts'
 import type { EffectRunner, RegistryContext } from './effect-runner.ts'
-import { allowsWork, INITIAL_CONSENT_STATE, transitionConsent } from './machine.ts'
+import { allowsWork, INITIAL_CONSENT_STATE, isGrantedOrSuspended, transitionConsent } from './machine.ts'
 import { signConsentManifest, verifyConsentManifest } from './manifest.ts'
 import type { ConsentEntry, ConsentRegistry } from './registry.ts'
 import type { ConsentAction } from './state.ts'
@@ -181,6 +181,14 @@ export function createGranter(context: RegistryContext, { act }: EffectRunner): 
     },
 
     reinstate(id, choices = {}) {
+      // After a long absence the clock is in doubt, but the user's request confirms the expiry.
+      const lapsed = consents.find(id)
+      if (
+        lapsed.newest !== null &&
+        isExpiryInDoubt(clock, lapsed.newest.claims.expires) &&
+        isGrantedOrSuspended(lapsed.state)
+      )
+        act(lapsed, { type: 'Expire', now: clock.now() })
       const { state, text, manifest, digest, newest, changed, id: continues } = consents.find(id)
       const now = clock.now()
       const given = state.phase === 'expired' ? state.given : null

@@ -9,7 +9,7 @@ import {
   type Logger,
   type Timestamp,
 } from '@askee/core'
-import type { Database } from '@askee/store'
+import { commitInBackground, type Database, whenSynced } from '@askee/store'
 import type { ConsentEventType } from './state.ts'
 
 export type HistoryEventType = ConsentEventType | 'used' | 'erased' | 'told'
@@ -28,7 +28,7 @@ export interface HistoryEntry {
 
 /** Append-only history of consent events. Each row is also forwarded to the audit log. */
 export interface ConsentHistory {
-  /** Appends an event. It is durable on return, or when the enclosing transaction commits. */
+  /** Appends an event. Except for `used`, it is durable on return, or when the enclosing transaction commits. */
   write(
     act: HistoryEventType,
     consent: string,
@@ -79,6 +79,7 @@ export function openConsentHistory(components: {
       isBehind = false
       const rows = unsent.all(sent) as Row[]
       if (rows.length === 0) return
+      await whenSynced(database)
       for (const row of rows) {
         const { act, consent, outcome, content, sequence, at } = toEntry(row)
         const event: AuditEvent = {
@@ -88,7 +89,7 @@ export function openConsentHistory(components: {
           content: { ...content, at, sequence },
         }
         const { index, leaf } = await appendOrPlaceholder(audit, event, sequence)
-        receive.run(sequence, index, leaf)
+        commitInBackground(database, () => receive.run(sequence, index, leaf))
         sent = sequence
       }
     }
@@ -109,7 +110,9 @@ export function openConsentHistory(components: {
 
   return {
     write(act, consent, outcome = 'done', content = {}) {
-      insert.run(clock.now(), act, consent, outcome, JSON.stringify(content))
+      const append = () => insert.run(clock.now(), act, consent, outcome, JSON.stringify(content))
+      if (act === 'used') commitInBackground(database, append)
+      else append()
       if (outcome === 'done') diagnostics.publish({ consent, act })
       isBehind = true
       void settled()

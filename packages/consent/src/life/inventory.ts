@@ -1,5 +1,5 @@
 import { type BlockStore, type Digest, errorText } from '@askee/core'
-import type { Database } from '@askee/store'
+import { commitInBackground, type Database, whenSynced } from '@askee/store'
 import { consentError } from '../errors.ts'
 
 /** The blocks that were erased, and those that stay because something else on this machine needs them. */
@@ -10,8 +10,10 @@ export interface ErasureResult {
 
 /** Inventory of the blocks stored under each consent, so that they can be erased when it ends (CON-5). */
 export interface ConsentInventory {
-  /** Records a block under a token. Call it before storing the block, so that a crash leaves no unrecorded data. */
+  /** Records a block under a token. Store the block only after `synced`, so that a power cut leaves no unrecorded data. */
   note(token: string, digest: Digest): void
+  /** Resolves when all records are on disk. */
+  synced?(): Promise<void>
   /** The tokens under which the block is recorded. */
   holdersOf(digest: Digest): readonly string[]
   /**
@@ -70,10 +72,11 @@ export function createConsentInventory(database: Database): ConsentInventory {
       // A campaign's module is recorded for each of its tasks.
       const key = `${token} ${digest}`
       if (noted.has(key)) return
-      insert.run(token, digest)
+      commitInBackground(database, () => insert.run(token, digest))
       if (noted.size >= CACHE_SIZE) noted.clear()
       noted.add(key)
     },
+    synced: () => whenSynced(database),
     holdersOf: (digest) => holders.all(digest) as string[],
     async erase(tokens, blocks, forget) {
       const ending = new Set(tokens)
@@ -106,7 +109,8 @@ export function createConsentInventory(database: Database): ConsentInventory {
     },
     of: (tokens) => [...new Set(tokens.flatMap((token) => of.all(token) as Digest[]))],
     isHeldElsewhere: (tokens, digest) => isHeldElsewhere(new Set(tokens), digest),
-    drop: (tokens, digest) => removeAll(tokens.map((token) => [token, digest])),
+    drop: (tokens, digest) =>
+      commitInBackground(database, () => removeAll(tokens.map((token) => [token, digest]))),
     digests: () => database.prepare('SELECT DISTINCT digest FROM holdings').pluck().all() as Digest[],
     areComplete: () => restoreMarker.get() === undefined,
     complete: () => void database.exec('DELETE FROM put_back'),

@@ -1,4 +1,4 @@
-import { errorText, type Timestamp } from '@askee/core'
+import { confirmedTime, errorText, type Timestamp } from '@askee/core'
 import { consentError } from '../errors.ts'
 import { readUnverifiedIssuer, verifyCertificate } from '../revocation/certificate.ts'
 import { MAX_CONSENT_LIFETIME_MS } from '../terms.ts'
@@ -30,11 +30,17 @@ export function createRevoker(context: RegistryContext, { act, retries }: Effect
   }
 
   function sweep(): void {
-    const action = { type: 'Expire', now: clock.now() } as const
-    const overdue = consents.all().filter(({ state }) => transitionConsent(state, action).effects.length > 0)
+    const confirmed = confirmedTime(clock)
+    // Each token has its own time, so that setting the clock back neither extends it nor shortens a later one.
+    const times = clock.guard?.track(granted().flatMap(({ state }) => getTokenIds(state).slice(0, 1)))
+    const expiries = consents.all().flatMap((consent) => {
+      const now = Math.floor(times?.get(getTokenIds(consent.state)[0] ?? '') ?? confirmed)
+      const action = { type: 'Expire', now } as const
+      return transitionConsent(consent.state, action).effects.length > 0 ? [() => act(consent, action)] : []
+    })
     attemptAll([
       ...retries.values(),
-      ...overdue.map((consent) => () => act(consent, action)),
+      ...expiries,
       settleEpoch,
       () => uses.flush(),
       // Retry entries that the audit log did not accept.
@@ -101,7 +107,7 @@ export function createRevoker(context: RegistryContext, { act, retries }: Effect
       if (readUnverifiedIssuer(text) !== volunteer.id) return
       const { minEpoch, consents: tokens, until } = verifyCertificate(text)
       const now = clock.now()
-      if (now >= until) return
+      if (confirmedTime(clock) >= until) return
       const revoked = granted().filter(({ state, newest }) =>
         minEpoch === null
           ? getTokenIds(state).some((token) => tokens?.includes(token))

@@ -1,4 +1,4 @@
-import { type Clock, ListenerSet, type NodeId, type Timestamp } from '@askee/core'
+import { type Clock, confirmedTime, ListenerSet, type NodeId, type Timestamp } from '@askee/core'
 import type { Database } from '@askee/store'
 import { consentError } from '../errors.ts'
 import type { RevocationNotifier } from '../gate.ts'
@@ -97,7 +97,7 @@ export function createRevocationStore(
   return {
     take(text) {
       const certificate = verifyCertificate(text)
-      if (clock.now() >= certificate.until) return 'over'
+      if (confirmedTime(clock) >= certificate.until) return 'over'
       const { issuer, consents, minEpoch } = certificate
       // Only the issuer's own tokens: ids are public, and anyone can sign a certificate for any id.
       const affected =

@@ -61,6 +61,8 @@ export interface BlockStore {
   removeAllBut(kept: () => Iterable<Digest>): Promise<number>
   /** Protects a block from eviction until the returned function is called. */
   pin(digest: Digest): () => void
+  /** The pinned blocks that were found damaged or are missing. Their pins apply again once they are stored. */
+  lost?(): readonly Digest[]
   /** Returns the number of bytes stored. */
   size(): number
   /** Returns the disk space that a block of this size takes, including encryption overhead and file system rounding. */

@@ -20,6 +20,7 @@ import { measureAllocationUnit } from '../disk-usage.ts'
 import { pathError } from '../errors.ts'
 import { BlockFiles, removeIfEmpty } from './block-files.ts'
 import { BlockIndex, type IndexEntry } from './block-index.ts'
+import { BlockPins } from './block-pins.ts'
 import { plaintextBlockFormat } from './format.ts'
 import { checkBlockStoreKey } from './key-check.ts'
 import { completePartialFile, PARTIAL_FILE_SUFFIX } from './partial-file.ts'
@@ -35,6 +36,8 @@ export interface BlockStoreInit {
   readonly sealing?: { readonly key: Uint8Array; readonly random: Random }
   /** Called with `blocks/damaged` for each damaged file. A damaged block is deleted; a damaged key check file is recreated. */
   readonly onDamaged?: (error: AskeeError) => void
+  /** Awaited before a partial file becomes a block, so that the block's record reaches the disk first. */
+  readonly whenRecorded?: () => Promise<void>
 }
 
 export interface ReservableBlockStore extends Required<BlockStore> {
@@ -55,7 +58,7 @@ export interface ReservableBlockStore extends Required<BlockStore> {
  */
 export async function createBlockStore(
   { clock }: { readonly clock: Clock },
-  { directory, maxBytes, sealing, onDamaged }: BlockStoreInit,
+  { directory, maxBytes, sealing, onDamaged, whenRecorded }: BlockStoreInit,
 ): Promise<ReservableBlockStore> {
   await mkdir(directory, { recursive: true, mode: 0o700 })
   const damage = await checkBlockStoreKey(directory, sealing?.key)
@@ -64,6 +67,7 @@ export async function createBlockStore(
   const format = sealing ? createEncryptedBlockFormat(sealing.key, sealing.random) : plaintextBlockFormat
   const files = new BlockFiles(directory, format, allocationUnit)
   const index = new BlockIndex((length) => files.diskBytes(length))
+  const pins = new BlockPins(index)
   /**
    * Writes wait in 16 queues, chosen by the first character of the file name. This map holds the last write of each queue.
    * Different queues sync to disk in parallel, while writes of the same block stay in order.
@@ -152,6 +156,7 @@ export async function createBlockStore(
       await exclusive.run(async () => {
         if (index.get(name) !== entry) return
         index.delete(name)
+        pins.refresh(name)
         // A file that is missing or unreadable for now is only forgotten: the next start finds it again.
         const isDamaged = errorCode(error) === 'blocks/damaged'
         if (isDamaged) await settled(unlink(files.path(name)))
@@ -190,6 +195,7 @@ export async function createBlockStore(
         // Another writer may have stored the same block meanwhile.
         isIndexed = index.get(name) === undefined
         if (isIndexed) index.add(name, { length, pins: 0, verified: durable.promise })
+        pins.refresh(name)
         // Started here, before an eviction could remove the subdirectory, but awaited outside.
         return { synced: files.syncFolder(name) }
       })
@@ -208,6 +214,7 @@ export async function createBlockStore(
       return store(blockOf(digest), length, verifyStream(digest, length, incoming.read(0)))
     try {
       await completePartialFile(files.path(partial), format, incoming)
+      await whenRecorded?.()
       const { synced } = await exclusive.run(async () => ({
         synced: promote(partial, format.nameOf(digest), length),
       }))
@@ -241,6 +248,7 @@ export async function createBlockStore(
     if (index.get(name) === undefined) {
       files.reserve(name, length)
       index.add(name, { length, pins: 0, verified: settled(synced).then(() => true) })
+      pins.refresh(name)
     }
     index.delete(partial)
     files.release(partial, length)
@@ -280,6 +288,7 @@ export async function createBlockStore(
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') {
         // The file is still there, so a retry must find it.
         index.add(name, entry)
+        pins.refresh(name)
         throw error
       }
     }
@@ -315,7 +324,8 @@ export async function createBlockStore(
   return {
     has: async (digest) => index.get(format.nameOf(digest)) !== undefined,
     sizeOf: async (digest) => index.get(format.nameOf(digest))?.length,
-    pin: (digest) => index.pin(format.nameOf(digest)),
+    pin: (digest) => pins.add(format.nameOf(digest), digest),
+    lost: () => pins.lost(),
     size: () => files.usedBytes,
     diskBytes: (bytes) => files.diskBytes(bytes),
     reserve(bytes) {
@@ -342,9 +352,11 @@ export async function createBlockStore(
       const range = new Uint8Array(
         Buffer.allocUnsafeSlow(Math.max(0, Math.min(count, entry.length - offset))).buffer,
       )
-      // Reading fails if the block was evicted meanwhile, or damaged after its verification: the next `get` detects that.
       const length = await settled(read(block, offset, range.byteLength, (piece, at) => range.set(piece, at)))
-      return length === range.byteLength ? range : undefined
+      if (length === range.byteLength) return range
+      // The block was evicted meanwhile, or damaged after its verification.
+      await verify(block, entry)
+      return undefined
     },
     put: async (bytes, digest = digestOf(bytes)) => putPieces([bytes], digest),
     putPieces,

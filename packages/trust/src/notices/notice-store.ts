@@ -1,4 +1,12 @@
-import { type Clock, errorText, getOrInsert, ListenerSet, type Logger, type NodeId } from '@askee/core'
+import {
+  type Clock,
+  confirmedTime,
+  errorText,
+  getOrInsert,
+  ListenerSet,
+  type Logger,
+  type NodeId,
+} from '@askee/core'
 import type { TrustStore } from '../api.ts'
 import { isNoticeCurrent, type NoticeEntry, noticeIdOf, verifyNotice, type ZoneNotice } from './notice.ts'
 
@@ -51,7 +59,7 @@ export class NoticeStore {
     this.#following = this.#readFollowing()
     const added = [...this.#following.keys()].filter((issuer) => !before.has(issuer))
     if (added.length > 0 || before.size !== this.#following.size) this.#rebuild(this.list())
-    const now = this.#components.clock.now()
+    const now = confirmedTime(this.#components.clock)
     for (const notice of this.list()) if (notice.until <= now) this.#remove(notice)
     return added
   }

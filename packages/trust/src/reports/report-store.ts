@@ -1,4 +1,4 @@
-import type { Clock, Milliseconds, NodeId, Timestamp } from '@askee/core'
+import { type Clock, confirmedTime, type Milliseconds, type NodeId, type Timestamp } from '@askee/core'
 import type { Database } from '@askee/store'
 import type { Evidence } from '../evidence.ts'
 import { aggregateCommittees } from './aggregate.ts'
@@ -81,7 +81,7 @@ export function openReportStore(
       if (before !== undefined && before.report.at >= at) {
         return before.report.at === at && Buffer.compare(before.bytes, bytes) !== 0 ? before.bytes : undefined
       }
-      const oldest = clock.now() - REPORT_LIFETIME
+      const oldest = confirmedTime(clock) - REPORT_LIFETIME
       for (const [name, { report: old }] of latest) if (old.at < oldest) latest.delete(name)
       deleteOld.run(oldest)
       latest.set(observer, { report, bytes })

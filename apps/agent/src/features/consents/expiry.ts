@@ -67,7 +67,7 @@ export function createExpiryService(components: ExpiryComponents): ExpiryService
       const isListed = entry.live
         ? isEndingSoon(entry, now)
         : entry.phase !== 'revoked' &&
-          view.expires <= now &&
+          (view.expires <= now || entry.phase === 'expired') &&
           (isRenewable(entry) || now < view.expires + LISTED_AFTER_EXPIRY)
       const hasEnded = entries.some(
         ({ phase, manifest, changed }) =>

@@ -8,7 +8,7 @@ import {
   type VolunteerChoices,
 } from '@askee/client'
 import { type ConsentChoices, type ConsentEntry, inspectToken } from '@askee/consent'
-import { AskeeError, errorCode, errorText, type NodeId } from '@askee/core'
+import { AskeeError, errorCode, errorText, isExpiryInDoubt, type NodeId } from '@askee/core'
 import { enforcesCpuLimit } from '@askee/sandbox'
 import { z } from 'zod'
 import type { Uses } from '../../http/components.ts'
@@ -108,8 +108,10 @@ export function createConsentHandlers(components: Components): RouteHandlers<typ
   }
   const renew = (id: string, choices?: ConsentChoices): ConsentEntry => {
     consents.sweep()
-    const { phase, id: old } = consents.show(id)
-    if (phase !== 'expired') return consents.renew(id, choices)
+    const { phase, claims, id: old } = consents.show(id)
+    const hasLapsed =
+      phase === 'expired' || (claims !== null && isExpiryInDoubt(components.clock, claims.expires))
+    if (!hasLapsed) return consents.renew(id, choices)
     const entry = consents.reinstate(id, choices)
     invitations.inherit(entry.id, old)
     invitations.rememberStun(entry.id, invitations.intermediariesOf(old).stun)

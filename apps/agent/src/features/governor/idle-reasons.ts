@@ -14,12 +14,11 @@ export function explainMissingConsent(entries: readonly ConsentEntry[], now: num
   if (entries.some(({ live }) => live)) return []
   if (entries.some(({ phase }) => phase === 'suspended')) return [createIdleReason('consent/suspended')]
   const ends = entries.flatMap(({ phase, claims, changed }) =>
-    claims === null
-      ? []
-      : [{ isRevoked: phase === 'revoked', at: phase === 'revoked' ? changed : claims.expires }],
+    claims === null ? [] : [{ phase, at: phase === 'revoked' ? changed : claims.expires }],
   )
   const last = ends.sort((a, b) => a.at - b.at).at(-1)
-  const hasExpired = last !== undefined && !last.isRevoked && last.at <= now
+  const hasExpired =
+    last !== undefined && last.phase !== 'revoked' && (last.phase === 'expired' || last.at <= now)
   return [createIdleReason(hasExpired ? 'consent/expired' : 'consent/none')]
 }
 

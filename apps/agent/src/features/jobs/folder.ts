@@ -4,7 +4,7 @@ import { dirname, join, relative, sep } from 'node:path'
 import type { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import type { JobFileRole } from '@askee/client'
-import { AskeeError, renameWithRetry } from '@askee/core'
+import { AskeeError, renameWithRetry, syncFiles } from '@askee/core'
 import { ZipFile } from 'yazl'
 
 /** File names that Windows treats specially: devices, alternate data streams, and names that it would trim. */
@@ -44,7 +44,7 @@ export class JobFolder {
   async write(target: string, content: Readable): Promise<void> {
     const part = join(this.path, `upload-${this.#uploads++}.part`)
     try {
-      await pipeline(content, createWriteStream(part))
+      await pipeline(content, createWriteStream(part, { flush: true }))
       await mkdir(dirname(target), { recursive: true })
       await renameWithRetry(part, target)
     } finally {
@@ -57,6 +57,7 @@ export class JobFolder {
     for (const role of ['program', 'inputs', 'shared'])
       if (existsSync(join(this.path, role)))
         await cp(join(this.path, role), join(other.path, role), { recursive: true })
+    await syncFiles([other.path])
   }
 
   clear(subfolder: Subfolder): Promise<void> {

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { mkdir, readdir, rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import type { JobSummaryView } from '@askee/client'
-import { AskeeError, errorText, type Startable, toHex } from '@askee/core'
+import { AskeeError, confirmedTime, errorText, type Startable, toHex } from '@askee/core'
 import type { AgentContext } from '../../runtime/context.ts'
 import type { DashboardJob, JobComponents } from './job.ts'
 
@@ -51,7 +51,7 @@ export class JobService implements Startable {
     const { clock, random } = this.#context
     for (const [id, job] of this.#jobs) {
       const { state, created } = await job.summary()
-      if (state === 'draft' && clock.now() - created > DRAFT_LIFETIME_MS) await this.delete(id)
+      if (state === 'draft' && confirmedTime(clock) - created > DRAFT_LIFETIME_MS) await this.delete(id)
     }
     const id = toHex(random.bytes(8))
     const path = join(this.#root, id)

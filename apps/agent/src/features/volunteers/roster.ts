@@ -3,6 +3,7 @@ import type { RevocationNotifier } from '@askee/consent'
 import {
   type CampaignId,
   type Clock,
+  confirmedTime,
   errorText,
   type Logger,
   type Mesh,
@@ -140,7 +141,7 @@ export function createVolunteerRoster(
   }
 
   function prune(): void {
-    const oldest = clock.now() - NODE_RETENTION
+    const oldest = confirmedTime(clock) - NODE_RETENTION
     for (const entry of entries.values())
       if (Math.max(entry.record.lastActive, entry.record.consentEnds) < oldest) remove(entry)
   }

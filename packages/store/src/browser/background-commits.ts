@@ -1,0 +1,8 @@
+/** A browser's databases never wait for the disk at a commit. */
+export function commitInBackground<T>(_database: unknown, write: () => T): T {
+  return write()
+}
+
+export async function whenSynced(): Promise<void> {}
+
+export function syncCommits(): void {}
