@@ -35,7 +35,7 @@ export function openSettings(file: string): SettingsStore {
     set(change) {
       settings = { ...settings, ...change }
       mkdirSync(dirname(file), { recursive: true })
-      writeFileSync(`${file}.new`, JSON.stringify(settings))
+      writeFileSync(`${file}.new`, JSON.stringify(settings), { flush: true })
       renameWithRetrySync(`${file}.new`, file)
     },
   }

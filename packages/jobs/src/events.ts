@@ -15,6 +15,7 @@ export type NoticeCode =
   | 'changed-result'
   | 'comparison'
   | 'confidence'
+  | 'damaged-data'
   | 'decimal-comma'
   | 'downloading'
   | 'empty-cell'

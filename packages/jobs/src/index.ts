@@ -22,6 +22,7 @@ export {
   MAX_TASK_TIME,
   toExecutionLimits,
 } from './campaign/limits.ts'
+export { resendLostBlocks } from './campaign/lost-blocks.ts'
 export {
   limitToDeclaredMemory,
   MAX_CAMPAIGN_TASKS,

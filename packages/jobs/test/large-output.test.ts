@@ -7,7 +7,8 @@ import { digestOf } from '@askee/core'
 import { expect, it, onTestFinished } from 'vitest'
 import { withOutcome } from '../src/results/fetch.ts'
 import { receiveOutcome } from '../src/results/large-output.ts'
-import { detectResultChange, writeOutcome } from '../src/results/outputs.ts'
+import { writeOutcome } from '../src/results/outputs.ts'
+import { detectResultChange } from '../src/results/verify.ts'
 
 const u32 = (value: number): Buffer => Buffer.from(Uint32Array.of(value).buffer)
 const record = (kind: number, payload: Buffer): Buffer[] => [Buffer.of(kind), u32(payload.length), payload]

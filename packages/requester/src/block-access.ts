@@ -19,6 +19,7 @@ export function mayFetchBlock(
   digest: Digest,
 ): boolean {
   if (ctx.admission.statusOf(peer, 'anyone') !== 'admitted') return false
+  void campaignBlocks.reloadChunks(ctx.blocks, digest)
   return (
     campaignBlocks.isFor(ctx, peer, digest) ||
     checkpoints.isFor(peer, digest) ||

@@ -1,11 +1,13 @@
-import { sharedImageOf } from '@askee/compute-protocol/shared-image'
+import { readChunkDigests, sharedImageOf } from '@askee/compute-protocol/shared-image'
 import type { TransferKind } from '@askee/compute-protocol/transfers'
-import type { Digest, NodeId } from '@askee/core'
+import type { BlockStore, CampaignId, Digest, NodeId } from '@askee/core'
 import { isAdmitted } from './admission/campaign-access.ts'
 import type { Campaign } from './campaign.ts'
 import type { RequesterContext } from './context.ts'
 
 type AccessContext = Pick<RequesterContext, 'admission' | 'clock'>
+
+const MAX_LISTED_LOST_BLOCKS = 100
 
 interface BlockUse {
   readonly campaign: Campaign
@@ -50,6 +52,30 @@ export class CampaignBlockIndex {
     return {
       campaign,
       kind: digest === campaign.signed.manifest.module ? 'program' : isCommon ? 'shared-data' : 'input',
+    }
+  }
+
+  /** The campaign's blocks that the store has lost. Its input list does not count, because the journal has a copy. */
+  lost(blocks: BlockStore, id: CampaignId): Digest[] {
+    const isNeeded = (digest: Digest): boolean | undefined =>
+      this.#uses
+        .get(digest)
+        ?.some(({ campaign: { signed } }) => signed.id === id && signed.manifest.inputs !== digest)
+    return (blocks.lost?.() ?? []).values().filter(isNeeded).take(MAX_LISTED_LOST_BLOCKS).toArray()
+  }
+
+  /** If `digest` is a list of shared chunks that was damaged when this node started, loads it again. */
+  async reloadChunks(blocks: BlockStore, digest: Digest): Promise<void> {
+    for (const { campaign } of this.#uses.get(digest) ?? []) {
+      const image = sharedImageOf(campaign.signed.manifest)
+      if (image?.digest !== digest || campaign.chunks.length > 0) continue
+      const chunks = await readChunkDigests(blocks, image).catch(() => [])
+      if (campaign.chunks.length > 0 || !this.#uses.get(digest)?.some((use) => use.campaign === campaign))
+        continue
+      this.remove(campaign)
+      campaign.chunks = chunks
+      for (const chunk of chunks) campaign.unpin.push(blocks.pin(chunk))
+      this.add(campaign)
     }
   }
 

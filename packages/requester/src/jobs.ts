@@ -9,6 +9,7 @@ import type {
   TaskNames,
 } from './api.ts'
 import type { Campaign } from './campaign.ts'
+import type { CampaignBlockIndex } from './campaign-blocks.ts'
 import type { CampaignRegistry } from './campaigns.ts'
 import { countOutcomes, EXIT_RECORD_BYTES, hasTaskFailed } from './catalog.ts'
 import type { RequesterContext } from './context.ts'
@@ -28,8 +29,10 @@ export interface JobQueueContext extends RequesterContext {
 /** Presents campaigns as parts of jobs. A job is a campaign together with the later ones that name it in `job.id`. */
 export class JobQueue {
   readonly #ctx: JobQueueContext
+  readonly #blocks: CampaignBlockIndex
 
-  constructor(ctx: JobQueueContext) {
+  constructor(ctx: JobQueueContext, blocks: CampaignBlockIndex) {
+    this.#blocks = blocks
     this.#ctx = ctx
   }
 
@@ -49,8 +52,10 @@ export class JobQueue {
     const { exitCodes: _, replaced: __, ...recorded } = entry
     const { admission } = campaign.state.config
     const stalled = summary.state === 'running' && this.#stallCause(summary, campaign.state)
+    const lostBlocks = summary.state === 'running' ? this.#blocks.lost(this.#ctx.blocks, summary.id) : []
     return {
       ...summary,
+      ...(lostBlocks.length > 0 && { lostBlocks }),
       ...recorded,
       ...(admission && { admission }),
       outcomes: countOutcomes(entry, campaign.state),

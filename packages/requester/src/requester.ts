@@ -136,7 +136,7 @@ class JournalingRequester implements Requester {
     const transfers = new TransferMonitor(components.clock, loop)
     const shared = { init, admission, journal, outputs, transfers, loop, find, isRegistered, run }
     const ctx = { ...components, ...shared, campaigns: this.#campaigns }
-    const queue = new JobQueue(ctx)
+    const queue = new JobQueue(ctx, this.#campaignBlocks)
     const checkpoints = new LegacyCheckpointService(ctx)
     const agreedCheckpoints = new AgreedCheckpointService(ctx)
     const monitor = new WorkerMonitor(ctx, this.#campaigns)

@@ -3,7 +3,7 @@ import { mkdir, readdir, rm } from 'node:fs/promises'
 import { homedir, hostname } from 'node:os'
 import { join, resolve } from 'node:path'
 import { threadId } from 'node:worker_threads'
-import { renameWithRetry, systemTimers } from '@askee/core'
+import { renameWithRetry, syncFiles, systemTimers } from '@askee/core'
 
 const LOCK_POLL_MS = 200
 /** A caller that waits for a lock reports that after two seconds, and then each minute. */
@@ -25,8 +25,8 @@ export function toolchainCachePath(env: NodeJS.ProcessEnv = process.env): string
 }
 
 /**
- * Returns the cache's subfolder `name`. If it is missing, `fill` creates its content in a scratch folder that is then renamed,
- * so an interrupted attempt never looks complete. Concurrent callers, as under `make -j`, wait until the first caller has
+ * Returns the cache's subfolder `name`. If it is missing, `fill` creates its content in a scratch folder that is synced and renamed,
+ * so neither an interruption nor a power cut leaves a partial one. Concurrent callers, as under `make -j`, wait until the first caller has
  * filled the folder.
  * @param note receives a line while this caller waits
  */
@@ -52,6 +52,7 @@ export async function ensureCachedFolder(
         await removeScratchFolders((other) => other.startsWith(`${name}.partial-${hostname()}-`))
       await mkdir(scratch, { recursive: true })
       await fill(scratch)
+      await syncFiles([scratch])
       await renameWithRetry(scratch, folder)
     } catch (error) {
       // Another machine that shares the cache, but not its locks, may have finished first.

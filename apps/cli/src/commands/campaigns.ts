@@ -27,6 +27,7 @@ import { addJobFilters, JOBS_HELP, type JobFilters, matchesFilters, selectJobs }
 import { printCampaign } from './results.ts'
 import {
   formatHold,
+  formatLostBlocks,
   formatStorageRemedy,
   formatStrandedTasks,
   formatUnsentTasks,
@@ -104,7 +105,8 @@ function listProblems(job: QueuedJob): string[] {
   if (state === 'unsent') return [formatUnsentTasks(job)]
   const transfers = mergeTransfers(running).map((one) => `${shortId(id)} is ${formatTransfer(one)}`)
   return running
-    .flatMap(({ held, stalled, stranded, volunteers, failure, lost }) => [
+    .flatMap(({ held, stalled, stranded, volunteers, failure, lost, lostBlocks }) => [
+      lostBlocks && formatLostBlocks(id),
       formatStorageRemedy(stalled),
       stranded && formatStrandedTasks(id, stranded),
       held

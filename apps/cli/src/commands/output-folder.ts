@@ -67,7 +67,7 @@ export class OutputFolder {
     this.#campaign = campaign
     const part = join(this.path, `${MARKER_FILE}.${randomUUID()}`)
     try {
-      await writeFile(part, `${campaign}\n`)
+      await writeFile(part, `${campaign}\n`, { flush: true })
       // Atomic, so that another command never reads an empty marker.
       await renameWithRetry(part, join(this.path, MARKER_FILE))
     } catch (cause) {

@@ -1,8 +1,9 @@
 import { hasAgentFeature } from '@askee/client'
 import { digestOf, utf8 } from '@askee/core'
-import type { CampaignOptions, Emit } from '@askee/jobs'
 import {
   assertWithinInvitationLimits,
+  type CampaignOptions,
+  type Emit,
   expandInputs,
   inputFromBytes,
   limitToDeclaredMemory,
@@ -10,6 +11,7 @@ import {
   readAndPrepareModule,
   readCheckerModule,
   readInputs,
+  resendLostBlocks,
   resolveCampaignTerms,
   sendCampaign,
   type TaskInput,
@@ -111,6 +113,7 @@ async function submit(file: string, options: SubmitOptions): Promise<void> {
     return
   }
   printNote(`campaign ${id}: ${formatCount(inputs.length, 'task')}, f = ${options.f}`)
+  using _repairs = resendLostBlocks(client, [id], plan, inputs, emit)
   await showResults(client, toAwaitedCampaigns([id], plan), options, notice, folder)
 }
 

@@ -74,7 +74,8 @@ async function report(
     const elapsed = performance.now() - started
     const running = campaigns.filter(({ state }) => state === 'running')
     awaited.onPoll?.(campaigns)
-    for (const { id, held, lost, failure, stalled, stranded } of running) {
+    for (const { id, held, lost, failure, stalled, stranded, lostBlocks } of running) {
+      if (lostBlocks) noteOnce('lost-blocks', formatLostBlocks(id))
       if (stranded) noteOnce('stranded', formatStrandedTasks(id, stranded))
       const remedy = formatStorageRemedy(stalled)
       if (remedy !== undefined) noteOnce(remedy, remedy)
@@ -150,6 +151,10 @@ const STORAGE_REMEDIES: Readonly<Partial<Record<StallCauseView, string>>> = {
   'disk-full': "the agent's disk is full. Free some space",
   'disk-error': 'the agent cannot write to its disk. Check the disk and your quota',
   'storage-limit': 'the agent has reached its storage limit. Restart it with a larger --storage-gb',
+}
+
+export function formatLostBlocks(id: string): string {
+  return `Data of ${shortId(id)} was damaged on the agent's disk. The command that submitted it sends it again, while it waits or when you repeat it.`
 }
 
 /** Explains a stall that the agent's storage causes. Returns undefined for any other. */

@@ -75,7 +75,7 @@ const REASONS: Readonly<Record<string, string>> = {
 const REMEDIES: Readonly<Record<string, string>> = {
   'consent/none': 'Open an invitation with: askee join LINK',
   'consent/expired':
-    'To go on helping: askee consent renew ID. With no renewal left, open a new invitation. See the ids with: askee consent list',
+    'To go on helping: askee consent renew ID. With no renewal left, open a new invitation. If the date is wrong, correct the clock instead. See the ids with: askee consent list',
   'work/reputation': 'To drop that minimum, open the invitation again: askee join LINK',
   'work/requester-away':
     'It keeps trying. If a project has moved, open a new invitation from it: askee join LINK',

@@ -2,7 +2,7 @@ import { exec } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
-import { AskeeError, parse, renameWithRetrySync } from '@askee/core'
+import { AskeeError, parse, renameWithRetrySync, syncFiles } from '@askee/core'
 import { z } from 'zod'
 import { copyData, copyTree, restoreData } from './data-copy.ts'
 import { removeOldVersions, replaceFolder } from './replace-folder.ts'
@@ -53,6 +53,7 @@ export async function stageNextVersion(
       copyTree(dependencies, join(draft, 'node_modules'))
     else await fetchDependencies(draft, version)
     await tryWithoutData(draft, version)
+    await syncFiles([draft])
     renameWithRetrySync(draft, next)
   } catch (error) {
     rmSync(draft, { recursive: true, force: true })
@@ -113,6 +114,7 @@ export async function activateNextVersion(
   try {
     await tryCopyOfData(next, data, args)
     copyData(data, snapshot)
+    await syncFiles([snapshot])
     // Before the start, so that a power failure cannot leave migrated data with the previous version.
     previous = replaceFolder(installed, next, before)
   } catch (error) {

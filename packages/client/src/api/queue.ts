@@ -59,6 +59,8 @@ export const queueEntrySchema = z.object({
   admission: admissionModeSchema.optional(),
   /** Why a running campaign cannot advance. */
   stalled: z.enum(STALL_CAUSES).optional(),
+  /** Up to 100 blocks of its program or data that were damaged on the agent's disk. Their tasks wait until they are sent again. */
+  lostBlocks: z.array(z.string()).optional(),
   /** How many tasks none of the present volunteers can finish, although there are enough volunteers. */
   stranded: z.int().optional(),
   transfers: transfersSchema,

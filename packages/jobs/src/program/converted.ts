@@ -4,6 +4,7 @@ import { readdir, readFile, rm, utimes, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { deserialize, serialize } from 'node:v8'
+import { crc32 } from 'node:zlib'
 import { type Digest, digestOf, systemClock } from '@askee/core'
 import { ensureCachedFolder, toolchainCachePath } from '@askee/toolchain/cache'
 import { type Emit, note } from '../events.ts'
@@ -43,8 +44,9 @@ export async function convertModuleWithCache<T>(
     JSON.stringify([identity ?? digestOfModule(module), options, purpose, codeStamp()]),
   )
   let fresh: T | undefined
-  try {
-    const folder = await ensureCachedFolder(PREFIX + key.digest('hex').slice(0, 32), async (scratch) => {
+  const name = PREFIX + key.digest('hex').slice(0, 32)
+  const load = async (): Promise<T | undefined> => {
+    const folder = await ensureCachedFolder(name, async (scratch) => {
       emit(
         note(
           'preparing',
@@ -52,17 +54,34 @@ export async function convertModuleWithCache<T>(
         ),
       )
       fresh = await convert()
-      await writeFile(join(scratch, 'result'), serialize(fresh))
+      const bytes = serialize(fresh)
+      await writeFile(join(scratch, 'result'), [bytes, checksumOf(bytes)])
     })
     const now = new Date(systemClock.now())
     await utimes(folder, now, now)
     if (fresh !== undefined) await evict()
-    return fresh ?? deserialize(await readFile(join(folder, 'result')))
+    return fresh ?? readEntry(folder)
+  }
+  try {
+    return (await load()) ?? (await load()) ?? (await convert())
   } catch (error) {
     // A full or read-only cache costs only time.
     if ((error as NodeJS.ErrnoException).syscall === undefined) throw error
     return fresh ?? convert()
   }
+}
+
+function checksumOf(bytes: Uint8Array): Buffer {
+  return Buffer.from(Uint32Array.of(crc32(bytes)).buffer)
+}
+
+/** Reads a cache entry. A damaged one is removed instead. */
+async function readEntry<T>(folder: string): Promise<T | undefined> {
+  const stored = await readFile(join(folder, 'result')).catch(() => Buffer.alloc(0))
+  const bytes = stored.subarray(0, -4)
+  if (bytes.byteLength > 0 && checksumOf(bytes).equals(stored.subarray(-4))) return deserialize(bytes)
+  await rm(folder, { recursive: true, force: true })
+  return undefined
 }
 
 /**

@@ -1,8 +1,9 @@
 import type { ControlClient } from '@askee/client'
-import { digestOf, errorCode } from '@askee/core'
+import { errorCode } from '@askee/core'
+import { escapeTerminalText } from '@askee/core/text'
 import type { PreparedTask } from '@askee/wasi'
 import { type AcceptedResult, collectCampaignResults, type OutputChunks } from '../campaign/collect.ts'
-import type { Emit } from '../events.ts'
+import { type Emit, warning } from '../events.ts'
 import type { RunOptions } from '../options.ts'
 import type { PlannedTask } from '../planning/tasks.ts'
 import { describeRevision, discardResult } from './doubt.ts'
@@ -15,6 +16,7 @@ import {
   writeOutcome,
 } from './outputs.ts'
 import type { RunRecord, RunRecordEntry } from './record.ts'
+import { describeWritten } from './verify.ts'
 
 /** Matches the messages that language runtimes print when an allocation fails. */
 const OUT_OF_MEMORY = /out of memory|MemoryError|bad_alloc|cannot allocate|allocation .*failed/i
@@ -62,6 +64,16 @@ export class ResultCollector {
     const take = async (result: AcceptedResult, pieces: OutputChunks): Promise<void> => {
       if (entryFor(result.index, result.corrected && result.digest) === undefined) return
       const ending = await this.#decode(result, pieces)
+      if (ending === undefined) {
+        const name = names.get(result.index) ?? ''
+        if (result.corrected) withdraw(result.index)
+        return this.#emit(
+          warning(
+            'damaged-data',
+            `${escapeTerminalText(name)}: its result was damaged on the agent's disk, and must be computed again`,
+          ),
+        )
+      }
       try {
         save(result, ending)
       } finally {
@@ -79,11 +91,7 @@ export class ResultCollector {
       if (corrected && corrected !== entry.corrected) this.#emit(describeRevision('corrected', name))
       const failure = typeof ending === 'string' ? ending : this.#store(name, ending)
       if (failure === 'out-of-fuel') this.outOfFuelAfter ??= cpuTimeMs
-      const { output, staged }: Partial<TaskOutcome> = typeof ending === 'string' ? {} : ending
-      const written = output && {
-        stdout: staged?.stdoutDigest ?? digestOf(output.stdout),
-        hasFiles: output.files.length > 0,
-      }
+      const written = typeof ending === 'string' ? undefined : describeWritten(ending)
       this.#record.save([[name, { ...entry, failure, cpuTimeMs, corrected, tolerates, own, written }]])
       this.#plan.onResult?.(name)
     }
@@ -129,13 +137,14 @@ export class ResultCollector {
     this.endings.delete(name)
   }
 
-  /** Decodes a task's output. Returns an error message if the output is malformed. */
-  async #decode(result: AcceptedResult, pieces: OutputChunks): Promise<TaskOutcome | string> {
+  /** Decodes a task's output. Returns an error message if the output is malformed, and undefined if the agent has lost it. */
+  async #decode(result: AcceptedResult, pieces: OutputChunks): Promise<TaskOutcome | string | undefined> {
     try {
       return await receiveOutcome(this.#plan.task.kind, result.trap, pieces, this.#plan.options.outputDir)
     } catch (error) {
       // With f = 0 a single volunteer can send anything, which must not abort the collection of other results.
       if (errorCode(error) === 'wasi/output') return (error as Error).message
+      if (errorCode(error) === 'control/not-found') return undefined
       throw error
     }
   }

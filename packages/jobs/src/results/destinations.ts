@@ -1,7 +1,7 @@
 /** Copies results to the paths that `--results` and `--return` name. The output folder remains the record of the job. */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import { renameWithRetrySync } from '@askee/core'
+import { renameWithRetrySync, syncFiles } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import { usageError } from '../errors.ts'
 import { type Emit, type ResultEvent, warning } from '../events.ts'
@@ -44,6 +44,14 @@ export class ResultDestinations {
       if (problem) throw usageError(`${escapeTerminalText(path)} ${problem}`)
       taken.add(target)
     }
+  }
+
+  /** Makes the written files survive a power cut. Tools such as make take their existence for success. */
+  sync(): Promise<void> {
+    const destinations = [...this.#written].flatMap((index) =>
+      this.#invocation.destinationsOf(this.#jobs[index] as JobDefinition),
+    )
+    return syncFiles(destinations.map(({ path }) => resolve(this.#root, path)))
   }
 
   /** Writes a successful result atomically. Removes only files that this run wrote, if their result is taken back. */

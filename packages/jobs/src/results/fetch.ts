@@ -1,15 +1,18 @@
 /** Reads a job's results without the command that submitted it. */
+
 import { tmpdir } from 'node:os'
 import { buffer } from 'node:stream/consumers'
 import { type CampaignSummaryView, type ControlClient, groupJobs } from '@askee/client'
+import { AskeeError } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import type { OutputChunks } from '../campaign/collect.ts'
 import { usageError } from '../errors.ts'
 import type { Emit } from '../events.ts'
 import { ResultCollector } from './collector.ts'
 import { receiveOutcome } from './large-output.ts'
-import { decodeOutcome, existingResultPaths, hasOutput, type TaskOutcome } from './outputs.ts'
+import { decodeOutcome, existingResultPaths, type TaskOutcome } from './outputs.ts'
 import { RunRecord, type RunRecordEntry } from './record.ts'
+import { detectResultChange, isResultLost } from './verify.ts'
 
 /** One campaign of a job. */
 export interface JobPart {
@@ -84,7 +87,8 @@ export async function withOutcome<T>(
 
 /**
  * Writes a job's results as `askee run` does, until the job has ended. The folder may be the one of that command.
- * @throws AskeeError `cli/usage`, before writing anything, if the folder has other results with the same names
+ * @throws AskeeError `cli/usage`, before writing anything, if the folder has other results with the same names;
+ * `cli/output`, at the end, if a result in the folder differs from its record
  */
 export async function fetchJobResults(
   client: ControlClient,
@@ -95,6 +99,7 @@ export async function fetchJobResults(
   const record = new RunRecord(outputDir)
   const own = new Set(parts.map(({ campaign }) => campaign.id))
   const due: [string, RunRecordEntry][] = []
+  const changed: string[] = []
   const named = parts.map((part) => ({ ...part, names: namesInFolder(part, record) }))
   for (const {
     campaign: { id },
@@ -107,7 +112,12 @@ export async function fetchJobResults(
           escapeTerminalText(`${outputDir} has another job's result ${name}: name a new or empty folder`),
         )
       if (entry?.campaign !== id) due.push([name, { key: '', campaign: id, index }])
-      else if (!hasOutput(outputDir, name)) due.push([name, { ...entry, failure: undefined }])
+      else if (isResultLost(outputDir, name, entry.written))
+        due.push([name, { ...entry, failure: undefined }])
+      else if (entry.failure === null) {
+        const change = detectResultChange(outputDir, name, entry.written)
+        if (change !== undefined) changed.push(`${escapeTerminalText(name)}.out ${change}`)
+      }
     }
   }
   record.save(due)
@@ -119,6 +129,14 @@ export async function fetchJobResults(
       names,
     )
   }
+  if (changed.length > 0)
+    throw new AskeeError(
+      'cli/output',
+      [
+        ...changed.slice(0, 10),
+        `${changed.length} changed (delete NAME.out, and the same command restores it)`,
+      ].join('\n'),
+    )
   await confirmFetched(client, record)
   return record
 }
@@ -134,7 +152,7 @@ function namesInFolder({ campaign: { id }, names, isNamed }: JobPart, record: Ru
 }
 
 /**
- * Marks the ended campaigns whose results the record has in full, so that they may be deleted.
+ * Marks the ended campaigns whose results the record has in full, so that they may be deleted. Their results are synced first.
  * @param listed the campaigns as they were when the folder was last compared with them. Default: as they are now.
  */
 export async function confirmFetched(
@@ -143,8 +161,8 @@ export async function confirmFetched(
   listed?: readonly CampaignSummaryView[],
 ): Promise<void> {
   const written = Map.groupBy(
-    record.entries.values().filter(({ failure }) => failure !== undefined),
-    ({ campaign }) => campaign,
+    record.entries.entries().filter(([, { failure }]) => failure !== undefined),
+    ([, { campaign }]) => campaign,
   )
   try {
     for (const job of groupJobs(listed ?? (await client.campaigns()))) {
@@ -153,8 +171,10 @@ export async function confirmFetched(
       for (const { id, state, fetched, outcomes, accepted } of job.campaigns) {
         if (outcomes === undefined || fetched || state === 'running') continue
         // A replaced result matters until its replacement has ended.
-        if ((written.get(id)?.length ?? 0) >= (isDone ? outcomes.outputs : accepted))
-          await client.annotateCampaign(id, { fetched: true })
+        const names = written.get(id)?.map(([name]) => name) ?? []
+        if (names.length < (isDone ? outcomes.outputs : accepted)) continue
+        await record.sync(names)
+        await client.annotateCampaign(id, { fetched: true })
       }
     }
   } catch {

@@ -1,11 +1,7 @@
-import { createHash } from 'node:crypto'
 import {
-  closeSync,
   existsSync,
-  fstatSync,
   mkdirSync,
   mkdtempSync,
-  openSync,
   readdirSync,
   readFileSync,
   readSync,
@@ -20,7 +16,6 @@ import { MIB } from '@askee/core/units'
 import type { PreparedTask, ProgramFile, ProgramOutput } from '@askee/wasi'
 import { type Emit, note, warning } from '../events.ts'
 import { walkFiles } from '../inputs/task-paths.ts'
-import type { RunRecordEntry } from './record.ts'
 
 /** The suffixes of the files and folders that make up one result. */
 export const RESULT_SUFFIXES = ['.out', '.err', '.files', '.failed'] as const
@@ -209,17 +204,6 @@ export function* readPieces(file: number, start: number, end: number): Generator
   }
 }
 
-function digestOfFile(path: string): string {
-  const file = openSync(path, 'r')
-  try {
-    const hash = createHash('sha256')
-    for (const piece of readPieces(file, 0, fstatSync(file).size)) hash.update(piece)
-    return hash.digest('hex')
-  } finally {
-    closeSync(file)
-  }
-}
-
 /** Returns the paths of a result's files and folders that exist on disk. */
 export function existingResultPaths(directory: string, name: string): string[] {
   return RESULT_SUFFIXES.map((suffix) => join(directory, name + suffix)).filter((path) => existsSync(path))
@@ -234,24 +218,6 @@ export function findConflictingUserPath(directory: string, name: string): string
 /** Whether the output folder has the task's standard output, in `NAME.out` or `NAME.failed/stdout`. */
 export function hasOutput(directory: string, name: string): boolean {
   return existsSync(join(directory, `${name}.out`)) || existsSync(join(directory, `${name}.failed`, 'stdout'))
-}
-
-/** Describes how a result's files differ from what `askee run` wrote. Returns undefined if they are unchanged. */
-export function detectResultChange(
-  directory: string,
-  name: string,
-  written: RunRecordEntry['written'],
-): string | undefined {
-  if (written === undefined) return undefined
-  const path = join(directory, name)
-  try {
-    if (digestOfFile(`${path}.out`) !== written.stdout) return 'was changed after it was written'
-  } catch (error) {
-    return `cannot be read: ${fileErrorReason(error)}`
-  }
-  return written.hasFiles && !existsSync(`${path}.files`)
-    ? `has lost its folder ${escapeTerminalText(name)}.files`
-    : undefined
 }
 
 export function removeOutput(directory: string, name: string): void {

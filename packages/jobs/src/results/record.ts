@@ -1,10 +1,11 @@
 import { appendFileSync, closeSync, existsSync, mkdirSync, openSync, readFileSync, readSync } from 'node:fs'
-import { join, sep } from 'node:path'
-import { fileErrorReason, orUndefined } from '@askee/core'
+import { dirname, join, sep } from 'node:path'
+import { fileErrorReason, orUndefined, syncFiles } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import { z } from 'zod'
 import { usageError } from '../errors.ts'
 import { tryStat } from '../inputs/files.ts'
+import { existingResultPaths } from './outputs.ts'
 
 /** The run record's file: one JSON entry a line. Each result's last entry counts. Several commands may append at once. */
 const LOG = '.askee-run.jsonl'
@@ -47,7 +48,16 @@ const entrySchema = z.object({
   /** The digest of the new output, if the campaign found the first result wrong and replaced it. */
   corrected: z.string().optional(),
   /** What was written: the digest of the standard output, and whether the program created files. */
-  written: z.object({ stdout: z.string(), hasFiles: z.boolean() }).optional(),
+  written: z
+    .object({
+      stdout: z.string(),
+      hasFiles: z.boolean(),
+      /** The path and digest of each created file. 0.4.0 and earlier did not record them. */
+      files: z.array(z.tuple([z.string(), z.string()])).optional(),
+      /** The digest of the standard error, unless it was empty. */
+      stderr: z.string().optional(),
+    })
+    .optional(),
 })
 const lineSchema = z.tuple([z.string(), entrySchema])
 /** A line with settings of the whole folder. The last value of each counts. */
@@ -112,6 +122,14 @@ export class RunRecord {
   /** The last admission mode that a command gave for this folder. */
   get admit(): string | undefined {
     return this.#settings.admit
+  }
+
+  /** Makes the record and these results survive a power cut. */
+  async sync(names: readonly string[]): Promise<void> {
+    if (this.#log === undefined) return
+    const directory = dirname(this.#log)
+    await syncFiles(names.flatMap((name) => existingResultPaths(directory, name)))
+    await syncFiles([this.#log])
   }
 
   saveAgent(agent: string): void {

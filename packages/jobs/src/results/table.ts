@@ -81,8 +81,8 @@ export function writeResultsTable(
       ),
     )
   const part = join(directory, `.askee-${process.pid}.part`)
-  appendFileSync(join(directory, WRITTEN), `${digestOf(bytes)}\n`)
-  writeFileSync(part, bytes)
+  appendFileSync(join(directory, WRITTEN), `${digestOf(bytes)}\n`, { flush: true })
+  writeFileSync(part, bytes, { flush: true })
   renameWithRetrySync(part, path)
 }
 

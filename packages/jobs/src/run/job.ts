@@ -30,6 +30,7 @@ export async function runJobLocally(job: PlannedJob, signal?: AbortSignal): Prom
     job.definitions,
     job.context,
   )
+  await job.destinations?.sync()
   return exitCode || Number(job.destinations?.isComplete === false)
 }
 
@@ -64,6 +65,7 @@ export async function runJobOnMesh(job: PlannedJob, client: ControlClient): Prom
     assertMaySubmit,
   }
   const isSuccess = await runOnMesh(client, plan, invocation, definitions, context)
+  await job.destinations?.sync()
   return isSuccess && job.destinations?.isComplete !== false
 }
 

@@ -27,7 +27,6 @@ import {
   describeFailure,
   describeFiles,
   emitOutput,
-  hasOutput,
   ignoreAcceptedExitCode,
   suggestOkExitOption,
   type TaskOutcome,
@@ -35,6 +34,7 @@ import {
 } from '../results/outputs.ts'
 import { RunRecord, type RunRecordEntry } from '../results/record.ts'
 import { type ResultsTableRow, writeResultsTable } from '../results/table.ts'
+import { isResultLost } from '../results/verify.ts'
 import { withExecutor } from './executor.ts'
 import type { MeshRunPlan } from './mesh.ts'
 
@@ -81,7 +81,9 @@ export async function runLocally(
   )
   const verified = tasks.map(
     ({ name }) =>
-      Boolean(record.entries.get(name)?.campaign) && existsSync(join(outputDir ?? '', `${name}.out`)),
+      Boolean(record.entries.get(name)?.campaign) &&
+      existsSync(join(outputDir ?? '', `${name}.out`)) &&
+      !isResultLost(outputDir ?? '', name, record.entries.get(name)?.written),
   )
   const hasOtherResults = verified.some((isVerified, i) => isVerified && outcomes[i] === undefined)
   let exitCode = 0
@@ -130,6 +132,7 @@ export async function runLocally(
       }
     }
   })
+  await record.sync(tasks.slice(first, first + chosen.length).map(({ name }) => name))
   if (nativeCheck.isWanted && !(await nativeCheck.conclude())) exitCode ||= 1
   // The table of another command stays with its results.
   if (outputDir === undefined || hasOtherResults) return exitCode
@@ -153,7 +156,9 @@ function findVerifiedEntry(
   outputDir: string,
 ): RunRecordEntry | undefined {
   const entry = record.entries.get(task.name)
-  return entry !== undefined && task.isTaskOf(entry) && hasOutput(outputDir, task.name) ? entry : undefined
+  return entry !== undefined && task.isTaskOf(entry) && !isResultLost(outputDir, task.name, entry.written)
+    ? entry
+    : undefined
 }
 
 function describeKeptResult(path: string, isSameTask: boolean): JobNotice {

@@ -6,6 +6,7 @@ import { shellQuote } from '@askee/core'
 import { escapeTerminalText, formatCount } from '@askee/core/text'
 import { adviseOnMemory, explainTraps, formatUndecidedReasons } from '../campaign/advice.ts'
 import { assertInputsFitStorage, MAX_INLINE_INPUT_BYTES } from '../campaign/inputs.ts'
+import { resendLostBlocks } from '../campaign/lost-blocks.ts'
 import { retryAcrossAgentRestarts } from '../campaign/restarts.ts'
 import {
   type CampaignPlan,
@@ -34,13 +35,13 @@ import { withdrawDoubtedResults } from '../results/doubt.ts'
 import { confirmFetched } from '../results/fetch.ts'
 import {
   createFileSaver,
-  detectResultChange,
   emitOutput,
   ignoreAcceptedExitCode,
   suggestOkExitOption,
 } from '../results/outputs.ts'
 import { RunRecord, type RunRecordEntry } from '../results/record.ts'
 import { isResultsTable, writeResultsTable } from '../results/table.ts'
+import { detectResultChange } from '../results/verify.ts'
 import { adoptCampaigns, type Batch, findPendingBatches, splitIntoBatches } from './batches.ts'
 import { FolderJob } from './folder-job.ts'
 import { reconcileEntry } from './reconcile.ts'
@@ -97,7 +98,8 @@ export async function runOnMesh(
   for (const task of tasks) run.announce(task)
   if (outputDir !== undefined) writeTable(outputDir)
   const isSuccess = await run.conclude()
-  if (outputDir !== undefined && !plan.options.isStaging) await confirmFetched(client, record, campaigns)
+  if (plan.options.isStaging) await record.sync(tasks.map(({ name }) => name))
+  else if (outputDir !== undefined && run.changed.size === 0) await confirmFetched(client, record, campaigns)
   return isSuccess
 }
 
@@ -390,6 +392,7 @@ class MeshRun {
       const following = [...this.#awaited].map(([id, names]) => this.#collector.follow(client, id, names))
       await Promise.all(following).finally(() => this.#emit({ type: 'step-ended' }))
     }
+    using _repairs = resendLostBlocks(client, awaited.ids, this.#plan, this.#tasks, this.#emit)
     await retryAcrossAgentRestarts(client, followAll, this.#emit)
     for (const [id, names] of this.#awaited) {
       if ([...names.values()].every((name) => this.#record.entries.get(name)?.failure !== undefined)) continue

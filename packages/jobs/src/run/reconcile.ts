@@ -2,13 +2,9 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { RunOptions } from '../options.ts'
 import { assertNoConflictingUserPath, type PlannedTask } from '../planning/tasks.ts'
-import {
-  hasOutput,
-  ignoreAcceptedExitCode,
-  moveOutputToFailed,
-  restoreOutputFromFailed,
-} from '../results/outputs.ts'
+import { ignoreAcceptedExitCode, moveOutputToFailed, restoreOutputFromFailed } from '../results/outputs.ts'
 import type { RunRecordEntry } from '../results/record.ts'
+import { isResultLost } from '../results/verify.ts'
 
 /** Updates a task's entry in the run record to match the files in the output folder. Returns the entry if it has changed. */
 export function reconcileEntry(
@@ -37,8 +33,8 @@ export function reconcileEntry(
     row,
     key: task.job.legacyRepeat > 0 && task.isTaskOf(entry) ? task.key : entry.key,
   }
-  // A deleted result is fetched again.
-  if (failure !== undefined && !hasOutput(outputDir, name)) return [[name, { ...unfinished, ...current }]]
+  if (failure !== undefined && isResultLost(outputDir, name, entry.written))
+    return [[name, { ...unfinished, ...current }]]
   const isCurrent = entry.source === source && entry.sourceDigest === sourceDigest && entry.row === row
   return isCurrent ? [] : [[name, { ...entry, ...current }]]
 }

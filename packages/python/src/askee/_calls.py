@@ -297,21 +297,26 @@ class Calls:
 
         label = f"{getattr(batches[0].items[0].call[0], '__name__', 'function')}()"
 
-        def task(parcel: Parcel) -> dict[str, Any]:
+        def task(submitter: Submitter, parcel: Parcel) -> dict[str, Any]:
             own = {name: submitter.content(self._shipment.values[name]) for name in sorted(parcel.values) if name not in shared}
             return {"stdin": submitter.content(parcel.pickled), "files": own}
 
-        def submit(refresh: bool) -> Campaign:
+        def send(submitter: Submitter, refresh: bool) -> Any:
             stored = runtime.store(submitter.agent.control, submitter.plan["memoryMb"], shared, refresh)
             program = {name: stored[name] for name in ("module", "shared")}
-            tasks = [task(batch.parcel) for batch in batches]
+            tasks = [task(submitter, batch.parcel) for batch in batches]
             work = [program, [batch.parcel.digest for batch in batches]]
             names = [str(batch.items[0].index) for batch in batches]
             args = [*runtime.args, SCRIPT]
             with self._job.submitting:
                 response = submitter.submit(work, self._job.id, names, program=program, label=label, args=args, env=runtime.env, tasks=tasks)
-                campaign = Campaign(submitter.agent, response, [b""] * len(batches), runs_function=True)
-                self._job.id = self._job.id or campaign.id
+                self._job.id = self._job.id or response["id"]
+            return response
+
+        def submit(refresh: bool) -> Campaign:
+            response = send(submitter, refresh)
+            campaign = Campaign(submitter.agent, response, [b""] * len(batches), runs_function=True)
+            campaign._resend = lambda: send(submitter.for_repeating(response), refresh=True)
             return campaign
 
         try:

@@ -7,7 +7,7 @@ import threading
 import time
 import warnings
 import weakref
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -120,6 +120,9 @@ class Campaign(Iterator[Result], Queued):
         self._is_program = submitted["kind"] == "program"
         #: Counts the results that the iterator gives, and is redrawn while it waits.
         self.progress: Progress | None = None
+        #: Sends the program and the inputs again, if they are damaged on the agent's disk.
+        self._resend: Callable[[], object] | None = None
+        self._lost_blocks: list[str] = []
         self._given: set[int] = set()
         self._yielded: weakref.WeakValueDictionary[int, Result] = weakref.WeakValueDictionary()
         self._corrected: set[tuple[int, str | None]] = set()
@@ -198,6 +201,7 @@ class Campaign(Iterator[Result], Queued):
             for line in self._agent.lines(f"/v1/campaigns/{self.id}/results"):
                 if line["type"] == "over":
                     self._is_over = True
+                    self._resend = None
                     _interrupts.untrack(self.id)
                     # An older agent lacks the route. Without the mark, an agent only keeps the results longer.
                     with contextlib.suppress(AskeeError):
@@ -252,12 +256,24 @@ class Campaign(Iterator[Result], Queued):
             for one in campaigns:
                 if one["id"] != self.id or one["state"] != "running":
                     continue
+                self._repair(one.get("lostBlocks", []))
                 for text in self._status_lines(one):
                     if text not in logged:
                         logged.add(text)
                         if self.progress is not None:
                             self.progress.clear()
                         _LOG.warning("%s", text)
+
+    def _repair(self, lost_blocks: list[str]) -> None:
+        is_new, self._lost_blocks = lost_blocks != self._lost_blocks, lost_blocks
+        resend = self._resend
+        if not (lost_blocks and is_new and resend):
+            return
+        _LOG.warning("Data of campaign %s was damaged on the agent's disk, and is sent again", self.id[:12])
+        try:
+            resend()
+        except (AskeeError, OSError) as error:
+            _LOG.warning("The damaged data could not be sent again: %s", error)
 
     def _status_lines(self, campaign: dict[str, Any]) -> Iterator[str]:
         volunteers = campaign["volunteers"]

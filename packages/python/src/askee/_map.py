@@ -175,25 +175,30 @@ def _map_program(
     submitter = Submitter(options)
     module = program if isinstance(program, bytes) else read_file(program)
     name = "program" if isinstance(program, bytes) else Path(program).name.removesuffix(".wasm")
-    common = {path: submitter.content(content) for path, content in read_common(options.files).items()}
-    if not given:
-        raise AskeeError("askee/no-inputs", "there are no inputs: the program would never run")
-    if len(given) > submitter.plan["maxTasks"]:
-        text = f"there are {len(given)} inputs, but a campaign has at most {submitter.plan['maxTasks']}: call map for each part"
-        raise AskeeError("askee/too-many-inputs", text)
-    tasks = []
-    for one in given:
-        content = submitter.content(read_input(one))
-        file = "input" if isinstance(one, (str, bytes)) else Path(one).name
-        if not any(placeholder in word for word in words):
-            tasks.append({"stdin": content})
-        elif file in common:
-            raise same_name_error(file)
-        else:
-            tasks.append({"args": [name, *(word.replace(placeholder, file) for word in words)], "files": {file: content}})
-    submitted = submitter.submit(program=submitter.upload(module), args=[name, *words], files=common, tasks=tasks)
+
+    def submit(submitter: Submitter) -> Any:
+        common = {path: submitter.content(content) for path, content in read_common(options.files).items()}
+        if not given:
+            raise AskeeError("askee/no-inputs", "there are no inputs: the program would never run")
+        if len(given) > submitter.plan["maxTasks"]:
+            text = f"there are {len(given)} inputs, but a campaign has at most {submitter.plan['maxTasks']}: call map for each part"
+            raise AskeeError("askee/too-many-inputs", text)
+        tasks = []
+        for one in given:
+            content = submitter.content(read_input(one))
+            file = "input" if isinstance(one, (str, bytes)) else Path(one).name
+            if not any(placeholder in word for word in words):
+                tasks.append({"stdin": content})
+            elif file in common:
+                raise same_name_error(file)
+            else:
+                tasks.append({"args": [name, *(word.replace(placeholder, file) for word in words)], "files": {file: content}})
+        return submitter.submit(program=submitter.upload(module), args=[name, *words], files=common, tasks=tasks)
+
+    submitted = submit(submitter)
     for text in submitted["warnings"]:
         warnings.warn(f"{name}: {text}", stacklevel=3)
     campaign = Campaign(submitter.agent, submitted, given)
+    campaign._resend = lambda: submit(submitter.for_repeating(submitted))
     campaign.progress = Progress(len(given), options.progress)
     return campaign

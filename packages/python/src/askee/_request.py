@@ -128,6 +128,7 @@ class Submitter:
         self._inline_bytes = 0
         self._uploaded: set[str] = set()
         self._planned_at = time.monotonic()
+        self._repeated_key: str | None = None
 
     def for_next_round(self) -> Submitter | None:
         """Returns an independent submitter with this one's plan, or None if the plan is too old."""
@@ -135,6 +136,12 @@ class Submitter:
             return None
         other = copy.copy(self)
         other._key, other._inline_bytes, other._uploaded = secrets.token_hex(), 0, set()
+        return other
+
+    def for_repeating(self, submitted: Any) -> Submitter:
+        """Returns an independent submitter that stores the data of a submission again, and creates no campaign."""
+        other = copy.copy(self)
+        other._repeated_key, other._inline_bytes, other._uploaded = submitted["idempotencyKey"], 0, set()
         return other
 
     def content(self, content: bytes) -> Any:
@@ -173,8 +180,9 @@ class Submitter:
                 body["taskNames"] = names
         if self._is_idempotent:
             # The work is part of the key, so a key that is used again never returns the results of other work.
-            key = hashlib.sha256(json.dumps([self._key, self._options, work or fields], sort_keys=True).encode()).hexdigest()
+            key = self._repeated_key or hashlib.sha256(json.dumps([self._key, self._options, work or fields], sort_keys=True).encode()).hexdigest()
             submitted = self._post_across_restarts("/v1/runs", {**body, "idempotencyKey": key})
+            submitted["idempotencyKey"] = key
         else:
             submitted = self._post("/v1/runs", body)
         for note in submitted.get("notes", ()):

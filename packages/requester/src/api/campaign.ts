@@ -105,6 +105,8 @@ export interface QueueEntry extends CampaignSchedule {
   readonly lost?: LostWork
   /** Why a running campaign cannot advance. */
   readonly stalled?: StallCause
+  /** Up to 100 blocks of its program or data that were damaged on the agent's disk. Their tasks wait until they are sent again. */
+  readonly lostBlocks?: string[]
   /** Number of tasks that none of the present volunteers can finish. */
   readonly stranded?: number
 }

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import { basename, dirname, join, parse, resolve } from 'node:path'
-import { renameWithRetry } from '@askee/core'
+import { renameWithRetry, syncFiles } from '@askee/core'
 import { filesIn, resolveCompilerFlags } from '../libraries.ts'
 import { reportProgress, type ToolchainOutput } from '../output.ts'
 import { libraryPrefix } from '../recipe.ts'
@@ -115,6 +115,7 @@ async function compileMissing(
         )
       const object = join(scratch, `${index}.o`)
       await compileFile(frontEnd, source, object)
+      await syncFiles([object])
       await renameWithRetry(object, objectOf(source))
     }
   }
