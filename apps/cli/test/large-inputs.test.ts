@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { truncateSync } from 'node:fs'
+import { readFileSync, truncateSync } from 'node:fs'
 import { createControlClient } from '@askee/client'
 import { digestOf } from '@askee/core'
 import { encodeProgramInput } from '@askee/wasi'
@@ -13,6 +13,11 @@ vi.mock('../src/terminal/output.ts', async (original) => ({
   printNote: vi.fn(),
   printToStdout: vi.fn(),
 }))
+
+vi.mock('node:fs', async (original) => {
+  const fs = await original<typeof import('node:fs')>()
+  return { ...fs, readFileSync: vi.fn(fs.readFileSync) }
+})
 
 const MIB = 2 ** 20
 
@@ -48,6 +53,19 @@ describe('large input files', { timeout: 120_000 }, () => {
     const stdin = Buffer.alloc(mib * MIB).fill('a', 0, 1)
     const seed = createHash('sha256').update(stdin).digest()
     expect(agent.requests[0]?.inputs).toEqual([digestOf(encodeProgramInput({ args: ['p'], stdin, seed }))])
+  })
+
+  it('NET-8 are not read whole in a folder or in a sweep, and keep their encoding and seed', async () => {
+    const { agent, run, at } = await createFixture(['d/a'], 17 * MIB)
+    const bytes = Buffer.alloc(17 * MIB).fill('d/a', 0, 3)
+    const seedOf = (values: string) => createHash('sha256').update(bytes).update(values).digest()
+    await run(['d'], '--', '{}')
+    await run(['d/a'], '--sweep', 'n=7', '--', '{n}')
+    expect(agent.requests.flatMap(({ inputs }) => inputs)).toEqual([
+      digestOf(encodeProgramInput({ args: ['p', 'd'], files: [{ path: 'd/a', bytes }], seed: seedOf('') })),
+      digestOf(encodeProgramInput({ args: ['p', '7'], stdin: bytes, seed: seedOf('[["7"],0]') })),
+    ])
+    expect(vi.mocked(readFileSync).mock.calls.map(([path]) => path)).not.toContain(at('d/a'))
   })
 
   it('CMP-21 are sent again only if they have changed', async () => {

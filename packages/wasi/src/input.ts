@@ -1,19 +1,24 @@
 import { AskeeError, utf8 } from '@askee/core'
 
-export interface ProgramFile {
+/** A file's bytes, or something that stands for them. */
+interface Sized {
+  readonly byteLength: number
+}
+
+export interface ProgramFile<Content = Uint8Array> {
   /** Relative path with `/` separators. */
   readonly path: string
-  readonly bytes: Uint8Array
+  readonly bytes: Content
 }
 
 /** The arguments, environment, stdin and files of a program. */
-export interface ProgramInput {
+export interface ProgramInput<Content = Uint8Array> {
   /** Command-line arguments, starting with the program name. */
   readonly args: readonly string[]
   readonly env?: Readonly<Record<string, string>>
-  readonly stdin?: Uint8Array
+  readonly stdin?: Content
   /** Read-only files in the program's working directory. */
-  readonly files?: readonly ProgramFile[]
+  readonly files?: readonly ProgramFile<Content>[]
   /** Folders that exist even if no file lies in them. */
   readonly folders?: readonly string[]
   /** 8-byte seed for the program's random numbers. */
@@ -25,10 +30,10 @@ const ENTRY_BYTES = 24
 const FOLDER = 3
 const FILE = 4
 
-interface Entry {
+interface Entry<Content> {
   readonly parent: number
   readonly name: Uint8Array
-  readonly content: Uint8Array | null
+  readonly content: Content | null
 }
 
 /**
@@ -51,14 +56,14 @@ export function encodeProgramInput(input: ProgramInput): Uint8Array {
 }
 
 /** Like {@link encodeProgramInput}, but returns the input in pieces, and copies no file's content. */
-export function encodeProgramInputParts({
+export function encodeProgramInputParts<Content extends Sized = Uint8Array>({
   args,
   env = {},
   stdin,
   files = [],
   folders = [],
   seed,
-}: ProgramInput): Uint8Array[] {
+}: ProgramInput<Content>): (Content | Uint8Array)[] {
   const entries = entriesOf(files, folders)
   const argumentTexts = zeroEnded(args)
   const environment = Object.entries(env).map(([name, value]) => `${name}=${value}`)
@@ -72,10 +77,13 @@ export function encodeProgramInputParts({
   const out = new Uint8Array(headBytes)
   const view = new DataView(out.buffer)
   let at = textsAt
+  const reserve = ({ byteLength }: Sized): number => {
+    at += byteLength
+    return at - byteLength
+  }
   const place = (bytes: Uint8Array): number => {
-    if (at < headBytes) out.set(bytes, at)
-    at += bytes.byteLength
-    return at - bytes.byteLength
+    out.set(bytes, at)
+    return reserve(bytes)
   }
   const numbers = (offset: number, ...values: number[]): void =>
     values.forEach((value, index) => {
@@ -86,7 +94,7 @@ export function encodeProgramInputParts({
   numbers(12, args.length, place(argumentTexts), argumentTexts.byteLength)
   numbers(24, environment.length, place(environmentTexts), environmentTexts.byteLength)
   const namePlaces = names.map(place)
-  const [stdinPlace = 0, ...contentPlaces] = contents.map(place)
+  const [stdinPlace = 0, ...contentPlaces] = contents.map(reserve)
   numbers(36, stdinPlace, contents[0]?.byteLength ?? 0, entries.length)
   entries.forEach(({ parent, name, content }, index) => {
     const kind = content === null ? FOLDER : FILE
@@ -102,8 +110,11 @@ export function isContainedPath(path: string): boolean {
 }
 
 /** Lists the files and their directories, each after its parent directory. An entry names its parent by a 1-based index. */
-function entriesOf(files: readonly ProgramFile[], emptyFolders: readonly string[]): Entry[] {
-  const entries: Entry[] = []
+function entriesOf<Content>(
+  files: readonly ProgramFile<Content>[],
+  emptyFolders: readonly string[],
+): Entry<Content>[] {
+  const entries: Entry<Content>[] = []
   const folders = new Map<string, number>([['', 0]])
   const folderOf = (parts: readonly string[]): number => {
     const path = parts.join('/')

@@ -152,7 +152,7 @@ export class TaskCommandBuilder {
   }
 
   /** The folders that a command names as the place of a file, and that its task would lack. */
-  #missingFolders({ args, returns }: TaskCommand, files: readonly ProgramFile[]): string[] {
+  #missingFolders({ args, returns }: TaskCommand, files: readonly ProgramFile<unknown>[]): string[] {
     const paths = args.flatMap((word, i) => {
       const [, option, path = ''] = /^([\w-]+=)?(?:\.\/)?(.*)$/s.exec(word) ?? []
       // An empty folder in the place of a forgotten input folder would hide the mistake.
@@ -191,14 +191,30 @@ export class TaskCommandBuilder {
    * Builds the arguments, environment, files and standard input of one task.
    * @param bytes the content of the job's input
    * @param common the files of `--files` that are embedded in each task's input
-   * @param digest the digest of `bytes`, if the caller has it
    */
-  programInput(
+  programInput(job: JobDefinition, bytes: Uint8Array, common = this.common.inline): ProgramInput {
+    const { seedParts, ...input } = this.describeInput(
+      job,
+      bytes,
+      (path) => createInputReader(path)(),
+      common,
+    )
+    return {
+      ...input,
+      seed: seedParts.reduce((hash, part) => hash.update(part), createHash('sha256')).digest(),
+    }
+  }
+
+  /**
+   * Like {@link programInput}, but reads no file. The seed is the SHA-256 of `seedParts`.
+   * @param open returns what stands for the content of a local file
+   */
+  describeInput<Content extends { readonly byteLength: number }>(
     job: JobDefinition,
-    bytes: Uint8Array,
+    bytes: Content,
+    open: (path: string) => Content,
     common = this.common.inline,
-    digest?: string,
-  ): ProgramInput {
+  ): Omit<ProgramInput<Content | Uint8Array>, 'seed'> & { readonly seedParts: (Content | Uint8Array)[] } {
     const command = this.commandOf(job)
     const { args, env, isPiped, inputPaths, attached } = command
     const { path: source, isFolder } = job.input
@@ -215,15 +231,8 @@ export class TaskCommandBuilder {
     )
     const own = [
       ...(isFolder === true ? [] : inputPaths.map((path) => ({ path, bytes }))),
-      ...brought.map(({ path, source: from }) => ({ path, bytes: createInputReader(from)() })),
+      ...brought.map(({ path, source: from }) => ({ path, bytes: open(from) })),
     ]
-    const hashInput = (): Uint8Array => {
-      const hash = createHash('sha256').update(bytes)
-      if (job.cells.length > 0) hash.update(identifyValues(job))
-      if (isFolder === true) for (const file of own) hash.update(file.bytes)
-      return hash.digest()
-    }
-    const isDigestSeed = digest !== undefined && job.cells.length === 0 && isFolder !== true
     const files = [...new Map([...own, ...common].map((file) => [file.path, file])).values()]
     const { program } = this.#init
     return {
@@ -232,7 +241,11 @@ export class TaskCommandBuilder {
       files,
       folders: this.#missingFolders(command, files),
       ...(isPiped && { stdin: bytes }),
-      seed: isDigestSeed ? Buffer.from(digest, 'hex') : hashInput(),
+      seedParts: [
+        bytes,
+        ...(job.cells.length > 0 ? [Buffer.from(identifyValues(job))] : []),
+        ...(isFolder === true ? own.map((file) => file.bytes) : []),
+      ],
     }
   }
 

@@ -94,7 +94,8 @@ export async function buildPlannedTasks(
   const tasks = await withProgress(emit, async (progress) =>
     jobs.map((job, i) => {
       progress({ step: 'read-inputs', done: i, total: jobs.length })
-      const large = legacyFiles === undefined ? findLarge(job) : undefined
+      const mayBeReseeded = job.legacyRepeat > 0 && record.entries.size > 0
+      const large = legacyFiles === undefined && !mayBeReseeded ? findLarge(job) : undefined
       if (large !== undefined) return planLarge(job, large)
       const source = job.input.read()
       const bytes = encode(job, source)
@@ -117,10 +118,9 @@ export async function buildPlannedTasks(
       }
       const isPlain = job.label === '' && job.input.isFolder !== true
       const sourceDigest = isPlain ? digestOf(source) : digest
-      const reseeded =
-        job.legacyRepeat > 0 && record.entries.size > 0
-          ? keysOfInput(digestOf(encode({ ...job, repeats: [job.legacyRepeat] }, source)))
-          : undefined
+      const reseeded = mayBeReseeded
+        ? keysOfInput(digestOf(encode({ ...job, repeats: [job.legacyRepeat] }, source)))
+        : undefined
       const matches = (entry: RunRecordEntry): boolean =>
         isTaskOf(entry) || isLegacyTaskOf(entry) || reseeded?.isTaskOf(entry) === true
       return { job, sourceDigest, digest, length, content, key, isTaskOf: matches, isVerifiedOtherwise }
