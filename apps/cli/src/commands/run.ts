@@ -16,6 +16,7 @@ import {
 } from '@askee/jobs'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import { EXIT_CODES, usageError } from '../exit.ts'
+import { tuneForLargeInputs } from '../garbage-collection.ts'
 import { structureHelp } from '../help.ts'
 import { printNote, printToStdout } from '../terminal/output.ts'
 import { addCampaignOptions, JOB_OPTION_GROUPS } from './campaign-options.ts'
@@ -123,6 +124,7 @@ export function runProgramCommand(): Command {
     .option('--resend', "send the output folder's unfinished tasks although another agent has them")
     .option('--dry-run', 'list the commands of the tasks and the files that would be sent, and run none')
     .addOption(createExecutorOption())
+    .hook('preAction', tuneForLargeInputs)
     .action(run)
   return structureHelp(addCampaignOptions(running, 'invitation'), JOB_OPTION_GROUPS, {
     'Try the first input on this computer': "askee run count.wasm --each 'data/*.txt' --local",

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { channel } from 'node:diagnostics_channel'
 import { createReadStream, readFileSync, type Stats, statSync } from 'node:fs'
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
@@ -20,6 +21,8 @@ export const LEGACY_MAX_INLINE_TOTAL_BYTES = 3 * MIB
 const DISK_BLOCK_BYTES = 4096
 /** The number of concurrent uploads, so that reading some inputs overlaps with the agent storing others. */
 const PARALLEL_UPLOADS = 16
+/** Reports the size of each piece that is sent, so that the process can pace its garbage collector. */
+const bulkData = channel('askee:bulk-data')
 
 export interface TaskInput {
   readonly digest: string
@@ -116,6 +119,7 @@ export async function* readAgain(path: string, length: number): AsyncGenerator<U
   if (length > 0) {
     for await (const piece of createReadStream(path, { highWaterMark: MIB, end: length - 1 })) {
       sent += piece.byteLength
+      bulkData.publish(piece.byteLength)
       yield piece
     }
   }

@@ -1,4 +1,5 @@
 import { createHmac, createSecretKey } from 'node:crypto'
+import { channel } from 'node:diagnostics_channel'
 import type { FileHandle } from 'node:fs/promises'
 import { AskeeError, bytesEqual, concat, type Digest, digestToBytes, type Random, utf8 } from '@askee/core'
 import { aeadDecrypt, aeadEncryptDetached, NONCE_BYTES, TAG_BYTES } from '../aead.ts'
@@ -15,6 +16,8 @@ const CHUNKS_AT_ONCE = READ_CHUNK_BYTES / CHUNK_BYTES
 const SEALED_CHUNK_BYTES = CHUNK_BYTES + TAG_BYTES
 export const ENCRYPTED_BLOCK_SUFFIX = '.sealed'
 const NAME = /^[0-9a-f]{64}\.sealed$/
+/** Reports the size of each chunk that is written or read, so that the process can pace its garbage collector. */
+const chunks = channel('askee:bulk-data')
 
 /**
  * Encrypts blocks in chunks with AES-256-GCM. Each file has its own key, derived from the store key, the digest and
@@ -44,6 +47,7 @@ export function createEncryptedBlockFormat(storeKey: Uint8Array, random: Random)
       try {
         for await (const chunk of splitStream(pieces, CHUNK_BYTES)) {
           pending.push(...aeadEncryptDetached(key, nonceOf(i++), context, chunk))
+          chunks.publish(chunk.byteLength)
           if (i % CHUNKS_AT_ONCE > 0) continue
           yield pending
           for (const written of pending) free(written)
@@ -73,6 +77,7 @@ export function createEncryptedBlockFormat(storeKey: Uint8Array, random: Random)
           const chunk = sealed.subarray(i * SEALED_CHUNK_BYTES, (i + 1) * SEALED_CHUNK_BYTES)
           const plain = aeadDecrypt(key, nonceOf(first + i), context, chunk)
           if (plain === undefined) throw notAuthentic(`its chunk ${first + i} does not authenticate`)
+          chunks.publish(plain.byteLength)
           const start = (first + i) * CHUNK_BYTES
           yield plain.subarray(Math.max(at - start, 0), Math.min(end - start, plain.byteLength))
           free(plain)
