@@ -6,7 +6,7 @@ EXTENDS Naturals, FiniteSets
 CONSTANTS Nodes, MaxMoves
 
 VARIABLES
-  claims,       \* the announcements that the personality has signed: pairs of a node and the time of its restore
+  claims,       \* the announcements that the personality has signed: pairs of a node and the time of its consent
   known,        \* the announcement that the project has accepted last
   members,      \* the nodes that are admitted
   retired,
@@ -25,10 +25,10 @@ Restore(n) ==
   /\ UNCHANGED <<known, members, retired, quarantined, guilty>>
 
 Move(c) ==
-  /\ c[1] # known[1] /\ c[2] > known[2] /\ c[1] \notin retired
+  /\ c[1] # known[1] /\ c[2] > known[2]
   /\ known' = c
   /\ members' = (members \ {known[1]}) \cup {c[1]}
-  /\ retired' = retired \cup {known[1]}
+  /\ retired' = (retired \ {c[1]}) \cup {known[1]}
   /\ quarantined' = (quarantined \ {known[1]}) \cup (IF known[1] \in quarantined THEN {c[1]} ELSE {})
   /\ UNCHANGED <<claims, guilty>>
 
@@ -56,6 +56,6 @@ OnePlace == Cardinality(members) = 1
 
 NoEscape == guilty => members \subseteq quarantined
 
-\* A retired node never works again, so it cannot leave a block behind on another node.
+\* A retired node works again only when the whole standing has moved back to it.
 OldNodesAreRetired == members \cap retired = {}
 =============================================================================

@@ -73,6 +73,12 @@ const MUTATIONS: readonly (readonly [
     ['await messaging.alert(signAlert(secrets.owner,local))', '0'],
   ],
   ['holders drop their fragments', 'fragments', 'was lost', ['store.keep(fragment,clock.monotonic());', '']],
+  [
+    'holders forget at a restart',
+    'recovery',
+    'were not found',
+    ['Array.isArray(stored)&&cache(', '!1&&cache('],
+  ],
   ['markers raise no alarm', 'impostor', 'the alarm about', ['else alarm(`impostor`)', 'else;']],
 ]
 

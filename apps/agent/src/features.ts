@@ -12,6 +12,7 @@ import { keysFeature } from './features/keys/feature.ts'
 import { networkFeature } from './features/network/feature.ts'
 import { nodeFeature } from './features/node/feature.ts'
 import { personalityFeature } from './features/personality/feature.ts'
+import { recoveryCodeFeature } from './features/personality/recovery-code-feature.ts'
 import { progressFeature } from './features/progress/feature.ts'
 import { projectsFeature } from './features/projects/feature.ts'
 import { recoveryFeature } from './features/recovery/feature.ts'
@@ -42,6 +43,7 @@ export const FEATURES = [
   projectsFeature,
   updatesFeature,
   recoveryFeature,
+  recoveryCodeFeature,
   fleetFeature,
   simulationFeature,
   nodeFeature,

@@ -14,6 +14,7 @@ import { personalityRoutes } from './api/personality.ts'
 import { progressRoutes } from './api/progress.ts'
 import { projectRoutes } from './api/projects.ts'
 import { recoveryRoutes } from './api/recovery.ts'
+import { recoveryCodeRoutes } from './api/recovery-code.ts'
 import { rulesRoutes } from './api/rules.ts'
 import { runRoutes } from './api/runs.ts'
 import { simulationRoutes } from './api/simulation.ts'
@@ -40,6 +41,7 @@ export const ROUTES_BY_FEATURE = {
   Trust: trustRoutes,
   Behavior: behaviorRoutes,
   Personality: personalityRoutes,
+  'Recovery code': recoveryCodeRoutes,
   Keys: keyRoutes,
   Recovery: recoveryRoutes,
   Audit: auditRoutes,

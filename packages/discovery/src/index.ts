@@ -24,3 +24,4 @@ export {
   isSiteLink,
   parseInvitationLink,
 } from './link.ts'
+export * from './recovery-code.ts'

@@ -157,6 +157,8 @@ export interface Libp2pMesh extends Mesh {
   /** Returns how each peer is reached. Peers with a `signaling` path do not count as connected. */
   paths(): PeerPath[]
   pathTo(peer: NodeId): PeerPath | undefined
+  /** Returns the addresses at which this node has dialed a connected peer, or else the stored ones. Each ends with the peer's ID. */
+  addressesOf?(peer: NodeId): Promise<string[]>
   /** Returns the number of connected peers, their limit, and how many were turned away. */
   connectionStats(): ConnectionStats
   /** Returns the usage of this node's relay service, or undefined if the node is not a running relay. */

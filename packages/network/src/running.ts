@@ -83,6 +83,7 @@ export interface RunningMesh
     'addresses' | 'dial' | 'putRecord' | 'getRecord' | 'closestKnown' | 'closestPeers' | 'stop'
   > {
   readonly node: AskeeLibp2pNode
+  addressesOf(peer: NodeId): Promise<string[]>
   readonly requests: RequestService
   readonly blocks: BlockFetcher
   readonly blockServer: BlockServer
@@ -333,6 +334,17 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
           .filter(isPublicIPv4Listener)
           .map((at) => `${at}/p2p/${identity.id}`)
         return [...new Set([...node.getMultiaddrs().map(String), ...unconfirmed])]
+      },
+      async addressesOf(peer) {
+        const id = peerIdFromString(peer)
+        const dialed = node
+          .getConnections(id)
+          .flatMap(({ direction, remoteAddr }) =>
+            direction === 'outbound' && !`${remoteAddr}`.includes('/webrtc') ? [remoteAddr] : [],
+          )
+        const stored = (await node.peerStore.get(id).catch(() => undefined))?.addresses ?? []
+        const addresses = dialed.length > 0 ? dialed : stored.map(({ multiaddr }) => multiaddr)
+        return addresses.map(String).map((at) => (at.endsWith(peer) ? at : `${at}/p2p/${peer}`))
       },
       requests,
       blocks,

@@ -169,6 +169,9 @@ async function create(options: CreateOptions): Promise<void> {
     site === undefined && invitation.page !== undefined && invitation.private === undefined
       ? `It is published at https://${invitation.domain}/. Print its poster from ${invitation.page}poster.html`
       : 'Keep this agent running: the code leads to it. Send work for it with: askee run'
+  printNote(
+    "Under these terms this computer keeps up to 1 MiB of its volunteers' encrypted recovery fragments on disk.",
+  )
   printNote(`${makeCommandsPasteable(next)}\n`)
   printToStdout(pageUrl ?? invitation.link)
 }

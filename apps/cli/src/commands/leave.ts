@@ -30,7 +30,7 @@ export function createLeaveCommand(): Command {
     .description('end all consents, tell the mesh, and stop the agent, for instance before you remove Askee')
     .option('--data <directory>', 'data directory of the agent', defaultDataDirectory())
     .option('--control <socket>', 'control socket of the agent')
-    .option('--erase', 'delete its data too: keys, consents, log and blocks')
+    .option('--erase', 'delete its data too: keys, consents, log and blocks; withdraw its recovery fragment')
     .option('--no-mdns', 'when no agent runs, do not look for peers on the local network')
     .option(...JSON_OPTION)
     .action(leave)
@@ -99,8 +99,18 @@ async function endConsents(options: LeaveOptions): Promise<Ended> {
   const { consents } = await client.revokeAll('leaving')
   const firstTokens = consents.flatMap(({ tokens }) => tokens.slice(0, 1))
   const told = await countConfirmations(client, firstTokens)
+  if (options.erase === true) await withdrawLastingFragment(client)
   await stop()
   return { consents: consents.length, told }
+}
+
+async function withdrawLastingFragment(client: ControlClient): Promise<void> {
+  try {
+    await client.withdrawLastingFragment()
+  } catch (error) {
+    // Older agents have no such fragment.
+    if (errorCode(error) !== 'control/not-found') printNote(errorText(error))
+  }
 }
 
 /** Dismisses the standby, which would otherwise take over the node and its consents. */

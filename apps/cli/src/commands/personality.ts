@@ -8,7 +8,7 @@ import type {
 } from '@askee/client'
 import { Argument, Command } from 'commander'
 import { formatCount } from '../terminal/count.ts'
-import { printHint } from '../terminal/hints.ts'
+import { makeCommandsPasteable, printHint } from '../terminal/hints.ts'
 import {
   escapeTerminalText,
   type JsonOption,
@@ -20,15 +20,16 @@ import {
 import { formatTable } from '../terminal/table.ts'
 import { formatUtcMinute } from '../terminal/time.ts'
 import { type ClientOptions, createClient, createClientCommand } from './client.ts'
-import {
-  addShareOption,
-  assertEmptyFolder,
-  readShareFile,
-  type SharesOptions,
-  type SplitOptions,
-  writeShareFiles,
-} from './keys/shares.ts'
+import { assertEmptyFolder, type SplitOptions, writeShareFiles } from './keys/shares.ts'
 import { createIntegerParser } from './options.ts'
+import {
+  addRecoverySecretOptions,
+  createRecoveryCheckCommand,
+  createRecoveryCodeCommand,
+  formatLastingFragment,
+  type RecoverySecretOptions,
+  readRecoverySecret,
+} from './recovery-code.ts'
 
 export function personalityCommand(): Command {
   return new Command('personality')
@@ -37,7 +38,9 @@ export function personalityCommand(): Command {
     .addCommand(partnersCommand())
     .addCommand(fragmentsCommand())
     .addCommand(placeCommand())
+    .addCommand(createRecoveryCodeCommand())
     .addCommand(createPersonalitySharesCommand())
+    .addCommand(createRecoveryCheckCommand())
     .addCommand(createPersonalityRestoreCommand())
 }
 
@@ -78,7 +81,7 @@ function fragmentsCommand(): Command {
   const setting = new Argument('<setting>', 'with-consent: only while one of your consents is live (default)')
   return createClientCommand('fragments')
     .description(
-      'set whether this computer exchanges fragments: it stores those of others, and they store its own',
+      'set whether this computer exchanges fragments: it stores those of others (4 MiB of memory, 1 MiB of disk), and they store its own',
     )
     .addArgument(setting.choices(SETTINGS))
     .action(async (chosen: FragmentExchangeSettingRequest['setting'], options: ClientOptions) =>
@@ -140,20 +143,31 @@ Fewer reveal nothing. Anyone with ${threshold} can act as this agent. On paper, 
 }
 
 function createPersonalityRestoreCommand(): Command {
-  return addShareOption(createClientCommand('restore'))
+  return addRecoverySecretOptions(createClientCommand('restore'))
     .description(
-      'bring a lost personality back on this machine; the agent here must be running and have no partners yet',
+      'bring a lost personality, its rules and its projects back on this machine; the agent here must be running and have no partners yet',
     )
-    .action(async (options: ClientOptions & SharesOptions) => {
-      const files = await Promise.all(options.share.map(readShareFile))
-      const shares = files.map(({ share }) => share)
-      showPersonality(await createClient(options).restorePersonality(shares), options)
+    .option('--without-fragment', 'with --code: restore the standing even if no projects and rules are found')
+    .action(async (options: RecoverySecretOptions) => {
+      const client = createClient(options)
+      const found = await client.restoreComputer(await readRecoverySecret(options))
+      const view = await client.personality()
+      printResult(
+        options,
+        { ...view, restored: found.fragment },
+        [...personalityLines(view), ...formatLastingFragment(found)].join('\n'),
+      )
       printHint(
         'For one day the agent asks its former partners about it. askee personality shows what they remember.',
       )
       printHint(
         'Consent does not move. Join each project again, and it gives this computer its earlier standing.',
       )
+      for (const { id, phase, name, requester } of await client.consents('all'))
+        if (phase === 'invited')
+          printNote(
+            `${escapeTerminalText(name ?? requester)}\n  ${makeCommandsPasteable(`askee join ${id.slice(0, 8)}`)}`,
+          )
     })
 }
 

@@ -133,10 +133,13 @@ export function TextField(props: {
   hint?: string
   maxLength: number
   rows?: number
+  /** Keeps the text from spell checkers, which may send it to a server. */
+  isSecret?: boolean
   value: string
   onInput: (value: string) => void
 }): JSX.Element {
-  const { label, hint, rows, onInput, ...field } = props
+  const { label, hint, rows, onInput, isSecret, ...rest } = props
+  const field = { ...rest, ...(isSecret && { spellcheck: false, autocomplete: 'off' }) }
   const change = (event: { currentTarget: { value: string } }): void => onInput(event.currentTarget.value)
   return (
     <>

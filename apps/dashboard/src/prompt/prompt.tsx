@@ -3,7 +3,7 @@ import { useMemo } from 'preact/hooks'
 import { useAgentQuery, useConnection } from '../agent/connection.ts'
 import { Headline, Loading } from '../components/basics.tsx'
 import { messages } from '../i18n/index.ts'
-import { type Manifest, verifyAndParseManifest } from '../invitation/manifest.ts'
+import { type Manifest, verifyAndParseManifest, withRestoredLimits } from '../invitation/manifest.ts'
 import { PromptOutcome } from './outcome.tsx'
 import { useProjectFace } from './project.tsx'
 import { PromptReview } from './review.tsx'
@@ -42,7 +42,14 @@ function ConsentStep({ id }: { id: string }): JSX.Element {
   if (consent === undefined) return <Loading error={error} />
   if (signed === null) return <PromptOutcome consent={consent} face={face} />
   if (checked.manifest === undefined) return <Loading error={checked.error} />
-  return <PromptReview id={consent.id} manifest={checked.manifest} face={face} onGranted={reload} />
+  return (
+    <PromptReview
+      id={consent.id}
+      manifest={withRestoredLimits(checked.manifest, consent.restored)}
+      face={face}
+      onGranted={reload}
+    />
+  )
 }
 
 function checkManifest(signed: string | null): { manifest?: Manifest; error?: unknown } {

@@ -8,7 +8,7 @@ import { LinkButton } from '../components/controls.tsx'
 import { ConsentDetails } from '../consent/details.tsx'
 import { InvitationConsentForm } from '../consent/review.tsx'
 import { messages } from '../i18n/index.ts'
-import { type Manifest, verifyAndParseManifest } from '../invitation/manifest.ts'
+import { type Manifest, verifyAndParseManifest, withRestoredLimits } from '../invitation/manifest.ts'
 
 /** Shows an invitation for the user to accept or decline, and the details of the consent once the user has answered. */
 export function ConsentScreen({ id }: { id: string }): JSX.Element {
@@ -28,7 +28,12 @@ export function ConsentScreen({ id }: { id: string }): JSX.Element {
       </>
     )
   }
-  return <InvitationConsentForm id={consent.value.id} manifest={manifest} />
+  return (
+    <InvitationConsentForm
+      id={consent.value.id}
+      manifest={withRestoredLimits(manifest, consent.value.restored)}
+    />
+  )
 }
 
 export function isAwaitingConsentDecision({ phase }: Pick<ConsentWithUsageView, 'phase'>): boolean {

@@ -9,6 +9,7 @@ import { LANGUAGES } from '../i18n/languages.ts'
 import { RelayForm } from '../network/relay-form.tsx'
 import { getPreference, setPreference } from '../preferences.ts'
 import { type DesktopSettings, type DesktopSettingsChange, desktop } from '../prompt/desktop.ts'
+import { RecoveryCodeSection } from '../recovery/code.tsx'
 import { MachineNameForm } from '../status/admission.tsx'
 
 type Look = keyof typeof messages.settings.looks
@@ -97,6 +98,7 @@ export function SettingsScreen({ id }: { id: string }): JSX.Element {
         )}
       </ul>
       <MachineNameForm />
+      <RecoveryCodeSection />
       <div class="part acts">
         <ActionButton text={messages.tray.quit} actions={act} act={stopAgent} />
       </div>

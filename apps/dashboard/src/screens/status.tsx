@@ -9,6 +9,8 @@ import { OwnTransfers } from '../components/transfers.tsx'
 import { messages, requesterName } from '../i18n/index.ts'
 import { describeActivity } from '../i18n/status-text.ts'
 import { ProjectHomes } from '../project/helped.tsx'
+import { RecoveryCodeSection } from '../recovery/code.tsx'
+import { RestoreOffer } from '../recovery/form.tsx'
 import { AdmissionNotices } from '../status/admission.tsx'
 import { StatusAlerts } from '../status/alerts.tsx'
 import { RuleSwitches, WorkControls } from '../status/controls.tsx'
@@ -19,7 +21,7 @@ export function StatusScreen(): JSX.Element {
   const state = useAgentQuery((agent) => agent.state())
   const status = useStatus()
   const activity = useAgentQuery((agent) => agent.activity())
-  const { value: consents, error } = useAgentQuery((agent) => agent.consents('all'))
+  const { value: consents, error, reload } = useAgentQuery((agent) => agent.consents('all'))
   const act = useActionRunner()
   if (state.value === undefined || consents === undefined) return <Loading error={state.error ?? error} />
   const isNew = consents.every(({ textDigest }) => textDigest === null)
@@ -42,6 +44,7 @@ export function StatusScreen(): JSX.Element {
       <ErrorAlert error={act.error} />
       <NewVersionNotice />
       <AdmissionNotices reasons={state.value.reasons} />
+      {isNew && <RestoreOffer onRestored={reload} />}
       {waiting.length > 0 && (
         <ListSection title={messages.consents.open} class="tasks">
           {waiting.map(({ id, name, purpose }) => (
@@ -72,6 +75,7 @@ export function StatusScreen(): JSX.Element {
         </Section>
       )}
       {!isUnused && <RuleSwitches actions={act} />}
+      {!isUnused && <RecoveryCodeSection isReminder />}
     </>
   )
 }

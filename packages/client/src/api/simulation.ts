@@ -44,6 +44,7 @@ export const DESIGN_STEPS = [
   'fleet',
   'fragments',
   'standing',
+  'recovery',
   'audit',
   'impostor',
 ] as const

@@ -1,4 +1,6 @@
 /** The owner root: a key that is never stored, only split into shares. It certifies the owner's nodes and revokes lost ones. */
+
+export { fromBase32, toBase32 } from './base32.ts'
 export {
   certifyNode,
   type IdentityRevocation,

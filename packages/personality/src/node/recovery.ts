@@ -14,6 +14,8 @@ import { assessRecovery, type PartnerGreeter } from '../index.ts'
 export type PersonalityRecoveryComponents = NodeContext & {
   readonly mesh: Pick<Mesh, 'peers' | 'onPeer'>
   readonly greeting: Pick<PartnerGreeter, 'greet'>
+  /** Default: any peer may be greeted. */
+  readonly mayGreet?: (peer: NodeId) => boolean
   /** Called when a partner proves when this personality was created. */
   readonly onBirth: (birth: Timestamp) => Promise<void>
 }
@@ -50,6 +52,7 @@ export function createPersonalityRecovery(components: PersonalityRecoveryCompone
   const ask = async (partner: NodeId): Promise<void> => {
     if (state === null || clock.now() - state.since > RECOVERY_DURATION) return
     if (asked.has(partner) || state.observations.length >= MAX_OBSERVATIONS) return
+    if (components.mayGreet?.(partner) === false) return
     asked.add(partner)
     try {
       const { known } = await greeting.greet(partner).catch((error: unknown) => {

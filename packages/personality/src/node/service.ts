@@ -23,6 +23,7 @@ import {
   splitSeedIntoShares,
 } from '@askee/keys'
 import { openDatabase } from '@askee/store'
+import { z } from 'zod'
 import { type PersonalityAnnouncement, signAnnouncement, verifyAnnouncement } from '../announcement.ts'
 import type { CacheStats } from '../cache.ts'
 import {
@@ -39,6 +40,7 @@ import {
   type InteractionKind,
   type PartnerRelationship,
 } from '../relationship.ts'
+import { MAX_FRAGMENT_RELATIONSHIPS } from '../relationship-fragment.ts'
 import { createRelationshipStore, type RelationshipStore } from '../relationships.ts'
 import { PERSONALITY_MIGRATIONS } from '../schema.ts'
 import {
@@ -95,6 +97,22 @@ export interface PersonalityService extends Startable {
    * @throws AskeeError `keys/share*`, `personality/in-use`, `personality/alive`
    */
   restore(shares: readonly string[]): Promise<void>
+  /**
+   * Like `restore`.
+   * @param restoreRest runs after the checks and before the personality is replaced, so that an interrupted restore can be repeated
+   */
+  restoreFromSeed(seed: Uint8Array, restoreRest?: () => SavedHistory | undefined): Promise<void>
+  /** The permanent record, including the secret seed. */
+  genesis(): PersonalityGenesis
+  /** As many of the most recent relationships as fit in a fragment. */
+  recentRelationships(): readonly PartnerRelationship[]
+  /** The setting for fragments on disk. An `on` that was chosen in 0.4.0 or earlier covers only memory. */
+  diskSetting(): FragmentExchangeSettingRequest['setting']
+}
+
+interface SavedHistory {
+  readonly life: Pick<PersonalityGenesis, 'birth' | 'place'>
+  readonly relationships: readonly PartnerRelationship[]
 }
 
 /** Metrics since the agent started. */
@@ -131,7 +149,11 @@ export async function openPersonalityService(
 ): Promise<PersonalityService> {
   const { clock, timers, random, logger, secrets, paths, opened } = base
   const begun = clock.monotonic()
-  const file = openStateFile(base, 'fragments', fragmentExchangeSchema)
+  const file = openStateFile(
+    base,
+    'fragments',
+    fragmentExchangeSchema.extend({ coversDisk: z.literal(true).optional() }),
+  )
   const database = openDatabase(paths.personality, PERSONALITY_MIGRATIONS, { ...secrets.sealing, late: true })
   opened.push(database)
   const first = await loadOrCreateGenesis(base)
@@ -149,6 +171,7 @@ export async function openPersonalityService(
   // If the settings file is damaged, store no fragments until the user allows it again.
   const stored = file.read()
   let setting = stored === 'damaged' ? 'off' : (stored?.setting ?? 'with-consent')
+  let coversDisk = stored !== 'damaged' && stored?.coversDisk === true
   const isActive = (): boolean =>
     setting === 'on' || (setting === 'with-consent' && consents.list().some(({ live }) => live))
 
@@ -184,6 +207,9 @@ export async function openPersonalityService(
     ...base,
     mesh,
     greeting,
+    // A project of version 0.4.0 moves the standing at a greeting.
+    mayGreet: (peer) =>
+      consents.hasLiveConsent(peer) || !consents.list().some(({ manifest }) => manifest.requester === peer),
     async onBirth(birth) {
       if (own.genesis.birth === null) await setGenesis({ ...own.genesis, birth })
     },
@@ -215,6 +241,24 @@ export async function openPersonalityService(
     announcements.clear()
     traits = next.traits
     await own.start()
+  }
+  const restoreFromSeed: PersonalityService['restoreFromSeed'] = async (seed, restoreRest) => {
+    if (relationships.recent(1).length > 0) {
+      throw new AskeeError(
+        'personality/in-use',
+        'this agent has partners who know it under its own personality. Restore on a new data directory, before it works.',
+      )
+    }
+    const next = fromGenesis({ seed, birth: null, since: clock.now(), place: null })
+    const found = await next.recall()
+    const saved = restoreRest?.()
+    const content = { personality: next.view().id }
+    await audit.append({ action: 'personality.restored', subject: 'system', outcome: 'done', content })
+    await setGenesis({ ...next.genesis, ...saved?.life, ...found.life }, [
+      ...found.relationships,
+      ...(saved?.relationships ?? []),
+    ])
+    recovery.begin()
   }
   const viewOf = (relationship: PartnerRelationship): PartnerView => {
     const { partner, personality, since, seen, counts } = relationship
@@ -305,8 +349,9 @@ export async function openPersonalityService(
       const content = { setting: next }
       await audit.append({ action: 'fragments.exchange-set', subject: 'system', outcome: 'done', content })
       setting = next
+      coversDisk = next === 'on'
       poll()
-      file.write({ setting })
+      file.write({ setting, ...(coversDisk && { coversDisk }) })
     },
     settle: async (place) => setGenesis({ ...own.genesis, place }),
     partners: () => relationships.recent(MAX_LISTED).map(viewOf),
@@ -322,20 +367,12 @@ export async function openPersonalityService(
       return shares
     },
     async restore(shares) {
-      const { root } = await recoverKeyFromShares(shares, 'personality')
-      if (relationships.recent(1).length > 0) {
-        throw new AskeeError(
-          'personality/in-use',
-          'this agent has partners who know it under its own personality. Restore on a new data directory, before it works.',
-        )
-      }
-      const next = fromGenesis({ seed: root.exportSeed(), birth: null, since: clock.now(), place: null })
-      const found = await next.recall()
-      const content = { personality: next.view().id }
-      await audit.append({ action: 'personality.restored', subject: 'system', outcome: 'done', content })
-      await setGenesis({ ...next.genesis, ...found.life }, found.relationships)
-      recovery.begin()
+      await restoreFromSeed((await recoverKeyFromShares(shares, 'personality')).root.exportSeed())
     },
+    restoreFromSeed,
+    genesis: () => own.genesis,
+    recentRelationships: () => relationships.recent(MAX_FRAGMENT_RELATIONSHIPS),
+    diskSetting: () => (setting === 'on' && !coversDisk ? 'with-consent' : setting),
     async start(signal) {
       await relationships.start()
       await holder.start(signal)

@@ -1,8 +1,6 @@
-import { personalityRoutes } from '@askee/client'
 import { openPersonalityService } from '@askee/personality/node'
 import { defineFeature } from '../../runtime/feature.ts'
 import { auditLogFeature } from '../audit/log-feature.ts'
-import { createPersonalityHandlers } from './routes.ts'
 
 /** This node's traits and relationships, and their fragments in the DHT. */
 export const personalityFeature = defineFeature({
@@ -13,6 +11,4 @@ export const personalityFeature = defineFeature({
     ),
   }),
   services: ({ personality }) => [personality],
-  routes: personalityRoutes,
-  handlers: createPersonalityHandlers,
 })

@@ -1,12 +1,16 @@
-import type { personalityRoutes } from '@askee/client'
+import type { personalityRoutes, recoveryCodeRoutes } from '@askee/client'
 import type { NodeId } from '@askee/core'
 import { publicKeyFromNodeId } from '@askee/keys'
+import type { RecoveryCodeService } from '@askee/personality/lasting'
 import type { Uses } from '../../http/components.ts'
-import type { RouteHandlers } from '../../http/register-routes.ts'
+import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
 
 export function createPersonalityHandlers({
   personality,
-}: Uses<'personality'>): RouteHandlers<typeof personalityRoutes> {
+  recoveryCodes,
+}: Uses<'personality'> & { readonly recoveryCodes: RecoveryCodeService }): RouteHandlers<
+  typeof personalityRoutes & typeof recoveryCodeRoutes
+> {
   const view = () => personality.view()
   return {
     personality: view,
@@ -15,10 +19,21 @@ export function createPersonalityHandlers({
       publicKeyFromNodeId(params.node)
       return personality.of(params.node as NodeId)
     },
-    exchangeFragments: ({ body }) => personality.exchange(body.setting).then(view),
+    exchangeFragments: ({ body }) =>
+      personality.exchange(body.setting).then(recoveryCodes.enforcePermission).then(view),
     placePersonality: ({ body }) => personality.settle(body.place).then(view),
-    splitPersonality: async ({ body }) => ({ shares: await personality.split(body) }),
-    restorePersonality: ({ body }) => personality.restore(body.shares).then(view),
+    splitPersonality: async ({ body }) => {
+      const shares = await personality.split(body)
+      recoveryCodes.enable()
+      return { shares }
+    },
+    restorePersonality: ({ body }, reply) =>
+      recoveryCodes.restore(body, createDisconnectSignal(reply)).then(view),
+    lastingFragment: recoveryCodes.view,
+    recoveryCode: async () => ({ code: await recoveryCodes.createCode(), ...recoveryCodes.view() }),
+    checkRecovery: ({ body }, reply) => recoveryCodes.check(body, createDisconnectSignal(reply)),
+    restoreComputer: ({ body }, reply) => recoveryCodes.restore(body, createDisconnectSignal(reply)),
+    withdrawLastingFragment: () => recoveryCodes.withdraw().then(recoveryCodes.view),
     partners: () => personality.partners(),
     partner: ({ params }) => personality.partner(params.node),
   }

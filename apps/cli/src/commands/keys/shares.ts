@@ -115,7 +115,7 @@ export async function readRootAdoptions(path: string): Promise<Uint8Array[]> {
   return adoptionsIn(await readShortText(path, 'holds no adoption'))
 }
 
-async function readShortText(path: string, refusal: string): Promise<string> {
+export async function readShortText(path: string, refusal: string): Promise<string> {
   const bytes = await readFileArgument(path)
   if (bytes.byteLength > MAX_BYTES) throw usageError(`${path} ${refusal}: it has ${bytes.byteLength} bytes`)
   return decodeText(bytes)

@@ -20,6 +20,7 @@ import { showConsent, showRevocation } from './steps/consent.ts'
 import { showIdleDetection } from './steps/idle.ts'
 import { showAuditLog, showFleetAlert, showSentinel } from './steps/operations.ts'
 import { CONTINENT, showFragments, showImpostor } from './steps/personality.ts'
+import { showRecovery } from './steps/recovery.ts'
 import { showSandbox } from './steps/sandbox.ts'
 import { findTrust, showStanding } from './steps/standing.ts'
 import { showGossip, showReputation, showVoting } from './steps/trust.ts'
@@ -104,6 +105,7 @@ export async function simulateDesign(
         return showFragments(bed, participants)
       },
       standing: () => showStanding(bed, participants, earned),
+      recovery: () => showRecovery(bed, fleet.directory),
       audit: showAuditLog,
       impostor: showImpostor,
     }

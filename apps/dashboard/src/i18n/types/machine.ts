@@ -29,6 +29,9 @@ export type MachineMessages = MessagesOf<typeof english, {
       id: (id: string | number) => string
     }
   }
+  recoveryCode: {
+    stored: (values: { holders: number; when: string | number }) => string
+  }
   node: {
     stored: (fragments: number) => string
     copies: (values: { holders: number; wanted: number }) => string

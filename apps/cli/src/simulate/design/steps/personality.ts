@@ -25,6 +25,8 @@ export async function showFragments(
   // Setting the continent again publishes the fragment now, when all volunteers accept it.
   const { id } = await victim.client.placePersonality({ place: CONTINENT })
   const shares = await victim.client.splitPersonality({ total: 5, threshold: 3 })
+  // The lasting fragment has the continent too, and this step checks the short-lived one.
+  await victim.client.withdrawLastingFragment()
   const replacement = await bed.launch('replacement', victim.label, { bootstrap: project.addresses })
   const holders = await bed.waitFor('the fragment to be stored', async () => {
     const core = await findCoreFragment(victim)

@@ -1,0 +1,37 @@
+import { isDeepStrictEqual } from 'node:util'
+import { personalityRoutes, recoveryCodeRoutes } from '@askee/client'
+import { type Rules, UNATTENDED_RULES } from '@askee/governor/rules'
+import { openRecoveryCodeService } from '@askee/personality/lasting'
+import { defineFeature } from '../../runtime/feature.ts'
+import { governorFeature } from '../governor/feature.ts'
+import { invitationsFeature } from '../invitations/feature.ts'
+import { createPersonalityHandlers } from './routes.ts'
+
+/** The recovery code and the lasting fragments. It serves the personality's routes too, because shares also find that fragment. */
+export const recoveryCodeFeature = defineFeature({
+  needs: [invitationsFeature, governorFeature],
+  create(context, { stores, mesh, personality, consents, invitations, governorService, requester }) {
+    const { rulesService } = governorService
+    const getRules = (): Rules | null => {
+      const rules = rulesService.rules()
+      return isDeepStrictEqual(rules, UNATTENDED_RULES) && rulesService.view().origin === 'default'
+        ? null
+        : rules
+    }
+    const recoveryCodes = openRecoveryCodeService({
+      ...context,
+      mesh,
+      personality,
+      consents,
+      invitations,
+      audit: stores.audit,
+      rules: { get: getRules, set: rulesService.set },
+      isProjectOf: (node) =>
+        invitations.hasInvited() && (node === undefined || requester.admission.statusOf(node) === 'admitted'),
+    })
+    return { recoveryCodes }
+  },
+  services: ({ recoveryCodes }) => [recoveryCodes],
+  routes: { ...personalityRoutes, ...recoveryCodeRoutes },
+  handlers: createPersonalityHandlers,
+})

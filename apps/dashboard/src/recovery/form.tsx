@@ -1,0 +1,104 @@
+import { type ControlClient, MAX_RECOVERY_TEXT_LENGTH, type RecoverableView } from '@askee/client'
+import { errorCode } from '@askee/core'
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { ActionButton, useActionRunner } from '../components/actions.tsx'
+import { ErrorAlert } from '../components/basics.tsx'
+import { FileButton, LinkButton, TextField } from '../components/controls.tsx'
+import { messages, moment, requesterName } from '../i18n/index.ts'
+import { readInvitationFile } from '../invitation/read-code.ts'
+
+/** The first screen's offer to restore a lost computer. */
+export function RestoreOffer({ onRestored }: { onRestored: () => void }): JSX.Element {
+  return (
+    <details class="part recovery">
+      <summary>{messages.recoveryCode.restoreTitle}</summary>
+      <RecoveryCodeForm onRestored={onRestored} />
+    </details>
+  )
+}
+
+/** Checks a recovery code. With `onRestored`, it can also restore from it. */
+export function RecoveryCodeForm({ onRestored }: { onRestored?: () => void }): JSX.Element {
+  const [code, setCode] = useState('')
+  const [found, setFound] = useState<RecoverableView>()
+  const [isRestored, setRestored] = useState(false)
+  const actions = useActionRunner()
+  const text = messages.recoveryCode
+  const edit = (next: string): void => {
+    setCode(next.slice(0, MAX_RECOVERY_TEXT_LENGTH))
+    setFound(undefined)
+  }
+  const restore = (withoutFragment: boolean) => async (agent: ControlClient) => {
+    setFound(undefined)
+    setFound(await agent.restoreComputer({ code, withoutFragment }))
+    setRestored(true)
+    onRestored?.()
+  }
+  if (isRestored) {
+    return (
+      <div role="status">
+        <p>
+          <b>{found?.fragment ? text.restored : text.restoredStanding}</b>
+        </p>
+        {found?.fragment && <Findings fragment={found.fragment} />}
+        <div class="acts">
+          <LinkButton text={text.reviewRules} href="#rules" />
+        </div>
+      </div>
+    )
+  }
+  const button = { actions, disabled: code.trim() === '' }
+  return (
+    <div class="fields">
+      <TextField
+        id="recovery-code"
+        label={text.title}
+        hint={text.hint}
+        rows={4}
+        isSecret
+        maxLength={MAX_RECOVERY_TEXT_LENGTH}
+        value={code}
+        onInput={edit}
+      />
+      <ErrorAlert error={actions.error} />
+      <div role="status">
+        {found && (
+          <p>
+            <b>{found.own || onRestored ? text.valid : text.foreign}</b>
+          </p>
+        )}
+        {found && <Findings fragment={found.fragment} />}
+      </div>
+      <div class="acts">
+        {onRestored && <ActionButton class="button" text={text.restore} {...button} act={restore(false)} />}
+        <ActionButton
+          text={text.check}
+          {...button}
+          act={(agent) => agent.checkRecovery({ code }).then(setFound)}
+        />
+        <FileButton
+          text={text.choose}
+          onFile={(file) => void actions.run(() => readInvitationFile(file).then(edit))}
+        />
+        {errorCode(actions.error) === 'personality/no-fragment' && (
+          <ActionButton text={text.restoreStanding} {...button} act={restore(true)} />
+        )}
+      </div>
+    </div>
+  )
+}
+
+function Findings({ fragment }: Pick<RecoverableView, 'fragment'>): JSX.Element {
+  if (fragment === null) return <p>{messages.formErrors['personality/no-fragment']}</p>
+  return (
+    <>
+      <p>{messages.recoveryCode.stored({ holders: fragment.holders, when: moment(fragment.at) })}</p>
+      <ul>
+        {fragment.projects.map(({ requester, name, purpose }) => (
+          <li key={requester + purpose}>{requesterName(name)}</li>
+        ))}
+      </ul>
+    </>
+  )
+}

@@ -1,0 +1,65 @@
+/** What a lasting fragment contains, and its encryption. */
+import { volunteerChoicesSchema } from '@askee/client'
+import { decode, encode, type Random, stunServerSchema } from '@askee/core'
+import { MAX_LASTING_CONTENT_BYTES } from '@askee/fragments'
+import { rulesSchema } from '@askee/governor/rules'
+import { type Identity, identityFromSeed } from '@askee/keys'
+import { createFileCipher } from '@askee/store'
+import { z } from 'zod'
+import { CONTINENTS, deriveKey } from '../genesis.ts'
+import { relationshipFragmentSchema } from '../relationship-fragment.ts'
+
+const NAME = 'lasting-fragment'
+
+/** It has no secret of a private invitation, because the membership moves with the standing. */
+const projectSchema = z.object({
+  manifest: z.string(),
+  addresses: z.array(z.string().max(512)),
+  stun: stunServerSchema.nullable(),
+  choices: volunteerChoicesSchema,
+})
+export type SavedProject = z.output<typeof projectSchema>
+
+const contentSchema = z.object({
+  node: z.string().max(64),
+  /** The node's latest consent. Of two nodes with one personality, the one with the later consent publishes. */
+  consentedAt: z.number(),
+  life: z.object({ birth: z.number().int().nullable(), place: z.enum(CONTINENTS).nullable() }),
+  /** Null for the defaults of an unattended machine, which would allow too much on any other. */
+  rules: rulesSchema.nullable(),
+  /** Most recently changed first. */
+  projects: z.array(projectSchema),
+  relationships: relationshipFragmentSchema,
+})
+export type LastingContent = z.output<typeof contentSchema>
+export type LastingContentDraft = z.input<typeof contentSchema>
+
+export interface LastingKeys {
+  /** It differs from the personality's public ID, so that knowing the personality does not reveal the fragment's address. */
+  readonly owner: Identity
+  seal(content: LastingContentDraft): Uint8Array
+  /** @throws AskeeError `codec/*`, `store/*` */
+  open(sealed: Uint8Array): LastingContent
+}
+
+export function deriveLastingKeys(seed: Uint8Array, random: Random): LastingKeys {
+  const cipher = createFileCipher(random, deriveKey(seed, 'lasting/content'), NAME)
+  return {
+    owner: identityFromSeed(deriveKey(seed, 'lasting/owner')),
+    seal: (content) => cipher.seal(NAME, encode(trimToFit(content))),
+    open: (sealed) => decode(cipher.open(NAME, sealed), contentSchema, MAX_LASTING_CONTENT_BYTES),
+  }
+}
+
+/** Omits the partners, and then the oldest projects, if the content is too large. */
+function trimToFit(content: LastingContentDraft): LastingContentDraft {
+  if (encode(content).byteLength <= MAX_LASTING_CONTENT_BYTES) return content
+  const bare = { ...content, relationships: { partners: [], trust: [] }, projects: [] }
+  // The header of a long list takes up to two more bytes.
+  let size = encode(bare).byteLength + 2
+  const projects = content.projects.filter((project) => {
+    size += encode(project).byteLength
+    return size <= MAX_LASTING_CONTENT_BYTES
+  })
+  return { ...bare, projects }
+}

@@ -1,0 +1,41 @@
+import type { Mesh, Milliseconds, Timestamp } from '@askee/core'
+import type { NodeContext } from '@askee/data-directory'
+import type { RecoveryCode } from '@askee/discovery'
+import { isCurrentFragment, LastingFragmentClient } from '@askee/fragments'
+import { deriveLastingKeys, type LastingContent } from './content.ts'
+
+/** A new peer enters the routing table only after it has identified itself. A peer behind a router never does. */
+const ROUTING_TABLE_WAIT: Milliseconds = 3000
+const POLL_INTERVAL: Milliseconds = 100
+
+export interface FoundFragment {
+  readonly at: Timestamp
+  readonly holders: number
+  readonly content: LastingContent
+}
+
+/** Enters the mesh at a code's addresses, and returns the newest lasting fragment, unless that is a withdrawal. */
+export async function findLastingFragment(
+  { mesh, clock, timers, random }: NodeContext & { readonly mesh: Mesh },
+  { seed, addresses }: RecoveryCode,
+  signal: AbortSignal,
+): Promise<FoundFragment | undefined> {
+  const { owner, open } = deriveLastingKeys(seed, random)
+  const dialed = (
+    await Promise.all(addresses.map((address) => mesh.dial(address, signal).catch(() => [])))
+  ).flat()
+  const deadline = clock.monotonic() + (dialed.length > 0 ? ROUTING_TABLE_WAIT : 0)
+  while (mesh.closestKnown(owner.publicKey, 1).length === 0 && clock.monotonic() < deadline)
+    await timers.sleep(POLL_INTERVAL, signal)
+  const client = new LastingFragmentClient(mesh, clock)
+  const candidates = await client.lookUpCandidates(owner.id, signal)
+  const versions = await client.fetch(owner.id, [...dialed, ...candidates], signal)
+  signal.throwIfAborted()
+  const newest = versions.find((version) => isCurrentFragment(version, clock.now()))
+  if (newest?.sealed == null) return undefined
+  return {
+    at: newest.at,
+    holders: versions.filter(({ at }) => at === newest.at).length,
+    content: open(newest.sealed),
+  }
+}
