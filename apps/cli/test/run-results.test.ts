@@ -268,3 +268,36 @@ describe('failed tasks of askee run', () => {
     expect(Object.keys(results()).filter((name) => name.endsWith('.out'))).toEqual(['4.out'])
   })
 })
+
+describe('results after a power cut', () => {
+  async function finished() {
+    const fixture = await createResearcherFixture({ a: '123' })
+    fixture.agent.answer = (stdin) => ({ output: concat(fileRecord('f', stdin), encodeProgramOutput('45')) })
+    await fixture.run(['a'])
+    return fixture
+  }
+
+  it.each([
+    ['a.files/f', 0],
+    ['a.files/f', 3],
+    ['a.out', 0],
+  ])('STO-3 are restored if %s has only %d zeros', async (name, length) => {
+    const { run, write, results } = await finished()
+    write(`out/${name}`, new Uint8Array(length))
+    expect((await run(['a'])).code).toBe(0)
+    expect(results()).toEqual({ 'a.out': '45', 'a.files/f': '123' })
+  })
+
+  it.each([{ 'a.files/f': '12' }, { 'a.files/f': '', 'a.files/notes': 'mine' }])(
+    'STO-3 fail the run, and stay, if the user may have written them: %j',
+    async (files) => {
+      const { run, write, results } = await finished()
+      for (const [name, text] of Object.entries(files)) write(`out/${name}`, text)
+      expect(await run(['a'])).toEqual({
+        code: 1,
+        notes: expect.stringContaining('a.files/f that was changed'),
+      })
+      expect(results()).toMatchObject(files)
+    },
+  )
+})

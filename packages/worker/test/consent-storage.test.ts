@@ -3,13 +3,22 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createConsentInventory } from '@askee/consent'
 import { grantForTest, TEST_TERMS, testRegistry } from '@askee/consent/testing'
-import { type BlockStore, type Digest, digestOf, type LeaseId, systemClock } from '@askee/core'
+import {
+  type BlockStore,
+  type Digest,
+  digestOf,
+  type GetBlockOptions,
+  type LeaseId,
+  MIN_RESUMABLE_BLOCK_BYTES,
+  systemClock,
+} from '@askee/core'
 import { createMemoryBlockStore, overrideMethods, seededRandom } from '@askee/core/testing'
 import { createIdentity } from '@askee/keys'
 import { createBlockStore } from '@askee/store'
 import fc from 'fast-check'
 import { afterAll, describe, expect, it } from 'vitest'
 import { StorageQuotaManager } from '../src/consent-storage.ts'
+import { ConsentCheckedOperations } from '../src/gated-work.ts'
 import type { DiskReservation } from '../src/storage-quota.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'askee-storage-'))
@@ -242,4 +251,49 @@ describe('the disk limit of a consent', () => {
       { numRuns: 25 },
     )
   })
+})
+
+describe('a crash', () => {
+  it.each([
+    { bytes: 1000, isVerified: false },
+    { bytes: MIN_RESUMABLE_BLOCK_BYTES, isVerified: false },
+    { bytes: 1000, isVerified: true },
+  ])(
+    'STO-3 gives access to another requester’s block of $bytes bytes only after a verified download ($isVerified)',
+    async ({ bytes, isVerified }) => {
+      const { registry, parts, storage, keep, blocks, grant } = setUp()
+      const secret = block(1, bytes)
+      await keep(grantForTest(registry, createIdentity(random).id).tokens[0]!, secret)
+      const permit = {
+        consent: grant(1).tokens[0],
+        manifest: { requester, resources: { outputBytes: 1 } },
+      } as never
+      const received = Promise.withResolvers<void>()
+      const getBlock = async (_: Digest, { admit, onProgress }: GetBlockOptions) => {
+        await admit?.(bytes)
+        onProgress?.({ bytes, totalBytes: bytes } as never)
+        received.resolve()
+        return isVerified ? secret : new Promise(() => {})
+      }
+      const consents = { ...registry, check: () => TEST_TERMS.permissions }
+      const open = (storage: StorageQuotaManager) =>
+        new ConsentCheckedOperations({
+          ...parts,
+          consents,
+          storage,
+          mesh: { getBlock },
+          requesterReputation: () => 0,
+        } as never)
+      const fetching = open(storage).fetch(permit, digestOf(secret), {
+        maxBytes: bytes,
+        signal: new AbortController().signal,
+        onProgress() {},
+      })
+      await Promise.race([fetching, isVerified ? fetching : received.promise])
+      const restarted = new StorageQuotaManager(parts)
+      await restarted.start()
+      expect((await open(restarted).pin(permit, digestOf(secret), bytes)) !== undefined).toBe(isVerified)
+      expect(await blocks.has(digestOf(secret))).toBe(true)
+    },
+  )
 })

@@ -273,6 +273,10 @@ class Campaign(Iterator[Result], Queued):
         try:
             resend()
         except (AskeeError, OSError) as error:
+            # The attempt has found another damaged block, which the next one replaces.
+            if isinstance(error, AskeeError) and error.code == "control/unknown-block":
+                self._lost_blocks = []
+                return
             _LOG.warning("The damaged data could not be sent again: %s", error)
 
     def _status_lines(self, campaign: dict[str, Any]) -> Iterator[str]:
