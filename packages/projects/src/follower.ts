@@ -4,6 +4,7 @@ import {
   errorCode,
   errorText,
   type Logger,
+  limitDutyCycle,
   type Mesh,
   type Milliseconds,
   type NodeId,
@@ -52,7 +53,11 @@ export class ProjectFollower implements Startable {
 
   async start(): Promise<void> {
     this.#abort = new AbortController()
-    this.#stopTicking = this.#components.timers.every(TICK, () => this.#tick())
+    const save = limitDutyCycle(this.#components.clock, () => this.#save())
+    this.#stopTicking = this.#components.timers.every(TICK, () => {
+      save()
+      this.#tick()
+    })
   }
 
   async stop(): Promise<void> {
@@ -109,7 +114,6 @@ export class ProjectFollower implements Startable {
 
   #tick(): void {
     const { clock, busyProjects } = this.#components
-    this.#save()
     const busy = busyProjects()
     for (const consent of this.#liveConsents()) {
       const { requester } = consent.manifest

@@ -1,9 +1,9 @@
-import { errorText, type Milliseconds } from '@askee/core'
+import { errorText, limitDutyCycle, type Milliseconds } from '@askee/core'
 import type { StateFile } from '@askee/data-directory'
 import { z } from 'zod'
 import type { SystemPorts } from '../../runtime/context.ts'
 
-/** The totals are saved after this time or this much traffic, which bounds what a crash loses. */
+/** The totals are saved after this time or this much traffic, which bounds what a crash loses. A slow disk makes it rarer. */
 const SAVE_INTERVAL: Milliseconds = 15 * 60_000
 const SAVE_BYTES = 10e6
 
@@ -57,11 +57,12 @@ export function openTrafficLedger({
       logger.warn({ error: errorText(error) }, 'the traffic totals could not be saved')
     }
   }
+  const saveRegularly = limitDutyCycle(clock, save)
   return {
     save,
     update() {
       count()
-      if (counted - saved >= SAVE_BYTES || clock.monotonic() - savedAt >= SAVE_INTERVAL) save()
+      if (counted - saved >= SAVE_BYTES || clock.monotonic() - savedAt >= SAVE_INTERVAL) saveRegularly()
       return {
         monthBytes: months[monthKey(0)] ?? 0,
         previousMonthBytes: months[monthKey(1)] ?? 0,

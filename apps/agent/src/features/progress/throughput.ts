@@ -1,6 +1,6 @@
 import { mergeThroughput, type ThroughputView, throughputSchema } from '@askee/client'
 import type { Requester } from '@askee/compute'
-import { BoundedMap, errorText, type Startable } from '@askee/core'
+import { BoundedMap, errorText, limitDutyCycle, type Startable } from '@askee/core'
 import { z } from 'zod'
 import type { AgentContext } from '../../runtime/context.ts'
 import { openDisposableStateFile } from '../../runtime/state-files.ts'
@@ -54,7 +54,7 @@ export function openThroughputLog(base: AgentContext, requester: Pick<Requester,
           if (event.type === 'accepted') count(event.campaign, event.task)
           else if (event.type === 'finished') counted.delete(event.campaign)
         }),
-        timers.every(SAVE_PERIOD_MS, save),
+        timers.every(SAVE_PERIOD_MS, limitDutyCycle(base.clock, save)),
       )
     },
     async stop() {
