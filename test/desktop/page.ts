@@ -46,7 +46,7 @@ export class AppPageDriver {
   /** Returns the position on the screen of the button whose text begins with `label`, if it is enabled and wholly in view. */
   async locate(label: string): Promise<[x: number, y: number] | undefined> {
     return (await this.evaluate(`{
-      const box = [...document.querySelectorAll('button:enabled:not([aria-disabled=true])')]
+      const box = [...document.querySelectorAll('button:enabled:not([aria-disabled=true]), a[role=button]')]
         .find((one) => one.textContent.trim().startsWith(${JSON.stringify(label)}))?.getBoundingClientRect()
       box?.bottom <= innerHeight
         ? [screenX + box.x + box.width / 2, screenY + outerHeight - innerHeight + box.y + box.height / 2].map(Math.round)

@@ -289,6 +289,28 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
       await appEnds()
     })
 
+    it('STO-3 repairs an agent that cannot start, and one that has lost its rules', async () => {
+      const damage = (file: string): void => writeFileSync(path(`home/.local/share/askee/${file}`), 'damaged')
+      damage('consents.db')
+      start(path('app/askee-desktop'), '--hidden')
+      await waitForCondition('the notice', async () => (await page.text()).includes('It cannot start'))
+      await notified('repair-needed')
+      await click('Repair')
+      await shows('Your consents were suspended', 'repaired')
+      await click('Got it')
+      await waitForCondition('no notice', async () => (await client().state()).damage === undefined)
+
+      await client().stop()
+      await waitForCondition('the end of the agent', async () => agentProcesses().length === 0)
+      for (const end of ['', '.copy']) damage(`remembered/rules.sealed${end}`)
+      await menu.choose(['Start Askee'])
+      await shows('Your limits cannot be read', 'rules-lost')
+      await menu.choose(['Repair'], 'tray-repair')
+      await shows('Check your rules before you resume', 'rules-repaired')
+      await signalApp('TERM')
+      await appEnds()
+    })
+
     it('DSK-4 stays off after the fourth crash in a row', async () => {
       start(path('app/askee-desktop'), '--hidden')
       for (const crashes of [0, 1, 2, 3]) await signalApp('KILL', crashes)

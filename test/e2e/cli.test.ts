@@ -236,7 +236,7 @@ describe('the agent on disk', () => {
     const second = await mesh.host('c')
     expect(second.node).toBe(killable.node)
     await second.stop()
-    writeFileSync(join(data, 'keys', 'device.key'), 'too short')
+    for (const end of ['', '.copy']) writeFileSync(join(data, 'keys', `device.key${end}`), 'too short')
     expect(await refusal()).toBe('keys/device-key-file')
   })
 })

@@ -83,6 +83,7 @@ it.skipIf(releasedVersionSkipReason() !== undefined).for(RELEASES)(
       .toMatch(/^\["two",.*"campaign":"\w/m)
     const oldStatus = await old.client.status(undefined, 0)
     const consents = await a.client.consents()
+    const { rules } = await a.client.setRules({ text: 'away: full\nbattery: 37 %' })
     interrupted.kill('SIGKILL')
     await Promise.all([old.stop(), a.kill()])
 
@@ -94,6 +95,8 @@ it.skipIf(releasedVersionSkipReason() !== undefined).for(RELEASES)(
     ])
     expect([node, upgraded.node]).toEqual([old.node, a.node])
     expect(await upgraded.client.consents()).toEqual(consents)
+    expect((await upgraded.client.rules()).rules).toMatchObject(rules)
+    for (const one of [client, upgraded.client]) expect((await one.state()).damage).toBeUndefined()
 
     expect(await waitForCommandExit(run(ASKEE_BIN_PATH, 'one', 'two'))).toMatchObject({ code: 0 })
     expect(readFileSync(path('out/two.out'), 'utf8')).toBe('head.txttwo')

@@ -1,7 +1,7 @@
 import type { Requester, Worker } from '@askee/compute'
 import { createFeatures, errorCode, type Mesh, type NodeId, startAll, toFileError } from '@askee/core'
 import { type AgentPaths, agentPaths, type Closable, setAsideClonedData } from '@askee/data-directory'
-import { type LeaderLease, openLeaderLease } from '@askee/recovery/node'
+import { type LeaderLease, openLeaderLease, startWithRepair } from '@askee/recovery/node'
 import { FEATURES } from './features.ts'
 import { createControlServer } from './http/server.ts'
 import {
@@ -45,6 +45,15 @@ export async function startAgent(
   signal?: AbortSignal,
   environment: AgentEnvironment = systemEnvironment,
 ): Promise<Agent> {
+  return startWithRepair(init, () => startOnce(init, decorators, signal, environment))
+}
+
+async function startOnce(
+  init: AgentInit,
+  decorators: FaultInjectionWrappers,
+  signal: AbortSignal | undefined,
+  environment: AgentEnvironment,
+): Promise<Agent> {
   const paths = agentPaths(init.dataDirectory, init.controlSocket)
   await prepareDataDirectory(init.dataDirectory)
   // Lock first, because two agents would corrupt one journal.
@@ -78,7 +87,7 @@ export async function startAgent(
     await closeAll(opened).catch(() => undefined)
     release()
     // The lease expired during the start, so the standby may have taken over. Start again and compete for the lease.
-    if (errorCode(error) === 'agent/not-the-node') return startAgent(init, decorators, signal, environment)
+    if (errorCode(error) === 'agent/not-the-node') return startOnce(init, decorators, signal, environment)
     // The system's error does not name the disk that is full.
     const fileProblem = toFileError(error)
     throw fileProblem !== undefined && !('path' in fileProblem.details)

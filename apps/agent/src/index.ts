@@ -20,6 +20,7 @@ export {
   type RestoredNode,
   type RestoreNodeInit,
   type RunAsStandbyInit,
+  repairData,
   restoreKeyBackup,
   restoreNode,
   runAsStandby,

@@ -60,7 +60,7 @@ describe('an agent that cannot start', () => {
     openDatabase(consents, CONSENT_MIGRATIONS).close()
     // First it is recorded as encrypted, then it has no record, then it is the only file.
     expect(await started()).toBe('store/not-encrypted')
-    rmSync(join(dataDirectory, 'generations'))
+    for (const end of ['', '.copy']) rmSync(join(dataDirectory, `generations${end}`))
     expect(await started()).toBe('agent/generations-missing')
     for (const name of ['audit.db', 'consents.db']) rmSync(join(dataDirectory, name))
     expect(await started()).toBe('agent/generations-missing')

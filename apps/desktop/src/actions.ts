@@ -61,6 +61,8 @@ export async function performAction(components: ActionComponents, act: TrayActio
       return bridge.setSettings(act.change)
     case 'start':
       return agent.start()
+    case 'repair':
+      return agent.repair()
     case 'quit':
       await agent.stop()
       return exit()

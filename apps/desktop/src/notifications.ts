@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import type { ProjectView } from '@askee/client'
+import type { DamageView, ProjectView } from '@askee/client'
 import { systemTimers } from '@askee/core'
 import { DAY, MINUTE } from '@askee/core/units'
 import type { Messages } from '@askee/dashboard/i18n'
@@ -28,6 +28,8 @@ export interface Notice {
 export interface Notifier {
   /** Announces new questions. Invitations that arrive together get one notification. */
   announceQuestions(questions: readonly Question[], messages: Messages): void
+  /** Announces damaged files, unless the agent continues as before. */
+  announceDamage(damage: readonly DamageView[], messages: Messages): void
   /** Asks about starting at login, for a consent from the command line or from an earlier version. */
   askAboutLogin(messages: Messages): void
   /** Explains the prompt of Windows' firewall, which names the agent's Node.js instead of Askee. */
@@ -77,6 +79,13 @@ export function createNotifier(
         const act = { type: 'prompt', screen: question.consent } as const
         const about = question.type === 'invitation' ? invitations : [question]
         announce({ title: question.text, body: explain(question, messages), act }, about)
+      }
+    },
+    announceDamage(damage, { damage: text }) {
+      const act = { type: 'open', screen: 'now' } as const
+      for (const { file, outcome, at } of damage) {
+        if (!['restored', 'rebuilt', 'changes-lost'].includes(outcome))
+          announceOnce(`damage/${file}/${at}`, { title: text.title, body: text.outcomes[outcome], act })
       }
     },
     askAboutLogin({ tray }) {

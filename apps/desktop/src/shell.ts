@@ -7,6 +7,7 @@ import { getMessages, type Language, type Messages, selectLanguage } from '@aske
 import { linkScreen, performAction } from './actions.ts'
 import { type AgentMonitor, monitorAgent } from './agent/monitor.ts'
 import type { AgentLaunchSettings } from './agent/process.ts'
+import { listDamage, needsRepair } from './agent/status.ts'
 import { buildApplicationMenu } from './app-menu.ts'
 import { serveBridge } from './bridge.ts'
 import { startWatchdog } from './crash-recovery.ts'
@@ -238,6 +239,7 @@ export async function runDesktopApp(
     // An invitation may be on screen in the prompt. It is announced if it is still unanswered when the prompt has closed.
     const unseen = questions.filter(({ type }) => type !== 'invitation' || !prompt.isOpen())
     notifier.announceQuestions(unseen, messages)
+    notifier.announceDamage(listDamage(status), messages)
   }
 
   function perform(act: TrayAction): void {
@@ -255,8 +257,12 @@ export async function runDesktopApp(
   showIfWanted = () => {
     if (!shouldShow) return
     const status = agent.status()
+    const repair = { label: messages.damage.repair, onPress: () => perform({ type: 'repair' }) }
     if (status.agent !== 'answers')
-      return (link === null ? window : prompt).say(describeStatus(status, messages))
+      return (link === null ? window : prompt).say(
+        describeStatus(status, messages),
+        needsRepair(status) ? repair : undefined,
+      )
     if (link === null || window.showsNotice()) perform({ type: 'open', screen: 'now' })
     if (link !== null) perform({ type: 'prompt', screen: linkScreen(link) })
     link = null
@@ -281,6 +287,8 @@ export async function runDesktopApp(
     if (status.agent === 'gone' && !status.willRestart) {
       const { say, because } = describeStatus(status, messages)
       void notifications.send({ title: say, body: because })
+      // Nothing runs until the user presses the button.
+      shouldShow ||= needsRepair(status)
     }
     showIfWanted?.()
   })

@@ -3,7 +3,7 @@ import type { Messages, StatusText } from '@askee/dashboard/i18n'
 import type { BrowserWindowConstructorOptions, BrowserWindow as Window } from 'electron'
 import { buildEditMenu } from './edit-menu.ts'
 import type { ElectronApi } from './electron.ts'
-import { buildNoticeUrl } from './notice-page.ts'
+import { buildNoticeUrl, NOTICE_BUTTON_URL } from './notice-page.ts'
 import { isPermissionAllowed, mayNavigate } from './window-policy.ts'
 
 /** The window's storage partition. It is persistent because it holds the language and theme. */
@@ -12,7 +12,7 @@ export const STORAGE_PARTITION = 'persist:askee'
 /** A window that shows the agent's page. It is destroyed when closed, to free its memory. */
 export interface AgentWindow {
   /** Shows a static notice while the agent is unavailable. Does nothing if the dashboard is already open. */
-  say(sentence: StatusText): void
+  say(sentence: StatusText, button?: { readonly label: string; onPress(): void }): void
   /** Opens or focuses the window, and navigates to the named dashboard screen. */
   open(screen: string): Promise<void>
   /** Call this after the agent restarts. Reloads an open window if the agent's port has changed. */
@@ -44,12 +44,16 @@ export function createAgentWindow(
   let window: Window | undefined
   /** The URL of the agent's page. Empty until the window has opened that page. */
   let page = ''
+  let onPress: (() => void) | undefined
   const ensureWindow = (): Window => {
     if (window !== undefined) return window
     const created = createGuardedWindow(BrowserWindow, frame(), preload, () => page)
     created.webContents.on('context-menu', (_event, place) => {
       const items = buildEditMenu(messages(), place)
       if (items.length > 0) Menu.buildFromTemplate(items).popup()
+    })
+    created.webContents.on('will-navigate', (_event, url) => {
+      if (page === '' && url === NOTICE_BUTTON_URL) onPress?.()
     })
     created.on('closed', () => {
       window = undefined
@@ -65,11 +69,12 @@ export function createAgentWindow(
     current: () => window,
     showsNotice: () => window !== undefined && page === '',
     showsPage: (url) => mayNavigate(url, page),
-    say(sentence) {
+    say(sentence, button) {
+      onPress = button?.onPress
       // Another page may replace the notice before it has loaded.
       if (page === '')
         void ensureWindow()
-          .loadURL(buildNoticeUrl(sentence))
+          .loadURL(buildNoticeUrl(sentence, button?.label))
           .catch(() => undefined)
     },
     async open(screen) {

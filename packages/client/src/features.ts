@@ -26,6 +26,8 @@ export const AGENT_FEATURES = [
   'sites',
   /** `/v1/relay`, and `paths` in the status. */
   'relay',
+  /** `POST /v1/repair`, and `damage` in the state and the status. */
+  'repair',
 ] as const
 export type AgentFeature = (typeof AGENT_FEATURES)[number]
 

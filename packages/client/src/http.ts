@@ -1,8 +1,11 @@
+import { existsSync } from 'node:fs'
 import { lstat } from 'node:fs/promises'
 import { type IncomingMessage, type RequestOptions, request } from 'node:http'
+import { dirname, join } from 'node:path'
 import type { Duplex } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { AskeeError } from '@askee/core'
+import { REPAIR_NEEDED_FILE } from './repair-markers.ts'
 import { type HttpCall, type Transport, toAskeeError } from './transport.ts'
 
 /** The largest response that is read into memory. */
@@ -18,10 +21,10 @@ interface Endpoint {
 }
 
 /** Creates a transport over the agent's Unix socket. Requests throw `client/foreign-socket` if another user owns it. */
-export function createSocketTransport(socket: string): Transport {
+export function createSocketTransport(socket: string, dataDirectory: string): Transport {
   return createTransport({
-    connect: () => assertOwnSocket(socket).then(() => ({ socketPath: socket })),
-    unreachable: (cause) => unreachable(socket, cause),
+    connect: () => assertOwnSocket(socket, dataDirectory).then(() => ({ socketPath: socket })),
+    unreachable: (cause) => unreachable(socket, dataDirectory, cause),
     cut: (cause) => new AskeeError('client/cut', 'the agent stopped before it answered', {}, { cause }),
   })
 }
@@ -69,11 +72,11 @@ async function exchange(endpoint: Endpoint, call: HttpCall): Promise<IncomingMes
  * Refuses a socket of another user, because requests can contain passphrases. Symbolic links are refused too: their
  * target could change between this check and the connection.
  */
-export async function assertOwnSocket(path: string): Promise<void> {
+export async function assertOwnSocket(path: string, dataDirectory: string = dirname(path)): Promise<void> {
   const self = process.geteuid?.() ?? 0
   if (self === 0) return
   const entry = await lstat(path).catch((cause: unknown) => {
-    throw unreachable(path, cause)
+    throw unreachable(path, dataDirectory, cause)
   })
   if (!entry.isSymbolicLink() && (entry.uid === 0 || entry.uid === self)) return
   throw new AskeeError(
@@ -83,11 +86,14 @@ export async function assertOwnSocket(path: string): Promise<void> {
   )
 }
 
-function unreachable(path: string, cause: unknown): AskeeError {
+function unreachable(path: string, dataDirectory: string, cause: unknown): AskeeError {
+  const remedy = existsSync(join(dataDirectory, REPAIR_NEEDED_FILE))
+    ? 'It cannot start, because its data is damaged. Repair it with: askee data repair'
+    : 'Is it running? Start it with: askee agent'
   const isDenied = ['EACCES', 'EPERM'].includes(String((cause as NodeJS.ErrnoException).code))
   const text = isDenied
     ? `${path}: this user has no permission for it. Only the user who runs the agent may talk to it.`
-    : `no agent answers at ${path}. Is it running? Start it with: askee agent`
+    : `no agent answers at ${path}. ${remedy}`
   return new AskeeError('client/unreachable', text, {}, { cause })
 }
 

@@ -3,6 +3,7 @@
  * this package to `browser.ts` instead.
  */
 
+import { dirname } from 'node:path'
 import type { Duplex } from 'node:stream'
 import { type ControlClient, createClient } from './client.ts'
 import { controlAddress } from './control-address.ts'
@@ -10,10 +11,11 @@ import { createRemoteTransport, createSocketTransport } from './http.ts'
 
 export * from './browser.ts'
 export { controlAddress } from './control-address.ts'
+export * from './repair-markers.ts'
 
 /** Creates a client for the agent's control socket at this path. On Windows it uses the corresponding named pipe. */
 export function createControlClient(socket: string): ControlClient {
-  return createClient(createSocketTransport(controlAddress(socket)))
+  return createClient(createSocketTransport(controlAddress(socket), dirname(socket)))
 }
 
 /** Creates a client for the agent on `host`. `connect` opens a connection to that agent's control socket. */

@@ -3,6 +3,7 @@ import { behaviorRoutes } from './api/behavior.ts'
 import { campaignRoutes } from './api/campaigns.ts'
 import { complianceRoutes } from './api/compliance.ts'
 import { consentRoutes } from './api/consents.ts'
+import { damageRoutes } from './api/damage.ts'
 import { domainRoutes } from './api/domains.ts'
 import { fleetRoutes } from './api/fleet.ts'
 import { invitationRoutes } from './api/invitations.ts'
@@ -28,6 +29,7 @@ export const ROUTES_BY_FEATURE = {
   Node: nodeRoutes,
   Network: networkRoutes,
   Work: workRoutes,
+  Repair: damageRoutes,
   Rules: rulesRoutes,
   Consents: consentRoutes,
   Invitations: invitationRoutes,

@@ -23,6 +23,7 @@ export { COMPUTE_PROTOCOL_IDS } from '@askee/compute-protocol/names'
 export { computeResultCommitment } from '@askee/compute-protocol/result'
 export { CAMPAIGN_TOPIC, createCampaignTopicRules } from '@askee/compute-protocol/topic'
 export type { TransferStatus } from '@askee/compute-protocol/transfers'
+export { closeAdmission } from '@askee/requester/admission/close'
 export type * from '@askee/requester/api'
 export type { RequesterComponents } from '@askee/requester/components'
 export {

@@ -11,7 +11,7 @@ import {
   openPkcs11DeviceKey,
   openSoftwareDeviceKey,
 } from '@askee/keys'
-import { lockDirectory } from '@askee/store'
+import { eraseSecondCopy, lockDirectory } from '@askee/store'
 import { type AgentPaths, keyPaths } from './paths.ts'
 import { readPrivateFile, readSecretFile, unlockWithPassphraseFile } from './secret-file.ts'
 
@@ -106,7 +106,11 @@ export async function changeDevicePassphrase(init: {
       changePassphrase({
         path,
         passphrase: async () => current,
-        next: async () => next,
+        next: async () => {
+          // The copy opens with the old passphrase. The next start makes a new one.
+          eraseSecondCopy(path)
+          return next
+        },
         random: systemRandom,
       })
     await unlockWithPassphraseFile(init.passphraseFile, change, () => {})

@@ -13,8 +13,8 @@ const OWN_NAMES = new Set([
   'control.sock',
   'agent.log',
 ])
-/** Suffixes of SQLite's auxiliary files, and of a temporary file that was not renamed yet. */
-const AUXILIARY_SUFFIX = /(?:-(?:wal|shm|journal)|\.next)$/
+/** Suffixes of SQLite's auxiliary files, of a second copy, and of a temporary file that was not renamed yet. */
+const AUXILIARY_SUFFIX = /(?:\.(?:next|tmp|copy))?(?:-(?:wal|shm|journal))?$/
 
 /**
  * Whether `directory` is an agent's data directory, even an incomplete one. At least two of the agent's files must be

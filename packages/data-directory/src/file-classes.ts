@@ -50,7 +50,7 @@ export const STATE_FILES = {
   domains: restriction('the watched domains', 'turn-off'),
   relay: restriction('the relay and STUN server', 'turn-off'),
   'machine-name': restriction('the name that projects see', 'turn-off'),
-  'audit-logs': irreplaceable('the name of the audit log'),
+  'audit-logs': irreplaceable('the names of the audit logs'),
   backups: irreplaceable('the places of your backups'),
   contributions: irreplaceable('your totals for each project'),
   'lasting-fragment': irreplaceable('whether your recovery code is in use'),
@@ -58,7 +58,7 @@ export const STATE_FILES = {
   recovery: irreplaceable('the progress of a personality’s recovery'),
   telemetry: irreplaceable('the monitored sources'),
   activity: replaceable('the chart of recent activity'),
-  clock: replaceable('the last known time'),
+  clock: irreplaceable('the last known time'),
   'dismissed-expiries': replaceable('dismissed reminders'),
   'held-fragments': replaceable('the recovery fragments of other computers'),
   'key-use': replaceable('statistics of key use'),
@@ -85,7 +85,7 @@ export const DATABASE_FILES: Readonly<Record<string, StoredFile>> = {
 const OTHER_FILES: readonly (readonly [RegExp, StoredFile])[] = [
   [/^set-aside\//, replaceable('damaged files and their report')],
   [/^cloned\//, replaceable('the data of a node that was cloned')],
-  [/^(blocks|results)\/.*\.part\w*$/, replaceable('a partial transfer')],
+  [/^(blocks|results)\/.*\.part$/, replaceable('a partial transfer')],
   [/\.(tmp|next|partial|broken)$|^keys\.restoring\//, replaceable('an unfinished write')],
   [/^generations$/, irreplaceable('the record of each file’s newest version')],
   [

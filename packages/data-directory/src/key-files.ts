@@ -2,7 +2,13 @@ import { readdir, readFile, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { AskeeError, type Random, toHex } from '@askee/core'
 import { type DeviceKey, type KeyStore, openKeyStore } from '@askee/keys'
-import type { FolderRollbackRecord, GenerationsFile } from '@askee/store'
+import {
+  eraseSecondCopy,
+  type FolderRollbackRecord,
+  type GenerationsFile,
+  refreshSecondCopy,
+  writeSecondCopy,
+} from '@askee/store'
 import type { AgentPaths } from './paths.ts'
 
 /** The name under which the generations file records the secrets folder, for rollback detection. */
@@ -49,7 +55,7 @@ export async function createKeyRollbackGuard(
 ): Promise<KeyRollbackGuard> {
   const nameOf = (file: string): string => file.slice(0, -SUFFIX.length)
   if (generations.folder(FOLDER, '').known() === 'none') await initSecretsFolderId(store)
-  const epoch = await store.read(EPOCH)
+  const epoch = await readSecret(store, secrets, EPOCH)
   const record: FolderRollbackRecord = generations.folder(FOLDER, epoch === undefined ? '' : toHex(epoch))
   const older = (found: ReadonlyMap<string, Uint8Array>): readonly string[] => {
     if (record.known() !== 'another') return record.differing(found)
@@ -63,17 +69,37 @@ export async function createKeyRollbackGuard(
     async open() {
       const found = await readAll(secrets)
       // Decrypt first, so that damage is reported as such and not as a rollback.
-      for (const file of older(found)) if (found.has(file)) await store.read(nameOf(file))
+      for (const file of older(found)) if (found.has(file)) await readSecret(store, secrets, nameOf(file))
       const [first] = record.known() === 'another' ? older(found) : []
       if (first !== undefined) {
         const text = `${join(secrets, first)} does not match the keys that this data directory last used. Put the newest copy of the folder back. If you restored this copy yourself: askee data accept-restored`
         throw new AskeeError('store/rolled-back', text, { path: secrets })
       }
       for (const file of record.check(found)) await unlink(join(secrets, file))
-      return openKeyStore({ directory: secrets, deviceKey, random, record })
+      const changing: FolderRollbackRecord['changing'] = (file, next) => {
+        const path = join(secrets, file)
+        if (next === null) eraseSecondCopy(path)
+        const changed = record.changing(file, next)
+        if (next !== null) writeSecondCopy(path, next)
+        return (now) => {
+          // A concurrent write may have prevailed.
+          if (now !== null) refreshSecondCopy(path, now)
+          changed(now)
+        }
+      }
+      return openKeyStore({ directory: secrets, deviceKey, random, record: { changing } })
     },
     forget: () => record.forget(),
   }
+}
+
+/** Adds the file's path to errors. */
+function readSecret(store: KeyStore, folder: string, name: string): Promise<Uint8Array | undefined> {
+  return store.read(name).catch((cause: unknown) => {
+    if (!(cause instanceof AskeeError)) throw cause
+    const path = join(folder, `${name}${SUFFIX}`)
+    throw new AskeeError(cause.code, `${path}: ${cause.message}`, { path }, { cause })
+  })
 }
 
 async function readAll(folder: string): Promise<Map<string, Uint8Array>> {

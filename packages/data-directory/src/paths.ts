@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { controlAddress } from '@askee/client'
+import { controlAddress, REPAIR_NEEDED_FILE, REPAIR_REQUESTED_FILE } from '@askee/client'
 import { AskeeError } from '@askee/core'
 
 /** The longest portable path of a unix socket (sockaddr_un holds 104 bytes on macOS, 108 on Linux). */
@@ -42,6 +42,9 @@ export function agentPaths(dataDirectory: string, controlSocket?: string) {
     cloned: join(dataDirectory, 'cloned'),
     // The settings, TLS keys and installers of `askee serve`.
     server: join(dataDirectory, 'server'),
+    setAside: join(dataDirectory, 'set-aside'),
+    repairNeeded: join(dataDirectory, REPAIR_NEEDED_FILE),
+    repairRequested: join(dataDirectory, REPAIR_REQUESTED_FILE),
     runtime: join(dataDirectory, 'runtime.json'),
     socket,
   }

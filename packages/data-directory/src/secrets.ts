@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs'
-import { AskeeError, type Random } from '@askee/core'
+import { join } from 'node:path'
+import { AskeeError, errorCode, orUndefined, type Random } from '@askee/core'
 import { type DeviceKey, type Identity, type KeyStore, openKeyStore } from '@askee/keys'
 import {
   type DatabaseEncryptionOptions,
@@ -7,7 +8,9 @@ import {
   openGenerationsFile,
   openStoreKey,
 } from '@askee/store'
+import { DamageReport } from './damage-report.ts'
 import { type DeviceKeyChoice, openDeviceKey } from './device-key.ts'
+import { refreshKeyCopies } from './key-copies.ts'
 import { createKeyRollbackGuard } from './key-files.ts'
 import type { AgentPaths } from './paths.ts'
 import { openVaultKey, type VaultKey } from './vault-key.ts'
@@ -33,6 +36,8 @@ export interface UnlockedNodeKeys {
   readonly olderKeys: readonly string[]
   /** Makes the next start accept the rolled-back key files as current. */
   readonly takeOlderKeys: () => void
+  /** Receives the damage that is found when files are opened with these keys. */
+  readonly damage: DamageReport
 }
 
 const KEY_BYTES = 32
@@ -50,6 +55,8 @@ export interface SecretsInit {
   readonly lostGenerations?: 'refuse' | 'make'
   /** What to do if key files were rolled back. `report` opens them anyway, so that the user can be asked. Default: `refuse`. */
   readonly olderKeys?: 'refuse' | 'report'
+  /** What to do with a secret or a generations file that cannot be decrypted. Default: `refuse`. */
+  readonly damaged?: 'refuse' | 'set-aside'
 }
 
 /**
@@ -95,15 +102,18 @@ async function openWith(
   deviceKey: DeviceKey,
   paths: AgentPaths,
   random: Random,
-  { lostGenerations = 'refuse', olderKeys = 'refuse' }: SecretsInit,
+  { lostGenerations = 'refuse', olderKeys = 'refuse', damaged = 'refuse' }: SecretsInit,
 ): Promise<UnlockedNodeKeys> {
   const unrecorded = await openKeyStore({ directory: paths.secrets, deviceKey, random })
+  const damage = new DamageReport(paths)
+  if (damaged === 'set-aside' && existsSync(paths.storeKey))
+    await setAsideUnreadable(deviceKey, unrecorded, paths, random, damage)
   const storedNames = await unrecorded.names()
   const isNew = !existsSync(paths.generations)
   if (isNew && storedNames.length > 0 && lostGenerations === 'refuse') throw generationsMissing(paths)
   if (!existsSync(paths.storeKey) && (!isNew || storedNames.length > 0)) throw keysMissing(paths, ['store'])
   const key = await openStoreKey({ deviceKey, random }, { path: paths.storeKey })
-  const generations = openGenerationsFile({ random }, { path: paths.generations, key })
+  const generations = openGenerationsFile({ random }, { path: paths.generations, key, hasSecondCopy: true })
   // With `make`, the file is written only after the user confirms.
   if (isNew && lostGenerations === 'refuse') generations.persist()
   if (generations.names().length > 0 || (isNew && storedNames.length > 0)) {
@@ -119,17 +129,48 @@ async function openWith(
   const keys = files === undefined || older.length > 0 ? unrecorded : await files.open()
   await keys.adopt('node', paths.rawNodeKey)
   await keys.adopt('owner', paths.rawOwnerKey)
+  if (keys !== unrecorded) refreshKeyCopies(paths)
+  const onLostCommits = (log: string): void => {
+    orUndefined(() => damage.setAside(log, 'copy'))
+    damage.add(log, 'changes-lost')
+  }
   return {
     deviceKey,
+    damage,
     keyStore: keys,
     node: await keys.identity('node'),
     owner: await keys.identity('owner'),
     compiledKey: await keys.secret('compiled', KEY_BYTES),
     subjectKey: await keys.secret('audit-subjects', KEY_BYTES),
     vaultKey: openVaultKey(deviceKey, await keys.secret('vault', KEY_BYTES), random),
-    sealing: { key, generations, late: true },
+    sealing: { key, generations, late: true, onLostCommits },
     olderKeys: older,
     takeOlderKeys: () => files?.forget(),
+  }
+}
+
+async function setAsideUnreadable(
+  deviceKey: DeviceKey,
+  store: KeyStore,
+  paths: AgentPaths,
+  random: Random,
+  damage: DamageReport,
+): Promise<void> {
+  // This proves that the device key is the right one.
+  const key = await openStoreKey({ deviceKey, random }, { path: paths.storeKey })
+  for (const name of await store.names()) {
+    await store.read(name).catch(() => {
+      if ([...REQUIRED_SECRETS, 'vault'].includes(name)) throw keysMissing(paths, [name])
+      const path = join(paths.secrets, `${name}.secret`)
+      damage.setAside(path)
+      damage.add(path, 'rebuilt', ['all'])
+    })
+  }
+  try {
+    openGenerationsFile({ random }, { path: paths.generations, key })
+  } catch (error) {
+    if (errorCode(error) !== 'store/damaged') throw error
+    damage.setAside(paths.generations)
   }
 }
 

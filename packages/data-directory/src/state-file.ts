@@ -1,42 +1,94 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { AskeeError, decode, encode, errorText, fileErrorReason } from '@askee/core'
-import { createFileCipher, type FileCipher, writeDurably } from '@askee/store'
+import { AskeeError, type Digest, decode, digestOf, encode, fileErrorReason, orUndefined } from '@askee/core'
+import {
+  createFileCipher,
+  readIfReadable,
+  readSecondCopy,
+  refreshSecondCopy,
+  writeDurably,
+  writeSecondCopy,
+} from '@askee/store'
 import type { z } from 'zod'
 import type { NodeContext } from './context.ts'
-import type { StateFileName } from './file-classes.ts'
+import { STATE_FILES, type StateFileName } from './file-classes.ts'
 
 const MAX_BYTES = 4 * 1024 * 1024
+/** The digest that a repair records for a lost file. It then still reads as damaged, but is not reported again. */
+export const LOST_STATE_DIGEST: Digest = digestOf(new Uint8Array(0))
 
 /** A small persistent value in an encrypted file, which each write replaces whole. */
 export interface StateFile<T> {
-  /** Returns undefined if nothing was written yet, and `damaged` if the file is unreadable. */
+  /** Returns undefined if nothing was written yet, and `damaged` if the last written value is lost. Damage is reported. */
   read(): T | undefined | 'damaged'
   /** Writes the value durably before it returns. @throws AskeeError `agent/not-written` */
   write(value: T): void
 }
 
-/** Opens the state file called `name`. The encryption authenticates the name, so one state file cannot be swapped for another. */
+/**
+ * Opens the state file called `name`. The encryption authenticates the name, so one state file cannot be swapped for another.
+ *
+ * Unless the file is replaceable, a write stores a second copy, then the digest in the generations file, and then the file.
+ * At any time one of the two matches the digest, which also reveals a deletion or a rollback.
+ */
 export function openStateFile<S extends z.ZodType>(
   { paths, secrets, random, logger }: Pick<NodeContext, 'paths' | 'secrets' | 'random' | 'logger'>,
   name: StateFileName,
   schema: S,
 ): StateFile<z.output<S>> {
   const path = join(paths.remembered, `${name}.sealed`)
-  const sealing: FileCipher = createFileCipher(random, secrets.sealing.key, 'remembered')
+  const { damage, sealing } = secrets
+  const { generations } = sealing
+  const cipher = createFileCipher(random, sealing.key, 'remembered')
+  const { class: fileClass, fallback } = STATE_FILES[name]
+  const hasCopy = fileClass !== 'replaceable'
+  let isLost = false
+
+  const parse = (bytes: Uint8Array | undefined) => {
+    const expected = generations.stateDigest(name)
+    if (bytes === undefined || (expected !== undefined && digestOf(bytes) !== expected)) return undefined
+    return orUndefined(() => ({ bytes, value: decode(cipher.open(name, bytes), schema, MAX_BYTES) }))
+  }
+  const reportLoss = (): void => {
+    logger.warn({ path }, 'a file cannot be read')
+    if (fallback === 'stop-work') damage.add(path, 'work-stopped')
+    else damage.add(path, fallback === 'turn-off' ? 'turned-off' : 'rebuilt', ['all'])
+    // Other files stay until their next write, so that a restart does not take them for files that were never written.
+    if (!hasCopy) orUndefined(() => damage.setAside(path))
+  }
   return {
     read() {
-      if (!existsSync(path)) return undefined
-      try {
-        return decode(sealing.open(name, new Uint8Array(readFileSync(path))), schema, MAX_BYTES)
-      } catch (error) {
-        logger.warn({ path, error: errorText(error) }, 'a file cannot be read')
+      const found = parse(readIfReadable(path))
+      const intact = found ?? (hasCopy ? parse(readSecondCopy(path)) : undefined)
+      if (intact === undefined) {
+        if (!existsSync(path) && generations.stateDigest(name) === undefined) return undefined
+        if (!isLost && generations.stateDigest(name) !== LOST_STATE_DIGEST) reportLoss()
+        isLost = true
         return 'damaged'
       }
+      // The value is known, so a full disk must not fail the read.
+      orUndefined(() => {
+        if (found === undefined) {
+          damage.add(path, 'restored')
+          damage.setAside(path)
+          writeDurably(path, intact.bytes)
+        }
+        if (!hasCopy) return
+        refreshSecondCopy(path, intact.bytes)
+        generations.recordStateDigest(name, digestOf(intact.bytes))
+      })
+      return intact.value
     },
     write(value) {
       try {
-        writeDurably(path, sealing.seal(name, encode(value)))
+        const bytes = cipher.seal(name, encode(value))
+        if (hasCopy) {
+          writeSecondCopy(path, bytes)
+          generations.recordStateDigest(name, digestOf(bytes))
+        }
+        if (isLost) damage.setAside(path)
+        isLost = false
+        writeDurably(path, bytes)
       } catch (cause) {
         const text = `The change is in effect, but ${path} could not be written, so a restart of the agent would undo it: ${fileErrorReason(cause)}.`
         throw new AskeeError('agent/not-written', text, { path }, { cause })

@@ -21,6 +21,7 @@ export type {
 export type { ListenFailure } from './listen-failures.ts'
 export { createLibp2pMesh } from './mesh.ts'
 export { explainPath, type PeerPath } from './reach/paths.ts'
+export { parseRelayAddress } from './reach/relay-address.ts'
 export type { RelayStats } from './reach/relay-stats.ts'
 export type { MeshStorage, MeshStorageCipher } from './sealed-file.ts'
 export { hasPublicAddress, isPrivateHost, isPublicWssAddress, mayBePrivate } from './special-addresses.ts'

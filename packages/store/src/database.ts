@@ -10,7 +10,7 @@ import {
   readFingerprint,
 } from './generations/fingerprint.ts'
 import { type Migration, migrateDatabase } from './migrations.ts'
-import { enableDurableCommits } from './pragmas.ts'
+import { checkIntegrity, enableDurableCommits } from './pragmas.ts'
 
 export type { Migration }
 export type Database = SQLite
@@ -51,8 +51,30 @@ export function openDatabase(
  * has accepted a restored copy or asked to encrypt a plaintext file.
  * @throws AskeeError as `openDatabase`, except `store/newer-schema`
  */
-export function checkDatabase(path: string, sealing: DatabaseEncryptionOptions): void {
-  open(path, sealing).close()
+export function checkDatabase(path: string, sealing: DatabaseEncryptionOptions, depth?: 'every-page'): void {
+  const database = open(path, sealing)
+  try {
+    if (depth === 'every-page') checkIntegrity(database, path)
+  } finally {
+    database.close()
+  }
+}
+
+/**
+ * Records outside the database that its commits so far exist, so that their loss is detected as a rollback. SQLite itself takes
+ * a damaged frame for the end of its log. Call it after a decision that restricts a right, outside any transaction.
+ */
+export function pinCommits(database: Database): void {
+  if (!(database instanceof SealedDatabase) || database.inTransaction) return
+  const mode = database.pragma('synchronous', { simple: true })
+  database.pragma('synchronous = FULL')
+  try {
+    database.advance()
+  } catch {
+    // The decision is committed and must take effect, even if the disk is now full.
+  } finally {
+    database.pragma(`synchronous = ${mode}`)
+  }
 }
 
 /**

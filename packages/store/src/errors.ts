@@ -16,14 +16,20 @@ export function pathError(code: string, path: string, text: string, options?: Er
 }
 
 export function damagedFileError(path: string, why: string, cause?: unknown): AskeeError {
-  return pathError('store/damaged', path, `is damaged: ${why}. Restore it from a backup.`, { cause })
+  return pathError('store/damaged', path, `is damaged: ${why}. Restore it from a backup, if you have one.`, {
+    cause,
+  })
+}
+
+/** Whether the driver has met a damaged page. */
+export function isCorruption(error: unknown): boolean {
+  return /^SQLITE_(NOTADB|CORRUPT|IOERR_SHORT_READ)/.test((error as { code?: string } | null)?.code ?? '')
 }
 
 /** Maps driver errors for corruption and file system failures to Askee's codes, and returns other errors unchanged. */
 export function asStoreError(path: string, error: unknown): unknown {
   if (error instanceof AskeeError) return error
-  const code = (error as { code?: string }).code ?? ''
-  if (code === 'SQLITE_NOTADB' || code.startsWith('SQLITE_CORRUPT') || code === 'SQLITE_IOERR_SHORT_READ') {
+  if (isCorruption(error)) {
     return damagedFileError(path, 'it is not a database, or its pages do not authenticate', error)
   }
   const known = toFileError(error, path)

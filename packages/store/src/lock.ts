@@ -1,8 +1,8 @@
-import { mkdirSync } from 'node:fs'
+import { mkdirSync, statSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import { AskeeError } from '@askee/core'
 import SQLite from 'better-sqlite3-multiple-ciphers'
-import { asStoreError } from './errors.ts'
+import { asStoreError, isCorruption } from './errors.ts'
 
 /**
  * Locks a directory for this process. It uses an SQLite file lock, which the operating system releases however the process ends.
@@ -19,6 +19,11 @@ export function lockDirectory(directory: string): () => void {
     lock.exec('BEGIN EXCLUSIVE')
   } catch (cause) {
     lock?.close()
+    // The file holds no data.
+    if (isCorruption(cause) && statSync(path).size > 0) {
+      truncateSync(path)
+      return lockDirectory(directory)
+    }
     if ((cause as { code?: string }).code !== 'SQLITE_BUSY') throw asStoreError(path, cause)
     const text = `${directory} is in use by another agent. Stop it, or use another data directory.`
     throw new AskeeError('store/in-use', text, { directory }, { cause })

@@ -14,6 +14,10 @@ declare module 'better-sqlite3-multiple-ciphers' {
     iterate(...parameters: unknown[]): IterableIterator<unknown>
     /** Makes the statement return only the first column of each row. */
     pluck(): this
+    /** Makes the statement return each row as an array. */
+    raw(): this
+    /** Makes the statement return integers as bigints. */
+    safeIntegers(): this
   }
   export default class Database {
     constructor(path: string, options?: { readonly?: boolean; fileMustExist?: boolean; timeout?: number })
@@ -29,6 +33,8 @@ declare module 'better-sqlite3-multiple-ciphers' {
     key(key: Buffer): number
     /** Re-encrypts the open database with another key. */
     rekey(key: Buffer): number
+    /** Turns off SQLite's defensive mode. */
+    unsafeMode(isUnsafe: boolean): this
     close(): this
   }
 }

@@ -1,5 +1,5 @@
 import type { NodeId, TaskId, Timestamp } from '@askee/core'
-import type { Database } from '@askee/store'
+import { type Database, pinCommits } from '@askee/store'
 import type { Observation } from './evidence.ts'
 import type { TrustState } from './trust-state.ts'
 import type { Zone } from './zones.ts'
@@ -104,12 +104,15 @@ export function openNodeTable(database: Database): NodeTable {
     search: (part) => selectMatching.all(part) as NodeId[],
     quarantinedBy: (node) => (selectStopped.all(node) as Row[]).map(fromRow),
     changes: (node) => selectChanges.all(node) as ZoneChange[],
-    write: database.transaction((nodes, changes, now) => {
-      for (const { node, standing, counts, word } of nodes)
-        put.run(node, now, JSON.stringify(standing), JSON.stringify(counts), word)
-      for (const { node, at, zone, cause, task, against } of changes)
-        insertChange.run(node, at, zone, cause, task, against)
-    }) as NodeTable['write'],
+    write(nodes, changes, now) {
+      database.transaction(() => {
+        for (const { node, standing, counts, word } of nodes)
+          put.run(node, now, JSON.stringify(standing), JSON.stringify(counts), word)
+        for (const { node, at, zone, cause, task, against } of changes)
+          insertChange.run(node, at, zone, cause, task, against)
+      })()
+      if (changes.some(({ zone }) => zone !== 'trusted' && zone !== 'monitored')) pinCommits(database)
+    },
     prune: database.transaction((before: Timestamp, now: Timestamp) => {
       deleteChanges.run({ before, now })
       deleteNodes.run({ before, now })

@@ -5,6 +5,7 @@ import { formatCount } from '../terminal/count.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
 import { type JsonOption, printNote, printResult } from '../terminal/output.ts'
 import { askYes } from '../terminal/prompt.ts'
+import { createAcknowledgeCommand, createRepairCommand } from './data-repair.ts'
 import {
   addDeviceKeyOptions,
   type DeviceKeyOptions,
@@ -15,7 +16,9 @@ import { defaultDataDirectory, JSON_OPTION } from './options.ts'
 
 export function dataCommand(): Command {
   return new Command('data')
-    .description('work on a data directory while no agent runs on it')
+    .description('repair a data directory, or accept a restored one')
+    .addCommand(createRepairCommand())
+    .addCommand(createAcknowledgeCommand())
     .addCommand(createAcceptRestoredCommand())
 }
 
@@ -33,7 +36,7 @@ const FINDINGS: Readonly<Record<DatabaseMismatch['finding'], string>> = {
   changed: 'has changed since it was closed',
 }
 
-/** `askee data accept-restored`: the only way to make an agent start with databases that were restored from a copy. */
+/** `askee data accept-restored`: makes an agent start with databases that were restored from a copy. */
 function createAcceptRestoredCommand(): Command {
   return addDeviceKeyOptions(new Command('accept-restored'))
     .description('accept the databases that you restored from a backup')

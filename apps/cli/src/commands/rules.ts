@@ -5,6 +5,7 @@ import type { Command } from 'commander'
 import { printHint } from '../terminal/hints.ts'
 import { printJson, printToStdout } from '../terminal/output.ts'
 import { type ClientOptions, createClient, createClientCommand } from './client.ts'
+import { formatDamage } from './damage.ts'
 import { createUnreadableFileError } from './files.ts'
 import { createCommandGroup } from './options.ts'
 
@@ -13,7 +14,13 @@ export function createRulesCommand(): Command {
   return createCommandGroup('rules', 'show, set or test when and how hard this computer may work', [
     createClientCommand('show')
       .description('print the rules, as a file that askee rules set takes')
-      .action(async (options: ClientOptions) => show(await createClient(options).rules(), options)),
+      .action(async (options: ClientOptions) => {
+        const client = createClient(options)
+        await show(await client.rules(), options)
+        const { damage = [] } = await client.state()
+        for (const line of formatDamage(damage.filter(({ file }) => file.startsWith('remembered/rule'))))
+          printHint(line)
+      }),
     createClientCommand('set')
       .description('apply the rules in a file, such as "Mon-Fri: 22:00-6:00" and "battery: 25 %"')
       .argument(...fileArgument)

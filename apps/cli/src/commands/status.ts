@@ -7,6 +7,7 @@ import { formatUtcMinute } from '../terminal/time.ts'
 import { formatTransfer } from '../terminal/transfers.ts'
 import { formatBootstrapPeers } from './bootstrap-peers.ts'
 import { type ClientOptions, createClient } from './client.ts'
+import { formatDamageNotices } from './damage.ts'
 import { describeBlockedPeers } from './peer-paths.ts'
 import { STALL_LABELS } from './waiting.ts'
 
@@ -64,6 +65,7 @@ function statusLines(status: NodeStatusView, mode: Mode, suspended: readonly Con
     ...trafficLines(status.traffic),
     ...(status.stayAwake === undefined ? [] : [`sleep     ${SLEEP_WORDS[status.stayAwake]}`]),
     ...(status.keyAlarms ?? []).map((text) => `ALARM     ${escapeTerminalText(text)}`),
+    ...formatDamageNotices(status.damage).map((text) => `DAMAGE    ${text}`),
     ...backupLines(status.backups),
     ...auditLines(status.audit),
     ...Object.entries(worker.credit).map(([requester, fuel]) => `credit    ${fuel} fuel from ${requester}`),

@@ -8,6 +8,7 @@ import { escapeTerminalText, type JsonOption, printResult } from '../terminal/ou
 import { formatLocalTime } from '../terminal/time.ts'
 import { formatTransfer } from '../terminal/transfers.ts'
 import { type ClientOptions, createClient, createClientCommand } from './client.ts'
+import { formatDamageNotices } from './damage.ts'
 import { ADMISSION_REASONS } from './join-admission.ts'
 
 export function createWhyCommand(): Command {
@@ -57,6 +58,7 @@ const REASONS: Readonly<Record<string, string>> = {
   'rules/away': 'You are away.',
   'rules/beside-you': 'Your rules allow a little work beside you.',
   'safety/log-held': 'The data on its disk is older than other nodes remember.',
+  'safety/data-damaged': 'A file with your limits is damaged.',
   'work/running': 'Somebody you help has work for it.',
   'work/transferring': 'Data of a task is on its way.',
   'work/asking': 'It is asking those you help for work. See what comes of it with: askee why',
@@ -105,6 +107,7 @@ export function formatWorkState({
   running,
   reasons,
   transfers = [],
+  damage,
 }: WorkStateView): string[] {
   let headline = STATES[state]
   if (reasons[0]?.code === 'work/transferring') headline = 'This computer is transferring data.'
@@ -112,6 +115,7 @@ export function formatWorkState({
   return [
     `${headline} Since ${formatLocalTime(since)}${until === null ? '' : `, until ${formatLocalTime(until)}`}.`,
     ...reasons.map(reasonLine),
+    ...formatDamageNotices(damage),
     ...transfers.map((transfer) => `  ${formatTransfer(transfer)}`),
     ...(state === 'waiting' && next !== null
       ? [`It may continue at ${formatLocalTime(next)}, if nothing else comes up.`]

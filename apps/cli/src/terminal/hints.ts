@@ -32,10 +32,12 @@ const INHERITED_OPTIONS: readonly (readonly [commands: string, options: readonly
   ['inbox(?: (?:block|close|list|open|unblock))?', AGENT_OPTIONS],
   ['keys (?:backup|emergency|list|paranoid(?: enter| leave)?|request|rotate)', AGENT_OPTIONS],
   ['keys root (?:certify|create|publish)', AGENT_OPTIONS],
-  ['personality(?: (?:fragments|partners|place|restore|shares|show))?', AGENT_OPTIONS],
+  ['personality(?: (?:check|code|fragments|partners|place|restore|shares|show))?', AGENT_OPTIONS],
   ['recovery (?:appoint|backup|dismiss|drill|forget|key|status|use)', AGENT_OPTIONS],
   ['rules (?:set|show|test)', AGENT_OPTIONS],
   ['keys (?:restore|passphrase(?! --backup))', ['--data']],
+  ['data acknowledge', AGENT_OPTIONS],
+  ['data repair', [...AGENT_OPTIONS, ...TOKEN_OPTIONS, '--passphrase-file']],
   ['data accept-restored', ['--data', ...TOKEN_OPTIONS, '--passphrase-file']],
   ['authority (?:init|issue|lists|recover|renew-intermediate|revoke)|fleet alert', AUTHORITY_OPTIONS],
 ]

@@ -16,10 +16,10 @@ import { renameWithRetrySync } from '@askee/core'
  * files are copied, so that the trial run can verify the encryption keys of these stores.
  */
 const NOT_COPIED =
-  /^(?:blocks|results)\/(?!key-check$)|^(?:cloned|compiled|kept|drill|server|updates|lock|control\.sock)(?:\/|$)/
+  /^(?:blocks|results)\/(?!key-check$)|^(?:cloned|compiled|kept|drill|server|set-aside|updates|lock|control\.sock)(?:\/|$)/
 
 /** Matches the entries that a migration may change. They are restored together, because `generations` covers them all. */
-const MIGRATED = /^(?:keys|generations|remembered|peers|.+\.db(?:-wal|-shm|-journal)?)$/
+const MIGRATED = /^(?:keys|generations(?:\.copy)?|remembered|peers|.+\.db(?:-wal|-shm|-journal)?)$/
 
 /** Copies an agent's keys, databases and settings. No agent may use the directory meanwhile. */
 export function copyData(data: string, to: string): void {

@@ -14,6 +14,7 @@ import { RestoreOffer } from '../recovery/form.tsx'
 import { AdmissionNotices } from '../status/admission.tsx'
 import { StatusAlerts } from '../status/alerts.tsx'
 import { RuleSwitches, WorkControls } from '../status/controls.tsx'
+import { DamageAlert } from '../status/damage.tsx'
 import { ExpiryNotices } from '../status/expiry.tsx'
 import { NewVersionNotice } from './new-version.tsx'
 
@@ -36,6 +37,7 @@ export function StatusScreen(): JSX.Element {
       ) : (
         <Headline say={say} because={because} />
       )}
+      {state.value.damage && <DamageAlert damage={state.value.damage} actions={act} reload={state.reload} />}
       {status.value !== undefined && (
         <StatusAlerts status={status.value} actions={act} reload={status.reload} />
       )}

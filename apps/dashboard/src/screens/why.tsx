@@ -8,6 +8,7 @@ import { type ChartInterval, DayChart } from '../components/day-chart.tsx'
 import { OwnTransfers } from '../components/transfers.tsx'
 import { count, duration, messages } from '../i18n/index.ts'
 import { describeStanding, describeWorkState } from '../i18n/status-text.ts'
+import { DamageAlert } from '../status/damage.tsx'
 
 const ANYWAY_MS = 30 * 60_000
 
@@ -32,6 +33,7 @@ export function IdleReasonsScreen(): JSX.Element {
           />
         </div>
       )}
+      {value.damage && <DamageAlert damage={value.damage} actions={act} reload={reload} />}
       <ErrorAlert error={act.error} />
       <ListSection title={messages.why.reasons} class="tasks">
         {value.reasons.map((reason) => (

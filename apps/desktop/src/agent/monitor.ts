@@ -1,6 +1,11 @@
-import { existsSync } from 'node:fs'
+import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { ControlClient, WorkStateView } from '@askee/client'
+import {
+  type ControlClient,
+  REPAIR_NEEDED_FILE,
+  REPAIR_REQUESTED_FILE,
+  type WorkStateView,
+} from '@askee/client'
 import { errorCode, systemClock, systemTimers } from '@askee/core'
 import { type AgentLaunchSettings, startAgentProcess } from './process.ts'
 import type { AgentStatus } from './status.ts'
@@ -28,6 +33,8 @@ export interface AgentMonitor {
   onReconnect(listener: () => void): void
   /** Starts the agent if it is not running. */
   start(): void
+  /** Starts or restarts the agent, which first repairs its data. */
+  repair(): Promise<void>
   /** Stops the agent if it is running. */
   stop(): Promise<void>
   /** Polls at once, to show the outcome of an action. */
@@ -50,6 +57,8 @@ export function monitorAgent(
   let killChild = (): void => undefined
   let isStopRequested = false
   let isClosed = false
+  /** If a repair fails, the user needs the agent's own error. */
+  let isRepairing = false
   /** When the agent was started or last answered. */
   let lastSeenAt = Number.NEGATIVE_INFINITY
 
@@ -80,6 +89,14 @@ export function monitorAgent(
     minSequence = ++pollCount
     cancelRestart()
     if (isStopRequested) setStatus({ agent: 'stopped' })
+    else if (existsSync(join(program.dataDirectory, REPAIR_NEEDED_FILE)))
+      setStatus({
+        agent: 'gone',
+        since: systemClock.now(),
+        why: isRepairing ? why : null,
+        willRestart: false,
+        needsRepair: true,
+      })
     else
       setStatus({ agent: 'gone', since: systemClock.now(), why, willRestart: isCrash && scheduleRestart() })
     isStopRequested = false
@@ -102,6 +119,7 @@ export function monitorAgent(
     minSequence = sequence
     const now = systemClock.monotonic()
     lastSeenAt = now
+    isRepairing = false
     if (state.state === 'working') workedAt = now
     const next = { agent: 'answers', state, consents, expiring, switches: { quiet, pluggedInOnly } } as const
     // Keep showing "working" between two short tasks, unless something else has changed.
@@ -161,6 +179,13 @@ export function monitorAgent(
       reconnected = listener
     },
     start,
+    async repair() {
+      if (status.agent === 'starting') return
+      isRepairing = true
+      if (status.agent === 'answers') return client.repair()
+      writeFileSync(join(program.dataDirectory, REPAIR_REQUESTED_FILE), '')
+      start()
+    },
     poll,
     async stop() {
       cancelRestart()

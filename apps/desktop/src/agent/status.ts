@@ -1,4 +1,4 @@
-import type { ConsentView, ExpiringConsentView, RulesView, WorkStateView } from '@askee/client'
+import type { ConsentView, DamageView, ExpiringConsentView, RulesView, WorkStateView } from '@askee/client'
 
 /** The agent's status as the desktop app sees it. */
 export type AgentStatus =
@@ -16,6 +16,17 @@ export type AgentStatus =
       readonly since: number
       readonly why: string | null
       readonly willRestart: boolean
+      /** Set if damaged data keeps the agent from starting. */
+      readonly needsRepair?: true
     }
   /** The user stopped the agent. */
   | { readonly agent: 'stopped' }
+
+export function needsRepair(status: AgentStatus): boolean {
+  if (status.agent === 'gone') return status.needsRepair === true
+  return listDamage(status).some(({ outcome }) => outcome === 'work-stopped')
+}
+
+export function listDamage(status: AgentStatus): readonly DamageView[] {
+  return (status.agent === 'answers' && status.state.damage) || []
+}

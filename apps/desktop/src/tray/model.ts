@@ -8,7 +8,7 @@ import {
   type Language,
   type Messages,
 } from '@askee/dashboard/i18n'
-import type { AgentStatus } from '../agent/status.ts'
+import { type AgentStatus, listDamage, needsRepair } from '../agent/status.ts'
 import type { Question } from './questions.ts'
 import { describeStatus, quoteRequesterName } from './status-text.ts'
 
@@ -19,7 +19,7 @@ export type TrayIcon = 'working' | 'paused' | 'waiting' | 'unasked' | 'asking' |
 export type TrayAction =
   | { readonly type: 'pause'; readonly request: PauseRequest }
   /** `quit` closes the agent and the app, and `hide` only the app. */
-  | { readonly type: 'resume' | 'run-anyway' | 'finish' | 'start' | 'scan' | 'quit' | 'hide' }
+  | { readonly type: 'resume' | 'run-anyway' | 'finish' | 'start' | 'repair' | 'scan' | 'quit' | 'hide' }
   /** Shows a screen in the main window, or in the small window at the tray. */
   | { readonly type: 'open' | 'prompt'; readonly screen: string }
   | { readonly type: 'revoke' | 'continue' | 'dismiss' | 'decline'; readonly consent: string }
@@ -80,10 +80,12 @@ export function buildTrayModel(status: AgentStatus, context: TrayContext): TrayM
   const { tray } = messages
   const isUp = status.agent === 'answers'
   const whileUp = (label: string, act: TrayAction): TrayItem => (isUp ? item(label, act) : text(label))
-  const isAlarmed = isUp && context.hasKeyAlarm === true
+  const hasKeyAlarm = isUp && context.hasKeyAlarm === true
+  const isAlarmed = hasKeyAlarm || listDamage(status).length > 0
+  const alarm = hasKeyAlarm ? tray.keyAlarm : messages.damage.title
   const items = [
     text(say),
-    isAlarmed ? item(tray.keyAlarm, { type: 'open', screen: 'now' }) : detailItem(because, context),
+    isAlarmed ? item(alarm, { type: 'open', screen: 'now' }) : detailItem(because, context),
     LINE,
     submenu(messages.now.pause, pauseItems(status, messages)),
     resumeItem(status, messages),
@@ -95,7 +97,7 @@ export function buildTrayModel(status: AgentStatus, context: TrayContext): TrayM
     submenu(tray.settings, [...ruleItems(status, messages), ...settingItems(status, context)]),
     item(tray.quit, { type: 'quit' }),
   ]
-  if (isAlarmed) return { icon: 'problem', tip: `${tray.keyAlarm}\n${say}`, items }
+  if (isAlarmed) return { icon: 'problem', tip: `${alarm}\n${say}`, items }
   const asked = questions.find(({ type }) => type !== 'trial')
   const icon = iconOf(status)
   if (asked === undefined || icon === 'problem')
@@ -152,7 +154,8 @@ function questionItems(question: Question, { tray, expiry }: Messages, now: numb
 }
 
 /** The one action that starts work in the current state. */
-function resumeItem(status: AgentStatus, { tray, now, why }: Messages): TrayItem {
+function resumeItem(status: AgentStatus, { tray, now, why, damage }: Messages): TrayItem {
+  if (needsRepair(status)) return item(damage.repair, { type: 'repair' })
   if (status.agent === 'starting') return text(now.resume)
   if (status.agent !== 'answers')
     return item(status.agent === 'gone' ? tray.startAgain : tray.start, { type: 'start' })

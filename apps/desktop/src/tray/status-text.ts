@@ -10,6 +10,10 @@ export function describeStatus(status: AgentStatus, messages: Messages): StatusT
   const text = messages.tray
   if (status.agent === 'starting') return { say: text.starting, because: text.startingWhy }
   if (status.agent === 'stopped') return { say: text.stopped, because: text.stoppedWhy }
+  if (status.agent === 'gone' && status.needsRepair) {
+    const { title, cannotStart } = messages.damage
+    return { say: title, because: status.why === null ? cannotStart : sanitize(status.why, 10 * MAX_NAME) }
+  }
   if (status.agent === 'gone') {
     const next = status.willRestart ? text.restarting : text.goneWhy
     const because = status.why === null ? next : `${next} ${sanitize(status.why, 3 * MAX_NAME)}`

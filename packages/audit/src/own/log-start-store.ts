@@ -1,6 +1,6 @@
 import { type Clock, type NodeId, type Random, toHex } from '@askee/core'
 import type { Identity } from '@askee/keys'
-import type { Database } from '@askee/store'
+import { type Database, pinCommits } from '@askee/store'
 import type { AuditLog } from '../log.ts'
 import {
   type FormerLog,
@@ -22,6 +22,8 @@ export interface LogStartStoreComponents {
   readonly owner: Identity
   readonly clock: Clock
   readonly random: Random
+  /** Receives the current log's name when the store opens, and whenever a log starts. */
+  readonly onLog?: (name: string) => void
 }
 
 /** Stores this node's log start records. A new log gets a new name but continues the same Merkle tree. */
@@ -74,10 +76,13 @@ export async function openLogStartStore(components: LogStartStoreComponents): Pr
       database.prepare('INSERT INTO audit_beginnings (statement) VALUES (?)').run(record.bytes)
     })()
     all.push(record)
+    pinCommits(database)
+    components.onLog?.(name)
     return record
   }
   if (all.length === 0) await begin('the first log of this data directory', [])
   const current = (): LogStartRecord => all.at(-1) as LogStartRecord
+  components.onLog?.(current().log)
   return {
     current,
     knows: (name) => name === '' || all.some((own) => own.log === name) || endedSize(name) !== undefined,

@@ -5,6 +5,7 @@ import { readServerSentEvents } from '../transport.ts'
 import { auditHealthSchema } from './audit.ts'
 import { campaignListSchema } from './campaigns.ts'
 import { decimalStringSchema, queryInteger } from './common.ts'
+import { damageSchema } from './damage.ts'
 import { deviceKeySchema } from './keys.ts'
 import { peerPathSchema } from './network.ts'
 import { transfersSchema } from './transfers.ts'
@@ -121,6 +122,8 @@ export const statusSchema = z.object({
     .optional(),
   /** Messages about unusual uses of the user's keys in the last week. Older agents omit it. */
   keyAlarms: z.array(z.string()).optional(),
+  /** Damaged files that the user has yet to acknowledge. Omitted if there are none. */
+  damage: z.array(damageSchema).optional(),
   consents: z.object({
     /** The consents that allow work now, newest first. */
     live: z.array(

@@ -1,6 +1,7 @@
 import { DAY } from '@askee/core/units'
 import { z } from 'zod'
 import { get, post } from '../route.ts'
+import { damageSchema } from './damage.ts'
 import { transfersSchema } from './transfers.ts'
 
 const at = z.number()
@@ -58,6 +59,8 @@ export const workStateSchema = z.object({
   reasons: z.array(stateReasonSchema),
   running: z.array(runningTaskSchema),
   transfers: transfersSchema,
+  /** Damaged files that the user has yet to acknowledge. Omitted if there are none. */
+  damage: z.array(damageSchema).optional(),
 })
 export type WorkStateView = z.output<typeof workStateSchema>
 

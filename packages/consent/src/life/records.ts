@@ -1,5 +1,5 @@
 import type { Timestamp } from '@askee/core'
-import type { Database } from '@askee/store'
+import { type Database, pinCommits } from '@askee/store'
 import type { SignedConsent } from '../token/grant.ts'
 import type { ConsentState } from './state.ts'
 
@@ -34,7 +34,7 @@ export interface ConsentTables {
   saveEpoch(row: EpochRow): void
   /** Records that this database was restored from a backup; see `ConsentInventory.areComplete`. */
   saveRestored(): void
-  /** Runs `body` in one transaction. */
+  /** Runs `body` in one transaction, whose loss is later detected as a rollback. */
   atomically(body: () => void): void
 }
 
@@ -65,6 +65,9 @@ export function createConsentTables(database: Database): ConsentTables {
       (database.prepare(selectEpoch).get() as EpochRow | undefined) ?? { epoch: 0, next: null, last: null },
     saveEpoch: ({ epoch, next, last }) => upsertEpoch.run(epoch, next, last),
     saveRestored: () => database.prepare('INSERT OR IGNORE INTO put_back (one) VALUES (1)').run(),
-    atomically: (body) => database.transaction(body)(),
+    atomically: (body) => {
+      database.transaction(body)()
+      pinCommits(database)
+    },
   }
 }

@@ -1,6 +1,6 @@
 import { existsSync, rmSync, statSync } from 'node:fs'
 import { basename } from 'node:path'
-import { AUDIT_MIGRATIONS, createAuditLog, openLogStartStore } from '@askee/audit'
+import { AUDIT_MIGRATIONS, createAuditLog, createLogHealthTracker, openLogStartStore } from '@askee/audit'
 import { CONSENT_MIGRATIONS, createConsentRegistry } from '@askee/consent'
 import {
   AskeeError,
@@ -17,10 +17,18 @@ import {
   agentPaths,
   type DeviceKeyChoice,
   openSecrets,
+  refreshKeyCopies,
+  STATE_FILES,
   type UnlockedNodeKeys,
 } from '@askee/data-directory'
 import { revokeKeysAfterRestore } from '@askee/keys'
-import { checkDatabase, createVault, lockDirectory, openDatabase } from '@askee/store'
+import {
+  checkDatabase,
+  createVault,
+  type DatabaseEncryptionOptions,
+  lockDirectory,
+  openDatabase,
+} from '@askee/store'
 
 /** A database, generations file or keys folder whose state differs from what the data directory last recorded. */
 export interface DatabaseMismatch {
@@ -99,7 +107,7 @@ async function acceptWith(
   const { sealing, node } = secrets
   const records = [paths.audit, paths.consents, paths.witness]
   const databases = [...records, paths.journal, paths.ledger, paths.trust, paths.personality]
-  const found = databases.flatMap((path) => inspect(secrets, path, paths))
+  const found = databases.flatMap((path) => inspect(secrets, path))
   if (!existsSync(paths.generations)) found.unshift({ name: basename(paths.generations), finding: 'missing' })
   if (secrets.olderKeys.length > 0) found.unshift({ name: 'keys', finding: 'older' })
   if (found.length === 0) return { node: node.id, databases: [], suspended: [] }
@@ -111,15 +119,18 @@ async function acceptWith(
     if (findingOf(path) === undefined) return
     const undo = sealing.generations?.accept(basename(path))
     try {
-      checkDatabase(path, { ...sealing, plain: plainOption(path), late: isRecordedLate(path, paths) })
+      checkDatabase(path, { ...sealing, plain: plainOption(path) })
     } catch (error) {
       undo?.()
       throw error
     }
   }
   sealing.generations?.persist()
+  // Older settings are accepted too, but not older restrictions.
+  for (const [name, stored] of Object.entries(STATE_FILES))
+    if (stored.class === 'irreplaceable') sealing.generations.recordStateDigest(name, undefined)
   acceptDatabase(paths.audit)
-  const audit = await openAudit(secrets, paths)
+  const audit = await openAudit(secrets, paths, sealing)
   const write = (outcome: 'done' | 'failed', content: Record<string, string>) =>
     audit.log.append({ action: 'state.accepted', subject: 'system', outcome, content })
   try {
@@ -129,13 +140,19 @@ async function acceptWith(
       // The folder may hold keys that were destroyed after the backup, so all rotating keys are revoked as lost and replaced.
       await revokeKeysAfterRestore(secrets.keyStore, systemClock.now())
       secrets.takeOlderKeys()
+      refreshKeyCopies(paths)
     }
     let suspended: readonly string[] = []
     for (const path of databases.slice(1)) {
       try {
         // Suspend before accepting, so that after a crash no agent starts with live consents.
         if (path === paths.consents && findingOf(path) !== undefined)
-          suspended = await suspendAfterRestore(secrets, paths, plainOption(path), audit.log)
+          suspended = await suspendAfterRestore(
+            secrets,
+            paths,
+            { key: sealing.key, plain: plainOption(path) },
+            audit.log,
+          )
         acceptDatabase(path)
       } catch (error) {
         await write('failed', { database: basename(path), code: errorCode(error) ?? 'internal' })
@@ -150,19 +167,14 @@ async function acceptWith(
   }
 }
 
-/** Whether the agent opens this database with the `late` option of `openDatabase`, which defers syncing commits to disk. */
-function isRecordedLate(path: string, { journal, trust, personality }: AgentPaths): boolean {
-  return path === journal || path === trust || path === personality
-}
-
 /** Checks a database, and returns the problem that would stop an agent from opening it, if any. */
-function inspect({ sealing }: UnlockedNodeKeys, path: string, paths: AgentPaths): DatabaseMismatch[] {
+function inspect({ sealing }: UnlockedNodeKeys, path: string): DatabaseMismatch[] {
   const name = basename(path)
   const seen = sealing.generations?.get(name)
   if (seen === undefined && !existsSync(path)) return []
   const isThere = existsSync(path) && statSync(path).size > 0
   try {
-    checkDatabase(path, { ...sealing, late: isRecordedLate(path, paths) })
+    checkDatabase(path, sealing)
     return []
   } catch (error) {
     const code = errorCode(error)
@@ -174,9 +186,10 @@ function inspect({ sealing }: UnlockedNodeKeys, path: string, paths: AgentPaths)
   }
 }
 
-async function openAudit(
-  { sealing, vaultKey, subjectKey, node, owner }: UnlockedNodeKeys,
+export async function openAudit(
+  { vaultKey, subjectKey, node, owner }: UnlockedNodeKeys,
   paths: AgentPaths,
+  sealing: DatabaseEncryptionOptions,
 ) {
   const database = openDatabase(paths.audit, AUDIT_MIGRATIONS, sealing)
   try {
@@ -192,7 +205,15 @@ async function openAudit(
       database.close()
       vault.close()
     }
-    return { log, logStarts, close }
+    const health = createLogHealthTracker({
+      ...system,
+      log,
+      database,
+      beginnings: logStarts,
+      node: node.id,
+      logger: silentLogger,
+    })
+    return { log, logStarts, health, close }
   } catch (error) {
     database.close()
     throw error
@@ -201,17 +222,17 @@ async function openAudit(
 
 /**
  * Suspends the restored consents. Any of them may have been revoked after the backup, and peers may know a later consent epoch.
- * The consent database is not accepted yet, so it is opened without the rollback check.
+ * @param sealing without `generations` if the database is not accepted yet
  */
-async function suspendAfterRestore(
-  { sealing, owner, node }: UnlockedNodeKeys,
+export async function suspendAfterRestore(
+  { owner, node }: UnlockedNodeKeys,
   paths: AgentPaths,
-  plain: 'encrypt' | 'refuse',
+  sealing: DatabaseEncryptionOptions,
   audit: AuditSink,
 ): Promise<readonly string[]> {
   // Compiled code is rebuilt from the modules that remain.
   rmSync(paths.compiled, { recursive: true, force: true })
-  const database = openDatabase(paths.consents, CONSENT_MIGRATIONS, { key: sealing.key, plain })
+  const database = openDatabase(paths.consents, CONSENT_MIGRATIONS, sealing)
   try {
     const components = { ...system, database, logger: silentLogger, volunteer: owner, audit }
     const registry = createConsentRegistry(components, { subject: node.id })

@@ -47,9 +47,13 @@ it('REC-1 a restore skips the backup hosting quotas and leaves existing files un
     node: lost.node.id,
     problems: [expect.stringContaining('askee recovery keep-for NODE')],
   })
-  expect(readdirSync(join(dataDirectory, 'remembered')).sort()).toEqual(['backups.sealed', 'rules.sealed'])
+  expect(readdirSync(join(dataDirectory, 'remembered')).sort()).toEqual([
+    'backups.sealed',
+    'backups.sealed.copy',
+    'rules.sealed',
+  ])
   // The device key is not stored beside the restored keys.
-  expect(readdirSync(join(dataDirectory, 'keys')).sort()).toEqual(['secrets', 'store.key'])
+  expect(readdirSync(join(dataDirectory, 'keys')).sort()).toEqual(['secrets', 'store.key', 'store.key.copy'])
 
   const found = await findNewestBackup([place], sealing)
   const into = (name: string) => ({ dataDirectory: join(folder, name), deviceKey, key, places: [disk] })

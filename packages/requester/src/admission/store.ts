@@ -1,5 +1,5 @@
 import type { Digest, NodeId } from '@askee/core'
-import type { Database } from '@askee/store'
+import { type Database, pinCommits } from '@askee/store'
 import type { AdmissionPolicy, PrivateInvitation } from '../api.ts'
 import { type MemberRecord, placeOf } from './member.ts'
 
@@ -93,7 +93,18 @@ export class AdmissionStore {
       for (const [kind, key, value] of rows) upsert.run(kind, key, JSON.stringify(value))
       alsoWrite?.()
     })()
+    if (rows.some((row) => this.#mayRestrict(row))) pinCommits(this.#database)
     for (const row of rows) this.#cache(row)
+  }
+
+  /** Whether losing the row could widen a right. A crowd that joins an unlimited invitation writes no such row. */
+  #mayRestrict([kind, key, value]: Row): boolean {
+    if (kind === 'policy') return true
+    if (kind === 'invitation') return value.secret === null || typeof value.maxMachines === 'number'
+    const before = this.members.get(key)
+    return (['decision', 'isForgotten', 'isOwn', 'successor'] as const).some(
+      (field) => value[field] !== before?.[field],
+    )
   }
 
   #cache([kind, key, value]: Row): void {

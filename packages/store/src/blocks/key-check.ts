@@ -27,7 +27,11 @@ export async function checkBlockStoreKey(
   }
   const expected = concat(MAGIC, deriveKey(key, 'blocks-check').subarray(0, CHECK_BYTES))
   if (found !== undefined && bytesEqual(found, expected)) return undefined
-  if (found !== undefined && found.byteLength === expected.byteLength) {
+  if (
+    found !== undefined &&
+    found.byteLength === expected.byteLength &&
+    bytesEqual(found.subarray(0, MAGIC.byteLength), MAGIC)
+  ) {
     const differing = expected.filter((byte, i) => byte !== found[i]).length
     if (differing > CHECK_BYTES / 2) throw wrongKey(path, 'the blocks were sealed with another key')
   }

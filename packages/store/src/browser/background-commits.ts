@@ -3,6 +3,6 @@ export function commitInBackground<T>(_database: unknown, write: () => T): T {
   return write()
 }
 
-export async function whenSynced(): Promise<void> {}
+export async function whenSynced(_database: unknown): Promise<void> {}
 
-export function syncCommits(): void {}
+export function syncCommits(_database: unknown): void {}

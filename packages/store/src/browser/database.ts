@@ -10,7 +10,9 @@ import type { Database } from '../database.ts'
 import type { DatabaseEncryptionOptions } from '../encryption/sealed-database.ts'
 import { type Migration, migrateDatabase } from '../migrations.ts'
 
-type Statement = ReturnType<Database['prepare']>
+type Statement = Omit<ReturnType<Database['prepare']>, 'raw' | 'safeIntegers' | 'pluck'> & {
+  pluck(): Statement
+}
 
 /** Files for four databases and their logs, and some temporary ones. */
 const POOL_FILES = 10
@@ -122,3 +124,6 @@ class BrowserDatabase {
     this.#connection.close()
   }
 }
+
+/** A tab has no generations file, so it detects no rollback. */
+export function pinCommits(_database: Database): void {}

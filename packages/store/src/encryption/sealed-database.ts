@@ -16,7 +16,7 @@ import { checkIntegrity, checkpointWal, enableDurableCommits } from '../pragmas.
 import { type DatabaseKey, deriveDatabaseKey, setConnectionKey } from './cipher.ts'
 import { discardPartialEncryptedCopy, encryptPlaintextDatabase } from './encrypt-plain.ts'
 import { assertHeaderMatchesKey, detectFileKind, digestOfFile } from './file-header.ts'
-import { countCommittedWalFrames, hasJournal } from './wal.ts'
+import { countCommittedWalFrames, hasCommitsAfter, hasJournal } from './wal.ts'
 
 export interface DatabaseEncryptionOptions {
   /** The 32-byte store key. The database's key is derived from it and from `name`. */
@@ -32,6 +32,8 @@ export interface DatabaseEncryptionOptions {
   readonly plain?: 'refuse' | 'encrypt'
   /** Set this if the database is used with `createDeferredSync`. A power failure may then lose the most recent commits. */
   readonly late?: boolean
+  /** Called if commits in the write-ahead log cannot be read, before SQLite discards the log. */
+  readonly onLostCommits?: (log: string) => void
 }
 
 /**
@@ -69,7 +71,7 @@ export class SealedDatabase extends SQLite {
     if (inspection.kind === 'plain') encryptPlaintextDatabase(path, key)
     const database = new SealedDatabase(path, name, generations)
     try {
-      database.#prepare(key, inspection, recorded)
+      database.#prepare(key, inspection, recorded, sealing)
       return database
     } catch (error) {
       database.#abandon()
@@ -100,13 +102,20 @@ export class SealedDatabase extends SQLite {
     return this
   }
 
-  #prepare(key: DatabaseKey, inspection: FileInspection, recorded: RecordedGeneration | undefined): void {
+  #prepare(
+    key: DatabaseKey,
+    inspection: FileInspection,
+    recorded: RecordedGeneration | undefined,
+    { onLostCommits }: DatabaseEncryptionOptions,
+  ): void {
     setConnectionKey(this, key)
     // Sorting must not spill plaintext rows into temporary files.
     this.pragma('temp_store = MEMORY')
     enableDurableCommits(this)
     const frames = (this.pragma('wal_checkpoint(PASSIVE)') as { log: number }[])[0]?.log ?? 0
-    if (inspection.frames > 0 && frames < inspection.frames) {
+    const isShort = inspection.frames > 0 && frames < inspection.frames
+    if (onLostCommits && (isShort || hasCommitsAfter(this.path, frames))) onLostCommits(`${this.path}-wal`)
+    if (isShort) {
       const why = `${inspection.frames} frames were committed, ${frames} can be read`
       throw damagedFileError(`${this.path}-wal`, why)
     }

@@ -1,10 +1,12 @@
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { endianness, uptime } from 'node:os'
 import { bytesEqual } from '@askee/core'
+import { PAGE_BYTES } from './file-header.ts'
 
 /** Sizes and constants of the WAL and WAL index headers: https://sqlite.org/walformat.html */
 const WAL_HEADER_BYTES = 32
 const WAL_CHECKED_BYTES = 24
+const FRAME_BYTES = 24 + PAGE_BYTES
 const INDEX_HEADER_BYTES = 48
 const INDEX_VERSION = 3007000
 const BIG_ENDIAN_MAGIC = 0x377f0683
@@ -28,6 +30,26 @@ export function countCommittedWalFrames(path: string, late: boolean): number {
   const salts = header.subarray(32, 40)
   if (log !== undefined && hasValidHeader(log) && !bytesEqual(salts, log.subarray(16, 24))) return 0
   return view.getUint32(16, little)
+}
+
+/** Whether the log holds commits after its first `frames` frames, which are all that SQLite could read. */
+export function hasCommitsAfter(path: string, frames: number): boolean {
+  const log = readIfThere(`${path}-wal`)
+  if (log === undefined || log.byteLength === 0) return false
+  if (!hasValidHeader(log)) return log.subarray(WAL_HEADER_BYTES).some((byte) => byte !== 0)
+  const salts = log.subarray(16, 24)
+  // A crash may have interrupted one commit, which was then never confirmed.
+  let commits = 0
+  for (
+    let at = WAL_HEADER_BYTES + frames * FRAME_BYTES;
+    at + FRAME_BYTES <= log.byteLength;
+    at += FRAME_BYTES
+  ) {
+    const isCommit = log.subarray(at + 4, at + 8).some((byte) => byte !== 0)
+    // Frames with other salts remain from an earlier log.
+    if (isCommit && bytesEqual(log.subarray(at + 8, at + 16), salts) && ++commits > 1) return true
+  }
+  return false
 }
 
 /** The boot time in Unix milliseconds, comparable with file timestamps. */

@@ -1,10 +1,11 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { AskeeError, decode, encode, errorCode, type Random } from '@askee/core'
+import { AskeeError, type Digest, decode, encode, errorCode, type Random } from '@askee/core'
 import { hexDigest, hexId } from '@askee/core/schemas'
 import { z } from 'zod'
 import { writeDurably } from '../durable-file.ts'
 import { createFileCipher, type FileCipher } from '../file-sealing.ts'
+import { writeSecondCopy } from '../second-copy.ts'
 import {
   createFolderRollbackRecord,
   type FolderRollbackRecord,
@@ -13,6 +14,8 @@ import {
 
 const KIND = 'generations'
 const NAME = ''
+/** The key in `folders` under which the digests of state files are stored. */
+const STATE_FOLDER = 'remembered'
 const MAX_BYTES = 1024 * 1024
 
 const ENTRY = z.strictObject({
@@ -61,6 +64,10 @@ export interface GenerationsFile {
    * @param epoch the folder's random ID, which changes if the folder is recreated
    */
   folder(name: string, epoch: string): FolderRollbackRecord
+  /** The digest of a state file's newest contents, if one is recorded. */
+  stateDigest(name: string): string | undefined
+  /** Durably records or clears that digest. If this throws, the previous one still applies. */
+  recordStateDigest(name: string, digest: Digest | undefined): void
   /** The names of all recorded databases, sorted. */
   names(): readonly string[]
   /** Durably writes the generations file, even if it has no entries. If the file is missing later, the store was wiped. */
@@ -75,7 +82,7 @@ export interface GenerationsFile {
  */
 export function openGenerationsFile(
   components: { random: Random },
-  init: { path: string; key: Uint8Array },
+  init: { path: string; key: Uint8Array; hasSecondCopy?: boolean },
 ): GenerationsFile {
   const { path } = init
   const sealing = createFileCipher(components.random, init.key, KIND)
@@ -87,7 +94,9 @@ export function openGenerationsFile(
   const persist = (): void => {
     const databases = Object.fromEntries(entries)
     const next = { v: 2, count: count + 1, databases, folders: Object.fromEntries(folders) }
-    writeDurably(path, sealing.seal(NAME, encode(next)))
+    const bytes = sealing.seal(NAME, encode(next))
+    if (init.hasSecondCopy) writeSecondCopy(path, bytes)
+    writeDurably(path, bytes)
     count++
   }
   const put = (name: string, seen: RecordedGeneration | undefined): void => {
@@ -107,6 +116,19 @@ export function openGenerationsFile(
         },
         persist,
       }),
+    stateDigest: (name) => folders.get(STATE_FOLDER)?.files[name]?.[0] ?? undefined,
+    recordStateDigest(name, digest) {
+      const before = folders.get(STATE_FOLDER) ?? { epoch: '', files: {} }
+      const { [name]: recorded, ...others } = before.files
+      if (recorded?.[0] === digest) return
+      folders.set(STATE_FOLDER, { ...before, files: { ...others, ...(digest && { [name]: [digest] }) } })
+      try {
+        persist()
+      } catch (error) {
+        folders.set(STATE_FOLDER, before)
+        throw error
+      }
+    },
     get: (name) => entries.get(name),
     record: put,
     accept(name) {

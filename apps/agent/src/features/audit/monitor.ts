@@ -33,6 +33,7 @@ export interface AuditMonitorComponents extends SystemPorts {
   readonly identity: Identity
   readonly owner: Identity
   readonly mesh: Mesh
+  readonly onLog?: (name: string) => void
 }
 
 /** An audit event of which the user must be notified at once. */
@@ -61,10 +62,10 @@ export interface AuditMonitor {
 
 export async function createAuditMonitor(components: AuditMonitorComponents): Promise<AuditMonitor> {
   const { log, database, witnessDatabase, consentsDatabase, consents } = components
-  const { identity, owner, mesh, clock, timers, random, logger } = components
+  const { identity, mesh, clock, timers, logger } = components
   const stores = [consentsDatabase, witnessDatabase]
   const node = identity.id
-  const beginnings = await openLogStartStore({ log, database, node, owner, clock, random })
+  const beginnings = await openLogStartStore({ ...components, node })
   const health = createLogHealthTracker({ log, database, beginnings, node, stores, clock, logger })
   const inquiry = createRollbackDetector({ mesh, standing: health, timers, logger })
 

@@ -7,6 +7,7 @@ import {
   WITNESS_MIGRATIONS,
 } from '@askee/audit'
 import { errorText, type Mesh, type Timers } from '@askee/core'
+import { storeAuditLogName } from '@askee/recovery/node'
 import { type Database, openDatabase, type Vault } from '@askee/store'
 import type { AgentContext } from '../../runtime/context.ts'
 import type { AgentStores } from '../../runtime/stores.ts'
@@ -36,7 +37,27 @@ export async function openAuditService(
   opened.push(witnessDatabase)
   const ports = { clock, timers, random, logger }
   const databases = { database, witnessDatabase, consentsDatabase }
-  const watch = await createAuditMonitor({ ...ports, ...databases, log, consents, identity, owner, mesh })
+  const onLog = (name: string): void => storeAuditLogName(base, name)
+  const watch = await createAuditMonitor({
+    ...ports,
+    ...databases,
+    log,
+    consents,
+    identity,
+    owner,
+    mesh,
+    onLog,
+  })
+  // An event stays in the log after the owner has acknowledged the notice.
+  for (const { file, outcome, at } of secrets.damage.list()) {
+    if (outcome === 'changes-lost')
+      await log.append({
+        action: 'state.damaged',
+        subject: 'system',
+        outcome: 'failed',
+        content: { file, found: at },
+      })
+  }
   const { checkpointing } = watch
   const exporter = createAuditExporter({ log, database, checkpointing, identity, clock, timers, logger })
   const retention = createRetentionService({ log, database, vault, clock, timers }, { subjectKey })

@@ -85,6 +85,7 @@ export function createRulesService(
   { onEvaluation, datagrams, monthBytes }: RulesServiceComponents,
 ): RulesService {
   const { clock, timers, init, logger } = base
+  const { damage } = base.secrets
   const file = openStateFile(base, 'rules', storedRulesSchema)
   const switchesFile = openDisposableStateFile(base, 'rule-switches', switchesSchema)
   const history = createSignalHistory(base)
@@ -147,13 +148,15 @@ export function createRulesService(
     },
     test: (others) => toRulesView(others, 'person', history.past(), watch !== null, isMeasured),
     set(next) {
-      const hadSwitches = Object.keys(switches).length > 0
+      const hadSwitches = Object.keys(switches).length > 0 || damage.stopsWork()
       userRules = next
       switches = {}
       observed = undefined
       evaluate(signals)
       file.write(next)
       if (hadSwitches) switchesFile.write({})
+      damage.remove(({ file }) => /^remembered\/(rules|rule-switches)\./.test(file))
+      evaluate(signals)
     },
     withSwitches: (change) =>
       applyRuleSwitches(
@@ -189,14 +192,8 @@ export function createRulesService(
     adapters: () => watch?.adapters() ?? [],
     async start() {
       const stored = file.read()
-      if (stored === 'damaged') {
-        // The user's rules are unreadable, so the cautious defaults apply until they are set again.
-        userRules = DEFAULT_RULES
-        logger.warn(
-          { code: 'rules/damaged' },
-          'the rules cannot be read: set them again with askee rules set',
-        )
-      } else userRules = stored
+      // These defaults are only shown: no task runs until the rules are set again or repaired.
+      userRules = stored === 'damaged' ? DEFAULT_RULES : stored
       switches = switchesFile.read() ?? {}
       history.start()
       if (watch !== null) onEvaluation(pendingEvaluation(clock.now()))

@@ -121,6 +121,9 @@ export function createGovernorService(
   }
   const safetyReports = (): readonly ReportedReason[] => [
     ...(watch.health.alarms().length > 0 ? [createIdleReason('safety/log-held')] : []),
+    ...(base.secrets.damage.stopsWork()
+      ? [{ ...createIdleReason('safety/data-damaged'), action: 'stop' as const }]
+      : []),
     ...tooHot,
     ...underPressure,
   ]
@@ -204,6 +207,7 @@ export function createGovernorService(
     return {
       ...verdict,
       ...toTransfersField(transfers),
+      damage: base.secrets.damage.view(),
       next: next === null ? null : rulesService.nextAllowedTime(next),
       reasons: addStandings(reasons, entries, (requester) => worker.standingWith(requester)),
       running: leases.map(({ lease, campaign, requester, purpose, kind, since, wallTime, ends, consent }) => {

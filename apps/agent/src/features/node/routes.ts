@@ -77,6 +77,7 @@ export function createNodeHandlers(
         traffic: governorService.traffic(),
         stayAwake: governorService.stayAwake(),
         backups: summarizeBackups(components.backups),
+        damage: secrets.damage.view(),
         keyAlarms: components.keyUsage.alarms(),
         consents: await summarizeConsents(entries, components.worker),
         campaigns,

@@ -1,6 +1,8 @@
+import { damageRoutes } from '@askee/client'
 import { closeAll } from '../../runtime/context.ts'
 import { defineFeature } from '../../runtime/feature.ts'
 import { openStores } from '../../runtime/stores.ts'
+import { createDamageHandlers } from './routes.ts'
 
 /** The databases and block stores. It stops last, and then closes what any feature has added to `opened`. */
 export const storageFeature = defineFeature({
@@ -16,4 +18,6 @@ export const storageFeature = defineFeature({
     return { stores, consents, revocations, blocks, closeStores }
   },
   services: ({ closeStores }) => [{ start: async () => {}, stop: closeStores }],
+  routes: damageRoutes,
+  handlers: createDamageHandlers,
 })

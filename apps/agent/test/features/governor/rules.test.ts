@@ -79,10 +79,14 @@ describe("the user's rules", () => {
     expect(codes(await client.resumeWork())).toEqual(['consent/none', 'rules/hours'])
   })
 
-  it('GOV-2 fall back to the cautious defaults when the rules file is damaged', async () => {
-    writeFileSync(join(dataDirectory, 'remembered', 'rules.sealed'), 'damaged')
+  it('GOV-2 stop all work while they are lost, until they are set again', async () => {
+    for (const end of ['', '.copy'])
+      writeFileSync(join(dataDirectory, 'remembered', `rules.sealed${end}`), 'damaged')
     const client = await start('watch')
     expect(await client.rules()).toMatchObject({ origin: 'person', rules: { here: 0, away: 50 } })
+    expect(codes(await client.state())).toContain('safety/data-damaged')
+    await client.setRules({ text: 'away: full' })
+    expect(codes(await client.state())).not.toContain('safety/data-damaged')
   })
 
   it('GOV-3 determine the number of concurrent tasks unless a fixed number is configured', async () => {

@@ -17,7 +17,8 @@ it('CMP-16 a private invitation admits no machine once the list of invitations i
   const intact = await started('lab')
   expect(await createControlClient(intact.socket).invitations()).toHaveLength(1)
   await intact.stop()
-  writeFileSync(globSync(join(folder, 'lab/**/invitations.sealed'))[0]!, 'damaged')
+  for (const end of ['', '.copy'])
+    writeFileSync(globSync(join(folder, `lab/**/invitations.sealed${end}`))[0]!, 'damaged')
 
   const lab = await started('lab')
   const holder = createControlClient((await started('holder', lab.mesh.addresses())).socket)

@@ -84,8 +84,8 @@ it('REC-1 the primary stops signing while it cannot renew its lease at the backu
   expect(first.sign()).toBe(64)
 
   // After a short stop, the next agent continues the lease. That needs a boot ID, which only Linux has.
-  const second = await openLease('agent')
   await first.leaderLease.close()
+  const second = await openLease('agent')
   await second.leaderLease.begin(process.platform === 'linux' ? WITHOUT_WAITING : undefined)
   expect(second.sign()).toBe(64)
 
@@ -167,7 +167,8 @@ it.each(['backups-standby', 'backups', 'standby'])(
     await first.leaderLease.close()
     renameSync(place, `${place}-away`)
     for (const file of name.split('-'))
-      writeFileSync(join(folder, name, 'remembered', `${file}.sealed`), 'damaged')
+      for (const end of ['', '.copy'])
+        writeFileSync(join(folder, name, 'remembered', `${file}.sealed${end}`), 'damaged')
 
     const { leaderLease, sign } = await openLease(name)
     await expect(leaderLease.begin(AbortSignal.timeout(LEASE / 4))).rejects.toThrow('aborted')

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { silentLogger, systemClock, systemRandom, systemTimers } from '@askee/core'
-import { agentPaths } from '@askee/data-directory'
+import { agentPaths, openSecrets } from '@askee/data-directory'
 import { afterAll, expect, it, vi } from 'vitest'
 import { openUpdateService } from '../../../src/features/updates/service.ts'
 import type { AgentContext } from '../../../src/runtime/context.ts'
@@ -20,11 +20,11 @@ vi.mock('node:child_process', async (original) => ({
   },
 }))
 
-it('UPD-1 discards the result of a running update check when the user turns checks off', () => {
+it('UPD-1 discards the result of a running update check when the user turns checks off', async () => {
   const releases = openUpdateService({
     init: { dataDirectory: folder, updater: ['askee', 'update'] },
     paths: agentPaths(folder),
-    secrets: { sealing: { key: systemRandom.bytes(32) } },
+    secrets: await openSecrets({ provider: 'software' }, agentPaths(folder), systemRandom),
     clock: systemClock,
     timers: systemTimers,
     random: systemRandom,
