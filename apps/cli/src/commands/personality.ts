@@ -6,6 +6,7 @@ import type {
   PartnerView,
   PersonalityView,
 } from '@askee/client'
+import { errorCode } from '@askee/core'
 import { Argument, Command } from 'commander'
 import { formatCount } from '../terminal/count.ts'
 import { makeCommandsPasteable, printHint } from '../terminal/hints.ts'
@@ -150,7 +151,13 @@ function createPersonalityRestoreCommand(): Command {
     .option('--without-fragment', 'with --code: restore the standing even if no projects and rules are found')
     .action(async (options: RecoverySecretOptions) => {
       const client = createClient(options)
-      const found = await client.restoreComputer(await readRecoverySecret(options))
+      const secret = await readRecoverySecret(options)
+      const found = await client.restoreComputer(secret).catch(async (error: unknown) => {
+        // Agents up to 0.4.0 take only shares.
+        if (errorCode(error) !== 'control/not-found' || !('shares' in secret)) throw error
+        await client.restorePersonality(secret.shares)
+        return { fragment: null }
+      })
       const view = await client.personality()
       printResult(
         options,

@@ -70,7 +70,7 @@ export function createRecoveryCheckCommand(): Command {
     })
 }
 
-export function formatLastingFragment({ fragment }: RecoverableView): string[] {
+export function formatLastingFragment({ fragment }: Pick<RecoverableView, 'fragment'>): string[] {
   if (fragment === null)
     return ['saved        no projects or rules were found; the standing does not need them']
   const { at, holders, hasRules, partners, projects } = fragment

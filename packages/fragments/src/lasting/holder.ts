@@ -2,6 +2,7 @@ import {
   AskeeError,
   bytesEqual,
   type Clock,
+  confirmedTime,
   createTokenBucket,
   errorText,
   type Logger,
@@ -129,6 +130,8 @@ export function createLastingHolder(components: LastingHolderComponents): Lastin
   }
 
   function expire(): void {
+    // The clock has jumped, and may yet be corrected.
+    if (confirmedTime(clock) < clock.now() - HOUR) return
     const isAllowed = permission() === 'granted'
     const isOverdue = ({ fragment }: Entry): boolean => !isAllowed || !isCurrent(fragment, clock.now())
     if (!all().some((entry) => entry.overdueHours > 0 || isOverdue(entry))) return

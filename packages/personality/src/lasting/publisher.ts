@@ -63,7 +63,7 @@ function fingerprintOf(content: LastingContentDraft | null): string | null {
 export function createLastingPublisher(components: LastingPublisherComponents): LastingPublisher {
   const { mesh, keys, preferredHolders, clock, timers, logger } = components
   const file = openStateFile(components, 'lasting-fragment', stateSchema)
-  const client = new LastingFragmentClient(mesh, clock)
+  let client = new LastingFragmentClient(mesh, clock)
   const queue = new SerialQueue()
   const stopping = new AbortController()
   const { signal } = stopping
@@ -114,6 +114,12 @@ export function createLastingPublisher(components: LastingPublisherComponents): 
     save(next === null ? UNPUBLISHED : { holders, at: now, fingerprint })
   }
 
+  /** Also asks the peers that lacked the protocol, because they may only have been starting. */
+  function synchronizeForUser(): Promise<void> {
+    client = new LastingFragmentClient(mesh, clock)
+    return queue.run(synchronize)
+  }
+
   function isDue(): boolean {
     const fingerprint = fingerprintOf(content())
     if (attempt?.fingerprint === fingerprint && clock.monotonic() < attempt.retryAt) return false
@@ -139,10 +145,10 @@ export function createLastingPublisher(components: LastingPublisherComponents): 
     enable() {
       if (!state.enabled) save({ enabled: true })
     },
-    publish: () => queue.run(synchronize),
+    publish: synchronizeForUser,
     async withdraw() {
       if (state.enabled) save({ enabled: false })
-      await queue.run(synchronize)
+      await synchronizeForUser()
       if (state.at === null) return
       throw new AskeeError(
         'personality/not-withdrawn',

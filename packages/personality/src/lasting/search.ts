@@ -1,4 +1,4 @@
-import type { Mesh, Milliseconds, Timestamp } from '@askee/core'
+import { type Mesh, type Milliseconds, orUndefined, type Timestamp } from '@askee/core'
 import type { NodeContext } from '@askee/data-directory'
 import type { RecoveryCode } from '@askee/discovery'
 import { isCurrentFragment, LastingFragmentClient } from '@askee/fragments'
@@ -32,10 +32,12 @@ export async function findLastingFragment(
   const versions = await client.fetch(owner.id, [...dialed, ...candidates], signal)
   signal.throwIfAborted()
   const newest = versions.find((version) => isCurrentFragment(version, clock.now()))
-  if (newest?.sealed == null) return undefined
+  // Content that this version cannot read must not prevent the restore of the standing.
+  const content = orUndefined(() => newest?.sealed && open(newest.sealed))
+  if (newest === undefined || !content) return undefined
   return {
     at: newest.at,
     holders: versions.filter(({ at }) => at === newest.at).length,
-    content: open(newest.sealed),
+    content,
   }
 }

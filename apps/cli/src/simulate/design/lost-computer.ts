@@ -71,7 +71,7 @@ export class Neighborhood {
 
 /**
  * A volunteer prints its code, and then sets its rules and joins a second project. Its computer is lost for three weeks, in which
- * all five holders are switched off, and only two return. The projects hold no copy.
+ * all five holders restart and three of them leave. The projects hold no copy.
  * @returns the code, and the two holders that remain
  */
 export async function loseComputer(
@@ -106,7 +106,8 @@ export async function loseComputer(
   check(stored.length === HOLDERS.length, `the lasting fragment has ${stored.length} holders`)
   await computers.stop(['lost', ...HOLDERS])
   computers.skip(21 * DAY)
-  const holders = await startAll(HOLDERS.slice(0, 2))
+  const holders = (await startAll(HOLDERS)).slice(0, 2)
+  await computers.stop(HOLDERS.slice(2))
   await waitForTable(holders)
   return { code, holders }
 }

@@ -23,7 +23,7 @@ export async function showRecovery(bed: Testbed, directory: string): Promise<str
       'a consent was restored without its owner',
     )
     check(isDeepStrictEqual((await client.rules()).rules, LOST_RULES), 'the rules were not restored')
-    return 'in a second mesh a computer was lost for three weeks; 3 of its 5 holders left and the others restarted. Its recovery code restored its rules and offered both projects, one of them joined after the code was printed'
+    return 'in a second mesh a computer was lost for three weeks; its 5 holders restarted and 3 left. Its recovery code restored its rules and offered both projects, one of them joined after the code was printed'
   } finally {
     await computers.stop()
   }
