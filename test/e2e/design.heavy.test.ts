@@ -77,7 +77,7 @@ const MUTATIONS: readonly (readonly [
     'holders forget at a restart',
     'recovery',
     'were not found',
-    ['Array.isArray(stored)&&cache(', '!1&&cache('],
+    ['if(Array.isArray(stored))cache(', 'if(false)cache('],
   ],
   ['markers raise no alarm', 'impostor', 'the alarm about', ['else alarm(`impostor`)', 'else;']],
 ]

@@ -63,6 +63,8 @@ describe('a volunteer who reaches only its project, without a DHT', () => {
     await fresh.client.restoreComputer({ code })
     expect((await fresh.client.rules()).rules).toEqual(LOST_RULES)
     expect(await fresh.client.partners()).toMatchObject([{ node: project.node }])
+    // The project has been greeted.
+    await expect.poll(() => project.client.partners()).toMatchObject([{ node: fresh.node }])
     expect((await fresh.client.recoveryCode()).holders).toEqual([])
     await fresh.client.withdrawLastingFragment()
     expect([members(), await countHeld(project)]).toEqual([[old.node], 1])

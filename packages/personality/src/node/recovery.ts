@@ -15,7 +15,7 @@ export type PersonalityRecoveryComponents = NodeContext & {
   readonly mesh: Pick<Mesh, 'peers' | 'onPeer'>
   readonly greeting: Pick<PartnerGreeter, 'greet'>
   /** Default: any peer may be greeted. */
-  readonly mayGreet?: (peer: NodeId) => boolean
+  readonly mayGreet?: (peer: NodeId) => Promise<boolean>
   /** Called when a partner proves when this personality was created. */
   readonly onBirth: (birth: Timestamp) => Promise<void>
 }
@@ -52,9 +52,9 @@ export function createPersonalityRecovery(components: PersonalityRecoveryCompone
   const ask = async (partner: NodeId): Promise<void> => {
     if (state === null || clock.now() - state.since > RECOVERY_DURATION) return
     if (asked.has(partner) || state.observations.length >= MAX_OBSERVATIONS) return
-    if (components.mayGreet?.(partner) === false) return
     asked.add(partner)
     try {
+      if (components.mayGreet && !(await components.mayGreet(partner))) return void asked.delete(partner)
       const { known } = await greeting.greet(partner).catch((error: unknown) => {
         // The peer may be starting, or greeting this agent at the same time.
         asked.delete(partner)

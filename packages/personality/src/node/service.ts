@@ -14,6 +14,7 @@ import {
   createFragmentHolder,
   FRAGMENT_KINDS,
   fragmentDhtKey,
+  LastingFragmentClient,
   MAX_STORED_FRAGMENT_BYTES,
 } from '@askee/fragments'
 import {
@@ -203,13 +204,16 @@ export async function openPersonalityService(
     audit,
     clock,
   })
+  const lasting = new LastingFragmentClient(mesh, clock)
   const recovery = createPersonalityRecovery({
     ...base,
     mesh,
     greeting,
-    // A project of version 0.4.0 moves the standing at a greeting.
-    mayGreet: (peer) =>
-      consents.hasLiveConsent(peer) || !consents.list().some(({ manifest }) => manifest.requester === peer),
+    // A project of version 0.4.0 moves the standing at a greeting, so it is greeted only after a consent.
+    mayGreet: async (peer) =>
+      consents.hasLiveConsent(peer) ||
+      !consents.list().some(({ manifest }) => manifest.requester === peer) ||
+      lasting.isSupportedBy(peer),
     async onBirth(birth) {
       if (own.genesis.birth === null) await setGenesis({ ...own.genesis, birth })
     },
