@@ -291,6 +291,7 @@ describe.skipIf(missing !== undefined)(`the tray${missing === undefined ? '' : `
 
     it('STO-3 repairs an agent that cannot start, and one that has lost its rules', async () => {
       const damage = (file: string): void => writeFileSync(path(`home/.local/share/askee/${file}`), 'damaged')
+      await waitForCondition('the end of the agent', async () => agentProcesses().length === 0)
       damage('consents.db')
       start(path('app/askee-desktop'), '--hidden')
       await waitForCondition('the notice', async () => (await page.text()).includes('It cannot start'))
