@@ -313,12 +313,29 @@ describe.skipIf(!isChromiumInstalled)('jobs in the dashboard (needs Chromium at 
     await requester.client.startJob(id, { ...SETTINGS, args: [...SETTINGS.args], f: 1 })
     const page = await openDashboardPage(requester, browser, `job/${id}`)
     await page.waitForSelector('text=It needs 1 more volunteer.')
+    await page.waitForSelector('text=Answered, waiting for another computer')
     await page.selectOption('#agreement', { label: 'Trust a single computer' })
     await saveScreenshot(page, 'job-agreement')
     await page.click('button:text-is("Change")')
     await page.waitForSelector('button:text-is("Save 1 result")')
     await page.waitForSelector('h1:has-text("is 100 % done")')
     expect(await page.textContent('.say p')).toBe('All tasks are decided.')
+    const { campaigns } = await requester.client.job(id)
+    expect(campaigns).toHaveLength(1)
+    expect(await requester.client.overview(campaigns[0] ?? '')).toMatchObject({
+      f: 0,
+      tasks: [{ replicas: 1 }],
+    })
+  })
+
+  it('DSK-9 says before the start that too few computers are connected, and lowers nothing by itself', async () => {
+    const page = await openDashboardPage(requester, browser, 'new-job')
+    await page.waitForSelector('text=This job needs 2 computers, but only 1 is connected.')
+    expect(await page.textContent('#agreement option:checked')).toBe('Two computers must agree')
+    expect(await findAccessibilityViolations(page)).toEqual([])
+    await saveScreenshot(page, 'new-job-shortage')
+    await page.click('button:text-is("Trust a single computer")')
+    await page.waitForSelector('.shortage', { state: 'detached' })
   })
 
   it('DSH-1 shows a volunteer the menu for researchers only if that menu is enabled in the settings', async () => {

@@ -126,6 +126,7 @@ export class MockAgent {
       return { ...(emptyValue(ROUTES.volunteers.response as z.ZodType) as object), matches: this.volunteers }
     if (route === 'invitations') return this.#invitations()
     if (action === 'cancel') return this.#cancel(Number(id?.[0]))
+    if (action === 'schedule') return this.#schedule(Number(id?.[0]), JSON.parse(body.toString()))
     if (action === 'annotate') return ''
     if (action === 'overview') return this.#overview(Number(id?.[0]))
     if (request.method === 'POST') return this.#submit(JSON.parse(body.toString()), request)
@@ -140,6 +141,11 @@ export class MockAgent {
     }))
     const confidence = this.confidence && { ...this.confidence, results: tasks.length }
     return { ...(emptyValue(campaignOverviewSchema) as object), tasks, ...(confidence && { confidence }) }
+  }
+
+  #schedule(index: number, change: object): unknown {
+    Object.assign(this.requests[index] ?? {}, change)
+    return this.#summary(index)
   }
 
   #cancel(index: number): unknown {

@@ -74,3 +74,20 @@ it('CMP-16 a moved folder neither drops nor ignores --admit silently', async () 
   await expect(run(['a'], ...moved, '--admit', 'approved')).rejects.toThrow('askee campaigns cancel')
   expect(agent.requests).toHaveLength(1)
 })
+
+it('CLI-3 run names the choices before it sends a job for which too few volunteers are connected', async () => {
+  const { run, agent } = await createResearcherFixture({ a: '1' })
+  const { notes } = await run(['a'])
+  expect(notes).toMatch(/2 computers must agree.*none is connected.*--f 0.*1 task/s)
+  expect(agent.requests[0]?.f).toBe(1)
+})
+
+it('CLI-3 a lower --f continues the running campaign, and a higher one then replaces it', async () => {
+  const { run, agent } = await createResearcherFixture({ a: '1' })
+  agent.isStalled = true
+  await expect(run(['a'])).rejects.toThrow('interrupted')
+  await expect(run(['a'], '--f', '0')).rejects.toThrow('interrupted')
+  expect(agent.requests.map(({ f }) => f)).toEqual([0])
+  await expect(run(['a'])).rejects.toThrow('interrupted')
+  expect(agent.requests.map(({ f }) => f)).toEqual([0, 1])
+})

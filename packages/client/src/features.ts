@@ -28,6 +28,8 @@ export const AGENT_FEATURES = [
   'relay',
   /** `POST /v1/repair`, and `damage` in the state and the status. */
   'repair',
+  /** `f` and `engines` in `POST /v1/campaigns/:id/schedule`. */
+  'lowering',
 ] as const
 export type AgentFeature = (typeof AGENT_FEATURES)[number]
 

@@ -23,6 +23,7 @@ import type { AccusationRecord, CoordinatorState } from './coordinator/state.ts'
 import type { AcceptedTask, TaskRecord } from './coordinator/task.ts'
 import type { Vote } from './coordinator/types.ts'
 import { countVolunteers } from './coordinator/volunteers.ts'
+import { awaitsMoreVotes } from './coordinator/votes.ts'
 import type { Journal } from './journal.ts'
 
 /** The campaign data that reports need, from memory or from the journal. */
@@ -70,9 +71,13 @@ function buildQueueEntry(state: CoordinatorState, now: Timestamp): QueueEntry {
     losses,
   } = state
   const stranded = countStrandedTasks(state, now)
+  const answered = Object.keys(state.active).filter((index) =>
+    awaitsMoreVotes(state, state.tasks[Number(index)] as TaskRecord),
+  ).length
   const entry = {
     ...(job && { job }),
     ...(stranded > 0 && { stranded }),
+    ...(answered > 0 && { answered }),
     ...(priority !== 0 && { priority }),
     ...(isHeld && phase === 'running' && { held: true }),
   }
@@ -109,8 +114,8 @@ export function buildCampaignOverview(
     state: state.phase,
     cancelled: state.cancelled ?? null,
     volunteers: countVolunteers(state, now, turnedAway),
-    f: signed.manifest.f,
-    engines: enginePolicyOf(signed.manifest),
+    f: state.config.f,
+    engines: state.lowered?.engines ?? enginePolicyOf(signed.manifest),
     assurance: assuranceLevelOf(state.config) as CampaignOverview['assurance'],
     ...buildQueueEntry(state, now),
     ...(confidence && { confidence }),

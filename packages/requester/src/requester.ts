@@ -18,11 +18,11 @@ import { AgreedCheckpointService } from './agreed-checkpoints.ts'
 import { startAnnouncingCampaign } from './announcer.ts'
 import type {
   CampaignAnnotation,
+  CampaignChange,
   CampaignEvent,
   CampaignOverview,
   CampaignReport,
   CampaignRequest,
-  CampaignSchedule,
   CampaignSummary,
   Requester,
   TaskNames,
@@ -313,7 +313,7 @@ class JournalingRequester implements Requester {
     throw new AskeeError('compute/over', text)
   }
 
-  async schedule(id: CampaignId, { held, ...change }: CampaignSchedule): Promise<CampaignSummary> {
+  async schedule(id: CampaignId, { held, ...change }: CampaignChange): Promise<CampaignSummary> {
     const campaign = this.#campaigns.current(this.find(id))
     if (campaign?.state.phase !== 'running') throw new AskeeError('compute/over', `campaign ${id} has ended`)
     const now = this.#components.clock.now()

@@ -213,6 +213,7 @@ export function createProgressFormatter(): ProgressFormatter {
     const unconsented = maxOf((c) => c.volunteers.unconsented)
     const failed = sum((c) => c.outcomes?.failed ?? c.failed)
     const refused = sum((c) => c.refused)
+    const answered = sum((c) => c.answered)
     const doubted = sum((c) => c.doubted)
     const longest = Math.floor(maxOf((c) => c.progress?.cpuTimeMs) / 1000) * 1000
     const causes = campaigns
@@ -227,6 +228,7 @@ export function createProgressFormatter(): ProgressFormatter {
       paused > 0 && `${paused} more paused`,
       unconsented > 0 && `${unconsented} more whose consent has ended`,
       `${decided} of ${formatCount(tasks, 'task')} decided`,
+      answered > 0 && `${answered} answered and waiting for another vote`,
       failed > 0 && `${failed} failed`,
       doubted > 0 && `${formatCount(doubted, 'earlier result')} in doubt (see askee volunteers)`,
       provisional > 0 && `${provisional} provisional`,

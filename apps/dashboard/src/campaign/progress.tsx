@@ -94,6 +94,19 @@ export function ProgressDetails(props: {
   )
   const confidence = mergeConfidenceReports(work.campaigns.map((one) => one.confidence))
   const states = TASK_STATES.filter((state) => state !== 'undecidable' || countTasksInStates(work, state) > 0)
+  const running = countTasksInStates(work, 'running')
+  const answered = Math.min(
+    running,
+    work.campaigns.reduce((sum, one) => sum + (one.answered ?? 0), 0),
+  )
+  const rows = states.map((state) => (
+    <ListRow
+      key={state}
+      name={text.states[state]}
+      note={noteOf(work, state)}
+      value={count(state === 'running' ? running - answered : countTasksInStates(work, state))}
+    />
+  ))
   return (
     <div class={invitation === undefined ? 'progress' : 'progress with-invitation'}>
       <div>
@@ -102,17 +115,13 @@ export function ProgressDetails(props: {
         <TaskBar
           done={countTasksInStates(work, 'accepted')}
           failed={countTasksInStates(work, 'failed')}
+          answered={answered}
           all={work.tasks.length}
         />
         <ul class="rows counts">
-          {states.map((state) => (
-            <ListRow
-              key={state}
-              name={text.states[state]}
-              note={noteOf(work, state)}
-              value={count(countTasksInStates(work, state))}
-            />
-          ))}
+          {rows[0]}
+          {answered > 0 && <ListRow name={text.answered} value={count(answered)} />}
+          {rows.slice(1)}
           <ListRow name={<b>{text.all}</b>} value={<b>{count(work.tasks.length)}</b>} />
         </ul>
         {work.campaigns.some(({ isComplete }) => !isComplete) && <p role="status">{text.reading}</p>}

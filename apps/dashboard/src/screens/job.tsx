@@ -137,10 +137,7 @@ function RepeatForm({ job, settings }: { job: JobView; settings: JobSettings }):
   )
 }
 
-/**
- * Changes how many computers must agree. That number is fixed for a campaign, so the job sends its unfinished tasks again.
- * This needs a click of its own, because it discards the work of running tasks.
- */
+/** Changes how many computers must agree. This needs a click of its own, because an increase discards the work of running tasks. */
 function AgreementChoice(props: {
   id: string
   settings: JobSettings
@@ -151,8 +148,7 @@ function AgreementChoice(props: {
   const [f, setF] = useState(settings.f)
   const text = messages.jobs
   const apply = async (agent: ControlClient): Promise<void> => {
-    await agent.stopJob(id)
-    await agent.startJob(id, { ...settings, f }).finally(reload)
+    await agent.changeJobVerification(id, { f }).finally(reload)
   }
   return (
     <ul class="rows agreement">
@@ -165,7 +161,7 @@ function AgreementChoice(props: {
       />
       {f !== settings.f && (
         <li>
-          <span class="quiet">{text.changeNote}</span>
+          <span class="quiet">{f < settings.f ? text.lowerNote : text.changeNote}</span>
           <ActionButton text={text.change} actions={actions} act={apply} />
         </li>
       )}

@@ -15,6 +15,7 @@ import { messages } from '../i18n/index.ts'
 import { splitArguments } from '../job/arguments.ts'
 import { type FileSelectionsByRole, JobDraft } from '../job/draft.ts'
 import { FilePickerRow } from '../job/file-row.tsx'
+import { ShortageNotice } from '../job/shortage.tsx'
 import { navigateTo } from '../routes.ts'
 import { AdmissionSetting } from '../volunteers/admission.tsx'
 
@@ -198,6 +199,7 @@ export function NewJobScreen(): JSX.Element {
           />
         )}
       </ul>
+      {purpose !== undefined && <ShortageNotice f={form.f} onLower={(f) => change({ f })} />}
       <AdmissionSetting />
       <div class="acts">
         <ActionButton

@@ -6,6 +6,7 @@ import { decodeLines } from '../transport.ts'
 import { admissionModeSchema } from './admission.ts'
 import { decimalStringSchema, hexDigestSchema, reasonSchema } from './common.ts'
 import {
+  campaignChangeSchema,
   campaignScheduleSchema,
   jobLabelsSchema,
   queueEntrySchema,
@@ -387,8 +388,8 @@ export const campaignRoutes = {
   }),
   /** @throws AskeeError `compute/over` if the campaign has ended */
   scheduleCampaign: post('/v1/campaigns/:id/schedule', {
-    summary: 'Holds or releases a campaign, or changes its priority',
-    body: campaignScheduleSchema,
+    summary: 'Holds or releases a campaign, changes its priority, or lowers its verification',
+    body: campaignChangeSchema,
     response: campaignSummarySchema,
   }),
   annotateCampaign: post('/v1/campaigns/:id/annotate', {

@@ -130,6 +130,11 @@ export const jobRoutes = {
   retryJob: post('/v1/jobs/:id/retry', {
     summary: 'Sends the failed tasks of a job again, as `askee run --retry-failed` does',
   }),
+  /** @throws AskeeError `job/unsent` */
+  changeJobVerification: post('/v1/jobs/:id/verification', {
+    summary: 'Changes how many computers must agree. After a decrease, the answers so far count',
+    body: z.strictObject({ f: z.number().int().min(0).max(10) }),
+  }),
   /** @throws AskeeError `job/file` if no task of this name has an input */
   replaceJobInput: post('/v1/jobs/:id/input', {
     summary: "Replaces the input of a job's task with a streamed file, and sends that task again",

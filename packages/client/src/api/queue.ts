@@ -49,6 +49,11 @@ export const campaignScheduleSchema = z.strictObject({
   /** While a campaign is held, its begun tasks finish and no other starts. Its state stays `running`. */
   held: z.boolean().exactOptional(),
 })
+/** A setting of the verification that is not below the present one is ignored. */
+export const campaignChangeSchema = campaignScheduleSchema.extend({
+  f: z.int().min(0).exactOptional(),
+  engines: z.enum(['any', 'diverse']).exactOptional(),
+})
 export type CampaignScheduleView = z.output<typeof campaignScheduleSchema>
 
 /** The fields of a campaign for a view of the queue. A field with its default value is omitted. */
@@ -63,6 +68,8 @@ export const queueEntrySchema = z.object({
   lostBlocks: z.array(z.string()).optional(),
   /** How many tasks none of the present volunteers can finish, although there are enough volunteers. */
   stranded: z.int().optional(),
+  /** How many tasks have an answer that waits for another vote. */
+  answered: z.int().optional(),
   transfers: transfersSchema,
   /** Work that has to be repeated although no task failed. */
   lost: z

@@ -1,5 +1,11 @@
 /** Notes on who will compute a new job. */
-import { type ControlClient, describeAdmission, hasAgentFeature, type NodeStatusView } from '@askee/client'
+import {
+  type ControlClient,
+  describeAdmission,
+  findVolunteerShortage,
+  hasAgentFeature,
+  type NodeStatusView,
+} from '@askee/client'
 import { formatCount } from '@askee/core/text'
 import { type JobNotice, note } from '../events.ts'
 import { type CampaignOptions, selectAssuranceLevel } from '../options.ts'
@@ -11,7 +17,7 @@ const TASKS_TO_PROFIT = 100
 /** A new project does not know its volunteers yet. */
 const MIN_ASSUMED_VOLUNTEERS = 5
 
-/** States who can read the data, at the project's first job, and whether `adaptive` would save much of this job's work. */
+/** States who can read the data at the project's first job, whether volunteers are lacking, and whether `adaptive` would save much. */
 export async function listAudienceNotes(
   client: ControlClient,
   status: NodeStatusView,
@@ -23,6 +29,8 @@ export async function listAudienceNotes(
   const notes: JobNotice[] = []
   if (options.admit === undefined && (await isFirstJob(client)))
     notes.push(note('admission', describeAdmission(mode)))
+  const shortage = await noteShortage(client, options)
+  if (shortage !== undefined) notes.push(shortage)
   if (mode === 'anyone' && (await wouldAdaptiveSave(client, options, tasks)))
     notes.push(
       note(
@@ -31,6 +39,24 @@ export async function listAudienceNotes(
       ),
     )
   return notes
+}
+
+async function noteShortage(client: ControlClient, options: CampaignOptions): Promise<JobNotice | undefined> {
+  const { f, engines } = options
+  const assurance = selectAssuranceLevel(options)
+  if (assurance === 'checked' || f === 0) return undefined
+  const trustsOwn = assurance !== 'strict' && engines !== 'diverse'
+  const connected = findVolunteerShortage(await client.volunteers({ sort: 'seen' }), f, trustsOwn)
+  if (connected === undefined) return undefined
+  const lower = option('f', Math.max(0, connected - 1))
+  const trusted = connected > 1 ? `${connected} equal answers` : 'a single computer'
+  return note(
+    'advice',
+    phrase`${f + 1} computers must agree on each result, but ${connected || 'none'} ${connected > 1 ? 'are' : 'is'} connected. You can:
+  - wait, or invite more: askee invite create
+  - mark a computer as yours, so that it works alone: askee volunteers own NODE
+  - trust ${trusted}: ${lower}. With an output folder, that uses the answers so far`,
+  )
 }
 
 /** Jobs with a mode of their own do not count, nor do those of versions without admission, which recorded no format. */

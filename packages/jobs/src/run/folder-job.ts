@@ -227,6 +227,6 @@ export class FolderJob {
   }
 }
 
-function ignoreEnded(error: unknown): void {
+export function ignoreEnded(error: unknown): void {
   if (errorCode(error) !== 'compute/over') throw error
 }

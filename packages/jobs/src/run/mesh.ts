@@ -44,6 +44,7 @@ import { isResultsTable, writeResultsTable } from '../results/table.ts'
 import { detectResultChange } from '../results/verify.ts'
 import { adoptCampaigns, type Batch, findPendingBatches, splitIntoBatches } from './batches.ts'
 import { FolderJob } from './folder-job.ts'
+import { lowerRunningCampaigns } from './lowering.ts'
 import { reconcileEntry } from './reconcile.ts'
 
 export interface MeshRunPlan extends CampaignPlan {
@@ -194,6 +195,7 @@ class MeshRun {
     let listed = await this.withdrawDoubted()
     adoptCampaigns(this.#record, listed)
     await this.#job.open(listed)
+    await lowerRunningCampaigns(this.#client, this.#plan, this.#record, this.#tasks, this.#job.running)
     if (await this.#cancelObsolete()) listed = await this.withdrawDoubted()
     const campaigns = new Map(listed.map((campaign) => [campaign.id, campaign]))
     this.#stored = campaigns

@@ -87,6 +87,12 @@ export interface CampaignSchedule {
   readonly held?: boolean
 }
 
+/** A change to a running campaign. A setting of the verification that is not below the present one is ignored. */
+export interface CampaignChange extends CampaignSchedule {
+  readonly f?: number
+  readonly engines?: EnginePolicy
+}
+
 /** Work that has to be repeated although no task failed. The figures rest on volunteers' reports. */
 export interface LostWork {
   /** How often a replica lost its progress, and the CPU time that this cost. */
@@ -109,6 +115,8 @@ export interface QueueEntry extends CampaignSchedule {
   readonly lostBlocks?: string[]
   /** Number of tasks that none of the present volunteers can finish. */
   readonly stranded?: number
+  /** Number of tasks whose answer waits for another vote. */
+  readonly answered?: number
 }
 
 /** The parameters of a campaign. The requester's node turns them into a signed manifest. */

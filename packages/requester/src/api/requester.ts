@@ -3,11 +3,11 @@ import type { BlockProgress, CampaignId, Digest, NodeId, Startable, Timestamp } 
 import type { Admission } from './admission.ts'
 import type {
   CampaignAnnotation,
+  CampaignChange,
   CampaignEvent,
   CampaignOverview,
   CampaignReport,
   CampaignRequest,
-  CampaignSchedule,
   CampaignSummary,
   TaskNames,
   TaskOverview,
@@ -66,7 +66,7 @@ export interface Requester extends Startable {
    * Holds or releases a campaign, or changes its priority. Resolves once the change is on disk. Idempotent.
    * @throws AskeeError `compute/unknown-campaign`, `compute/over` if the campaign has ended, `compute/journal`
    */
-  schedule(id: CampaignId, change: CampaignSchedule): Promise<CampaignSummary>
+  schedule(id: CampaignId, change: CampaignChange): Promise<CampaignSummary>
   /** @throws AskeeError `compute/unknown-campaign`, `compute/spec` if the names do not match the tasks */
   annotate(id: CampaignId, change: CampaignAnnotation): Promise<void>
   /** Undefined if the campaign was submitted without names. */

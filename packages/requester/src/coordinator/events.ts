@@ -1,3 +1,4 @@
+import type { EnginePolicy } from '@askee/compute-protocol/engine-policy'
 import type { ProtocolFeature } from '@askee/compute-protocol/features'
 import type { LegacyCheckpointRef } from '@askee/compute-protocol/messages'
 import type { Digest, LeaseId, Milliseconds, NodeId, Timestamp } from '@askee/core'
@@ -107,8 +108,8 @@ export type CoordinatorEvent = { readonly now: Timestamp } & Readonly<
   | { type: 'slept'; span: Milliseconds }
   /** The requester's clock was set back, so recorded times may lie up to `span` in the future. */
   | { type: 'clock-set-back'; span: Milliseconds }
-  /** The researcher held or released the campaign, or changed its priority. */
-  | { type: 'scheduled'; isHeld?: boolean; priority?: number }
+  /** The researcher held or released the campaign, changed its priority, or lowered its verification. */
+  | { type: 'scheduled'; isHeld?: boolean; priority?: number; f?: number; engines?: EnginePolicy }
   /** Requests an assignment round. Lease ids are derived from `entropy`, 32 fresh hexadecimal digits. */
   | {
       type: 'assign'

@@ -11,6 +11,7 @@ import type { CoordinatorEffect, CoordinatorEvent, EventOf } from './events.ts'
 import { findViolation } from './invariants.ts'
 import { clearAwayState, findLeaseHeldBy, handleLostLease, releaseLeaseSlot, restoreLease } from './leases.ts'
 import { recordFailedCheckpoint, recordLostWork } from './losses.ts'
+import { lowerVerification } from './lowering.ts'
 import { translatePeerEvent } from './older-peers.ts'
 import { discountOutage, isReconnecting, moveFutureTimesBack } from './outages.ts'
 import { verificationPolicyOf } from './policies/index.ts'
@@ -114,9 +115,10 @@ function assign(ctx: StepContext, event: EventOf<'assign'>): void {
   if (event.rebalances) rebalance(ctx, event)
 }
 
-function scheduled(ctx: StepContext, { isHeld, priority }: EventOf<'scheduled'>): void {
+function scheduled(ctx: StepContext, { isHeld, priority, ...verification }: EventOf<'scheduled'>): void {
   if (ctx.state.phase !== 'running') return
   if (priority !== undefined) updateCampaign(ctx, { priority })
+  lowerVerification(ctx, verification)
   if (isHeld === undefined) return
   if (ctx.state.isHeld) restartStallTimeout(ctx)
   updateCampaign(ctx, { isHeld: isHeld || undefined })

@@ -1,5 +1,5 @@
 import type { LeaseId, NodeId } from '@askee/core'
-import type { TrackedState } from './context.ts'
+import type { TrackedState, VerificationPolicy } from './context.ts'
 import { LeaseTable } from './lease-table.ts'
 import { verificationPolicyOf } from './policies/index.ts'
 import type { CoordinatorConfig, CoordinatorState, LeaseRecord } from './state.ts'
@@ -25,8 +25,7 @@ export interface StateRecord {
 
 export function initialCoordinatorState(config: CoordinatorConfig): CoordinatorState {
   const { plan } = verificationPolicyOf(config)
-  // Two engines need two nodes, even with f = 0.
-  const wanted = Math.max(plan.replicas, config.engines === 'diverse' ? 2 : 1)
+  const wanted = initialReplicas({ config, plan })
   return {
     config,
     plan,
@@ -49,6 +48,20 @@ export function initialCoordinatorState(config: CoordinatorConfig): CoordinatorS
     confirmed: {},
     unsettled: {},
   }
+}
+
+/** How many replicas a task starts with. Two engines need two nodes, even with f = 0. */
+export function initialReplicas({ config, plan }: Pick<CoordinatorState, 'config' | 'plan'>): number {
+  return Math.max(plan.replicas, config.engines === 'diverse' ? 2 : 1)
+}
+
+/** Derives the state's `config` and `plan` from `lowered`, and returns their policy. */
+export function applyLoweredVerification(state: CoordinatorState): VerificationPolicy {
+  const config = { ...state.config, ...state.lowered }
+  const policy = verificationPolicyOf(config)
+  // The signed manifest stays, and promises volunteers that no single node makes the checkpoints that they resume.
+  Object.assign(state, { config, plan: { ...policy.plan, checkpointQuorum: state.plan.checkpointQuorum } })
+  return policy
 }
 
 /** Serializes the parts of the state that these keys name, one journal record per key. */
@@ -79,6 +92,7 @@ export function* restoreState(
     }
     yield
   }
+  if (state.lowered !== undefined) applyLoweredVerification(state)
   for (const task of state.tasks) {
     if (task.status !== 'open' || task.index >= state.nextFresh) continue
     state.active[task.index] = true

@@ -58,6 +58,8 @@ export interface CoordinatorState {
   readonly isHeld?: true
   /** Orders the campaigns of one requester, highest first. Default 0. */
   readonly priority?: number
+  /** Replaces the submitted settings in `config`, if the researcher has lowered them. */
+  readonly lowered?: Pick<CoordinatorConfig, 'f' | 'engines'>
   readonly losses?: WorkLosses
   /** Unused unless the campaign has a referee. */
   readonly referee: RefereeState

@@ -28,6 +28,7 @@ export const CAMPAIGN_FIELDS = [
   'reconnectUntil',
   'isHeld',
   'priority',
+  'lowered',
   'losses',
 ] as const
 

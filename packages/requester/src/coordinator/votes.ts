@@ -41,6 +41,13 @@ export function outstandingLeases({ live, committed, asked }: LeasesByStage): Le
   return [...live, ...committed, ...asked].filter(({ isReplaced }) => !isReplaced)
 }
 
+/** Whether an open task has an answer, but fewer than it needs. */
+export function awaitsMoreVotes(state: CoordinatorState, task: TaskRecord): boolean {
+  if (task.status !== 'open' || task.wanted === 1 || task.leases.length === 0) return false
+  const answers = leasesOf(state, task).filter(({ stage }) => stage !== 'live').length
+  return answers > 0 && answers < task.wanted
+}
+
 /** The registered nodes that hold a replica of the task. */
 export function holdersOf({ nodes, leases }: CoordinatorState, task: TaskRecord): NodeRecord[] {
   return task.leases.flatMap((id) => nodes[leases.get(id)?.node as NodeId] ?? [])

@@ -176,11 +176,11 @@ export class DashboardJob {
   }
 
   /** Repeats the job's command, which sends only what has changed. Running tasks continue. @throws AskeeError `job/unsent` */
-  async restart(options?: RestartOptions): Promise<void> {
+  async restart(options?: RestartOptions, change?: Pick<JobSettings, 'f'>): Promise<void> {
     const { settings } = this.#stored
     if (settings === null) throw new AskeeError('job/unsent', 'the job has not been started')
     await this.suspend()
-    await this.start(settings, options)
+    await this.start({ ...settings, ...change }, options)
   }
 
   /** Stops the run but leaves the campaigns running, so that {@link DashboardJob.load} can resume the job. */

@@ -16,6 +16,7 @@ export function createJobHandlers({ jobs }: Uses<'jobs'>): RouteHandlers<typeof 
     tryJob: ({ params, body }, reply) => jobs.get(params.id).try(body.args, createDisconnectSignal(reply)),
     startJob: async ({ params, body }) => void (await jobs.get(params.id).start(body)),
     retryJob: async ({ params }) => void (await jobs.get(params.id).restart({ retryFailed: true })),
+    changeJobVerification: async ({ params, body }) => void (await jobs.get(params.id).restart({}, body)),
     replaceJobInput: async ({ params, query, body }) =>
       void (await jobs.get(params.id).replaceInput(query.task, body ?? Readable.from([]))),
     copyJob: async ({ params }) => {

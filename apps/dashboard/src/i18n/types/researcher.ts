@@ -54,6 +54,7 @@ export type ResearcherMessages = MessagesOf<typeof english, {
   jobs: {
     files: (values: { files: number; size: string | number }) => string
     agreements: [string, string, string]
+    tooFew: (values: { connected: number; needed: number }) => string
     start: (tasks: number) => string
     copying: (values: { all: number; position: number }) => string
     confirmDelete: (name: string | number) => string

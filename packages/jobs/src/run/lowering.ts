@@ -1,0 +1,40 @@
+/** Lowers the verification of a folder's running campaigns, so that no answer is computed again. */
+import {
+  type CampaignSummaryView,
+  type ControlClient,
+  hasAgentFeature,
+  type NodeStatusView,
+} from '@askee/client'
+import type { RunOptions } from '../options.ts'
+import type { PlannedTask } from '../planning/tasks.ts'
+import type { RunRecord, RunRecordEntry } from '../results/record.ts'
+import { ignoreEnded } from './folder-job.ts'
+
+/** Leaves alone a campaign that also has tasks of another run, or that is verified less than this run in any way. */
+export async function lowerRunningCampaigns(
+  client: ControlClient,
+  { options, status }: { readonly options: RunOptions; readonly status: NodeStatusView },
+  record: RunRecord,
+  tasks: readonly PlannedTask[],
+  running: readonly CampaignSummaryView[],
+): Promise<void> {
+  if (running.length === 0 || !hasAgentFeature(status, 'lowering')) return
+  const { f, engines, assurance, admit } = options
+  const byName = new Map(tasks.map((task) => [task.name, task]))
+  const byCampaign = Map.groupBy(record.entries, ([, { campaign }]) => campaign)
+  const lower = ([name, entry]: [string, RunRecordEntry]): [string, RunRecordEntry][] => {
+    const [task, sent] = [byName.get(name), entry.verification]
+    if (task === undefined || sent === undefined || sent.f < f || !task.isTaskOf(entry)) return []
+    if (sent.assurance !== assurance && !(sent.assurance === 'strict' && assurance === 'audited')) return []
+    return [[name, { ...entry, key: task.key, verification: { ...sent, f, engines } }]]
+  }
+  for (const { id, admission } of running) {
+    const entries = byCampaign.get(id) ?? []
+    const lowered = entries.flatMap(lower)
+    if (lowered.length === 0 || lowered.length < entries.length || (admit && admit !== admission)) continue
+    // The record must never promise more than the agent does. If the command ends in between, the next one repeats the request.
+    const changed = lowered.filter(([name, { key }]) => record.entries.get(name)?.key !== key)
+    record.save(changed, { flush: true })
+    await client.scheduleCampaign(id, { f, engines }).catch(ignoreEnded)
+  }
+}
