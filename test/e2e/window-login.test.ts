@@ -88,7 +88,7 @@ describe.skipIf(!isChromiumInstalled)(
       await speedUpReconnects(page)
       await page.click('button:text-is("Quit Askee")')
       await page.waitForSelector('h1:has-text("You quit Askee.")')
-      expect(await page.textContent('main')).toContain('askee agent')
+      expect(await page.textContent('main')).toContain('askee start')
       expect(await page.textContent('main')).not.toMatch(/fetch|answer/)
       await agent.stop()
       await startAgain()

@@ -38,12 +38,8 @@ export const FURTHER_STEPS: readonly Step[] = [
   },
   {
     name: 'ask for work, and give it',
-    script: quote(/^askee .*/gm)
-      .map((line) =>
-        line
-          .replace(/^askee agent/, "start 'agent ready' $& --json")
-          .replace(/^askee join.*/, "echo yes | script -qec '$&' /dev/null"),
-      )
+    script: quote(/^askee .* --data .*/gm)
+      .map((line) => line.replace(/^askee join.*/, "echo yes | script -qec '$&' /dev/null"))
       .join('\n'),
   },
   // It uses npm's cache. Without a network there is no Electron, so the packages open the browser.

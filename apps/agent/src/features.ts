@@ -11,6 +11,7 @@ import { jobsFeature } from './features/jobs/feature.ts'
 import { keysFeature } from './features/keys/feature.ts'
 import { networkFeature } from './features/network/feature.ts'
 import { nodeFeature } from './features/node/feature.ts'
+import { pairingFeature } from './features/pairing/feature.ts'
 import { personalityFeature } from './features/personality/feature.ts'
 import { recoveryCodeFeature } from './features/personality/recovery-code-feature.ts'
 import { progressFeature } from './features/progress/feature.ts'
@@ -38,6 +39,7 @@ export const FEATURES = [
   consentsFeature,
   campaignsFeature,
   jobsFeature,
+  pairingFeature,
   progressFeature,
   volunteersFeature,
   projectsFeature,

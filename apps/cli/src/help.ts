@@ -7,18 +7,19 @@ const OVERVIEW = `Usage: askee <command> [options]
 Volunteer computing that asks first.
 
 To begin:
-  agent             start this computer's node; keep it running
+  start             run Askee in the background, until askee stop
   ui                open the window in your browser
   doctor            check this computer, and show how to fix what is missing
 
 To lend this computer:
-  join LINK         read an invitation, then agree or decline
+  join CODE         read an invitation from its code or link, then agree or decline
   why               show whether it works now, and why or why not
   pause             stop all work until askee resume
   leave             end all consents, and stop the agent
 
-To run your program on volunteers' computers:
+To run your program on other computers:
   new c FOLDER      start from an example in C, Python or another language
+  pair              add your other computer with a short code
   invite create     make a link and a QR code for your volunteers
   run PROGRAM       run it once for each input, and save the results
   campaigns         show your jobs; hold, cancel or delete them

@@ -1,8 +1,10 @@
 import type { Command } from 'commander'
+import { enableStartOffer } from './background/offer.ts'
 import { createAgentCommand } from './commands/agent.ts'
 import { createAnnounceCommand } from './commands/announce.ts'
 import { auditCommand } from './commands/audit/index.ts'
 import { authorityCommand } from './commands/authority.ts'
+import { createStartCommand, createStopCommand } from './commands/background.ts'
 import { createCampaignsCommand } from './commands/campaigns.ts'
 import { createCompilerCommands } from './commands/cc.ts'
 import { completionCommand } from './commands/completion/index.ts'
@@ -20,6 +22,7 @@ import { createLeaveCommand } from './commands/leave.ts'
 import { createLendCommand } from './commands/lend.ts'
 import { monitorCommand } from './commands/monitor/index.ts'
 import { createNewTaskCommand } from './commands/new.ts'
+import { createPairCommand } from './commands/pair.ts'
 import { personalityCommand } from './commands/personality.ts'
 import { createProfileCommand } from './commands/profile.ts'
 import { createProjectCommand } from './commands/project.ts'
@@ -57,6 +60,8 @@ export function createProgram(): Command {
 function addCommands(program: Command): void {
   const groups = {
     'For everybody:': [
+      createStartCommand(),
+      createStopCommand(),
       createAgentCommand(),
       createUiCommand(),
       createStatusCommand(),
@@ -80,6 +85,7 @@ function addCommands(program: Command): void {
       createLeaveCommand(),
     ],
     'For researchers, who send work:': [
+      createPairCommand(),
       createServeCommand(),
       createInviteCommand(),
       createProjectCommand(),
@@ -114,4 +120,5 @@ function addCommands(program: Command): void {
   for (const command of [createDialStdioCommand(), createTunnelCommand(), createCompareValuesCommand()])
     program.addCommand(command, { hidden: true })
   addHostOptions(program)
+  enableStartOffer(program)
 }

@@ -14,6 +14,7 @@ const SCOPED_SHEETS: Readonly<Record<string, readonly string[]>> = {
   plots: ['components/{bar-chart,day-chart,timeline,week}.tsx'],
   join: ['screens/join.tsx', 'components/qr-scanner.tsx'],
   recovery: ['recovery/*'],
+  pairing: ['pairing/*', 'screens/pair.tsx'],
   consent: ['consent/*', 'screens/rules.tsx', 'components/translation-note.tsx'],
   asking: ['volunteers/*', 'invitation/*', 'campaign/progress.tsx', 'components/qr-code.tsx'],
   jobs: ['{campaign,job}/*', 'screens/{campaigns,job,new-job}.tsx', 'project/helped.tsx'],

@@ -23,6 +23,7 @@ import { JobScreen } from './screens/job.tsx'
 import { JoinScreen } from './screens/join.tsx'
 import { NetworkScreen } from './screens/network.tsx'
 import { NewJobScreen } from './screens/new-job.tsx'
+import { PairScreen } from './screens/pair.tsx'
 import { ProjectScreen } from './screens/project.tsx'
 import { RulesScreen } from './screens/rules.tsx'
 import { SettingsScreen } from './screens/settings.tsx'
@@ -45,6 +46,7 @@ const SCREENS: Readonly<Record<string, (props: { id: string }) => JSX.Element>> 
   why: IdleReasonsScreen,
   rules: RulesScreen,
   join: JoinScreen,
+  pair: PairScreen,
   consents: ConsentsScreen,
   consent: ConsentScreen,
   impact: ImpactScreen,
@@ -67,6 +69,7 @@ const PARENT_SCREENS: Readonly<Record<string, string>> = {
   consent: 'consents',
   campaign: 'campaigns',
   job: 'campaigns',
+  pair: 'join',
   volunteer: 'volunteers',
 }
 

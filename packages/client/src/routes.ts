@@ -11,6 +11,7 @@ import { jobRoutes } from './api/jobs.ts'
 import { keyRoutes } from './api/keys.ts'
 import { networkRoutes } from './api/network.ts'
 import { nodeRoutes } from './api/node.ts'
+import { pairingRoutes } from './api/pairing.ts'
 import { personalityRoutes } from './api/personality.ts'
 import { progressRoutes } from './api/progress.ts'
 import { projectRoutes } from './api/projects.ts'
@@ -33,6 +34,7 @@ export const ROUTES_BY_FEATURE = {
   Rules: rulesRoutes,
   Consents: consentRoutes,
   Invitations: invitationRoutes,
+  Pairing: pairingRoutes,
   Projects: projectRoutes,
   Domains: domainRoutes,
   Campaigns: campaignRoutes,

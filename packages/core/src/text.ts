@@ -116,3 +116,5 @@ export function decodeText(
     return new TextDecoder('windows-1252').decode(bytes)
   }
 }
+
+export { parsePairingCode } from './pairing-code.ts'

@@ -24,4 +24,5 @@ export {
   isSiteLink,
   parseInvitationLink,
 } from './link.ts'
+export { offerPairing, type PairingOffer, redeemPairingCode } from './pairing.ts'
 export * from './recovery-code.ts'

@@ -29,6 +29,10 @@ export class TrustedAddresses {
     return peer !== undefined && this.#peers.has(peer)
   }
 
+  neighbors(): NodeId[] {
+    return [...this.#peers.keys()] as NodeId[]
+  }
+
   allows(address: Multiaddr, peer: string | undefined): boolean {
     return this.#addresses.has(withoutPeer(address)) || this.isNeighbor(peer)
   }

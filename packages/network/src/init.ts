@@ -159,6 +159,8 @@ export interface Libp2pMesh extends Mesh {
   pathTo(peer: NodeId): PeerPath | undefined
   /** Returns the addresses at which this node has dialed a connected peer, or else the stored ones. Each ends with the peer's ID. */
   addressesOf?(peer: NodeId): Promise<string[]>
+  /** Returns the peers that mDNS has found, connected or not. */
+  neighbors?(): NodeId[]
   /** Returns the number of connected peers, their limit, and how many were turned away. */
   connectionStats(): ConnectionStats
   /** Returns the usage of this node's relay service, or undefined if the node is not a running relay. */

@@ -84,6 +84,7 @@ export interface RunningMesh
   > {
   readonly node: AskeeLibp2pNode
   addressesOf(peer: NodeId): Promise<string[]>
+  neighbors(): NodeId[]
   readonly requests: RequestService
   readonly blocks: BlockFetcher
   readonly blockServer: BlockServer
@@ -335,6 +336,7 @@ export async function startMesh(context: MeshContext, signal?: AbortSignal): Pro
           .map((at) => `${at}/p2p/${identity.id}`)
         return [...new Set([...node.getMultiaddrs().map(String), ...unconfirmed])]
       },
+      neighbors: () => trusted.neighbors(),
       async addressesOf(peer) {
         const id = peerIdFromString(peer)
         const dialed = node

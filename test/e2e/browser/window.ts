@@ -12,6 +12,7 @@ export const DASHBOARD_SCREENS = [
   'why',
   'rules',
   'join',
+  'pair',
   'consents',
   'impact',
   'new-job',

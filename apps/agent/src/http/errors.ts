@@ -16,6 +16,7 @@ const STATUS: readonly [prefix: string, status: number][] = [
   ['certificate/', 422],
   ['invitation/unreachable', 502],
   ['invitation/', 422],
+  ['pairing/', 422],
   ['domain/', 422],
   ['audit/range', 404],
   ['audit/unknown-profile', 404],

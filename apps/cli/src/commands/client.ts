@@ -2,6 +2,7 @@ import { join } from 'node:path'
 import type { Duplex } from 'node:stream'
 import { type ControlClient, createControlClient, createRemoteClient } from '@askee/client'
 import { Command } from 'commander'
+import { withStartOffer } from '../background/offer.ts'
 import { normalizePath } from '../paths.ts'
 import { parseHost } from '../remote/host.ts'
 import type { RemoteDialer } from '../remote/ssh.ts'
@@ -24,9 +25,12 @@ export function createClientCommand(name: string): Command {
 }
 
 /** A client for the agent that `--host`, `--control` or `--data` selects, or else for the default agent. */
-export function createClient({ host, control, data }: ClientOptions): ControlClient {
-  if (host === undefined) return createControlClient(control ?? controlSocketIn(data))
-  return createRemoteClient(parseHost(host).destination, () => dialRemote(host, 'control'))
+export function createClient({ host, control, data, json }: ClientOptions): ControlClient {
+  if (host !== undefined)
+    return createRemoteClient(parseHost(host).destination, () => dialRemote(host, 'control'))
+  const client = createControlClient(control ?? controlSocketIn(data))
+  if (control !== undefined || json === true) return client
+  return withStartOffer(client, data ?? normalizePath(defaultDataDirectory()), data === undefined)
 }
 
 export function controlSocketIn(data: string = normalizePath(defaultDataDirectory())): string {

@@ -22,6 +22,7 @@ import {
 import { ask } from '../terminal/prompt.ts'
 import { formatTable } from '../terminal/table.ts'
 import { formatUtcMinute } from '../terminal/time.ts'
+import { printWrapped } from '../terminal/wrap.ts'
 import { formatBootstrapPeers } from './bootstrap-peers.ts'
 import { type ClientOptions, createClient, createClientCommand } from './client.ts'
 import {
@@ -136,8 +137,6 @@ async function create(options: CreateOptions): Promise<void> {
     validForMs: Math.round(options.validHours * 3_600_000),
     ...(isPrivate && { private: { own, maxMachines, site: label } }),
   })
-  for (const note of restrictiveTermsWarnings(limits)) printNote(note)
-  if (wasOpen) await warnOfRefusedVolunteers(client)
   const { renderQrPng, renderQrSvg, renderQrText } = await import('@askee/discovery/pictures')
   const site =
     page === undefined || url === undefined
@@ -148,32 +147,42 @@ async function create(options: CreateOptions): Promise<void> {
   if (png !== undefined) await write(png, renderQrPng(code))
   if (svg !== undefined) await write(svg, renderQrSvg(code))
   const files = { ...(png === undefined ? {} : { png }), ...(svg === undefined ? {} : { svg }) }
+  const [reach, ...reachAdvice] = reachWarning(invitation, status)
   const warnings = [
+    ...restrictiveTermsWarnings(limits),
     ...(await admissionNotes(client, invitation)),
-    ...reachWarning(invitation, status),
     ...(name === undefined ? [NO_NAME] : []),
+    ...(reach === undefined ? [] : [reach]),
   ]
   if (options.json === true) {
-    for (const warning of warnings) printNote(warning)
+    if (wasOpen) await warnOfRefusedVolunteers(client)
+    for (const warning of [...warnings, ...reachAdvice]) printNote(warning)
     return printJson({ link: invitation.link, expires: invitation.expires, ...files, ...site, url: pageUrl })
   }
-  printNote(renderQrText(code, supportsAnsi(process.stderr) ? 'colours' : 'plain'))
-  printNote(
-    `Volunteers scan this code, or open the link below, until ${formatUtcMinute(invitation.expires)}.`,
-  )
-  for (const file of Object.values(files)) printNote(`The code is in ${file}.`)
   const poster = site?.poster === undefined ? '' : `, and print ${site.poster}`
-  if (site !== undefined) printNote(`Publish the folder ${page} at ${url}${poster}.`)
-  for (const warning of warnings) printNote(warning)
   const next =
     site === undefined && invitation.page !== undefined && invitation.private === undefined
       ? `It is published at https://${invitation.domain}/. Print its poster from ${invitation.page}poster.html`
       : 'Keep this agent running: the code leads to it. Send work for it with: askee run'
-  printNote(
-    "Under these terms this computer keeps up to 1 MiB of its volunteers' encrypted recovery fragments on disk.",
+  const summary = [
+    ...Object.values(files).map((file) => `The code is in ${file}.`),
+    ...(site === undefined ? [] : [`Publish the folder ${page} at ${url}${poster}.`]),
+    ...warnings,
+    ...(reach === undefined ? [] : ['How to change that is explained above the code.']),
+    makeCommandsPasteable(next),
+  ]
+  // The full link alone fills a screen, so a terminal gets it first, and the short one last.
+  const isShortened = process.stdout.isTTY && pageUrl === undefined
+  if (isShortened)
+    printNote(`The full link, which opens even while this computer is off:\n${invitation.link}\n`)
+  printWrapped([...reachAdvice.map((line) => line.trim()), FRAGMENTS_NOTE].join('\n'))
+  printNote(renderQrText(code, supportsAnsi(process.stderr) ? 'colours' : 'plain'))
+  if (wasOpen) await warnOfRefusedVolunteers(client)
+  printWrapped(summary.join('\n'))
+  printWrapped(
+    `\nVolunteers scan the code above, or open this link, until ${formatUtcMinute(invitation.expires)}:`,
   )
-  printNote(`${makeCommandsPasteable(next)}\n`)
-  printToStdout(pageUrl ?? invitation.link)
+  printToStdout(isShortened ? code : (pageUrl ?? invitation.link))
 }
 
 /** States who can read the project's data, and what this invitation allows. */
@@ -190,6 +199,8 @@ async function admissionNotes(client: ControlClient, invitation: OwnInvitationVi
   ].map((note) => makeCommandsPasteable(note))
 }
 
+const FRAGMENTS_NOTE =
+  "Under these terms this computer keeps up to 1 MiB of its volunteers' encrypted recovery fragments on disk."
 const NO_NAME = 'Without --name, volunteers read that a project without a name asks for their idle computer.'
 const MAX_NAME_LENGTH = 100
 
@@ -197,8 +208,9 @@ const MAX_NAME_LENGTH = 100
 async function askForName({ json }: CreateOptions): Promise<string | undefined> {
   if (json === true || !process.stdin.isTTY || !process.stdout.isTTY || !process.stderr.isTTY)
     return undefined
+  printNote('The invitation shows volunteers who asks (--name skips this question).')
   for (;;) {
-    const name = (await ask('Who asks? A name that volunteers know, or Enter for none: '))?.trim()
+    const name = (await ask('Your name or that of your project, or Enter for none: '))?.trim()
     if (name === undefined) throw usageError('no invitation was created')
     if (name.length <= MAX_NAME_LENGTH) return name === '' ? undefined : name
     printNote(`A name has at most ${MAX_NAME_LENGTH} characters.`)
@@ -228,8 +240,10 @@ function reachWarning(
   return [
     `warning: ${REACH_NOTES[reach]}`,
     ...(failed.length === 0 ? [] : formatBootstrapPeers(failed, peers.length, 9)),
-    '  To be reached from anywhere you need a relay. Ask a colleague for the address of theirs, or run one on any',
-    withNpxPrefix('  machine with a public address: askee agent --relay --listen /ip4/0.0.0.0/tcp/4001'),
+    '  To be reached from anywhere you need a relay. Ask a colleague for the address of theirs, or run one.',
+    withNpxPrefix(
+      '  On any machine with a public address: askee agent --relay --listen /ip4/0.0.0.0/tcp/4001',
+    ),
     '  Restart this agent with --bootstrap and the address that the relay prints, then create the invitation again.',
     withNpxPrefix('  Or enter that address in the window, under Settings: askee ui'),
     '  For firewalls, port 443 and forwarded ports, see docs/operators/reaching-each-other.md.',

@@ -1,12 +1,14 @@
 import { existsSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
+import type { ControlClient } from '@askee/client'
 import { AskeeError } from '@askee/core'
-import { completeWebAddress } from '@askee/core/text'
+import { completeWebAddress, parsePairingCode } from '@askee/core/text'
 import type { Command } from 'commander'
 import { EXIT_CODES, usageError } from '../exit.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
-import { printNote, printResult } from '../terminal/output.ts'
+import { escapeTerminalText, printResult } from '../terminal/output.ts'
 import { formatLocalTime } from '../terminal/time.ts'
+import { printWrapped } from '../terminal/wrap.ts'
 import { type ClientOptions, createClient, createClientCommand } from './client.ts'
 import { askForAgreement, buildConsentPrompt } from './consent/agreement.ts'
 import {
@@ -17,6 +19,7 @@ import {
 import { type AgreementOptions, createStayAwakeOption, offerToStayAwake } from './consent/stay-awake.ts'
 import { readFileArgument } from './files.ts'
 import { ADMISSION_REASONS, waitForAdmission } from './join-admission.ts'
+import { explainOldAgent } from './pair.ts'
 import { waitForDirectPath } from './peer-paths.ts'
 
 interface JoinOptions extends ClientOptions, ConsentTermOptions, AgreementOptions {
@@ -35,36 +38,55 @@ export function createJoinCommand(): Command {
     )
     .argument(
       '<invitation>',
-      'its link (askee://join/… or https://…), a picture of its code (PNG or JPEG), a domain that publishes it, or the id of an open one',
+      'a code from askee pair, a link (askee://join/… or https://…), a picture of its code (PNG or JPEG), a domain that publishes it, or the id of an open one',
     )
     .option('--accept-terms <hash>', 'agree without being asked: SHA-256 of the terms as printed')
-    .option('--name <text>', 'a name for this computer, which the projects that you help see')
+    .option(
+      '--name <text>',
+      'a name for this computer, which the projects that you help see; with a code, only your other computer',
+    )
     .addOption(createStayAwakeOption())
     .action(join)
 }
 
 async function join(invitation: string, options: JoinOptions): Promise<void> {
   const client = createClient(options)
-  const link = isConsentId(invitation) ? undefined : await resolveInvitation(invitation)
+  const pairing = await openPairingCode(client, invitation, options.name)
+  const link = pairing?.link ?? (isConsentId(invitation) ? undefined : await resolveInvitation(invitation))
   const { id, requester } = await (link === undefined ? client.consent(invitation) : client.join(link))
   const prompt = await buildConsentPrompt(client, id, consentChoicesFromOptions(options))
-  const textDigest = await askForAgreement(prompt, options.acceptTerms)
-  if (options.name !== undefined) await client.setMachineName({ name: options.name || null })
+  const notes = [...prompt.notes, ...(pairing ? [pairing.note] : [])]
+  const textDigest = await askForAgreement({ ...prompt, notes }, options.acceptTerms)
+  if (pairing) await client.redeemPairingCode({ code: invitation, name: pairing.name })
+  else if (options.name !== undefined) await client.setMachineName({ name: options.name || null })
   const { expires } = await client.agree(id, textDigest)
   await offerToStayAwake(client, options)
-  const agreed = `You agreed, until ${formatLocalTime(expires)} (consent ${id}).\nWhether it works now, and why or why not: askee why\nEnd it at any time: askee consent revoke ${id.slice(0, 8)}`
+  const atOnce = pairing ? '\nTo let it work at once, even while you use it: askee resume --for 10m' : ''
+  const agreed = `You agreed, until ${formatLocalTime(expires)} (consent ${process.stdout.isTTY ? id.slice(0, 8) : id}).\nWhether it works now, and why or why not: askee why\nEnd it at any time: askee consent revoke ${id.slice(0, 8)}${atOnce}`
   const isRestricted = RESTRICTED_LINK.test(link ?? '')
   const blocked = await waitForDirectPath(client, requester)
   const answer = blocked === undefined ? await waitForAdmission(client, requester, isRestricted) : undefined
   const { status: admission, standing } = answer ?? {}
   printResult(options, { consent: id, until: expires, admission, standing }, makeCommandsPasteable(agreed))
-  if (blocked !== undefined) return printNote(blocked)
+  if (blocked !== undefined) return printWrapped(blocked)
   const status = standing?.status ?? admission
-  if (status === undefined && isRestricted) printNote(NO_ANSWER)
+  if (status === undefined && isRestricted) printWrapped(NO_ANSWER)
   if (status === undefined || status === 'admitted') return
   const end = standing?.until ? ` The exclusion ends at ${formatLocalTime(standing.until)}.` : ''
-  printNote(makeCommandsPasteable(ADMISSION_REASONS[`admission/${status}`] + end))
+  printWrapped(makeCommandsPasteable(ADMISSION_REASONS[`admission/${status}`] + end))
   if (status !== 'waiting' && status !== 'probation') process.exitCode = EXIT_CODES.failure
+}
+
+/** Fetches the invitation if the argument is a pairing code. The name is not sent before the user has seen it and agreed. */
+async function openPairingCode(client: ControlClient, code: string, chosenName: string | undefined) {
+  if (parsePairingCode(code) === undefined || isConsentId(code) || existsSync(code)) return undefined
+  const { link } = await client.redeemPairingCode({ code }).catch(explainOldAgent)
+  const name = chosenName || (await client.pairing()).name
+  return {
+    link,
+    name,
+    note: `This computer will appear there as "${escapeTerminalText(name)}" (--name changes that).`,
+  }
 }
 
 /** Whether the argument is a consent ID or a prefix of one, as `askee consent list --all` shows them. */
@@ -89,7 +111,7 @@ export async function resolveInvitation(invitation: string): Promise<string> {
     const address = completeWebAddress(invitation)
     if (address.startsWith('https://') && !INVITATION_FILE.test(invitation)) return resolveInvitation(address)
     throw usageError(
-      `"${invitation}" is not a file, a domain or an invitation. An invitation link begins with askee://join/. Put it in quotation marks, because it contains a ?.`,
+      `"${invitation}" is not a file, a domain or an invitation. A pairing code has twelve characters. An invitation link begins with askee://join/. Put it in quotation marks, because it contains a ?.`,
     )
   }
   const { MAX_PICTURE_BYTES, readLinkFromFile } = await import('@askee/discovery/pictures')

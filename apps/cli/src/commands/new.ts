@@ -53,7 +53,11 @@ export function formatNextSteps(language: Language | 'python', directory: string
   ${adaptBuildCommand(directory, TEMPLATE_BUILD_COMMANDS[language])}
   askee run ${task} --local --each ${input}
 ${compiler === undefined ? '' : `\nIf the compiler is missing: ${compiler}\n`}
-Then on a mesh of seven nodes on this machine, two of which cheat:
+Then on your other computer, which askee pair adds, or on your volunteers':
+
+  askee run ${task} --each ${input}
+
+Or on a mesh of seven nodes on this machine, two of which cheat:
 
   askee simulate --module ${task} --input ${input} --faulty 2`
 }

@@ -12,7 +12,10 @@ const AUTHORITY_OPTIONS = [...TOKEN_OPTIONS, '--device-passphrase-file']
  * keep-for`, `status --id`).
  */
 const INHERITED_OPTIONS: readonly (readonly [commands: string, options: readonly string[]])[] = [
-  ['agent|discover|doctor|finish|join|leave|pause|profile|resume|serve|update|why', AGENT_OPTIONS],
+  [
+    'agent|discover|doctor|finish|join|leave|pair|pause|profile|resume|serve|start|stop|update|why',
+    AGENT_OPTIONS,
+  ],
   ['announce|results|runtime|status(?! --id)|submit|ui', REMOTE_OPTIONS],
   [
     'volunteers(?: (?:admit|approve|block|disown|forget|label|list|own|readmit|remove|unblock))?',
@@ -52,7 +55,7 @@ const SUGGESTION = new RegExp(
 )
 
 const ANY_COMMAND = new RegExp(
-  `(?<!npx )${PROGRAM}(?=(?:agent|announce|audit|authority|campaigns|completion|consent|data|discover|doctor|finish|fleet|help|inbox|interference|invite|join|keys|leave|lend|monitor|new|pause|personality|profile|project|recovery|results|resume|rules|run|runtime|self-test|serve|simulate|status|submit|trust|ui|update|volunteers|wasm|why)\\b)`,
+  `(?<!npx )${PROGRAM}(?=(?:agent|announce|audit|authority|campaigns|completion|consent|data|discover|doctor|finish|fleet|help|inbox|interference|invite|join|keys|leave|lend|monitor|new|pair|pause|personality|profile|project|recovery|results|resume|rules|run|runtime|self-test|serve|simulate|start|status|stop|submit|trust|ui|update|volunteers|wasm|why)\\b)`,
   'g',
 )
 

@@ -1,4 +1,5 @@
 import { createInterface } from 'node:readline'
+import { isatty } from 'node:tty'
 import { usageError } from '../exit.ts'
 
 /** Asks a question on standard error. Returns the line that the user types, or `undefined` after Ctrl-C or Ctrl-D. */
@@ -10,6 +11,16 @@ export async function ask(question: string): Promise<string | undefined> {
   terminal.close()
   if (answer === undefined) process.stderr.write('\n')
   return answer
+}
+
+/** Whether a person reads the output and can answer. A script that redirects any stream is never asked. */
+export function isInteractive(): boolean {
+  return [0, 1, 2].every((descriptor) => isatty(descriptor)) && !process.env.CI
+}
+
+/** Asks a harmless question, to which Enter answers yes. */
+export async function confirm(question: string): Promise<boolean> {
+  return /^(y|yes|)$/i.test((await ask(`${question} [Y/n] `))?.trim() ?? 'no')
 }
 
 /**

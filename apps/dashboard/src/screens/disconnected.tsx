@@ -28,7 +28,7 @@ function HowToStart(): JSX.Element {
   return (
     <>
       <p class="part">{messages.gone.start}</p>
-      <ShellCommand>askee agent</ShellCommand>
+      <ShellCommand>askee start</ShellCommand>
     </>
   )
 }

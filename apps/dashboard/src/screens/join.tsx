@@ -1,12 +1,14 @@
 import { AskeeError } from '@askee/core'
+import { parsePairingCode } from '@askee/core/text'
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { getControlClient } from '../agent/connection.ts'
 import { explainError, Headline, Icon, messageOf } from '../components/basics.tsx'
-import { Button, PictureButton } from '../components/controls.tsx'
+import { Button, LinkButton, PictureButton } from '../components/controls.tsx'
 import { QrScanner } from '../components/qr-scanner.tsx'
 import { useWindowEvent } from '../hooks.ts'
 import { messages } from '../i18n/index.ts'
+import { pairingMessages } from '../i18n/pairing.ts'
 import { InboxSwitch } from '../invitation/inbox.tsx'
 import { verifyAndParseManifest } from '../invitation/manifest.ts'
 import {
@@ -100,7 +102,8 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
         class="part"
         onSubmit={(event) => {
           event.preventDefault()
-          if (link.trim() !== '') read(async () => link, openTyped)
+          if (parsePairingCode(link) !== undefined) navigateTo('pair', link.trim())
+          else if (link.trim() !== '') read(async () => link, openTyped)
         }}
       >
         <label for="link">
@@ -127,6 +130,9 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
           </button>
         </div>
       </form>
+      <div class="acts">
+        <LinkButton text={pairingMessages.title} href="#pair" />
+      </div>
       <InboxSwitch />
     </>
   )

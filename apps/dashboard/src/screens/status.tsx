@@ -7,6 +7,7 @@ import { LinkButton } from '../components/controls.tsx'
 import { Timeline } from '../components/timeline.tsx'
 import { OwnTransfers } from '../components/transfers.tsx'
 import { messages, requesterName } from '../i18n/index.ts'
+import { pairingMessages } from '../i18n/pairing.ts'
 import { describeActivity } from '../i18n/status-text.ts'
 import { ProjectHomes } from '../project/helped.tsx'
 import { RecoveryCodeSection } from '../recovery/code.tsx'
@@ -64,6 +65,10 @@ export function StatusScreen(): JSX.Element {
           <li>
             <span>{text.watchNote}</span>
             <LinkButton text={text.watch} href="#simulation" />
+          </li>
+          <li>
+            <span>{pairingMessages.teaser}</span>
+            <LinkButton text={pairingMessages.title} href="#pair" />
           </li>
           <li>
             <span>{messages.campaigns.because}</span>

@@ -13,6 +13,7 @@ import { Caption, Headline, ListSection, Loading, Section } from '../components/
 import { ConnectionLimitAlert } from '../components/connection-limit.tsx'
 import { Button, Choice, LinkButton, optionsOf } from '../components/controls.tsx'
 import { bytes, count, duration, messages, moment, shortId } from '../i18n/index.ts'
+import { pairingMessages } from '../i18n/pairing.ts'
 import { describeTransfer, formatTransferProgress } from '../i18n/status-text.ts'
 import { BlockedPeersAlert } from '../network/paths.tsx'
 import { AdmissionSetting } from '../volunteers/admission.tsx'
@@ -46,6 +47,7 @@ export function VolunteersScreen(): JSX.Element {
         <Headline say={text.nobody} because={text.nobodyBecause} />
         <div class="acts">
           <LinkButton text={messages.nav.invite} class="button" href="#invite" />
+          <LinkButton text={pairingMessages.title} href="#pair" />
         </div>
         <AdmissionSetting />
       </>
@@ -57,6 +59,9 @@ export function VolunteersScreen(): JSX.Element {
       <BlockedPeersAlert />
       <ConnectionLimitAlert connections={status.value?.connections} />
       <AdmissionSetting />
+      <div class="acts">
+        <LinkButton text={pairingMessages.title} href="#pair" />
+      </div>
       <WaitingVolunteers />
       <Totals totals={totals} />
       <Section title={text.list}>

@@ -1,87 +1,25 @@
-import type { invitationRoutes, OwnInvitationView } from '@askee/client'
-import { type ConsentRegistry, verifyConsentManifest } from '@askee/consent'
-import { flattenLimits, INVITATION_LIMITS, OWN_BANDWIDTH_MBPS } from '@askee/consent/terms'
+import type { invitationRoutes } from '@askee/client'
+import type { ConsentRegistry } from '@askee/consent'
 import { AskeeError } from '@askee/core'
-import {
-  buildFullLink,
-  createInvitationSecret,
-  type InvitationErrorCode,
-  isDomainLike,
-  type OwnInvitation,
-  refuseInvitation,
-} from '@askee/discovery'
-import { createIdentity } from '@askee/keys'
+import { buildFullLink, type InvitationErrorCode, isDomainLike, refuseInvitation } from '@askee/discovery'
 import type { Uses } from '../../http/components.ts'
 import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
 import { toConsentView } from '../../http/views.ts'
-import { signOwnManifest } from '../consents/terms.ts'
-import { listActiveVolunteers } from '../volunteers/roster.ts'
 import { createInboxHandlers } from './inbox-routes.ts'
-import { withdrawUnlistedInvitations } from './service.ts'
-
-type InvitationLimits = { maxMachines: number | null; machines: number; isOwn: boolean }
+import { createInvitationIssuer } from './issuer.ts'
 
 /** Handlers that create and open invitations. None of them grants consent. */
 export function createInvitationHandlers(
   components: Uses<'consents' | 'domains' | 'inbox' | 'invitations' | 'mesh' | 'requester' | 'trust'>,
 ): RouteHandlers<typeof invitationRoutes> {
-  const { invitations, domains, consents, init, trust, clock } = components
+  const { invitations, domains, consents } = components
   const { admission } = components.requester
-  const linkOptions = () => ({
-    includesPrivate: true,
-    isRestricted: (admission.policy().mode ?? 'anyone') !== 'anyone',
-  })
-  const toView = (invitation: OwnInvitation, limits?: InvitationLimits): OwnInvitationView => {
-    const { id, publicLink } = invitation
-    const shown = invitationView(invitation)
-    if (shown.domain === init.domain) shown.page = `https://${shown.domain}/${id.slice(0, 8)}/`
-    if (limits === undefined) return shown
-    const { maxMachines, machines, isOwn: own } = limits
-    return { ...shown, private: { publicLink, maxMachines, machines, own } }
-  }
-  const list = (): OwnInvitationView[] => {
-    const limits = new Map(admission.invitations().map((one) => [one.id, one]))
-    return invitations
-      .own(linkOptions())
-      .filter(({ id, link, publicLink }) => link === publicLink || limits.has(id))
-      .map((invitation) => toView(invitation, limits.get(invitation.id)))
-  }
+  const issuer = createInvitationIssuer(components)
 
   return {
     ...createInboxHandlers(components),
-    createInvitation: ({ body: { private: limits, ...terms } }) => {
-      const isOwnOrSite = limits?.own === true || limits?.site !== undefined
-      const { bandwidthMbpsMax = isOwnOrSite ? OWN_BANDWIDTH_MBPS : INVITATION_LIMITS.bandwidthMbpsMax } =
-        terms
-      const manifest = signOwnManifest(components, {
-        ...terms,
-        bandwidthMbpsMax,
-        domain: terms.domain ?? init.domain,
-      })
-      const { id, until } = verifyConsentManifest(manifest).manifest
-      const secret = limits && createInvitationSecret(components.random, limits.site !== undefined)
-      invitations.add({ id, manifest, until, ...(secret && { secret }) })
-      const { maxMachines = null, own: isOwn = false, site: label } = limits ?? {}
-      if (secret) {
-        // The key is discarded, so that no node can pose as the site.
-        const site = label && { site: { id: createIdentity(components.random).id, label } }
-        // Own machines and sites join a public project without closing it.
-        const isPublic =
-          invitations.own().length > 0 || listActiveVolunteers(trust.volunteers, clock.now()).length > 0
-        if (admission.policy().mode === null && !((isOwn || site) && isPublic))
-          admission.setPolicy({ mode: 'invited' })
-        admission.addInvitation({ id, secret, until, maxMachines, isOwn, ...site })
-      }
-      withdrawUnlistedInvitations(admission, invitations)
-      // A short invitation may have expired by now.
-      const created = invitations.own({ ...linkOptions(), includesEnded: true }).find((one) => one.id === id)
-      return toView(created as OwnInvitation, limits && { maxMachines, machines: 0, isOwn })
-    },
-    invitations: ({ query }) => {
-      const valid = list()
-      if (valid.length > 0 || query.which !== 'terms') return valid
-      return invitations.own({ includesPrivate: true, includesEnded: true }).slice(0, 1).map(invitationView)
-    },
+    createInvitation: ({ body }) => issuer.create(body),
+    invitations: ({ query }) => issuer.list(query.which),
     withdrawInvitation: ({ params }) => ({
       id: invitations.withdraw(params.id, (id) => admission.withdrawInvitation(id)),
     }),
@@ -104,25 +42,6 @@ export function createInvitationHandlers(
       return { ...toConsentView(entry), manifest }
     },
   }
-}
-
-function invitationView({
-  id,
-  link,
-  code,
-  reach,
-  route,
-  created,
-  manifest,
-  until,
-}: OwnInvitation): OwnInvitationView {
-  const { name, domain, terms } = verifyConsentManifest(manifest).manifest
-  const asked = {
-    purpose: terms.purposes.join('; '),
-    kinds: [...terms.permissions.tasks.kinds],
-    limits: flattenLimits(terms.permissions),
-  }
-  return { id, link, code, reach, route, created, expires: until, ...asked, name, domain }
 }
 
 /** Maps the error code of an invalid consent manifest to the code and message shown to a user who opens the invitation. */

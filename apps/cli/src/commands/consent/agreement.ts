@@ -4,6 +4,7 @@ import { formatCount } from '../../terminal/count.ts'
 import { makeCommandsPasteable } from '../../terminal/hints.ts'
 import { escapeTerminalText, printNote } from '../../terminal/output.ts'
 import { askYes } from '../../terminal/prompt.ts'
+import { printWrapped } from '../../terminal/wrap.ts'
 import { excessLimitWarnings, restrictiveTermsWarnings } from './limits.ts'
 
 /** The consent terms that the user is asked to accept. */
@@ -56,7 +57,10 @@ export async function askForAgreement(question: ConsentPrompt, accepted?: string
   const { text, notes, differences, declined } = question
   const hash = digestOfConsentText(text)
   printNote(`${text}\n`)
-  for (const note of notes) printNote(note)
+  printNote(`Hash of these terms: ${hash}\n`)
+  // The summary at the top has scrolled away by now.
+  if (process.stderr.isTTY) printWrapped(`In short (the full terms are above):\n${text.split('\n\n')[0]}`)
+  for (const note of notes) printWrapped(note)
   for (const { field, before, after, effect } of differences ?? []) {
     printNote(
       `${effect === 'wider' ? 'MORE' : 'less'} than you allow now: ${field}: ${escapeTerminalText(before)} → ${escapeTerminalText(after)}`,
@@ -67,7 +71,7 @@ export async function askForAgreement(question: ConsentPrompt, accepted?: string
       `What you allow now stays valid alongside these terms until you end it: ${makeCommandsPasteable('askee consent list')}`,
     )
   }
-  printNote(`Hash of these terms: ${hash}\n`)
+  printNote('')
   if (accepted !== undefined) {
     const agreed = resolveAcceptedTextDigest(text, accepted)
     if (agreed !== undefined) return agreed

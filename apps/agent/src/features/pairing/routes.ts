@@ -1,0 +1,25 @@
+import type { pairingRoutes } from '@askee/client'
+import { AskeeError } from '@askee/core'
+import type { Uses } from '../../http/components.ts'
+import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
+import { startExampleJob } from './example-job.ts'
+import type { PairingService } from './service.ts'
+
+type Components = Uses<'jobs'> & { readonly pairing: PairingService }
+
+export function createPairingHandlers({ pairing, jobs }: Components): RouteHandlers<typeof pairingRoutes> {
+  return {
+    pairing: () => ({ name: pairing.suggestName(), offer: pairing.view() }),
+    startPairing: ({ body }) => pairing.open(body),
+    cancelPairing: () => void pairing.cancel(),
+    redeemPairingCode: async ({ body }, reply) => ({
+      link: await pairing.redeem(body.code, body.name, createDisconnectSignal(reply)),
+    }),
+    startExampleJob: async ({ body: { name } }) => {
+      const { purpose, kinds: [kind] = [] } = pairing.terms() ?? {}
+      if (purpose === undefined || kind === undefined)
+        throw new AskeeError('job/no-invitation', 'no computer has been invited yet. Add one: askee pair')
+      return { id: await startExampleJob(jobs, { name, purpose, kind }) }
+    },
+  }
+}

@@ -1,0 +1,50 @@
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { runAskeeInReusedProcess as askee } from './askee.ts'
+import { AgentMeshFixture, type InProcessAgent, waitForCondition } from './mesh.ts'
+
+const mesh = new AgentMeshFixture()
+let desk: InProcessAgent
+let attic: InProcessAgent
+
+beforeAll(async () => {
+  desk = await mesh.host('desk')
+  attic = await mesh.host('attic')
+})
+afterAll(() => mesh.stop())
+
+const withAddress = (code: string): string => `${code}@127.0.0.1:${desk.addresses[0]?.split('/')[4]}`
+
+it('DSK-9 a new code ends the previous one and its invitation, and the project is private', async () => {
+  await expect(desk.client.startExampleJob({})).rejects.toMatchObject({ code: 'job/no-invitation' })
+  const old = await desk.client.startPairing({})
+  const { code } = await desk.client.startPairing({})
+  await expect(attic.client.redeemPairingCode({ code: withAddress(old.code) })).rejects.toMatchObject({
+    code: 'pairing/refused',
+  })
+  await expect(desk.client.redeemPairingCode({ code })).rejects.toMatchObject({ code: 'pairing/own' })
+  expect(await desk.client.invitations()).toMatchObject([{ private: { own: true, maxMachines: 1 } }])
+  await desk.client.cancelPairing()
+  expect(await desk.client.invitations()).toEqual([])
+  expect((await desk.client.admission()).mode).toBe('invited')
+})
+
+it('DSK-9 a code adds a computer to an existing project, which learns its name only after the agreement', async () => {
+  await desk.client.createInvitation({ purpose: 'counting whales', kinds: ['data-processing'] })
+  await desk.client.setAdmission({ mode: 'approved' })
+  const { code } = JSON.parse(
+    (await askee(['pair', '--json', '--data', join(mesh.directory, 'desk')])).stdout,
+  )
+  const command = ['join', withAddress(code), '--name', 'Attic', '--data', join(mesh.directory, 'attic')]
+  const { stderr } = await askee(command)
+  expect(stderr).toMatch(/counting whales.*appear there as "Attic"/s)
+  expect((await desk.client.pairing()).offer).toMatchObject({ state: 'reviewing', computer: { name: null } })
+
+  const [, hash = ''] = /Hash of these terms: (\w+)/.exec(stderr) ?? []
+  expect((await askee([...command, '--accept-terms', hash])).code).toBe(0)
+  expect((await desk.client.pairing()).offer).toMatchObject({ state: 'joined', computer: { name: 'Attic' } })
+  await desk.client.cancelPairing()
+  const { id } = await desk.client.startExampleJob({})
+  await waitForCondition('the example ends', async () => (await desk.client.job(id)).state === 'ended')
+  expect(await desk.client.job(id)).toMatchObject({ collected: 4, failed: 0 })
+})
