@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs'
+import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { AskeeError, type Digest, decode, digestOf, encode, fileErrorReason, orUndefined } from '@askee/core'
 import {
@@ -42,7 +42,19 @@ export function openStateFile<S extends z.ZodType>(
   const cipher = createFileCipher(random, sealing.key, 'remembered')
   const { class: fileClass, fallback } = STATE_FILES[name]
   const hasCopy = fileClass !== 'replaceable'
+  /** Exists from before a digest is recorded until the file is replaced, so that a crash in between is not reported as damage. */
+  const temporary = `${path}.tmp`
   let isLost = false
+  /** The newest contents, while only the second copy has them. */
+  let unwritten: Uint8Array | undefined
+
+  const replaceFile = (bytes: Uint8Array): void => {
+    if (hasCopy) unwritten = bytes
+    if (isLost) damage.setAside(path)
+    isLost = false
+    writeDurably(path, bytes)
+    unwritten = undefined
+  }
 
   const parse = (bytes: Uint8Array | undefined) => {
     const expected = generations.stateDigest(name)
@@ -69,9 +81,9 @@ export function openStateFile<S extends z.ZodType>(
       // The value is known, so a full disk must not fail the read.
       orUndefined(() => {
         if (found === undefined) {
-          damage.add(path, 'restored')
-          damage.setAside(path)
-          writeDurably(path, intact.bytes)
+          isLost = !existsSync(temporary)
+          if (isLost) damage.add(path, 'restored')
+          replaceFile(intact.bytes)
         }
         if (!hasCopy) return
         refreshSecondCopy(path, intact.bytes)
@@ -83,12 +95,12 @@ export function openStateFile<S extends z.ZodType>(
       try {
         const bytes = cipher.seal(name, encode(value))
         if (hasCopy) {
+          if (unwritten !== undefined) replaceFile(unwritten)
           writeSecondCopy(path, bytes)
+          orUndefined(() => writeFileSync(temporary, '', { mode: 0o600, flag: 'wx' }))
           generations.recordStateDigest(name, digestOf(bytes))
         }
-        if (isLost) damage.setAside(path)
-        isLost = false
-        writeDurably(path, bytes)
+        replaceFile(bytes)
       } catch (cause) {
         const text = `The change is in effect, but ${path} could not be written, so a restart of the agent would undo it: ${fileErrorReason(cause)}.`
         throw new AskeeError('agent/not-written', text, { path }, { cause })

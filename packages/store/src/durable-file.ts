@@ -1,6 +1,6 @@
 import { closeSync, fsyncSync, mkdirSync, openSync, rmSync, writeSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { renameWithRetrySync, toFileError } from '@askee/core'
+import { renameWithRetrySync, retryWhileLocked, toFileError } from '@askee/core'
 
 /**
  * Replaces a file atomically and durably: a crash leaves either the old or the new contents. Unlike `replaceFile` of
@@ -11,10 +11,12 @@ export function writeDurably(path: string, bytes: Uint8Array): void {
   try {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
     const temporary = `${path}.tmp`
-    rmSync(temporary, { force: true })
-    withDescriptor(openSync(temporary, 'wx', 0o600), (file) => {
-      for (let at = 0; at < bytes.byteLength; ) at += writeSync(file, bytes, at)
-      fsyncSync(file)
+    retryWhileLocked(temporary, () => {
+      rmSync(temporary, { force: true })
+      withDescriptor(openSync(temporary, 'wx', 0o600), (file) => {
+        for (let at = 0; at < bytes.byteLength; ) at += writeSync(file, bytes, at)
+        fsyncSync(file)
+      })
     })
     renameWithRetrySync(temporary, path)
     syncDirectory(dirname(path))

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { bytesEqual, concat, toFileError } from '@askee/core'
+import { bytesEqual, concat, retryWhileLocked, toFileError } from '@askee/core'
 
 const DIGEST_BYTES = 32
 
@@ -10,9 +10,11 @@ const DIGEST_BYTES = 32
 export function writeSecondCopy(path: string, bytes: Uint8Array): void {
   try {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
-    // A copy that a command created under sudo could not be overwritten.
-    rmSync(`${path}.copy`, { force: true })
-    writeFileSync(`${path}.copy`, concat(sha256(bytes), bytes), { mode: 0o600, flag: 'wx', flush: true })
+    retryWhileLocked(`${path}.copy`, () => {
+      // A copy that a command created under sudo could not be overwritten.
+      rmSync(`${path}.copy`, { force: true })
+      writeFileSync(`${path}.copy`, concat(sha256(bytes), bytes), { mode: 0o600, flag: 'wx', flush: true })
+    })
   } catch (error) {
     throw toFileError(error, path) ?? error
   }
@@ -37,9 +39,11 @@ export function eraseSecondCopy(path: string): void {
   const copy = `${path}.copy`
   if (!existsSync(copy)) return
   try {
-    writeFileSync(copy, new Uint8Array(statSync(copy).size), { flag: 'r+', flush: true })
+    retryWhileLocked(copy, () =>
+      writeFileSync(copy, new Uint8Array(statSync(copy).size), { flag: 'r+', flush: true }),
+    )
   } finally {
-    rmSync(copy)
+    retryWhileLocked(copy, () => rmSync(copy))
   }
 }
 

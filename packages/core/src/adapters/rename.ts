@@ -28,13 +28,18 @@ export async function renameWithRetry(from: string, to: string): Promise<void> {
 
 /** Like `renameSync`, but on Windows blocks up to ten seconds for a locked file. */
 export function renameWithRetrySync(from: string, to: string): void {
+  retryWhileLocked(to, () => renameSync(from, to))
+}
+
+/** Changes a file. On Windows it repeats `change` for up to ten seconds while the file is locked. */
+export function retryWhileLocked(path: string, change: () => void): void {
   const deadline = performance.now() + SYNC_TIMEOUT_MS
   for (;;) {
     try {
-      renameSync(from, to)
+      change()
       return
     } catch (error) {
-      if (!mayBeLocked(error, to) || performance.now() > deadline) throw error
+      if (!mayBeLocked(error, path) || performance.now() > deadline) throw error
     }
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_INTERVAL_MS)
   }

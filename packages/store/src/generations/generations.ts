@@ -14,7 +14,7 @@ import {
 
 const KIND = 'generations'
 const NAME = ''
-/** The key in `folders` under which the digests of state files are stored. */
+/** The key in `folders` under which the digests of state files are stored. Its `epoch` is the `count` at which they were valid. */
 const STATE_FOLDER = 'remembered'
 const MAX_BYTES = 1024 * 1024
 
@@ -90,8 +90,12 @@ export function openGenerationsFile(
   const entries = new Map(Object.entries(content?.databases ?? {}))
   const folders = new Map(Object.entries(content?.folders ?? {}))
   let count = content?.count ?? 0
+  // Version 0.4.0 preserves the digests but not their files, so they would undo every setting that was changed there.
+  if (folders.get(STATE_FOLDER)?.epoch !== String(count)) folders.delete(STATE_FOLDER)
 
   const persist = (): void => {
+    const digests = folders.get(STATE_FOLDER)
+    if (digests !== undefined) folders.set(STATE_FOLDER, { ...digests, epoch: String(count + 1) })
     const databases = Object.fromEntries(entries)
     const next = { v: 2, count: count + 1, databases, folders: Object.fromEntries(folders) }
     const bytes = sealing.seal(NAME, encode(next))
