@@ -72,11 +72,12 @@ export function createGuardedClock({
     // A clock that was set back still shows how long the computer was off.
     const step = wall - before.wall
     const passed = step > ran + TOLERANCE && step <= MAX_PLAUSIBLE_JUMP ? step : ran
-    for (const [key, time] of tracked)
-      tracked.set(
-        key,
-        wall < time - TOLERANCE ? time + passed : Math.max(time + ran, Math.min(reached, wall)),
-      )
+    // A step that nearly catches up is a correction, which is seldom exact.
+    const slack = Math.max(TOLERANCE, Math.min(DAY, step / 10))
+    for (const [key, time] of tracked) {
+      const plausible = wall - time <= MAX_PLAUSIBLE_JUMP ? wall : Math.min(reached, wall)
+      tracked.set(key, wall < time - slack ? time + passed : Math.max(time + ran, plausible))
+    }
     if (Math.abs(wall - savedWall) >= SAVE_PERIOD) save()
     return Math.floor(reached)
   }
@@ -88,8 +89,8 @@ export function createGuardedClock({
       reached: advance,
       track(keys) {
         const start = Math.min(advance(), wall)
-        const hasNew = keys.some((key) => !tracked.has(key))
-        tracked = new Map(keys.map((key) => [key, tracked.get(key) ?? start]))
+        const hasNew = keys.some(([key]) => !tracked.has(key))
+        tracked = new Map(keys.map(([key, created]) => [key, tracked.get(key) ?? Math.max(start, created)]))
         if (hasNew) save()
         return tracked
       },

@@ -22,10 +22,10 @@ function createComputer() {
       },
     })
   let clock = boot()
-  clock.guard.track(['a'])
+  clock.guard.track([['a', wall]])
   return {
     confirmed: () => confirmedTime(clock) - START,
-    tracked: (key = 'a') => clock.guard.track(['a', key]).get(key)! - START,
+    tracked: (key = 'a') => clock.guard.track(['a', key].map((one) => [one, wall])).get(key)! - START,
     run(span: number) {
       wall += span
       monotonic += span
@@ -66,4 +66,20 @@ it('STO-3 counts running time and time switched off after the clock was set back
   run(DAY)
   restart(2 * DAY)
   expect([tracked(), tracked('later')]).toEqual([83 * DAY, 13 * DAY])
+})
+
+it('STO-3 does not take an inexact correction for time switched off', () => {
+  const { restart, tracked } = createComputer()
+  restart(-100 * DAY)
+  restart(100 * DAY - HOUR)
+  expect(tracked()).toBe(0)
+})
+
+it('STO-3 never sets back the time of a key that was created while the clock was in doubt', () => {
+  const { restart, tracked } = createComputer()
+  restart(200 * DAY)
+  tracked('later')
+  restart(2 * DAY)
+  restart(-DAY)
+  expect(tracked('later')).toBe(202 * DAY)
 })

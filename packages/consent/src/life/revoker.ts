@@ -32,7 +32,11 @@ export function createRevoker(context: RegistryContext, { act, retries }: Effect
   function sweep(): void {
     const confirmed = confirmedTime(clock)
     // Each token has its own time, so that setting the clock back neither extends it nor shortens a later one.
-    const times = clock.guard?.track(granted().flatMap(({ state }) => getTokenIds(state).slice(0, 1)))
+    const times = clock.guard?.track(
+      granted().map(
+        ({ state, newest }) => [getTokenIds(state)[0] ?? '', newest?.claims.notBefore ?? 0] as const,
+      ),
+    )
     const expiries = consents.all().flatMap((consent) => {
       const now = Math.floor(times?.get(getTokenIds(consent.state)[0] ?? '') ?? confirmed)
       const action = { type: 'Expire', now } as const

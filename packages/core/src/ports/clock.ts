@@ -13,8 +13,11 @@ export interface Clock {
 export interface ClockGuard {
   /** The wall-clock time. After an implausible jump, it is the time before the jump plus the running time since. */
   reached(): Timestamp
-  /** Returns a time for each key that began at the key's first use, and is never set back. Forgets all other keys. */
-  track(keys: readonly string[]): ReadonlyMap<string, Timestamp>
+  /**
+   * Returns a time for each key that began at the key's first use, and is never set back. Forgets all other keys.
+   * @param keys each with the time of its creation, before which its time does not begin
+   */
+  track(keys: readonly (readonly [key: string, created: Timestamp])[]): ReadonlyMap<string, Timestamp>
 }
 
 /** The time for whatever cannot be undone, such as a deletion. It ignores an implausible jump ahead. */
