@@ -298,3 +298,18 @@ it('CMP-18 a job that is too large for one campaign is held, cancelled and delet
   expect(stdout, stderr).toContain('deleted 1 job')
   expect(statSync(at('large/compute.db')).size).toBeLessThan(1e6)
 })
+
+it('STO-3 askee results still prints its JSON if a result was changed, and leaves that file', async () => {
+  await run('changed', 'a')
+  writeFileSync(at('changed/w=a.out'), 'mine')
+  const { code, stdout, stderr } = await command(
+    'results',
+    'changed',
+    '--output-dir',
+    at('changed'),
+    '--json',
+  )
+  expect(JSON.parse(stdout).tasks).toMatchObject([{ name: 'w=a' }])
+  expect(stderr).toContain('w=a.out was changed')
+  expect([code, read('changed/w=a.out')]).toEqual([1, 'mine'])
+})

@@ -3,7 +3,6 @@
 import { tmpdir } from 'node:os'
 import { buffer } from 'node:stream/consumers'
 import { type CampaignSummaryView, type ControlClient, groupJobs } from '@askee/client'
-import { AskeeError } from '@askee/core'
 import { escapeTerminalText } from '@askee/core/text'
 import type { OutputChunks } from '../campaign/collect.ts'
 import { usageError } from '../errors.ts'
@@ -87,15 +86,15 @@ export async function withOutcome<T>(
 
 /**
  * Writes a job's results as `askee run` does, until the job has ended. The folder may be the one of that command.
- * @throws AskeeError `cli/usage`, before writing anything, if the folder has other results with the same names;
- * `cli/output`, at the end, if a result in the folder differs from its record
+ * @throws AskeeError `cli/usage`, before writing anything, if the folder has other results with the same names
+ * @returns the folder's record, and a description of each result in the folder that differs from it
  */
 export async function fetchJobResults(
   client: ControlClient,
   parts: readonly JobPart[],
   outputDir: string,
   emit: Emit,
-): Promise<RunRecord> {
+): Promise<{ record: RunRecord; changed: readonly string[] }> {
   const record = new RunRecord(outputDir)
   const own = new Set(parts.map(({ campaign }) => campaign.id))
   const due: [string, RunRecordEntry][] = []
@@ -129,16 +128,8 @@ export async function fetchJobResults(
       names,
     )
   }
-  if (changed.length > 0)
-    throw new AskeeError(
-      'cli/output',
-      [
-        ...changed.slice(0, 10),
-        `${changed.length} changed (delete NAME.out, and the same command restores it)`,
-      ].join('\n'),
-    )
-  await confirmFetched(client, record)
-  return record
+  if (changed.length === 0) await confirmFetched(client, record)
+  return { record, changed }
 }
 
 /** The folder of an earlier version's `askee run` has the names that the agent lacks. */
