@@ -1,11 +1,13 @@
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { digestWithoutRecovery } from '@askee/consent'
+import { systemRandom } from '@askee/core'
 import { DAY } from '@askee/core/units'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { LOST_RULES, Neighborhood } from '../../apps/cli/src/simulate/design/lost-computer.ts'
 import { NO_OPERATION } from '../../apps/cli/src/simulate/design/tasks.ts'
+import { agentPaths, openSecrets } from '../../packages/data-directory/src/index.ts'
 
 type Computer = Awaited<ReturnType<Neighborhood['start']>>
 
@@ -103,4 +105,47 @@ describe('a volunteer who reaches only its project, without a DHT', () => {
     await fresh.client.revokeAll('enough')
     await expect.poll(() => countHeld(fresh)).toBe(0)
   })
+})
+
+function createNeighborhood() {
+  const folder = mkdtempSync(join(tmpdir(), 'askee-code-'))
+  const computers = new Neighborhood(folder)
+  onTestFinished(async () => {
+    await computers.stop()
+    rmSync(folder, { recursive: true, force: true })
+  })
+  return { folder, computers }
+}
+
+it('PER-8 a repair that finds no consents does not withdraw the fragment', async () => {
+  const { folder, computers } = createNeighborhood()
+  await computers.start('project')
+  const volunteer = await computers.start('volunteer')
+  await computers.join(volunteer, 'project')
+  const { code } = await volunteer.client.recoveryCode()
+  await computers.stop(['volunteer'])
+  for (const file of ['consents.db', 'repair-requested']) writeFileSync(join(folder, 'volunteer', file), '')
+  const { client } = await computers.start('volunteer')
+  // The check connects to the holder, and showing the code publishes at once.
+  await client.checkRecovery({ code })
+  await client.recoveryCode()
+  expect((await client.checkRecovery({ code })).fragment?.projects).toHaveLength(1)
+})
+
+it('PER-8 a project that has invited only in version 0.4.0 keeps no fragment until its next invitation', async () => {
+  const { folder, computers } = createNeighborhood()
+  await computers.start('project')
+  const volunteer = await computers.start('volunteer')
+  await computers.join(volunteer, 'project')
+  await computers.stop(['project'])
+  const paths = agentPaths(join(folder, 'project'))
+  const { sealing } = await openSecrets({ provider: 'software' }, paths, systemRandom)
+  sealing.generations.recordStateDigest('recovery-terms', undefined)
+  for (const end of ['', '.copy'])
+    rmSync(join(paths.remembered, `recovery-terms.sealed${end}`), { force: true })
+  const project = await computers.start('project')
+  await volunteer.mesh.dial(project.mesh.addresses()[0] as string)
+  expect((await volunteer.client.recoveryCode()).holders).toEqual([])
+  await project.client.createInvitation({ purpose: 'A survey', kinds: ['scientific-compute'] })
+  expect((await volunteer.client.recoveryCode()).holders).toEqual([project.node])
 })

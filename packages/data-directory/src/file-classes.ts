@@ -44,6 +44,7 @@ export const STATE_FILES = {
   inbox: restriction('the inbox and its blocked senders', 'turn-off'),
   invitations: restriction('open invitations', 'turn-off'),
   fragments: restriction('whether fragments are exchanged', 'turn-off'),
+  'recovery-terms': restriction('whether your project keeps recovery fragments', 'turn-off'),
   keeping: restriction('whose backups are stored here', 'turn-off'),
   updates: restriction('whether to check for updates', 'turn-off'),
   standby: restriction('the standby’s lease', 'turn-off'),

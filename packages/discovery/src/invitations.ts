@@ -170,8 +170,6 @@ export interface InvitationService extends Startable {
   own(which?: LinkOptions): readonly OwnInvitation[]
   /** Whether the ID is one of them. Unlike `own`, this needs no network address. */
   isOffered(id: string): boolean
-  /** Whether this node has ever issued an invitation. */
-  hasInvited(): boolean
   /**
    * Withdraws the invitation whose ID begins with `prefix`, and returns its ID. Consents that were granted remain.
    * @param before called first with the ID, so that a crash cannot leave an invitation unlisted but usable
@@ -410,7 +408,6 @@ export function createInvitationService(components: InvitationServiceComponents)
         .filter(({ secret }) => secret === undefined || which?.includesPrivate)
         .map((one) => withLinks(one, which))
         .reverse(),
-    hasInvited: () => state.own.length > 0,
     isOffered: (id) => offered().some((one) => one.id === id),
     withdraw(prefix, before) {
       const [found, ...others] = offered().filter(({ id }) => prefix !== '' && id.startsWith(prefix))

@@ -172,6 +172,7 @@ function InvitationForm({ version, onCreated }: { version: string; onCreated(): 
           onInput={setPlaces}
         />
       )}
+      <p class="quiet">{messages.prompt.terms.notes}</p>
     </ActionForm>
   )
 }

@@ -40,8 +40,8 @@ const UNPUBLISHED = { holders: [], at: null, fingerprint: null }
 export interface LastingPublisherComponents extends NodeContext {
   readonly mesh: LastingFragmentMesh
   readonly keys: () => LastingKeys
-  /** Null if nothing may be published. An earlier version is then withdrawn. */
-  readonly content: () => LastingContentDraft | null
+  /** Null withdraws an earlier version, and undefined leaves it as it is. */
+  readonly content: () => LastingContentDraft | null | undefined
   /** The nodes that are asked to hold a copy in addition to the closest ones. */
   readonly preferredHolders: () => readonly NodeId[]
 }
@@ -56,7 +56,7 @@ export interface LastingPublisher extends Startable {
 }
 
 /** Covers what is published at once. The history of known partners waits for the daily refresh. */
-function fingerprintOf(content: LastingContentDraft | null): string | null {
+function fingerprintOf(content: LastingContentDraft | null = null): string | null {
   return content && digestOf(encode({ ...content, relationships: content.relationships.partners.length }))
 }
 
@@ -72,7 +72,7 @@ export function createLastingPublisher(components: LastingPublisherComponents): 
   let attempt: { fingerprint: string | null; delay: Milliseconds; retryAt: Milliseconds } | undefined
   let stopPolling = (): void => {}
 
-  const content = (): LastingContentDraft | null => (state.enabled ? components.content() : null)
+  const content = (): LastingContentDraft | null | undefined => (state.enabled ? components.content() : null)
 
   function save(change: Partial<State>): void {
     state = { ...state, ...change }
@@ -82,7 +82,7 @@ export function createLastingPublisher(components: LastingPublisherComponents): 
   /** Publishes the present content, or a withdrawal. */
   async function synchronize(): Promise<void> {
     const next = content()
-    if (signal.aborted || (next === null && state.at === null)) return
+    if (signal.aborted || next === undefined || (next === null && state.at === null)) return
     const fingerprint = fingerprintOf(next)
     const delay =
       attempt?.fingerprint === fingerprint ? Math.min(2 * attempt.delay, MAX_RETRY_DELAY) : MIN_RETRY_DELAY

@@ -61,10 +61,11 @@ export function openRecoveryCodeService(components: RecoveryCodeComponents): Rec
     return covering.some(({ live }) => live) ? 'granted' : 'lapsed'
   }
 
-  function content(): LastingContentDraft | null {
+  function content(): LastingContentDraft | null | undefined {
     const grants = consents.list().flatMap(({ claims }) => claims?.notBefore ?? [])
-    // A trial restore has no consent, and so never replaces the real machine's fragment.
-    if (isOff() || grants.length === 0) return null
+    if (isOff()) return null
+    // Neither a trial restore nor a computer that has lost its consents may replace the fragment.
+    if (grants.length === 0) return undefined
     const { birth, place } = personality.genesis()
     return {
       node: mesh.self,

@@ -3,6 +3,7 @@ import { createDomainDiscovery } from '@askee/discovery'
 import { defineFeature } from '../../runtime/feature.ts'
 import { computeFeature } from '../compute/feature.ts'
 import { openInbox } from './inbox.ts'
+import { openRecoveryTerms } from './recovery-terms.ts'
 import { createInvitationHandlers } from './routes.ts'
 import { withdrawUnlistedInvitations } from './service.ts'
 
@@ -11,6 +12,7 @@ export const invitationsFeature = defineFeature({
   needs: [computeFeature],
   create: (context, { mesh, consents, invitations }) => ({
     inbox: openInbox(context, mesh, consents, invitations),
+    recoveryTerms: openRecoveryTerms(context),
     domains: createDomainDiscovery(context),
   }),
   // Bootstrap peers are dialed only once the worker listens for their announcements.

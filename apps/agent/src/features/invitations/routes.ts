@@ -7,10 +7,13 @@ import { createDisconnectSignal, type RouteHandlers } from '../../http/register-
 import { toConsentView } from '../../http/views.ts'
 import { createInboxHandlers } from './inbox-routes.ts'
 import { createInvitationIssuer } from './issuer.ts'
+import type { RecoveryTerms } from './recovery-terms.ts'
 
 /** Handlers that create and open invitations. None of them grants consent. */
 export function createInvitationHandlers(
-  components: Uses<'consents' | 'domains' | 'inbox' | 'invitations' | 'mesh' | 'requester' | 'trust'>,
+  components: Uses<'consents' | 'domains' | 'inbox' | 'invitations' | 'mesh' | 'requester' | 'trust'> & {
+    readonly recoveryTerms: RecoveryTerms
+  },
 ): RouteHandlers<typeof invitationRoutes> {
   const { invitations, domains, consents } = components
   const { admission } = components.requester
@@ -18,7 +21,11 @@ export function createInvitationHandlers(
 
   return {
     ...createInboxHandlers(components),
-    createInvitation: ({ body }) => issuer.create(body),
+    createInvitation: ({ body }) => {
+      const invitation = issuer.create(body)
+      components.recoveryTerms.offer()
+      return invitation
+    },
     invitations: ({ query }) => issuer.list(query.which),
     withdrawInvitation: ({ params }) => ({
       id: invitations.withdraw(params.id, (id) => admission.withdrawInvitation(id)),

@@ -10,7 +10,10 @@ import { createPersonalityHandlers } from './routes.ts'
 /** The recovery code and the lasting fragments. It serves the personality's routes too, because shares also find that fragment. */
 export const recoveryCodeFeature = defineFeature({
   needs: [invitationsFeature, governorFeature],
-  create(context, { stores, mesh, personality, consents, invitations, governorService, requester }) {
+  create(
+    context,
+    { stores, mesh, personality, consents, invitations, recoveryTerms, governorService, requester },
+  ) {
     const { rulesService } = governorService
     const getRules = (): Rules | null => {
       const rules = rulesService.rules()
@@ -27,7 +30,8 @@ export const recoveryCodeFeature = defineFeature({
       audit: stores.audit,
       rules: { get: getRules, set: rulesService.set },
       isProjectOf: (node) =>
-        invitations.hasInvited() && (node === undefined || requester.admission.statusOf(node) === 'admitted'),
+        recoveryTerms.areOffered() &&
+        (node === undefined || requester.admission.statusOf(node) === 'admitted'),
     })
     return { recoveryCodes }
   },
