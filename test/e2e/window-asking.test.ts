@@ -81,7 +81,6 @@ describe.skipIf(!isChromiumInstalled)(
       expect(await requester.client.invitations()).toEqual([])
       await page.fill('#purpose', `  ${PURPOSE} `)
       await page.fill('#name', 'Whale <i>Watch</i>')
-      await page.click('label:has-text("Scientific computation")')
       await page.click('button:text-is("Make the invitation")')
       await page.waitForSelector(`text=“${SHOWN}”`)
       // Its agent listens on loopback alone.

@@ -127,6 +127,22 @@ describe.skipIf(!isChromiumInstalled)('the layout (needs Chromium at /usr/bin/ch
     await expectAllTextVisible(page, `${locale}-invitation`)
   })
 
+  it('DSH-1 gives a volunteer six menu entries, whose tabs lead to all other screens', async () => {
+    const [, volunteer, screens] = tours[1]!
+    const page = await openDashboardPage(volunteer, browser)
+    const linksIn = (selector: string): Promise<string[]> =>
+      page.evaluate(`[...document.querySelectorAll('${selector} a')].map(({ hash }) => hash.slice(1))`)
+    await page.waitForSelector('.tabs')
+    const reached = await linksIn('#screens')
+    expect(reached).toHaveLength(6)
+    reached.push(...(await linksIn('.tabs')))
+    await page.evaluate("location.hash = 'audit'")
+    await page.waitForSelector('.log td:has-text("Reef Atlas")')
+    expect(await page.textContent('#screens [aria-current]')).toBe('Diagnostics')
+    reached.push(...(await linksIn('.tabs')))
+    expect(reached).toEqual(expect.arrayContaining(screens.filter((one) => !/\/|pair|practice/.test(one))))
+  })
+
   it('SIM-4 shows a missing launcher as not checked, and how to get one', async () => {
     const page = await openDashboardPage(project, browser)
     await openScriptedSimulation(page)

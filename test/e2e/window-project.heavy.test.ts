@@ -130,7 +130,14 @@ describe.skipIf(!isChromiumInstalled)('a project in the window (needs Chromium a
     await volunteer.client.setRules({ text: `daily: ${later}:00-${later + 1}:00` })
     const page = await openDashboardPage(volunteer, browser)
     const complaints = collectPageErrors(page)
-    expect(await page.locator('nav a').allTextContents()).toEqual(['Now', 'Join', 'Simulation', 'Settings'])
+    expect(await page.locator('nav a').allTextContents()).toEqual([
+      'Now',
+      'Join',
+      'Rules',
+      'Simulation',
+      'Diagnostics',
+      'Settings',
+    ])
     expect(await page.getByRole('link', { name: 'Watch a simulation' }).getAttribute('href')).toBe(
       '#simulation',
     )
@@ -350,7 +357,7 @@ describe.skipIf(!isChromiumInstalled)('a project in the window (needs Chromium a
     await show(page, 'invite')
     await page.fill('#purpose', PURPOSE)
     await page.fill('#name', 'Reef Atlas')
-    await page.click('label:has-text("Scientific computation")')
+    await page.click('#limits summary')
     await page.selectOption('#admission', { label: 'With a private invitation' })
     await page.selectOption('#lifetimeMs', { label: '7 days' })
     await page.selectOption('#validForMs', { label: '1 day' })

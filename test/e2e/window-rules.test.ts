@@ -54,7 +54,6 @@ describe.skipIf(!isChromiumInstalled)(
       const complaints = collectPageErrors(page)
       const lastWeek = { recorded: 60 * HOUR, allowed: 41 * HOUR }
       await answer(page, 'rules{,/test}', (real) => ({ ...real, lastWeek }))
-      await page.click('nav >> text=Show all screens')
       await page.click('nav >> text=Rules')
       await page.waitForSelector('h1:has-text("may work 168 hours a week")')
       expect(await page.textContent('[for=rule-temperature]')).toContain('cannot be measured here')

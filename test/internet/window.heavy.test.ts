@@ -85,6 +85,7 @@ describe.skipIf(SimulatedInternet.skipReason() !== undefined || !isChromiumInsta
       await saveScreenshot(volunteerPage, 'relay-terms')
       await volunteerPage.click('button:text-is("Agree")')
       await measureTaskRoundTrip(researcher, readFileSync(await compileEcho()), PURPOSE, 120)
+      await volunteerPage.click('nav >> text=Diagnostics')
       await volunteerPage.click('nav >> text=Network')
       await volunteerPage.locator('li', { hasText: /Reef Atlas.*Both routers.*Direct/ }).waitFor()
       expect(await findProblemsInAllLooks(volunteerPage, 'relay-paths')).toEqual([])

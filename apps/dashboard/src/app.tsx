@@ -33,13 +33,15 @@ import { VolunteerScreen } from './screens/volunteer.tsx'
 import { VolunteersScreen } from './screens/volunteers.tsx'
 import { IdleReasonsScreen } from './screens/why.tsx'
 
-const GROUPS = [
-  ['help', ['now', 'why', 'rules', 'join', 'consents', 'impact']],
-  ['ask', ['new-job', 'campaigns', 'volunteers', 'invite', 'project']],
-  ['machine', ['network', 'simulation', 'audit', 'diagnostics', 'settings']],
+/** The menu of a volunteer. */
+const MENU = ['now', 'join', 'rules', 'simulation', 'diagnostics', 'settings'] as const
+const RESEARCHER_MENU = ['new-job', 'campaigns', 'volunteers', 'invite', 'project'] as const
+/** Screens that share a menu entry, which is the first of them. */
+const TABS = [
+  ['now', 'why', 'consents', 'impact'],
+  ['diagnostics', 'network', 'audit'],
 ] as const
-/** The menu before the first consent. A researcher gets the screens for asking, too. */
-const NEWCOMER_SCREENS: readonly string[] = ['now', 'join', 'simulation', 'settings']
+type ListedScreen = (typeof MENU | typeof RESEARCHER_MENU | (typeof TABS)[number])[number]
 
 const SCREENS: Readonly<Record<string, (props: { id: string }) => JSX.Element>> = {
   now: StatusScreen,
@@ -66,7 +68,7 @@ const SCREENS: Readonly<Record<string, (props: { id: string }) => JSX.Element>> 
 }
 /** The navigation entry that each detail screen belongs to. */
 const PARENT_SCREENS: Readonly<Record<string, string>> = {
-  consent: 'consents',
+  consent: 'now',
   campaign: 'campaigns',
   job: 'campaigns',
   pair: 'join',
@@ -84,6 +86,7 @@ function Frame({ route }: { route: Route }): JSX.Element {
     <div class={shape === 'working' ? 'frame is-working' : 'frame'}>
       <Side route={route} shape={shape} />
       <main id="main" tabIndex={-1}>
+        <Tabs screen={route.screen} />
         <Screen route={route} />
       </main>
     </div>
@@ -105,28 +108,44 @@ function Screen({ route }: { route: Route }): JSX.Element {
   )
 }
 
+function findTabs(screen: string): readonly ListedScreen[] | undefined {
+  return TABS.find((tabs) => tabs.some((tab) => tab === screen))
+}
+
+function Tabs({ screen }: { screen: string }): JSX.Element | null {
+  const hasConsents = useAgentQuery(async (agent) => (await agent.consents('all')).length > 0).value
+  const tabs = findTabs(screen)
+  // A newcomer would find the other tabs empty.
+  if (tabs?.[0] === undefined || (screen === 'now' && !hasConsents)) return null
+  return (
+    <nav class="tabs" aria-label={messages.nav[tabs[0]]}>
+      <Links screens={tabs} current={screen} />
+    </nav>
+  )
+}
+
+function Links({ screens, current }: { screens: readonly ListedScreen[]; current: string }): JSX.Element {
+  return (
+    <>
+      {screens.map((screen) => (
+        <a key={screen} href={`#${screen}`} aria-current={screen === current ? 'page' : undefined}>
+          {messages.nav[screen]}
+        </a>
+      ))}
+    </>
+  )
+}
+
 function Side({ route, shape }: { route: Route; shape: IconName }): JSX.Element {
   const [open, setOpen] = useState(false)
-  const current = PARENT_SCREENS[route.screen] ?? route.screen
-  const isAsking = useResearcherMenu(current)
-  const hasConsented = useAgentQuery(async (agent) => (await agent.consents()).length > 0).value === true
-  const [showsAll, setShowsAll] = useState(false)
-  const first = [...NEWCOMER_SCREENS, ...GROUPS[1][1]]
-  const isShort = !hasConsented && !showsAll && (first.includes(current) || route.screen === 'consent')
-  const groups = GROUPS.filter(
-    ([group, screens]) => group !== 'ask' || isAsking || screens.some((screen) => screen === current),
-  )
+  const current = PARENT_SCREENS[route.screen] ?? findTabs(route.screen)?.[0] ?? route.screen
+  const isAsking = useResearcherMenu(current) || RESEARCHER_MENU.some((screen) => screen === current)
   useEffect(() => {
     setOpen(false)
     scrollTo(0, 0)
     // Let the new screen's heading take the focus.
     if (document.activeElement instanceof HTMLElement) document.activeElement.blur()
   }, [route.screen, route.id])
-  const showAll = (): void => {
-    setShowsAll(true)
-    // The button disappears, and the focus would fall back to the body.
-    document.querySelector<HTMLElement>('#screens a')?.focus()
-  }
   return (
     <header class="side">
       <Button text={messages.skip} class="skip" onClick={() => document.getElementById('main')?.focus()} />
@@ -144,19 +163,13 @@ function Side({ route, shape }: { route: Route; shape: IconName }): JSX.Element 
         {open ? messages.close : messages.menu}
       </button>
       <nav id="screens" class={open ? 'open' : ''} aria-label={messages.screens}>
-        {groups.map(([group, screens]) => (
-          <div key={group}>
-            <p>{messages.nav[group]}</p>
-            {screens
-              .filter((screen) => !isShort || first.includes(screen))
-              .map((screen) => (
-                <a key={screen} href={`#${screen}`} aria-current={screen === current ? 'page' : undefined}>
-                  {messages.nav[screen]}
-                </a>
-              ))}
+        <Links screens={MENU} current={current} />
+        {isAsking && (
+          <div>
+            <p>{messages.nav.ask}</p>
+            <Links screens={RESEARCHER_MENU} current={current} />
           </div>
-        ))}
-        {isShort && <Button text={messages.nav.more} class="link quiet small" onClick={showAll} />}
+        )}
         {LANGUAGES[language].machineTranslated && <p>{messages.machineTranslated}</p>}
       </nav>
     </header>

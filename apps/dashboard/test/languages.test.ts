@@ -35,6 +35,15 @@ describe('the language files', () => {
     expect(flatten(readCatalog(areas, 'en')).filter(([, message]) => /\bagent/i.test(message))).toEqual([])
   })
 
+  it('DSK-5 avoid the words campaign, fuel and trap', () => {
+    expect([...english.values()].filter((message) => /\b(campaign|fuel|trap)/i.test(message))).toEqual([])
+  })
+
+  it.each(Object.keys(LANGUAGES))('DSK-5 in %s are complete', (language) => {
+    const translated = new Map(flatten(readCatalog(AREAS, language)))
+    expect([...english].filter(([path, message]) => message !== '' && !translated.get(path))).toEqual([])
+  })
+
   it.each(Object.keys(LANGUAGES))(
     'DSK-5 in %s have valid messages with the English arguments',
     (language) => {

@@ -4,7 +4,7 @@ import { type AgentQuery, getControlClient } from '../agent/connection.ts'
 import { usePolledQuery } from '../agent/polling.ts'
 import { count, lookUp, messages, moment } from '../i18n/index.ts'
 import { useActionRunner } from './actions.tsx'
-import { ErrorAlert, ListRow, ListSection } from './basics.tsx'
+import { ErrorAlert, ListRow, ListSection, Section } from './basics.tsx'
 import { Button } from './controls.tsx'
 
 /** Maximum rows of a list. The rest are only counted. */
@@ -33,10 +33,15 @@ export function Personality({
   const { active, own, others } = value.fragments
   return (
     <>
-      <ListSection title={text.personality} note={text.recognized}>
-        <ListRow name={text.traits} note={traits.join(', ')} />
-        <ListRow name={text.quirks} note={quirks.join(', ')} />
-      </ListSection>
+      <Section title={text.personality} note={text.recognized}>
+        <details>
+          <summary>{text.traits}</summary>
+          <p>{traits.join(', ')}</p>
+          <p>
+            {text.quirks}: {quirks.join(', ')}
+          </p>
+        </details>
+      </Section>
       <ListSection title={text.fragments} note={text.stored(others.count)}>
         {active ? (
           own.map(({ kind, holders, wanted }) => (

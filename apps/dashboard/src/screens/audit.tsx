@@ -5,7 +5,7 @@ import { useAgentQuery, useStatus } from '../agent/connection.ts'
 import { ActionButton, ProofButton, useActionRunner } from '../components/actions.tsx'
 import { ErrorAlert, Headline, Loading, RawError, Section } from '../components/basics.tsx'
 import { Button } from '../components/controls.tsx'
-import { lookUp, messages, moment } from '../i18n/index.ts'
+import { lookUp, messages, moment, requesterName } from '../i18n/index.ts'
 
 const PAGE = 50
 
@@ -24,6 +24,8 @@ export function AuditScreen(): JSX.Element {
     (agent) => agent.auditLog({ limit: PAGE, ...(before === undefined ? {} : { before }) }),
     String(before),
   )
+  const consents = useAgentQuery((agent) => agent.consents('all')).value
+  const projects = new Map<string | null, string>(consents?.map(({ id, name }) => [id, requesterName(name)]))
   const act = useActionRunner()
   const text = messages.audit
   if (status.value === undefined) return <Loading error={status.error} />
@@ -51,18 +53,21 @@ export function AuditScreen(): JSX.Element {
             <tr>
               <th scope="col">{text.when}</th>
               <th scope="col">{text.what}</th>
-              <th scope="col">{text.outcome}</th>
+              <th scope="col">{text.project}</th>
               <th scope="col" class="number">
                 {text.proof}
               </th>
             </tr>
           </thead>
           <tbody>
-            {[...(page.value?.entries ?? [])].reverse().map(({ index, at, action, outcome }) => (
+            {[...(page.value?.entries ?? [])].reverse().map(({ index, at, action, outcome, subject }) => (
               <tr key={index}>
                 <td>{moment(at)}</td>
-                <th scope="row">{nameOf(action) ?? <code>{action}</code>}</th>
-                <td>{text.outcomes[outcome]}</td>
+                <th scope="row">
+                  {nameOf(action) ?? <code>{action}</code>}
+                  {outcome !== 'done' && <b> ({text.outcomes[outcome]})</b>}
+                </th>
+                <td>{projects.get(subject)}</td>
                 <td class="number">
                   <ProofButton index={index} actions={act} />
                 </td>

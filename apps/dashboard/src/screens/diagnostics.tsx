@@ -37,10 +37,12 @@ export function DiagnosticsScreen(): JSX.Element {
         <details>
           <summary>{text.enforced(enforced.length)}</summary>
           <Layers of={enforced} />
+          <p>
+            {text.engine}: <code>{`${executor.engine} ${executor.engineVersion}`}</code>
+          </p>
         </details>
       </div>
       <ListSection title={messages.nav.machine}>
-        <ListRow name={text.engine} value={<code>{`${executor.engine} ${executor.engineVersion}`}</code>} />
         <ListRow
           name={text.keys}
           note={<span lang="en">{deviceKey.protects}</span>}

@@ -70,7 +70,7 @@ export function InviteScreen(): JSX.Element {
 function InvitationForm({ version, onCreated }: { version: string; onCreated(): void }): JSX.Element {
   const [purpose, setPurpose] = useState('')
   const [name, setName] = useState('')
-  const [kinds, setKinds] = useState<Kind[]>([])
+  const [kinds, setKinds] = useState<Kind[]>(['scientific-compute'])
   const [terms, setTerms] = useState(DEFAULT_TERMS)
   const [isPersonal, setPersonal] = useState(false)
   const admission = useAgentQuery((agent) => agent.admission(), version)
@@ -140,10 +140,8 @@ function InvitationForm({ version, onCreated }: { version: string; onCreated(): 
         checked={isPersonal}
         onChange={setPersonal}
       />
-      <fieldset>
-        <legend>
-          <b>{text.limits}</b>
-        </legend>
+      <details id="limits">
+        <summary>{text.limits}</summary>
         <ul class="rows">
           {optionsOf(STEPS).map(([term, steps]) => {
             const isTime = term === 'lifetimeMs' || term === 'validForMs'
@@ -159,7 +157,7 @@ function InvitationForm({ version, onCreated }: { version: string; onCreated(): 
             )
           })}
         </ul>
-      </fieldset>
+      </details>
       <AdmissionSetting version={version} onChange={admission.reload} />
       <Checkbox id="own" label={text.own} checked={own} onChange={changeOwn} />
       {isPrivate && (

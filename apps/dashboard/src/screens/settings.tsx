@@ -99,12 +99,12 @@ export function SettingsScreen({ id }: { id: string }): JSX.Element {
       </ul>
       <MachineNameForm />
       <RecoveryCodeSection />
+      {relay !== undefined && <RelayForm stored={relay} isFocused={id === 'relay'} />}
       <div class="part acts">
         <ActionButton text={messages.tray.quit} actions={act} act={stopAgent} />
       </div>
       <p class="quiet">{text.stopNote}</p>
       <ErrorAlert error={act.error} />
-      {relay !== undefined && <RelayForm stored={relay} isFocused={id === 'relay'} />}
     </>
   )
 }

@@ -50,7 +50,7 @@ export function OwnInvitation(props: { invitation: OwnInvitationView; onWithdraw
               onClick={() => saveFile('askee-poster.html', poster.posterHtml, 'text/html')}
             />
           )}
-          <ActionButton text={text.withdraw} actions={act} act={withdraw} />
+          <ActionButton text={text.withdraw} class="link" actions={act} act={withdraw} />
         </div>
         <ErrorAlert error={act.error} />
         {page === undefined && (
@@ -128,10 +128,8 @@ function Code({ invitation, url }: { invitation: OwnInvitationView; url: string 
         <Button text={text.reveal} onClick={() => setShown(true)} />
       )}
       {isShown && url !== undefined && <p class="website small">{url}</p>}
-      <p>
-        <Button text={isCopied ? text.copied : text.copy} class="link small" onClick={() => void copy()} />{' '}
-        <Button text={text.save} class="link small" onClick={() => savePicture(code)} />
-      </p>
+      <Button text={isCopied ? text.copied : text.copy} class="button" onClick={() => void copy()} />
+      <Button text={text.save} onClick={() => savePicture(code)} />
     </div>
   )
 }
