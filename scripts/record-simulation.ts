@@ -12,7 +12,7 @@ import { openDashboardPage } from '../test/e2e/browser/window.ts'
 import { AgentMeshFixture } from '../test/e2e/mesh.ts'
 
 const TARGET = 'docs/pictures/simulation.gif'
-const CHAPTERS = /^(BFT voting|Gossip spreads the quarantine|Fragments)/
+const CHAPTERS = /^(Consent|BFT voting|Gossip spreads the quarantine|Fragments)/
 /** The images of a travelling message, and how long each is shown, in hundredths of a second. */
 const TRAVEL = { images: 10, delay: 9 }
 const READING_DELAY = 260
@@ -21,6 +21,8 @@ const [file] = process.argv.slice(2)
 const events = file
   ? readFileSync(file, 'utf8')
   : (await askee(['simulate', '--scenario=design', '--live'])).stdout
+if (/"passed":false/.test(events) || !events.includes('"report"'))
+  throw new Error('the simulation did not pass')
 const folder = mkdtempSync(join(tmpdir(), 'askee-recording-'))
 const mesh = new AgentMeshFixture()
 const browser = await openChromium()
@@ -46,7 +48,10 @@ try {
     images.push('-delay', `${delay}`, path)
   }
   const seen = new Set<string>()
-  for (let title = ''; !title.startsWith('Standing'); title = (await page.textContent('h1')) ?? '') {
+  for (let isLast = false; !isLast; ) {
+    const title = (await page.textContent('h1')) ?? ''
+    isLast =
+      (await page.locator('[data-step=fragments][aria-current], .happening[data-type=step]').count()) === 2
     const caption = (await page.textContent('.happening')) ?? ''
     if (CHAPTERS.test(title) && !seen.has(caption)) {
       seen.add(caption)

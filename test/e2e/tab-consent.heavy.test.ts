@@ -5,7 +5,9 @@ import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { createSite } from '../../apps/cli/src/commands/serve/site.ts'
 import { agree, EMPTY_STORAGE, listStorage, press, stopAndErase, waitForHeadline } from '../tab/visitor.ts'
-import { isChromiumInstalled, openChromium } from './browser/chromium.ts'
+import { findAccessibilityViolations, isChromiumInstalled, openChromium } from './browser/chromium.ts'
+import { paintPhoto } from './browser/photo.ts'
+import { saveScreenshot } from './browser/window.ts'
 import { AgentMeshFixture, submitPrimesCampaign, TEST_CONSENT_PURPOSE } from './mesh.ts'
 
 const domain = 'lab.example'
@@ -13,7 +15,13 @@ const INVITATION = { purpose: TEST_CONSENT_PURPOSE, kinds: ['scientific-compute'
 let browser: Browser
 
 async function publish(
-  terms: { lifetimeMs?: number; maxRenewals?: number; private?: { maxMachines: number } } = {},
+  terms: {
+    name?: string
+    purpose?: string
+    lifetimeMs?: number
+    maxRenewals?: number
+    private?: { maxMachines: number }
+  } = {},
 ) {
   const mesh = new AgentMeshFixture()
   onTestFinished(() => mesh.stop())
@@ -46,6 +54,28 @@ describe.skipIf(!isChromiumInstalled)('a tab', { timeout: 400_000 }, () => {
     browser = await openChromium()
   })
   afterAll(() => browser.close())
+
+  it('DSK-4 has the terms and Agree on the first screen of a phone', async () => {
+    const { requester, open } = await publish({
+      name: 'Reef Atlas',
+      purpose: 'Count corals in underwater photos',
+    })
+    const { buffer } = await paintPhoto(await browser.newPage(), 0.25)
+    await requester.client.setProfile({
+      about: 'We map how reefs recover after heat waves.',
+      picture: buffer.toString('base64'),
+    })
+    const page = await open()
+    await page.setViewportSize({ width: 840, height: 900 })
+    await page.getByRole('button', { name: 'Help in this tab' }).waitFor()
+    await saveScreenshot(page, 'tab-offer')
+    await page.setViewportSize({ width: 390, height: 740 })
+    await press(page, 'Help in this tab')
+    const box = await page.getByRole('button', { name: 'Agree and start' }).boundingBox()
+    expect(box!.y + box!.height).toBeLessThan(740)
+    expect(await findAccessibilityViolations(page)).toEqual([])
+    await saveScreenshot(page, 'tab-terms')
+  })
 
   it('DSK-4 stays paused after a reload, outlives its invitation, and can be ended from a second tab', async () => {
     const { requester, invitation, open } = await publish()

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { CORE_STEP_COUNT, DESIGN_STEPS } from '@askee/client'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { LANGUAGES } from '../../apps/dashboard/src/i18n/languages.ts'
@@ -151,6 +152,21 @@ describe.skipIf(!isChromiumInstalled)('the layout (needs Chromium at /usr/bin/ch
     await showFinding(page, 'sandbox')
     expect(await page.getAttribute('.happening use', 'href')).toBe('#caution')
     expect(await page.textContent('.chapter')).toMatch(/^The launcher was not checked\..*install Rust/)
+  })
+
+  it('SIM-5 draws a picture for each core step, shows no reputation for the liar, and skips the other steps', async () => {
+    const page = await openDashboardPage(project, browser)
+    await openScriptedSimulation(page)
+    const pictures = new Set<string | null>()
+    for (const step of DESIGN_STEPS.slice(0, CORE_STEP_COUNT)) {
+      await showFinding(page, step)
+      pictures.add(await page.textContent('.stage > div'))
+    }
+    expect(pictures.size).toBe(CORE_STEP_COUNT)
+    expect(await page.textContent('.plane li[data-shape=quarantined] p')).not.toMatch(/\d/)
+    expect(await page.isVisible('[data-step=sentinel]')).toBe(false)
+    await page.click('button:text-is("Next")')
+    expect(await page.textContent('h1')).toBe('Your turn.')
   })
 
   it('DSK-6 the check finds each way to hide text, and accepts text that scrolls', async () => {

@@ -3,6 +3,7 @@ import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { verifyAndParseManifest } from '../../apps/dashboard/src/invitation/manifest.ts'
 import { collectPageErrors, isChromiumInstalled, openChromium } from './browser/chromium.ts'
+import { paintPhoto } from './browser/photo.ts'
 import {
   findProblemsInAllLooks,
   openDashboardPage,
@@ -23,31 +24,6 @@ let browser: Browser
 let project: InProcessAgent
 let volunteer: InProcessAgent
 let researcher: Page
-
-/** Paints a branching coral as large as a camera's photo. */
-async function paintPhoto(page: Page): Promise<{ name: string; mimeType: string; buffer: Buffer }> {
-  const url = await page.evaluate<string>(`(() => {
-    const canvas = Object.assign(document.createElement('canvas'), { width: 3000, height: 2000 })
-    const pen = canvas.getContext('2d')
-    pen.fillStyle = pen.createLinearGradient(0, 0, 0, 2000)
-    pen.fillStyle.addColorStop(0, '#35b6c9')
-    pen.fillStyle.addColorStop(1, '#073a63')
-    pen.fillRect(0, 0, 3000, 2000)
-    pen.lineCap = 'round'
-    const branch = (x, y, angle, size) => {
-      const [toX, toY] = [x + size * Math.sin(angle), y - size * Math.cos(angle)]
-      pen.lineWidth = size / 4
-      pen.stroke(new Path2D('M' + [x, y] + 'L' + [toX, toY]))
-      if (size > 80) for (const turn of [-0.45, 0.35]) branch(toX, toY, angle + turn, size * (0.74 + 0.06 * Math.sin(x + turn)))
-    }
-    for (const [x, size, color] of [[500, 280, '#ffc76b'], [2500, 320, '#f7a8c9'], [1500, 460, '#ff8360']]) {
-      pen.strokeStyle = color
-      branch(x, 2100, 0, size)
-    }
-    return canvas.toDataURL('image/jpeg')
-  })()`)
-  return { name: 'reef.jpg', mimeType: 'image/jpeg', buffer: Buffer.from(url.split(',')[1] ?? '', 'base64') }
-}
 
 async function submitTasks(count: number, module: 'echo' | 'endless' = 'echo'): Promise<string> {
   const { client } = project
@@ -157,6 +133,14 @@ describe.skipIf(!isChromiumInstalled)('a project in the window (needs Chromium a
     expect(terms.join(' ').split(/\s+/).length).toBeLessThanOrEqual(150)
     await page.waitForSelector('button:text-is("Agree"):enabled')
     expect(await findProblemsInAllLooks(page, 'consent')).toEqual([])
+    const [asked] = await volunteer.client.consents('all')
+    const review = await openDashboardPage(volunteer, browser, `prompt/${asked?.id}`, {
+      viewport: { width: 440, height: 660 },
+    })
+    await review.waitForSelector('img')
+    await review.waitForSelector('button:text-is("Agree"):enabled')
+    await saveScreenshot(review, 'prompt-review')
+    await review.close()
 
     await press(page, 'Try it for 10 minutes')
     await page.waitForSelector('[role=timer] >> text=/Time left: \\d+ minute/')

@@ -20,6 +20,7 @@ const SCOPED_SHEETS: Readonly<Record<string, readonly string[]>> = {
   jobs: ['{campaign,job}/*', 'screens/{campaigns,job,new-job}.tsx', 'project/helped.tsx'],
   volunteers: ['volunteers/*', 'screens/volunteers.tsx'],
   mesh: ['simulation/*', 'screens/{network,simulation}.tsx', 'components/mesh-picture.tsx'],
+  diagrams: ['simulation/*'],
   project: [
     '{invitation,project,status}/*',
     'screens/{project,status}.tsx',

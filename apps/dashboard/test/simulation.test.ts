@@ -1,5 +1,13 @@
-import type { DesignStepView, SimulatedNodeView, SimulationEventView, TrustZoneView } from '@askee/client'
+import {
+  CORE_STEP_COUNT,
+  DESIGN_STEPS,
+  type DesignStepView,
+  type SimulatedNodeView,
+  type SimulationEventView,
+  type TrustZoneView,
+} from '@askee/client'
 import { describe, expect, it } from 'vitest'
+import { estimateReadingTime, findAdjacentFrame } from '../src/simulation/pacing.ts'
 import { Story } from '../src/simulation/story.ts'
 
 const about = { campaign: 'c', task: 'c/0' }
@@ -29,8 +37,8 @@ function mesh(...zones: TrustZoneView[]): SimulationEventView {
   return { type: 'mesh', nodes }
 }
 
-function step(name: DesignStepView['name']): SimulationEventView {
-  return { type: 'step', step: { name, passed: true, observed: '', facts: {}, seconds: 0 } }
+function step(name: DesignStepView['name'], passed = true): SimulationEventView {
+  return { type: 'step', step: { name, passed, observed: '', facts: {}, seconds: 0 } }
 }
 
 describe('a simulation in the window', () => {
@@ -52,6 +60,28 @@ describe('a simulation in the window', () => {
       state: 'accepted',
       votes: { a: { state: 'revealed', answer: '7' }, l: { state: 'accused' } },
     })
+  })
+
+  it('SIM-5 skips the optional steps, unless the viewer is in them or one has failed', () => {
+    const { frames } = buildStory(DESIGN_STEPS.map((name) => step(name, name !== 'impostor')))
+    expect(findAdjacentFrame(frames.slice(0, -1), CORE_STEP_COUNT - 1, 1)).toBeUndefined()
+    expect(findAdjacentFrame(frames, CORE_STEP_COUNT - 1, 1)).toBe(frames.length - 1)
+    expect(findAdjacentFrame(frames, CORE_STEP_COUNT, 1)).toBe(CORE_STEP_COUNT + 1)
+  })
+
+  it('SIM-5 gives a minute for 200 words, or for 360 Chinese characters', () => {
+    for (const text of ['tasks '.repeat(200), '字'.repeat(360)])
+      expect(estimateReadingTime(text)).toBeGreaterThan(60_000)
+  })
+
+  it('SIM-5 has a caption for the end of a quarantine', () => {
+    const { frames } = buildStory([
+      mesh('quarantined'),
+      step('consent'),
+      { type: 'excluded', project: 'A', node: 'l', cause: 'telemetry' },
+      mesh('trusted'),
+    ])
+    expect(frames.at(-1)?.caption).toEqual({ type: 'state', node: 'l', state: 'released' })
   })
 
   it('SIM-5 keeps the votes of rounds that overlap in a mesh that stays', () => {

@@ -58,7 +58,7 @@ export async function openScriptedSimulation(page: Page): Promise<void> {
     location.hash = 'simulation'
   }`)
   await page.click('[data-screen=simulation] > .acts .button')
-  await page.waitForSelector('.findings li:last-child button')
+  await page.waitForSelector('[data-step=impostor] button', { state: 'attached' })
   await page.click('.transport .button')
 }
 
@@ -67,7 +67,7 @@ export async function showFinding(page: Page, step: (typeof DESIGN_STEPS)[number
   // In one task of the page, so that the player's timer cannot advance it.
   await page.evaluate(`(async () => {
     const click = (selector) => document.querySelector(selector).click()
-    await click('.findings li:nth-child(${DESIGN_STEPS.indexOf(step) + 1}) button')
+    await click('[data-step=${step}] button')
     await click('.transport .button')
     for (let i = 0; i < 100 && !document.querySelector('.happening[data-type=step]'); i++) await click('.transport :nth-child(3)')
   })()`)

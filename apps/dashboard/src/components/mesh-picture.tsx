@@ -22,8 +22,8 @@ export interface PicturedNode {
 
 interface MeshPictureProps {
   readonly nodes: readonly PicturedNode[]
-  /** The DHT key of the fragment that `holdsFragment` refers to, and a name for it. */
-  readonly fragment?: { readonly key: string; readonly name: string } | undefined
+  /** The DHT key of the fragment that `holdsFragment` refers to, and a name for it. Without a name, it only orders the ring. */
+  readonly fragment?: { readonly key: string; readonly name: string | undefined } | undefined
   /** Messages between node IDs. They travel whenever `id` changes. */
   readonly traffic?:
     | { readonly id: number; readonly kind: string; readonly links: readonly { from: string; to: string }[] }
@@ -50,6 +50,11 @@ const SHAPES: Readonly<Record<PicturedNode['shape'], string>> = {
 
 export function formatReputation(reputation: number): string {
   return reputation.toLocaleString(language, { minimumFractionDigits: 2, maximumFractionDigits: 2 })
+}
+
+/** Formats a reputation, or a cross if the computer gets no tasks: its uptime and finished tasks would rank it above a newcomer. */
+export function formatStanding(reputation: number, isBarred: boolean): string {
+  return isBarred ? '✕' : formatReputation(reputation)
 }
 
 /** Returns Kademlia's distance from a node to a DHT key, as digits that sort like the number. */
@@ -102,7 +107,7 @@ export function MeshPicture({ nodes, fragment, traffic, focus, onSelect }: MeshP
           <g class="links">{links.map(line)}</g>
           <g class="busy">{packets.map(line)}</g>
         </svg>
-        {fragment && (
+        {fragment?.name && (
           <p class="ring-start" style={{ top: `${50 - RADIUS}%` }}>
             {fragment.name}
           </p>
@@ -141,14 +146,15 @@ export function MeshPicture({ nodes, fragment, traffic, focus, onSelect }: MeshP
               {text.zone(zone)}
             </li>
           ))}
-          {fragment && (
+          <li>✕ {text.diagram.noTasks}</li>
+          {fragment?.name && (
             <li>
               <span class="fragment" />
               {text.holder}
             </li>
           )}
         </ul>
-        {text.ring(fragment !== undefined)}
+        {text.ring(fragment?.name !== undefined)}
       </figcaption>
     </figure>
   )

@@ -5,11 +5,12 @@ import { useAgentQuery } from '../agent/connection.ts'
 import { usePolledQuery } from '../agent/polling.ts'
 import { Headline, ListRow, ListSection, Loading } from '../components/basics.tsx'
 import { ConnectionLimitAlert } from '../components/connection-limit.tsx'
-import { formatReputation, MeshPicture, type PicturedNode } from '../components/mesh-picture.tsx'
+import { formatStanding, MeshPicture, type PicturedNode } from '../components/mesh-picture.tsx'
 import { Alarms, type NameOf, Notices, Personality } from '../components/node-security.tsx'
 import { lookUp, messages, requesterName } from '../i18n/index.ts'
 import { meshMessages } from '../i18n/mesh.ts'
 import { BlockedPeersAlert, PathList } from '../network/paths.tsx'
+import { isExcluded } from '../simulation/story.ts'
 import { volunteerName } from '../volunteers/manage.tsx'
 
 /** The interval for polling the peer list, because the agent emits no event when a peer connects or a dial fails. */
@@ -57,7 +58,9 @@ export function NetworkScreen(): JSX.Element {
       node: id,
       name: nameOf(id),
       shape: id === node ? 'self' : projects.has(id) ? 'project' : (record?.zone ?? 'unknown'),
-      notes: record ? [{ text: formatReputation(record.reputation), zone: record.zone }] : [],
+      notes: record
+        ? [{ text: formatStanding(record.reputation, isExcluded(record.zone)), zone: record.zone }]
+        : [],
       peers: id === node ? peers : [],
       holdsFragment: holders.includes(id),
     }

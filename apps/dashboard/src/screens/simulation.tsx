@@ -1,4 +1,4 @@
-import { type ControlClient, DESIGN_STEPS } from '@askee/client'
+import type { ControlClient } from '@askee/client'
 import type { JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { useActionRunner } from '../components/actions.tsx'
@@ -7,6 +7,7 @@ import { Button, Choice } from '../components/controls.tsx'
 import { count, messages } from '../i18n/index.ts'
 import { meshMessages } from '../i18n/mesh.ts'
 import { Player } from '../simulation/player.tsx'
+import { StepList } from '../simulation/step-list.tsx'
 import { Story } from '../simulation/story.ts'
 import { Votes } from '../simulation/votes.tsx'
 
@@ -89,15 +90,13 @@ export function SimulationScreen(): JSX.Element {
         {report && <Button text={text.export} onClick={() => saveJson('askee-simulation.json', report)} />}
       </div>
       {story === undefined && (
-        <Section title={meshMessages.checks} note={meshMessages.real}>
-          <ol class="rows findings">
-            {DESIGN_STEPS.map((step) => (
-              <li key={step}>
-                {meshMessages.titles[step]} <span class="quiet small">{meshMessages.explanations[step]}</span>
-              </li>
-            ))}
-          </ol>
-        </Section>
+        <StepList
+          render={(step) => (
+            <>
+              {meshMessages.titles[step]} <span class="quiet small">{meshMessages.explanations[step]}</span>
+            </>
+          )}
+        />
       )}
       {story && !isDesign && (
         <Votes

@@ -1,4 +1,5 @@
 import {
+  CORE_STEP_COUNT,
   DESIGN_STEPS,
   type DesignStepView,
   type SimulatedNodeView,
@@ -7,16 +8,24 @@ import {
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { useActionRunner } from '../components/actions.tsx'
-import { ErrorAlert, Headline, Icon, RawError, Section } from '../components/basics.tsx'
+import { ErrorAlert, Headline, Icon, RawError } from '../components/basics.tsx'
 import { Button, Choice } from '../components/controls.tsx'
-import { formatReputation, MeshPicture, type PicturedNode } from '../components/mesh-picture.tsx'
+import {
+  formatReputation,
+  formatStanding,
+  MeshPicture,
+  type PicturedNode,
+} from '../components/mesh-picture.tsx'
 import { messages } from '../i18n/index.ts'
 import { meshMessages } from '../i18n/mesh.ts'
+import { DIAGRAMS } from './diagrams.tsx'
+import { estimateReadingTime, findAdjacentFrame, isOptional } from './pacing.ts'
+import { StepList } from './step-list.tsx'
 import { type Frame, isExcluded, type Story } from './story.ts'
 import { Votes } from './votes.tsx'
 
-/** How long a frame is shown: a base, and the time to read each character of its caption. */
-const FRAME_MS = { base: 900, perCharacter: 30 }
+/** A caption that returns within this many frames gets no second reading time. */
+const REMEMBERED_FRAMES = 12
 const STEP_ICONS = { passed: 'confirmed', unchecked: 'caution', failed: 'problem' } as const
 const MARKS = { project: '', volunteer: '', replacement: '′', impostor: '?' }
 
@@ -30,7 +39,8 @@ export function Player({ story, onStop }: { story: Story; onStop: (() => void) |
   const [isPlaying, setPlaying] = useState(true)
   const [chosen, choose] = useState('')
   const { frames, steps } = story
-  const isLast = index >= frames.length - 1
+  const next = findAdjacentFrame(frames, index, 1)
+  const isLast = next === undefined
   const stored = frames[index] ?? story.now
   // A mesh that stays is shown as it is now, once its frames have been played.
   const frame =
@@ -38,40 +48,47 @@ export function Player({ story, onStop }: { story: Story; onStop: (() => void) |
       ? { ...stored, nodes: story.now.nodes, fragment: story.now.fragment, tasks: story.now.tasks }
       : stored
   const { caption, nodes, fragment, chapter } = frame
+  const name = DESIGN_STEPS[chapter] ?? 'yours'
+  const headline = introduce(name, steps[chapter])
   const sentence = describe(frame)
   const [elapsed, setElapsed] = useState<typeof cursor>()
   useEffect(() => {
     if (frames.length === 0) return
-    const timer = setTimeout(
-      () => setElapsed(cursor),
-      FRAME_MS.base + FRAME_MS.perCharacter * sentence.length,
-    )
+    const recent = frames
+      .slice(Math.max(0, index - REMEMBERED_FRAMES), index)
+      .filter((one) => one.chapter === chapter)
+    const isRepeated = recent.some((one) => describe(one) === sentence)
+    const unread = (recent.length === 0 ? headline.say + headline.because : '') + (isRepeated ? '' : sentence)
+    const timer = setTimeout(() => setElapsed(cursor), estimateReadingTime(unread))
     return () => clearTimeout(timer)
   }, [cursor, frames.length === 0])
   useEffect(() => {
-    if (isPlaying && elapsed === cursor && !isLast) setCursor({ index: index + 1 })
+    if (isPlaying && elapsed === cursor && !isLast) setCursor({ index: next })
   })
   const go = (to: number, play = false): void => {
     setCursor({ index: Math.max(0, Math.min(frames.length - 1, to)) })
     setPlaying(play)
   }
   const startOf = (wanted: number): number => frames.findIndex((one) => one.chapter === wanted)
-  const name = DESIGN_STEPS[chapter] ?? 'yours'
   const labelOf = (id: string): string => story.labels.get(id) ?? ''
-  const owner = fragment && { key: fragment.key, name: text.fragmentOf(labelOf(fragment.owner)) }
+  const showsFragment = name === 'fragments' || name === 'yours'
+  // The key also orders the ring, so it stays when the fragment is not shown.
+  const owner = fragment && {
+    key: fragment.key,
+    name: showsFragment ? text.fragmentOf(labelOf(fragment.owner)) : undefined,
+  }
   const holders = sortByLabel(
     nodes.filter(({ holdsFragment, state }) => holdsFragment && state !== 'dead'),
   ).map(({ node }) => labelOf(node))
   const round = [...frame.tasks.values()].reverse().find((one) => story.campaigns.has(one.campaign))?.campaign
   const canAct = name === 'yours' && onStop !== undefined
   const failed = caption?.type === 'step' && !caption.step.passed ? caption.step : undefined
+  const Diagram = steps[chapter]?.passed === false ? undefined : DIAGRAMS[name]
   return (
     <div class="player">
       <div class="chapter">
         <Headline
-          {...(frames.length === 0
-            ? { say: text.starting(nodes.length), because: text.real }
-            : introduce(name, steps[chapter]))}
+          {...(frames.length === 0 ? { say: text.starting(nodes.length), because: text.real } : headline)}
         />
       </div>
       <div class="acts transport">
@@ -80,14 +97,18 @@ export function Player({ story, onStop }: { story: Story; onStop: (() => void) |
           text={isPlaying ? controls.pause : controls.play}
           onClick={() => setPlaying(!isPlaying)}
         />
-        <Button text={controls.back} onClick={() => go(index - 1)} />
-        <Button text={controls.next} onClick={() => go(index + 1)} />
+        <Button text={controls.back} onClick={() => go(findAdjacentFrame(frames, index, -1) ?? index)} />
+        <Button text={controls.next} onClick={() => go(next ?? index)} />
         <Button text={controls.replay} onClick={() => go(0, true)} />
         {story.isReady && name !== 'yours' && (
           <Button text={controls.yours} onClick={() => go(frames.length, true)} />
         )}
         <span class="quiet small">
-          {name !== 'yours' && text.step({ step: chapter + 1, steps: DESIGN_STEPS.length })}
+          {name !== 'yours' &&
+            text.step({
+              step: chapter + 1,
+              steps: isOptional(chapter) ? DESIGN_STEPS.length : CORE_STEP_COUNT,
+            })}
         </span>
         {onStop && <Button class="link small" text={messages.simulation.stop} onClick={onStop} />}
       </div>
@@ -106,49 +127,57 @@ export function Player({ story, onStop }: { story: Story; onStop: (() => void) |
       {failed && <RawError text={failed.observed} />}
       <div class="stage">
         <MeshPicture
-          nodes={nodes.map(toPicturedNode)}
+          nodes={nodes.map((one) =>
+            toPicturedNode({ ...one, holdsFragment: showsFragment && one.holdsFragment }, frame.liars),
+          )}
           fragment={owner}
           focus={caption && 'node' in caption ? caption.node : canAct ? chosen : undefined}
           onSelect={canAct ? ({ node }) => choose(node) : undefined}
           traffic={caption?.type === 'messages' ? { id: index, ...caption } : undefined}
         />
-        <div>
-          {canAct && (
-            <Actions story={story} chosen={chosen} choose={choose} onAct={() => go(frames.length, true)} />
-          )}
-          {fragment && holders.length > 0 && (
-            <p class="holders">
-              {text.heldBy({ owner: labelOf(fragment.owner), holders: holders.join(', ') })}
-            </p>
-          )}
-          <Votes
-            tasks={frame.tasks}
-            campaigns={name === 'yours' && round ? new Map([[round, 0]]) : story.campaigns}
-            maxRows={name === 'yours' ? 4 : 6}
-            labelOf={labelOf}
-          />
-        </div>
+        {Diagram && (
+          <div class="diagram">
+            <Diagram frame={frame} facts={steps[chapter]?.facts} />
+          </div>
+        )}
+        {(name === 'voting' || name === 'yours') && (
+          <div>
+            {canAct && (
+              <Actions story={story} chosen={chosen} choose={choose} onAct={() => go(frames.length, true)} />
+            )}
+            {showsFragment && fragment && holders.length > 0 && (
+              <p class="holders">
+                {text.heldBy({ owner: labelOf(fragment.owner), holders: holders.join(', ') })}
+              </p>
+            )}
+            <Votes
+              tasks={frame.tasks}
+              campaigns={name === 'yours' && round ? new Map([[round, 0]]) : story.campaigns}
+              maxRows={name === 'yours' ? 4 : 6}
+              labelOf={labelOf}
+            />
+          </div>
+        )}
       </div>
-      <Section title={text.checks} note={text.real}>
-        <ol class="rows findings">
-          {DESIGN_STEPS.map((step, at) => (
-            <li key={step} aria-current={at === chapter ? 'step' : undefined}>
-              {startOf(at) < 0 ? (
-                <span class="quiet">{text.titles[step]}</span>
-              ) : (
-                <Button
-                  class="link"
-                  text={introduce(step, steps[at]).say}
-                  onClick={() => go(startOf(at), true)}
-                />
-              )}
-              <span class="quiet small">
-                {steps[at] && describe({ ...frame, caption: { type: 'step', step: steps[at] } })}
-              </span>
-            </li>
-          ))}
-        </ol>
-      </Section>
+      <StepList
+        current={chapter}
+        render={(step, at) => (
+          <>
+            {startOf(at) < 0 ? (
+              <span class="quiet">{text.titles[step]}</span>
+            ) : (
+              <Button
+                class="link"
+                text={introduce(step, steps[at]).say}
+                onClick={() => go(startOf(at), true)}
+              />
+            )}
+            <span class="quiet small">
+              {steps[at] && describe({ ...frame, caption: { type: 'step', step: steps[at] } })}
+            </span>
+          </>
+        )}
+      />
     </div>
   )
 }
@@ -172,13 +201,16 @@ function nameOf({ role, label }: SimulatedNodeView): string {
   return meshMessages.name({ role, label })
 }
 
-function toPicturedNode(machine: SimulatedNodeView): PicturedNode {
+function toPicturedNode(machine: SimulatedNodeView, liars: Frame['liars']): PicturedNode {
   const { role, label, node, state, zones, peers, holdsFragment, isLying } = machine
   const zone = (zones.find((one) => isExcluded(one.zone)) ?? zones[0])?.zone ?? 'unknown'
   const notes = [
     ...(state === 'dead'
       ? []
-      : zones.map((one) => ({ text: `${one.project} ${formatReputation(one.reputation)}`, zone: one.zone }))),
+      : zones.map((one) => ({
+          text: `${one.project} ${formatStanding(one.reputation, isExcluded(one.zone) || liars.includes(node))}`,
+          zone: one.zone,
+        }))),
     ...(isLying && state !== 'dead' ? [{ text: meshMessages.state('lying') }] : []),
     ...(state === 'idle' || state === 'working'
       ? []
@@ -212,6 +244,7 @@ function describe({ caption, nodes }: Frame): string {
   const machine = nodes.filter(({ node }) => node === caption.node).pop()
   const name = machine === undefined ? '' : nameOf(machine)
   if (caption.type === 'accused') return text.accused({ name, refereed: caption.refereed === true })
+  if (caption.type === 'state' && caption.state === 'released') return text.released(name)
   if (caption.type === 'state') return text.change({ name, state: caption.state.replace('-', '') })
   return text.excluded({ name, project: caption.project, cause: caption.cause.replace('-', '') })
 }

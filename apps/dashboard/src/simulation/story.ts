@@ -49,6 +49,8 @@ export interface Frame extends Pick<Extract<SimulationEventView, { type: 'mesh' 
   readonly tasks: ReadonlyMap<string, SimulatedTask>
   /** The index of the current step, or the number of steps once the mesh stays. */
   readonly chapter: number
+  /** The node IDs of the proven liars. */
+  readonly liars: readonly string[]
   readonly caption?: Caption
 }
 
@@ -68,7 +70,7 @@ export class Story {
   readonly frames: Frame[] = []
   readonly steps: DesignStepView[] = []
   /** The newest state, which may be later than the last frame. */
-  now: Frame = { nodes: [], tasks: new Map(), chapter: 0 }
+  now: Frame = { nodes: [], tasks: new Map(), chapter: 0, liars: [] }
   /** Each node's number or letter. It outlasts the machine, whose votes stay in the table. */
   readonly labels = new Map<string, string>()
   /** The number of tasks in each campaign of the workload. */
@@ -79,7 +81,6 @@ export class Story {
   #pending: SimulationEventView[] = []
   #snapshots = 0
   #latest: readonly SimulatedNodeView[] = []
-  readonly #accused = new Set<string>()
   readonly #holders = new Set<string>()
   readonly #excluded = new Set<string>()
 
@@ -101,9 +102,9 @@ export class Story {
       this.isReady = true
       this.#pending = []
       this.#push(event)
-    } else if (event.type === 'accused' && !this.#accused.has(event.node)) {
-      this.#accused.add(event.node)
+    } else if (event.type === 'accused' && !this.now.liars.includes(event.node)) {
       this.flush()
+      this.now = { ...this.now, liars: [...this.now.liars, event.node] }
       this.#applyToTask(event)
       this.#push({ type: 'accused', node: event.node, refereed: event.refereed })
     } else {
@@ -167,11 +168,14 @@ export class Story {
   }
 
   #addSnapshot({ nodes, fragment }: Pick<Frame, 'nodes' | 'fragment'>): void {
-    const changes = nodes.flatMap(({ role, label, node, state, isLying }) => {
+    const changes = nodes.flatMap(({ role, label, node, state, isLying, zones }) => {
       const before = this.now.nodes.find((one) => one.role === role && one.label === label)
       // The first machines, and those that are replaced before the mesh stays, get no frames.
       if (this.now.chapter === 0 || (this.report !== undefined && !this.isReady)) return []
       if (before === undefined) return [{ node, state: role }]
+      const isBarred = ({ zone }: { zone: string }): boolean => isExcluded(zone)
+      if (state !== 'dead' && before.zones.some(isBarred) && zones.length > 0 && !zones.some(isBarred))
+        return [{ node, state: 'released' }]
       if (isLying && !before.isLying) return [{ node, state: 'lying' }]
       if (this.isReady && before.state === 'in-use' && !NOTABLE_STATES.includes(state))
         return [{ node, state: 'idle' }]

@@ -40,14 +40,17 @@ export const DESIGN_STEPS = [
   'sandbox',
   'idle',
   'revocation',
+  'fragments',
   'sentinel',
   'fleet',
-  'fragments',
   'standing',
   'recovery',
   'audit',
   'impostor',
 ] as const
+
+/** How many of the first steps show the core design. The others are listed under "More". */
+export const CORE_STEP_COUNT: number = DESIGN_STEPS.indexOf('fragments') + 1
 
 const designStep = z.object({
   name: z.enum(DESIGN_STEPS),

@@ -1,19 +1,21 @@
-import { DESIGN_STEPS, type DesignStepView } from '@askee/client'
+import { CORE_STEP_COUNT, DESIGN_STEPS, type DesignStepView } from '@askee/client'
 import type { DesignReport } from './scenario.ts'
 
 const NAME_WIDTH = 10
-/** Matches as many words as fit beside a step's name in 120 columns. */
-const LINE = /\S.{0,106}(?=\s|$)|\S+/g
+const COLUMNS = Math.max(40, Math.min(120, process.stdout.columns || 120))
+/** Matches as many words as fit beside a step's mark and name. */
+const LINE = new RegExp(String.raw`\S.{0,${COLUMNS - NAME_WIDTH - 4}}(?=\s|$)|\S+`, 'g')
 
-export const DESIGN_INTRODUCTION = `Two projects and seven volunteers: real agents with default rules, on this computer.
-Their users' input, their load and their clocks are scripted.
+export const DESIGN_INTRODUCTION = `Two projects and seven volunteers: real agents on this computer, with default
+rules. Their users' input, their load and their clocks are scripted.
 `
 
 export function formatStep({ name, passed, unchecked, observed }: DesignStepView): string {
   const mark = !passed ? '✗' : unchecked === undefined ? '✓' : '?'
   const text = unchecked === undefined ? observed : `NOT CHECKED: ${unchecked}\n${observed}`
   const heading = `${mark} ${name.padEnd(NAME_WIDTH)} `
-  return heading + (text.match(LINE) ?? []).join(`\n${' '.repeat(heading.length)}`)
+  const section = name === DESIGN_STEPS[CORE_STEP_COUNT] ? '\nMore:\n' : ''
+  return section + heading + (text.match(LINE) ?? []).join(`\n${' '.repeat(heading.length)}`)
 }
 
 export function formatConclusion({

@@ -39,5 +39,9 @@ export type MeshMessages = MessagesOf<typeof english, {
     unnamed: (suffix: string | number) => string
     select: (isPartial: string | boolean) => string
     heldBy: (values: { holders: string | number; owner: string | number }) => string
+    released: (name: string | number) => string
+    diagram: {
+      gone: (ms: number) => string
+    }
   }
 }>

@@ -24,12 +24,18 @@ function generateTelemetry(now: number): string {
   return lines.join('')
 }
 
+/** Returns the two honest volunteers that outlive the fragments step. */
+function findSurvivors({ volunteers, liar }: Participants): [Machine, Machine] {
+  return volunteers.filter((one) => one !== liar && one.isAlive()) as [Machine, Machine]
+}
+
 export async function showSentinel(
   bed: Testbed,
-  { project, follower, volunteers }: Participants,
+  participants: Participants,
   directory: string,
 ): Promise<string> {
-  const [attacked, calm] = volunteers.slice(-4) as [Machine, Machine]
+  const { project, follower } = participants
+  const [calm, attacked] = findSurvivors(participants)
   const folder = join(directory, 'telemetry')
   await mkdir(folder)
   await writeFile(join(folder, 'sites.jsonl'), generateTelemetry(Date.now()))
@@ -44,7 +50,7 @@ export async function showSentinel(
 
 export async function showFleetAlert(
   bed: Testbed,
-  { volunteers }: Participants,
+  participants: Participants,
   folder: string,
 ): Promise<string> {
   bed.awaited = 'the fleet to start'
@@ -52,7 +58,8 @@ export async function showFleetAlert(
   const operator = { directory: join(folder, 'fleet'), deviceKey: { provider: 'software' } } as const
   await fleet.initFleet({ ...operator, name: 'Simulated lab', at: '127.0.0.1:1' })
   const server = await fleet.serveFleet({ ...operator, host: '127.0.0.1', port: 0 }, silentLogger)
-  const members = volunteers.slice(-2)
+  const members = findSurvivors(participants)
+  const volunteers = bed.machines.filter((one) => one.role !== 'project' && one.isAlive())
   const alert = async (action: 'enter' | 'leave', expected: readonly Machine[]): Promise<void> => {
     await fleet.publishAlert(operator, { action, reason: 'a simulated theft' })
     // Otherwise the machines would ask within a minute.

@@ -50,7 +50,7 @@ export async function showFragments(
   await bed.skip(2 * MINUTE)
   bed.awaited = 'the fragment to be found'
   const restored = await replacement.client.restorePersonality(shares.slice(0, 3))
-  const loss = `${victim.name} and ${dead.length} of its ${holders.length} holders were killed`
+  const loss = `${victim.name} was lost, with ${dead.length} of the ${holders.length} computers that stored its backup`
   check(restored.id === id && restored.place === CONTINENT, `the fragment was lost when ${loss}`)
   bed.facts = { killed: dead.length, holders: holders.length }
   return `${loss}; a new machine found its personality in the DHT`

@@ -37,10 +37,10 @@ export async function showSandbox(
         result?.trap === trap,
         `expected ${what} to end with ${trap}, received ${result?.trap ?? reason ?? 'a result'}`,
       )
-      return `${what} (${trap})`
+      return what
     }),
   )
-  const { name, engine, report } = (await victim.client.status()).executor
+  const { name, report } = (await victim.client.status()).executor
   const layers = report.filter(({ state }) => state === 'enforced').length
   check(layers > 0, 'the sandbox enforces no layer')
   bed.awaited = 'the launcher to refuse a file and a socket'
@@ -57,7 +57,7 @@ export async function showSandbox(
   return [
     `stopped ${stopped.join(' and ')}`,
     probed ?? (await checkSandbox(executor, folder)),
-    `launcher: ${name === 'portable' ? 'none' : 'askee-warden'} on ${process.platform}, with ${engine}; askee doctor --layers lists ${layers} layers`,
+    `launcher: ${name === 'portable' ? 'none' : 'askee-warden'} on ${process.platform}; askee doctor --layers lists ${layers} layers`,
   ].join('\n')
 }
 
@@ -94,7 +94,7 @@ async function probeLauncher(folder: string): Promise<string> {
       REFUSAL.test(connect ?? '') && connections === 1,
       `expected the launcher to refuse a socket, received ${connect ?? 'a connection'}`,
     )
-    return `outside any engine, the launcher refused a file (${read}) and a socket (${connect})`
+    return `the launcher refused a file (${read}) and a socket (${connect})`
   } finally {
     server.close()
   }
