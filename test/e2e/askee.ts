@@ -2,6 +2,7 @@ import { type ChildProcess, fork, spawn } from 'node:child_process'
 import { on } from 'node:events'
 import type { Readable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
+import { shellQuote } from '@askee/core'
 
 export const ASKEE_BIN_PATH = fileURLToPath(new URL('../../apps/cli/bin/askee.js', import.meta.url))
 const WARM = fileURLToPath(new URL('warm.ts', import.meta.url))
@@ -103,6 +104,12 @@ export function startInterruptible(args: readonly string[]): {
  */
 export function startAskee(args: readonly string[], main = ASKEE_BIN_PATH): ChildProcess {
   return spawn(process.execPath, [main, ...args], { stdio: ['pipe', 'pipe', 'inherit'] })
+}
+
+/** Returns what a command shows in a terminal. Needs `script` of util-linux. */
+export async function runAskeeInTerminal(args: readonly string[]): Promise<string> {
+  const command = [process.execPath, ASKEE_BIN_PATH, ...args].map((word) => shellQuote(word)).join(' ')
+  return (await waitForCommandExit(spawn('script', ['-qec', command, '/dev/null']))).stdout
 }
 
 export async function waitForCommandExit(child: ChildProcess): Promise<FinishedCommand> {

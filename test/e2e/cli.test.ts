@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { askee, runAskeeInReusedProcess, startAskee } from './askee.ts'
+import { askee, runAskeeInReusedProcess, runAskeeInTerminal, startAskee } from './askee.ts'
 import {
   AgentMeshFixture,
   grantTestConsent,
@@ -131,6 +131,18 @@ describe('the askee command', () => {
     expect(readFileSync(join(directory, 'out', '1.out'), 'utf8')).toBe('hello')
     const table = await runAskeeInReusedProcess(args)
     expect(table.stdout).toMatch(/accepted +\d+ +3 .*hello/)
+    expect(table.stderr).toMatch(/^campaign \w{64}: 2 tasks, f = 1$/m)
+    if (process.platform === 'linux') {
+      const brief = await runAskeeInTerminal(args)
+      const [, id = ''] = /job (\w{12}): 2 tasks/.exec(brief) ?? []
+      expect(brief).toMatch(/accepted +\W?hello/)
+      expect(brief + (await runAskeeInTerminal(['status', '--control', control]))).not.toMatch(
+        /campaign|fuel|trap|by engine|executor {2}|bound|confidence|f = /,
+      )
+      expect(await runAskeeInTerminal(['results', id, '--control', control, '--details'])).toContain(
+        'votes by engine',
+      )
+    }
 
     const refused = await runAskeeInReusedProcess([
       'submit',
@@ -160,7 +172,7 @@ describe('the askee command', () => {
     expect(volunteer).toMatch(/^consents {2}1 live, 0 over$/m)
     expect(volunteer).toMatch(new RegExp(`nothing runs for .*, "${TEST_CONSENT_PURPOSE}", until 2`))
     expect((await runAskeeInReusedProcess(['status', '--control', control])).stdout).toMatch(
-      /^campaigns 0 running, 2 over$/m,
+      `\ncampaigns 0 running, ${process.platform === 'linux' ? 3 : 2} over\n`,
     )
     expect((await runAskeeInReusedProcess(['status', '--control', control, '--id'])).stdout.trim()).toBe(
       requester.node,

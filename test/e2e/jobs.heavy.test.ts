@@ -216,7 +216,7 @@ it('CMP-18 a corrected command replaces held work and stays held, and a copy of 
   await command('campaigns', 'priority', 'held', 'copy', '-4')
   expect(
     (await runAskeeAndInterrupt(runArgs('held', 'a,c', ...idle, '--env', 'A=2'), 'is held')).stderr,
-  ).toContain('cancelled campaign')
+  ).toContain('cancelled job')
   expect(await jobOf('held')).toMatchObject({ state: 'held', priority: -4, tasks: 2 })
   expect((await runAskeeAndInterrupt(runArgs('held', 'd', ...idle), 'is held')).stderr).toContain(
     'tasks of an earlier command',

@@ -62,7 +62,7 @@ describe('large campaigns', () => {
     const again = await runAskeeInReusedProcess(submit(folder, [modules.file('other', Buffer.alloc(9))]))
     expect([again.code, again.stderr]).toEqual([
       2,
-      expect.stringMatching(/holds results of campaign .*Nothing was sent/),
+      expect.stringMatching(/holds results of job .*Nothing was sent/),
     ])
     expect(await requester.client.campaigns()).toHaveLength(1)
   })

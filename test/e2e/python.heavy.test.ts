@@ -72,7 +72,7 @@ except KeyboardInterrupt:
 print(*(result.error for result in waiting))
 `)
     expect(stderr).toContain("0 volunteers have agreed to 'nobody agreed to this' so far; 2 are needed.")
-    expect(stderr).toMatch(/Campaign (\w+) goes on.*\nCampaign \1 was cancelled/)
+    expect(stderr).toMatch(/Job (\w+) goes on.*\nJob \1 was cancelled/)
     expect(stdout.split('\n')).toEqual([
       '[0, 1, 2, 3, 4, 5] []',
       'no result: cancelled by its requester: cancelled in Python',

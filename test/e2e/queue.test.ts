@@ -44,7 +44,7 @@ it('CMP-14 lists the queue with the names, priorities and holds from before kill
     expect.stringMatching(/ running .* 0 +echo\.wasm +tests$/),
     expect.stringMatching(/ held .* -3 +echo\.wasm +later$/),
   ])
-  expect(stderr).toContain(`askee campaigns release ${heldBeforeRestart} --data`)
+  expect(stderr).toContain(`askee jobs release ${heldBeforeRestart} --data`)
   expect((await command('campaigns', 'release', heldBeforeRestart)).stdout).toContain('is running')
   expect((await command('campaigns', 'hold', 'ffffffff')).code).toBe(6)
   expect((await command('campaigns', 'priority', heldBeforeRestart, '101')).code).toBe(2)
@@ -54,11 +54,11 @@ it('CLI-1 CMP-14 reports on Ctrl-C what becomes of a new and of a resumed campai
   const outputDir = join(mesh.directory, 'out')
   const run = ['run', modules.path('echo'), '--purpose', 'tests', '--output-dir', outputDir, '--data', data()]
   const { code, stderr } = await runAskeeAndInterrupt(run, 'f = 1\n')
-  const [, id = ''] = /Interrupted. Campaign (\w+) goes on.*askee campaigns cancel \1/.exec(stderr) ?? []
+  const [, id = ''] = /Interrupted. Job (\w+) goes on.*askee jobs cancel \1/.exec(stderr) ?? []
   expect([code, id.length], stderr).toEqual([null, 12])
   await command('campaigns', 'hold', id)
   const resumed = await runAskeeAndInterrupt([...run, '--priority', '2'], 'is held')
-  expect(resumed.stderr).toContain(`Campaign ${id} stays held`)
+  expect(resumed.stderr).toContain(`Job ${id} stays held`)
   expect(await requester.client.overview(id)).toMatchObject({ priority: 2, job: { outputDir } })
 })
 
@@ -80,7 +80,7 @@ campaign.cancel()`
   const { stderr } = await waitForCommandExit(
     spawn('python3', ['-Bc', code, modules.path('echo'), data()], { env }),
   )
-  expect(stderr).toMatch(/^Campaign \w+ stays held.*\r?\nCampaign \w+ goes on.*\r?\n$/)
+  expect(stderr).toMatch(/^Job \w+ stays held.*\r?\nJob \w+ goes on.*\r?\n$/)
   expect((await requester.client.campaigns())[0]).toMatchObject({ priority: 4, job: { name: 'notebook' } })
 })
 

@@ -61,7 +61,7 @@ describe('trust in volunteers', () => {
     const shown = await trust('show', liar.node.slice(-6))
     expect(shown.stdout).toMatch(/^zone +quarantined since .* UTC: gets no new work until .* UTC$/m)
     expect(shown.stdout).toMatch(
-      /^why +gave a wrong result: input \d+ of campaign [0-9a-f]{12} "end-to-end test"; this computer ran the task and got another$/m,
+      /^why +gave a wrong result: input \d+ of job [0-9a-f]{12} "end-to-end test"; this computer ran the task and got another$/m,
     )
     expect((await trust('history', liar.node)).stdout).toContain('for the first time')
     expect((await trust('show', 'nobody')).code).toBe(6)
@@ -88,7 +88,7 @@ describe('trust in volunteers', () => {
         expect(await page.innerText('main')).not.toContain(liar.node)
         await page.click('.plane [data-shape="quarantined"] button')
         expect(await page.textContent('.selected code')).toBe(liar.node)
-        expect(await page.textContent('details')).toContain((await requester.client.personality()).id)
+        expect(await page.textContent('details.part')).toContain((await requester.client.personality()).id)
         // A real alarm needs a day's partnership, which the design scenario covers.
         const alarm = {
           peer: liar.node,

@@ -22,7 +22,7 @@ To run your program on other computers:
   pair              add your other computer with a short code
   invite create     make a link and a QR code for your volunteers
   run PROGRAM       run it once for each input, and save the results
-  campaigns         show your jobs; hold, cancel or delete them
+  jobs              show your jobs; hold, cancel or delete them
   results JOB       fetch a job's results later
 
 askee help COMMAND shows a command's options, and askee help --all every command.

@@ -71,7 +71,7 @@ it('CMP-18 the queue has one row for each job, with its failures and the cause o
 it('CMP-18 a name or any campaign selects a job, and an ambiguous word selects none', () => {
   expect(selectJobs(QUEUE, ['dock', 'cccc'], 'running').map(({ id }) => id)).toEqual(['aaaa2'])
   for (const word of ['dock', 'aaaa']) expect(() => selectJobs(QUEUE, [word], 'none')).toThrow('2 jobs match')
-  for (const word of ['ccc', '']) expect(() => selectJobs(QUEUE, [word], 'all')).toThrow('no campaign')
+  for (const word of ['ccc', '']) expect(() => selectJobs(QUEUE, [word], 'all')).toThrow('no job')
 })
 
 it('OPS-4 the age of a job counts from its end, and a mistyped age selects nothing', () => {

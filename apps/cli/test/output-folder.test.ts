@@ -97,7 +97,7 @@ describe('OutputFolder', () => {
     for (const campaign of [undefined, OTHER]) {
       await expect(OutputFolder.open(path, campaign)).rejects.toMatchObject({
         ...usage,
-        message: expect.stringMatching(/held holds results of campaign 111111111111 already \(3\.out\)/),
+        message: expect.stringMatching(/held holds results of job 111111111111 already \(3\.out\)/),
       })
     }
     const unmarked = join(directory, 'unmarked')
@@ -114,7 +114,7 @@ describe('OutputFolder', () => {
     await second.belongTo(OTHER)
     await expect(first.write(0, [utf8('late')])).rejects.toMatchObject({
       code: 'cli/output',
-      message: expect.stringMatching(/0\.out was not written: another campaign now uses the folder/),
+      message: expect.stringMatching(/0\.out was not written: another job now uses the folder/),
     })
     expect(readdirSync(path)).toEqual(['.askee-campaign'])
   })

@@ -100,7 +100,7 @@ describe("the simulation's report", () => {
     const trapped = formatReport(
       reportOf({ ...own, results: [right, { output: '', trap: 'out-of-fuel', fuel: '9' }, null] }),
     )
-    expect(trapped).toContain('out-of-fuel: it ran out of fuel')
+    expect(trapped).toContain('out-of-fuel: it reached its limit of computation')
     expect(trapped).toMatch(/^ +2 {2}undecided$/m)
   })
 

@@ -71,7 +71,7 @@ it('CMP-16 a moved folder neither drops nor ignores --admit silently', async () 
   renameSync(at('out'), at('moved'))
   const moved = ['--output-dir', at('moved')]
   await expect(run(['a', 'b'], ...moved)).rejects.toThrow('--admit invited')
-  await expect(run(['a'], ...moved, '--admit', 'approved')).rejects.toThrow('askee campaigns cancel')
+  await expect(run(['a'], ...moved, '--admit', 'approved')).rejects.toThrow('askee jobs cancel')
   expect(agent.requests).toHaveLength(1)
 })
 

@@ -180,7 +180,7 @@ describe('askee run with an existing output folder', () => {
     expect(agent.requests).toHaveLength(1)
     agent.isStalled = false
     const { notes } = await run(['a'], '--', 'other')
-    expect(notes).toMatch(/cancelled campaign 0{12}: this command replaces/)
+    expect(notes).toMatch(/cancelled job 0{12}: this command replaces/)
   })
 
   it('CMP-9 reads the entries that another command added to the run record, skipping a truncated line', async () => {

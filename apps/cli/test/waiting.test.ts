@@ -44,7 +44,7 @@ describe('messages while waiting for a campaign', () => {
     [
       any,
       NOBODY,
-      /^0 volunteers so far; it needs 3 \(f = 1: 2 equal results decide\)\. .*offline, paused or in use.*purpose "folding".*askee why/,
+      /^0 volunteers so far; it needs 3 \(2 equal results decide\)\. .*offline, paused or in use.*purpose "folding".*askee why/,
     ],
     [
       any,
@@ -60,7 +60,7 @@ describe('messages while waiting for a campaign', () => {
     [
       diverse,
       { ...NOBODY, ready: 5, engines: { v8: 5 } },
-      /^5 volunteers so far \(v8 5\); it needs 6 \(f = 1: 2 equal results decide\), one of them with an engine other than v8\. /,
+      /^5 volunteers so far \(v8 5\); it needs 6 \(2 equal results decide\), one of them with an engine other than v8\. /,
     ],
     [any, { ...NOBODY, cramped: 2 }, /^0 volunteers so far, 2 whose consent allows too little disk for it; /],
     [

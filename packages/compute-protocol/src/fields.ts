@@ -13,7 +13,7 @@ import { isTrapCode, type TrapCode } from '@askee/wasm'
 import { z } from 'zod'
 
 export const digestField = z.custom<Digest>(isDigest, 'expected a SHA-256 in hexadecimal')
-export const campaignIdField = z.custom<CampaignId>(isDigest, 'expected a campaign id')
+export const campaignIdField = z.custom<CampaignId>(isDigest, 'expected a job id')
 export const leaseIdField = z.custom<LeaseId>(
   (value) => typeof value === 'string' && /^[0-9a-f]{32}$/.test(value),
   'expected a lease id: 32 hexadecimal digits',

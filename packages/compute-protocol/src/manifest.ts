@@ -259,7 +259,7 @@ function cached<T>(verify: (bytes: Uint8Array) => T): (bytes: Uint8Array) => T {
 }
 
 function needsNewerVersion(needs: readonly string[]): AskeeError {
-  const message = `the campaign needs a newer version of Askee, one that knows: ${missingFeatures(needs).join(', ')}`
+  const message = `the job needs a newer version of Askee, one that knows: ${missingFeatures(needs).join(', ')}`
   return new AskeeError('compute/needs', message)
 }
 

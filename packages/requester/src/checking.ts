@@ -131,7 +131,7 @@ export class ResultChecker {
       ...(await openCampaignSharedData(this.#ctx.blocks, campaign)),
       series: id,
     })
-    const kill = (): void => void execution.kill('the campaign is over').catch(() => undefined)
+    const kill = (): void => void execution.kill('the job is over').catch(() => undefined)
     if (campaign.abort.signal.aborted) kill()
     else campaign.abort.signal.addEventListener('abort', kill, { once: true })
     try {

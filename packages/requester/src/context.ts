@@ -35,7 +35,7 @@ export function handleForRegistered<Schema extends z.ZodType>(
   const limits = PROTOCOL_LIMITS[protocol]
   return mesh.handle(COMPUTE_PROTOCOL_IDS[protocol], limits, async ({ from, body }) => {
     if (!isRegistered(from))
-      throw new AskeeError('compute/not-registered', 'the node has not offered itself for any campaign')
+      throw new AskeeError('compute/not-registered', 'the node has not offered itself for any job')
     return encode(respond(from, decode(body, schema, limits.maxRequestBytes)))
   })
 }

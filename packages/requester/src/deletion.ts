@@ -17,7 +17,7 @@ export async function deleteCampaigns(
   for (const id of ids) {
     const { fetched, accepted } = campaigns.ended(campaigns.find(id)) ?? {}
     if (!force && !fetched && accepted !== 0)
-      throw new AskeeError('compute/unfetched', `campaign ${id} has results that were not fetched`)
+      throw new AskeeError('compute/unfetched', `job ${id} has results that were not fetched`)
   }
   const signed = journal.manifests()
   journal.delete(ids)
@@ -33,14 +33,11 @@ export async function deleteCampaigns(
 /** Waits until an ended campaign has sent its volunteers their credit. */
 async function untilSettled({ find, clock, timers, init }: JobQueueContext, id: CampaignId): Promise<void> {
   if (find(id)?.state.phase === 'running')
-    throw new AskeeError('compute/running', `campaign ${id} is running: cancel it first`)
+    throw new AskeeError('compute/running', `job ${id} is running: cancel it first`)
   const deadline = clock.monotonic() + 2 * init.retryFor
   while (find(id) !== undefined) {
     if (clock.monotonic() > deadline)
-      throw new AskeeError(
-        'compute/running',
-        `campaign ${id} is still crediting its volunteers: try again later`,
-      )
+      throw new AskeeError('compute/running', `job ${id} is still crediting its volunteers: try again later`)
     await timers.sleep(SETTLEMENT_POLL_PERIOD)
   }
 }

@@ -80,11 +80,10 @@ function turnAway({ init }: HandlerContext, { turnedAway }: Campaign, node: Node
 /** Returns the campaign if it is running and admits the node. */
 function running(ctx: HandlerContext, id: CampaignId, node: NodeId): Campaign {
   const campaign = ctx.find(id)
-  if (campaign === undefined)
-    throw new AskeeError('compute/unknown-campaign', `no campaign ${id} is run here`)
+  if (campaign === undefined) throw new AskeeError('compute/unknown-campaign', `no job ${id} is run here`)
   assertAdmitted(ctx.admission, campaign, node)
   if (campaign.state.phase === 'running') return campaign
-  throw new AskeeError('compute/finished', `the campaign ${id} is ${campaign.state.phase}`)
+  throw new AskeeError('compute/finished', `the job ${id} is ${campaign.state.phase}`)
 }
 
 /** Validates a node's offer and consent, and registers the node for the campaign (CMP-10). */
@@ -95,7 +94,7 @@ async function handleOffer(ctx: HandlerContext, from: NodeId, offer: Offer): Pro
   const { manifest } = manifestForPeer(campaign.signed, offer)
   const required = getRequiredConsentLimits(manifest)
   if (isFromFuture(manifest, clock.now()))
-    throw new AskeeError('compute/future', 'the campaign was created in the future: a clock was set back')
+    throw new AskeeError('compute/future', 'the job was created in the future: a clock was set back')
   if (capabilities.memoryBytes < required.memoryBytes)
     throw new AskeeError('compute/capability', 'the node has less memory than a task needs')
   const missing = missingFeatures(requiredFeatures(manifest), features)
@@ -112,7 +111,7 @@ async function handleOffer(ctx: HandlerContext, from: NodeId, offer: Offer): Pro
       await ctx.loop.feed(campaign, { type: 'readmitted', now: clock.now(), node })
   }
   if (lineage.some((node) => campaign.state.nodes[node]?.accused))
-    throw new AskeeError('compute/excluded', 'the node was proven wrong in this campaign')
+    throw new AskeeError('compute/excluded', 'the node was proven wrong in this job')
   const isAuditable = campaign.state.config.referee !== undefined && ctx.notices?.onProbation.has(from)
   if (ctx.mayWork && !ctx.mayWork(from) && !isAuditable)
     throw new AskeeError('compute/quarantined', 'the node is in quarantine and gets no new work')
@@ -132,7 +131,7 @@ async function handleOffer(ctx: HandlerContext, from: NodeId, offer: Offer): Pro
   const reputation = ctx.reputation.of(from)
   if (reputation < minReputation) {
     turnAway(ctx, campaign, from, 'disreputable')
-    const text = `the campaign needs a reputation of ${minReputation}; the node has ${reputation.toFixed(3)}`
+    const text = `the job needs a reputation of ${minReputation}; the node has ${reputation.toFixed(3)}`
     throw new AskeeError('compute/reputation', text)
   }
   const { minVersion } = campaign.state.config
@@ -206,7 +205,7 @@ function nodeToEvict({ state }: Campaign, maxNodes: number): NodeId | null {
   if (countNodes(state) < maxNodes) return null
   const gone = state.absent.values().find((id) => canEvictNode(state.nodes[id] as NodeRecord))
   if (gone !== undefined) return gone
-  throw new AskeeError('compute/enough-nodes', `${maxNodes} nodes work for this campaign already`)
+  throw new AskeeError('compute/enough-nodes', `${maxNodes} nodes work for this job already`)
 }
 
 /** Handles a worker's commitments. They are acknowledged only once they are on disk, so that a restart cannot lose them. */
@@ -215,7 +214,7 @@ async function handleCommit(ctx: HandlerContext, from: NodeId, body: Uint8Array)
   const message = decode(body, commitmentMessageSchema, MAX_MESSAGE_BYTES)
   const campaign = ctx.find(message.campaign)
   if (campaign !== undefined && !Object.hasOwn(campaign.state.nodes, from))
-    throw new AskeeError('compute/not-registered', `${from} has not offered itself for this campaign`)
+    throw new AskeeError('compute/not-registered', `${from} has not offered itself for this job`)
   if (campaign?.state.phase !== 'running') return encode({ drop: leasesToDrop(message, from, campaign) })
   const now = ctx.clock.now()
   const waits: Promise<void>[] = []
@@ -226,7 +225,7 @@ async function handleCommit(ctx: HandlerContext, from: NodeId, body: Uint8Array)
   if (bytes !== null) {
     const { value } = verifyCommitment(bytes, from)
     if (value.campaign !== message.campaign)
-      throw new AskeeError('compute/campaign', 'the commitment is for another campaign')
+      throw new AskeeError('compute/campaign', 'the commitment is for another job')
     if (value.v === 2) assertCommitmentMatches(campaign, value)
     const commits = value.commitments
     named.push(...commits.map(({ lease }) => lease))
@@ -270,5 +269,5 @@ function leasesToDrop(message: CommitmentMessage, from: NodeId, campaign: Campai
 /** Throws if the sender has not registered. Called before decoding a message, which may be up to 1 MiB long (NET-5). */
 function assertKnown({ isRegistered }: HandlerContext, from: NodeId): void {
   if (!isRegistered(from))
-    throw new AskeeError('compute/not-registered', `${from} has not offered itself for any campaign`)
+    throw new AskeeError('compute/not-registered', `${from} has not offered itself for any job`)
 }

@@ -25,7 +25,7 @@ export function findCampaign<C extends CampaignLookupFields>(
   const matches = isShort ? [] : [...campaigns.values()].filter(({ signed }) => signed.id.startsWith(id))
   if (matches[0] === undefined) {
     const hint = isShort ? `; give its id, or at least the first ${MIN_PREFIX_LENGTH} characters of it` : ''
-    const text = `no campaign ${id} is known here${hint} (list them: askee campaigns)`
+    const text = `no job ${id} is known here${hint} (list them: askee jobs)`
     throw new AskeeError('compute/unknown-campaign', text)
   }
   if (matches.length === 1) return matches[0]
@@ -34,6 +34,6 @@ export function findCampaign<C extends CampaignLookupFields>(
   const rest = matches.length > MAX_LISTED ? ` and ${matches.length - MAX_LISTED} more` : ''
   throw new AskeeError(
     'compute/ambiguous-campaign',
-    `${matches.length} campaigns begin with ${id}, give more of it: ${matches.slice(0, MAX_LISTED).map(name).join(', ')}${rest}`,
+    `${matches.length} jobs begin with ${id}, give more of it: ${matches.slice(0, MAX_LISTED).map(name).join(', ')}${rest}`,
   )
 }

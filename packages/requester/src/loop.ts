@@ -225,7 +225,7 @@ export class CoordinatorLoop {
     if (violation !== undefined && !state.isHeld) {
       this.#components.logger.error(
         { campaign: campaign.signed.id, ...violation },
-        'an invariant is violated, so the campaign is held',
+        'an invariant is violated, so the job is held',
       )
       apply({ type: 'scheduled', now, isHeld: true }, {})
     }

@@ -85,7 +85,7 @@ class JournalingRequester implements Requester {
   readonly #components: Components
   readonly #init: ResolvedRequesterInit
   readonly #listeners = new ListenerSet<[CampaignEvent]>((error) =>
-    this.#components.logger.warn({ error: errorText(error) }, 'a listener of campaign events failed'),
+    this.#components.logger.warn({ error: errorText(error) }, 'a listener of job events failed'),
   )
   readonly #loadListeners = new ListenerSet<[VolunteerLoad]>((error) =>
     this.#components.logger.warn({ error: errorText(error) }, 'a listener of volunteer loads failed'),
@@ -284,7 +284,7 @@ class JournalingRequester implements Requester {
   task(id: CampaignId, index: number): TaskOverview {
     const campaign = this.#read(id)
     const task = campaign.state.tasks[index]
-    if (task === undefined) throw new AskeeError('compute/unknown-task', `the campaign has no task ${index}`)
+    if (task === undefined) throw new AskeeError('compute/unknown-task', `the job has no task ${index}`)
     return buildTaskOverview(campaign, task, index)
   }
 
@@ -309,13 +309,13 @@ class JournalingRequester implements Requester {
     const now = this.#components.clock.now()
     if (campaign !== undefined) await this.#started().loop.feed(campaign, { type: 'cancelled', now, reason })
     if ((campaign ?? this.#read(id)).state.phase === 'cancelled') return
-    const text = `every task of the campaign ${id} is decided: nothing is left to cancel`
+    const text = `every task of the job ${id} is decided: nothing is left to cancel`
     throw new AskeeError('compute/over', text)
   }
 
   async schedule(id: CampaignId, { held, ...change }: CampaignChange): Promise<CampaignSummary> {
     const campaign = this.#campaigns.current(this.find(id))
-    if (campaign?.state.phase !== 'running') throw new AskeeError('compute/over', `campaign ${id} has ended`)
+    if (campaign?.state.phase !== 'running') throw new AskeeError('compute/over', `job ${id} has ended`)
     const now = this.#components.clock.now()
     const hold = held !== undefined && { isHeld: held }
     await this.#started().loop.feed(campaign, { type: 'scheduled', now, ...change, ...hold })
@@ -463,7 +463,7 @@ class JournalingRequester implements Requester {
       .then(() => this.#reserveStorage())
       .catch((error: unknown) => {
         // The cleanup is retried at the next start.
-        this.#components.logger.debug({ error: errorText(error) }, 'some data of a campaign was not deleted')
+        this.#components.logger.debug({ error: errorText(error) }, 'some data of a job was not deleted')
       })
   }
 

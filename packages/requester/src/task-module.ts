@@ -43,7 +43,7 @@ export async function validateTaskModule(
   // Current nodes would run it with the guard's memory and released ones with the campaign's, and get different results.
   const guardedBytes = readMemoryGuardLimit(bytes)
   if ((guardedBytes ?? 0) > memoryBytes) {
-    const text = `the module was prepared for ${guardedBytes} bytes of memory, but the campaign allows ${memoryBytes}: raise the memory limit or prepare the module again`
+    const text = `the module was prepared for ${guardedBytes} bytes of memory, but the job allows ${memoryBytes}: raise the memory limit or prepare the module again`
     throw new AskeeError('compute/spec', text)
   }
   const info = { ...admission, digest, byteLength, guardedBytes }

@@ -19,9 +19,7 @@ describe('campaign lookup', () => {
     expect(() => findCampaign(CAMPAIGNS, 'abcd')).toThrow(
       expect.objectContaining({
         code: 'compute/ambiguous-campaign',
-        message: expect.stringMatching(
-          /2 campaigns .*abcd11110000 \(purpose 0\), abcd22220000 \(purpose 1\)$/,
-        ),
+        message: expect.stringMatching(/2 jobs .*abcd11110000 \(purpose 0\), abcd22220000 \(purpose 1\)$/),
       }),
     )
   })
@@ -30,7 +28,7 @@ describe('campaign lookup', () => {
     for (const [id, text] of [
       ['abc', /at least the first 4/],
       ['', /at least the first 4/],
-      ['ffff', /no campaign ffff/],
+      ['ffff', /no job ffff/],
     ] as const) {
       const unknown = { code: 'compute/unknown-campaign', message: expect.stringMatching(text) }
       expect(() => findCampaign(CAMPAIGNS, id)).toThrow(expect.objectContaining(unknown))

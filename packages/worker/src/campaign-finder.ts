@@ -197,7 +197,7 @@ export class CampaignFinder {
         const delay = Math.min(MAX_LISTING_REFRESH, 2 * last)
         this.#retries.set(peer, { at: clock.monotonic() + delay, delay })
       }
-      logger.debug({ peer, error: errorText(error) }, 'the campaigns of a requester were not listed')
+      logger.debug({ peer, error: errorText(error) }, 'the jobs of a requester were not listed')
     } finally {
       this.#asking.delete(peer)
     }

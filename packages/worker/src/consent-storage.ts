@@ -112,7 +112,7 @@ export class StorageQuotaManager {
     if (needed <= storageBytes) return this.block(token, digest, bytes)
     throw new AskeeError<ConsentErrorCode>(
       'consent/storage-never',
-      `a block of ${bytes} bytes and a result of the campaign need ${needed} bytes on disk, and consent ${consent} allows ${storageBytes}. Grant more, or wait for smaller tasks.`,
+      `a block of ${bytes} bytes and a result of the job need ${needed} bytes on disk, and consent ${consent} allows ${storageBytes}. Grant more, or wait for smaller tasks.`,
       { needed, allowed: storageBytes },
     )
   }

@@ -143,7 +143,7 @@ export class OfferService {
     try {
       signed = verifyManifest(body)
     } catch (error) {
-      logger.debug({ error: errorText(error) }, 'a campaign announcement was not understood')
+      logger.debug({ error: errorText(error) }, 'a job announcement was not understood')
       return
     }
     if (signed.base === undefined) signed = this.#extensions.get(signed.id) ?? signed

@@ -35,7 +35,7 @@ export const runBuildProgram: ProgramRunner = async ([path = '', ...given], stdi
     mkdirSync(dirname(file.path), { recursive: true })
     writeFileSync(file.path, file.bytes)
   }
-  if (exitCode === null) report.note(`askee: ${path} trapped: ${outcome.result.trap}`)
+  if (exitCode === null) report.note(`askee: ${path} crashed: ${outcome.result.trap}`)
   return exitCode ?? TRAP_EXIT_CODE
 }
 

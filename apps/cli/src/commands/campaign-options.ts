@@ -2,6 +2,7 @@ import { ADMISSION_MODES, MAX_CAMPAIGN_NAME_LENGTH, MAX_CAMPAIGN_PRIORITY } from
 import { TASK_KINDS } from '@askee/consent/terms'
 import { DEFAULT_RUN_OPTIONS } from '@askee/jobs'
 import { type Command, InvalidArgumentError, Option } from 'commander'
+import { createDetailsOption } from '../terminal/details.ts'
 import { createLimitOptions } from './limits.ts'
 import {
   addRefereeOptions,
@@ -15,7 +16,7 @@ import {
 const MAX_DEADLINE_MINUTES = 90 * 24 * 60
 
 const PRIORITY_RANGE = `-${MAX_CAMPAIGN_PRIORITY} to ${MAX_CAMPAIGN_PRIORITY}`
-export const PRIORITY_HELP = `${PRIORITY_RANGE}; your campaigns with a higher priority run first`
+export const PRIORITY_HELP = `${PRIORITY_RANGE}; your jobs with a higher priority run first`
 
 export function parsePriority(text: string): number {
   if (/^[+-]?\d+$/.test(text) && Math.abs(Number(text)) <= MAX_CAMPAIGN_PRIORITY) return Number(text)
@@ -46,7 +47,7 @@ export const JOB_OPTION_GROUPS = {
 export function addCampaignOptions(command: Command, defaults: 'fixed' | 'invitation'): Command {
   const deadline = new Option(
     '--deadline-minutes <minutes>',
-    `deadline for the whole campaign, at most 90 days${defaults === 'fixed' ? '' : '; by default it ends after 7 days without progress'}`,
+    `deadline for the whole job, at most 90 days${defaults === 'fixed' ? '' : '; by default it ends after 7 days without progress'}`,
   ).argParser(createIntegerParser(1, MAX_DEADLINE_MINUTES))
   command
     .option(
@@ -54,6 +55,7 @@ export function addCampaignOptions(command: Command, defaults: 'fixed' | 'invita
       'a name for the job, which other commands take in place of its id; never sent to volunteers',
       parseName,
     )
+    .addOption(createDetailsOption())
     .option('--priority <number>', `${PRIORITY_HELP} (default: 0)`, parsePriority)
     .option(
       '--max-failures <count>',

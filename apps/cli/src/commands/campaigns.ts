@@ -14,6 +14,7 @@ import { formatLostWork } from '@askee/jobs'
 import { Command } from 'commander'
 import { EXIT_CODES, usageError } from '../exit.ts'
 import { formatCount } from '../terminal/count.ts'
+import { tailorTo } from '../terminal/details.ts'
 import { extractAgentOptions, printNpxHint, withNpxPrefix } from '../terminal/hints.ts'
 import { escapeTerminalText, printJson, printResult, printToStdout } from '../terminal/output.ts'
 import { alignRight, formatTable } from '../terminal/table.ts'
@@ -61,14 +62,15 @@ export function createCampaignsCommand(): Command {
     .description('end jobs now: volunteers stop, accepted results stay')
     .argument('<job...>', JOBS_HELP)
     .option('--reason <text>', 'kept with the job on this machine, never sent', 'no longer wanted')
-    .option('--only', 'end only the campaigns with these ids, not the rest of their jobs')
+    .option('--only', 'end only the parts with these ids, not the rest of their jobs')
     .action(cancel)
   const deleting = createClientCommand('delete')
     .description('delete ended jobs from the agent to free their space; output folders stay')
     .argument('[job...]', JOBS_HELP)
     .option('--force', 'also delete results that were never fetched')
     .action(deleteJobs)
-  return new Command('campaigns')
+  return new Command('jobs')
+    .alias('campaigns')
     .description('show the queue of your jobs (default), or hold, release, prioritize, cancel or delete some')
     .addCommand(addJobFilters(listing), { isDefault: true })
     .addCommand(createWaitingCommand())
@@ -95,7 +97,7 @@ async function list(words: readonly string[], options: ClientOptions & JobFilter
   const chosen = new Set(jobs.flatMap((job) => job.campaigns))
   const campaigns = all.filter((campaign) => chosen.has(campaign))
   if (options.json === true) return printJson(campaigns)
-  if (jobs.length === 0) return printToStdout(all.length === 0 ? 'no campaigns yet' : 'no job matches')
+  if (jobs.length === 0) return printToStdout(all.length === 0 ? 'no jobs yet' : 'no job matches')
   printToStdout(formatCampaignTable(campaigns))
   for (const line of new Set(jobs.flatMap(listProblems))) printNpxHint(line)
 }
@@ -189,7 +191,10 @@ async function cancel(
             ? ''
             : `; ${accepted} accepted: ${withNpxPrefix(`askee results ${shortId(id)}${extractAgentOptions(process.argv)}`)}`
         printToStdout(
-          `cancelled (campaign ${campaign}), ${tasks.length - accepted} of ${formatCount(tasks.length, 'task')} without a result${kept}`,
+          tailorTo(
+            'stdout',
+            `cancelled (campaign ${campaign}), ${tasks.length - accepted} of ${formatCount(tasks.length, 'task')} without a result${kept}`,
+          ),
         )
       }
     },
@@ -221,7 +226,7 @@ async function deleteJobs(
     const target = `${shortId(id)}${extractAgentOptions(process.argv)}`
     printNpxHint(
       running.length > 0
-        ? `kept ${shortId(id)}: it has not ended. To end it: askee campaigns cancel ${target}`
+        ? `kept ${shortId(id)}: it has not ended. To end it: askee jobs cancel ${target}`
         : `kept ${shortId(id)}: its results were not fetched. Add --force, or fetch them: askee results ${target} --output-dir FOLDER${hasReplaced ? ' --replaced' : ''}`,
     )
   }

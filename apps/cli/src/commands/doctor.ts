@@ -8,6 +8,7 @@ import type { FortranTool } from '@askee/toolchain'
 import { Command } from 'commander'
 import { EXIT_CODES } from '../exit.ts'
 import { formatCount } from '../terminal/count.ts'
+import { createDetailsOption, showsDetails } from '../terminal/details.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
 import { printJson, printToStdout } from '../terminal/output.ts'
 import { formatTable } from '../terminal/table.ts'
@@ -68,6 +69,7 @@ export function createDoctorCommand(): Command {
     .option('--control <socket>', 'control socket of the agent')
     .addOption(createExecutorOption())
     .option('--layers', 'also list each layer of the sandbox')
+    .addOption(createDetailsOption())
     .option('--json', 'print one object')
     .action(async (options: DoctorOptions) => {
       const diagnosis = await diagnose(options)
@@ -174,16 +176,19 @@ function printDiagnosis(diagnosis: Diagnosis, listsLayers: boolean): void {
     for (const line of formatBootstrapPeers(agent.firstPeers, agent.peers, 12)) printToStdout(line)
   printToStdout(`data        ${dataDirectory.path} (${dataDirectory.state})`)
   for (const { text } of diagnosis.hindrances) printToStdout(`IN THE WAY  ${makeCommandsPasteable(text)}`)
-  for (const { command, remedy } of diagnosis.fortran)
+  const isDetailed = listsLayers || showsDetails('stdout')
+  for (const { command, remedy } of isDetailed ? diagnosis.fortran : [])
     printToStdout(`fortran     ${remedy === null ? `${command} is ready` : `to use ${command}, ${remedy}`}`)
   if (executor === null) {
     printToStdout(`executor    none: ${diagnosis.problem}`)
     return
   }
   for (const line of formatSignalSupport(diagnosis.signals)) printToStdout(line)
-  printToStdout(`executor    ${executor.name}: ${executor.engine} ${executor.engineVersion}`)
-  printToStdout(`tier        ${executor.tier}`)
-  for (const line of engineLines(diagnosis.engines)) printToStdout(makeCommandsPasteable(line))
+  if (isDetailed) {
+    printToStdout(`executor    ${executor.name}: ${executor.engine} ${executor.engineVersion}`)
+    printToStdout(`tier        ${executor.tier}`)
+    for (const line of engineLines(diagnosis.engines)) printToStdout(makeCommandsPasteable(line))
+  }
   if (executor.reason !== undefined) printToStdout(`why         ${executor.reason}`)
   const rows = executor.report.map((one) => [one.state === 'enforced' ? '✓' : '✗', one.name, one.detail])
   const count = `layers      ${rows.length - missing.length} of ${rows.length} enforced; --layers lists them`

@@ -47,19 +47,17 @@ export class InterruptNotice {
   }
 
   #describe(): string[] {
-    const list = `askee campaigns${extractAgentOptions(process.argv)}`
+    const list = `askee jobs${extractAgentOptions(process.argv)}`
     const goesOn = this.#phase === 'disconnected' ? 'goes on whenever its agent runs' : 'goes on'
     const lines = [...this.#campaigns].map(
       ([id, isHeld]) =>
-        `Campaign ${shortId(id)} ${isHeld ? 'stays held' : goesOn}${formatNextSteps(id, this.#again)}`,
+        `Job ${shortId(id)} ${isHeld ? 'stays held' : goesOn}${formatNextSteps(id, this.#again)}`,
     )
     if (this.#phase === 'submitting')
-      return [...lines, `A campaign was being sent, and may go on. To check: ${list}`]
+      return [...lines, `A job was being sent, and may go on. To check: ${list}`]
     if (lines.length > 0 && this.#phase !== 'ended') return lines
     return [
-      this.#phase === 'preparing'
-        ? `No campaign was sent. Earlier ones go on: ${list}`
-        : 'The campaign has ended.',
+      this.#phase === 'preparing' ? `No job was sent. Earlier ones go on: ${list}` : 'The job has ended.',
     ]
   }
 }

@@ -9,6 +9,7 @@ import {
   type JobProgress,
   type NoticeCode,
 } from '@askee/jobs'
+import { tailorTo } from '../terminal/details.ts'
 import { extractAgentOptions, printHint, withNpxPrefix } from '../terminal/hints.ts'
 import { printNote, writeStderr, writeStdout } from '../terminal/output.ts'
 import { ProgressLine } from '../terminal/progress-line.ts'
@@ -36,7 +37,7 @@ export function createTerminalContext(
         if (WITH_COMMANDS.includes(event.code)) printHint(formatNotice(event))
         // The Python package sets this variable, and spells the options as keyword arguments.
         else if (event.phrase && process.env.ASKEE_PHRASES) printNote(`\x1e${JSON.stringify(event.phrase)}`)
-        else printNote(formatNotice(event))
+        else printNote(tailorTo('stderr', formatNotice(event)))
         break
       case 'output':
         if (event.stream === 'stdout') writeStdout(event.bytes)
@@ -59,7 +60,7 @@ export function createTerminalContext(
         break
       case 'campaign-left':
         printNote(
-          `campaign ${shortId(event.campaign)} still has tasks of an earlier command for this folder. To end it: ${cancelCommand(event.campaign)} --only`,
+          `job ${shortId(event.campaign)} still has tasks of an earlier command for this folder. To end it: ${cancelCommand(event.campaign)} --only`,
         )
         break
       case 'other-campaigns':
@@ -85,14 +86,14 @@ function formatReplacedCampaign(id: string, isAwaited: boolean): string {
   const rest = isAwaited
     ? 'This command waits for its other tasks.'
     : `To end it: ${cancelCommand(id)} --only`
-  return `campaign ${shortId(id)} still runs tasks that this command replaces: their program, input or options have changed. ${rest}`
+  return `job ${shortId(id)} still runs tasks that this command replaces: their program, input or options have changed. ${rest}`
 }
 
 function formatOtherCampaigns(ids: readonly string[]): string {
-  const list = withNpxPrefix(`askee campaigns${extractAgentOptions(process.argv)}`)
-  return `${formatCount(ids.length, 'older campaign')} of this node ${ids.length === 1 ? 'is' : 'are'} still under way; volunteers who agreed to that work too share their time (${list}, ${cancelCommand(ids[0] ?? '')})`
+  const list = withNpxPrefix(`askee jobs${extractAgentOptions(process.argv)}`)
+  return `${formatCount(ids.length, 'older job')} of this node ${ids.length === 1 ? 'is' : 'are'} still under way; volunteers who agreed to that work too share their time (${list}, ${cancelCommand(ids[0] ?? '')})`
 }
 
 function cancelCommand(id: string): string {
-  return withNpxPrefix(`askee campaigns cancel ${shortId(id)}${extractAgentOptions(process.argv)}`)
+  return withNpxPrefix(`askee jobs cancel ${shortId(id)}${extractAgentOptions(process.argv)}`)
 }

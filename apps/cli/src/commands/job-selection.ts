@@ -38,7 +38,7 @@ export function selectJobs(
     if (found.length === 0)
       throw new AskeeError(
         'compute/unknown-campaign',
-        `no campaign ${word} is known here; give a job's name, or at least ${MIN_PREFIX_LENGTH} characters of its id (list them: askee campaigns)`,
+        `no job ${word} is known here; give a job's name, or at least ${MIN_PREFIX_LENGTH} characters of its id (list them: askee jobs)`,
       )
     if (found.length > 1 && namesakes !== 'all') {
       const listed = found

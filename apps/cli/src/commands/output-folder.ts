@@ -50,7 +50,7 @@ export class OutputFolder {
     const written = new Set(names.flatMap((name) => RESULT.exec(name)?.[1] ?? []).map(Number))
     const owner = await ownerOf(path)
     if (written.size > 0 && (owner === '' || owner !== campaign)) {
-      const whose = owner === '' ? '' : ` of campaign ${owner.slice(0, 12)}`
+      const whose = owner === '' ? '' : ` of job ${owner.slice(0, 12)}`
       throw usageError(
         `${path} holds results${whose} already (${names.find((name) => RESULT.test(name))}): name a new or empty folder. Nothing was sent or changed.`,
       )
@@ -109,7 +109,7 @@ export class OutputFolder {
         await file.close()
       }
       if ((await ownerOf(this.path)) !== this.#campaign)
-        throw this.#failure(name, 'another campaign now uses the folder')
+        throw this.#failure(name, 'another job now uses the folder')
       await renameWithRetry(part, path).catch((error: unknown) =>
         // Another command wrote the same result, and removed this part.
         access(path).catch(() => {

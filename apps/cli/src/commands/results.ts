@@ -14,6 +14,7 @@ import {
 import { Command, Option } from 'commander'
 import { EXIT_CODES } from '../exit.ts'
 import { formatCount } from '../terminal/count.ts'
+import { createDetailsOption, showsDetails, tailorTo } from '../terminal/details.ts'
 import {
   escapeTerminalText,
   type JsonOption,
@@ -64,7 +65,8 @@ export function createResultsCommand(): Command {
     .option('--replaced', 'include the tasks that a later command replaced')
     .option('--data <directory>', 'data directory of the agent')
     .option('--control <socket>', 'control socket of the agent')
-    .option('--json', 'print one object for each campaign')
+    .addOption(createDetailsOption())
+    .option('--json', 'print one object for each part of a job')
     .action(async (words: string[], options: ResultsOptions) => {
       const client = createClient(options)
       const jobs = selectJobs(await client.campaigns(), words, 'none')
@@ -183,7 +185,9 @@ function confidenceLines({ tasks, confidence }: CampaignOverviewView): string[] 
     if (indexes.length === 0) return []
     return `${formatCount(indexes.length, 'result')} ${what} after volunteers were caught lying: task ${indexes.join(', ')}`
   })
-  return confidence === undefined || confidence.results === 0 ? revisions : [...revisions, confidence.summary]
+  return confidence === undefined || confidence.results === 0
+    ? revisions
+    : [...revisions, tailorTo('stderr', confidence.summary)]
 }
 
 /** Formats a note on the tasks that trapped. A trap counts as an accepted result, so the exit code does not reveal it. */
@@ -272,9 +276,11 @@ export async function printCampaign(client: ControlClient, view: CampaignOvervie
 
 function printTable(view: CampaignOverviewView, cells: Map<number, string>, folder?: OutputFolder): void {
   const [task, fuel, replicas] = [alignRight('task'), alignRight('fuel'), alignRight('replicas')]
-  const columns = [task, 'state', 'trap', fuel, replicas, 'votes by engine', 'output']
-  const rows = view.tasks.slice(0, MAX_ROWS).map((task) => [
-    String(task.index),
+  const isDetailed = showsDetails('stdout')
+  const columns = isDetailed
+    ? [task, 'state', 'trap', fuel, replicas, 'votes by engine', 'output']
+    : [task, 'state', 'output']
+  const describe = (task: CampaignOverviewView['tasks'][number]): string[] => [
     task.checked ? 'checked' : task.state,
     task.result?.trap ?? '',
     task.result?.fuel ?? '',
@@ -282,8 +288,14 @@ function printTable(view: CampaignOverviewView, cells: Map<number, string>, fold
     Object.entries(task.engines)
       .map(([engine, votes]) => `${engine} ${votes}`)
       .join(', '),
-    cells.get(task.index) ?? '',
-  ])
+  ]
+  const rows = view.tasks
+    .slice(0, MAX_ROWS)
+    .map((task) => [
+      String(task.index),
+      ...(isDetailed ? describe(task) : [task.result?.trap ? `failed: ${task.result.trap}` : task.state]),
+      cells.get(task.index) ?? '',
+    ])
   if (view.cancelled !== null) printToStdout(`cancelled: ${escapeTerminalText(view.cancelled)}\n`)
   printToStdout(formatTable(columns, rows))
   const { length } = view.tasks

@@ -1,6 +1,7 @@
 import type { ConsentView, NodeStatusView, ParanoidModeView } from '@askee/client'
 import { Command } from 'commander'
 import { formatCount } from '../terminal/count.ts'
+import { createDetailsOption, tailorTo } from '../terminal/details.ts'
 import { makeCommandsPasteable } from '../terminal/hints.ts'
 import { escapeTerminalText, printJson, printToStdout } from '../terminal/output.ts'
 import { formatUtcMinute } from '../terminal/time.ts'
@@ -16,10 +17,11 @@ const MAX_LISTED = 8
 
 export function createStatusCommand(): Command {
   return new Command('status')
-    .description('show consents, tasks, campaigns, peers and credit of the agent')
+    .description('show consents, tasks, jobs, peers and credit of the agent')
     .option('--data <directory>', 'data directory of the agent')
     .option('--control <socket>', 'control socket of the agent')
     .option('--id', "print only the node's id, for others to name as --requester")
+    .addOption(createDetailsOption())
     .option('--json', 'print one object')
     .action(async (options: ClientOptions & { id?: boolean }) => {
       const client = createClient(options)
@@ -29,7 +31,9 @@ export function createStatusCommand(): Command {
       if (options.id === true) return printToStdout(status.node)
       const consents = status.consents.suspended === 0 ? [] : await client.consents()
       const suspended = consents.filter(({ phase }) => phase === 'suspended')
-      printToStdout(makeCommandsPasteable(statusLines(status, mode, suspended).join('\n')))
+      printToStdout(
+        makeCommandsPasteable(tailorTo('stdout', statusLines(status, mode, suspended).join('\n'))),
+      )
     })
 }
 
@@ -182,7 +186,7 @@ function campaignLines({ running, over }: NodeStatusView['campaigns'], mode: Mod
     `campaigns ${running.length} ${mode === 'normal' ? 'running' : 'frozen'}, ${over} over`,
     ...listSome(
       running,
-      'askee campaigns',
+      'askee jobs',
       ({
         id,
         held,

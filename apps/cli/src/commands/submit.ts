@@ -23,6 +23,7 @@ import { Command } from 'commander'
 import { usageError } from '../exit.ts'
 import { structureHelp } from '../help.ts'
 import { formatCount } from '../terminal/count.ts'
+import { tailorTo } from '../terminal/details.ts'
 import { extractAgentOptions, printNpxHint } from '../terminal/hints.ts'
 import { printNote, printResult } from '../terminal/output.ts'
 import { addCampaignOptions, JOB_OPTION_GROUPS } from './campaign-options.ts'
@@ -42,7 +43,7 @@ interface SubmitOptions extends CampaignOptions, ClientOptions {
 
 export function createSubmitCommand(): Command {
   const submitting = new Command('submit')
-    .description('send a campaign: several volunteers run the module on each input')
+    .description('send a job: several volunteers run the module on each input')
     .argument(
       '<module>',
       'WebAssembly module: a program for WASI preview 1, or a task as docs/reference/determinism.md says',
@@ -58,7 +59,7 @@ export function createSubmitCommand(): Command {
     )
     .option(
       '--idempotency-key <key>',
-      'any text: repeating the command with it returns the first campaign instead of sending another',
+      'any text: repeating the command with it returns the first job instead of sending another',
     )
     .option('--json', 'print one object')
     .action(submit)
@@ -112,7 +113,7 @@ async function submit(file: string, options: SubmitOptions): Promise<void> {
     )
     return
   }
-  printNote(`campaign ${id}: ${formatCount(inputs.length, 'task')}, f = ${options.f}`)
+  printNote(tailorTo('stderr', `campaign ${id}: ${formatCount(inputs.length, 'task')}, f = ${options.f}`))
   using _repairs = resendLostBlocks(client, [id], plan, inputs, emit)
   await showResults(client, toAwaitedCampaigns([id], plan), options, notice, folder)
 }
@@ -131,7 +132,7 @@ async function readNamedInputs(names: readonly string[], emit: Emit): Promise<Ta
   const paths = await expandInputs(names, emit)
   if (paths.length > MAX_CAMPAIGN_TASKS) {
     throw usageError(
-      `there are ${paths.length} inputs, but a campaign has at most ${MAX_CAMPAIGN_TASKS} tasks. askee run takes any number.`,
+      `there are ${paths.length} inputs, but askee submit sends at most ${MAX_CAMPAIGN_TASKS} tasks. askee run takes any number.`,
     )
   }
   return readInputs(paths, emit)

@@ -69,9 +69,9 @@ export function createUnfollowCommand(): Command {
 export function createPublishCommand(): Command {
   return createClientCommand('publish')
     .description(
-      "publish a campaign's proofs of wrong results; they reveal its program and the disputed inputs to anybody",
+      "publish a job's proofs of wrong results; they reveal its program and the disputed inputs to anybody",
     )
-    .argument('<campaign>', "its id, a prefix of the id, or a job's name for all of its campaigns")
+    .argument('<job>', 'its id, a prefix of the id, or its name, which covers all its parts')
     .action(async (campaign: string, options: ClientOptions) => {
       const client = createClient(options)
       const named = selectJobs(await client.campaigns(), [campaign], 'none').flatMap((job) => job.named)
@@ -82,7 +82,7 @@ export function createPublishCommand(): Command {
         withheld: all.flatMap(({ withheld }) => withheld),
       }
       const lines = [
-        `published ${formatCount(result.published.length, 'proof')}; later ones of this campaign follow automatically`,
+        `published ${formatCount(result.published.length, 'proof')}; later ones of this job follow automatically`,
         ...result.withheld.map(
           (node) => `withheld  ${node}: its consent does not allow it, or the proof is too old or too large`,
         ),

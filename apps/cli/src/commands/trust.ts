@@ -10,6 +10,7 @@ import { errorCode, shellQuote } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { Command } from 'commander'
 import { formatCount } from '../terminal/count.ts'
+import { showsDetails } from '../terminal/details.ts'
 import { makeCommandsPasteable, printNpxHint } from '../terminal/hints.ts'
 import {
   escapeTerminalText,
@@ -114,7 +115,10 @@ function trustTable(nodes: readonly NodeTrustView[]): string {
       String(seen.right),
       String(seen.wrong),
       String(seen.late),
-      reputation.toFixed(2),
+      // Uptime and finished tasks would rank a liar above a newcomer.
+      (zone === 'quarantined' || zone === 'isolated') && !showsDetails('stdout')
+        ? 'no work'
+        : reputation.toFixed(2),
       evidenceOf(more),
     ]),
   )
@@ -227,7 +231,7 @@ function causeOf({ cause, task, purpose, against }: TrustChangeView): string {
 function taskName(task: string, purpose: string | null): string {
   const [campaign = '', index = ''] = task.split('/')
   const of = purpose === null ? '' : ` "${escapeTerminalText(purpose)}"`
-  return `input ${Number(index) + 1} of campaign ${campaign.slice(0, 12)}${of}`
+  return `input ${Number(index) + 1} of job ${campaign.slice(0, 12)}${of}`
 }
 
 function createExportProofCommand(): Command {
@@ -253,7 +257,7 @@ function createVerifyProofCommand(): Command {
     .description(
       'check a proof that a node lied (reruns the disputed step in the local sandbox) or that it knows an answer (submit --prove); needs no agent',
     )
-    .argument('<file>', 'file written by `askee trust proof`, or a result of a campaign with --prove')
+    .argument('<file>', 'file written by `askee trust proof`, or a result of a job with --prove')
     .option('--data <directory>', 'data directory in which o1js was installed', defaultDataDirectory())
     .addOption(createExecutorOption())
     .option('--json', 'print one object')
@@ -268,7 +272,7 @@ function createVerifyProofCommand(): Command {
       const found = { node, campaign: campaign.id, requester, purpose, module, input }
       if (options.json === true) return printJson(found)
       printToStdout(`proven    ${node} signed a step that the task does not produce`)
-      printToStdout(`campaign  ${campaign.id} "${escapeTerminalText(purpose)}" of ${requester}`)
+      printToStdout(`job       ${campaign.id} "${escapeTerminalText(purpose)}" of ${requester}`)
       printToStdout(`module    ${module}`)
       printToStdout(`input     ${input}`)
     })
@@ -287,5 +291,5 @@ async function verifyAnswer(answer: Uint8Array, { data, json }: VerifyOptions): 
     `proven    whoever made this knew two numbers greater than 1 whose product is ${escapeTerminalText(number)}`,
   )
   printToStdout(`made for  ${escapeTerminalText(node)}`)
-  printToStdout(`campaign  ${escapeTerminalText(campaign)}, task ${task}`)
+  printToStdout(`job       ${escapeTerminalText(campaign)}, task ${task}`)
 }

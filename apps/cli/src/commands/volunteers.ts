@@ -32,15 +32,15 @@ const MEANINGS: Readonly<Record<VolunteerState, string>> = {
   backoff: 'waits briefly after losing a task',
   'consent-ending': 'its consent ends before a task could',
   'low-disk': 'its consent allows too little disk',
-  'low-reputation': 'below the reputation that the campaign asks for',
-  'no-claims': 'lacks the software claims that the campaign asks for',
+  'low-reputation': 'below the reputation that the job asks for',
+  'no-claims': 'lacks the software claims that the job asks for',
   excluded: 'gets no work, because its results are in doubt',
   stopped: 'has stopped itself, because its disk was copied or reset',
   waiting: 'waits for you: askee volunteers approve NODE',
   'not-admitted': 'no invitation or fleet certificate admits it',
   removed: 'gets nothing until you unblock it or invite it again',
   blocked: 'gets nothing until: askee volunteers unblock NODE',
-  'no-offer': 'connected, but has not offered to work on a running campaign',
+  'no-offer': 'connected, but has not offered to work on a running job',
   'consent-ended': 'its consent expired or was revoked',
   offline: 'not connected',
 }
@@ -70,7 +70,7 @@ export function createVolunteersCommand(): Command {
 function formatVolunteers({ totals, matches, volunteers }: VolunteerPageView, offset: number): string {
   if (totals.volunteers === 0)
     return makeCommandsPasteable(
-      'nobody has offered to work yet. Volunteers appear here once a campaign runs; to find some: askee invite create',
+      'nobody has offered to work yet. Volunteers appear here once a job runs; to find some: askee invite create',
     )
   const summary = makeCommandsPasteable(formatTotals(totals))
   if (matches === 0) return `${summary}\n\nno volunteer matches`

@@ -106,7 +106,7 @@ async function report(
       if (text !== null)
         noteOnce(
           text,
-          `${text}\nStill waiting. Ctrl-C leaves the campaign running${formatNextSteps(first.id, awaited.again)}`,
+          `${text}\nStill waiting. Ctrl-C leaves the job running${formatNextSteps(first.id, awaited.again)}`,
         )
     }
     if (first !== undefined && elapsed >= nextPathPoll) {
@@ -162,7 +162,7 @@ export function formatStorageRemedy(cause: StallCauseView | undefined): string |
   const remedy = cause && STORAGE_REMEDIES[cause]
   return (
     remedy &&
-    `Results wait at the volunteers, because ${remedy}, or delete ended jobs: askee campaigns delete --older-than 7d${extractAgentOptions(process.argv)}. The job then continues.`
+    `Results wait at the volunteers, because ${remedy}, or delete ended jobs: askee jobs delete --older-than 7d${extractAgentOptions(process.argv)}. The job then continues.`
   )
 }
 
@@ -171,18 +171,18 @@ export function formatUnsentTasks({ id, labels: { unsent = 0 } }: QueuedJob): st
 }
 
 export function formatStrandedTasks(id: string, count: number): string {
-  return `${shortId(id)} has ${formatCount(count, 'task')} that no present volunteer can finish: each has failed at it too often, allows too little, has the wrong engine, has paused its upload, or has answered already. The job waits for another volunteer. See who is here: askee volunteers${extractAgentOptions(process.argv)}`
+  return `${shortId(id)} has ${formatCount(count, 'task')} that no present volunteer can finish: each has failed at it too often, allows too little, does not fit the job’s options, has paused its upload, or has answered already. The job waits for another volunteer. See who is here: askee volunteers${extractAgentOptions(process.argv)}`
 }
 
 export function formatHold(id: string): string {
-  return `${shortId(id)} is held: begun tasks finish, and no other starts. To continue: askee campaigns release ${shortId(id)}${extractAgentOptions(process.argv)}`
+  return `${shortId(id)} is held: begun tasks finish, and no other starts. To continue: askee jobs release ${shortId(id)}${extractAgentOptions(process.argv)}`
 }
 
 /** Formats how to get a running campaign's results and how to end it, as the end of a sentence. */
 export function formatNextSteps(id: string, again: AwaitedCampaigns['again']): string {
   const options = extractAgentOptions(process.argv, ['--data', '--control', '--host', '--output-dir'])
   const resume = again ?? `: askee results ${shortId(id)}${options}`
-  return `${resume}; to end it: askee campaigns cancel ${shortId(id)}${extractAgentOptions(process.argv)}`
+  return `${resume}; to end it: askee jobs cancel ${shortId(id)}${extractAgentOptions(process.argv)}`
 }
 
 type ProgressFormatter = (campaigns: readonly CampaignSummaryView[], elapsed: number) => string
@@ -305,7 +305,7 @@ export function describeMissingVolunteers(
   const proofs = isProven
     ? ' To prove answers, a node also needs o1js and a consent of 1,024 MiB a task (docs/researchers/checkers.md#proofs); its log says what it lacks.'
     : ''
-  const vote = f === 0 || assurance === 'checked' ? '' : ` (f = ${f}: ${f + 1} equal results decide)`
+  const vote = f === 0 || assurance === 'checked' ? '' : ` (${f + 1} equal results decide)`
   const other =
     known === undefined ? ' with two different engines' : `, one of them with an engine other than ${known}`
   const meanwhile =

@@ -92,7 +92,7 @@ export async function pairWithExpectedResults(round: SimulationRound): Promise<T
   const expected = await round.references
   return round.tasks.map((task, i) => {
     const reference = expected[i % expected.length]
-    if (reference === undefined) throw new RangeError(`the campaign has a task ${i} that was not asked for`)
+    if (reference === undefined) throw new RangeError(`the job has a task ${i} that was not asked for`)
     return { ...task, reference }
   })
 }

@@ -26,7 +26,7 @@ const INHERITED_OPTIONS: readonly (readonly [commands: string, options: readonly
     REMOTE_OPTIONS,
   ],
   ['audit (?:accept|compliance|erase|export|hold|log|prove|purge|release|removals|verify)', AGENT_OPTIONS],
-  ['campaigns(?: cancel| delete| hold| list| priority| release| waiting)?', REMOTE_OPTIONS],
+  ['(?:jobs|campaigns)(?: cancel| delete| hold| list| priority| release| waiting)?', REMOTE_OPTIONS],
   [
     'consent (?:list(?: --all)?|grant|history|offer|refuse|renew|resume|revoke|show|suspend|verify)',
     AGENT_OPTIONS,
@@ -55,7 +55,7 @@ const SUGGESTION = new RegExp(
 )
 
 const ANY_COMMAND = new RegExp(
-  `(?<!npx )${PROGRAM}(?=(?:agent|announce|audit|authority|campaigns|completion|consent|data|discover|doctor|finish|fleet|help|inbox|interference|invite|join|keys|leave|lend|monitor|new|pair|pause|personality|profile|project|recovery|results|resume|rules|run|runtime|self-test|serve|simulate|start|status|stop|submit|trust|ui|update|volunteers|wasm|why)\\b)`,
+  `(?<!npx )${PROGRAM}(?=(?:agent|announce|audit|authority|campaigns|completion|consent|data|discover|doctor|finish|fleet|help|inbox|interference|invite|jobs|join|keys|leave|lend|monitor|new|pair|pause|personality|profile|project|recovery|results|resume|rules|run|runtime|self-test|serve|simulate|start|status|stop|submit|trust|ui|update|volunteers|wasm|why)\\b)`,
   'g',
 )
 

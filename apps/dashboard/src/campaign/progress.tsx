@@ -133,7 +133,10 @@ export function ProgressDetails(props: {
         <Throughput work={work} />
         {confidence !== undefined && confidence.results > 0 && (
           <Section title={text.verification}>
-            <p>{describeConfidence(confidence)}</p>
+            <details>
+              <summary>{text.confidence.audits(confidence)}</summary>
+              <p>{describeBound(confidence)}</p>
+            </details>
             {confidence.corrected.length > 0 && (
               <p role="alert">{text.saveAgain(confidence.corrected.length)}</p>
             )}
@@ -190,10 +193,8 @@ function Throughput({ work }: { work: CampaignsWithTasks }): JSX.Element | null 
   )
 }
 
-function describeConfidence(confidence: ConfidenceView): string {
-  const { audited, results, lies, recomputed, wrongAtMost, refereed } = confidence
+function describeBound({ results, wrongAtMost, refereed }: ConfidenceView): string {
   const text = messages.campaigns.confidence
-  const audits = text.audits({ audited, results, lies, recomputed })
-  if (wrongAtMost === 0 && refereed >= results) return `${audits} ${text.certain}`
-  return `${audits} ${wrongAtMost >= results - refereed ? text.tooFew : text.bound(wrongAtMost)}`
+  if (wrongAtMost === 0 && refereed >= results) return text.certain
+  return wrongAtMost >= results - refereed ? text.tooFew : text.bound(wrongAtMost)
 }

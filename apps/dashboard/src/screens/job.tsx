@@ -3,6 +3,7 @@ import {
   type JobSettings,
   type JobView,
   MAX_CAMPAIGN_NAME_LENGTH as MAX_NAME,
+  omitDetails,
 } from '@askee/client'
 import { AskeeError } from '@askee/core'
 import type { JSX } from 'preact'
@@ -105,7 +106,7 @@ export function JobScreen({ id }: { id: string }): JSX.Element {
       <ErrorAlert error={act.error} />
       {(isInterrupted || !isSent) && job.log !== '' && (
         <div role="alert">
-          <ProgramOutput title={text.log} text={job.log} />
+          <ProgramOutput title={text.log} text={omitDetails(job.log)} />
         </div>
       )}
       <ProgressDetails work={work} onReplace={mayRetry && job.hasInputs ? replace : undefined} />

@@ -3,6 +3,7 @@ import {
   type JobTrialRunView,
   MAX_CAMPAIGN_NAME_LENGTH,
   type OwnInvitationView,
+  omitDetails,
 } from '@askee/client'
 import { AskeeError } from '@askee/core'
 import type { JSX } from 'preact'
@@ -22,8 +23,6 @@ import { AdmissionSetting } from '../volunteers/admission.tsx'
 /** The most inputs that the form offers when the user picks one input to try on this computer. */
 const TRIAL_CHOICES = 500
 const START_POLL_MS = 300
-/** The end of a trial's summary. It serves `askee run --fuel`, which the window does not offer. */
-const FUEL_FIGURE = /: \d+ units of fuel$/m
 
 interface Form extends FileSelectionsByRole {
   readonly name: string
@@ -242,7 +241,7 @@ function OutcomeSection({ outcome }: { outcome: Outcome }): JSX.Element {
           {outcome.trial.files.length > 0 && (
             <ProgramOutput title={text.created} text={outcome.trial.files.join('\n')} />
           )}
-          <ProgramOutput title={text.log} text={outcome.trial.log.replace(FUEL_FIGURE, '')} />
+          <ProgramOutput title={text.log} text={omitDetails(outcome.trial.log)} />
         </Section>
       )}
     </div>

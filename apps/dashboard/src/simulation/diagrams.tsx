@@ -28,7 +28,7 @@ const GLYPHS = {
   task: 'M12 12h24v24H12zM20 20h8v8h-8zM19 5v7M29 5v7M19 36v7M29 36v7M5 19h7M5 29h7M36 19h7M36 29h7',
   files: 'M4 9h15l4 6h21v25H4z',
   network: 'M24 5a19 19 0 1 0 0 38 19 19 0 0 0 0-38c-12 10-12 28 0 38 12-10 12-28 0-38M5 24h38',
-  blocked: 'M24 2v42M17 37l7 7 7-7',
+  blocked: 'M24 1v20M15 25l18 18M33 25L15 43',
 }
 type Tone = 'work' | 'warn' | 'data' | 'off'
 

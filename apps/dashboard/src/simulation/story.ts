@@ -176,6 +176,8 @@ export class Story {
       const isBarred = ({ zone }: { zone: string }): boolean => isExcluded(zone)
       if (state !== 'dead' && before.zones.some(isBarred) && zones.length > 0 && !zones.some(isBarred))
         return [{ node, state: 'released' }]
+      // Its user was there already.
+      if (before.state === 'frozen' && state === 'in-use') return []
       if (isLying && !before.isLying) return [{ node, state: 'lying' }]
       if (this.isReady && before.state === 'in-use' && !NOTABLE_STATES.includes(state))
         return [{ node, state: 'idle' }]

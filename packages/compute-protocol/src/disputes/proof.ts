@@ -74,7 +74,7 @@ export async function verifyFraudProof(
     throw noFraud('the result may have come from a checkpoint of the requester')
   const node = readDocumentSigner(proof.said.document)
   const [module, input] = [digestOf(proof.module), digestOf(proof.input)]
-  if (module !== campaign.manifest.module) throw noFraud('the module is not that of the campaign')
+  if (module !== campaign.manifest.module) throw noFraud('the module is not that of the job')
   const { resources } = campaign.manifest
   const checkpoints = surveyModule(proof.module).exports.includes('run')
   // Without a trace the node may be an older one, which gives such a module less memory.

@@ -34,7 +34,7 @@ function trapExplanations(context: FailureAdviceContext): Record<TrapCode, Phras
   // The next power of ten that is at least ten times as much.
   const moreFuel = fuel === undefined ? undefined : `1e${Math.min(18, String(fuel - 1n).length + 1)}`
   return {
-    'out-of-fuel': phrase`it ran out of fuel before it finished${after}. Allow more work with ${option('fuel', moreFuel)}, or limit its time instead: ${option('time', '1h')}.`,
+    'out-of-fuel': phrase`it reached its limit of computation before it finished${after}. Allow more work with ${option('fuel', moreFuel)}, or limit its time instead: ${option('time', '1h')}.`,
     'output-too-large':
       outputBytes === MAX_OUTPUT_KB * 1024
         ? phrase`it exceeded the output limit. ${MAX_OUTPUT_KB / 1024} MiB is the maximum: split its input.`

@@ -204,6 +204,6 @@ export async function assertInputsFitStorage(
     bytes += Math.ceil(length / DISK_BLOCK_BYTES) * DISK_BLOCK_BYTES
   if (bytes <= maxBytes) return
   throw usageError(
-    `the inputs have ${Math.ceil(bytes / MIB)} MiB together, but the agent stores at most ${Math.floor(maxBytes / MIB)} MiB: start it with a larger --storage-gb, or send them in several campaigns. Nothing was sent.`,
+    `the inputs have ${Math.ceil(bytes / MIB)} MiB together, but the agent stores at most ${Math.floor(maxBytes / MIB)} MiB: start it with a larger --storage-gb, or send them in several jobs. Nothing was sent.`,
   )
 }

@@ -192,7 +192,7 @@ export class CommonFiles {
     if (files.length === 0) return undefined
     const { MAX_SHARED_BYTES, MAX_SHARED_FILES, assembleSharedData } = await import('@askee/sandbox')
     if (files.length > MAX_SHARED_FILES)
-      throw usageError(`--files names ${files.length} files; a campaign shares at most ${MAX_SHARED_FILES}`)
+      throw usageError(`--files names ${files.length} files; a job shares at most ${MAX_SHARED_FILES}`)
     const firsts = new Map(files.map(({ source }, i) => [source, i] as const).reverse())
     const { index, offsets, size } = (await import('@askee/wasi')).computeImageLayout(
       files.map((file, i) => {
@@ -203,7 +203,7 @@ export class CommonFiles {
     if (size > MAX_SHARED_BYTES) {
       const largest = files.reduce((a, b) => (b.size > a.size ? b : a))
       throw usageError(
-        `--files names ${Math.ceil(size / MIB)} MiB; a campaign shares at most ${MAX_SHARED_BYTES / MIB} MiB. The largest file is ${escapeTerminalText(largest.source)}`,
+        `--files names ${Math.ceil(size / MIB)} MiB; a job shares at most ${MAX_SHARED_BYTES / MIB} MiB. The largest file is ${escapeTerminalText(largest.source)}`,
       )
     }
     const parts = [...firsts].map(([path, i]) => ({

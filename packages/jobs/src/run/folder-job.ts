@@ -133,7 +133,7 @@ export class FolderJob {
     this.#emit(
       note(
         'replaced-campaign',
-        `cancelled campaign ${id.slice(0, 12)}: this command replaces its unfinished tasks`,
+        `cancelled job ${id.slice(0, 12)}: this command replaces its unfinished tasks`,
       ),
     )
   }
@@ -167,7 +167,7 @@ export class FolderJob {
     )
     if (unaffected !== undefined)
       throw usageError(
-        `--admit cannot change the tasks that were sent before this folder was moved or copied. Wait for them, or end them: askee campaigns cancel ${unaffected.id.slice(0, 12)}`,
+        `--admit cannot change the tasks that were sent before this folder was moved or copied. Wait for them, or end them: askee jobs cancel ${unaffected.id.slice(0, 12)}`,
       )
     this.#record.saveAdmit(admit)
   }
@@ -193,7 +193,7 @@ export class FolderJob {
       warning(
         'lost-campaign',
         escapeTerminalText(
-          `this agent does not have ${tasks}: their campaign ${missing[0].campaign.slice(0, 12)} was deleted, or is on another agent`,
+          `this agent does not have ${tasks}: their job ${missing[0].campaign.slice(0, 12)} was deleted, or is on another agent`,
         ),
       ),
     )

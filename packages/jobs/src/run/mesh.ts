@@ -312,7 +312,7 @@ class MeshRun {
     const sent: string[] = []
     const batches = [...this.#pending, ...splitIntoBatches(fresh)]
     if (batches.length > 1) {
-      const text = `${formatCount(this.#unsent.length, 'task')} go in ${batches.length} campaigns. If this command ends before the last, repeat it to send the rest.`
+      const text = `${formatCount(this.#unsent.length, 'task')} go in ${batches.length} parts. If this command ends before the last, repeat it to send the rest.`
       this.#emit(note('submitted', text))
     }
     let unsent = this.#unsent.length

@@ -66,7 +66,7 @@ export function submitRun(
   return withApiErrors(async () => {
     if (run.tasks.length > MAX_CAMPAIGN_TASKS)
       throw usageError(
-        `there are ${run.tasks.length} inputs, but a campaign has at most ${MAX_CAMPAIGN_TASKS}: send them in parts`,
+        `there are ${run.tasks.length} inputs, but one request takes at most ${MAX_CAMPAIGN_TASKS}: send them in parts`,
         'too-many-inputs',
       )
     const warnings: string[] = []

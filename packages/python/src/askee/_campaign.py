@@ -141,7 +141,7 @@ class Campaign(Iterator[Result], Queued):
         return len(self._inputs)
 
     def __repr__(self) -> str:
-        return f"<askee campaign {self.id[:12]}: {len(self._given)} of {len(self)} results given>"
+        return f"<askee job {self.id[:12]}: {len(self._given)} of {len(self)} results given>"
 
     @_interrupts.reporting_interrupts()
     def __next__(self) -> Result:
@@ -269,7 +269,7 @@ class Campaign(Iterator[Result], Queued):
         resend = self._resend
         if not (lost_blocks and is_new and resend):
             return
-        _LOG.warning("Data of campaign %s was damaged on the agent's disk, and is sent again", self.id[:12])
+        _LOG.warning("Data of job %s was damaged on the agent's disk, and is sent again", self.id[:12])
         try:
             resend()
         except (AskeeError, OSError) as error:
@@ -290,10 +290,10 @@ class Campaign(Iterator[Result], Queued):
         if lost.get("checkpoints"):
             yield f"Checkpoints failed ({lost['checkpointCode']}), so an interruption loses more work"
         if remedy := _STORAGE_REMEDIES.get(campaign.get("stalled", "")):
-            yield f"Results wait at the volunteers, because {remedy}, or delete ended jobs: askee campaigns delete --older-than 7d"
+            yield f"Results wait at the volunteers, because {remedy}, or delete ended jobs: askee jobs delete --older-than 7d"
             return
         if campaign.get("held"):
-            yield f"Campaign {self.id[:12]} is held. To continue: release(), or askee campaigns release {self.id[:12]}"
+            yield f"Job {self.id[:12]} is held. To continue: release(), or askee jobs release {self.id[:12]}"
             return
         if campaign.get("stranded"):
             yield "No present volunteer can finish some tasks. They wait for another volunteer"

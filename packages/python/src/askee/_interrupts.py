@@ -37,7 +37,7 @@ def cancel(campaign: str, agent: Agent, reason: str) -> None:
     agent.ask("POST", f"/v1/campaigns/{campaign}/cancel", {"reason": reason, "outputs": "omitted"})
     untrack(campaign)
     if isinstance(sys.exc_info()[1], KeyboardInterrupt):
-        _LOG.warning("Campaign %s was cancelled", campaign[:12])
+        _LOG.warning("Job %s was cancelled", campaign[:12])
 
 
 @contextlib.contextmanager
@@ -65,7 +65,7 @@ def _report(interrupt: KeyboardInterrupt) -> None:
 
 def _log_status(campaign: str, status: str) -> None:
     name = campaign[:12]
-    _LOG.warning("Campaign %s %s unless it is cancelled: askee campaigns cancel %s (with your --data or --host)", name, status, name)
+    _LOG.warning("Job %s %s unless it is cancelled: askee jobs cancel %s (with your --data or --host)", name, status, name)
 
 
 def _list_running() -> Iterator[tuple[str, Agent, bool, str]]:
@@ -90,6 +90,6 @@ def _leave_unfinished() -> None:
         if is_interrupted and runs_function:
             with contextlib.suppress(AskeeError):
                 cancel(campaign, agent, "its script was interrupted")
-                _LOG.warning("Campaign %s was cancelled, because its script has ended", campaign[:12])
+                _LOG.warning("Job %s was cancelled, because its script has ended", campaign[:12])
                 continue
         _log_status(campaign, status)

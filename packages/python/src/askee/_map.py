@@ -88,7 +88,7 @@ def map(  # type: ignore[misc]
     :param compare_seconds: the time limit of that run
     :param max_workers: the maximum number of tasks into which a function's items are batched
     :param initializer: called with `initargs` once in each task, before its items
-    :param name: the campaign's name in `askee campaigns`. It is never sent to volunteers
+    :param name: the campaign's name in `askee jobs`. It is never sent to volunteers
     :param priority: from -100 to 100. Your campaigns with a higher priority run first
     :param idempotency_key: any text. A call with the same key, work and options, also in another process, follows
         the first call's campaign instead of sending another. A function also needs `batch_size`
@@ -181,7 +181,7 @@ def _map_program(
         if not given:
             raise AskeeError("askee/no-inputs", "there are no inputs: the program would never run")
         if len(given) > submitter.plan["maxTasks"]:
-            text = f"there are {len(given)} inputs, but a campaign has at most {submitter.plan['maxTasks']}: call map for each part"
+            text = f"there are {len(given)} inputs, but one call takes at most {submitter.plan['maxTasks']}: call map for each part"
             raise AskeeError("askee/too-many-inputs", text)
         tasks = []
         for one in given:

@@ -263,7 +263,7 @@ export async function createBlockStore(
       if (oldest === undefined || inUse - files.subdirectoryBytes + files.diskBytes(length) > maxBytes) {
         throw new AskeeError(
           'blocks/full',
-          `${length} bytes do not fit: they take ${files.neededBytes(name, length)} on disk, and ${inUse} of ${maxBytes} are in use. Raise the storage limit or wait.${reservedBytes > 0 ? ' Ended jobs count against --storage-gb too: askee campaigns delete' : ''}`,
+          `${length} bytes do not fit: they take ${files.neededBytes(name, length)} on disk, and ${inUse} of ${maxBytes} are in use. Raise the storage limit or wait.${reservedBytes > 0 ? ' Ended jobs count against --storage-gb too: askee jobs delete' : ''}`,
         )
       }
       // A file that cannot be deleted must not block eviction for ever.

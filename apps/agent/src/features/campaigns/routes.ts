@@ -159,7 +159,7 @@ export function createCampaignHandlers(
       const pieceAt = async (offset: number): Promise<Uint8Array> => {
         const piece = await requester.output(id, digest, { offset, length: OUTPUT_PIECE_BYTES })
         if (piece !== undefined) return piece
-        throw new AskeeError('control/not-found', `the campaign has no output ${digest}`)
+        throw new AskeeError('control/not-found', `the job has no output ${digest}`)
       }
       const first = await pieceAt(0)
       const size = (await requester.outputSize(id, digest)) ?? 0

@@ -111,7 +111,7 @@ export function createComputeService(
         knownPeers.addVolunteer(node, consent)
         trust.reports.agree(node, conduct === 'told' ? { consent, expires, allowsNotices } : null)
       },
-      sleepInhibitor: createSleepInhibitor({ timers, logger }, 'A campaign is running'),
+      sleepInhibitor: createSleepInhibitor({ timers, logger }, 'A job is running'),
       checkExecutor,
       prover: createProver({ clock, timers, logger }, paths.proofs),
       sealing,

@@ -39,7 +39,7 @@ export function openThroughputLog(base: AgentContext, requester: Pick<Requester,
       if (!isSaved) file.write([...campaigns])
       isSaved = true
     } catch (error) {
-      logger.warn({ error: errorText(error) }, 'the throughput of campaigns could not be saved')
+      logger.warn({ error: errorText(error) }, 'the throughput of jobs could not be saved')
     }
   }
   return {

@@ -207,7 +207,7 @@ function createConsentSuspendCommand(): Command {
           printHint(`Also suspended for this project. To undo that: askee consent resume ${other.id}`)
       }
       printHint(
-        'Its tasks were stopped and run again after askee consent resume, unless others finish them first. Campaigns without other volunteers wait until their deadline or the end of this consent.',
+        'Its tasks were stopped and run again after askee consent resume, unless others finish them first. Jobs without other volunteers wait until their deadline or the end of this consent.',
       )
     })
 }
