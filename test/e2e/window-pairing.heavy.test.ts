@@ -48,6 +48,7 @@ it.skipIf(!isChromiumInstalled)(
     // The number of primes below 25 million.
     await first.waitForSelector('pre:text-is("1565927")')
     await saveScreenshot(first, 'pair-example')
-    expect(errors.flat()).toEqual([])
+    // Chromium logs the refusal of the mistyped code.
+    expect(errors).toEqual([[], [expect.stringContaining('422')]])
   },
 )

@@ -1,17 +1,17 @@
 import { execFileSync, execSync } from 'node:child_process'
-import { readFileSync, rmSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { createControlClient } from '@askee/client'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { toolchainCachePath } from '../../packages/toolchain/src/cache.ts'
 import { grantTestConsent, waitForCondition } from '../e2e/mesh.ts'
 import { SimulatedInternet } from './internet.ts'
 import { Machines, type Running } from './machines.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
-const SECTION =
-  /^## Use two computers$(.*?)^## /ms.exec(readFileSync(join(ROOT, 'README.md'), 'utf8'))?.[1] ?? ''
+const README = readFileSync(join(ROOT, 'README.md'), 'utf8')
+const SECTION = /^## Use two computers$(.*?)^## /ms.exec(README)?.[1] ?? ''
 const COMMANDS = SECTION.match(/^askee .*/gm) ?? []
 const CODE = /\w{4}-\w{4}-\w{4}/
 const HOSTS = { desk: 'public1', attic: 'public2', neighbor: 'public3' } as const
@@ -129,6 +129,27 @@ describe.skipIf(SimulatedInternet.skipReason())('two computers in a home', () =>
     for (const machine of ['desk', 'attic'] as const) await at.run(machine, 'askee stop && askee start')
     at.write('desk/my-task/numbers.txt', '1 2 3\n')
     expect(await finish(at.type('desk', COMMANDS.at(-1) ?? ''))).toContain('3 numbers, mean 2.0')
+  })
+
+  it('DSK-9 Ctrl-C ends the code', async () => {
+    const pairing = at.type('desk', 'exec askee pair')
+    await answer(pairing, /Ctrl-C ends/, '\x03')
+    await finish(pairing, 1)
+    expect(await at.run('neighbor', `askee join ${await pairing.prints(CODE)}`, 1)).toContain('expired')
+  })
+
+  it("CLI-3 the README's invitation works in one terminal", async () => {
+    onTestFinished(
+      async () =>
+        void (await at.run('neighbor', 'askee stop --data volunteer; askee stop --data researcher')),
+    )
+    await at.run('neighbor', `ln -s ${ROOT}/packages . && cp ${ROOT}/LICENSE-* .`)
+    for (const command of README.match(/^askee .* --data .*/gm) ?? []) {
+      const running = at.type('neighbor', command)
+      if (command.startsWith('askee join')) await answer(running, /Type yes/, 'yes')
+      await finish(running)
+    }
+    expect(readdirSync(at.path('neighbor/answers'))).toContain('LICENSE-MIT.out')
   })
 
   it('CLI-1 invite create ends with its warnings, the next step and a link on one screen', async () => {

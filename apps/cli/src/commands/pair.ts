@@ -58,7 +58,6 @@ function printOffer({ code, longCodes, name }: PairingOfferView): void {
   )
   if (longCodes.length > 0) printNote('If this computer is not found, use a long code:')
   for (const long of longCodes.slice(0, MAX_LONG_CODES)) printNote(`  ${long}`)
-  printNote('\nWaiting for the other computer. Ctrl-C ends the code.')
 }
 
 /** Returns the name of the computer that has joined. */
@@ -68,6 +67,7 @@ async function waitForComputer(client: ControlClient, { code }: PairingOfferView
     isInterrupted = true
   }
   process.once('SIGINT', interrupt)
+  printNote('\nWaiting for the other computer. Ctrl-C ends the code.')
   try {
     for (let previous = 'waiting'; !isInterrupted; await systemTimers.sleep(POLL_PERIOD)) {
       const { offer } = await client.pairing()
