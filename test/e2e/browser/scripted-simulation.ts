@@ -39,6 +39,7 @@ const EVENTS: readonly SimulationEventView[] = [
   ...[...'124'].map(
     (node) => ({ type: 'revealed', campaign: 'c', task: 'c/0', node, answer: '5761455' }) as const,
   ),
+  { type: 'excluded', project: 'A', node: '2', cause: 'wrong-result' },
   ...DESIGN_STEPS.map((name): SimulationEventView => {
     const unchecked = name === 'sandbox' ? 'the launcher' : undefined
     return { type: 'step', step: { name, passed: true, unchecked, observed: '', facts: FACTS, seconds: 1 } }
