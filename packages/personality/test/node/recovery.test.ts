@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type NodeId, silentLogger, systemRandom } from '@askee/core'
 import { VirtualTime } from '@askee/core/testing'
-import { agentPaths } from '@askee/data-directory'
+import { agentPaths, openSecrets } from '@askee/data-directory'
 import { afterAll, expect, it } from 'vitest'
 import { createPersonalityRecovery, type PersonalityRecoveryComponents } from '../../src/node/recovery.ts'
 
@@ -16,7 +16,7 @@ it('PER-6 retries a partner that did not answer during a recovery', async () => 
   let isReady = false
   const recovering = createPersonalityRecovery({
     paths: agentPaths(folder),
-    secrets: { sealing: { key: systemRandom.bytes(32) } },
+    secrets: await openSecrets({ provider: 'software' }, agentPaths(folder), systemRandom),
     random: systemRandom,
     logger: silentLogger,
     clock: time,
