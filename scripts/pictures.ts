@@ -27,7 +27,7 @@ const SOURCES: readonly Source[] = [
       review: ['prompt-review'],
       working: ['working-desktop-light', '-crop x700+0+0'],
       impact: ['impact-desktop-light', '-crop x700+0+0'],
-      volunteers: ['approval-desktop-light', '-crop x720+0+0'],
+      volunteers: ['approval-desktop-light', '-crop x650+0+0'],
     },
   },
   {
