@@ -1,4 +1,5 @@
 import { systemTimers } from '@askee/core'
+import { findAskeeCode } from '@askee/core/pixels'
 import type { BrowserWindow, DesktopCapturerSource, Size } from 'electron'
 import { decodeQR } from 'qr/decode.js'
 import type { ElectronApi } from './electron.ts'
@@ -49,14 +50,12 @@ async function findInvitation({
   const sources =
     desktopCapturer?.getSources({ types: ['screen'], thumbnailSize }) ?? captureInElectron9(thumbnailSize)
   for (const { thumbnail } of await sources) {
-    try {
-      // The bitmap is BGRA. Swapping red and blue makes no difference to a black and white code.
-      const image = { ...thumbnail.getSize(), data: thumbnail.toBitmap() }
-      const text = decodeQR(image, { format: 'RGBA', ...EFFORT })
-      if (/^askee:|#askee/i.test(text)) return text
-    } catch {
-      // This screen shows no readable code.
-    }
+    // The bitmap is BGRA. Swapping red and blue makes no difference to a black and white code.
+    const image = { ...thumbnail.getSize(), data: thumbnail.toBitmap() }
+    const text = findAskeeCode(image, (pointsOnDetect) =>
+      decodeQR(image, { format: 'RGBA', ...EFFORT, pointsOnDetect }),
+    )
+    if (text !== undefined && /^askee:|#askee/i.test(text)) return text
   }
   return null
 }

@@ -29,3 +29,42 @@ function hasLightOutline(data: Uint8Array | Uint8ClampedArray): boolean {
   }
   return light > Math.max(dark, outline / 4)
 }
+
+/** How many QR codes of one image are decoded at most. */
+const MAX_CODES = 8
+
+interface Box {
+  readonly x: number
+  readonly y: number
+  readonly width: number
+  readonly height: number
+}
+
+/**
+ * Returns the text of an Askee code in an RGBA image, or else that of its first QR code. The decoder stops at the first code,
+ * so each foreign one is painted over, in place.
+ * @param decode decodes one code of the image and reports its position, or throws
+ */
+export function findAskeeCode(
+  { width, height, data }: { width: number; height: number; data: Uint8Array | Uint8ClampedArray },
+  decode: (onDetect: (found: { boundingBox: Box }) => void) => string,
+): string | undefined {
+  const clamp = (value: number, max: number): number => Math.min(max, Math.max(0, Math.round(value)))
+  let first: string | undefined
+  for (let count = 0; count < MAX_CODES; count++) {
+    let box: Box = { x: 0, y: 0, width, height }
+    try {
+      const text = decode((found) => {
+        box = found.boundingBox
+      })
+      if (/^askee:|#askee/i.test(text)) return text
+      first ??= text
+    } catch {
+      break
+    }
+    const [left, right] = [clamp(box.x, width), clamp(box.x + box.width, width)]
+    for (let y = clamp(box.y, height); y < clamp(box.y + box.height, height); y++)
+      data.fill(WHITE, 4 * (y * width + left), 4 * (y * width + right))
+  }
+  return first
+}

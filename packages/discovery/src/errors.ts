@@ -15,6 +15,8 @@ export type InvitationErrorCode =
   /** The manifest does not match its signer or the digest in the link. */
   | 'invitation/forged'
   | 'invitation/expired'
+  /** This node issued the invitation itself. */
+  | 'invitation/own'
   /** The inviting node does not respond. */
   | 'invitation/unreachable'
   /** The inviting node does not know the invitation, or has dropped it because it expired or was withdrawn. */
@@ -32,4 +34,11 @@ export function invitationError(
   cause?: unknown,
 ): AskeeError<InvitationErrorCode> {
   return new AskeeError(code, text, {}, cause === undefined ? undefined : { cause })
+}
+
+export function ownInvitationError(): AskeeError<InvitationErrorCode> {
+  return invitationError(
+    'invitation/own',
+    'This is your own invitation: open it on another computer. To try Askee on this one, start the practice project in the window: askee ui',
+  )
 }

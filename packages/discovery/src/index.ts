@@ -11,7 +11,11 @@ export { isDomainLike, parseDomainName, toUnicodeDomain } from './domains/name.t
 export { signParticipationLine } from './domains/participation.ts'
 export { createDomainWatcher, type DomainWatcher, watchedDomainsSchema } from './domains/watch.ts'
 export { WELL_KNOWN_PATH } from './domains/website.ts'
-export { type InvitationErrorCode, invitationError as refuseInvitation } from './errors.ts'
+export {
+  type InvitationErrorCode,
+  invitationError as refuseInvitation,
+  ownInvitationError,
+} from './errors.ts'
 export { findInvitationLink } from './find-link.ts'
 export { deliverInvitation } from './inbox/delivery.ts'
 export { createInbox, type Inbox, inboxStateSchema } from './inbox/inbox.ts'

@@ -1,18 +1,12 @@
 import {
   AskeeError,
-  bytesEqual,
   type Clock,
   confirmedTime,
-  digestOf,
-  digestToBytes,
-  errorCode,
   errorText,
-  fromUtf8,
   type Logger,
   type Mesh,
   type NodeId,
   type ProtocolLimits,
-  type ProtocolName,
   type Startable,
   stunServerSchema,
   type Timers,
@@ -29,23 +23,18 @@ import {
   sortForLink,
 } from './addresses.ts'
 import { invitationError } from './errors.ts'
-import { findInvitationLink } from './find-link.ts'
+import { buildFullLink, buildShortLink, MAX_LINK_BOOTSTRAP_PEERS, SHORT_LINK_DIGEST_BYTES } from './link.ts'
+import { createInvitationOpener, type Opened } from './open.ts'
+import { downloadPage } from './page.ts'
 import {
-  buildFullLink,
-  buildShortLink,
-  MAX_LINK_BOOTSTRAP_PEERS,
-  parseInvitationLink,
-  SHORT_LINK_DIGEST_BYTES,
-} from './link.ts'
-import { downloadPage, findInvitationPageUrl } from './page.ts'
+  hasDigest,
+  INVITATION_PROTOCOL,
+  MAX_MANIFEST_BYTES,
+  STUN_PROTOCOL,
+  sha256,
+  WITHDRAWN_PROTOCOL,
+} from './protocols.ts'
 
-/** Protocol that returns an invitation's manifest, given a prefix of the manifest's digest. */
-const INVITATION_PROTOCOL: ProtocolName = '/askee/discovery/invitation/1'
-/** Protocol that takes the same prefix, and returns one byte: 1 if the invitation was withdrawn, otherwise 0. */
-const WITHDRAWN_PROTOCOL: ProtocolName = '/askee/discovery/withdrawn/1'
-/** Protocol that takes the same prefix, and returns the requester's STUN server, for which a short link has no room. */
-const STUN_PROTOCOL: ProtocolName = '/askee/discovery/stun/1'
-const MAX_MANIFEST_BYTES = 6144
 const LIMITS: ProtocolLimits = {
   maxRequestBytes: SHORT_LINK_DIGEST_BYTES,
   maxResponseBytes: MAX_MANIFEST_BYTES,
@@ -60,7 +49,6 @@ const MAX_PENDING_PEERS = 64
 /** Maximum number of secrets of other nodes' invitations. */
 const MAX_SECRETS = 256
 const REDIAL_PERIOD_MS = 60_000
-const PAGE_TIMEOUT_MS = 10_000
 /** How long an agreement waits for the requester to report a withdrawal. It covers one blocked address before the relay's. */
 const WITHDRAWN_TIMEOUT_MS = 5000
 
@@ -79,9 +67,6 @@ const pendingPeerSchema = z.strictObject({
   /** ID of the invitation that listed the address. */
   invitation: z.string().max(64),
 })
-const sha256 = (bytes: Uint8Array): Uint8Array => digestToBytes(digestOf(bytes))
-const hasDigest = (bytes: Uint8Array, prefix: Uint8Array): boolean =>
-  bytesEqual(sha256(bytes).subarray(0, SHORT_LINK_DIGEST_BYTES), prefix)
 
 export const invitationsStateSchema = z.strictObject({
   own: z.array(ownSchema).max(MAX_OWN),
@@ -120,15 +105,6 @@ export interface InvitationServiceComponents {
   }
   /** Downloads an invitation page. Tests pass a fake here. */
   readonly download?: typeof downloadPage
-}
-
-/** A manifest, not yet verified, and the bootstrap peers that came with it. */
-interface Opened {
-  readonly manifest: string
-  readonly peers: readonly string[]
-  /** The secret of a private invitation. */
-  readonly secret?: string | undefined
-  readonly stun?: string | undefined
 }
 
 /** An invitation issued by this node, with links for its current addresses. */
@@ -250,45 +226,6 @@ export function createInvitationService(components: InvitationServiceComponents)
     const found = offered().find(({ manifest }) => hasDigest(utf8(manifest), digest))
     if (found !== undefined) return utf8(found.manifest)
     throw new AskeeError('invitation/unknown', 'this node has no such open invitation')
-  }
-
-  /** Fetches the manifest of a short link from the node that it names. */
-  const fetchManifest = async (
-    link: { peer: string; digest: Uint8Array },
-    signal?: AbortSignal,
-  ): Promise<Opened> => {
-    let answer: Uint8Array
-    let stun: string | undefined
-    try {
-      const options = { maxResponseBytes: MAX_MANIFEST_BYTES, ...(signal && { signal }) }
-      const peer = await mesh.dial(link.peer, signal)
-      answer = await mesh.request(peer, INVITATION_PROTOCOL, link.digest, options)
-      stun = await mesh.request(peer, STUN_PROTOCOL, link.digest, options).then(
-        (bytes) => stunServerSchema.safeParse(fromUtf8(bytes)).data,
-        // Releases up to 0.4.0 name no STUN server.
-        (error: unknown) =>
-          errorCode(error) === 'mesh/unsupported-protocol' ? undefined : Promise.reject(error),
-      )
-    } catch (error) {
-      signal?.throwIfAborted()
-      throw notFetched(error)
-    }
-    if (hasDigest(answer, link.digest))
-      return { manifest: fromUtf8(answer), peers: [link.peer], ...(stun && { stun }) }
-    const text =
-      'The computer that answered sent an invitation that does not match this code. Do not use it, and tell whoever gave you the code.'
-    throw invitationError('invitation/forged', text)
-  }
-
-  const readPage = async (page: string, signal?: AbortSignal): Promise<Opened> => {
-    const timeout = new AbortController()
-    const cancel = timers.after(PAGE_TIMEOUT_MS, () => timeout.abort())
-    const limit = AbortSignal.any([timeout.signal, signal ?? abort.signal])
-    const found = findInvitationLink(await download(page, limit).finally(cancel))
-    if (found === undefined)
-      throw invitationError('invitation/not-askee', `The page ${page} has no invitation to Askee.`)
-    const link = parseInvitationLink(found)
-    return link.form === 'whole' ? link : fetchManifest(link, signal)
   }
 
   const peersOf = (invitation: string): string[] =>
@@ -429,26 +366,7 @@ export function createInvitationService(components: InvitationServiceComponents)
         'This invitation was withdrawn. Ask its sender for a new one.',
       )
     },
-    async open(text, signal) {
-      const page = findInvitationPageUrl(text)
-      // Some scanners and messengers percent-encode the fragment. Its digest must still be checked.
-      const found = findInvitationLink(
-        text.replace(/#askee%3A[\w/%]*/i, (code) => code.replace(/%3A/i, ':').replace(/%2F/gi, '/')),
-      )
-      if (page !== undefined && found === undefined) return readPage(page, signal)
-      const link = parseInvitationLink(found ?? text)
-      if (link.form === 'whole') return link
-      const opened = await fetchManifest(link, signal).catch(async (error: unknown) => {
-        if (page === undefined || errorCode(error) !== 'invitation/unreachable') throw error
-        // The page has the whole invitation, so it can be read while the requester's computer is off.
-        const shown = await readPage(page, signal).catch(() => Promise.reject(error))
-        if (hasDigest(utf8(shown.manifest), link.digest)) return shown
-        const problem =
-          'The page shows another invitation than this code was made for. It was replaced or forged. Ask whoever gave you the code for the current one.'
-        throw invitationError('invitation/forged', problem)
-      })
-      return { ...opened, ...(link.secret && { secret: link.secret }) }
-    },
+    open: createInvitationOpener({ mesh, timers, download, stopped: () => abort.signal }),
     secrets: () => state.secrets ?? [],
     remember,
     rememberStun(invitation, server) {
@@ -476,15 +394,4 @@ function append<T>(list: readonly T[], added: readonly T[], max: number, isNeede
   const excess = list.length + added.length - max
   const evicted = new Set(excess > 0 ? list.filter((one) => !isNeeded(one)).slice(0, excess) : [])
   return [...list.filter((one) => !evicted.has(one)), ...added].slice(-max)
-}
-
-function notFetched(error: unknown): Error {
-  const details: { code?: string; error?: string; remedy?: string } = (error as AskeeError).details ?? {}
-  if (details.code === 'invitation/unknown') {
-    const text = 'This invitation is no longer open. Ask whoever gave you the code for a new one.'
-    return invitationError('invitation/unknown', text, error)
-  }
-  const { error: why = errorCode(error), remedy = 'It may be switched off.' } = details
-  const text = `The computer that this invitation leads to does not answer${why === undefined ? '' : ` (${why})`}. ${remedy} Try again later, or ask for the invitation as a link.`
-  return invitationError('invitation/unreachable', text, error)
 }

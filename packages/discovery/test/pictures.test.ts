@@ -147,3 +147,19 @@ it.each([
   for (let at = 0; at < code.data.length; at += 4) code.data.set([ink, ink, ink, 255 - code.data[at]!], at)
   expect(readLinkFromFile(PNG.sync.write(code))).toBe(LINK)
 })
+
+describe('a slide with several codes', () => {
+  const slideOf = (texts: readonly string[]): Uint8Array => {
+    const codes = texts.map((text) => PNG.sync.read(Buffer.from(renderQrPng(text))))
+    const side = Math.max(...codes.map(({ width }) => width))
+    const slide = new PNG({ width: side * codes.length, height: side })
+    slide.data.fill(255)
+    for (const [at, code] of codes.entries())
+      PNG.bitblt(code, slide, 0, 0, code.width, code.height, at * side, 0)
+    return PNG.sync.write(slide, { filterType: 0 })
+  }
+
+  it.each([0, 1, 2])('DSK-9 finds the invitation at position %i', (at) => {
+    expect(readLinkFromFile(slideOf(['Room 12', 'Second floor'].toSpliced(at, 0, LINK)))).toBe(LINK)
+  })
+})

@@ -1,5 +1,5 @@
 import { AskeeError } from '@askee/core'
-import { flattenPixels } from '@askee/core/pixels'
+import { findAskeeCode, flattenPixels } from '@askee/core/pixels'
 import { decodeText } from '@askee/core/text'
 import { decodeQR } from 'qr/decode.js'
 
@@ -75,9 +75,8 @@ export function decodeQrFrame(
   context.drawImage(frame, 0, 0, canvas.width, canvas.height)
   const { data } = context.getImageData(0, 0, canvas.width, canvas.height)
   flattenPixels(data)
-  try {
-    return decodeQR({ width: canvas.width, height: canvas.height, data }, { format: 'RGBA', ...effort })
-  } catch {
-    return undefined
-  }
+  const image = { width: canvas.width, height: canvas.height, data }
+  return findAskeeCode(image, (pointsOnDetect) =>
+    decodeQR(image, { format: 'RGBA', ...effort, pointsOnDetect }),
+  )
 }

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer'
 import { inflateSync } from 'node:zlib'
-import { flattenPixels } from '@askee/core/pixels'
+import { findAskeeCode, flattenPixels } from '@askee/core/pixels'
 import { decodeText, detectEncoding } from '@askee/core/text'
 import jpeg from 'jpeg-js'
 import { PNG } from 'pngjs'
@@ -77,15 +77,14 @@ function magicOf(bytes: Uint8Array): string {
 }
 
 function codeIn(pixels: Pixels): string {
-  try {
-    return decodeQR(pixels, { effort: Number.POSITIVE_INFINITY, timeLimit: 10_000 })
-  } catch (cause) {
-    throw invitationError(
-      'invitation/no-code',
-      'This picture has no readable code. Take it again, closer and straight, or ask for the invitation as a link.',
-      cause,
-    )
-  }
+  const text = findAskeeCode(pixels, (pointsOnDetect) =>
+    decodeQR(pixels, { effort: Number.POSITIVE_INFINITY, timeLimit: 10_000, pointsOnDetect }),
+  )
+  if (text !== undefined) return text
+  throw invitationError(
+    'invitation/no-code',
+    'This picture has no readable code. Take it again, closer and straight, or ask for the invitation as a link.',
+  )
 }
 
 function pngPixels(bytes: Uint8Array, maxPixels: number): Pixels {

@@ -1,7 +1,7 @@
 import type { invitationRoutes } from '@askee/client'
-import type { ConsentRegistry } from '@askee/consent'
-import { AskeeError } from '@askee/core'
-import { buildFullLink, type InvitationErrorCode, isDomainLike, refuseInvitation } from '@askee/discovery'
+import { type ConsentRegistry, verifyConsentManifest } from '@askee/consent'
+import { AskeeError, orUndefined } from '@askee/core'
+import { buildFullLink, type InvitationErrorCode, isDomainLike, ownInvitationError, refuseInvitation } from '@askee/discovery'
 import type { Uses } from '../../http/components.ts'
 import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
 import { toConsentView } from '../../http/views.ts'
@@ -42,6 +42,8 @@ export function createInvitationHandlers(
       const isDomain = isDomainLike(link) && !link.includes('://')
       const found = isDomain ? await domains.invitation(link, signal) : { link, peers: [] }
       const { manifest, peers, secret, stun } = await invitations.open(found.link, signal)
+      if (orUndefined(() => verifyConsentManifest(manifest))?.manifest.requester === components.identity.id)
+        throw ownInvitationError()
       const entry = invited(consents, manifest)
       invitations.remember(entry.id, peers, entry.manifest.until, secret)
       invitations.remember(entry.id, found.peers, entry.manifest.until)
