@@ -8,6 +8,7 @@ const ALONE = [
   'test/chaos/kill.heavy.test.ts',
   'test/crowd/whole-agents.heavy.test.ts',
   'test/desktop/{desktop,self-test}.heavy.test.ts',
+  'test/{desktop,e2e}/practice.heavy.test.ts',
   'test/e2e/{interference,offered-share,proofs,standby}.heavy.test.ts',
   'test/native/acceptance.heavy.test.ts',
   'test/specs/specs.heavy.test.ts',

@@ -20,6 +20,11 @@ interface Source {
 const MENU = '-crop 900x400+0+0 +repage -fill white -floodfill +899+399 black -trim'
 const SOURCES: readonly Source[] = [
   {
+    file: 'test/e2e/practice.heavy.test.ts',
+    tests: 'five steps',
+    pictures: { practice: ['practice-3-watch-desktop-light'] },
+  },
+  {
     file: 'test/e2e/window-project.heavy.test.ts',
     tests: 'publish a profile|takes a newcomer|approve, label',
     pictures: {

@@ -5,18 +5,21 @@ import axe from 'axe-core'
  */
 export class AppPageDriver {
   readonly #port: number
+  readonly #screen: string
 
-  constructor(port: number) {
+  /** @param screen a part of the page's URL, which selects among several windows */
+  constructor(port: number, screen = '') {
+    this.#screen = screen
     this.#port = port
   }
 
   /** Evaluates an expression in the page. Returns undefined while there is no page. */
   async evaluate(expression: string): Promise<unknown> {
     const pages = await fetch(`http://127.0.0.1:${this.#port}/json`).then(
-      (answer) => answer.json() as Promise<{ type: string; webSocketDebuggerUrl: string }[]>,
+      (answer) => answer.json() as Promise<{ type: string; url: string; webSocketDebuggerUrl: string }[]>,
       () => [],
     )
-    const page = pages.find(({ type }) => type === 'page')
+    const page = pages.find(({ type, url }) => type === 'page' && url.includes(this.#screen))
     if (page === undefined) return undefined
     const socket = new WebSocket(page.webSocketDebuggerUrl)
     try {

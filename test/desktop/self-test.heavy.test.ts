@@ -104,7 +104,7 @@ describe.skipIf(missing !== undefined)(
     it('DSK-6 passes for an ordinary user, and leaves only a report without personal data', () => {
       const report: SelfTestReport = JSON.parse(machine.run(...asUser(SELF_TEST)))
       expect(report.checks.filter(({ status }) => status !== 'passed')).toEqual([])
-      expect(report.checks).toHaveLength(13)
+      expect(report.checks).toHaveLength(14)
       expect(listOwnFiles()).toBe(`${HOME}\n${report.file}\n`)
       expect(machine.findProcesses('askee-desktop --|/usr/lib/askee/')).toEqual([])
       const page = shell(`sed 's/base64,[^"]*//' ${report.file}`)
@@ -132,7 +132,7 @@ describe.skipIf(missing !== undefined)(
         180,
       )
       machine.screenshot('self-test')
-      expect((await page.text()).match(/^passed$/gm), await page.text()).toHaveLength(13)
+      expect((await page.text()).match(/^passed$/gm), await page.text()).toHaveLength(14)
       machine.run(...asUser('askee-desktop --quit'))
       await waitForCondition(
         'the end of the app and its agent',

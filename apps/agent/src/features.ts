@@ -6,6 +6,7 @@ import { consentsFeature } from './features/consents/feature.ts'
 import { domainsFeature } from './features/domains/feature.ts'
 import { fleetFeature } from './features/fleet/feature.ts'
 import { governorFeature } from './features/governor/feature.ts'
+import { hardwareFeature } from './features/hardware/feature.ts'
 import { invitationsFeature } from './features/invitations/feature.ts'
 import { jobsFeature } from './features/jobs/feature.ts'
 import { keysFeature } from './features/keys/feature.ts'
@@ -14,6 +15,7 @@ import { nodeFeature } from './features/node/feature.ts'
 import { pairingFeature } from './features/pairing/feature.ts'
 import { personalityFeature } from './features/personality/feature.ts'
 import { recoveryCodeFeature } from './features/personality/recovery-code-feature.ts'
+import { practiceFeature } from './features/practice/feature.ts'
 import { progressFeature } from './features/progress/feature.ts'
 import { projectsFeature } from './features/projects/feature.ts'
 import { recoveryFeature } from './features/recovery/feature.ts'
@@ -48,5 +50,7 @@ export const FEATURES = [
   recoveryCodeFeature,
   fleetFeature,
   simulationFeature,
+  practiceFeature,
+  hardwareFeature,
   nodeFeature,
 ] as const

@@ -28,6 +28,7 @@ export {
 } from '@askee/recovery/node'
 export { type Agent, checkDataCompatibility, type FaultInjectionWrappers, startAgent } from './agent.ts'
 export * from './deprecated.ts'
+export type { PracticeReport, PracticeSetup } from './features/practice/process.ts'
 export { isOpenedByAnotherUser } from './http/foreign-connection.ts'
 export { type AgentEnvironment, type ScriptedActivity, systemEnvironment } from './runtime/environment.ts'
 export { type AgentInit, DEFAULT_AGENT_INIT } from './runtime/init.ts'

@@ -13,6 +13,7 @@ const SCOPED_SHEETS: Readonly<Record<string, readonly string[]>> = {
   frame: ['app.tsx'],
   plots: ['components/{bar-chart,day-chart,timeline,week}.tsx'],
   join: ['screens/join.tsx', 'components/qr-scanner.tsx'],
+  practice: ['practice/*', 'screens/practice.tsx', 'status/hardware.tsx', 'components/share-bar.tsx'],
   recovery: ['recovery/*'],
   pairing: ['pairing/*', 'screens/pair.tsx'],
   consent: ['consent/*', 'screens/rules.tsx', 'components/translation-note.tsx'],

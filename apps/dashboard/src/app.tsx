@@ -24,6 +24,7 @@ import { JoinScreen } from './screens/join.tsx'
 import { NetworkScreen } from './screens/network.tsx'
 import { NewJobScreen } from './screens/new-job.tsx'
 import { PairScreen } from './screens/pair.tsx'
+import { PracticeScreen } from './screens/practice.tsx'
 import { ProjectScreen } from './screens/project.tsx'
 import { RulesScreen } from './screens/rules.tsx'
 import { SettingsScreen } from './screens/settings.tsx'
@@ -46,6 +47,7 @@ type ListedScreen = (typeof MENU | typeof RESEARCHER_MENU | (typeof TABS)[number
 const SCREENS: Readonly<Record<string, (props: { id: string }) => JSX.Element>> = {
   now: StatusScreen,
   why: IdleReasonsScreen,
+  practice: PracticeScreen,
   rules: RulesScreen,
   join: JoinScreen,
   pair: PairScreen,
@@ -72,6 +74,7 @@ const PARENT_SCREENS: Readonly<Record<string, string>> = {
   campaign: 'campaigns',
   job: 'campaigns',
   pair: 'join',
+  practice: 'now',
   volunteer: 'volunteers',
 }
 

@@ -204,7 +204,11 @@ export async function runDesktopApp(
       draw()
       return readSettings()
     },
-    scanScreen: () => scanScreens(electron, [window.current(), prompt.current()]),
+    scanScreen() {
+      // The practice project's code is in the app's own window, which must then stay in view.
+      const showsCode = window.current()?.webContents.getURL().includes('#practice')
+      return scanScreens(electron, [showsCode ? undefined : window.current(), prompt.current()])
+    },
     selfTest() {
       // Chromium's switches, such as those for a machine without a GPU, must reach the tested app too.
       const switches = init.args.filter((one) => /^--(?:no-sandbox|disable-|ozone-)/.test(one))
@@ -217,7 +221,7 @@ export async function runDesktopApp(
       })
       return selfTest
     },
-    openWindow: (screen) => window.open(screen),
+    openWindow: (screen) => (screen.startsWith('prompt/') ? prompt : window).open(screen),
   }
   serveBridge(electron.ipcMain, (url) => window.showsPage(url) || prompt.showsPage(url), bridge)
 

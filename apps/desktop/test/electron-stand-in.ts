@@ -93,7 +93,10 @@ export function createElectronStandIn(platform: NodeJS.Platform, folder: string)
   class BrowserWindow extends EventEmitter {
     url = ''
     #isVisible = true
-    readonly webContents = Object.assign(new EventEmitter(), { session: fromPartition() })
+    readonly webContents = Object.assign(new EventEmitter(), {
+      session: fromPartition(),
+      getURL: (): string => this.url,
+    })
     constructor() {
       super()
       system.windows.push(this)

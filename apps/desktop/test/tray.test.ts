@@ -62,6 +62,20 @@ function labels(items: readonly TrayItem[]): string[] {
 }
 
 describe('the tray', () => {
+  it('DSK-9 can end the practice, and keeps its menu while the pointer freezes the work', () => {
+    const during = (work: 'working' | 'frozen'): TrayModel =>
+      modelOf({
+        ...answers({ state: 'unused' }),
+        practice: { name: 'Practice', consent: 'p', work },
+      } as AgentStatus)
+    const [working, frozen] = [during('working'), during('frozen')]
+    expect([working.icon, frozen.icon]).toEqual(['working', 'waiting'])
+    expect(frozen.items).toEqual(working.items)
+    expect(flatten(frozen.items)).toContainEqual(
+      expect.objectContaining({ act: { type: 'revoke', consent: 'p' } }),
+    )
+  })
+
   it('GOV-9 names a transfer in the menu, and has its changing figures only in the tooltip', () => {
     const reasons = [{ ...inUse, code: 'work/transferring', source: 'work', action: 'wait' } as const]
     const transfer = {

@@ -11,6 +11,7 @@ import { createRemoteTransport, createSocketTransport } from './http.ts'
 
 export * from './browser.ts'
 export { controlAddress } from './control-address.ts'
+export { createSocketTransport } from './http.ts'
 export * from './repair-markers.ts'
 
 /** Creates a client for the agent's control socket at this path. On Windows it uses the corresponding named pipe. */

@@ -6,6 +6,7 @@ import { consentRoutes } from './api/consents.ts'
 import { damageRoutes } from './api/damage.ts'
 import { domainRoutes } from './api/domains.ts'
 import { fleetRoutes } from './api/fleet.ts'
+import { hardwareRoutes } from './api/hardware.ts'
 import { invitationRoutes } from './api/invitations.ts'
 import { jobRoutes } from './api/jobs.ts'
 import { keyRoutes } from './api/keys.ts'
@@ -13,6 +14,7 @@ import { networkRoutes } from './api/network.ts'
 import { nodeRoutes } from './api/node.ts'
 import { pairingRoutes } from './api/pairing.ts'
 import { personalityRoutes } from './api/personality.ts'
+import { practiceRoutes } from './api/practice.ts'
 import { progressRoutes } from './api/progress.ts'
 import { projectRoutes } from './api/projects.ts'
 import { recoveryRoutes } from './api/recovery.ts'
@@ -32,6 +34,7 @@ export const ROUTES_BY_FEATURE = {
   Work: workRoutes,
   Repair: damageRoutes,
   Rules: rulesRoutes,
+  Hardware: hardwareRoutes,
   Consents: consentRoutes,
   Invitations: invitationRoutes,
   Pairing: pairingRoutes,
@@ -53,6 +56,7 @@ export const ROUTES_BY_FEATURE = {
   Fleet: fleetRoutes,
   Updates: updateRoutes,
   Simulation: simulationRoutes,
+  Practice: practiceRoutes,
 }
 
 type Tables = typeof ROUTES_BY_FEATURE

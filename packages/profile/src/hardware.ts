@@ -37,7 +37,7 @@ export async function readHardware(): Promise<HardwareDescription> {
   const [disk] = disks.toSorted((a, b) => b.available - a.available)
   return {
     processor: {
-      model: [chip.manufacturer, chip.brand].filter(Boolean).join(' ') || null,
+      model: modelOf(chip),
       threads: chip.cores,
       cores: chip.physicalCores,
       speed: chip.speedMax || chip.speed || null,
@@ -54,4 +54,19 @@ export async function readHardware(): Promise<HardwareDescription> {
       .map(({ type, speed }) => ({ type, speed: speed !== null && speed > 0 ? speed : null })),
     system: { name: system.distro, version: system.release, architecture: system.arch },
   }
+}
+
+let summary: ReturnType<typeof readHardwareSummary> | undefined
+
+/** The CPU's model and the memory. They are queried once, with far fewer system tools than `readHardware` runs. */
+export function readHardwareSummary(): Promise<{ model: string | null; memoryBytes: number }> {
+  summary ??= import('systeminformation').then(async (info) => {
+    const [chip, memory] = await Promise.all([info.cpu(), info.mem()])
+    return { model: modelOf(chip), memoryBytes: memory.total }
+  })
+  return summary
+}
+
+function modelOf({ manufacturer, brand }: { manufacturer: string; brand: string }): string | null {
+  return [manufacturer, brand].filter(Boolean).join(' ') || null
 }

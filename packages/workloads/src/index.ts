@@ -47,8 +47,8 @@ export const WORKLOADS: ReadonlyMap<string, Workload> = new Map(
   ].map((workload) => [workload.name, workload]),
 )
 
-/** Example tasks whose answers are quick to verify, and their checkers. */
-const EXAMPLES = ['split', 'matrix-product', 'check-matrix-product', 'satisfy', 'check-satisfy']
+/** Example tasks whose answers are quick to verify, their checkers, and the practice project's picture. */
+const EXAMPLES = ['split', 'matrix-product', 'check-matrix-product', 'satisfy', 'check-satisfy', 'mandelbrot']
 
 /** Every bundled module by name, with its memory limit in bytes. */
 export const MODULES: ReadonlyMap<string, number> = new Map([

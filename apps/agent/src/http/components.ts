@@ -17,6 +17,7 @@ import type { JobService } from '../features/jobs/service.ts'
 import type { KeyServices } from '../features/keys/open.ts'
 import type { KeyUsageMonitor } from '../features/keys/usage-monitor.ts'
 import type { RelaySettings } from '../features/network/relay-settings.ts'
+import type { PracticeService } from '../features/practice/service.ts'
 import type { ThroughputLog } from '../features/progress/throughput.ts'
 import type { ZoneService } from '../features/trust/zones.ts'
 import type { UpdateService } from '../features/updates/service.ts'
@@ -55,6 +56,7 @@ export interface SharedComponents
   readonly membership: FleetMembership
   readonly releases: UpdateService
   readonly jobs: JobService
+  readonly practice: PracticeService
   readonly throughput: ThroughputLog
   readonly roster: VolunteerRoster
   readonly contributions: Contributions

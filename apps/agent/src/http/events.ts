@@ -24,7 +24,7 @@ const SAMPLED_TYPES: ReadonlySet<unknown> = new Set<CampaignEvent['type']>([
  * stream starts with a `gap` event instead.
  */
 export function createEventsHandler(
-  components: Uses<'audit' | 'governorService' | 'requester'>,
+  components: Uses<'audit' | 'governorService' | 'practice' | 'requester'>,
 ): RouteHandlers<typeof nodeRoutes>['events'] {
   let eventLog: EventLog | undefined
   /** Creates the event log when the first client subscribes. No client can resume from earlier events. */
@@ -35,6 +35,10 @@ export function createEventsHandler(
       (event) => event.type !== 'agreed' && event.type !== 'reopened' && log.add(eventView(event)),
     )
     components.audit.watch.onAlert((alert) => log.add({ campaign: '', ...alert }))
+    // The tray and the window fetch again after this event.
+    components.practice.onChange(() =>
+      log.add({ type: 'state', campaign: '', ...components.governorService.state() }),
+    )
     return log
   }
   let readers = 0

@@ -47,10 +47,22 @@ export function createControlServer(
     { runtime: components.paths.runtime },
   )
   let openApi: Record<string, unknown> | undefined
-  server.addHook('onResponse', async ({ method, routeOptions }, { statusCode }) => {
+  /** These requests have not used this node's keys. */
+  const intercepted = new WeakSet<object>()
+  server.addHook('onResponse', async (request, { statusCode }) => {
+    const { method, routeOptions } = request
     const use = method === 'POST' && statusCode < 300 ? KEY_USING_ROUTES[routeOptions.url ?? ''] : undefined
-    if (use !== undefined) components.keyUsage.used(use)
+    if (use !== undefined && !intercepted.has(request)) components.keyUsage.used(use)
   })
+  for (const { intercept } of features) {
+    if (intercept === undefined) continue
+    server.addHook('preHandler', async (request, reply) => {
+      const response = await intercept(components as never, request)
+      if (response === undefined) return undefined
+      intercepted.add(request)
+      return reply.send(response)
+    })
+  }
   registerRoutes(server, {
     openApi: async () => (openApi ??= (await import('./openapi.ts')).createOpenApiDocument(AGENT_VERSION)),
     openWindow: async ({ body }) => ({ url: await browserServer.invite(body.isSeen) }),

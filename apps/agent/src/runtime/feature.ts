@@ -1,5 +1,6 @@
 import type { Route } from '@askee/client'
 import type { ComponentsOf, Feature, FeatureDefinition, Features, Startable } from '@askee/core'
+import type { FastifyRequest } from 'fastify'
 import type { RouteHandlers } from '../http/register-routes.ts'
 import type { FeatureContext } from './context.ts'
 
@@ -10,6 +11,8 @@ interface ControlApi<Table extends RouteTable, Components> {
   /** The routes that the feature serves. A table in `@askee/client` also gives the typed client its methods. */
   readonly routes?: Table
   handlers?(components: Components): RouteHandlers<NoInfer<Table>>
+  /** Runs before the handler of every route. A result other than undefined is sent instead of calling the handler. */
+  intercept?(components: Components, request: FastifyRequest): Promise<object | undefined>
   /** Services that call the control API. They start after its server, and stop before it. */
   clients?(components: Components): readonly Startable[]
 }

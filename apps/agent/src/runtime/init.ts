@@ -65,6 +65,8 @@ export interface AgentInit {
   readonly fleetCodeFile?: string
   /** The command line that starts a local simulation. Without it, the dashboard cannot start simulations. */
   readonly simulator?: readonly string[]
+  /** Path of the script that runs the practice project. Without it, the window cannot start one. */
+  readonly practiceProgram?: string
   /** @deprecated Ignored: the agent runs jobs itself. */
   readonly runner?: readonly string[]
   /** The command line of `askee update`. Without it the agent does not check for updates. */

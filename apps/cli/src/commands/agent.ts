@@ -132,12 +132,13 @@ export function addAgentOptions(command: Command): Command {
 function helperCommands(
   data: string,
   program?: string,
-): Pick<AgentInit, 'inputWatcher' | 'simulator' | 'updater'> {
+): Pick<AgentInit, 'inputWatcher' | 'practiceProgram' | 'simulator' | 'updater'> {
   if (program === undefined) return {}
   const command = (name: string): [string, string, string] => [process.execPath, program, name]
   const hasRoot = program !== '' && findTufRoot(detectInstallation(program).command, data) !== undefined
   return {
     inputWatcher: fileURLToPath(new URL('../../bin/freezer.js', import.meta.url)),
+    practiceProgram: fileURLToPath(new URL('../../bin/practice.js', import.meta.url)),
     simulator: command('simulate'),
     ...(hasRoot && { updater: command('update') }),
   }

@@ -18,6 +18,7 @@ const AGENT_CHECKS = [
   'containment',
   'freezing',
   'revoking',
+  'sensor-match',
 ] as const
 
 export const checkSchema = z.object({

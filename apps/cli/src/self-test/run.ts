@@ -8,7 +8,7 @@ import { EXECUTOR_COMPONENTS } from '../simulate/simulate.ts'
 import { checkApp } from './app.ts'
 import { APP_CHECKS, type Observation, runCheck, type SelfTestCheck } from './checks.ts'
 import { checkContainment, checkSandbox } from './sandbox.ts'
-import { checkIdleSensor, checkLoadSensors, readSensors } from './sensors.ts'
+import { checkIdleSensor, checkLoadSensors, checkSensorAccuracy, readSensors } from './sensors.ts'
 
 /** When the app's checks and all checks must have ended, from the start of this process. The rest of two minutes is for cleaning up. */
 const APP_DEADLINE_MS = 90_000
@@ -87,6 +87,8 @@ export async function* runSelfTest(
         ? showRevocation(bed, await machines()).then(() => 'ending a consent ended its running task')
         : { unchecked: 'it needs a frozen task' },
     )
+    // Only the library would count the load of the test's agents.
+    yield await run('sensor-match', () => fleet.stop().then(() => checkSensorAccuracy()))
   } finally {
     ended.abort()
     await Promise.all([fleet.stop(), executor.stop()])

@@ -1,11 +1,18 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { systemClock, systemTimers } from '@askee/core'
-import { createActivitySignalSampler, type MachineActivitySignals } from '@askee/profile'
+import {
+  compareSensors,
+  createActivitySignalSampler,
+  type MachineActivitySignals,
+  readBesideReference,
+} from '@askee/profile'
 import { check } from '../simulate/design/testbed.ts'
 import type { Observation } from './checks.ts'
 
 /** Rates need three readings, and the CPU sensor needs about this long between two. */
 const INTERVAL_MS = 1100
+/** A burst of load can fall into only one of two readings, so a difference must persist. */
+const COMPARISON_ATTEMPTS = 2
 
 /** Reads this computer's real sensors, as an agent does. */
 export async function readSensors(): Promise<MachineActivitySignals> {
@@ -36,4 +43,14 @@ export function checkLoadSensors({ processor, memory, network }: MachineActivity
   const unknown = Object.entries({ processor, memory, network }).filter(([, value]) => value === null)
   check(unknown.length === 0, `not measured: ${unknown.map(([name]) => name).join(', ')}`)
   return `other programs use ${processor} % of the processors, ${memory} % of the memory and ${network} Mbit/s`
+}
+
+export async function checkSensorAccuracy(attempts = COMPARISON_ATTEMPTS): Promise<Observation> {
+  const all = compareSensors(...(await readBesideReference(systemClock, systemTimers)))
+  const differing = all.filter(({ agrees }) => agrees === false)
+  if (differing.length > 0 && attempts > 1) return checkSensorAccuracy(attempts - 1)
+  const list = (sensors: typeof all): string => sensors.map(({ text }) => text).join(', ')
+  check(differing.length === 0, `Askee and systeminformation disagree: ${list(differing)}`)
+  const detail = `Askee and systeminformation read: ${list(all)}`
+  return all.some(({ agrees }) => agrees) ? detail : { unchecked: detail }
 }

@@ -30,14 +30,19 @@ const DECLINED = 'declined in the window'
  * Shows who asks, then the essential terms, then the buttons, so that Agree is never reached without passing the terms.
  * Agreeing grants a consent with the limits on screen.
  */
-export function InvitationConsentForm({ id, manifest }: { id: string; manifest: Manifest }): JSX.Element {
+export function InvitationConsentForm(props: {
+  id: string
+  manifest: Manifest
+  isPractice: boolean
+}): JSX.Element {
+  const { id, manifest, isPractice } = props
   const text = messages.review
   const [choices, setChoices] = useState<VolunteerChoices>({})
   const { review, error, latest } = useReview(id, choices)
   const tier = useStatus().value?.executor.tier
   const act = useActionRunner()
   const isClickable = useClickGuard()
-  const login = useLoginQuestion()
+  const login = useLoginQuestion(isPractice)
   const rules = useAgentQuery((agent) => agent.rules()).value?.rules
   const [stayAwake, setStayAwake] = useState<boolean>()
   const choose = (next: VolunteerChoices): void => setChoices({ ...choices, ...next })
@@ -54,11 +59,11 @@ export function InvitationConsentForm({ id, manifest }: { id: string; manifest: 
     }
     if (stayAwake !== undefined) await agent.setRules({ stayAwake })
     await login.apply()
-    navigateTo('now')
+    navigateTo(isPractice ? 'practice' : 'now')
   }
   const decline = async (agent: ControlClient): Promise<void> => {
     await agent.refuseConsent(id, DECLINED)
-    navigateTo('consents')
+    navigateTo(isPractice ? 'practice' : 'consents')
   }
   const hasTerms = review !== undefined && tier !== undefined
   const agreeing = { actions: act, disabled: !isClickable || !hasTerms || act.busy }

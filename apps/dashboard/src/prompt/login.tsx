@@ -4,17 +4,20 @@ import { messages } from '../i18n/index.ts'
 import { desktop } from './desktop.ts'
 
 /**
- * Asks on a consent screen whether the desktop app should start at login. `row` is null in a browser. `apply` stores the answer,
- * and is called when the user agrees.
+ * Asks on a consent screen whether the desktop app should start at login. `row` is null in a browser and for the practice project.
+ * `apply` stores the answer, and is called when the user agrees.
  */
-export function useLoginQuestion(): { row: JSX.Element | null; apply(): Promise<unknown> } {
+export function useLoginQuestion(isPractice: boolean): {
+  row: JSX.Element | null
+  apply(): Promise<unknown>
+} {
   const [isWanted, setWanted] = useState<boolean>()
   useEffect(() => {
     void desktop?.settings().then(({ startAtLogin, isLoginAnswered }) => {
       if (startAtLogin !== null) setWanted(startAtLogin || !isLoginAnswered)
     })
   }, [])
-  if (isWanted === undefined) return { row: null, apply: async () => undefined }
+  if (isWanted === undefined || isPractice) return { row: null, apply: async () => undefined }
   const row = (
     <label class="login">
       <input

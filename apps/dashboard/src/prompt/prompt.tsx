@@ -3,11 +3,13 @@ import { useMemo } from 'preact/hooks'
 import { useAgentQuery, useConnection } from '../agent/connection.ts'
 import { Headline, Loading } from '../components/basics.tsx'
 import { messages } from '../i18n/index.ts'
+import { practiceMessages } from '../i18n/practice.ts'
 import { type Manifest, verifyAndParseManifest, withRestoredLimits } from '../invitation/manifest.ts'
 import { PromptOutcome } from './outcome.tsx'
 import { useProjectFace } from './project.tsx'
 import { PromptReview } from './review.tsx'
 import { PromptScan } from './scan.tsx'
+import { WindowLink } from './window-link.tsx'
 
 const LINK = 'link/'
 
@@ -40,6 +42,8 @@ function ConsentStep({ id }: { id: string }): JSX.Element {
   const signed = consent?.manifest ?? null
   const checked = useMemo(() => checkManifest(signed), [signed])
   if (consent === undefined) return <Loading error={error} />
+  if (signed === null && consent.isPractice)
+    return <WindowLink text={practiceMessages.back} screen="practice" />
   if (signed === null) return <PromptOutcome consent={consent} face={face} />
   if (checked.manifest === undefined) return <Loading error={checked.error} />
   return (
@@ -47,6 +51,7 @@ function ConsentStep({ id }: { id: string }): JSX.Element {
       id={consent.id}
       manifest={withRestoredLimits(checked.manifest, consent.restored)}
       face={face}
+      isPractice={consent.isPractice === true}
       onGranted={reload}
     />
   )

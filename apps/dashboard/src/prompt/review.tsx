@@ -3,15 +3,16 @@ import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { getControlClient, useStatus } from '../agent/connection.ts'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
-import { ErrorAlert, Loading } from '../components/basics.tsx'
+import { ErrorAlert, Icon, Loading } from '../components/basics.tsx'
 import { TranslationNote } from '../components/translation-note.tsx'
 import { messages } from '../i18n/index.ts'
+import { practiceMessages } from '../i18n/practice.ts'
 import type { Manifest } from '../invitation/manifest.ts'
 import { useLoginQuestion } from './login.tsx'
 import { type ProjectFace, ProjectHeading } from './project.tsx'
 import { reviewAgain } from './review-again.ts'
 import { EssentialTerms } from './terms.tsx'
-import { WindowLink } from './window-link.tsx'
+import { leavePrompt, WindowLink } from './window-link.tsx'
 
 /** Delay before Agree is enabled. Without it, a link could swap in another invitation just as the user clicks. */
 const CLICK_GUARD_MS = 1000
@@ -23,12 +24,13 @@ export function PromptReview(props: {
   id: string
   manifest: Manifest
   face: ProjectFace
+  isPractice: boolean
   onGranted(): void
 }): JSX.Element {
-  const { id, manifest, face, onGranted } = props
+  const { id, manifest, face, isPractice, onGranted } = props
   const text = messages.prompt
   const actions = useActionRunner()
-  const login = useLoginQuestion()
+  const login = useLoginQuestion(isPractice)
   const tier = useStatus().value?.executor.tier
   const [review, setReview] = useState<Review>()
   const [isClickable, setClickable] = useState(false)
@@ -45,11 +47,11 @@ export function PromptReview(props: {
     // Reviewed again, because the main window may have reviewed other limits since.
     const { textDigest } = await reviewAgain(agent, review, isTrial ? TRIAL_CHOICES : {})
     await (isTrial ? agent.startTrial(id, textDigest) : agent.agree(id, textDigest))
-    onGranted()
+    return isPractice ? leavePrompt('practice') : onGranted()
   }
   const decline = async (agent: ControlClient): Promise<void> => {
     await agent.refuseConsent(id, 'declined from the tray')
-    window.close()
+    return isPractice ? leavePrompt('practice') : window.close()
   }
   const checkDomain = async (agent: ControlClient, domain: string): Promise<void> => {
     await agent.discover(domain)
@@ -58,6 +60,7 @@ export function PromptReview(props: {
     if (!checked.domainConfirmed) throw new Error(text.denied(domain))
   }
   const { name, domain, purpose, lifetime_s: lifetime } = manifest
+  const caution = isPractice ? practiceMessages.origin : text.caution
   const agreeing = { actions, disabled: !isClickable || actions.busy }
   return (
     <>
@@ -72,7 +75,8 @@ export function PromptReview(props: {
         {face.website && <p class="quiet">{face.website}</p>}
       </section>
       <p class="origin" role="status">
-        {review.domainConfirmed && domain !== undefined ? text.confirmed(domain) : text.caution}{' '}
+        <Icon name={review.domainConfirmed || isPractice ? 'confirmed' : 'caution'} />
+        {review.domainConfirmed && domain !== undefined ? text.confirmed(domain) : caution}{' '}
         {!review.domainConfirmed && domain !== undefined && (
           <ActionButton
             class="link"

@@ -1,4 +1,4 @@
-import { AskeeError } from '@askee/core'
+import { AskeeError, errorCode } from '@askee/core'
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { ActionButton, useActionRunner } from '../components/actions.tsx'
@@ -8,7 +8,7 @@ import { QrScanner } from '../components/qr-scanner.tsx'
 import { messages } from '../i18n/index.ts'
 import { truncateAroundLink } from '../invitation/pasted-text.ts'
 import { desktop } from './desktop.ts'
-import { WindowLink } from './window-link.tsx'
+import { leavePrompt, WindowLink } from './window-link.tsx'
 
 /** Gets an invitation from a link, the camera or the screen, and then shows its terms. Opening it grants nothing. */
 export function PromptScan({ link, isForbidden }: { link?: string; isForbidden?: boolean }): JSX.Element {
@@ -18,7 +18,11 @@ export function PromptScan({ link, isForbidden }: { link?: string; isForbidden?:
   const open = (scanned: string): Promise<void> =>
     actions.run(async (agent) => {
       setFilming(false)
-      location.replace(`#prompt/${(await agent.join(truncateAroundLink(scanned))).id}`)
+      await agent.join(truncateAroundLink(scanned)).then(
+        ({ id }) => location.replace(`#prompt/${id}`),
+        (error: unknown) =>
+          errorCode(error) === 'invitation/own' ? leavePrompt('practice/own') : Promise.reject(error),
+      )
     })
   const fail = (code: string): void => {
     setFilming(false)

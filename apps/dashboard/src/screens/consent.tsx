@@ -9,6 +9,7 @@ import { ConsentDetails } from '../consent/details.tsx'
 import { InvitationConsentForm } from '../consent/review.tsx'
 import { messages } from '../i18n/index.ts'
 import { type Manifest, verifyAndParseManifest, withRestoredLimits } from '../invitation/manifest.ts'
+import { PracticeScreen } from './practice.tsx'
 
 /** Shows an invitation for the user to accept or decline, and the details of the consent once the user has answered. */
 export function ConsentScreen({ id }: { id: string }): JSX.Element {
@@ -16,6 +17,7 @@ export function ConsentScreen({ id }: { id: string }): JSX.Element {
   const signed = consent.value?.manifest ?? null
   const manifest = useMemo(() => tryParseManifest(signed), [signed])
   if (consent.value === undefined) return <Loading error={consent.error} />
+  if (consent.value.isPractice && signed === null) return <PracticeScreen id="" />
   if (!isAwaitingConsentDecision(consent.value))
     return <ConsentDetails consent={consent.value} reload={consent.reload} />
   if (manifest === undefined) {
@@ -31,6 +33,7 @@ export function ConsentScreen({ id }: { id: string }): JSX.Element {
   return (
     <InvitationConsentForm
       id={consent.value.id}
+      isPractice={consent.value.isPractice === true}
       manifest={withRestoredLimits(manifest, consent.value.restored)}
     />
   )

@@ -1,4 +1,4 @@
-import { AskeeError } from '@askee/core'
+import { AskeeError, errorCode } from '@askee/core'
 import { parsePairingCode } from '@askee/core/text'
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
@@ -36,6 +36,7 @@ export function JoinScreen({ id }: { id: string }): JSX.Element {
       .then(
         (consent) => navigateTo('consent', consent),
         (error: unknown) => {
+          if (errorCode(error) === 'invitation/own') return location.replace('#practice/own')
           setFault(explainError(error) ?? [messages.failed, messageOf(error)])
           setDoing('nothing')
         },

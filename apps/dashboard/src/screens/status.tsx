@@ -17,6 +17,7 @@ import { StatusAlerts } from '../status/alerts.tsx'
 import { RuleSwitches, WorkControls } from '../status/controls.tsx'
 import { DamageAlert } from '../status/damage.tsx'
 import { ExpiryNotices } from '../status/expiry.tsx'
+import { HardwareShare } from '../status/hardware.tsx'
 import { NewVersionNotice } from './new-version.tsx'
 
 export function StatusScreen(): JSX.Element {
@@ -47,7 +48,6 @@ export function StatusScreen(): JSX.Element {
       <ErrorAlert error={act.error} />
       <NewVersionNotice />
       <AdmissionNotices reasons={state.value.reasons} />
-      {isNew && <RestoreOffer onRestored={reload} />}
       {waiting.length > 0 && (
         <ListSection title={messages.consents.open} class="tasks">
           {waiting.map(({ id, name, purpose }) => (
@@ -60,6 +60,7 @@ export function StatusScreen(): JSX.Element {
       )}
       {state.value.transfers !== undefined && <OwnTransfers />}
       <ProjectHomes running={state.value.running} actions={act} />
+      {isNew && <HardwareShare />}
       {isUnused && waiting.length === 0 && (
         <ListSection title={text.uninvited} class="tasks offers">
           <li>
@@ -76,6 +77,7 @@ export function StatusScreen(): JSX.Element {
           </li>
         </ListSection>
       )}
+      {isNew && <RestoreOffer onRestored={reload} />}
       {!isNew && activity.value !== undefined && (
         <Section title={messages.timeline.title}>
           <Timeline quarters={activity.value.quarters} />

@@ -104,7 +104,7 @@ export function monitorAgent(
   let workedAt = Number.NEGATIVE_INFINITY
   const poll = async (): Promise<void> => {
     const sequence = ++pollCount
-    const [state, consents, expiring, { quiet, pluggedInOnly }] = await Promise.all([
+    const [state, consents, expiring, { quiet, pluggedInOnly }, practice] = await Promise.all([
       client.state(),
       client.consents('all'),
       // An older agent, which may outlive an upgrade of the app, lacks this route.
@@ -113,6 +113,9 @@ export function monitorAgent(
         throw error
       }),
       client.rules(),
+      client
+        .practice()
+        .catch((error: unknown) => (errorCode(error) === 'control/not-found' ? null : Promise.reject(error))),
     ])
     // This response is stale: the agent may have exited or been replaced since.
     if (sequence < minSequence) return poll()
@@ -121,7 +124,17 @@ export function monitorAgent(
     lastSeenAt = now
     isRepairing = false
     if (state.state === 'working') workedAt = now
-    const next = { agent: 'answers', state, consents, expiring, switches: { quiet, pluggedInOnly } } as const
+    const next = {
+      agent: 'answers',
+      state,
+      consents,
+      expiring,
+      switches: { quiet, pluggedInOnly },
+      ...(practice !== null &&
+        practice.work !== 'none' && {
+          practice: { name: practice.name, consent: practice.consent, work: practice.work },
+        }),
+    } as const
     // Keep showing "working" between two short tasks, unless something else has changed.
     const isSame = JSON.stringify({ ...status, state }) === JSON.stringify(next)
     if (isSame && isIdle(state) && now - workedAt < PAUSE_BETWEEN_TASKS_MS) return

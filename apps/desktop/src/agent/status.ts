@@ -1,4 +1,11 @@
-import type { ConsentView, DamageView, ExpiringConsentView, RulesView, WorkStateView } from '@askee/client'
+import type {
+  ConsentView,
+  DamageView,
+  ExpiringConsentView,
+  PracticeView,
+  RulesView,
+  WorkStateView,
+} from '@askee/client'
 
 /** The agent's status as the desktop app sees it. */
 export type AgentStatus =
@@ -8,6 +15,8 @@ export type AgentStatus =
       readonly state: WorkStateView
       readonly consents: readonly ConsentView[]
       readonly expiring: readonly ExpiringConsentView[]
+      /** The practice project, while its consent is live. */
+      readonly practice?: Pick<PracticeView, 'name' | 'consent' | 'work'>
       readonly switches: Pick<RulesView, 'quiet' | 'pluggedInOnly'>
     }
   /** The agent crashed or does not answer. `why` is the last line of its log, if any. */

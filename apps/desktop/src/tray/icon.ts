@@ -28,6 +28,7 @@ export function createTrayView(
   // On macOS, the click that opens the menu emits this event too.
   if (process.platform !== 'darwin') tray.on('click', handlers.onClick)
   let menu: Menu | undefined
+  let shownIcon = ''
   let hasImage = false
   let drawn = ''
   let shownTip = ''
@@ -52,12 +53,15 @@ export function createTrayView(
     draw({ tip, ...model }) {
       if (tip !== shownTip) tray.setToolTip(tip)
       shownTip = tip
+      if (model.icon !== shownIcon) {
+        const image = picture(model.icon)
+        hasImage = !image.isEmpty()
+        tray.setImage(image)
+      }
+      shownIcon = model.icon
       // Replacing the menu would close it if it is open.
-      if (JSON.stringify(model) === drawn) return
-      drawn = JSON.stringify(model)
-      const image = picture(model.icon)
-      hasImage = !image.isEmpty()
-      tray.setImage(image)
+      if (JSON.stringify(model.items) === drawn) return
+      drawn = JSON.stringify(model.items)
       menu = Menu.buildFromTemplate(model.items.map(menuItem))
       tray.setContextMenu(menu)
     },

@@ -7,6 +7,7 @@ import {
   formatTransferProgress,
   type Language,
   type Messages,
+  type StatusText,
 } from '@askee/dashboard/i18n'
 import { type AgentStatus, listDamage, needsRepair } from '../agent/status.ts'
 import type { Question } from './questions.ts'
@@ -74,9 +75,12 @@ function submenu(label: string, items: readonly TrayItem[]): TrayItem {
 }
 
 /** Computes the icon and menu for the agent's status. Every state has the same rows, so that none moves under the pointer. */
-export function buildTrayModel(status: AgentStatus, context: TrayContext): TrayModel {
+export function buildTrayModel(own: AgentStatus, context: TrayContext): TrayModel {
   const { messages, questions } = context
-  const { say, because } = describeStatus(status, messages)
+  const { status, say, because } = describePractice(own, messages) ?? {
+    status: own,
+    ...describeStatus(own, messages),
+  }
   const { tray } = messages
   const isUp = status.agent === 'answers'
   const whileUp = (label: string, act: TrayAction): TrayItem => (isUp ? item(label, act) : text(label))
@@ -103,6 +107,26 @@ export function buildTrayModel(status: AgentStatus, context: TrayContext): TrayM
   if (asked === undefined || icon === 'problem')
     return { icon, tip: `${say}\n${transferTip(status, context) ?? because}`, items }
   return { icon: 'asking', tip: `${asked.text}\n${say}`, items }
+}
+
+/**
+ * Shows the practice project on an otherwise unused computer. Freezing changes only the icon: the pointer causes it, and a new
+ * label would close the menu under the pointer.
+ */
+function describePractice(
+  own: AgentStatus,
+  messages: Messages,
+): (StatusText & { status: AgentStatus }) | undefined {
+  if (own.agent !== 'answers' || own.practice === undefined || own.state.state !== 'unused') return undefined
+  const { name, work } = own.practice
+  const status: AgentStatus = {
+    ...own,
+    state: { ...own.state, state: work === 'working' || work === 'paused' ? work : 'waiting' },
+  }
+  const { pausedOpen, pausedOpenWhy, helping, working } = messages.now
+  return work === 'paused'
+    ? { status, say: pausedOpen, because: pausedOpenWhy }
+    : { status, say: helping(quoteRequesterName(name, messages)), because: working }
 }
 
 /** A transfer's figures are only in the tooltip, because updating the menu would close it. */
@@ -185,10 +209,13 @@ function pauseItems(status: AgentStatus, { now: { pauses }, tray }: Messages): T
 
 /** One item for each project, because ending a consent ends the project's others too. */
 function revokeItems(status: AgentStatus, messages: Messages): TrayItem[] {
-  const live = status.agent === 'answers' ? status.consents.filter((consent) => consent.live) : []
-  return [...new Map(live.map((consent) => [consent.requester, consent])).values()].map(
-    ({ id, name, purpose }) =>
-      item(quoteRequesterName(name ?? purpose, messages), { type: 'revoke', consent: id }),
+  if (status.agent !== 'answers') return []
+  const live = status.consents.filter((consent) => consent.live)
+  const projects = new Map(
+    live.map(({ requester, id, name, purpose }) => [requester, { consent: id, name: name ?? purpose }]),
+  )
+  return [...projects.values(), ...(status.practice ? [status.practice] : [])].map(({ consent, name }) =>
+    item(quoteRequesterName(name, messages), { type: 'revoke', consent }),
   )
 }
 

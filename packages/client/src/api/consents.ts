@@ -123,6 +123,8 @@ export const consentSchema = z.object({
   /** SHA-256 of the text that was agreed to; null before the grant. */
   textDigest: hexDigestSchema.nullable(),
   changed: z.number(),
+  /** Set for the temporary consent of the practice project. */
+  isPractice: z.literal(true).optional(),
 })
 export type ConsentView = z.output<typeof consentSchema>
 

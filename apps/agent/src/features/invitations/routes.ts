@@ -1,7 +1,13 @@
 import type { invitationRoutes } from '@askee/client'
 import { type ConsentRegistry, verifyConsentManifest } from '@askee/consent'
 import { AskeeError, orUndefined } from '@askee/core'
-import { buildFullLink, type InvitationErrorCode, isDomainLike, ownInvitationError, refuseInvitation } from '@askee/discovery'
+import {
+  buildFullLink,
+  type InvitationErrorCode,
+  isDomainLike,
+  ownInvitationError,
+  refuseInvitation,
+} from '@askee/discovery'
 import type { Uses } from '../../http/components.ts'
 import { createDisconnectSignal, type RouteHandlers } from '../../http/register-routes.ts'
 import { toConsentView } from '../../http/views.ts'

@@ -3,6 +3,7 @@ import { createEventsHandler } from '../../http/events.ts'
 import { defineFeature } from '../../runtime/feature.ts'
 import { keysFeature } from '../keys/feature.ts'
 import { createMetricsHandler } from '../metrics/routes.ts'
+import { practiceFeature } from '../practice/feature.ts'
 import { projectsFeature } from '../projects/feature.ts'
 import { recoveryFeature } from '../recovery/feature.ts'
 import { createNodeHandlers } from './routes.ts'
@@ -12,7 +13,7 @@ const { openApi: _openApi, openWindow: _openWindow, ...routes } = nodeRoutes
 
 /** The node's status, events and metrics, and stopping it. */
 export const nodeFeature = defineFeature({
-  needs: [keysFeature, projectsFeature, recoveryFeature],
+  needs: [keysFeature, practiceFeature, projectsFeature, recoveryFeature],
   routes,
   handlers: (components) => ({
     ...createNodeHandlers(components, components.requestStop),
