@@ -1,6 +1,11 @@
 import { mergeThroughput, type ThroughputView } from '@askee/client'
 import { describe, expect, it } from 'vitest'
-import { type CampaignsWithTasks, countResultsPerInterval, estimateTimeLeft } from '../src/campaign/work.ts'
+import {
+  type CampaignsWithTasks,
+  countResultsPerInterval,
+  estimateTimeLeft,
+  findVolunteerInvitation,
+} from '../src/campaign/work.ts'
 
 const MINUTE = 60_000
 
@@ -31,4 +36,11 @@ describe('the progress of a campaign', () => {
     expect(estimateTimeLeft(workOf(everyMinute(600, 1200)), 1200 * MINUTE)).toBe(10 * MINUTE)
     expect(estimateTimeLeft(workOf([]), MINUTE)).toBeUndefined()
   })
+})
+
+it('DSK-9 a job never offers volunteers the invitation of a pairing code', () => {
+  const pairing = { purpose: 'whales', private: { own: true } }
+  const open = { purpose: 'whales' }
+  expect(findVolunteerInvitation([pairing, { purpose: 'stars' }, open], 'whales')).toBe(open)
+  expect(findVolunteerInvitation([pairing], 'whales')).toBeUndefined()
 })

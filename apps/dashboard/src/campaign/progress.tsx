@@ -18,6 +18,7 @@ import {
   countResultsPerInterval,
   countTasksInStates,
   estimateTimeLeft,
+  findVolunteerInvitation,
   requiredVolunteerCount,
   selectRepresentativeCampaign,
   TASK_STATES,
@@ -88,10 +89,10 @@ export function ProgressDetails(props: {
   const campaign = selectRepresentativeCampaign(work)
   if (campaign === undefined) return null
   const text = messages.campaigns
-  // Only an invitation with the same purpose leads to consents that cover this campaign.
-  const invitation = invitations.value?.find(
-    ({ purpose }) => campaign.state === 'running' && purpose === campaign.purpose,
-  )
+  const invitation =
+    campaign.state === 'running'
+      ? findVolunteerInvitation(invitations.value ?? [], campaign.purpose)
+      : undefined
   const confidence = mergeConfidenceReports(work.campaigns.map((one) => one.confidence))
   const states = TASK_STATES.filter((state) => state !== 'undecidable' || countTasksInStates(work, state) > 0)
   const running = countTasksInStates(work, 'running')

@@ -157,3 +157,13 @@ export function estimateTimeLeft(work: CampaignsWithTasks, now: number): number 
   const series = work.campaigns.map(({ throughput }) => throughput)
   return estimateRemainingTime(series, { start, done, open }, now)
 }
+
+/**
+ * The invitation with which more volunteers can join a campaign: only one with its purpose covers it. An invitation for own
+ * computers is never offered, because whoever joins with it decides results alone.
+ */
+export function findVolunteerInvitation<
+  T extends { purpose: string; private?: { own: boolean } | undefined },
+>(invitations: readonly T[], purpose: string): T | undefined {
+  return invitations.find((one) => one.purpose === purpose && !one.private?.own)
+}
