@@ -97,7 +97,8 @@ async function list(words: readonly string[], options: ClientOptions & JobFilter
   const chosen = new Set(jobs.flatMap((job) => job.campaigns))
   const campaigns = all.filter((campaign) => chosen.has(campaign))
   if (options.json === true) return printJson(campaigns)
-  if (jobs.length === 0) return printToStdout(all.length === 0 ? 'no jobs yet' : 'no job matches')
+  if (jobs.length === 0)
+    return printToStdout(all.length === 0 ? tailorTo('stdout', 'no campaigns yet') : 'no job matches')
   printToStdout(formatCampaignTable(campaigns))
   for (const line of new Set(jobs.flatMap(listProblems))) printNpxHint(line)
 }

@@ -10,7 +10,7 @@ import { errorCode, shellQuote } from '@askee/core'
 import type { ExecutorPolicy } from '@askee/sandbox'
 import { Command } from 'commander'
 import { formatCount } from '../terminal/count.ts'
-import { showsDetails } from '../terminal/details.ts'
+import { showsDetails, tailorTo } from '../terminal/details.ts'
 import { makeCommandsPasteable, printNpxHint } from '../terminal/hints.ts'
 import {
   escapeTerminalText,
@@ -272,7 +272,9 @@ function createVerifyProofCommand(): Command {
       const found = { node, campaign: campaign.id, requester, purpose, module, input }
       if (options.json === true) return printJson(found)
       printToStdout(`proven    ${node} signed a step that the task does not produce`)
-      printToStdout(`job       ${campaign.id} "${escapeTerminalText(purpose)}" of ${requester}`)
+      printToStdout(
+        tailorTo('stdout', `campaign  ${campaign.id} "${escapeTerminalText(purpose)}" of ${requester}`),
+      )
       printToStdout(`module    ${module}`)
       printToStdout(`input     ${input}`)
     })
@@ -291,5 +293,5 @@ async function verifyAnswer(answer: Uint8Array, { data, json }: VerifyOptions): 
     `proven    whoever made this knew two numbers greater than 1 whose product is ${escapeTerminalText(number)}`,
   )
   printToStdout(`made for  ${escapeTerminalText(node)}`)
-  printToStdout(`job       ${escapeTerminalText(campaign)}, task ${task}`)
+  printToStdout(tailorTo('stdout', `campaign  ${escapeTerminalText(campaign)}, task ${task}`))
 }
