@@ -15,6 +15,11 @@ afterAll(() => mesh.stop())
 
 const withAddress = (code: string): string => `${code}@127.0.0.1:${desk.addresses[0]?.split('/')[4]}`
 
+it('CLI-3 a pipe gets the released line for an empty list of jobs', async () => {
+  const { stdout } = await askee(['campaigns', '--data', join(mesh.directory, 'attic')])
+  expect(stdout.trim()).toBe('no campaigns yet')
+})
+
 it('DSK-9 a new code ends the previous one and its invitation, and the project is private', async () => {
   await expect(desk.client.startExampleJob({})).rejects.toMatchObject({ code: 'job/no-invitation' })
   const old = await desk.client.startPairing({})
@@ -47,4 +52,15 @@ it('DSK-9 a code adds a computer to an existing project, which learns its name o
   const { id } = await desk.client.startExampleJob({})
   await waitForCondition('the example ends', async () => (await desk.client.job(id)).state === 'ended')
   expect(await desk.client.job(id)).toMatchObject({ collected: 4, failed: 0 })
+})
+
+it('DSK-9 the results of a lowered job state its new verification', async () => {
+  await attic.client.pause({ until: 'resumed' })
+  const { id } = await desk.client.startExampleJob({})
+  await waitForCondition('the job is sent', async () => (await desk.client.job(id)).campaigns.length > 0)
+  const [campaign = ''] = (await desk.client.job(id)).campaigns
+  await desk.client.scheduleCampaign(campaign, { f: 0 })
+  await attic.client.resumeWork()
+  const [first] = await Array.fromAsync(desk.client.results(campaign))
+  expect(first).toMatchObject({ type: 'accepted', lowered: { f: 0, engines: 'any' } })
 })

@@ -1,4 +1,4 @@
-import { renameSync } from 'node:fs'
+import { cpSync, existsSync, renameSync } from 'node:fs'
 import { describeAdmission } from '@askee/client'
 import { expect, it, vi } from 'vitest'
 import { runProgramCommand } from '../src/commands/run.ts'
@@ -91,3 +91,31 @@ it('CLI-3 a lower --f continues the running campaign, and a higher one then repl
   await expect(run(['a'])).rejects.toThrow('interrupted')
   expect(agent.requests.map(({ f }) => f)).toEqual([0, 1])
 })
+
+it.each([
+  { sent: ['--f', '2'], tolerates: 1, isSaved: false },
+  { sent: ['--f', '2'], tolerates: 2, isSaved: true },
+  { sent: ['--engines', 'diverse'], tolerates: 1, isSaved: false },
+])(
+  'CLI-3 lowering is announced, and a copy of the folder saves no weaker result: %j',
+  async ({ sent, tolerates, isSaved }) => {
+    const { run, agent, at } = await createResearcherFixture({ a: '1' })
+    agent.isStalled = true
+    await expect(run(['a'], ...sent)).rejects.toThrow('interrupted')
+    cpSync(at('out'), at('copy'), { recursive: true })
+    agent.isStalled = false
+    Object.assign(agent, { verification: { tolerates, lowered: { f: 1, engines: 'any' } } })
+    expect(await run(['a'])).toMatchObject({
+      code: 0,
+      notes: expect.stringContaining('lowered the verification'),
+    })
+
+    const rerun = () => run(['a'], ...sent, '--output-dir', at('copy'))
+    const { code, notes } = await rerun()
+    expect([code === 0, existsSync(at('copy/a.out'))]).toEqual([isSaved, isSaved])
+    expect(notes.includes('lowered elsewhere')).toBe(!isSaved)
+    agent.cancelledIndex = 0
+    await rerun()
+    expect(agent.requests).toHaveLength(isSaved ? 1 : 2)
+  },
+)

@@ -25,6 +25,7 @@ export type NoticeCode =
   | 'legacy-results'
   | 'lost-work'
   | 'lost-campaign'
+  | 'lowered-verification'
   | 'replaced-campaign'
   | 'missing-file'
   | 'missing-import'

@@ -158,6 +158,7 @@ export function buildTaskOverview(
     ...(failure && { failure }),
     ...(progress && { progress }),
     ...(task.status === 'accepted' && { tolerates: countToleratedLiars(task) }),
+    ...(campaign.state.lowered && { lowered: campaign.state.lowered }),
     ...(outcome?.kind === 'accepted' && outcome.own && { own: true }),
     ...(outcome?.kind === 'accepted' && task.review.isCorrected && { corrected: true }),
     ...(task.status === 'undecidable' && task.isWithdrawn && { withdrawn: true }),

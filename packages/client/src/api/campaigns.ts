@@ -284,6 +284,8 @@ export const resultStreamLineSchema = z.discriminatedUnion('type', [
     cpuTimeMs: taskSchema.shape.cpuTimeMs,
     corrected: taskSchema.shape.corrected,
     tolerates: taskSchema.shape.tolerates,
+    /** The campaign's verification, if it was lowered after its submission. */
+    lowered: z.object({ f: z.int(), engines: z.string().optional() }).optional(),
     /** Set if the result rests on one of the researcher's own machines alone. */
     own: z.literal(true).optional(),
   }),

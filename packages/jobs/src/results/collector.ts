@@ -80,6 +80,12 @@ export class ResultCollector {
         if (typeof ending !== 'string') ending.staged?.close()
       }
     }
+    let hasWarned = false
+    const refuse = (): void => {
+      const text = `the verification of job ${campaign.slice(0, 12)} was lowered elsewhere. Results below the one that it was sent with are not saved`
+      if (!hasWarned) this.#emit(warning('lowered-verification', text))
+      hasWarned = true
+    }
     const save = (result: AcceptedResult, ending: TaskOutcome | string): void => {
       const { index, cpuTimeMs, tolerates, own } = result
       const corrected = result.corrected && result.digest
@@ -87,6 +93,11 @@ export class ResultCollector {
       this.#record.refresh()
       const [name, entry] = entryFor(index, corrected) ?? []
       if (name === undefined || entry === undefined) return
+      if (isUnderverified(result, entry)) {
+        if (corrected) withdraw(index)
+        refuse()
+        return
+      }
       this.#discard(name)
       if (corrected && corrected !== entry.corrected) this.#emit(describeRevision('corrected', name))
       const failure = typeof ending === 'string' ? ending : this.#store(name, ending)
@@ -160,6 +171,16 @@ export class ResultCollector {
     this.endings.set(name, ending)
     return describeFailure(ending)
   }
+}
+
+/** Whether a result falls short of its entry, because the campaign was lowered through the API or a copy of the folder. */
+function isUnderverified(
+  { lowered, tolerates = 0 }: AcceptedResult,
+  { verification }: RunRecordEntry,
+): boolean {
+  if (lowered === undefined || verification === undefined) return false
+  if (verification.engines === 'diverse' && lowered.engines !== 'diverse') return true
+  return Math.max(lowered.f, tolerates) < verification.f
 }
 
 /** Whether the program exited with an error, and the end of its standard error reports a failed allocation. */

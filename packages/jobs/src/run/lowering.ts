@@ -5,6 +5,7 @@ import {
   hasAgentFeature,
   type NodeStatusView,
 } from '@askee/client'
+import { type Emit, note } from '../events.ts'
 import type { RunOptions } from '../options.ts'
 import type { PlannedTask } from '../planning/tasks.ts'
 import type { RunRecord, RunRecordEntry } from '../results/record.ts'
@@ -17,6 +18,7 @@ export async function lowerRunningCampaigns(
   record: RunRecord,
   tasks: readonly PlannedTask[],
   running: readonly CampaignSummaryView[],
+  emit: Emit,
 ): Promise<void> {
   if (running.length === 0 || !hasAgentFeature(status, 'lowering')) return
   const { f, engines, assurance, admit } = options
@@ -36,5 +38,15 @@ export async function lowerRunningCampaigns(
     const changed = lowered.filter(([name, { key }]) => record.entries.get(name)?.key !== key)
     record.save(changed, { flush: true })
     await client.scheduleCampaign(id, { f, engines }).catch(ignoreEnded)
+    // Omitting an option of the earlier command is enough to get here.
+    const needed = engines === 'diverse' ? Math.max(2, f + 1) : f + 1
+    const rule = needed === 1 ? 'a single computer decides' : `${needed} equal results decide`
+    if (changed.length > 0)
+      emit(
+        note(
+          'lowered-verification',
+          `this command lowered the verification of job ${id.slice(0, 12)}: ${rule}`,
+        ),
+      )
   }
 }

@@ -195,7 +195,8 @@ class MeshRun {
     let listed = await this.withdrawDoubted()
     adoptCampaigns(this.#record, listed)
     await this.#job.open(listed)
-    await lowerRunningCampaigns(this.#client, this.#plan, this.#record, this.#tasks, this.#job.running)
+    const { running } = this.#job
+    await lowerRunningCampaigns(this.#client, this.#plan, this.#record, this.#tasks, running, this.#emit)
     if (await this.#cancelObsolete()) listed = await this.withdrawDoubted()
     const campaigns = new Map(listed.map((campaign) => [campaign.id, campaign]))
     this.#stored = campaigns

@@ -222,6 +222,8 @@ export interface TaskReport {
   readonly cpuTimeMs?: Milliseconds
   /** The highest `f` that the result satisfies. Absent without a result. */
   readonly tolerates?: number
+  /** The campaign's verification, if it was lowered after its submission. */
+  readonly lowered?: { readonly f: number; readonly engines?: string | undefined }
   /** Set if the result rests on one of the researcher's own machines alone. */
   readonly own?: true
   /** Set if the result replaced a wrong one that had been accepted. */

@@ -84,7 +84,18 @@ async function* streamResults(
 async function resultOf(
   requester: Requester,
   id: CampaignId,
-  { index, result, reason, failure, cpuTimeMs, corrected, withdrawn, own, tolerates = 0 }: TaskOverview,
+  {
+    index,
+    result,
+    reason,
+    failure,
+    cpuTimeMs,
+    corrected,
+    withdrawn,
+    own,
+    lowered,
+    tolerates = 0,
+  }: TaskOverview,
 ): Promise<ResultStreamLineView> {
   if (result === null && reason === null)
     return { type: 'undecidable', index, reason: 'in doubt', reopened: true }
@@ -99,6 +110,7 @@ async function resultOf(
     ...(cpuTimeMs !== undefined && { cpuTimeMs }),
     ...(corrected && { corrected }),
     ...(own && { own }),
+    ...(lowered && { lowered }),
   }
   return { type: 'accepted', index, trap, digest, output, fuel: `${result.fuel}`, tolerates, ...details }
 }
