@@ -66,7 +66,7 @@ it.skipIf(desktopTestSkipReason() !== undefined)(
 
     expect(machine.findProcesses('bin/(practice|freezer).js')).toEqual([])
     expect(
-      ['.local/share/askee/practice', '.config/autostart'].filter((path) => existsSync(join(home, path))),
+      ['.local/share/askee/.askee-try', '.config/autostart'].filter((path) => existsSync(join(home, path))),
     ).toEqual([])
     expect(await client.consents('all')).toEqual([])
   },

@@ -1,3 +1,4 @@
+import { existsSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { runAskeeInReusedProcess as askee } from './askee.ts'
@@ -7,13 +8,20 @@ const mesh = new AgentMeshFixture()
 let desk: InProcessAgent
 let attic: InProcessAgent
 
+const folders = (): string[] => ['practice', '.askee-try'].map((name) => join(mesh.directory, 'desk', name))
+
 beforeAll(async () => {
+  for (const folder of folders()) mkdirSync(folder, { recursive: true, mode: 0o700 })
   desk = await mesh.host('desk')
   attic = await mesh.host('attic')
 })
 afterAll(() => mesh.stop())
 
 const withAddress = (code: string): string => `${code}@127.0.0.1:${desk.addresses[0]?.split('/')[4]}`
+
+it('DSK-9 a start removes what a practice left, but not a user’s folder named practice', () => {
+  expect(folders().map(existsSync)).toEqual([true, false])
+})
 
 it('CLI-3 a pipe gets the released line for an empty list of jobs', async () => {
   const { stdout } = await askee(['campaigns', '--data', join(mesh.directory, 'attic')])

@@ -22,7 +22,7 @@ describe.skipIf(!isChromiumInstalled)('the practice project', () => {
   const mesh = new AgentMeshFixture()
   let agent: InProcessAgent
   let browser: Browser
-  const folder = (): string => join(mesh.directory, 'user/practice')
+  const folder = (): string => join(mesh.directory, 'user/.askee-try')
   const pid = (): number => Number(execFileSync('pgrep', ['-P', `${process.pid}`, '-f', 'practice.js']))
   const reaches = (what: string, test: (view: PracticeView | null) => unknown) =>
     waitForCondition(what, async () => Boolean(test(await agent.client.practice())))

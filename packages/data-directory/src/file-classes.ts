@@ -101,6 +101,7 @@ const OTHER_FILES: readonly (readonly [RegExp, StoredFile])[] = [
   [/^kept\//, replaceable('backups of other nodes')],
   [/^drill\//, replaceable('a trial restore')],
   [/^updates\//, replaceable('downloaded updates and their metadata')],
+  [/^\.askee-try\//, replaceable('the temporary agents of the practice project')],
   [/^server\//, replaceable('the settings and certificates of askee serve')],
   [
     /^(lock|alone|unsure|repair-(needed|requested)|runtime\.json|agent\.log|control\.sock)$/,

@@ -42,6 +42,8 @@ export function agentPaths(dataDirectory: string, controlSocket?: string) {
     cloned: join(dataDirectory, 'cloned'),
     // The settings, TLS keys and installers of `askee serve`.
     server: join(dataDirectory, 'server'),
+    // Every start removes it, so no user's folder may have its name. A longer name would not leave space for its sockets.
+    practice: join(dataDirectory, '.askee-try'),
     setAside: join(dataDirectory, 'set-aside'),
     repairNeeded: join(dataDirectory, REPAIR_NEEDED_FILE),
     repairRequested: join(dataDirectory, REPAIR_REQUESTED_FILE),

@@ -1,5 +1,4 @@
 import { rm } from 'node:fs/promises'
-import { join } from 'node:path'
 import {
   createControlClient,
   type PracticeRequest,
@@ -29,7 +28,7 @@ export function createPracticeService(
   { init, paths, timers, logger }: Pick<AgentContext, 'init' | 'paths' | 'timers' | 'logger'>,
   { rulesService, state, onState }: GovernorService,
 ): PracticeService {
-  const directory = join(paths.directory, 'practice')
+  const directory = paths.practice
   const listeners = new ListenerSet<[]>()
   const tiles = new Map<number, string>()
   let view: PracticeView | null = null
