@@ -91,7 +91,7 @@ describe('leaving', () => {
 
   it('CON-5 DSK-2 erases an unreadable data directory only when explicitly requested', async () => {
     const directory = copyOfIdle('damaged')
-    writeFileSync(join(directory, 'generations'), 'no number')
+    for (const name of ['generations', 'generations.copy']) writeFileSync(join(directory, name), 'no number')
     const kept = await runAskeeInReusedProcess(['leave', '--data', directory, '--no-mdns'])
     expect(kept.code).toBe(1)
     expect(existsSync(join(directory, 'keys'))).toBe(true)
