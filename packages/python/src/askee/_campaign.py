@@ -311,6 +311,8 @@ class Campaign(Iterator[Result], Queued):
         if self.progress is not None and self.progress.is_shown:
             return
         text = f"{campaign['accepted'] + campaign['undecided']} of {campaign['tasks']} tasks decided"
+        if campaign.get("answered"):
+            text += f", {campaign['answered']} answered and waiting for another vote"
         if failed := campaign.get("outcomes", {}).get("failed"):
             text += f", {failed} failed"
         if campaign.get("progress", {}).get("cpuTimeMs", 0) >= 1000:
