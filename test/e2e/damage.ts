@@ -170,9 +170,14 @@ export class DamageFixture {
     expect(agent.node).toBe(this.#nodes.get(role))
     await this.#checkRights(role, agent.client)
     // A key or a copy is restored byte for byte, so no task is needed to show that the agent works.
-    if (file.startsWith('keys/') || file.endsWith('.copy')) {
-      if (file.startsWith('keys/'))
-        expect(readFileSync(path)).toEqual(readFileSync(join(this.path(role, ending), file)))
+    // The lists of rotating keys are the exception, because each start encrypts them anew.
+    const isKey = file.startsWith('keys/') && !file.includes('/chain.')
+    if (isKey || file.endsWith('.copy')) {
+      if (isKey) expect(readFileSync(path)).toEqual(readFileSync(join(this.path(role, ending), file)))
+      else if (file.startsWith('keys/'))
+        await expect
+          .poll(() => readFileSync(path).equals(readFileSync(path.replace(/\.copy$/, ''))))
+          .toBe(true)
       return (await agent.client.state()).damage ?? []
     }
     const other = await this.start(role === 'volunteer' ? 'researcher' : 'volunteer', agent.addresses)
@@ -246,6 +251,8 @@ export class DamageFixture {
       inputs: [{ base64: btoa(text) }],
       resources: { fuel: '1000000', memoryBytes: 65_536, outputBytes: 1024, wallTimeMs: 60_000 },
       f: 0,
+      // It would refute the fuel that `echoWithoutSandbox` reports.
+      referee: false,
       deadlineMs: 3_600_000,
       minReputation: 0,
     })
