@@ -1,8 +1,10 @@
 import { copyFileSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { agentPaths, classifyFile, eraseData } from '@askee/data-directory'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { runAskeeInReusedProcess } from './askee.ts'
+import { isChromiumInstalled, openChromium } from './browser/chromium.ts'
+import { openDashboardPage } from './browser/window.ts'
 import { DAMAGES, DamageFixture, listFiles, type Role } from './damage.ts'
 
 const fixture = new DamageFixture()
@@ -92,6 +94,22 @@ describe('a damaged data directory', { timeout: 300_000 }, () => {
     expect(statSync(fileOf(`set-aside/1/${RULES}`)).size).toBeGreaterThan(0)
     expect(await run('data', 'acknowledge')).toContain('cleared')
   })
+
+  it.runIf(isChromiumInstalled)(
+    'STO-3 lets a volunteer resume a suspended consent in the window',
+    async () => {
+      await fixture.reset('stop')
+      for (const file of ['generations', 'generations.copy']) DAMAGES.zeroed(fileOf(file))
+      await fixture.repair('volunteer')
+      const agent = await fixture.start('volunteer')
+      const browser = await openChromium()
+      onTestFinished(() => browser.close())
+      const page = await openDashboardPage(agent, browser, 'consents')
+      await page.click('button[aria-label^="Resume:"]')
+      await page.waitForSelector('text=Allowed now')
+      expect((await agent.client.consents()).filter(({ live }) => live)).toHaveLength(1)
+    },
+  )
 
   it('STO-3 records the loss of the audit log in the new one', async () => {
     await fixture.reset('stop')

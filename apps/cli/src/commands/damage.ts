@@ -9,7 +9,7 @@ const OUTCOMES: Readonly<Record<DamageView['outcome'], string>> = {
   'work-stopped': 'Nothing runs until you repair it: askee data repair',
   paused: 'Work was paused. Check your rules with askee rules show, and then: askee resume',
   'consents-suspended':
-    'All consents were suspended, because a revocation may be lost. Resume those that you still want, or open their invitations again: askee consent list',
+    'All consents were suspended, because a revocation may be lost. With the agent running, resume those that you still want: askee consent list, then askee consent resume ID',
   'admission-closed':
     'If you run a project, its volunteers now wait for approval, because a block may be lost. Check them and your invitations, and then choose a mode: askee volunteers admit',
   'log-restarted': 'A new audit log has begun, and records this.',

@@ -39,7 +39,12 @@ export function ConsentsScreen(): JSX.Element {
         <LinkButton text={messages.now.open} class={live.length === 0 ? 'button' : 'plain'} href="#join" />
       </div>
       <ErrorAlert error={act.error} />
-      <List title={messages.consents.live} consents={live} actions={act} />
+      <List title={messages.consents.live} consents={live.filter((one) => one.live)} actions={act} />
+      <List
+        title={messages.consents.acts.suspended}
+        consents={value.filter(({ phase }) => phase === 'suspended')}
+        actions={act}
+      />
       <List title={messages.consents.open} consents={open} />
       <List title={messages.consents.over} consents={over} />
     </>
@@ -51,7 +56,7 @@ async function end(id: string): Promise<void> {
   navigateTo('consent', id)
 }
 
-/** A titled list of consents. If `actions` is given, each consent has a button that ends it. */
+/** A titled list of consents. If `actions` is given, each consent can be ended, and a suspended one resumed. */
 function List(props: { title: string; consents: ConsentView[]; actions?: ActionRunner }): JSX.Element | null {
   const { title, consents, actions } = props
   const text = messages.consents
@@ -64,6 +69,14 @@ function List(props: { title: string; consents: ConsentView[]; actions?: ActionR
           <li key={id}>
             <Caption href={`#consent/${id}`} text={who} note={messages.quoted(purpose)} />
             <span class="number quiet">{live ? text.until(expires) : text.phases[phase]}</span>
+            {actions !== undefined && phase === 'suspended' && (
+              <ActionButton
+                text={messages.now.resume}
+                label={`${messages.now.resume}: ${who}`}
+                actions={actions}
+                act={(agent) => agent.resume(id)}
+              />
+            )}
             {actions !== undefined && (
               <ActionButton
                 text={text.end}
