@@ -18,11 +18,12 @@ AGENT = """
         def content(self, content): return content
         def submit(self, *_, tasks, **fields):
             print(len(tasks))
-            return tasks
+            return {"id": "id", "tasks": tasks}
 
     class Campaign:
         id = "id"
-        def __init__(self, agent, tasks, *_, **options):
+        def __init__(self, agent, response, *_, **options):
+            tasks = response["tasks"]
             self.tasks, self.cancelled = list(enumerate(tasks)), threading.Event()
             self.count = len(tasks)
             self.stalls, state.stalls = state.stalls, False

@@ -49,13 +49,15 @@ async function noteShortage(client: ControlClient, options: CampaignOptions): Pr
   const connected = findVolunteerShortage(await client.volunteers({ sort: 'seen' }), f, trustsOwn)
   if (connected === undefined) return undefined
   const lower = option('f', Math.max(0, connected - 1))
+  const reuse =
+    'outputDir' in options && options.outputDir ? '. If you add it later, the answers so far count' : ''
   const trusted = connected > 1 ? `${connected} equal answers` : 'a single computer'
   return note(
     'advice',
     phrase`${f + 1} computers must agree on each result, but ${connected || 'none'} ${connected > 1 ? 'are' : 'is'} connected. You can:
   - wait, or invite more: askee invite create
   - mark a computer as yours, so that it works alone: askee volunteers own NODE
-  - trust ${trusted}: ${lower}. With an output folder, that uses the answers so far`,
+  - trust ${trusted}: ${lower}${reuse}`,
   )
 }
 
