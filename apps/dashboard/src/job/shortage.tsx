@@ -1,4 +1,4 @@
-import { findVolunteerShortage } from '@askee/client'
+import { findVolunteerShortage, SHORTAGE_PEERS } from '@askee/client'
 import type { JSX } from 'preact'
 import { usePolledQuery } from '../agent/polling.ts'
 import { Button } from '../components/controls.tsx'
@@ -6,12 +6,12 @@ import { messages } from '../i18n/index.ts'
 
 /** Says that too few volunteers are connected for the chosen verification, and offers the choices. */
 export function ShortageNotice({ f, onLower }: { f: number; onLower(f: number): void }): JSX.Element | null {
-  const { value: page } = usePolledQuery(
-    (agent) => agent.volunteers({ sort: 'seen' }),
+  const { value: known } = usePolledQuery(
+    (agent) => Promise.all([agent.volunteers({ sort: 'seen' }), agent.status(undefined, SHORTAGE_PEERS)]),
     '',
     () => true,
   )
-  const connected = page && findVolunteerShortage(page, f, true)
+  const connected = known && findVolunteerShortage(...known, f, true)
   if (connected === undefined) return null
   const text = messages.jobs
   return (

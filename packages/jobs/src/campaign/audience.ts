@@ -5,6 +5,7 @@ import {
   findVolunteerShortage,
   hasAgentFeature,
   type NodeStatusView,
+  SHORTAGE_PEERS,
 } from '@askee/client'
 import { formatCount } from '@askee/core/text'
 import { type JobNotice, note } from '../events.ts'
@@ -46,7 +47,11 @@ async function noteShortage(client: ControlClient, options: CampaignOptions): Pr
   const assurance = selectAssuranceLevel(options)
   if (assurance === 'checked' || f === 0) return undefined
   const trustsOwn = assurance !== 'strict' && engines !== 'diverse'
-  const connected = findVolunteerShortage(await client.volunteers({ sort: 'seen' }), f, trustsOwn)
+  const known = await Promise.all([
+    client.volunteers({ sort: 'seen' }),
+    client.status(undefined, SHORTAGE_PEERS),
+  ])
+  const connected = findVolunteerShortage(...known, f, trustsOwn)
   if (connected === undefined) return undefined
   const lower = option('f', Math.max(0, connected - 1))
   const reuse =
