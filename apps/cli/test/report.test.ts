@@ -62,6 +62,15 @@ describe("the simulation's report", () => {
     expect(own.split('\n')[2]?.length).toBeLessThanOrEqual(WIDTH)
   })
 
+  it('CLI-3 omits fuel and engines in its short form, but not the advice on protection', () => {
+    const report = reportOf({ results: [{ output: '6869', trap: null, fuel: '33574' }, null] })
+    const text = formatReport({ ...report, executor: 'portable', accused: [CHEAT] }, false)
+    expect(text).not.toMatch(/fuel|engine|wasmtime|v8|trap|33574|12345678901/i)
+    expect(text).toMatch(/^ +0 +hi$/m)
+    expect(text).toMatch(/silent +proven wrong$/m)
+    expect(text).toContain('askee doctor')
+  })
+
   it('CLI-1 lists only the engines that voted', () => {
     expect(formatReport(reportOf())).not.toContain('v8')
   })

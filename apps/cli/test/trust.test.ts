@@ -19,4 +19,15 @@ describe('the output of askee trust show', () => {
       /^proof +two documents with its signature, which anybody can check$/m,
     )
   })
+
+  it.each(['quarantined', 'isolated'] as const)(
+    'CLI-3 shows people no score of a node that is %s',
+    (zone) => {
+      const known = { ...KNOWN, asked: { before: 2, others: 3, reasons: [], failures: 0 } }
+      const scores = /before 2 of 3.*0\.80 of 1/
+      expect(formatTrustHistory({ ...known, zone }, false).join()).not.toMatch(/before 2|0\.80/)
+      expect(formatTrustHistory({ ...known, zone }, true).join()).toMatch(scores)
+      expect(formatTrustHistory(known, false).join()).toMatch(scores)
+    },
+  )
 })

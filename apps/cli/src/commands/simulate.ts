@@ -11,6 +11,7 @@ import {
   honestNodeShortageWarning,
   parseSimulationOptions,
 } from '../simulate/options.ts'
+import { createDetailsOption } from '../terminal/details.ts'
 import {
   type JsonOption,
   printJson,
@@ -43,7 +44,7 @@ const MAX_HOURS = 168
 /** Options that cannot be combined with `--virtual`. */
 const REAL_ONLY = ['workload', 'module', 'input', 'scenario', 'engines', 'executor', 'rounds', 'live']
 
-/** The options that each scenario reads, besides `--scenario` and `--json`. */
+/** The options that each scenario reads, besides `--scenario`, `--json` and `--details`. */
 const SCENARIO_OPTIONS = {
   design: ['executor', 'live', 'keep'],
   revoke: ['nodes', 'rounds', 'seed', 'executor'],
@@ -154,6 +155,7 @@ export function createSimulateCommand(): Command {
     .addOption(createAssuranceOption())
   addRefereeOptions(simulating)
     .addOption(createExecutorOption())
+    .addOption(createDetailsOption())
     .option('--json', 'print one object and nothing else on standard output')
     .option('--live', 'print what happens, one JSON object per line; the last one is the report')
     .action(run)
@@ -226,7 +228,7 @@ async function run(given: SimulateOptions, command: Command): Promise<void> {
 }
 
 function findUnusedOptions(scenario: keyof typeof SCENARIO_OPTIONS, typed: readonly Option[]): Option[] {
-  const used = ['scenario', 'json', ...SCENARIO_OPTIONS[scenario]]
+  const used = ['scenario', 'json', 'details', ...SCENARIO_OPTIONS[scenario]]
   return typed.filter((option) => !used.includes(option.attributeName()))
 }
 

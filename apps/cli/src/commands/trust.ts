@@ -105,6 +105,11 @@ function historyCommand(): Command {
     })
 }
 
+/** People see no score of an excluded node, because uptime and finished tasks would rank a liar above a newcomer. */
+function showsRank(zone: TrustZoneView, isDetailed: boolean): boolean {
+  return isDetailed || (zone !== 'quarantined' && zone !== 'isolated')
+}
+
 function trustTable(nodes: readonly NodeTrustView[]): string {
   return formatTable(
     ['node', 'zone', 'since', 'right', 'wrong', 'late', 'reputation', 'evidence'],
@@ -115,10 +120,7 @@ function trustTable(nodes: readonly NodeTrustView[]): string {
       String(seen.right),
       String(seen.wrong),
       String(seen.late),
-      // Uptime and finished tasks would rank a liar above a newcomer.
-      (zone === 'quarantined' || zone === 'isolated') && !showsDetails('stdout')
-        ? 'no work'
-        : reputation.toFixed(2),
+      showsRank(zone, showsDetails('stdout')) ? reputation.toFixed(2) : 'no work',
       evidenceOf(more),
     ]),
   )
@@ -143,8 +145,9 @@ const ZONE_EFFECTS: Readonly<Record<TrustZoneView, string>> = {
 }
 
 /** Formats a node's trust zone, the reason for that zone, and the counts of the node's results and tasks. */
-export function formatTrustHistory(known: TrustHistoryView): string[] {
+export function formatTrustHistory(known: TrustHistoryView, isDetailed = showsDetails('stdout')): string[] {
   const { node, zone, since, until, seen, reputation, changes, heard, proven, audits } = known
+  const isRanked = showsRank(zone, isDetailed)
   const last = changes.at(-1)
   const othersSaw =
     heard &&
@@ -156,12 +159,12 @@ export function formatTrustHistory(known: TrustHistoryView): string[] {
     ...(audits === undefined
       ? []
       : [`audits      ${audits.passed} passed; ${audits.required} end the quarantine`]),
-    ...(known.asked == null ? [] : [`routing     ${rankText(known.asked)}`]),
+    ...(known.asked == null || !isRanked ? [] : [`routing     ${rankText(known.asked)}`]),
     `results     ${seen.right} right, ${seen.wrong} wrong`,
     `tasks       ${seen.finished} finished, ${seen.late} late, ${seen.declined} declined, ${formatCount(seen.absent, 'time')} away`,
     ...(othersSaw === undefined ? [] : [othersSaw]),
     ...(proven === true ? ['proof       two documents with its signature, which anybody can check'] : []),
-    `reputation  ${reputation.toFixed(2)} of 1`,
+    `reputation  ${isRanked ? `${reputation.toFixed(2)} of 1` : 'none while it gets no work'}`,
   ]
 }
 

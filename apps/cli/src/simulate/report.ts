@@ -1,5 +1,7 @@
+import { omitDetails } from '@askee/client'
 import { explainTraps } from '@askee/jobs'
 import { formatCount } from '../terminal/count.ts'
+import { showsDetails } from '../terminal/details.ts'
 import { formatOutputCell } from '../terminal/output-cell.ts'
 import { formatTable, type TableColumn } from '../terminal/table.ts'
 import { formatTrafficLine } from './traffic.ts'
@@ -25,6 +27,7 @@ const NODE_COLUMNS: readonly TableColumn[] = [
   { title: 'credit (fuel)', align: 'right' },
   { title: 'verdict', align: 'left' },
 ]
+const DETAIL_COLUMNS = ['votes by engine', 'credit (fuel)', 'fuel']
 
 /** Maximum widths of an answer and a name in the table, so that it fits 100 columns. `--json` prints the full text. */
 const MAX_ANSWER = 26
@@ -32,14 +35,15 @@ const MAX_NAME = 18
 /** Width of the output column for a user's module if no task trapped, in which case the trap column is omitted. */
 const WIDE_OUTPUT = 70
 
+const PROTECTION_HINT = 'askee doctor says what is missing here for more protection'
 const EXECUTORS: Readonly<Record<string, string>> = {
   native: 'tasks ran on wasmtime, contained by the operating system',
-  portable: 'tasks ran on V8 in Node processes; askee doctor says what is missing here for more protection',
+  portable: `tasks ran on V8 in Node processes; ${PROTECTION_HINT}`,
   v8: 'tasks ran on V8, contained by the operating system',
   mixed: 'tasks did not run on the same engine on all nodes',
 }
 
-export function formatReport(report: SimulationReport): string {
+export function formatReport(report: SimulationReport, isDetailed = showsDetails('stdout')): string {
   // The results of user modules are listed below the table, per input.
   const hasAnswers = report.workloads.some((w) => w.expected !== null)
   const rows = report.workloads.map((w) => [
@@ -60,23 +64,36 @@ export function formatReport(report: SimulationReport): string {
   const tasks = report.workloads.reduce((sum, w) => sum + w.tasks, 0)
   const atEnd = report.assurance === 'adaptive' ? ` (${report.replicasAtEnd} in the last quarter)` : ''
   return [
-    formatTable(hasAnswers ? COLUMNS : COLUMNS.filter(({ title }) => title !== 'answer'), rows),
+    formatTailoredTable(
+      hasAnswers ? COLUMNS : COLUMNS.filter(({ title }) => title !== 'answer'),
+      rows,
+      isDetailed,
+    ),
     ...report.workloads.flatMap((w) => faultLines(w, report.engines)),
     '',
-    ...report.workloads.flatMap(resultLines),
+    ...report.workloads.flatMap((w) => resultLines(w, isDetailed)),
     `${formatCount(report.nodes, 'node')}, ${report.faulty} faulty, seed ${report.seed}; ${decisionRule(report)}`,
-    EXECUTORS[report.executor] ?? `executor: ${report.executor}`,
+    ...(isDetailed ? [EXECUTORS[report.executor] ?? `executor: ${report.executor}`] : []),
+    ...(!isDetailed && report.executor === 'portable' ? [PROTECTION_HINT] : []),
     `${formatCount(tasks, 'task')}, ${report.replicasPerTask} replicas a task${atEnd}, ${report.tasksPerSecond} verified tasks/s, ${report.wallSeconds} s in all`,
     formatTrafficLine(report.traffic),
-    ...(report.confidence ? [report.confidence.summary] : []),
+    ...(report.confidence
+      ? [isDetailed ? report.confidence.summary : omitDetails(report.confidence.summary)]
+      : []),
     '',
-    formatTable(NODE_COLUMNS, nodeRows),
+    formatTailoredTable(NODE_COLUMNS, nodeRows, isDetailed),
     ...(report.honestAccused > 0
       ? [`✗ ${formatCount(report.honestAccused, 'honest node')} outvoted by more cheats than f allows`]
       : []),
     '',
     conclusion(report),
   ].join('\n')
+}
+
+function formatTailoredTable(columns: readonly TableColumn[], rows: string[][], isDetailed: boolean): string {
+  const isShown = columns.map(({ title }) => isDetailed || !DETAIL_COLUMNS.includes(title))
+  const select = <T>(cells: readonly T[]): T[] => cells.filter((_, i) => isShown[i])
+  return formatTable(select(columns), rows.map(select))
 }
 
 /** Describes the rule by which the simulation's campaigns accept a result. */
@@ -128,13 +145,13 @@ function shorten(text: string): string {
 }
 
 /** The output and trap of a user module for each input. */
-function resultLines({ results }: WorkloadVerdict): string[] {
+function resultLines({ results }: WorkloadVerdict, isDetailed: boolean): string[] {
   if (results === undefined) return []
   const traps = results.map((result) => (result === null ? 'undecided' : result.trap))
   const isClean = traps.every((trap) => trap === null)
   const columns: readonly TableColumn[] = [
     { title: 'input', align: 'right' },
-    ...(isClean ? [] : [{ title: 'trap', align: 'left' } as const]),
+    ...(isClean ? [] : [{ title: isDetailed ? 'trap' : 'failure', align: 'left' } as const]),
     { title: 'fuel', align: 'right' },
     { title: 'output', align: 'left' },
   ]
@@ -145,5 +162,9 @@ function resultLines({ results }: WorkloadVerdict): string[] {
     formatOutputCell(Buffer.from(result?.output ?? '', 'hex'), isClean ? WIDE_OUTPUT : undefined),
   ])
   const meanings = explainTraps(traps)
-  return [formatTable(columns, rows), ...(meanings.length === 0 ? [] : ['', ...meanings]), '']
+  return [
+    formatTailoredTable(columns, rows, isDetailed),
+    ...(meanings.length === 0 ? [] : ['', ...meanings]),
+    '',
+  ]
 }
