@@ -36,6 +36,9 @@ try {
   await page.click('button:text-is("Watch the mesh")')
   await page.click('button:text-is("Pause")')
   await page.waitForSelector('button:text-is("Save the report")')
+  // On a busy machine, the player may advance before the pause.
+  while (!(await page.isVisible('[data-step=consent][aria-current]')))
+    await page.click('button:text-is("Back")')
   await page.evaluate('scrollTo(0, 0)')
   const images: string[] = []
   const capture = async (delay: number, progress = 1): Promise<void> => {
@@ -44,7 +47,7 @@ try {
       one.currentTime = one.effect.getTiming().duration * (one.animationName ? ${progress} : 1)
     }`)
     const path = join(folder, `${images.length}.png`)
-    await page.screenshot({ path, clip: { x: 216, y: 8, width: 940, height: 720 } })
+    await page.screenshot({ path, clip: { x: 216, y: 8, width: 940, height: 750 } })
     images.push('-delay', `${delay}`, path)
   }
   const seen = new Set<string>()
