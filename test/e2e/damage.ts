@@ -31,6 +31,7 @@ export type Role = 'volunteer' | 'researcher'
 export type Ending = 'stop' | 'power-cut'
 
 const PAGE_BYTES = 4096
+const COPY_HEADER_BYTES = 32
 const ROLES: readonly Role[] = ['volunteer', 'researcher']
 
 export const DAMAGES = {
@@ -176,7 +177,11 @@ export class DamageFixture {
       if (isKey) expect(readFileSync(path)).toEqual(readFileSync(join(this.path(role, ending), file)))
       else if (file.startsWith('keys/'))
         await expect
-          .poll(() => readFileSync(path).equals(readFileSync(path.replace(/\.copy$/, ''))))
+          .poll(() =>
+            readFileSync(path)
+              .subarray(COPY_HEADER_BYTES)
+              .equals(readFileSync(path.replace(/\.copy$/, ''))),
+          )
           .toBe(true)
       return (await agent.client.state()).damage ?? []
     }
