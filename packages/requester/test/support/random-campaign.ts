@@ -84,8 +84,6 @@ export class RandomCampaign {
       if (this.#oneIn(30)) this.#feed({ type: 'slept', span: 4000 })
       if (this.#oneIn(driver.state.isHeld ? 2 : 30))
         this.#feed({ type: 'scheduled', isHeld: !driver.state.isHeld })
-      if (round === 6 && this.#seed % 5 === 0)
-        this.#feed({ type: 'scheduled', f: Math.max(0, driver.state.config.f - 1), engines: 'any' })
       if (this.#oneIn(200)) this.#feed({ type: 'cancelled', reason: 'enough' })
       if (this.#oneIn(12)) {
         driver.restart()
