@@ -171,7 +171,7 @@ export class DamageFixture {
     expect(agent.node).toBe(this.#nodes.get(role))
     await this.#checkRights(role, agent.client)
     // A key or a copy is restored byte for byte, so no task is needed to show that the agent works.
-    // The lists of rotating keys are the exception, because each start encrypts them anew.
+    // The lists of rotating keys are the exception, because each start encrypts them again.
     const isKey = file.startsWith('keys/') && !file.includes('/chain.')
     if (isKey || file.endsWith('.copy')) {
       if (isKey) expect(readFileSync(path)).toEqual(readFileSync(join(this.path(role, ending), file)))
